@@ -36,9 +36,9 @@ export const whyNoMachines = (settings: MachineSettings): string | null => {
     return /^\/[^\p{C}]+$/u.test(target)
       ? null
       : 'the command must be the absolute path of a program, without arguments'
-  if (!/^https?:\/\/[^\s\p{C}]+$/iu.test(target))
-    return 'the webhook must be a URL that begins with http:// or https://'
-  return /^https?:\/\/[^/?#]*@/i.test(target) ? 'the URL of the webhook must have no password' : null
+  const url = /^https?:\/\/[^\s\p{C}]+$/iu.test(target) ? URL.parse(target) : null
+  if (url === null) return 'the webhook must be a URL such as https://machines.example.org/tutti'
+  return url.username === '' && url.password === '' ? null : 'the URL of the webhook must have no password'
 }
 
 /** Null: the leader may write them. */
