@@ -6,8 +6,8 @@ import type { Cluster } from './model/access.ts'
 
 /** Unless an operator sets another time. */
 export const ZONE_LOSS_MS_DEFAULT = 10_000
-/** Services answer from another region within ten seconds of the loss. */
-export const REGION_LOSS_MS_DEFAULT = 5_000
+/** Services answer from another region within ten seconds of the loss. The rest is for an election, the end of other pods and the start. */
+export const REGION_LOSS_MS_DEFAULT = 3_000
 /** A day. For longer waits, turn the move off. */
 export const ZONE_LOSS_MS_MAX = 24 * 3_600_000
 

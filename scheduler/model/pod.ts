@@ -141,7 +141,7 @@ export type Pod = {
   readonly node: NodeId
   /** Written by the leader. `stopped`: the node ends the pod. */
   readonly desired: 'running' | 'stopped'
-  /** How long its containers may take to stop, as the client asked; absent: as long as the node gives them. */
+  /** How long its containers may take to stop, as a client or a plan has asked; absent: as long as the node gives them. */
   readonly stopGraceMs?: number
   readonly state: PodState
   readonly health: Health

@@ -13,6 +13,7 @@ import type { Workload } from '../model/workload.ts'
 import { unusedOn } from '../offers/reservations.ts'
 import type { ReconcileAction, StartAction } from '../reconcile/action.ts'
 import type { Budgets } from '../reconcile/budget.ts'
+import { standbyGraceOf } from '../regions/grace.ts'
 import { inGeneration } from '../replacement.ts'
 import type { State } from '../state/state.ts'
 import { podsOfNode, podsOfSlot, slotKey } from '../state/tables.ts'
@@ -72,7 +73,14 @@ export const preempt = (
     const victims = search.find(one.action, options.limit - stops.length)
     if (victims === null) continue
     const reason = `gave way to ${key}, which has priority ${priorityOf(state, workload)}`
-    for (const { id } of victims) stops.push({ type: 'stop', pod: id, reason, gaveWayTo: key })
+    for (const pod of victims)
+      stops.push({
+        type: 'stop',
+        pod: pod.id,
+        reason,
+        gaveWayTo: key,
+        ...standbyGraceOf(state, pod, workload),
+      })
     const ending = [...search.endingFor(key), ...victims].map(pod => slotKey(pod.workload, pod.slot))
     if (ending.length > 0)
       reasons.set(one, `it waits for the end of ${ending.sort(compareText).join(', ')}, of lower priority`)

@@ -27,8 +27,14 @@ export type ReconcileAction =
       /** It must not start yet, for this reason. */
       readonly waitsFor?: string
     }
-  /** `gaveWayTo`: as in the row of the pod. */
-  | { readonly type: 'stop'; readonly pod: PodId; readonly reason: string; readonly gaveWayTo?: string }
+  /** `gaveWayTo`, `stopGraceMs`: as in the row of the pod. */
+  | {
+      readonly type: 'stop'
+      readonly pod: PodId
+      readonly reason: string
+      readonly gaveWayTo?: string
+      readonly stopGraceMs?: number
+    }
   /** The pod's node is dead or has left, so no report of its end will come. */
   | { readonly type: 'lose'; readonly pod: PodId; readonly reason: string }
 

@@ -69,8 +69,14 @@ export type PlanChange =
       readonly type: 'start'
       readonly pod: Omit<Pod, 'createdIndex' | 'modifiedIndex' | 'resources' | 'volumes' | 'resumes'>
     }
-  /** `gaveWayTo`: as in the row of the pod. */
-  | { readonly type: 'stop'; readonly pod: PodId; readonly reason: string; readonly gaveWayTo?: string }
+  /** `gaveWayTo`, `stopGraceMs`: as in the row of the pod. */
+  | {
+      readonly type: 'stop'
+      readonly pod: PodId
+      readonly reason: string
+      readonly gaveWayTo?: string
+      readonly stopGraceMs?: number
+    }
   /** Needs: the pod's node is dead or left. */
   | { readonly type: 'lose'; readonly pod: PodId; readonly reason: string }
   /** Needs: nobody has used the workload since. */

@@ -6,6 +6,8 @@ const isBatch = (workload: string): boolean => workload.startsWith('cron')
 
 /** Always exits after two seconds. */
 export const CRASHING_IMAGE = 'registry/crashing:1'
+/** Ignores its stop signal, as the first process of many containers does. */
+export const STUBBORN_IMAGE = 'registry/stubborn:1'
 
 /** The share of starts that miss their image, and of those that miss their command. */
 const REFUSED_RATE = 0.04
@@ -26,6 +28,7 @@ export const drawBehaviors =
     const exit = { afterMs: own.between(100, 3_000), code: 0, outOfMemory: false }
     if (run.spec.image === CRASHING_IMAGE)
       return { ...steady, exit: { afterMs: 2_000, code: 1, outOfMemory: false } }
+    if (run.spec.image === STUBBORN_IMAGE) return { ...steady, stopMs: 60_000 }
     const { role } = run.spec
     const isToEnd = role === 'init' || (role === undefined && isBatch(run.key.podName))
     const healthy = isToEnd ? { ...steady, exit } : steady

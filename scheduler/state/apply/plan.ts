@@ -53,9 +53,18 @@ const startsInOrder = (changes: readonly PlanChange[]): readonly Start[] =>
     .filter(change => change.type === 'start')
     .sort((a, b) => comparePods({ ...a.pod, createdIndex: 0 }, { ...b.pod, createdIndex: 0 }))
 
-const stop = (tables: Tables, { pod: id, reason, gaveWayTo }: Stop, step: ApplyContext): void => {
+const stop = (
+  tables: Tables,
+  { pod: id, reason, gaveWayTo, stopGraceMs }: Stop,
+  step: ApplyContext,
+): void => {
   const pod = tables.pods.get(id)!
-  retirePod(tables, gaveWayTo === undefined ? pod : { ...pod, gaveWayTo }, { reason }, step)
+  retirePod(
+    tables,
+    gaveWayTo === undefined ? pod : { ...pod, gaveWayTo },
+    { reason, graceMs: stopGraceMs },
+    step,
+  )
 }
 
 const lose = (

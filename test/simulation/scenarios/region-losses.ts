@@ -1,9 +1,10 @@
 /**
- * Regions that are lost and return, 100 ms apart, while batch work uses the room that is kept for their pods. `region-losses.ts COUNT [SEED]`
- * tries that many, each with all checkers.
+ * Regions that are lost and return, 100 ms apart. Batch work uses the room that is kept for their pods, and clients write through all nodes.
+ * `region-losses.ts COUNT [SEED]` tries that many, each with all checkers.
  */
-import type { WorkloadSpec } from '../../../scheduler/index.ts'
+import type { Command, WorkloadSpec } from '../../../scheduler/index.ts'
 import { type Prng, prng } from '../../harness/prng.ts'
+import { STUBBORN_IMAGE } from '../behaviors.ts'
 import { Scenario } from '../scenario.ts'
 import type { Machine } from '../world/machine.ts'
 
@@ -13,6 +14,8 @@ export type RegionLoss = {
   readonly tookMs: number
   /** Pods of lower priority that had used the room. */
   readonly guests: number
+  /** Writes that were acknowledged. */
+  readonly writes: number
   readonly failed: string | null
 }
 
@@ -22,6 +25,8 @@ const ONE_WAY_MS = 100
 const FAIL_OVER_MS = 10_000
 /** Nodes that return are on probation first. */
 const RETURN_MS = 120_000
+/** Between two writes, on average. */
+const WRITE_MS = 500
 
 const regionOf = ({ position }: Machine): string => REGIONS[position % REGIONS.length]!
 
@@ -29,15 +34,16 @@ type Facts = Pick<WorkloadSpec, 'name' | 'kind' | 'count'> & {
   readonly regions: readonly string[]
   readonly standbyPercent?: number
   readonly priority?: number
+  readonly image?: string
 }
 
-const specOf = ({ regions, standbyPercent, ...facts }: Facts): WorkloadSpec => ({
+const specOf = ({ regions, standbyPercent, image = 'registry/web:1', ...facts }: Facts): WorkloadSpec => ({
   pod: {
     labels: {},
     containers: [
       {
         name: 'main',
-        image: 'registry/web:1',
+        image,
         command: [],
         env: {},
         ports: [],
@@ -45,7 +51,6 @@ const specOf = ({ regions, standbyPercent, ...facts }: Facts): WorkloadSpec => (
         health: null,
       },
     ],
-    stopGraceMs: 1_000,
   },
   place: {
     strategy: 'spread',
@@ -64,78 +69,105 @@ const countOn = (scenario: Scenario, machines: readonly Machine[], workload: str
   machines.flatMap(machine => scenario.running(machine)).filter(name => name.startsWith(`${workload}.`))
     .length
 
-const lose = ({ world }: Scenario, lost: readonly Machine[], dice: Prng): (() => void) => {
+/** The returned function brings them back. */
+const lose = (scenario: Scenario, lost: readonly Machine[], dice: Prng): (() => void) => {
+  const { world } = scenario
   if (dice.chance(0.5))
     return world.network.part({ group: new Set(lost.map(({ id }) => id)), isOneWay: false })
   for (const machine of lost) world.cutPower(machine)
   return () => {
-    for (const machine of lost) {
-      machine.hasPower = true
-      world.network.setPower(machine.id, true)
-      world.start(machine)
-    }
+    for (const machine of lost) scenario.revive(machine)
   }
 }
 
-export const loseRegion = async (seed: number): Promise<RegionLoss> => {
+/** The checkers learn of each acknowledgement. The returned function ends the writes. */
+const keepWriting = ({ world }: Scenario, dice: Prng): (() => void) => {
+  let cancel = (): void => undefined
+  const next = (number: number): void => {
+    const spec = {
+      type: 'stored',
+      kind: 'note',
+      name: `note-${number % 10}`,
+      labels: { n: `${number}` },
+    } as const
+    const atMs = dice.pick(world.machines).clock.wallMs()
+    void world.writeClient.write({ type: 'object/Put', atMs, spec, checkIndex: null })
+    cancel = world.timeline.plan(dice.between(1, 2 * WRITE_MS), () => next(number + 1))
+  }
+  next(1)
+  return () => cancel()
+}
+
+const play = async (seed: number): Promise<Omit<RegionLoss, 'seed' | 'failed'>> => {
   const dice = prng(seed, 'region losses')
   const [home, ...others] = dice.shuffle(REGIONS) as [string, ...string[]]
   const count = dice.between(2, 4)
   const standbyPercent = dice.pick([50, 100])
-  const result = { seed, tookMs: 0, guests: 0 }
-  try {
-    const scenario = await Scenario.start(6, [], {
-      seed,
-      labelsOf: machine => ({ region: regionOf(machine) }),
-      regionDelayMs: ONE_WAY_MS,
-    })
-    const { timeline, machines } = scenario.world
-    const run = (facts: Facts) =>
-      scenario.answer(
-        scenario.submit(dice.pick(machines), {
-          type: 'workload/Apply',
-          atMs: machines[0]!.clock.wallMs(),
-          spec: specOf(facts),
-          checkIndex: null,
-        }),
-      )
-    await run({ name: 'shop', kind: 'service', count, regions: [home, ...others], standbyPercent })
-    await run({ name: 'guest', kind: 'service', count: 40, regions: others, priority: -1 })
-    await run({ name: 'rival', kind: 'service', count: 40, regions: others })
-    await scenario.pass(15_000)
-    const lost = machines.filter(machine => regionOf(machine) === home)
-    const rest = machines.filter(machine => !lost.includes(machine))
-    const guests = countOn(scenario, rest, 'guest')
-    const heal = lose(scenario, lost, dice)
-    const sinceMs = timeline.nowMs()
-    const wanted = Math.ceil((count * standbyPercent) / 100)
-    await scenario.until(
-      `${wanted} pods of a lost region run elsewhere`,
-      () => countOn(scenario, rest, 'shop') >= wanted,
-      FAIL_OVER_MS,
-    )
-    const tookMs = timeline.nowMs() - sinceMs
-    const gaveWay = guests - countOn(scenario, rest, 'guest')
-    await scenario.pass(dice.between(0, 20_000))
-    heal()
-    await scenario.until(
-      'all pods are back in their region, and none runs twice',
-      () => countOn(scenario, lost, 'shop') === count && countOn(scenario, rest, 'shop') === 0,
-      RETURN_MS,
-    )
-    return { ...result, tookMs, guests: gaveWay, failed: null }
-  } catch (thrown) {
-    return { ...result, failed: String(thrown) }
+  const scenario = await Scenario.start(6, [], {
+    seed,
+    labelsOf: machine => ({ region: regionOf(machine) }),
+    regionDelayMs: ONE_WAY_MS,
+  })
+  const { timeline, machines, writeClient } = scenario.world
+  const nowMs = (): number => machines[0]!.clock.wallMs()
+  const write = async (command: Command): Promise<void> => {
+    const outcome = await scenario.answer(writeClient.write(command))
+    if (outcome?.ok !== true) throw new Error(`${command.type} has failed: ${JSON.stringify(outcome)}`)
   }
+  const run = (facts: Facts): Promise<void> =>
+    write({ type: 'workload/Apply', atMs: nowMs(), spec: specOf(facts), checkIndex: null })
+
+  await run({ name: 'shop', kind: 'service', count, regions: [home, ...others], standbyPercent })
+  await run({ name: 'rival', kind: 'service', count: 40, regions: others })
+  const image = dice.chance(0.5) ? { image: STUBBORN_IMAGE } : {}
+  await run({ name: 'guest', kind: 'batch', count: 40, regions: others, priority: -1, ...image })
+  const endWrites = keepWriting(scenario, dice.fork('writes'))
+  await scenario.pass(15_000)
+
+  const lost = machines.filter(machine => regionOf(machine) === home)
+  const rest = machines.filter(machine => !lost.includes(machine))
+  const guests = countOn(scenario, rest, 'guest')
+  const heal = lose(scenario, lost, dice)
+  const sinceMs = timeline.nowMs()
+  const wanted = Math.ceil((count * standbyPercent) / 100)
+  await scenario.until(
+    `${wanted} pods of a lost region run elsewhere`,
+    () => countOn(scenario, rest, 'shop') >= wanted,
+    FAIL_OVER_MS,
+  )
+  const tookMs = timeline.nowMs() - sinceMs
+  const gaveWay = guests - countOn(scenario, rest, 'guest')
+
+  await scenario.pass(dice.between(0, 20_000))
+  heal()
+  await scenario.until(
+    'all pods are back in their region, and none runs twice',
+    () => countOn(scenario, lost, 'shop') === count && countOn(scenario, rest, 'shop') === 0,
+    RETURN_MS,
+  )
+  endWrites()
+  await scenario.until('all writes are answered', () => writeClient.waitingCount === 0)
+  // The final checks wait for the end of batches.
+  await write({ type: 'workload/Remove', atMs: nowMs(), name: 'guest' })
+  await scenario.settled()
+  return { tookMs, guests: gaveWay, writes: writeClient.acknowledgedCount }
 }
+
+export const loseRegion = (seed: number): Promise<RegionLoss> =>
+  play(seed).then(
+    result => ({ seed, ...result, failed: null }),
+    thrown => ({ seed, tookMs: 0, guests: 0, writes: 0, failed: String(thrown) }),
+  )
 
 const main = async (count: number, firstSeed: number): Promise<void> => {
   let longestMs = 0
   for (let seed = firstSeed; seed < firstSeed + count; seed++) {
-    const { failed, tookMs, guests } = await loseRegion(seed)
+    const { failed, tookMs, guests, writes } = await loseRegion(seed)
     longestMs = Math.max(longestMs, tookMs)
     if (failed !== null) process.exitCode = 1
-    console.log(`seed ${seed}: ${failed ?? `${Math.round(tookMs)} ms, ${guests} guests gave way`}`)
+    console.log(
+      `seed ${seed}: ${failed ?? `${Math.round(tookMs)} ms, ${guests} guests gave way, ${writes} writes`}`,
+    )
   }
   console.log(`the longest fail-over took ${Math.round(longestMs)} ms`)
 }

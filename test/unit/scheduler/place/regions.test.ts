@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { explain } from '../../../../scheduler/index.ts'
-import { World } from '../fixtures.ts'
+import { spec, World } from '../fixtures.ts'
 
 const GIB = 2 ** 30
 const PLACE = { strategy: 'spread', constraints: [], spread: [], maxPerNode: null } as const
@@ -106,6 +106,30 @@ test('a batch of lower priority uses the room, and gives it back', () => {
   lose(world, 'eu')
   assert.equal(regionsOf(world), { us: 4 })
   assert.equal(regionsOf(world, 'batch'), {})
+})
+
+/** The times to end of the pods that gave way after the loss of eu; undefined: their own. */
+const gracesAfterLoss = (standby: object, pod: object = {}): readonly (number | undefined)[] => {
+  const batch = spec({ name: 'batch', kind: 'batch', priority: -1, count: 4 }, LARGE)
+  const world = twoRegions()
+    .apply({ place: { ...LIVES_IN_EU, ...standby }, count: 1 }, LARGE)
+    .settle()
+    .apply({ ...batch, place: { ...PLACE, regions: ['us'] }, pod: { ...batch.pod, ...pod } })
+    .settle()
+  return lose(world, 'eu')
+    .pods('batch')
+    .filter(({ gaveWayTo }) => gaveWayTo !== undefined)
+    .map(({ stopGraceMs }) => stopGraceMs)
+}
+
+test('a pod in stand-by room has two seconds to end, unless its own time is shorter', () => {
+  assert.equal(gracesAfterLoss({ standbyPercent: 100 }), [2_000])
+  assert.equal(gracesAfterLoss({ standbyPercent: 100 }, { stopGraceMs: 60_000 }), [2_000])
+  assert.equal(gracesAfterLoss({ standbyPercent: 100 }, { stopGraceMs: 500 }), [500])
+})
+
+test('a pod that gives way to a workload without stand-by room has its own time to end', () => {
+  assert.equal(gracesAfterLoss({}), [undefined])
 })
 
 test('a batch that must not run twice never gives way, so it gets no such room', () => {
