@@ -1,11 +1,12 @@
 /** Sees to it that programs of this machine are installed: Debian's packages, once, or a clear failure. */
 import { spawnSync } from 'node:child_process'
 import { accessSync, constants } from 'node:fs'
+import { resolve } from 'node:path'
 
 const FOLDERS = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin', '/sbin', '/bin']
 const INSTALL_DEADLINE_MS = 300_000
 
-/** Idempotent; does nothing when all programs are there. Throws when they cannot be had. */
+/** `programs`: names, or whole paths of programs or folders. Does nothing when all are there. Throws when they cannot be had. */
 export const installPackages = (programs: readonly string[], packages: readonly string[]): void => {
   if (missingOf(programs).length === 0) return
   run('apt-get', ['update', '-qq'])
@@ -16,7 +17,7 @@ export const installPackages = (programs: readonly string[], packages: readonly 
 }
 
 const missingOf = (programs: readonly string[]): readonly string[] =>
-  programs.filter(program => !FOLDERS.some(folder => isExecutable(`${folder}/${program}`)))
+  programs.filter(program => !FOLDERS.some(folder => isExecutable(resolve(folder, program))))
 
 const isExecutable = (path: string): boolean => {
   try {
