@@ -1,22 +1,25 @@
-// A framework of mesos-go that runs commands until enough of them have finished. Arguments: the master, and how many.
+// A framework of mesos-go that runs a command again and again until its input ends, and then waits for the last ends.
+// Arguments: the master, how many at a time, and the command.
 // Each status is a line: the task, and its state.
 package main
 
 import (
 	"context"
 	"fmt"
+	"io"
 	"os"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/gogo/protobuf/proto"
 	"github.com/mesos/mesos-go/api/v1/lib"
-	"github.com/mesos/mesos-go/api/v1/lib/resources"
 	"github.com/mesos/mesos-go/api/v1/lib/extras/scheduler/callrules"
 	"github.com/mesos/mesos-go/api/v1/lib/extras/scheduler/controller"
 	"github.com/mesos/mesos-go/api/v1/lib/extras/store"
 	"github.com/mesos/mesos-go/api/v1/lib/httpcli"
 	"github.com/mesos/mesos-go/api/v1/lib/httpcli/httpsched"
+	"github.com/mesos/mesos-go/api/v1/lib/resources"
 	"github.com/mesos/mesos-go/api/v1/lib/scheduler"
 	"github.com/mesos/mesos-go/api/v1/lib/scheduler/calls"
 	"github.com/mesos/mesos-go/api/v1/lib/scheduler/events"
@@ -26,9 +29,10 @@ import (
 func say(words ...interface{}) { fmt.Println(words...) }
 
 type framework struct {
-	caller  calls.Caller
-	missing int
-	count   int
+	caller calls.Caller
+	wanted int
+	count  int
+	isOver atomic.Bool
 	// Tasks without an end, and their agents.
 	open map[string]string
 	stop context.CancelFunc
@@ -43,9 +47,13 @@ func (f *framework) subscribed(ctx context.Context, _ *scheduler.Event) error {
 }
 
 func (f *framework) offers(ctx context.Context, event *scheduler.Event) error {
+	if f.isOver.Load() && len(f.open) == 0 {
+		f.stop()
+		return nil
+	}
 	for _, offer := range event.GetOffers().GetOffers() {
 		call := calls.Decline(offer.ID)
-		if len(f.open) < f.missing {
+		if !f.isOver.Load() && len(f.open) < f.wanted {
 			f.count++
 			id := "go-" + strconv.Itoa(f.count)
 			f.open[id] = offer.AgentID.Value
@@ -53,7 +61,7 @@ func (f *framework) offers(ctx context.Context, event *scheduler.Event) error {
 				Name:      id,
 				TaskID:    mesos.TaskID{Value: id},
 				AgentID:   offer.AgentID,
-				Command:   &mesos.CommandInfo{Value: proto.String("sleep 3")},
+				Command:   &mesos.CommandInfo{Value: proto.String(os.Args[3])},
 				Resources: mesos.Resources{resources.NewCPUs(0.1).Resource, resources.NewMemory(16).Resource},
 			})}.WithOffers(offer.ID))
 		}
@@ -70,26 +78,23 @@ func (f *framework) update(_ context.Context, event *scheduler.Event) error {
 	say(id, state)
 	switch state {
 	case mesos.TASK_STAGING, mesos.TASK_STARTING, mesos.TASK_RUNNING:
-		return nil
-	case mesos.TASK_FINISHED:
-		if _, isOpen := f.open[id]; isOpen {
-			f.missing--
-		}
-	}
-	delete(f.open, id)
-	if f.missing == 0 {
-		f.stop()
+	default:
+		delete(f.open, id)
 	}
 	return nil
 }
 
 func main() {
 	ctx, stop := context.WithCancel(context.Background())
-	missing, _ := strconv.Atoi(os.Args[2])
+	wanted, _ := strconv.Atoi(os.Args[2])
 	ids := store.NewInMemorySingleton()
 	client := httpcli.New(httpcli.Endpoint("http://" + os.Args[1] + "/api/v1/scheduler"))
 	caller := callrules.WithFrameworkID(store.GetIgnoreErrors(ids)).Caller(httpsched.NewCaller(client))
-	f := &framework{caller: caller, missing: missing, open: map[string]string{}, stop: stop}
+	f := &framework{caller: caller, wanted: wanted, open: map[string]string{}, stop: stop}
+	go func() {
+		io.Copy(io.Discard, os.Stdin)
+		f.isOver.Store(true)
+	}()
 	timeout := float64(60)
 	info := &mesos.FrameworkInfo{User: "root", Name: "commands-go", FailoverTimeout: &timeout}
 	handlers := events.Handlers{
@@ -103,7 +108,7 @@ func main() {
 		controller.WithRegistrationTokens(everySecond(ctx)),
 		controller.WithSubscriptionTerminated(func(err error) { say("disconnected:", err) }),
 	)
-	if f.missing > 0 {
+	if ctx.Err() == nil {
 		os.Exit(1)
 	}
 	if err := calls.CallNoData(context.Background(), caller, &scheduler.Call{Type: scheduler.Call_TEARDOWN}); err != nil {

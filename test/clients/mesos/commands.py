@@ -1,4 +1,5 @@
-"""A framework of pymesos that runs commands until enough of them have finished. Arguments: the master, and how many.
+"""A framework of pymesos that runs a command again and again until its input ends, and then waits for the last ends.
+Arguments: the master, how many at a time, and the command.
 Each status is a line: the task, and its state."""
 import sys
 import threading
@@ -13,10 +14,11 @@ def say(*words):
 
 
 class Commands(Scheduler):
-    def __init__(self, missing):
-        self.missing = missing
+    def __init__(self, wanted):
+        self.wanted = wanted
         self.count = 0
         self.open = {}
+        self.is_over = threading.Event()
         self.done = threading.Event()
 
     def registered(self, driver, framework_id, master_info):
@@ -28,7 +30,9 @@ class Commands(Scheduler):
 
     def resourceOffers(self, driver, offers):
         for offer in offers:
-            if len(self.open) >= self.missing:
+            if self.is_over.is_set() and not self.open:
+                self.done.set()
+            if self.is_over.is_set() or len(self.open) >= self.wanted:
                 driver.declineOffer([offer["id"]], {"refuse_seconds": 1})
                 continue
             self.count += 1
@@ -38,7 +42,7 @@ class Commands(Scheduler):
                 "name": task,
                 "task_id": {"value": task},
                 "agent_id": offer["agent_id"],
-                "command": {"value": "sleep 3"},
+                "command": {"value": sys.argv[3]},
                 "resources": [
                     {"name": "cpus", "type": "SCALAR", "scalar": {"value": 0.1}},
                     {"name": "mem", "type": "SCALAR", "scalar": {"value": 16}},
@@ -49,12 +53,8 @@ class Commands(Scheduler):
     def statusUpdate(self, driver, status):
         task, state = status["task_id"]["value"], status["state"]
         say(task, state)
-        if state in STILL_OPEN:
-            return
-        if self.open.pop(task, None) and state == "TASK_FINISHED":
-            self.missing -= 1
-        if self.missing == 0:
-            self.done.set()
+        if state not in STILL_OPEN:
+            self.open.pop(task, None)
 
 
 def main():
@@ -62,6 +62,8 @@ def main():
     framework = {"user": "root", "name": "commands-py", "failover_timeout": 60}
     driver = MesosSchedulerDriver(commands, framework, sys.argv[1])
     driver.start()
+    sys.stdin.read()
+    commands.is_over.set()
     while not commands.done.wait(0.2):
         if driver.aborted:
             sys.exit("the driver has ended")

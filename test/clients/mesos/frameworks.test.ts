@@ -1,6 +1,6 @@
 /** Frameworks of unmodified libraries, on three nodes that die. They look for a master on this machine, and send no token. */
 import { type ChildProcess, spawn } from 'node:child_process'
-import { mkdirSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -19,8 +19,8 @@ const MASTER = '127.0.0.1:5050'
 const SOON_MS = 60_000
 /** Of the example of mesos-framework. */
 const THEIR_ADDRESS = '172.17.11.101'
-/** Enough to outlast the death of two nodes. */
-const TASKS = '12'
+/** Of each of our frameworks, at a time. */
+const TASKS = '4'
 /** Of the example of mesos-go, whose tasks end at once. */
 const EXAMPLE_TASKS = 80
 
@@ -114,9 +114,12 @@ test('each task has one end, whichever node dies', async () => {
   const folder = import.meta.dirname
   const example = join(installMesosFramework(), 'examples', 'commandScheduler.js')
   const node = start(process.execPath, [join(folder, 'example.cjs'), example, THEIR_ADDRESS, '127.0.0.1'])
-  const python = start(installPymesos(), [join(folder, 'commands.py'), MASTER, TASKS])
+  // The first tasks run until all clients have listed them.
+  const listed = join(cluster.directory, 'listed')
+  const args = [MASTER, TASKS, `until [ -e ${listed} ]; do sleep 1; done; sleep 3`]
+  const python = start(installPymesos(), [join(folder, 'commands.py'), ...args])
   const library = buildMesosGo()
-  const go = start(library.commands, [MASTER, TASKS])
+  const go = start(library.commands, args)
   const all = [node, python, go]
   await Promise.all(all.map(program => has(program, /TASK_RUNNING/)))
 
@@ -128,9 +131,10 @@ test('each task has one end, whichever node dies', async () => {
     run(kubectl, ['-s', `http://${MASTER}`, 'get', 'pods', '-A'], { timeoutMs: SOON_MS }),
   ])
   for (const { stdout, stderr } of lists) {
-    assert.match(stdout, /py-\d+/, stderr)
-    assert.match(stdout, /go-\d+/, stderr)
+    assert.match(stdout, /py-\d+/, stdout + stderr)
+    assert.match(stdout, /go-\d+/, stdout + stderr)
   }
+  writeFileSync(listed, '')
 
   const first = await until('a leader', SOON_MS, leader)
   const mesosGo = await startExample(library, first)
@@ -145,7 +149,22 @@ test('each task has one end, whichever node dies', async () => {
   cluster.restart(first)
   await first.ready(AbortSignal.timeout(SOON_MS))
   const second = cluster.nodes.find(each => each !== first && !mesosGo.nodes.includes(each.name))
-  second?.kill()
+  second!.kill()
+  for (const program of [python, go]) {
+    const known = statesIn(program.output())
+    await until(
+      'a later task to finish',
+      SOON_MS,
+      () =>
+        [...statesIn(program.output())].some(
+          ([task, states]) => !known.has(task) && states.includes('TASK_FINISHED'),
+        )
+          ? true
+          : null,
+      program.output,
+    )
+    program.child.stdin!.end()
+  }
 
   await Promise.all([
     has(python, /all done/),
