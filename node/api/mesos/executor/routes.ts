@@ -12,12 +12,13 @@ import { readWhole } from '../messages/body.ts'
 import { ACCEPTED, contentTypeOf, readMessage, recordOf, writeMessage } from '../messages/messages.ts'
 import { isEndStatus } from '../scheduler/statuses.ts'
 import { untilCertain } from '../scheduler/uncertain.ts'
+import { ENDPOINT_PATH, ownEndpoint } from './endpoint.ts'
 import { executorEvents } from './events.ts'
 import { type ExecutorMessage, executorMessages, TO_EXECUTOR_PATH, TO_FRAMEWORK_PATH } from './messages.ts'
 import { type ExecutorRow, executorNamed, type Found, findExecutor, findTask, idOf, isLive } from './rows.ts'
 import { hasEnded } from './statuses.ts'
-import { ENDPOINT_PATH, ownEndpoint, putTask, resizeExecutor } from './tasks.ts'
 import { EXECUTOR_PATH, executorOfCaller } from './tokens.ts'
+import { putTask, resizeExecutor } from './writes.ts'
 
 const BODY_MIB_MAX = 4
 /** Of an idle stream, so that both ends know that the other one is there. */

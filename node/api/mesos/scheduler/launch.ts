@@ -110,19 +110,20 @@ export const createLauncher = (
   const isStarted = (framework: string, launch: Launch): boolean =>
     launch.some(task => starting.has(keyOf(framework, task))) || isKnown(framework, launch)
 
-  /** Asks again with the same request id, which the log takes once. A task that may run must not be refused. */
+  /** Asks again while the outcome is not known. A task that may run must not be refused. */
   const launchOnce = async (
     request: ApiRequest,
     session: Session,
     keeper: TaskKeeper,
     launch: Launch,
   ): Promise<readonly string[]> => {
-    for (;;)
+    for (let isRepeated = false; ; isRepeated = true)
       try {
         return await keeper.launch(request, session.info, launch)
       } catch (thrown) {
+        // An earlier attempt may have reached the log meanwhile.
+        if ((isRepeated || isUncertain(thrown)) && isKnown(idOf(session.info, 'id'), launch)) return []
         if (!isUncertain(thrown) || session.isOver) throw thrown
-        if (isKnown(String(mapOf(session.info.id).value), launch)) return []
         await pause(clock, RETRY_MS, request.signal)
       }
   }

@@ -1,83 +1,24 @@
 /** Executors of frameworks: what they are told, what they tell, and who may call in their name. */
 import { type ChildProcess, spawn } from 'node:child_process'
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { Dialect, DialectDeps } from '../../../../../node/api/dialect.ts'
-import { DIALECTS } from '../../../../../node/api/dialects.ts'
+import type { DialectDeps } from '../../../../../node/api/dialect.ts'
 import { type JsonMap, mapOf } from '../../../../../node/api/manifests/json.ts'
-import { executorMessages } from '../../../../../node/api/mesos/executor/messages.ts'
 import { executorRoutes } from '../../../../../node/api/mesos/executor/routes.ts'
 import { shutdownExecutor } from '../../../../../node/api/mesos/executor/scheduler-calls.ts'
 import { executorTasks } from '../../../../../node/api/mesos/executor/tasks.ts'
-import type { Task } from '../../../../../node/api/mesos/tasks/task.ts'
 import { createOperations } from '../../../../../node/api/operations/operations.ts'
-import { empty } from '../../../../../node/api/requests/reply.ts'
-import type { ApiRequest } from '../../../../../node/api/requests/request.ts'
 import { Failure } from '../../../../../node/errors.ts'
-import { closeAll, house } from '../../../../harness/api/house.ts'
+import { closeWorlds, EXECUTOR, FRAMEWORK, scalar, start, taskNamed } from './world.ts'
 
 const test = suite('executors')
 const children: ChildProcess[] = []
-const folders: string[] = []
 
 test.after.each(async () => {
   for (const child of children.splice(0)) child.kill('SIGKILL')
-  await closeAll()
-  for (const folder of folders.splice(0)) rmSync(folder, { recursive: true, force: true })
+  await closeWorlds()
 })
-
-const FRAMEWORK = { id: { value: 'fw-1' }, name: 'example', user: 'root' }
-const scalar = (name: string, value: number) => ({ name, type: 'SCALAR', scalar: { value } })
-const EXECUTOR = {
-  executor_id: { value: 'minimal' },
-  command: { value: 'run-tasks' },
-  resources: [scalar('cpus', 0.1), scalar('mem', 32)],
-}
-const taskNamed = (id: string, agent = 'peer-ash') => ({
-  name: id,
-  task_id: { value: id },
-  agent_id: { value: agent },
-  executor: EXECUTOR,
-  resources: [scalar('cpus', 1), scalar('mem', 100)],
-})
-
-const start = async (names: readonly string[] = ['ash']) => {
-  const folder = mkdtempSync(join(tmpdir(), 'tutti-executors-'))
-  folders.push(folder)
-  const seen: DialectDeps[] = []
-  /** Owns nothing, and shows what dialects get. */
-  const witness = (deps: DialectDeps): Dialect => {
-    seen.push(deps)
-    return { name: 'witness', owns: () => false, mount() {}, errorReply: () => empty(500) }
-  }
-  const { world, apis } = await house(
-    [...names],
-    name => {
-      const dataDirectory = join(folder, name)
-      mkdirSync(dataDirectory)
-      const node = { id: `peer-${name}`, name, version: '0.1.0', runtime: 'fake', startedAtMs: 0 } as const
-      return { node: { ...node, dataDirectory } }
-    },
-    [...DIALECTS, witness],
-  )
-  let count = 0
-  const request = (): ApiRequest =>
-    ({
-      caller: { role: 'admin', name: 'local', via: null, from: null, namespace: null, grants: [] },
-      requestId: `launch-${++count}`,
-      signal: new AbortController().signal,
-    }) as never
-  const [deps] = seen as [DialectDeps]
-  const keeper = executorTasks(deps)
-  const messages = executorMessages(deps)
-  const launch = (...tasks: readonly JsonMap[]) => keeper.launch(request(), FRAMEWORK, tasks)
-  const task = (id: string): Task => keeper.find(world.log.state, 'fw-1', id)!
-  return { world, apis, seen, deps, keeper, messages, request, launch, task }
-}
 
 /** The variables that the agent gives to the executor. */
 const environmentOf = async ({ gateway, vault }: DialectDeps, name = 'fw-1/minimal') => {
@@ -211,31 +152,6 @@ test('tasks reserve their resources in the pod that runs', async () => {
   assert.is(keeper.find(world.log.state, 'fw-1', 'large'), null)
   await keeper.acknowledge(request(), task('one'))
   assert.is(task('one').acknowledgedCount, 1)
-})
-
-test('another task starts in an executor whose node does not answer for a moment', async () => {
-  const { deps, launch, request, task } = await start(['ash', 'birch'])
-  await launch(taskNamed('one', 'peer-birch'))
-  const peers = { ...deps.peers, forward: () => Promise.reject(new Error('unreachable')) }
-  await executorTasks({ ...deps, peers }).launch(request(), FRAMEWORK, [taskNamed('two', 'peer-birch')])
-  assert.equal(task('two').statuses, [])
-})
-
-test('the tasks of one call ask their agent once', async () => {
-  const { deps, request } = await start(['ash', 'birch'])
-  let count = 0
-  const forward: typeof deps.peers.forward = (...call) => {
-    count++
-    return deps.peers.forward(...call)
-  }
-  const keeper = executorTasks({ ...deps, peers: { ...deps.peers, forward } })
-  const call = request()
-  await Promise.all(
-    ['one', 'two', 'three'].map(id =>
-      keeper.launch({ ...call, requestId: id }, FRAMEWORK, [taskNamed(id, 'peer-birch')]),
-    ),
-  )
-  assert.is(count, 1)
 })
 
 test('a status waits for the next leader', async () => {

@@ -9,6 +9,7 @@ import { Operations } from '../../../../../node/api/mesos/scheduler/operations.t
 import type { Session } from '../../../../../node/api/mesos/scheduler/session.ts'
 import type { TaskKeeper } from '../../../../../node/api/mesos/tasks/task.ts'
 import { together } from '../../../../../node/api/operations/operation.ts'
+import { systemClock } from '../../../../../node/clock.ts'
 import { Failure } from '../../../../../node/errors.ts'
 import { type NodeId, type Offer, OfferBook } from '../../../../../scheduler/index.ts'
 import { operatorWorld } from '../operator/world.ts'
@@ -144,7 +145,8 @@ const launchBy = async (
   const { deps, request } = await operatorWorld()
   const session = { info: {}, isOver: false, send } as unknown as Session
   const offers = { take: () => [OFFER], accept: () => () => undefined, refuse: () => undefined, ...book }
-  const own = { ...deps, offers: offers as unknown as OfferBook }
+  const clock = { ...deps.clock, after: (_ms: number, act: () => void) => systemClock().after(0, act) }
+  const own = { ...deps, clock, offers: offers as unknown as OfferBook }
   const all = { takes: () => true, find: () => null, launch: async () => [], ...keeper }
   const launch = createLauncher(own, [all as unknown as TaskKeeper], new Operations(own))
   const operations = [{ type: 'LAUNCH', launch: { task_infos } }]
@@ -190,6 +192,22 @@ test('a task for an agent that does not answer is lost, not wrong', async () => 
     statuses.map(({ state, reason }) => [state, reason]),
     [['TASK_LOST', 'REASON_AGENT_DISCONNECTED']],
   )
+})
+
+test('a task whose first attempt reaches the log late is not refused', async () => {
+  const events: JsonMap[] = []
+  let attempts = 0
+  const keeper = {
+    find: () => (attempts > 1 ? {} : null),
+    async launch() {
+      throw ++attempts === 1
+        ? new Failure('E_TIMEOUT', 'no answer')
+        : new Failure('E_CONFLICT', 'it exists already')
+    },
+  }
+  const launch = await launchBy(keeper, {}, event => events.push(event))
+  await launch()
+  assert.equal([attempts, events], [2, []])
 })
 
 test.run()

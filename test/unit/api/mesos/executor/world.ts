@@ -1,0 +1,69 @@
+/** Nodes with the real API, on which tasks of a framework start in its executor. */
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { Dialect, DialectDeps } from '../../../../../node/api/dialect.ts'
+import { DIALECTS } from '../../../../../node/api/dialects.ts'
+import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
+import { executorMessages } from '../../../../../node/api/mesos/executor/messages.ts'
+import { executorTasks } from '../../../../../node/api/mesos/executor/tasks.ts'
+import type { Task } from '../../../../../node/api/mesos/tasks/task.ts'
+import { empty } from '../../../../../node/api/requests/reply.ts'
+import type { ApiRequest } from '../../../../../node/api/requests/request.ts'
+import { closeAll, house } from '../../../../harness/api/house.ts'
+
+const folders: string[] = []
+
+export const closeWorlds = async (): Promise<void> => {
+  await closeAll()
+  for (const folder of folders.splice(0)) rmSync(folder, { recursive: true, force: true })
+}
+
+export const FRAMEWORK = { id: { value: 'fw-1' }, name: 'example', user: 'root' }
+export const scalar = (name: string, value: number) => ({ name, type: 'SCALAR', scalar: { value } })
+export const EXECUTOR = {
+  executor_id: { value: 'minimal' },
+  command: { value: 'run-tasks' },
+  resources: [scalar('cpus', 0.1), scalar('mem', 32)],
+}
+export const taskNamed = (id: string, agent = 'peer-ash') => ({
+  name: id,
+  task_id: { value: id },
+  agent_id: { value: agent },
+  executor: EXECUTOR,
+  resources: [scalar('cpus', 1), scalar('mem', 100)],
+})
+
+export const start = async (names: readonly string[] = ['ash']) => {
+  const folder = mkdtempSync(join(tmpdir(), 'tutti-executors-'))
+  folders.push(folder)
+  const seen: DialectDeps[] = []
+  /** Owns nothing, and shows what dialects get. */
+  const witness = (deps: DialectDeps): Dialect => {
+    seen.push(deps)
+    return { name: 'witness', owns: () => false, mount() {}, errorReply: () => empty(500) }
+  }
+  const { world, apis } = await house(
+    [...names],
+    name => {
+      const dataDirectory = join(folder, name)
+      mkdirSync(dataDirectory)
+      const node = { id: `peer-${name}`, name, version: '0.1.0', runtime: 'fake', startedAtMs: 0 } as const
+      return { node: { ...node, dataDirectory } }
+    },
+    [...DIALECTS, witness],
+  )
+  let count = 0
+  const request = (): ApiRequest =>
+    ({
+      caller: { role: 'admin', name: 'local', via: null, from: null, namespace: null, grants: [] },
+      requestId: `launch-${++count}`,
+      signal: new AbortController().signal,
+    }) as never
+  const [deps] = seen as [DialectDeps]
+  const keeper = executorTasks(deps)
+  const messages = executorMessages(deps)
+  const launch = (...tasks: readonly JsonMap[]) => keeper.launch(request(), FRAMEWORK, tasks)
+  const task = (id: string): Task => keeper.find(world.log.state, 'fw-1', id)!
+  return { world, apis, seen, deps, keeper, messages, request, launch, task }
+}
