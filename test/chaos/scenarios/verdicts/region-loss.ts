@@ -16,13 +16,16 @@ const ONE_WAY_MS = 100
 const FAIL_OVER_MS = 10_000
 /** Nodes that return are on probation first. */
 const RETURN_MS = 120_000
+/** Each look starts a program on each host. */
+const LOOK_MS = 500
 const PORT = 8080
 const PODS = 2
 
 const regionOf = ({ number }: Pick<Host, 'number'>): string => REGIONS[number % REGIONS.length]!
 
-const SERVER =
-  "require('node:http').createServer((_, reply) => reply.end(process.env.TUTTI_NODE_NAME ?? '')).listen(process.env.PORT)"
+const SERVER = "require('node:http').createServer((_, reply) => reply.end()).listen(process.env.PORT)"
+const BATCH = 'sleep 100000'
+const BATCH_PODS = 4
 
 const manifestOf = (home: string, others: readonly string[], cpu: number): string =>
   [
@@ -44,10 +47,11 @@ const manifestOf = (home: string, others: readonly string[], cpu: number): strin
     {
       name: 'render',
       kind: 'batch',
-      count: 4,
+      count: BATCH_PODS,
       priority: -1,
       place: { regions: others },
-      pod: { containers: [{ command: ['sleep', '100000'], resources: { cpu } }] },
+      // It ignores its stop signal.
+      pod: { containers: [{ command: ['sh', '-c', `trap '' TERM; exec ${BATCH}`], resources: { cpu } }] },
     },
   ]
     .map(document => JSON.stringify(document))
@@ -79,10 +83,13 @@ export const regionLoss = async ({ isLong }: { readonly isLong: boolean }): Prom
   }
 }
 
-const runningOn = async (cluster: LabCluster, workload: string, witness: Host): Promise<readonly string[]> =>
-  (await cluster.pods(witness)).flatMap(({ name, node, state }) =>
-    state === 'running' && name.startsWith(`${workload}.`) ? [node ?? ''] : [],
-  )
+/** Processes that really run there, whatever the cluster believes. */
+const countOn = (hosts: readonly Host[], command: string): number =>
+  hosts
+    .flatMap(host => host.inside(['ps', '-eww', '-o', 'args=']).split('\n'))
+    .filter(line => line === command).length
+
+const shopsOn = (hosts: readonly Host[]): number => countOn(hosts, `${process.execPath} -e ${SERVER}`)
 
 /** A service port is open on every node. Null: no answer in time. */
 const ask = (host: Host): Promise<string | null> =>
@@ -106,39 +113,43 @@ const lose = async (cluster: LabCluster, distance: Distance, isLeading: boolean)
   const witness = rest[0]!
   const namesOf = (some: readonly Host[]): readonly string[] => some.map(({ name }) => name)
   const [{ cpuMillis = 0 } = {}] = (await cluster.nodes(witness)).map(({ capacity }) => capacity)
+  await until(
+    'earlier batches to end',
+    60_000,
+    () => (countOn(hosts, BATCH) === 0 ? true : null),
+    undefined,
+    LOOK_MS,
+  )
   const applied = await witness.tutti(['apply', '-f', '-'], {
     input: manifestOf(home, others, cpuMillis / 1_000),
   })
   assert.is(applied.code, 0, applied.stderr)
-  await until('the shop to run at home, and batches elsewhere', 60_000, async () => {
-    const shop = await runningOn(cluster, 'shop', witness)
-    const render = await runningOn(cluster, 'render', witness)
-    return shop.length === PODS && shop.every(node => namesOf(lost).includes(node)) && render.length === 4
+  const isAtHome = async (): Promise<true | null> =>
+    shopsOn(lost) === PODS &&
+    shopsOn(rest) === 0 &&
+    countOn(hosts, BATCH) === BATCH_PODS &&
+    (await ask(witness)) !== null
       ? true
       : null
-  })
+  await until('the shop to run at home, and batches elsewhere', 60_000, isAtHome, undefined, LOOK_MS)
 
   await distance.cut(home)
   const sinceMs = performance.now()
   await until('an answer from another region', FAIL_OVER_MS, async () => {
-    const shop = await runningOn(cluster, 'shop', witness)
-    return shop.some(node => namesOf(rest).includes(node)) && (await ask(witness)) !== null ? true : null
+    const isServed = (await cluster.pods(witness)).some(
+      ({ name, node, state }) =>
+        name.startsWith('shop.') && state === 'running' && namesOf(rest).includes(node ?? ''),
+    )
+    return isServed ? ask(witness) : null
   })
   console.log(`  answered from another region after ${text(performance.now() - sinceMs)}`)
-  await until('all pods of the shop to run elsewhere', FAIL_OVER_MS, async () => {
-    const shop = (await runningOn(cluster, 'shop', witness)).filter(node => namesOf(rest).includes(node))
-    return shop.length === PODS ? true : null
-  })
-  assert.is((await runningOn(cluster, 'render', witness)).length, 4 - PODS)
+  await until('all pods of the shop to run elsewhere', FAIL_OVER_MS, () =>
+    shopsOn(rest) === PODS ? true : null,
+  )
+  assert.is(countOn(rest, BATCH), BATCH_PODS - PODS)
 
   await distance.heal(home)
-  await until('the shop to be back in its region, once', RETURN_MS, async () => {
-    const shop = await runningOn(cluster, 'shop', witness)
-    const render = await runningOn(cluster, 'render', witness)
-    return shop.length === PODS && shop.every(node => namesOf(lost).includes(node)) && render.length === 4
-      ? true
-      : null
-  })
+  await until('the shop to be back in its region, once', RETURN_MS, isAtHome, undefined, LOOK_MS)
   const removed = await witness.tutti(['rm', 'shop', 'render'])
   assert.is(removed.code, 0, removed.stderr)
 }
