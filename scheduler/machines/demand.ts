@@ -10,6 +10,7 @@ import type { WorkloadSpec } from '../model/workload.ts'
 import { place } from '../place/place.ts'
 import type { StartAction } from '../reconcile/action.ts'
 import { startsOf } from '../reconcile/reconcile.ts'
+import { regionOf } from '../regions/region.ts'
 import { withinLimits } from '../share/starts.ts'
 import type { State } from '../state/state.ts'
 import { podsOfNode, slotKey } from '../state/tables.ts'
@@ -64,14 +65,26 @@ const waitingStarts = (state: State, nowMs: number): readonly StartAction[] => {
 const mustMove = ({ pods, nodes }: State, replaced: PodId | undefined): boolean =>
   replaced === undefined || nodes.get(pods.get(replaced)!.node)?.schedulable === false
 
-/** The first that may take its pods; null: any may. */
-const regionOf = ({ place: { constraints, regions } }: WorkloadSpec): string | null =>
-  regions?.[0] ??
-  constraints.find(
-    ({ attribute, operator, hard, negated }) =>
-      attribute === 'region' && hard && !negated && (operator === '==' || operator === 'in'),
-  )?.values[0] ??
-  null
+/** Those whose nodes are all dead. Most likely no machine can start there. */
+const lostRegions = ({ nodes }: State): ReadonlySet<string | null> => {
+  const members = [...nodes.values()].filter(({ state }) => state !== 'left')
+  const lost = [...Map.groupBy(members, regionOf)].filter(([, own]) =>
+    own.every(({ state }) => state === 'dead'),
+  )
+  return new Set(lost.map(([region]) => region))
+}
+
+/** The first that may take its pods, and is not lost unless all are. Null: any may. */
+const wantedRegionOf = ({ place }: WorkloadSpec, lost: ReadonlySet<string | null>): string | null => {
+  const regions =
+    place.regions ??
+    place.constraints.find(
+      ({ attribute, operator, hard, negated }) =>
+        attribute === 'region' && hard && !negated && (operator === '==' || operator === 'in'),
+    )?.values ??
+    []
+  return regions.find(region => !lost.has(region)) ?? regions[0] ?? null
+}
 
 const common = (all: readonly Labels[]): Labels =>
   Object.fromEntries(
@@ -131,13 +144,16 @@ export const demandOf = (
   if (usual === null) return null
   const free = packed(withoutSpareWork(state), new Set(starts.map(({ workload }) => workload)))
   const options = { seed: 0, nowMs, rankedRowsMax: 0 }
-  const waiting = place(withMachines(free, usual, expected), starts, options).unplaced
+  const lost = lostRegions(state)
+  const likely = expected.filter(({ region }) => region === undefined || !lost.has(region))
+  const waiting = place(withMachines(free, usual, likely), starts, options).unplaced
   const byRegion = Map.groupBy(
     waiting.map(({ action }) => action),
-    ({ workload }) => regionOf(state.workloads.get(workload)!.spec),
+    ({ workload }) => wantedRegionOf(state.workloads.get(workload)!.spec, lost),
   )
   for (const [region, own] of byRegion) {
-    if (hasUnused(free, region)) continue
+    const isAskedFor = region !== null && lost.has(region) && expected.some(one => one.region === region)
+    if (isAskedFor || hasUnused(free, region)) continue
     const count = Math.min(MACHINES_MAX, Math.max(1, countMax))
     const more = region === null ? { count } : { count, region }
     const { placed } = place(withMachines(free, usual, [more]), own, options)

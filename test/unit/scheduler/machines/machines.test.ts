@@ -171,6 +171,36 @@ test('a workload with several regions gets machines in the first one', () => {
   )
 })
 
+test('while a region is lost, its pods get machines in the next one, also if some were to come there', () => {
+  const world = new MachineWorld().begin().join('doug', { labels: { region: 'eu' } })
+  const place = { strategy: 'spread', constraints: [], spread: [], maxPerNode: null } as const
+  world
+    .apply({ count: 4, place: { ...place, regions: ['eu', 'us'] } }, CPU)
+    .settle()
+    .check()
+  world.verdict('doug', 'dead').settle().check()
+  assert.equal(
+    world.calls.map(({ region, count }) => [region, count]),
+    [
+      ['eu', 1],
+      ['us', 2],
+    ],
+  )
+})
+
+test('pods that can only run in a lost region ask for machines there once', () => {
+  const world = new MachineWorld().begin().join('doug', { labels: { region: 'eu' } })
+  const place = {
+    strategy: 'spread',
+    constraints: [],
+    spread: [],
+    maxPerNode: null,
+    regions: ['eu'],
+  } as const
+  world.apply({ count: 2, place }, CPU).settle().verdict('doug', 'dead').settle().pass(60_000)
+  assert.equal(world.actions, ['add 1'])
+})
+
 test('a machine that came and does not help is not followed by others', () => {
   const world = new MachineWorld().begin()
   world.apply({ count: 7 }, CPU).settle().check()
