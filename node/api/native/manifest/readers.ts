@@ -139,7 +139,7 @@ export const percent = (most = Number.POSITIVE_INFINITY) =>
   read<number>(value => {
     const number = typeof value === 'string' ? Number(value.trim().replace(/\s?%$/, '')) : value
     const isShare = typeof number === 'number' && Number.isInteger(number) && number > 0 && number <= most
-    return isShare
-      ? { ok: true, value: number }
-      : { ok: false, message: `must be a share such as 70%, got ${shown(value)}` }
+    if (isShare) return { ok: true, value: number }
+    const limit = Number.isFinite(most) ? `, at most ${most}%` : ''
+    return { ok: false, message: `must be a share such as 70%${limit}, got ${shown(value)}` }
   })
