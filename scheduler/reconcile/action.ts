@@ -1,6 +1,7 @@
 /** The actions that reconcile wants. Placement then finds nodes for the starts. */
 import type { NodeId } from '../model/node.ts'
 import type { PodId } from '../model/pod.ts'
+import type { PlanChange } from '../state/commands.ts'
 
 export type ReconcileAction =
   | {
@@ -27,14 +28,7 @@ export type ReconcileAction =
       /** It must not start yet, for this reason. */
       readonly waitsFor?: string
     }
-  /** `gaveWayTo`, `stopGraceMs`: as in the row of the pod. */
-  | {
-      readonly type: 'stop'
-      readonly pod: PodId
-      readonly reason: string
-      readonly gaveWayTo?: string
-      readonly stopGraceMs?: number
-    }
+  | Extract<PlanChange, { type: 'stop' }>
   /** The pod's node is dead or has left, so no report of its end will come. */
   | { readonly type: 'lose'; readonly pod: PodId; readonly reason: string }
 
