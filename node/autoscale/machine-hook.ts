@@ -44,11 +44,10 @@ const codeOf = (thrown: unknown): string =>
 const run = (program: string, input: string): Promise<void> =>
   new Promise((resolve, reject) => {
     const { PATH = '', HOME = '' } = process.env
-    const child = spawn(program, [], {
-      stdio: ['pipe', 'inherit', 'inherit'],
-      env: { PATH, HOME },
-      timeout: ANSWER_MS_MAX,
-    })
+    const child = spawn(program, [], { stdio: ['pipe', 'inherit', 'inherit'], env: { PATH, HOME } })
+    // The `timeout` option of `spawn` leaks its timer when the program does not start.
+    const timer = setTimeout(() => child.kill(), ANSWER_MS_MAX)
+    for (const event of ['error', 'exit']) child.on(event, () => clearTimeout(timer))
     child.on('error', thrown => reject(new Error(`the command does not start: ${codeOf(thrown)}`)))
     child.on('exit', (code, signal) =>
       code === 0

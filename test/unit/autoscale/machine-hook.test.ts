@@ -70,4 +70,11 @@ test('a command refuses by its exit code, also when it does not read its input',
   assert.match(await refusal({ type: 'command', program: join(folder, 'none') }), /does not start: ENOENT/)
 })
 
+test('a command that does not start leaves no timer behind', async () => {
+  const countTimers = (): number => process.getActiveResourcesInfo().filter(kind => kind === 'Timeout').length
+  const before = countTimers()
+  await refusal({ type: 'command', program: join(folder, 'none') })
+  assert.ok(countTimers() <= before, 'no timer keeps the process alive')
+})
+
 test.run()
