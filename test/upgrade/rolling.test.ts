@@ -2,6 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../cli/demo/demo-node.ts'
+import type { PodView } from '../../node/api/native/schema.ts'
 import { PROTOCOL } from '../../scheduler/index.ts'
 import { until } from '../harness/run-command.ts'
 import { Ledger } from './ledger.ts'
@@ -30,6 +31,23 @@ const allSpeakPresent = (cluster: MixedCluster, node: DemoNode): Promise<true> =
   )
 }
 
+/**
+ * The scheduler rebalances: when a drained node is activated, its pod moves back. Three running pods can be seen before that move has
+ * begun, so only one pod on each node shows that no move is due.
+ */
+const balancedPods = (cluster: MixedCluster): Promise<readonly PodView[]> => {
+  let pods: readonly PodView[] = []
+  return until(
+    'one pod on each node',
+    60_000,
+    async () => {
+      pods = await cluster.runningPods('web', 3)
+      return new Set(pods.map(({ node }) => node)).size === 3 ? pods : null
+    },
+    () => processesOf(pods).join(', '),
+  )
+}
+
 test('three nodes are upgraded under load, and one goes back in between', async ({ cluster }) => {
   await cluster.found(['released', 'released', 'released'])
   const leader = await cluster.leader()
@@ -53,12 +71,12 @@ test('three nodes are upgraded under load, and one goes back in between', async 
   for (const step of steps) {
     const { node, version } = step
     const by = { version: cluster.versionOf(leader), node: leader }
-    const elsewhere = (await cluster.runningPods('web', 3)).filter(pod => pod.node !== node.name)
+    const elsewhere = (await balancedPods(cluster)).filter(pod => pod.node !== node.name)
     if ('isDrained' in step) await cluster.tutti(by, ['drain', node.name])
     await cluster.replace(node, version)
     if ('isDrained' in step) await cluster.tutti(by, ['activate', node.name])
     await ledger.progress()
-    const after = processesOf(await cluster.runningPods('web', 3))
+    const after = processesOf(await balancedPods(cluster))
     for (const pod of processesOf(elsewhere)) assert.ok(after.includes(pod), `${pod}, as before`)
   }
   await ledger.close()
@@ -69,7 +87,7 @@ test('three nodes are upgraded under load, and one goes back in between', async 
   const input =
     'name: web\npod: { containers: [{ command: sleep 2000 }] }\nupdate: { parallelism: 3, minReady: 100ms }\n'
   await cluster.tutti(by, ['apply', '-f', '-'], { input })
-  const pods = processesOf(await cluster.runningPods('web', 3))
+  const pods = processesOf(await balancedPods(cluster))
   await cluster.replace(second, 'present')
   assert.equal(processesOf(await cluster.runningPods('web', 3)), pods, 'a restart keeps all pods from now on')
   await cluster.tutti(by, ['rollback', '--detach', 'web'])
