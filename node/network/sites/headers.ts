@@ -52,11 +52,18 @@ const NOTHING: ReadonlySet<string> = new Set()
 export const requestHeaders = (from: readonly string[], { address, host, scheme, prefix }: Origin): Flat => {
   const ofConnection = namedIn(from, 'connection')
   const to: Flat = ['host', host]
+  let cookieAt: number | null = null
   for (let at = 0; at < from.length; at += 2) {
     const name = from[at]!.toLowerCase()
     if (name === 'host' || name === 'expect' || name.startsWith(':')) continue
     if (OF_CONNECTION.has(name) || OF_PROXY.has(name) || ofConnection.has(name)) continue
+    // HTTP/2 clients split the cookies over several fields, and HTTP/1.1 servers expect one (RFC 9113, section 8.2.3).
+    if (name === 'cookie' && cookieAt !== null) {
+      to[cookieAt] += `; ${from[at + 1]}`
+      continue
+    }
     to.push(from[at]!, from[at + 1]!)
+    if (name === 'cookie') cookieAt = to.length - 1
   }
   to.push(
     'x-forwarded-for',

@@ -243,6 +243,14 @@ test('headers that nobody may say twice harm only their own request', async () =
   assert.is((await world.ask({ host: 'example.com' })).status, 308)
 })
 
+test('cookies that HTTP/2 splits reach the pod as one line', async () => {
+  await world.start(certificatesFor('example.com'))
+  const cookies = ['theme=dark', 'session=a,b; lang=de', 'csrf=1']
+  assert.equal(await world.cookieLinesFor('example.com', cookies), [
+    'theme=dark; session=a,b; lang=de; csrf=1',
+  ])
+})
+
 test('many requests share one connection of HTTP/2', async () => {
   await world.start(certificatesFor('example.com'))
   const app = await world.app('app')

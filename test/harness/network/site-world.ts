@@ -6,7 +6,9 @@ import {
   type Server,
   type ServerResponse,
 } from 'node:http'
+import { connect as connectHttp2 } from 'node:http2'
 import { request as secureRequest } from 'node:https'
+import { text as readText } from 'node:stream/consumers'
 import { createSecureContext } from 'node:tls'
 import { issue } from '../../../node/authority/authority.ts'
 import { generateCluster } from '../../../node/generate-cluster.ts'
@@ -142,6 +144,23 @@ export class SiteWorld {
       sent.on('error', reject)
       sent.end(body)
     })
+  }
+
+  /** The `Cookie` lines that an application gets when an HTTP/2 client sends each cookie as a field of its own, as browsers do. */
+  async cookieLinesFor(host: string, cookies: readonly string[]): Promise<readonly string[]> {
+    const app = await this.app('app', ({ headersDistinct }, response) => {
+      response.end(JSON.stringify(headersDistinct.cookie ?? []))
+    })
+    await this.serve([site(host)], { web: [app.port] })
+    const session = connectHttp2(`https://127.0.0.1:${this.ports.https}`, {
+      servername: host,
+      rejectUnauthorized: false,
+    })
+    try {
+      return JSON.parse(await readText(session.request({ ':authority': host, cookie: [...cookies] })))
+    } finally {
+      session.destroy()
+    }
   }
 
   /** What the application was asked. */
