@@ -12,13 +12,14 @@ import { invalid, notFound } from '../../../errors.ts'
 import { listed } from '../../requests/names.ts'
 import type { Caller } from '../../requests/request.ts'
 import { type Container, containersOf, unstartedOf } from './containers.ts'
+import { resolveNameAlias } from './name-alias.ts'
 import { isPlain } from './plain.ts'
 
 type Bound = Pick<Caller, 'namespace'>
 
 /** Throws E_NOT_FOUND, also for what is in another namespace than the caller's. */
 export const findContainer = (state: State, text: string, caller: Bound): Container => {
-  const name = wholeName(text.replace(/^\//, ''), caller)
+  const name = wholeName(resolveNameAlias(text.replace(/^\//, '')), caller)
   const isOwn = ({ workload }: Pod): boolean =>
     caller.namespace === null || namespaceOf(workload) === caller.namespace
   const workload = state.workloads.get(name)

@@ -21,6 +21,7 @@ import { withEngineFacts, withSizes } from './engine-facts.ts'
 import { CONTAINER_FILTERS } from './filters.ts'
 import { findContainer } from './find.ts'
 import { namesByLinks } from './links.ts'
+import { hidesNamesWithSlash, withNameAlias } from './name-alias.ts'
 import { isShownByDefault, stateOf } from './state.ts'
 import { inspectionOf } from './view-inspect.ts'
 import { type ContainerSummary, summaryOf } from './view-list.ts'
@@ -34,8 +35,11 @@ export const containerRoutes = (deps: DockerDeps): readonly Route[] => {
   const logsReply = createLogsReply(deps)
   return [
     route('GET', '/containers/json', viewer, async request => {
-      const rows = listed(gateway.state(), request, clock.wallMs())
-      return json(boolOf(request, 'size') ? await withSizes(deps, request, rows) : rows.map(([, row]) => row))
+      const found = listed(gateway.state(), request, clock.wallMs())
+      const rows = boolOf(request, 'size')
+        ? await withSizes(deps, request, found)
+        : found.map(([, row]) => row)
+      return json(hidesNamesWithSlash(request.headers['user-agent']) ? rows.map(withNameAlias) : rows)
     }),
     route('GET', '/containers/:name/json', viewer, async (request, { name = '' }) => {
       const state = gateway.state()
