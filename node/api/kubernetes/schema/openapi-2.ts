@@ -125,7 +125,7 @@ const extensions = (field: number, fields: JsonMap): readonly Uint8Array[] =>
     .map(([name, value]) => message(field, text(1, name), any(2, value)))
 
 const schemaFields = (schema: JsonMap): readonly Uint8Array[] => {
-  const { $ref, format, description, default: fallback, required, additionalProperties, type } = schema
+  const { $ref, format, default: fallback, required, additionalProperties, type } = schema
   const { items, properties, enum: values = [] } = schema
   const parts = Object.entries(mapOf(properties)).map(([name, part]) =>
     message(1, text(1, name), message(2, ...schemaFields(part as JsonMap))),
@@ -133,7 +133,6 @@ const schemaFields = (schema: JsonMap): readonly Uint8Array[] => {
   return [
     ...texts(1, $ref),
     ...texts(2, format),
-    ...texts(4, description),
     ...(fallback === undefined ? [] : [any(5, fallback)]),
     ...texts(19, required),
     ...(values as readonly Json[]).map(value => any(20, value)),

@@ -1,7 +1,7 @@
 /**
  * Makes `definitions.jsonl.br` from the OpenAPI documents of a kube-apiserver, which name the values of more fields than those in the sources
  * of Kubernetes. Its argument is a folder with the answers to `/openapi/v3/api/v1` as `api_v1.json`, `/openapi/v3/apis/apps/v1` as
- * `apis_apps_v1.json`, and so on. Kinds in alpha and beta versions are left out.
+ * `apis_apps_v1.json`, and so on. Kinds in alpha and beta versions are left out, and so are all description texts.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -10,16 +10,35 @@ import { brotliCompressSync, constants } from 'node:zlib'
 const OUTPUT = new URL('definitions.jsonl.br', import.meta.url)
 const STABLE = /_v\d+\.json$/
 
+type Schema = {
+  readonly description?: string
+  readonly properties?: Readonly<Record<string, Schema>>
+  readonly items?: Schema
+  readonly additionalProperties?: Schema
+}
+
+/** A key of `properties` is the name of a field, so a field called `description` stays. */
+const withoutDescriptions = ({ description: _, ...schema }: Schema): Schema => {
+  const { properties, items, additionalProperties } = schema
+  const fields = Object.entries(properties ?? {}).map(([name, field]) => [name, withoutDescriptions(field)])
+  return {
+    ...schema,
+    ...(properties && { properties: Object.fromEntries(fields) }),
+    ...(items && { items: withoutDescriptions(items) }),
+    ...(additionalProperties && { additionalProperties: withoutDescriptions(additionalProperties) }),
+  }
+}
+
 const folder = process.argv[2]
 if (folder === undefined) throw new Error('name the folder with the documents')
 
 const definitions = new Map<string, string>()
 for (const file of readdirSync(folder).filter(name => STABLE.test(name))) {
   const { components } = JSON.parse(readFileSync(join(folder, file), 'utf8')) as {
-    components?: { schemas?: Record<string, unknown> }
+    components?: { schemas?: Record<string, Schema> }
   }
   for (const [name, schema] of Object.entries(components?.schemas ?? {}))
-    definitions.set(name, JSON.stringify(schema))
+    definitions.set(name, JSON.stringify(withoutDescriptions(schema)))
 }
 
 const lines = [...definitions.entries()]

@@ -2,6 +2,8 @@
 import { type Group, NO_EFFECT } from '../command.ts'
 
 const EXTRA_KINDS = 'the cluster has not all kinds of this group'
+/** Keeps headings, fields with their types, and allowed values. Neither Tutti nor its records contain Kubernetes' description texts. */
+const WITHOUT_DESCRIPTIONS = `grep -P '^[A-Z]+:|\\t<|^  enum:'`
 
 export const SERVER: Group = {
   name: 'server',
@@ -24,12 +26,21 @@ export const SERVER: Group = {
       line: 'kubectl api-resources --api-group=apps -o wide | grep deployments',
     },
     { name: 'api-resources-pods', line: `kubectl api-resources -o wide | grep '^pods  *po '` },
-    { name: 'explain', line: 'kubectl explain deployment' },
-    { name: 'explain-field', line: 'kubectl explain pod.spec.containers.livenessProbe.httpGet' },
-    { name: 'explain-recursive', line: 'kubectl explain service.spec.ports --recursive' },
+    { name: 'explain', line: `kubectl explain deployment | ${WITHOUT_DESCRIPTIONS}` },
+    {
+      name: 'explain-field',
+      line: `kubectl explain pod.spec.containers.livenessProbe.httpGet | ${WITHOUT_DESCRIPTIONS}`,
+    },
+    {
+      name: 'explain-recursive',
+      line: `kubectl explain service.spec.ports --recursive | ${WITHOUT_DESCRIPTIONS}`,
+    },
     { name: 'explain-missing-field', line: 'kubectl explain pod.nosuch' },
     { name: 'explain-missing-kind', line: 'kubectl explain nosuch' },
-    { name: 'explain-v2', line: 'kubectl explain cronjob.spec --output=plaintext-openapiv2' },
+    {
+      name: 'explain-v2',
+      line: `kubectl explain cronjob.spec --output=plaintext-openapiv2 | ${WITHOUT_DESCRIPTIONS}`,
+    },
     {
       name: 'ready',
       line: 'kubectl get --raw /readyz; kubectl get --raw /livez; kubectl get --raw /healthz',

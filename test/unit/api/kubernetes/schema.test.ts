@@ -1,5 +1,6 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { loadDefinitions } from '../../../../node/api/kubernetes/schema/definitions.ts'
 import { type Schema, schemaOf } from '../../../../node/api/kubernetes/schema/schema.ts'
 
 const deployment = (await schemaOf({ group: 'apps', version: 'v1', kind: 'Deployment' }))!
@@ -50,6 +51,16 @@ test('a definition that holds itself can be read to any depth', async () => {
 
 test('other kinds have no schema', async () => {
   assert.is(await schemaOf({ group: 'example.org', version: 'v1', kind: 'Deployment' }), null)
+})
+
+test('the definitions have no description texts, and keep the fields that are called description', async () => {
+  const { texts } = await loadDefinitions()
+  assert.equal(
+    [...texts].filter(([, text]) => text.includes('"description":"')).map(([name]) => name),
+    [],
+  )
+  const priorityClass = await schemaOf({ group: 'scheduling.k8s.io', version: 'v1', kind: 'PriorityClass' })
+  assert.is(at(priorityClass!, 'description').type, 'string')
 })
 
 test.run()
