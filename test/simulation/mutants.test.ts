@@ -1,36 +1,48 @@
-/** Tests the simulation itself: a checker must find each mutant, and the same seed must pass without it. */
-import { spawn } from 'node:child_process'
+/**
+ * Tests the simulation itself: several seeds must find each mutant, and the same seeds must pass without it. No seed is named, because any
+ * change of the code gives every seed another history.
+ */
 import { readFileSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { applyMutant } from './load-mutant.ts'
+import { applyMutant } from './mutants/load.ts'
+import type { Mutant } from './mutants/mutant.ts'
 import { MUTANTS } from './mutants.ts'
-import { allChecks, runSeed, TESTED_SEEDS } from './run-seed.ts'
+import { allChecks, runSeed } from './run-seed.ts'
+import { simulate } from './simulate-command.ts'
+import type { ProfileName } from './world/profiles.ts'
 
-const SIMULATE = fileURLToPath(new URL('./simulate.ts', import.meta.url))
 const ROOT = new URL('../../', import.meta.url)
-/** The search starts at the mutant's `seed`. */
-const SEEDS_MAX = 600
+const FINDS = 3
+/** The budget of a search. A mutant that one seed in seven finds exceeds it with a probability below 1 in 10,000. */
+const SEEDS_MAX = 100
 /** Scenarios and unit tests show that these work. */
 const WITHOUT_MUTANT: readonly string[] = ['placement', 'crashes']
-/** The first line of the summary has the lowest seed. */
-const FOUND = /^ {2}([\w-]+) {2}replay: npm run simulate -- (\d+) /m
+const FOUND = /^ {2}([\w-]+) {2}replay: npm run simulate -- (\d+) /gm
 
-const search = (mutant: string, from: number, count: number): Promise<string> =>
-  new Promise((resolve, reject) => {
-    const args = ['--mutant', mutant, '--seeds', String(count), '--from', String(from)]
-    const child = spawn(process.execPath, ['--no-warnings', SIMULATE, ...args])
-    let output = ''
-    child.stdout.on('data', chunk => {
-      output += String(chunk)
-    })
-    child.stderr.on('data', chunk => {
-      output += String(chunk)
-    })
-    child.on('error', reject)
-    child.on('close', () => resolve(output))
-  })
+/** The checkers that have found a mutant. */
+const finders = new Set<string>()
+/** The seeds that have passed without a mutant, with their profiles. */
+const passed = new Set<string>()
+
+const checkUnmutated = async (seed: number, profile: ProfileName): Promise<void> => {
+  const key = `${seed} --profile ${profile}`
+  if (passed.has(key)) return
+  const { failed } = await runSeed(seed, { profile })
+  assert.is(failed, null, `npm run simulate -- ${key} fails without a mutant: ${failed?.what}`)
+  passed.add(key)
+}
+
+const search = async ({ name, profile }: Mutant): Promise<void> => {
+  const limits = ['--seeds', String(SEEDS_MAX), '--failures', String(FINDS), '--jobs', '1']
+  const { stdout, stderr } = await simulate('--mutant', name, ...limits)
+  const finds = [...stdout.matchAll(FOUND)]
+  assert.is(finds.length, FINDS, `the profile ${profile} shows this bug too rarely:\n${stdout}${stderr}`)
+  for (const [, checker, seed] of finds) {
+    finders.add(String(checker))
+    await checkUnmutated(Number(seed), profile)
+  }
+}
 
 test('there are at least thirty mutants with different names', () => {
   assert.ok(MUTANTS.length >= 30)
@@ -44,26 +56,10 @@ test('a mutant without exactly one place is refused', () => {
   assert.throws(() => applyMutant(mutant, `${mutant.find}\n${mutant.find}`), /found 2 times/)
 })
 
-/** The checkers that have found a mutant. */
-const finders = new Set<string>()
-
 for (const mutant of MUTANTS) {
   test(`the simulation catches ${mutant.name}: ${mutant.why}`, async () => {
     applyMutant(mutant, readFileSync(new URL(mutant.file, ROOT), 'utf8'))
-    // The first seed mostly finds it, and one seed needs one process only.
-    const first = await search(mutant.name, mutant.seed, 1)
-    const output = FOUND.test(first) ? first : await search(mutant.name, mutant.seed + 1, SEEDS_MAX)
-    const found = FOUND.exec(output)
-    assert.ok(found, output)
-    finders.add(String(found[1]))
-    const seed = Number(found[2])
-    if (seed !== mutant.seed)
-      console.log(
-        `\nnote: seed ${seed} finds ${mutant.name} now, and ${mutant.seed} does not: change its row`,
-      )
-    if (seed <= TESTED_SEEDS) return
-    const unchanged = await runSeed(seed)
-    assert.is(unchanged.failed, null, `seed ${seed} fails without the mutant, too`)
+    await search(mutant)
   })
 }
 

@@ -13,8 +13,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: 'if (index <= core.commitIndex || core.log.termAt(index) !== core.term) return',
     replace: 'if (index <= core.commitIndex) return',
     why: 'an entry of an earlier term, on a majority, can still be replaced (Raft paper, figure 8)',
-    seed: 30,
-    needsElections: true,
+    profile: 'elections',
   },
   {
     name: 'two-votes',
@@ -22,7 +21,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: "if (core.vote !== null && core.vote !== from) return 'votedForOther'",
     replace: '',
     why: 'a voter that votes twice elects two leaders in one term (Raft paper, §5.2)',
-    seed: 8,
+    profile: 'elections',
   },
   {
     name: 'vote-not-persisted',
@@ -30,7 +29,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: 'term: this.term, vote: this.vote, commit: this.commitIndex }',
     replace: 'term: this.term, vote: null, commit: this.commitIndex }',
     why: 'a vote that is only in memory is given again after a restart (Raft paper, figure 2: persistent state)',
-    seed: 2,
+    profile: 'elections',
   },
   {
     name: 'send-before-fsync',
@@ -38,7 +37,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: 'running.afterPersist.hold(ready.sendAfterPersist)',
     replace: 'ready.sendAfterPersist',
     why: 'a message that is sent before the disk has its entries is wrong after a power cut (Raft paper, §5.1: before responding)',
-    seed: 1,
+    profile: 'elections',
   },
   {
     name: 'log-not-compared',
@@ -46,7 +45,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: 'return lastTerm > this.lastTerm || (lastTerm === this.lastTerm && lastIndex >= this.lastIndex)',
     replace: 'return lastTerm + lastIndex >= 0',
     why: 'a candidate with an older log overwrites what was committed (Raft paper, §5.4.1)',
-    seed: 8,
+    profile: 'elections',
   },
   {
     name: 'learner-counts',
@@ -55,7 +54,7 @@ export const MUTANTS: readonly Mutant[] = [
     replace:
       'const all = [...configuration.voters, ...configuration.learners]; const incoming = all.map(indexOf).sort((a, b) => b - a)[majorityOf(configuration.voters.length) - 1] ?? 0',
     why: 'entries that are only on learners are lost with the leader (thesis §4.2.1)',
-    seed: 1,
+    profile: 'relays',
   },
   {
     name: 'relayed-before-commit',
@@ -63,7 +62,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: 'core.log.slice(prevIndex + 1, core.commitIndex, core.options.appendBytesMax)',
     replace: 'core.log.slice(prevIndex + 1, core.log.lastIndex, core.options.appendBytesMax)',
     why: 'a node that pulls its entries applies them all, and the next leader replaces the uncommitted ones',
-    seed: 2,
+    profile: 'relays',
   },
   {
     name: 'read-without-quorum',
@@ -71,7 +70,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: 'voter === core.id ? reads.round : (core.peers.get(voter)?.roundAcked ?? 0)',
     replace: 'voter === core.id ? reads.round : reads.round',
     why: 'a leader that was replaced during a stall answers reads from an old state (thesis §6.4)',
-    seed: 3,
+    profile: 'stalled-leaders',
   },
   {
     name: 'acknowledged-before-commit',
@@ -79,8 +78,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: 'if (index >= reply.index && !this.#settleFromState(pending)) this.#again(pending, ctx)',
     replace: 'if (index > 0) this.#resolve(pending, { ok: true, index: reply.index })',
     why: 'a write that only the leader has is lost with the leader',
-    seed: 1,
-    only: 'acknowledged',
+    profile: 'elections',
   },
   {
     name: 'retry-applied-again',
@@ -88,7 +86,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: 'if (first) return first',
     replace: '',
     why: 'a retry after a leader change takes effect twice (thesis §6.3)',
-    seed: 3,
+    profile: 'elections',
   },
   {
     name: 'requests-not-restored',
@@ -96,7 +94,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: 'for (const [requestId, outcome] of snapshot.requests) tables.requests.set(requestId, outcome)',
     replace: '',
     why: 'a snapshot without the table of requests forgets what was applied: a retry after it takes effect again (thesis §6.3)',
-    seed: 1,
+    profile: 'snapshots',
   },
   {
     name: 'local-dice-in-apply',
@@ -104,7 +102,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: 'stateChangedAtMs: isBack ? step.atMs : node.stateChangedAtMs',
     replace: 'stateChangedAtMs: isBack ? Math.random() : node.stateChangedAtMs',
     why: 'a state machine with other inputs than the log differs between nodes',
-    seed: 10,
+    profile: 'restarts',
   },
   {
     name: 'stale-plan-applied',
@@ -112,7 +110,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: 'if (refusal) return refusal',
     replace: "if (refusal && refusal.code !== 'E_STALE_PLAN') return refusal",
     why: 'a plan from an older state starts pods that already run or are no longer wanted (Nomad plan queue)',
-    seed: 3,
+    profile: 'snapshots',
   },
   {
     name: 'lost-pod-runs-on',
@@ -120,7 +118,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: 'else if (child.isReported)',
     replace: 'else if (child.isReported && child.isStopping)',
     why: 'a node that returns from a partition keeps pods that were replaced: two pods have one slot',
-    seed: 1,
+    profile: 'partitions',
   },
   {
     name: 'init-not-awaited',
@@ -128,7 +126,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: "view.phase === 'done' || (role === 'sidecar' && view.hasStarted)",
     replace: "view.phase !== 'waiting' || role === 'main'",
     why: 'a container that starts before the init containers have ended finds nothing prepared',
-    seed: 14,
+    profile: 'init-containers',
   },
   {
     name: 'restart-spreads',
@@ -136,7 +134,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: 'isFirstAlone = found.some(({ ownsNetwork }) => ownsNetwork === true)',
     replace: 'isFirstAlone = true',
     why: 'a container that restarts takes healthy ones of its pod with it',
-    seed: 63,
+    profile: 'init-containers',
   },
   {
     name: 'lost-incarnation',
@@ -144,7 +142,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: 'if (claim.incarnation + 1 >= INCARNATION_MAX) return',
     replace: 'if (claim.incarnation > self.incarnation) return',
     why: 'a node that does not exceed its old incarnation stays dead for the others (SWIM, §4.2)',
-    seed: 9,
+    profile: 'elections',
   },
   {
     name: 'change-before-own-commit',
@@ -152,7 +150,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: "if (!core.hasCommittedInTerm) return { reason: 'notReady' }",
     replace: '',
     why: 'a leader that changes the membership before it has committed in its term: two leaders of two terms may each commit a change with majorities that do not meet (raft-dev, July 2015)',
-    seed: 10,
+    profile: 'reconfiguration',
   },
   {
     name: 'change-on-change',
@@ -160,7 +158,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: "if (!core.isConfigurationCommitted) return { reason: 'changeInFlight' }",
     replace: '',
     why: 'a second change before the first is committed skips a step, and quorums two steps apart need not meet (thesis §4.1)',
-    seed: 62,
+    profile: 'reconfiguration',
   },
   {
     name: 'no-joint-phase',
@@ -168,7 +166,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: 'if (differenceCount(next.voters, current.voters) <= 1)',
     replace: 'if (differenceCount(next.voters, current.voters) <= 99)',
     why: 'several voters exchanged in one step: the old majority and the new one need not meet (Raft paper, §6)',
-    seed: 2,
+    profile: 'reconfiguration',
   },
   {
     name: 'joint-counts-new-only',
@@ -176,7 +174,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: 'return Math.min(incoming, majorityIndex(configuration.votersOutgoing, indexOf))',
     replace: 'return incoming',
     why: 'without the old voters in the joint phase, they may elect a leader without the committed entries (Raft paper, §6)',
-    seed: 14,
+    profile: 'reconfiguration',
   },
   {
     name: 'joint-votes-new-only',
@@ -184,7 +182,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: "if (incoming === 'lost' || outgoing === 'lost') return 'lost'",
     replace: 'if (outgoing === incoming || outgoing !== incoming) return incoming',
     why: 'in the joint phase the votes of the new majority alone elect a leader (Raft paper, §6)',
-    seed: 45,
+    profile: 'reconfiguration',
   },
   {
     name: 'truncation-keeps-configuration',
@@ -192,7 +190,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: 'while (this.placed.length > 1 && this.configuration.index >= from) this.placed.pop()',
     replace: '',
     why: 'a truncated configuration stays active (thesis §4.1)',
-    seed: 50,
+    profile: 'small-reconfiguration',
   },
   {
     name: 'heartbeat-commit-beyond-match',
@@ -200,7 +198,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: 'commit: Math.min(match, commitIndex),',
     replace: 'commit: commitIndex,',
     why: 'a heartbeat makes a follower commit entries that the leader does not have (etcd: the commit of a heartbeat is limited by match)',
-    seed: 1,
+    profile: 'elections',
   },
   {
     name: 'late-append-truncates',
@@ -208,7 +206,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: 'const added = fresh.slice(core.log.firstNew(fresh))',
     replace: 'const added = fresh',
     why: 'a late append truncates later entries that were confirmed and perhaps committed (Raft paper, figure 2: only on a conflict)',
-    seed: 8,
+    profile: 'elections',
     only: 'log',
   },
   {
@@ -217,7 +215,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: '&& !core.log.has(prevIndex, prevTerm)',
     replace: '&& core.log.termAt(prevIndex) === null',
     why: 'an append is accepted after an entry of another term: two logs with the same entry differ before it (Raft paper, §5.3)',
-    seed: 8,
+    profile: 'elections',
     only: 'log-matching',
   },
   {
@@ -226,7 +224,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: 'voter === core.id ? core.writes.persistedIndex',
     replace: 'voter === core.id ? core.log.lastIndex',
     why: 'the leader counts itself for a quorum before its own disk has the entry (thesis §10.2.1)',
-    seed: 1,
+    profile: 'elections',
   },
   {
     name: 'acknowledgement-of-first-life',
@@ -234,7 +232,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: 'for (const write of this.underWay) write.lastIndex = Math.min(write.lastIndex, through)',
     replace: '',
     why: "the disk's answer for a truncated entry counts for its replacement (etcd-io/raft, append ABA race)",
-    seed: 9,
+    profile: 'slow-disks',
   },
   {
     name: 'applied-before-written',
@@ -242,7 +240,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: 'const through = Math.min(this.commitIndex, this.writes.persistedIndex)',
     replace: 'const through = this.commitIndex',
     why: 'an entry is applied before the own disk has it, so the state is ahead of the log after a crash',
-    seed: 1,
+    profile: 'elections',
   },
   {
     name: 'snapshot-over-newer-log',
@@ -250,7 +248,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: 'if (newest !== undefined && newest.meta.index > recordedIndex && !holds(stored, newest))',
     replace: 'if (newest !== undefined && newest.meta.index > recordedIndex)',
     why: 'a snapshot that is newer than its record replaces a log with later, confirmed entries (Raft paper, §7: retain the entries that follow)',
-    seed: 40,
+    profile: 'snapshots',
   },
   {
     name: 'lease-ignored-by-pre-vote',
@@ -258,7 +256,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: "if (core.hasLivingLeader) return 'leaderAlive'",
     replace: '',
     why: 'a node without contact to the leader gets pre-votes from nodes with contact, and repeatedly replaces it (thesis §9.6)',
-    seed: 8,
+    profile: 'elections',
   },
   {
     name: 'old-leader-hands-over',
@@ -267,7 +265,7 @@ export const MUTANTS: readonly Mutant[] = [
     replace:
       "if (message.term < core.term && message.type !== 'timeoutNow') return answerOldTerm(core, from, message)",
     why: 'a timeoutNow from an old leader replaces the present one (thesis §3.10)',
-    seed: 3,
+    profile: 'stalled-leaders',
   },
   {
     name: 'no-empty-entry',
@@ -275,7 +273,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: "appendAsLeader(core, { type: 'noop', index: core.log.lastIndex + 1, term: core.term })",
     replace: '',
     why: 'a leader without an entry in its own term neither commits nor answers reads until the next write (Raft paper, §8)',
-    seed: 3,
+    profile: 'elections',
   },
   {
     name: 'read-before-own-commit',
@@ -283,7 +281,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: 'if (reads.waiting.length === 0 || !core.hasCommittedInTerm) return false',
     replace: 'if (reads.waiting.length === 0) return false',
     why: 'a new leader does not know the commit index yet, and answers a read with an old state (Raft paper, §8)',
-    seed: 32,
+    profile: 'elections',
   },
   {
     name: 'read-before-apply',
@@ -291,7 +289,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: 'if (index <= core.appliedIndex) core.outbox.reads.push',
     replace: 'if (index <= core.commitIndex) core.outbox.reads.push',
     why: 'a read is answered before the state has its entries (thesis §6.4, step 4)',
-    seed: 2,
+    profile: 'elections',
   },
   {
     name: 'condition-not-checked',
@@ -299,7 +297,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: 'if (before && checkIndex > 0 && knownVersion(tables, before) <= checkIndex) return null',
     replace: 'if (before && checkIndex > 0) return null',
     why: 'of two clients that change the same version, the first update is lost, on all replicas alike',
-    seed: 5,
+    profile: 'registers',
   },
   {
     name: 'read-point-used-twice',
@@ -308,7 +306,7 @@ export const MUTANTS: readonly Mutant[] = [
     replace:
       "if (typeof consistency === 'string') return consistency === 'local' || (freshness.provenAgeMs() ?? 1e9) < 200",
     why: 'an older read point does not cover later acknowledged writes, so the read is stale (thesis §6.4)',
-    seed: 44,
+    profile: 'registers',
   },
   {
     name: 'dead-on-one-word',
@@ -317,7 +315,7 @@ export const MUTANTS: readonly Mutant[] = [
     replace:
       "if (node.state === 'left' || node.isStopped || !leader.hasQuorum) return []; if (node.accusers.length > 0) return [{ id: node.id, state: 'dead', reason: 'accused' }]; if (isRecentlyActive(node)) return []",
     why: 'a single accuser is enough for a death, so false suspicions move all pods (Lifeguard §IV.B, several suspectors)',
-    seed: 6,
+    profile: 'partitions',
     only: 'single-accuser',
   },
   ...POD_MUTANTS,

@@ -2,7 +2,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Outcome } from '../../scheduler/index.ts'
 import { type Prng, prng } from '../harness/prng.ts'
-import { VoterScenario } from './voter-scenario.ts'
+import { VoterScenario } from './scenarios/voter-scenario.ts'
 import type { Machine } from './world/machine.ts'
 import { zoneOf } from './writes.ts'
 

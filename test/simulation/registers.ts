@@ -46,8 +46,7 @@ export class Registers {
   }
 
   /** Starts the clients. They run until `close`. */
-  open(): void {
-    const paceMs = this.#dice.between(PACE_MS_MIN, PACE_MS_MAX)
+  open(paceMs = this.#dice.between(PACE_MS_MIN, PACE_MS_MAX)): void {
     for (let client = 0; client < CLIENT_COUNT; client++) void this.#work(client, paceMs)
   }
 

@@ -32,6 +32,7 @@ import { spreadFalseSuspicions } from './faults/liar.ts'
 import { History } from './history.ts'
 import { drawFeatures } from './world/features.ts'
 import { drawKind } from './world/kind.ts'
+import { PROFILES, type Profile, type ProfileName } from './world/profiles.ts'
 import { type Failed, World } from './world/world.ts'
 
 export type SeedResult = {
@@ -49,15 +50,14 @@ export type SeedResult = {
 }
 
 export type RunOptions = {
+  /** Absent: `mixed`. */
+  readonly profile?: ProfileName
   /** Only failures of this checker count. */
   readonly only?: string | null
   readonly print?: (line: string) => void
   readonly isVerbose?: boolean
   readonly hasFaults?: boolean
 }
-
-/** `simulation.test.ts` shows that the seeds up to this one pass. */
-export const TESTED_SEEDS = 100
 
 /** Seeds that only test leader elections take longer. */
 const ELECTION_FACTOR = 2
@@ -116,9 +116,11 @@ export const allChecks = (further: readonly Check[] = []): readonly Check[] => {
 
 export const runSeed = async (seed: number, options: RunOptions = {}): Promise<SeedResult> => {
   const dice = prng(seed, 'simulation')
-  const { relays, isElectionTest } = drawKind(dice)
+  const profile: Profile = PROFILES[options.profile ?? 'mixed']
+  const { relays, ...kind } = drawKind(dice)
+  const isElectionTest = profile.isElectionTest ?? kind.isElectionTest
   const drawn = isElectionTest ? dice.pick([3, 3, 4, 5]) : dice.pick([1, 2, 3, 3, 3, 4, 5, 5, 5, 7])
-  const machineCount = relays.machineCount ?? drawn
+  const machineCount = profile.world?.machineCount ?? relays.machineCount ?? drawn
   const world = new World({
     dice,
     machineCount,
@@ -132,6 +134,7 @@ export const runSeed = async (seed: number, options: RunOptions = {}): Promise<S
     votersMax: relays.votersMax,
     // With a random stream of its own, so that the other seeds do not change.
     features: drawFeatures(dice.fork('features')),
+    ...profile.world,
     checks: allChecks(),
     only: options.only ?? null,
     print: options.print ?? null,
@@ -141,9 +144,9 @@ export const runSeed = async (seed: number, options: RunOptions = {}): Promise<S
   const quietAtMs = FAULTS_FROM_MS + (isElectionTest ? ELECTION_FACTOR * faultsMs : faultsMs)
   const window = { fromMs: FAULTS_FROM_MS, toMs: quietAtMs }
   const faultDice = dice.fork('faults')
-  const planned = isElectionTest
-    ? drawElectionFaults(faultDice, window)
-    : drawFaults(faultDice, machineCount, window)
+  const planned =
+    profile.drawFaults?.(faultDice, window) ??
+    (isElectionTest ? drawElectionFaults(faultDice, window) : drawFaults(faultDice, machineCount, window))
   const faults = options.hasFaults === false ? [] : planned
   const joins = dice.fork('joins')
   // Most nodes join before the faults, some in between.
@@ -154,7 +157,8 @@ export const runSeed = async (seed: number, options: RunOptions = {}): Promise<S
     faults,
     joinAtMs,
     quietAtMs,
-    paceMs: dice.between(50, 400),
+    paceMs: profile.paceMs ?? dice.between(50, 400),
+    registerPaceMs: profile.registerPaceMs,
     liarDice: dice.fork('liar'),
   })
   return {
@@ -177,6 +181,7 @@ const act = async (
     readonly joinAtMs: readonly number[]
     readonly quietAtMs: number
     readonly paceMs: number
+    readonly registerPaceMs: number | undefined
     readonly liarDice: Prng
   },
 ): Promise<number | null> => {
@@ -186,7 +191,7 @@ const act = async (
   world.timeline.plan(FAULTS_FROM_MS / 2, () => {
     world.hasFaults = plan.faults.length > 0
     world.writeClient.open(plan.paceMs)
-    world.registers.open()
+    world.registers.open(plan.registerPaceMs)
   })
   await world.run(plan.quietAtMs)
   world.trace.event('world', 'all faults are over')

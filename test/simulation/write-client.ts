@@ -11,7 +11,7 @@ import type { Machine } from './world/machine.ts'
 import { SecretWrites } from './writes/secrets.ts'
 import { drawServiceWrite, withService } from './writes/services.ts'
 import { drawMove } from './writes/volume-moves.ts'
-import { drawCommand } from './writes.ts'
+import { drawCommand, drawWriteMix, type WriteMix } from './writes.ts'
 
 type Write = { readonly requestId: string; readonly command: Command; attempts: number; isDone: boolean }
 
@@ -23,13 +23,10 @@ const RETRY_MS = 200
 /** The share of writes that also go to a second node, although the first may still answer. */
 const SECOND_NODE_RATE = 0.1
 
-/** The share of seeds whose pods have containers with roles. */
-const ROLES_RATE = 0.2
-
 export class WriteClient {
   readonly #world: SimulationContext
   readonly #dice: Prng
-  readonly #hasRoles: boolean
+  readonly #mix: WriteMix
   readonly #secrets: SecretWrites
   #writeCount = 0
   #isOpen = true
@@ -38,11 +35,10 @@ export class WriteClient {
   acknowledgedCount = 0
   #acknowledgedIndex = 0
 
-  constructor(world: SimulationContext, dice: Prng) {
+  constructor(world: SimulationContext, dice: Prng, mix: WriteMix = drawWriteMix(dice)) {
     this.#world = world
     this.#dice = dice
-    // With a random stream of its own, so that the other seeds do not change.
-    this.#hasRoles = dice.fork('init').chance(ROLES_RATE)
+    this.#mix = mix
     this.#secrets = new SecretWrites(dice.fork('secrets'), world.features.hasSecrets)
   }
 
@@ -93,7 +89,7 @@ export class WriteClient {
     const state = hasVolumeMoves ? this.#pickNode()?.node?.consensus.state() : undefined
     const move = state === undefined ? null : drawMove(this.#dice, state, clock.wallMs())
     if (move !== null) return void this.write(move, undefined, first)
-    const options = { nodeIds, hasRoles: this.#hasRoles, hasVolumeMoves, hasDigests: imagesMax !== null }
+    const options = { ...this.#mix, nodeIds, hasVolumeMoves, hasDigests: imagesMax !== null }
     const command = drawCommand(this.#dice, clock.wallMs(), options)
     if (hasServices) return this.#drawServed(command, clock.wallMs(), first)
     if (this.#secrets.isChangeDue()) void this.#changeSecret(first ?? this.#pickNode(), clock.wallMs())

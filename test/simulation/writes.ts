@@ -7,16 +7,27 @@ const KINDS = { web: 'service', db: 'service', feed: 'service', cache: 'global',
 const NAMES = Object.keys(KINDS) as readonly (keyof typeof KINDS)[]
 const ZONES = ['north', 'south', 'west'] as const
 
-export type DrawOptions = {
-  /** The nodes that may be drained and activated, and that may get a volume. */
-  readonly nodeIds: readonly NodeId[]
+/** What the workloads of a run use. */
+export type WriteMix = {
   /** Pods have further containers with roles. */
   readonly hasRoles: boolean
+  /** Pods have volumes and dependencies. */
+  readonly hasStorage: boolean
+  /** Pods read a config that changes. */
+  readonly hasConfigs: boolean
+}
+
+export type DrawOptions = WriteMix & {
+  /** The nodes that may be drained and activated, and that may get a volume. */
+  readonly nodeIds: readonly NodeId[]
   /** Then all runs have volumes, and `writes/volume-moves.ts` draws what happens to them. */
   readonly hasVolumeMoves: boolean
   /** The commands name the digests of images, as the API writes them. */
   readonly hasDigests: boolean
 }
+
+/** The share of runs whose pods have containers with roles. */
+const ROLES_RATE = 0.2
 
 /** The share of runs whose pods have volumes and dependencies. */
 const STORAGE_RATE = 0.3
@@ -26,6 +37,13 @@ const VOLUME_COMMAND_RATE = 0.06
 const CONFIG_RATE = 0.3
 const CONFIG_COMMAND_RATE = 0.08
 export const CONFIG = { name: 'settings', key: 'mode', variable: 'MODE' } as const
+
+/** Each choice has a random stream of its own, so that it changes no other draw. */
+export const drawWriteMix = (dice: Prng): WriteMix => ({
+  hasRoles: dice.fork('init').chance(ROLES_RATE),
+  hasStorage: dice.fork('storage').chance(STORAGE_RATE),
+  hasConfigs: dice.fork('configs').chance(CONFIG_RATE),
+})
 
 /** A tag is given to another image now and then. */
 const RETAG_MS = 5_000
@@ -48,7 +66,7 @@ export const drawCommand = (dice: Prng, atMs: number, options: DrawOptions): Com
 
 const drawConfiguredCommand = (dice: Prng, atMs: number, options: DrawOptions): Command => {
   const command = drawStorageCommand(dice, atMs, options)
-  if (!dice.fork('configs').chance(CONFIG_RATE)) return command
+  if (!options.hasConfigs) return command
   const more = dice.fork(`configs at ${atMs}`)
   if (more.chance(CONFIG_COMMAND_RATE)) return drawConfigCommand(more, atMs)
   return command.type === 'workload/Apply' ? { ...command, spec: withConfig(command.spec) } : command
@@ -70,7 +88,7 @@ const withConfig = (spec: WorkloadSpec): WorkloadSpec => {
 const drawStorageCommand = (dice: Prng, atMs: number, options: DrawOptions): Command => {
   const command = drawBasicCommand(dice, atMs, options)
   // Forks leave the other draws as they are, so a run without volumes has the same commands as ever.
-  if (!options.hasVolumeMoves && !dice.fork('storage').chance(STORAGE_RATE)) return command
+  if (!options.hasVolumeMoves && !options.hasStorage) return command
   const more = dice.fork(`storage at ${atMs}`)
   if (!options.hasVolumeMoves && more.chance(VOLUME_COMMAND_RATE))
     return drawVolumeCommand(more, atMs, options.nodeIds)

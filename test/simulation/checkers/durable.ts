@@ -1,13 +1,14 @@
 /**
  * Committed entries are on the disks of a quorum and are never truncated. Applied entries are on the node's own disk. A
- * leader never lowers its commit index.
+ * leader never lowers its commit index, and raises it only to an entry of its own term: an older entry on a quorum can still be
+ * replaced (Raft §5.4.2).
  */
 import type { Configuration, Entry } from '../../../raft/index.ts'
 import { emptyConfiguration, epochOf } from '../../../raft/index.ts'
 import type { History } from '../history.ts'
 import type { Machine } from '../world/machine.ts'
 import type { Check } from './checker.ts'
-import { configurationOn, holds, isOnQuorum, type Mark } from './holdings.ts'
+import { configurationOn, entryAt, holds, isOnQuorum, type Mark } from './holdings.ts'
 import type { View } from './view.ts'
 
 type ConfigurationEntry = Extract<Entry, { type: 'configuration' }>
@@ -81,12 +82,18 @@ export const durable =
       sent({ machine, message }) {
         if (message.type !== 'append') return
         const key = `${machine.id} ${message.term}`
-        const before = told.get(key) ?? 0
+        const before = told.get(key)
+        told.set(key, message.commit)
+        if (before === undefined || message.commit === before) return
         if (message.commit < before)
           fail(
             `${machine.id} told in term ${message.term} that ${before} is committed, and then only ${message.commit}`,
           )
-        told.set(key, message.commit)
+        const entry = entryAt(machine.disk.durable()?.entries ?? [], message.commit)
+        if (entry !== undefined && entry.term < message.term)
+          fail(
+            `${machine.id} committed in term ${message.term} up to entry ${entry.index} of term ${entry.term}`,
+          )
       },
     }
   }

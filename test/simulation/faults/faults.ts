@@ -99,6 +99,9 @@ export type Fault = {
 
 export type FaultType = Fault['type']
 
+/** The part of a run in which faults start. */
+export type Window = { readonly fromMs: number; readonly toMs: number }
+
 /** Relative weights. Each seed leaves out some types, so that each type also occurs alone. */
 const WEIGHTS: Readonly<Record<FaultType, number>> = {
   kill: 4,
@@ -128,11 +131,7 @@ const FAULT_MS_MAX = 10_000
 const HUNT_FACTOR = 4
 
 /** All faults start within the window, and most end there. The caller ends the others. */
-export const drawFaults = (
-  dice: Prng,
-  machineCount: number,
-  window: { readonly fromMs: number; readonly toMs: number },
-): readonly Fault[] => {
+export const drawFaults = (dice: Prng, machineCount: number, window: Window): readonly Fault[] => {
   const weights = KINDS.map(kind => (dice.chance(LEFT_OUT_RATE) ? 0 : WEIGHTS[kind]))
   const total = weights.reduce((sum, weight) => sum + weight, 0)
   if (total === 0) return []
@@ -150,10 +149,7 @@ export const drawFaults = (
  * Bad network and no rest for leaders, all the time: dozens of elections, votes that are struck, and entries of many terms
  * on few disks, as in figure 8 of the Raft paper.
  */
-export const drawElectionFaults = (
-  dice: Prng,
-  window: { readonly fromMs: number; readonly toMs: number },
-): readonly Fault[] => {
+export const drawElectionFaults = (dice: Prng, window: Window): readonly Fault[] => {
   const time = { atMs: window.fromMs, forMs: window.toMs - window.fromMs }
   const strike = { moment: 'vote', isPowerCut: dice.chance(0.5), rate: 0.2, awayMsMax: 20 } as const
   return [

@@ -1,4 +1,6 @@
 /** A known bug, as a change of the nodes' code. */
+import type { ProfileName } from '../world/profiles.ts'
+
 export type Mutant = {
   readonly name: string
   /** From the root of the project. */
@@ -7,10 +9,8 @@ export type Mutant = {
   readonly replace: string
   /** What breaks, and the source. */
   readonly why: string
-  /** The test starts with this seed, at or shortly before one that finds the bug. */
-  readonly seed: number
+  /** A profile in which the bug shows often. */
+  readonly profile: ProfileName
   /** Only failures of this checker count. For checkers that others mostly precede. */
   readonly only?: string
-  /** Only elections show it, so a search skips all other seeds. */
-  readonly needsElections?: true
 }

@@ -8,7 +8,7 @@ export const POD_MUTANTS: readonly Mutant[] = [
     find: 'return [spec.node, spec.movingTo].filter(node => node != null)',
     replace: 'return []',
     why: 'a pod that starts on another node than its volume finds it empty',
-    seed: 4,
+    profile: 'storage',
     only: 'volumes',
   },
   {
@@ -17,7 +17,7 @@ export const POD_MUTANTS: readonly Mutant[] = [
     find: 'if (pod.node === node && !isEnded(pod.state) && pod.volumes?.includes(name)) return pod.id',
     replace: 'void [pod, name, node, isEnded]',
     why: 'a volume that is copied while a pod writes to it arrives without the last writes',
-    seed: 64,
+    profile: 'volume-moves',
     only: 'volume-data',
   },
   {
@@ -26,7 +26,7 @@ export const POD_MUTANTS: readonly Mutant[] = [
     find: 'if (ready >= wanted) return null',
     replace: 'if (pods.length > 0) return null',
     why: 'a workload starts when the one that it needs has only begun to',
-    seed: 7,
+    profile: 'storage',
     only: 'dependencies',
   },
   {
@@ -35,7 +35,7 @@ export const POD_MUTANTS: readonly Mutant[] = [
     find: "if (workload.spec.kind !== 'batch' && !isResting(workload)) replacePods(tables, workload, step)",
     replace: 'void [isResting, replacePods, workload, step]',
     why: 'pods run on with a password that was changed',
-    seed: 53,
+    profile: 'configs',
     only: 'configs',
   },
   {
@@ -44,7 +44,7 @@ export const POD_MUTANTS: readonly Mutant[] = [
     find: 'sealValue(value, { name, key: field }, key, deps.keys.randomBytes(NONCE_BYTES)),',
     replace: "Buffer.from([...value, key.id.length]).toString('base64'),",
     why: 'everybody who reads the log, a backup or a disk reads the password',
-    seed: 4,
+    profile: 'secrets',
     only: 'secrets',
   },
   {
@@ -53,7 +53,7 @@ export const POD_MUTANTS: readonly Mutant[] = [
     find: 'of publishedPorts(tables, key))',
     replace: 'of [...publishedPorts(tables, key)].slice(0, 0))',
     why: 'clients of one service reach the pods of another',
-    seed: 40,
+    profile: 'services',
     only: 'services',
   },
   {
@@ -62,7 +62,7 @@ export const POD_MUTANTS: readonly Mutant[] = [
     find: 'key: keyOf(cluster, pod, spec.name),\n    spec,',
     replace: 'key: keyOf(cluster, pod, spec.name),\n    spec: (({ imageDigest: _, ...rest }) => rest)(spec),',
     why: 'each node runs what the tag means when it pulls, so two pods of a workload may differ',
-    seed: 4,
+    profile: 'small-disks',
     only: 'images',
   },
   {
@@ -71,7 +71,7 @@ export const POD_MUTANTS: readonly Mutant[] = [
     find: 'isWanted: name => wantedImages(state(), self).has(name)',
     replace: 'isWanted: () => false',
     why: 'a pull that makes room removes the image that another pod has just pulled',
-    seed: 47,
+    profile: 'small-disks',
     only: 'images',
   },
 ]

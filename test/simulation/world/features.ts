@@ -26,7 +26,7 @@ export const NO_FEATURES: Features = {
 const FEATURES_RATE = 0.25
 /** There, the share of each. */
 const FEATURE_RATE = 0.6
-const IMAGES_MAX = 4
+export const IMAGES_MAX = 4
 /** The share of the other seeds. */
 const SERVICES_RATE = 0.1
 /** The share of all seeds. */

@@ -1,5 +1,5 @@
 /** What a seed tests: whole clusters, or only their leader elections. */
-import { type Prng, prng } from '../../harness/prng.ts'
+import type { Prng } from '../../harness/prng.ts'
 
 /** The share of seeds that only test leader elections. */
 const ELECTION_RATE = 0.35
@@ -11,8 +11,6 @@ export const drawKind = (dice: Prng) => {
   const relays = drawRelays(dice.fork('relays'))
   return { relays, isElectionTest: dice.chance(ELECTION_RATE) || relays.isElectionTest }
 }
-
-export const isElectionSeed = (seed: number): boolean => drawKind(prng(seed, 'simulation')).isElectionTest
 
 /** With a random stream of its own, so that seeds without learners do not change. */
 const drawRelays = (dice: Prng) => {

@@ -14,6 +14,7 @@ import { Registers } from '../registers.ts'
 import { createTimeline, Livelock, type Timeline } from '../timeline.ts'
 import { createTrace, type Trace } from '../trace.ts'
 import { WriteClient } from '../write-client.ts'
+import type { WriteMix } from '../writes.ts'
 import { CLUSTER } from './cluster.ts'
 import { type Features, NO_FEATURES } from './features.ts'
 import { Machine, type MachineWatcher, type Program } from './machine.ts'
@@ -33,6 +34,8 @@ export type WorldOptions = {
   /** The machines find each other by multicast. */
   readonly hasDiscovery?: boolean
   readonly features?: Features
+  /** Absent: the seed draws it. */
+  readonly writeMix?: WriteMix
   /** Bytes of entries in one message. A small number makes followers catch up in many steps. */
   readonly appendBytesMax: number
   /** Learners that get the log from the leader. A small number makes small clusters use relays. */
@@ -136,7 +139,7 @@ export class World {
       if (options.hasClockDrift === true) machine.clock.setRate(1 + DRIFT_MAX * (2 * clockRates.random() - 1))
       return machine
     })
-    this.writeClient = new WriteClient(this, dice.fork('customer'))
+    this.writeClient = new WriteClient(this, dice.fork('customer'), options.writeMix)
     this.registers = new Registers(this, dice.fork('registers'))
     this.#only = options.only
     this.#checkers = options.checks.map(check => {

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { applyMutant } from '../../simulation/load-mutant.ts'
+import { applyMutant } from '../../simulation/mutants/load.ts'
 import { MUTANTS } from '../../simulation/mutants.ts'
 
 const ROOT = new URL('../../../', import.meta.url)

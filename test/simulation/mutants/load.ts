@@ -2,22 +2,17 @@
 import { readFileSync } from 'node:fs'
 import { registerHooks } from 'node:module'
 import { fileURLToPath } from 'node:url'
-import type { Mutant } from './mutants/mutant.ts'
-import { MUTANTS } from './mutants.ts'
+import type { Mutant } from './mutant.ts'
 
-const ROOT = new URL('../../', import.meta.url)
+const ROOT = new URL('../../../', import.meta.url)
 
-export const loadWithMutant = (name: string): Mutant => {
-  const mutant = MUTANTS.find(candidate => candidate.name === name)
-  if (mutant === undefined)
-    throw new Error(`there is no mutant ${name}; known are: ${MUTANTS.map(one => one.name).join(', ')}`)
+export const loadWithMutant = (mutant: Mutant): void => {
   const target = new URL(mutant.file, ROOT).href
   const source = applyMutant(mutant, readFileSync(fileURLToPath(target), 'utf8'))
   registerHooks({
     load: (url, context, nextLoad) =>
       url === target ? { format: 'module-typescript', source, shortCircuit: true } : nextLoad(url, context),
   })
-  return mutant
 }
 
 /** Returns the text with the bug. Throws if its place is not found exactly once. */

@@ -1,10 +1,10 @@
 /** A scenario for tests of the quorum. It records the voters, their changes and the leaders. */
-import { Failure } from '../../node/errors.ts'
-import type { Command } from '../../scheduler/index.ts'
-import type { Check } from './checkers/checker.ts'
-import { Scenario } from './scenario.ts'
-import type { Machine } from './world/machine.ts'
-import { zoneOf } from './writes.ts'
+import { Failure } from '../../../node/errors.ts'
+import type { Command } from '../../../scheduler/index.ts'
+import type { Check } from '../checkers/checker.ts'
+import { Scenario } from '../scenario.ts'
+import type { Machine } from '../world/machine.ts'
+import { zoneOf } from '../writes.ts'
 
 /** A cluster with a quorum accepts a write within this time, which covers an election and a retry. */
 const ACCEPTED_WITHIN_MS = 5_000
