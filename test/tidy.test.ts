@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { FLOORS, ROOMS, RULES, type Rule, SHARED_BY_DIALECTS } from './dependency-rule.ts'
+import { TIER_PATHS, tierOf } from './harness/runner/tiers.ts'
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url))
 const TOP_LEVEL = [
@@ -228,6 +229,17 @@ test('every test file runs its tests, and none is skipped or singled out', () =>
     tests.filter(file => /\b\w+\.(skip|only)\(\s*['"`]/.test(withoutComments(textOf(file)))),
     [],
   )
+})
+
+test('every test file belongs to exactly one tier', () => {
+  const tests = FILES.filter(file => file.endsWith('.test.ts'))
+  const paths = Object.values(TIER_PATHS).flat()
+  const problems = [
+    ...tests.filter(file => tierOf(file) === null).map(file => `${file} is in no tier`),
+    ...paths.filter((path, at) => paths.indexOf(path) !== at).map(path => `${path} is listed twice`),
+    ...paths.filter(path => !tests.some(file => file.startsWith(path))).map(path => `${path} has no test`),
+  ]
+  assert.equal(problems, [])
 })
 
 test('nothing unfinished is left in the code', () => {

@@ -1,12 +1,14 @@
-/** Three nodes of etcd with its defaults on this machine, where Debian's `etcd-server` is installed. */
+/** Three nodes of etcd with its defaults on this machine, from `npm run test:setup -- --peers` or else from the PATH. */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import type { ClientHttp2Session } from 'node:http2'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { ETCD } from '../harness/prerequisites/peers.ts'
 import { type Contender, freshValue, NODES, pause } from './contender.ts'
 import { cancelAll, openEtcd, put, statusOf } from './etcd-call.ts'
 
+const PROGRAM = ETCD.find() ?? 'etcd'
 const READY_WITHIN_MS = 30_000
 const LOOK_MS = 100
 const PEER_PORT = 2380
@@ -19,7 +21,7 @@ const peerUrlOf = (position: number): string => `http://127.0.78.${position + 1}
 
 /** Its version, or null where it is not installed. */
 export const etcdVersion = (): string | null => {
-  const { status, stdout } = spawnSync('etcd', ['--version'], { encoding: 'utf8' })
+  const { status, stdout } = spawnSync(PROGRAM, ['--version'], { encoding: 'utf8' })
   return status === 0 ? (/etcd Version: (\S+)/.exec(stdout)?.[1] ?? 'of unknown version') : null
 }
 
@@ -61,7 +63,7 @@ class EtcdNode {
       'log-level': 'error',
     }
     const words = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`)
-    this.#child = spawn('etcd', words, { cwd: this.#directory, stdio: 'ignore' })
+    this.#child = spawn(PROGRAM, words, { cwd: this.#directory, stdio: 'ignore' })
   }
 
   kill(): void {

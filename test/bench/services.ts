@@ -5,7 +5,8 @@
 import { LabCluster } from '../chaos/cluster.ts'
 import type { Host } from '../chaos/host.ts'
 import { PORT, serverFile, serverMounts } from '../chaos/network/server-file.ts'
-import { installPackages } from '../harness/install/packages.ts'
+import { WRK } from '../harness/prerequisites/peers.ts'
+import { need } from '../harness/prerequisites/prerequisite.ts'
 import { until } from '../harness/run-command.ts'
 import { type BenchOptions, type Result, type Row, rowOf } from './row.ts'
 
@@ -21,7 +22,7 @@ const KINDS = [
 type Figures = { readonly perSecond: number; readonly p99Ms: number }
 
 export const benchServices = async ({ clients, seconds, trials }: BenchOptions): Promise<Result> => {
-  installPackages(['wrk', 'nft', 'curl'], ['wrk', 'nftables', 'curl'])
+  need(WRK)
   const cluster = await LabCluster.found(1)
   const host = cluster.lab.host(1)
   try {

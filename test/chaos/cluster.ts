@@ -4,8 +4,8 @@ import { Client } from '../../cli/client/client.ts'
 import type { DigestView, NodeView, PodView, RaftView, StatusView } from '../../node/api/native/schema.ts'
 import { socketPath } from '../../node/paths.ts'
 import { until } from '../harness/run-command.ts'
-import type { Host } from './host.ts'
-import { Lab, type LabOptions } from './lab.ts'
+import type { Host, HostOptions } from './host.ts'
+import { Lab } from './lab.ts'
 
 const PEER_PORT = 7701
 const READ_TIMEOUT_MS = 3_000
@@ -20,7 +20,7 @@ export class LabCluster {
   }
 
   /** Opens a lab with `count` hosts, founds a cluster on the first and joins the others through it, one by one. */
-  static async found(count: number, options?: LabOptions): Promise<LabCluster> {
+  static async found(count: number, options?: HostOptions): Promise<LabCluster> {
     const lab = await Lab.open(options)
     try {
       const cluster = new LabCluster(lab)

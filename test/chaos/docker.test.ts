@@ -15,12 +15,11 @@ test.after(async ({ cluster }) => {
   await cluster?.close()
 })
 
-for (const [position, project] of PROJECTS.entries()) {
-  // Each client has its turn. `npm run chaos -- docker` runs all with all.
-  const client = clients[position % clients.length]!
-  test(`${client.name} runs ${project.name}, and a host dies meanwhile`, async ({ cluster }) => {
-    await composeUpToDown(cluster, client, project)
-  })
-}
+// Compose 1 runs all projects, and each later version one. `npm run chaos -- docker` runs all with all.
+for (const [position, project] of PROJECTS.entries())
+  for (const client of new Set([clients[0]!, clients[position % clients.length]!]))
+    test(`${client.name} runs ${project.name}, and a host dies meanwhile`, async ({ cluster }) => {
+      await composeUpToDown(cluster, client, project)
+    })
 
 test.run()

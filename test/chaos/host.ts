@@ -10,6 +10,15 @@ const COMMAND_TIMEOUT_MS = 60_000
 /** The control group of all containers of a lab. Control groups are common to all test processes. */
 export const LAB_GROUP = `tutti-lab-${process.pid}`
 
+export type HostOptions = {
+  /** Whether hosts have container engines. Without them all is up in a second, and nodes run pods as processes. */
+  readonly hasEngine: boolean
+  /** Labels of the node on a host, by the host's number: `zone=north`. */
+  readonly labelsOf?: (number: number) => readonly string[]
+  /** Where hosts resolve names outside the cluster. Absent: on their own loopback, where no server responds. */
+  readonly nameServer?: string
+}
+
 export class Host implements Cable {
   readonly number: number
   readonly name: string
@@ -28,12 +37,10 @@ export class Host implements Cable {
   readonly #hasEngine: boolean
   /** As flags. */
   readonly #labels: readonly string[]
+  readonly #nameServer: string
 
-  constructor(
-    labDirectory: string,
-    number: number,
-    options: { readonly hasEngine: boolean; readonly labelsOf?: (number: number) => readonly string[] },
-  ) {
+  constructor(labDirectory: string, number: number, options: HostOptions) {
+    this.#nameServer = options.nameServer ?? '127.0.0.1'
     this.#labels = (options.labelsOf?.(number) ?? []).flatMap(label => ['--label', label])
     this.#labDirectory = labDirectory
     this.#hasEngine = options.hasEngine
@@ -294,8 +301,7 @@ export class Host implements Cable {
 # PID 1 of ${this.name}
 hostname ${this.name}
 mount -t tmpfs tmpfs /run -o mode=755
-# Names outside the cluster are asked for on the host alone, where nobody answers.
-echo nameserver 127.0.0.1 > /run/resolv.conf && mount --bind /run/resolv.conf /etc/resolv.conf
+echo nameserver ${this.#nameServer} > /run/resolv.conf && mount --bind /run/resolv.conf /etc/resolv.conf
 ${this.#hasEngine ? this.#engineScript() : ''}
 while :; do wait; sleep 1; done
 `

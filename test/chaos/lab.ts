@@ -7,26 +7,22 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Bridge, type Cable } from '../harness/bridge.ts'
-import { installDocker } from '../harness/install/docker.ts'
+import { DOCKER_ENGINE, NETWORK_TOOLS } from '../harness/prerequisites/catalog.ts'
+import { need, needRoot } from '../harness/prerequisites/prerequisite.ts'
 import { attempt, must } from '../harness/run-command.ts'
-import { Host, LAB_GROUP } from './host.ts'
+import { Host, type HostOptions, LAB_GROUP } from './host.ts'
 
 const BRIDGE = 'br-tutti'
 /** The lab's own network. The bridge is fenced, so nothing leaves it. */
 export const NETWORK = '10.77.0'
-
-export type LabOptions = {
-  /** Whether hosts have container engines. Without them all is up in a second, and nodes run pods as processes. */
-  readonly hasEngine: boolean
-  /** Labels of the node on a host, by the host's number: `zone=north`. */
-  readonly labelsOf?: (number: number) => readonly string[]
-}
+/** Where hosts reach servers that the test runs itself. */
+export const BRIDGE_ADDRESS = `${NETWORK}.254`
 
 export class Lab {
   readonly directory: string
   readonly hosts: Host[] = []
   readonly #bridge: Bridge
-  readonly #options: LabOptions
+  readonly #options: HostOptions
   #isClosed = false
   readonly #onExit = () => this.closeNow()
   readonly #onSignal = () => {
@@ -34,17 +30,17 @@ export class Lab {
     process.exit(1)
   }
 
-  private constructor(directory: string, bridge: Bridge, options: LabOptions) {
+  private constructor(directory: string, bridge: Bridge, options: HostOptions) {
     this.directory = directory
     this.#bridge = bridge
     this.#options = options
   }
 
-  /** A lab without hosts. Packages are installed when missing; a former lab that was not taken down is removed. */
-  static async open(options: LabOptions = { hasEngine: true }): Promise<Lab> {
-    if (process.getuid?.() !== 0)
-      throw new Error('the lab needs root: it makes network namespaces and starts engines')
-    installDocker()
+  /** A lab without hosts. A former lab that was not taken down is removed. */
+  static async open(options: HostOptions = { hasEngine: true }): Promise<Lab> {
+    needRoot()
+    need(NETWORK_TOOLS)
+    need(DOCKER_ENGINE)
     const lab = new Lab(mkdtempSync(join(tmpdir(), 'tutti-lab-')), Bridge.open(BRIDGE, NETWORK), options)
     process.on('exit', lab.#onExit)
     process.on('SIGTERM', lab.#onSignal)

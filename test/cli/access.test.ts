@@ -19,8 +19,12 @@ import { socketPath } from '../../node/paths.ts'
 import { raw } from '../harness/api/client.ts'
 import { ACCESS } from '../harness/api/native-access.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
+import { NETWORK_TOOLS } from '../harness/prerequisites/catalog.ts'
+import { need } from '../harness/prerequisites/prerequisite.ts'
 import { LAUNCHER } from '../harness/program/launcher.ts'
 import { type Finished, run } from '../harness/run-command.ts'
+
+need(NETWORK_TOOLS)
 
 const TLS_PORT = 17_700
 const PLAIN_PORT = 7700

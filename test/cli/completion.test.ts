@@ -5,7 +5,8 @@ import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { FakeApi } from '../harness/api/fake-api.ts'
-import { installShells } from '../harness/install/shells.ts'
+import { SHELLS } from '../harness/prerequisites/catalog.ts'
+import { need } from '../harness/prerequisites/prerequisite.ts'
 import { LAUNCHER } from '../harness/program/launcher.ts'
 import { run } from '../harness/run-command.ts'
 import { Tmux } from '../harness/tmux.ts'
@@ -15,7 +16,7 @@ const EMPTY_LINE = /(^|\n)%$/
 const test = suite<{ api: FakeApi; directory: string; environment: Record<string, string> }>('completion')
 
 test.before(async context => {
-  installShells()
+  need(SHELLS)
   context.api = await FakeApi.start()
   context.directory = mkdtempSync(join(tmpdir(), 'tutti-completion-'))
   const bin = join(context.directory, 'bin')

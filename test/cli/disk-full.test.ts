@@ -5,12 +5,14 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../cli/demo/demo-node.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
+import { needRoot } from '../harness/prerequisites/prerequisite.ts'
 import { attempt, must, until } from '../harness/run-command.ts'
 
 const test = suite<{ cluster: LocalCluster; disk: string }>('full disk')
 const DISK = '24m'
 
 test.before(async context => {
+  needRoot()
   // The first node founds the cluster and so leads it; its data directory is a small disk of its own.
   context.cluster = LocalCluster.create()
   const first = context.cluster.prepare()

@@ -10,9 +10,13 @@ import { SESSION_PROTOCOL } from '../../node/api/native/sessions/schema.ts'
 import { ask as askOnce } from '../harness/api/client.ts'
 import { leave } from '../harness/api/leaving/client.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
+import { NETWORK_TOOLS } from '../harness/prerequisites/catalog.ts'
+import { need } from '../harness/prerequisites/prerequisite.ts'
 import { LAUNCHER } from '../harness/program/launcher.ts'
 import { attempt, until } from '../harness/run-command.ts'
 import { Tmux } from '../harness/tmux.ts'
+
+need(NETWORK_TOOLS)
 
 let cluster: LocalCluster
 

@@ -3,8 +3,8 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../cli/demo/demo-node.ts'
 import { type DockerEngine, startDockerEngine, TEST_IMAGE } from '../harness/docker-engine.ts'
-import { installDockerClients } from '../harness/install/docker-client.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
+import { needDockerClients } from '../harness/prerequisites/clients.ts'
 import { until } from '../harness/run-command.ts'
 import { DockerClient } from './docker-client.ts'
 
@@ -54,7 +54,7 @@ test.before(async () => {
   engine = await startDockerEngine()
   cluster = await LocalCluster.startOn(engine, 1)
   ash = cluster.node(0)
-  docker = new DockerClient(installDockerClients().at(-1)!)
+  docker = new DockerClient(needDockerClients().at(-1)!)
 })
 
 test.after(async () => {

@@ -9,8 +9,8 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../cli/demo/demo-node.ts'
 import { type DockerEngine, startDockerEngine, TEST_IMAGE } from '../harness/docker-engine.ts'
-import { installDockerClients } from '../harness/install/docker-client.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
+import { needDockerClients } from '../harness/prerequisites/clients.ts'
 import { until } from '../harness/run-command.ts'
 import { Tmux } from '../harness/tmux.ts'
 import { DockerClient } from './docker-client.ts'
@@ -20,7 +20,7 @@ const SEEN_WITHIN_MS = 15_000
 const LOOP =
   'trap "exit 0" TERM; trap "exit 3" INT; trap "echo hup" HUP; echo begun; while :; do sleep 0.1; done'
 
-const client = new DockerClient(installDockerClients()[0]!)
+const client = new DockerClient(needDockerClients()[0]!)
 let engine: DockerEngine
 let cluster: LocalCluster
 let ash: DemoNode

@@ -6,8 +6,8 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../cli/demo/demo-node.ts'
 import { startDockerEngine, TEST_IMAGE } from '../harness/docker-engine.ts'
-import { installDockerClients } from '../harness/install/docker-client.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
+import { needDockerClients } from '../harness/prerequisites/clients.ts'
 import { must } from '../harness/run-command.ts'
 import { Tmux } from '../harness/tmux.ts'
 import { DockerClient } from './docker-client.ts'
@@ -19,7 +19,7 @@ const API_PORT = 7700
 const TLS_PORT = 7710
 const LOOP = 'while :; do echo hello; echo oops >&2; sleep 1; done'
 
-const clients = installDockerClients().map(program => new DockerClient(program))
+const clients = needDockerClients().map(program => new DockerClient(program))
 const newest = clients[0]!
 let cluster: LocalCluster
 /** Ash and birch run commands of the machine, and cedar runs images. */
@@ -65,9 +65,17 @@ each('ps lists the pods of the whole cluster, with the same ids from every node'
   const [first = '', ...others] = await Promise.all(cluster.nodes.map(node => client.ok(node, 'ps', ...form)))
   const rows = first.split('\n').map(line => line.split(' ').slice(1).join(' '))
   const none = '<no image> running'
-  const expected = [`box.1 ${TEST_IMAGE} running`, `prod/api.1 ${none}`, `web.1 ${none}`, `web.2 ${none}`]
+  const api = client === newest ? 'prod/api.1,prod~api.1' : 'prod/api.1'
+  const expected = [`box.1 ${TEST_IMAGE} running`, `${api} ${none}`, `web.1 ${none}`, `web.2 ${none}`]
   assert.equal(rows.sort(), expected)
   for (const other of others) assert.is(other, first)
+})
+
+each('ps shows a name for a pod in a namespace, and other commands accept that name', async client => {
+  const name = await client.ok(ash, 'ps', '--filter', 'name=api', '--format', '{{.Names}}')
+  assert.is(name, client === newest ? 'prod~api.1' : 'prod/api.1')
+  assert.is(await client.ok(ash, 'inspect', '--format', '{{.Name}}', name), '/prod/api.1')
+  assert.is(await client.ok(ash, 'exec', name, 'echo', 'inside'), 'inside')
 })
 
 each('inspect finds on one node what ps has listed on another', async client => {
@@ -272,8 +280,8 @@ test('a token of one namespace shows its containers only, and a viewer runs noth
   const client = new DockerClient(newest.program, { authorization: `Bearer ${secret}` })
   const host = `tcp://${birch.address}:${API_PORT}`
   try {
-    assert.is(await client.ok(host, 'ps', '--all', '--format', '{{.Names}}'), 'prod/api.1')
-    for (const name of ['api', 'prod/api.1'])
+    assert.is(await client.ok(host, 'ps', '--all', '--format', '{{.Names}}'), 'prod~api.1')
+    for (const name of ['api', 'prod/api.1', 'prod~api.1'])
       assert.is(await client.ok(host, 'inspect', '--format', '{{.Name}}', name), '/prod/api.1')
     assert.match(await client.refused(host, 'logs', 'default/web.1'), 'No such container')
     for (const command of [

@@ -7,8 +7,8 @@ import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../cli/demo/demo-node.ts'
 import { type ImageRegistry, REGISTRY_USER, startImageRegistry } from '../contract/docker/image-registry.ts'
 import { type DockerEngine, startDockerEngine, TEST_IMAGE } from '../harness/docker-engine.ts'
-import { installDockerClients } from '../harness/install/docker-client.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
+import { needDockerClients } from '../harness/prerequisites/clients.ts'
 import { until } from '../harness/run-command.ts'
 import { DockerClient } from './docker-client.ts'
 
@@ -16,7 +16,7 @@ const READY_WITHIN_MS = 60_000
 const SOON_MS = 30_000
 
 const directory = mkdtempSync(join(tmpdir(), 'tutti-images-'))
-const [newest, ...older] = installDockerClients().map(program => new DockerClient(program))
+const [newest, ...older] = needDockerClients().map(program => new DockerClient(program))
 const docker = newest!
 let cluster: LocalCluster
 let engines: readonly DockerEngine[]

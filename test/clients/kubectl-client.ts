@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../cli/demo/demo-node.ts'
-import { type Kubectl, WITHOUT_COLLECTION } from '../harness/install/kubectl.ts'
 import type { LocalCluster } from '../harness/local-cluster.ts'
+import { type Kubectl, WITHOUT_COLLECTION } from '../harness/prerequisites/clients.ts'
 import { type Finished, run } from '../harness/run-command.ts'
 
 const COMMAND_WITHIN_MS = 30_000

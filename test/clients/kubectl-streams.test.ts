@@ -11,8 +11,8 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../cli/demo/demo-node.ts'
 import { startDockerEngine, TEST_IMAGE } from '../harness/docker-engine.ts'
-import { installKubectl, installOldKubectl } from '../harness/install/kubectl.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
+import { needKubectl, needOldKubectl } from '../harness/prerequisites/clients.ts'
 import { until } from '../harness/run-command.ts'
 import { Tmux } from '../harness/tmux.ts'
 import { KubectlClient } from './kubectl-client.ts'
@@ -70,7 +70,7 @@ test.before(async () => {
   cedar = cluster.prepare()
   cedar.start({ runtime: 'docker', join: ash.peerAddress, token })
   await cedar.ready(AbortSignal.timeout(READY_WITHIN_MS))
-  const programs = new Map([installKubectl(), installOldKubectl()].map(program => [program.version, program]))
+  const programs = new Map([needKubectl(), needOldKubectl()].map(program => [program.version, program]))
   for (const program of programs.values()) clients.push(await KubectlClient.create(program, cluster, ash))
   const [client] = clients
   const applied = await client!.run(

@@ -7,8 +7,8 @@ import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../cli/demo/demo-node.ts'
 import { upload } from '../harness/api/client.ts'
 import { type DockerEngine, startDockerEngine, TEST_IMAGE } from '../harness/docker-engine.ts'
-import { installDockerClients } from '../harness/install/docker-client.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
+import { needDockerClients } from '../harness/prerequisites/clients.ts'
 import { type Finished, until } from '../harness/run-command.ts'
 import { DockerClient } from './docker-client.ts'
 
@@ -18,7 +18,7 @@ const SEEN_WITHIN_MS = 15_000
 const ENDED_WITHIN_MS = 20_000
 const LINES = ['sh', '-c', 'while :; do echo line; sleep 0.2; done']
 
-const client = new DockerClient(installDockerClients()[0]!)
+const client = new DockerClient(needDockerClients()[0]!)
 let cluster: LocalCluster
 let engine: DockerEngine
 let ash: DemoNode

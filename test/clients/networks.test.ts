@@ -3,15 +3,15 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../cli/demo/demo-node.ts'
 import { type DockerEngine, startDockerEngine, TEST_IMAGE } from '../harness/docker-engine.ts'
-import { installDockerClients } from '../harness/install/docker-client.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
+import { needDockerClients } from '../harness/prerequisites/clients.ts'
 import { until } from '../harness/run-command.ts'
 import { DockerClient } from './docker-client.ts'
 
 const READY_WITHIN_MS = 60_000
 const SLEEP = [TEST_IMAGE, 'sleep', '1000'] as const
 
-const docker = new DockerClient(installDockerClients()[0]!)
+const docker = new DockerClient(needDockerClients()[0]!)
 const engines: DockerEngine[] = []
 let cluster: LocalCluster
 /** Ash and birch share an engine, and cedar has its own. */

@@ -2,15 +2,15 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../cli/demo/demo-node.ts'
-import { installDockerClients } from '../harness/install/docker-client.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
+import { needDockerClients } from '../harness/prerequisites/clients.ts'
 import { until } from '../harness/run-command.ts'
 import { DockerClient } from './docker-client.ts'
 
 const SEEN_WITHIN_MS = 15_000
 const LOOP = 'trap "echo hup" HUP; echo begun; while :; do sleep 0.1; done'
 
-const client = new DockerClient(installDockerClients()[0]!)
+const client = new DockerClient(needDockerClients()[0]!)
 let cluster: LocalCluster
 let ash: DemoNode
 

@@ -4,8 +4,9 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { installPrometheus } from '../harness/install/prometheus.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
+import { PROMETHEUS } from '../harness/prerequisites/catalog.ts'
+import { need } from '../harness/prerequisites/prerequisite.ts'
 import { run, until } from '../harness/run-command.ts'
 
 const ADDRESS = '127.0.77.99:9090'
@@ -19,7 +20,7 @@ let folder: string
 let prometheus: ChildProcess
 
 story.before(async () => {
-  installPrometheus()
+  need(PROMETHEUS)
   cluster = await LocalCluster.start(3)
   folder = join(cluster.directory, 'prometheus')
   const [ash] = cluster.nodes as [(typeof cluster.nodes)[number]]

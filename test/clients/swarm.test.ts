@@ -6,8 +6,8 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../cli/demo/demo-node.ts'
 import { startDockerEngine, TEST_IMAGE } from '../harness/docker-engine.ts'
-import { installDockerClients } from '../harness/install/docker-client.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
+import { needDockerClients } from '../harness/prerequisites/clients.ts'
 import { DockerClient } from './docker-client.ts'
 
 /** The client itself waits for tasks, and then 5 s more. */
@@ -15,7 +15,7 @@ const UPDATED_WITHIN_MS = 120_000
 /** No registry is asked for it: nothing listens there. */
 const IMAGE = '127.0.0.1:5000/box:latest'
 
-const [program = ''] = installDockerClients()
+const [program = ''] = needDockerClients()
 const client = new DockerClient(program)
 const folder = mkdtempSync(join(tmpdir(), 'tutti-stack-'))
 let cluster: LocalCluster

@@ -7,8 +7,9 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../cli/demo/demo-node.ts'
 import { type DockerEngine, startDockerEngine, TEST_IMAGE } from '../harness/docker-engine.ts'
-import { findTraefik } from '../harness/install/traefik.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
+import { TRAEFIK } from '../harness/prerequisites/catalog.ts'
+import { need } from '../harness/prerequisites/prerequisite.ts'
 import { must, until } from '../harness/run-command.ts'
 
 const READY_WITHIN_MS = 60_000
@@ -123,16 +124,15 @@ test('a client of Docker in a container sees the cluster, not the engine of its 
   assert.equal(listed.trim().split(/\s+/).toSorted(), ['web/client.1', 'web/hello.1'])
 })
 
-for (const program of findTraefik())
-  test('Traefik answers for the services of its file, also after a restart of the node program', async () => {
-    packed('traefik-here', program)
-    await apply(fileWith(PROXY))
-    assert.equal(await answers('hello'), { status: 200, body: 'hello\n', server: 'traefik' })
-    ash.kill()
-    await startAsh()
-    await apply(fileWith(PROXY, ['hello', 'later']))
-    assert.equal(await answers('later'), { status: 200, body: 'later\n', server: 'traefik' })
-  })
+test('Traefik answers for the services of its file, also after a restart of the node program', async () => {
+  packed('traefik-here', need(TRAEFIK))
+  await apply(fileWith(PROXY))
+  assert.equal(await answers('hello'), { status: 200, body: 'hello\n', server: 'traefik' })
+  ash.kill()
+  await startAsh()
+  await apply(fileWith(PROXY, ['hello', 'later']))
+  assert.equal(await answers('later'), { status: 200, body: 'later\n', server: 'traefik' })
+})
 
 test('without Traefik, the node answers', async () => {
   await apply(fileWith(''))

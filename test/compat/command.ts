@@ -26,3 +26,14 @@ export type Group = {
   readonly files?: Readonly<Record<string, string>>
   readonly commands: readonly Command[]
 }
+
+/** Differences that only one version of a client shows, by `GROUP:COMMAND`. */
+export type Differences = Readonly<Record<string, Difference>>
+
+export const withDifferences = <Of extends Group>(group: Of, differences: Differences): Of => ({
+  ...group,
+  commands: group.commands.map(command => {
+    const differs = differences[`${group.name}:${command.name}`]
+    return differs === undefined ? command : { ...command, differs }
+  }),
+})

@@ -1,5 +1,5 @@
 /** What a real server answered: one text file for each group of commands, made by `docker/record.ts` and `kubernetes/record.ts`. */
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
@@ -10,7 +10,6 @@ type Command = { readonly name: string; readonly line: string }
 type Group = { readonly name: string; readonly commands: readonly Command[] }
 
 export type Records = {
-  has(group: Group): boolean
   /** By the name of the command. Throws for a command that was not recorded as it is now. */
   read(group: Group): ReadonlyMap<string, Answer>
   /** `answers`: in the order of the commands. */
@@ -22,7 +21,6 @@ export const recordsOf = (server: 'docker' | 'kubernetes', version: string): Rec
   const folder = fileURLToPath(new URL(`${server}/records/${version}`, import.meta.url))
   const pathOf = ({ name }: Group): string => join(folder, `${name}.txt`)
   return {
-    has: group => existsSync(pathOf(group)),
     read(group) {
       const text = readFileSync(pathOf(group), 'utf8')
       return new Map(

@@ -2,7 +2,9 @@
  * A network of this machine alone: a bridge, fenced so that nothing leaves it, and network namespaces on cables. Needs
  * root on Linux. What a former process left under the same name is removed first.
  */
-import { installPackages } from './install/packages.ts'
+
+import { NETWORK_TOOLS } from './prerequisites/catalog.ts'
+import { need, needRoot } from './prerequisites/prerequisite.ts'
 import { attempt, must } from './run-command.ts'
 
 const INSIDE = 'eth0'
@@ -26,8 +28,8 @@ export class Bridge {
   }
 
   static open(name: string, network: string): Bridge {
-    if (process.getuid?.() !== 0) throw new Error('network namespaces need root')
-    installPackages(['ip', 'iptables', 'nsenter'], ['iproute2', 'iptables', 'util-linux'])
+    needRoot()
+    need(NETWORK_TOOLS)
     const bridge = new Bridge(name, network)
     bridge.#remove()
     must('ip', ['link', 'add', name, 'type', 'bridge'])

@@ -8,7 +8,8 @@ import { request } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { busyboxArchive } from './engine/busybox-image.ts'
-import { installDocker } from './install/docker.ts'
+import { DOCKER_ENGINE, NETWORK_TOOLS } from './prerequisites/catalog.ts'
+import { need, needRoot } from './prerequisites/prerequisite.ts'
 import { attempt, must } from './run-command.ts'
 
 /** The image that every test uses: a static busybox with its usual links. */
@@ -46,11 +47,10 @@ export type DockerEngine = {
   close(): void
 }
 
-/** Installs Docker when it is missing; throws when it cannot be had. Needs root. */
 export const startDockerEngine = async (options: EngineOptions = {}): Promise<DockerEngine> => {
-  if (process.getuid?.() !== 0)
-    throw new Error('a test engine needs root: it makes namespaces, mounts and a bridge')
-  await installDocker()
+  needRoot()
+  need(NETWORK_TOOLS)
+  need(DOCKER_ENGINE)
   removeOrphans()
   const directory = mkdtempSync(join(tmpdir(), `${DIRECTORY_PREFIX}${process.pid}-`))
   const engine = new PrivateEngine(directory, enginesStarted++, options)

@@ -7,7 +7,8 @@
 import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { installCompiler } from './install/compiler.ts'
+import { C_COMPILER } from './prerequisites/catalog.ts'
+import { need } from './prerequisites/prerequisite.ts'
 import { must } from './run-command.ts'
 
 const FSYNC_FAILS = 'fsync-fails'
@@ -86,9 +87,8 @@ export type FailingDisk = {
   dispose(): void
 }
 
-/** Throws when there is no compiler and none to be had. */
 export const buildFailingDisk = (): FailingDisk => {
-  installCompiler()
+  need(C_COMPILER)
   const folder = mkdtempSync(join(tmpdir(), 'tutti-disk-'))
   const library = join(folder, 'failing-disk.so')
   must('gcc', ['-shared', '-fPIC', '-O1', '-Wall', '-Werror', '-o', library, '-x', 'c', '-'], SOURCE)

@@ -29,23 +29,27 @@ export class LocalCluster {
 
   #labelsOf: (position: number) => readonly string[] = () => []
 
-  private constructor(directory: string) {
+  readonly #network: string
+
+  private constructor(directory: string, network: string) {
     this.directory = directory
+    this.#network = network
   }
 
   /** Without nodes yet, for tests that prepare one specially before `launch`. */
-  static create(): LocalCluster {
-    const cluster = new LocalCluster(mkdtempSync(join(tmpdir(), 'tutti-test-')))
+  static create(network = NETWORK): LocalCluster {
+    const cluster = new LocalCluster(mkdtempSync(join(tmpdir(), 'tutti-test-')), network)
     process.on('exit', cluster.#onExit)
     return cluster
   }
 
-  /** `labelsOf`: further labels of the node at a position. */
+  /** `labelsOf`: further labels of the node at a position. `network`: the first three bytes of the nodes' addresses. */
   static async start(
     count: number,
     labelsOf: (position: number) => readonly string[] = () => [],
+    network = NETWORK,
   ): Promise<LocalCluster> {
-    const cluster = LocalCluster.create()
+    const cluster = LocalCluster.create(network)
     cluster.#labelsOf = labelsOf
     cluster.prepare()
     await cluster.launch(count)
@@ -98,7 +102,7 @@ export class LocalCluster {
     const position = this.nodes.length
     const node = new LocalNode(
       NAMES[position] ?? `node-${position}`,
-      `${NETWORK}.${position + 1}`,
+      `${this.#network}.${position + 1}`,
       this.directory,
     )
     this.nodes.push(node)

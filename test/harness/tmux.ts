@@ -1,6 +1,7 @@
 /** A real terminal for tests: a program inside tmux, driven by keys and read by its screen. Installs tmux when it is missing. */
 import { spawnSync } from 'node:child_process'
-import { installTmux } from './install/tmux.ts'
+import { TMUX } from './prerequisites/catalog.ts'
+import { need } from './prerequisites/prerequisite.ts'
 import { must, until } from './run-command.ts'
 
 const SEEN_WITHIN_MS = 15_000
@@ -14,7 +15,7 @@ export class Tmux {
 
   /** Runs a program in a terminal of 100 columns and 40 lines, with this environment and nothing else. */
   static start(argv: readonly string[], environment: Readonly<Record<string, string>>): Tmux {
-    installTmux()
+    need(TMUX)
     const tmux = new Tmux(`tutti-test-${process.pid}-${process.hrtime.bigint()}`)
     const pairs = Object.entries(environment).map(([name, value]) => `${name}=${value}`)
     tmux.#tmux('new-session', '-d', '-x', '100', '-y', '40', 'env', '-i', ...pairs, ...argv)

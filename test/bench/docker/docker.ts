@@ -3,8 +3,8 @@
  * `docker ps` with many containers, beside as many in an engine.
  */
 import { LabCluster } from '../../chaos/cluster.ts'
-import { installDockerClients } from '../../harness/install/docker-client.ts'
 import { LocalCluster } from '../../harness/local-cluster.ts'
+import { needDockerClients } from '../../harness/prerequisites/clients.ts'
 import { run, until } from '../../harness/run-command.ts'
 import { medianOf } from '../failover.ts'
 import { type BenchOptions, type Result, rowOf } from '../row.ts'
@@ -35,7 +35,7 @@ const startMs = async (docker: Client): Promise<number> => {
 
 export const benchDocker = async ({ trials }: BenchOptions): Promise<Result> => {
   // The newest ones refuse engines as old as Debian's.
-  const program = installDockerClients().at(-1)!
+  const program = needDockerClients().at(-1)!
   const cluster = await LabCluster.found(1)
   try {
     const host = cluster.lab.host(1)

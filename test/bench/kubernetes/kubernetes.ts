@@ -2,8 +2,8 @@
 import { get, type IncomingMessage, request } from 'node:http'
 import type { DemoNode } from '../../../cli/demo/demo-node.ts'
 import { KubectlClient } from '../../clients/kubectl-client.ts'
-import { installKubectl } from '../../harness/install/kubectl.ts'
 import { LocalCluster } from '../../harness/local-cluster.ts'
+import { needKubectl } from '../../harness/prerequisites/clients.ts'
 import { until } from '../../harness/run-command.ts'
 import { medianOf } from '../failover.ts'
 import { type BenchOptions, type Result, rowOf } from '../row.ts'
@@ -64,7 +64,7 @@ const watchMs = async (cluster: LocalCluster, turns: number): Promise<readonly n
 export const benchKubernetes = async ({ trials }: BenchOptions): Promise<Result> => {
   const turns = trials ?? TURNS
   const cluster = await LocalCluster.start(NODES)
-  const kubectl = await KubectlClient.create(installKubectl(), cluster, cluster.node(0))
+  const kubectl = await KubectlClient.create(needKubectl(), cluster, cluster.node(0))
   try {
     const delays = await watchMs(cluster, turns)
     // Commands of the machine, because so many containers would keep an engine busy for minutes.

@@ -1,6 +1,7 @@
 /** Debian's Serf with its defaults. Its log is faster than its event handlers, which collect events first. */
 import { spawnSync } from 'node:child_process'
-import { installPackages } from '../../harness/install/packages.ts'
+import { SERF } from '../../harness/prerequisites/peers.ts'
+import { need } from '../../harness/prerequisites/prerequisite.ts'
 import type { Agent, Launch } from './agent.ts'
 import type { News, Program } from './program.ts'
 
@@ -8,9 +9,8 @@ const PORT = 7946
 const VIEWS = { Join: 'alive', Failed: 'dead', Leave: 'dead' } as const
 const EVENT = /serf: EventMember(Join|Failed|Leave): (\S+)/
 
-/** Installs it where it is missing. */
 export const serfProgram = (): Program => {
-  installPackages(['serf'], ['serf'])
+  need(SERF)
   const version = spawnSync('dpkg-query', ['-W', 'serf'], { encoding: 'utf8' }).stdout.trim().split('\t')[1]
   return {
     name: `Serf ${version}, as \`serf agent\` starts it`,

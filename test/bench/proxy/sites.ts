@@ -9,7 +9,8 @@ import { connect as connectTls } from 'node:tls'
 import { fileURLToPath } from 'node:url'
 import { issue } from '../../../node/authority/authority.ts'
 import { generateCluster } from '../../../node/generate-cluster.ts'
-import { installPackages } from '../../harness/install/packages.ts'
+import { NGINX } from '../../harness/prerequisites/peers.ts'
+import { need } from '../../harness/prerequisites/prerequisite.ts'
 import { until } from '../../harness/run-command.ts'
 import { medianOf } from '../failover.ts'
 import { type Row, rowOf } from '../row.ts'
@@ -76,7 +77,7 @@ const startNginx = async (
   server: number,
   { key, cert, folder }: { readonly key: string; readonly cert: string; readonly folder: string },
 ): Promise<Proxy & { readonly process: ChildProcess }> => {
-  installPackages(['nginx'], ['nginx-light'])
+  need(NGINX)
   const config = `
 worker_processes 1; daemon off; pid ${folder}/nginx.pid; error_log /dev/null;
 events { worker_connections 4096; }

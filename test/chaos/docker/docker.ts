@@ -1,24 +1,24 @@
-/** Every project of Docker Compose with every client of it that this machine has. */
+/** Every project of Docker Compose with every tested version of Compose. */
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { findGoClient } from '../../harness/install/go-client.ts'
-import { installPackages } from '../../harness/install/packages.ts'
+import { dirname, join } from 'node:path'
+import { COMPOSE_1, COMPOSE_2, COMPOSE_5, DOCKER_29 } from '../../harness/prerequisites/catalog.ts'
+import { need } from '../../harness/prerequisites/prerequisite.ts'
 import { LabCluster } from '../cluster.ts'
 import { timed } from '../scenarios/effort.ts'
 import { type Compose, composeUpToDown, PROJECTS } from './projects.ts'
 
 export type NamedCompose = Compose & { readonly name: string }
 
-/** The old client, and the newer ones that are built. */
 export const composeClients = (): readonly NamedCompose[] => {
-  installPackages(['docker-compose', 'docker'], ['docker-compose', 'docker.io'])
   const home = mkdtempSync(join(tmpdir(), 'tutti-compose-'))
-  const environment = { PATH: '/usr/local/bin:/usr/bin:/bin', HOME: home }
-  const clients: NamedCompose[] = [{ name: 'compose 1', words: ['docker-compose'], environment }]
-  for (const name of ['compose2', 'compose5'] as const)
-    for (const path of findGoClient(name)) clients.push({ name, words: [path], environment })
-  return clients
+  const environment = { PATH: `${dirname(need(DOCKER_29))}:/usr/bin:/bin`, HOME: home }
+  return [COMPOSE_1, COMPOSE_2, COMPOSE_5].map(compose => ({
+    name: compose.name,
+    words: [need(compose)],
+    // Compose 2 has buildx built in, which the manual says to turn off.
+    environment: compose === COMPOSE_2 ? { ...environment, DOCKER_BUILDKIT: '0' } : environment,
+  }))
 }
 
 export const docker = async (): Promise<void> => {

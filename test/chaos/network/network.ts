@@ -1,5 +1,4 @@
 /** One network over three hosts, with a client outside. Each scenario starts from the cluster that the one before has left whole. */
-import { installPackages } from '../../harness/install/packages.ts'
 import { LabCluster } from '../cluster.ts'
 import { timed } from '../scenarios/effort.ts'
 import { ClientMachine } from './client-machine.ts'
@@ -14,7 +13,6 @@ import {
 const CLIENT_ADDRESS = '10.77.0.201'
 
 export const openNetworkLab = async (): Promise<Lab> => {
-  installPackages(['nft', 'conntrack', 'curl'], ['nftables', 'conntrack', 'curl'])
   const cluster = await LabCluster.found(3)
   const client = new ClientMachine(1, CLIENT_ADDRESS)
   cluster.lab.connect(client)

@@ -14,7 +14,8 @@ import { delimiter, join, relative, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { installGit } from '../../harness/install/git.ts'
+import { GIT } from '../../harness/prerequisites/catalog.ts'
+import { need } from '../../harness/prerequisites/prerequisite.ts'
 import { run } from '../../harness/run-command.ts'
 import { type Demo, withDemo } from '../with-demo.ts'
 import { survivesKill } from './survives-kill.ts'
@@ -124,7 +125,7 @@ test('a packed Tutti is installed for all users, and its cluster survives kill -
 })
 
 test('a git repository of Tutti is installed beside other packages', async ({ directory }) => {
-  installGit()
+  need(GIT)
   const repository = join(directory, 'repository')
   const ignored = readFileSync(join(ROOT, '.gitignore'), 'utf8').split('\n')
   cpSync(ROOT, repository, {

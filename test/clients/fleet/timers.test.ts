@@ -3,8 +3,8 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { installKubectl } from '../../harness/install/kubectl.ts'
 import { LocalCluster } from '../../harness/local-cluster.ts'
+import { needKubectl } from '../../harness/prerequisites/clients.ts'
 import { until } from '../../harness/run-command.ts'
 import { KubectlClient } from '../kubectl-client.ts'
 
@@ -46,7 +46,7 @@ test('a timer runs its service after its start, and again after the end of each 
 })
 
 test('kubectl takes back each CronJob that it shows, also on a cluster without it', async () => {
-  const kubectl = await KubectlClient.create(installKubectl(), cluster, cluster.node(0))
+  const kubectl = await KubectlClient.create(needKubectl(), cluster, cluster.node(0))
   const times = [
     '0 3 L * *',
     '0 3 * * MON#L',

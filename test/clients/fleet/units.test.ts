@@ -7,9 +7,8 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { killOrphans } from '../../../cli/demo/orphans.ts'
 import { readUnitFile } from '../../../node/api/fleet/units/file.ts'
-import { installDockerClients } from '../../harness/install/docker-client.ts'
-import { installKubectl } from '../../harness/install/kubectl.ts'
 import { LocalCluster } from '../../harness/local-cluster.ts'
+import { needDockerClients, needKubectl } from '../../harness/prerequisites/clients.ts'
 import { until } from '../../harness/run-command.ts'
 import { clientOf } from '../api-client.ts'
 import { DockerClient } from '../docker-client.ts'
@@ -189,8 +188,8 @@ test('a folder of units is applied without fleetctl, and docker and kubectl see 
   const names = async () => [...(await activeUnits()).keys()].sort()
   assert.equal(await names(), ['many@7.service', 'one.service', 'two.service'])
   assert.match(await tutti('graph'), /^night +○ scheduled +in /m)
-  const docker = new DockerClient(installDockerClients().at(-1)!)
-  const kubectl = await KubectlClient.create(installKubectl(), cluster, ash!)
+  const docker = new DockerClient(needDockerClients().at(-1)!)
+  const kubectl = await KubectlClient.create(needKubectl(), cluster, ash!)
   assert.match(await docker.ok(ash!, 'ps', '--format', '{{.Names}}'), /^one\.1$/m)
   await docker.ok(ash!, 'service', 'rm', 'one')
   assert.match(await kubectl.ok('get', 'deployments'), /^two +1\/1/m)

@@ -3,9 +3,8 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../../cli/demo/demo-node.ts'
 import { type DockerEngine, startDockerEngine, TEST_IMAGE } from '../../harness/docker-engine.ts'
-import { installDockerClients } from '../../harness/install/docker-client.ts'
-import { installKubectl } from '../../harness/install/kubectl.ts'
 import { LocalCluster } from '../../harness/local-cluster.ts'
+import { needDockerClients, needKubectl } from '../../harness/prerequisites/clients.ts'
 import { until } from '../../harness/run-command.ts'
 import { clientOf } from '../api-client.ts'
 import { DockerClient } from '../docker-client.ts'
@@ -70,8 +69,8 @@ test.before(async () => {
   engine = await startDockerEngine()
   cluster = await LocalCluster.startOn(engine, 1)
   ash = cluster.node(0)
-  docker = new DockerClient(installDockerClients().at(-1)!)
-  kubectl = await KubectlClient.create(installKubectl(), cluster, ash)
+  docker = new DockerClient(needDockerClients().at(-1)!)
+  kubectl = await KubectlClient.create(needKubectl(), cluster, ash)
 })
 
 test.after(async () => {

@@ -2,8 +2,8 @@
 import { fileURLToPath } from 'node:url'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { installKubectl } from '../../harness/install/kubectl.ts'
 import { LocalCluster } from '../../harness/local-cluster.ts'
+import { needKubectl } from '../../harness/prerequisites/clients.ts'
 import { KubectlClient } from '../kubectl-client.ts'
 
 const CHART = fileURLToPath(new URL('chart.yaml', import.meta.url))
@@ -13,7 +13,7 @@ let kubectl: KubectlClient
 
 test.before(async () => {
   cluster = await LocalCluster.start(1)
-  kubectl = await KubectlClient.create(installKubectl(), cluster, cluster.node(0))
+  kubectl = await KubectlClient.create(needKubectl(), cluster, cluster.node(0))
 })
 
 test.after(async () => {

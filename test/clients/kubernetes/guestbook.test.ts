@@ -6,9 +6,9 @@ import { type Browser, chromium } from 'playwright-core'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { LabCluster } from '../../chaos/cluster.ts'
-import { installChromium } from '../../harness/install/chromium.ts'
-import { findGoClient } from '../../harness/install/go-client.ts'
-import { installKubectl } from '../../harness/install/kubectl.ts'
+import { CHROMIUM, HELM } from '../../harness/prerequisites/catalog.ts'
+import { needKubectl } from '../../harness/prerequisites/clients.ts'
+import { need } from '../../harness/prerequisites/prerequisite.ts'
 import { LAUNCHER } from '../../harness/program/launcher.ts'
 import { type Finished, run, until } from '../../harness/run-command.ts'
 
@@ -17,8 +17,8 @@ const ANSWERS_WITHIN_MS = 30_000
 const FILE = fileURLToPath(new URL('guestbook.yaml', import.meta.url))
 const BOOK = 30_080
 
-installChromium()
-const { path: program } = installKubectl()
+need(CHROMIUM)
+const { path: program } = needKubectl()
 let cluster: LabCluster
 let settings = ''
 
@@ -119,25 +119,25 @@ test('it goes as a whole, with the volume that its pods have used', async () => 
   )
 })
 
-for (const helm of findGoClient('helm3'))
-  test('helm installs, scales and removes a chart whose pods do not run as root', async () => {
-    const chart = fileURLToPath(new URL('store', import.meta.url))
-    const does = async (...args: readonly string[]): Promise<string> => {
-      const { code, stdout, stderr } = await onHost([helm, ...args, '--wait', '--timeout=50s'])
-      assert.is(code, 0, `helm ${args.join(' ')} fails: ${stderr}`)
-      return stdout
-    }
-    assert.match(await does('install', 'store', chart), 'STATUS: deployed')
-    assert.match(await does('upgrade', 'store', chart, '--set=replicas=3'), 'REVISION: 2')
-    for (const slot of [0, 2]) {
-      const url = `http://store-${slot}.store:8080/name`
-      assert.is(await kubectl('exec', 'store-1', '--', 'wget', '-qO-', url), `store-${slot}`)
-    }
-    await does('rollback', 'store', '1')
-    assert.is(await kubectl('get', 'statefulset', 'store', '--output=jsonpath={.spec.replicas}'), '2')
-    await does('uninstall', 'store')
-    await kubectl('wait', '--for=delete', 'pod', '--all', '--timeout=50s')
-    assert.is(await kubectl('get', 'statefulsets,pods', '--output=name'), '')
-  })
+test('helm installs, scales and removes a chart whose pods do not run as root', async () => {
+  const helm = need(HELM)
+  const chart = fileURLToPath(new URL('store', import.meta.url))
+  const does = async (...args: readonly string[]): Promise<string> => {
+    const { code, stdout, stderr } = await onHost([helm, ...args, '--wait', '--timeout=50s'])
+    assert.is(code, 0, `helm ${args.join(' ')} fails: ${stderr}`)
+    return stdout
+  }
+  assert.match(await does('install', 'store', chart), 'STATUS: deployed')
+  assert.match(await does('upgrade', 'store', chart, '--set=replicas=3'), 'REVISION: 2')
+  for (const slot of [0, 2]) {
+    const url = `http://store-${slot}.store:8080/name`
+    assert.is(await kubectl('exec', 'store-1', '--', 'wget', '-qO-', url), `store-${slot}`)
+  }
+  await does('rollback', 'store', '1')
+  assert.is(await kubectl('get', 'statefulset', 'store', '--output=jsonpath={.spec.replicas}'), '2')
+  await does('uninstall', 'store')
+  await kubectl('wait', '--for=delete', 'pod', '--all', '--timeout=50s')
+  assert.is(await kubectl('get', 'statefulsets,pods', '--output=name'), '')
+})
 
 test.run()

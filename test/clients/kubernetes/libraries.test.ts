@@ -18,8 +18,9 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../../cli/demo/demo-node.ts'
 import { type DockerEngine, startDockerEngine, TEST_IMAGE } from '../../harness/docker-engine.ts'
-import { installKubernetesPy } from '../../harness/install/python-libraries.ts'
 import { LocalCluster } from '../../harness/local-cluster.ts'
+import { KUBERNETES_PY } from '../../harness/prerequisites/catalog.ts'
+import { need } from '../../harness/prerequisites/prerequisite.ts'
 import { run, until } from '../../harness/run-command.ts'
 
 const WITHIN_MS = 60_000
@@ -147,7 +148,7 @@ test('an informer misses nothing while the node that it is connected to restarts
 test('the Python client creates, watches, patches, lists, executes and deletes', async () => {
   const settings = join(cluster.directory, 'kubeconfig')
   writeFileSync(settings, await settingsFor(cluster.node(2)), { mode: 0o600 })
-  const { code, stdout, stderr } = await run(installKubernetesPy(), [SCRIPT, 'python-client', TEST_IMAGE], {
+  const { code, stdout, stderr } = await run(need(KUBERNETES_PY), [SCRIPT, 'python-client', TEST_IMAGE], {
     timeoutMs: 2 * WITHIN_MS,
     env: { PATH: process.env.PATH, KUBECONFIG: settings },
   })

@@ -2,8 +2,8 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type DockerEngine, startDockerEngine, TEST_IMAGE } from '../../harness/docker-engine.ts'
-import { installKubectl, installOldKubectl } from '../../harness/install/kubectl.ts'
 import { LocalCluster } from '../../harness/local-cluster.ts'
+import { needKubectl, needOldKubectl } from '../../harness/prerequisites/clients.ts'
 import { KubectlClient } from '../kubectl-client.ts'
 
 const TIMEOUT = '--timeout=25s'
@@ -76,7 +76,7 @@ const apply = async (client: KubectlClient, greeting: string): Promise<readonly 
 test.before(async () => {
   engine = await startDockerEngine()
   cluster = await LocalCluster.startOn(engine, 1)
-  const programs = new Map([installKubectl(), installOldKubectl()].map(program => [program.version, program]))
+  const programs = new Map([needKubectl(), needOldKubectl()].map(program => [program.version, program]))
   for (const program of programs.values())
     clients.push(await KubectlClient.create(program, cluster, cluster.node(0)))
 })

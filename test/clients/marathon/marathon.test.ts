@@ -3,9 +3,9 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { installMarathonLibraries } from '../../harness/install/node-libraries.ts'
-import { installChronosPy, installDcos, installMarathonPy } from '../../harness/install/python-libraries.ts'
 import { LocalCluster } from '../../harness/local-cluster.ts'
+import { CHRONOS_PY, DCOS, MARATHON_JS, MARATHON_PY } from '../../harness/prerequisites/catalog.ts'
+import { need } from '../../harness/prerequisites/prerequisite.ts'
 import { run } from '../../harness/run-command.ts'
 
 const FOLDER = import.meta.dirname
@@ -21,7 +21,7 @@ test.after(() => cluster?.stop())
 
 test('python3-marathon does all that its manual shows', async () => {
   const server = `http://${cluster.node(1).apiAddress}`
-  const done = await run(installMarathonPy(), [join(FOLDER, 'apps.py'), server, token], {
+  const done = await run(need(MARATHON_PY), [join(FOLDER, 'apps.py'), server, token], {
     timeoutMs: 300_000,
   })
   assert.is(done.code, 0, done.stdout + done.stderr)
@@ -41,7 +41,7 @@ test('dcos marathon does all that its manual shows', async () => {
     `url = "${url}"`,
   ]
   writeFileSync(config, `${lines.join('\n')}\n`, { mode: 0o600 })
-  const program = installDcos()
+  const program = need(DCOS)
   const done = await run('sh', ['-c', `cd ${folder} && sh ${join(FOLDER, 'dcos.sh')} ${program}`], {
     timeoutMs: 300_000,
     env: { ...process.env, DCOS_CONFIG: config, PATH: `${dirname(program)}:${process.env.PATH}` },
@@ -53,7 +53,7 @@ test('dcos marathon does all that its manual shows', async () => {
 test('marathon-node and marathon-event-bus-client do all that their manuals show', async () => {
   const server = `http://${cluster.node(0).apiAddress}`
   const script = join(FOLDER, 'libraries.cjs')
-  const done = await run(process.execPath, [script, installMarathonLibraries(), server, token], {
+  const done = await run(process.execPath, [script, need(MARATHON_JS), server, token], {
     timeoutMs: 300_000,
   })
   assert.is(done.code, 0, done.stdout + done.stderr)
@@ -62,7 +62,7 @@ test('marathon-node and marathon-event-bus-client do all that their manuals show
 
 test('chronos-python does all that its manual shows', async () => {
   const server = cluster.node(1).apiAddress
-  const done = await run(installChronosPy(), [join(FOLDER, 'jobs.py'), server, token], { timeoutMs: 300_000 })
+  const done = await run(need(CHRONOS_PY), [join(FOLDER, 'jobs.py'), server, token], { timeoutMs: 300_000 })
   assert.is(done.code, 0, done.stdout + done.stderr)
   assert.match(done.stdout, 'all done')
 })

@@ -3,8 +3,9 @@ import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { sandboxPath } from '../../../node/api/mesos/files/paths.ts'
-import { installPymesos } from '../../harness/install/python-libraries.ts'
 import { LocalCluster } from '../../harness/local-cluster.ts'
+import { PYMESOS } from '../../harness/prerequisites/catalog.ts'
+import { need } from '../../harness/prerequisites/prerequisite.ts'
 import { run, until } from '../../harness/run-command.ts'
 import { clientOf } from '../api-client.ts'
 
@@ -23,7 +24,7 @@ test.after(() => cluster?.stop())
 test('an executor of pymesos runs, ends and kills tasks', async () => {
   const server = cluster.node(1).apiAddress
   const script = join(import.meta.dirname, 'executors.py')
-  const done = await run(installPymesos(), [script, server, token], { timeoutMs: 120_000 })
+  const done = await run(need(PYMESOS), [script, server, token], { timeoutMs: 120_000 })
   assert.is(done.code, 0, done.stdout + done.stderr)
   assert.match(done.stdout, 'all done')
 })

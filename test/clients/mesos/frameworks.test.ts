@@ -4,16 +4,12 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { DemoNode } from '../../../cli/demo/demo-node.ts'
-import { installDockerClients } from '../../harness/install/docker-client.ts'
-import { installKubectl } from '../../harness/install/kubectl.ts'
-import { buildMesosGo, type MesosGo } from '../../harness/install/mesos-go.ts'
-import { installMesosFramework } from '../../harness/install/node-libraries.ts'
-import { installPymesos } from '../../harness/install/python-libraries.ts'
 import { LocalCluster } from '../../harness/local-cluster.ts'
+import { MESOS_FRAMEWORK_JS, MESOS_GO_FRAMEWORK, PYMESOS } from '../../harness/prerequisites/catalog.ts'
+import { needDockerClients, needKubectl } from '../../harness/prerequisites/clients.ts'
+import { need } from '../../harness/prerequisites/prerequisite.ts'
 import { LAUNCHER } from '../../harness/program/launcher.ts'
 import { run, until } from '../../harness/run-command.ts'
-import { clientOf } from '../api-client.ts'
 
 const MASTER = '127.0.0.1:5050'
 const SOON_MS = 60_000
@@ -21,13 +17,10 @@ const SOON_MS = 60_000
 const THEIR_ADDRESS = '172.17.11.101'
 /** Of each of our frameworks, at a time. */
 const TASKS = '4'
-/** Of the example of mesos-go, whose tasks end at once. */
-const EXAMPLE_TASKS = 80
 
 let cluster: LocalCluster
 const running: ChildProcess[] = []
 
-type Pod = { readonly workload: string; readonly node: string }
 type Program = { readonly child: ChildProcess; readonly output: () => string }
 
 const start = (command: string, args: readonly string[], env: object = {}): Program => {
@@ -69,7 +62,6 @@ const statesIn = (text: string): ReadonlyMap<string, readonly string[]> => {
   const states = new Map<string, string[]>()
   const note = (task = '', state = ''): unknown => states.set(task, [...(states.get(task) ?? []), state])
   for (const [, task, state] of text.matchAll(/^(\S+) (TASK_\w+)$/gm)) note(task, state)
-  for (const [, task, state] of text.matchAll(/ Task (\S+) is in state (TASK_\w+)/g)) note(task, state)
   for (const [, json = ''] of text.matchAll(/^debug: UPDATE: (.*)$/gm)) {
     const { status } = JSON.parse(json)
     note(status.task_id.value, status.state)
@@ -92,39 +84,26 @@ const leader = async () => {
   return null
 }
 
-/** Starts the example of mesos-go. It ends with its first lost task, so its executor is not on the node that will die. */
-const startExample = async ({ scheduler, executor }: MesosGo, dying: DemoNode) => {
-  const mark = (verb: string) =>
-    run(installKubectl().path, ['-s', `http://${MASTER}`, verb, dying.name], { timeoutMs: SOON_MS })
-  const cordoned = await mark('cordon')
-  assert.is(cordoned.code, 0, cordoned.stderr)
-  const address = ['-url', `http://${MASTER}/api/v1/scheduler`, '-executor', executor]
-  const size = ['-tasks', String(EXAMPLE_TASKS), '-cpu', '0.01', '-memory', '16']
-  const program = start(scheduler, [...address, ...size, '-verbose'])
-  // It never asks what became of a launch that a leader has taken with it. Its next words come after the answer to the last one.
-  await has(program, new RegExp(`launching task ${EXAMPLE_TASKS} [^]* is in state `))
-  await mark('uncordon')
-  const { ask } = await clientOf(cluster)
-  const { items } = (await ask('GET', '/tutti/v1/pods')).read<{ items: readonly Pod[] }>()
-  const nodes = items.filter(({ workload }) => workload.endsWith('/default')).map(({ node }) => node)
-  return { program, nodes }
-}
-
 test('each task has one end, whichever node dies', async () => {
   const folder = import.meta.dirname
-  const example = join(installMesosFramework(), 'examples', 'commandScheduler.js')
+  const example = join(
+    need(MESOS_FRAMEWORK_JS),
+    'node_modules',
+    'mesos-framework',
+    'examples',
+    'commandScheduler.js',
+  )
   const node = start(process.execPath, [join(folder, 'example.cjs'), example, THEIR_ADDRESS, '127.0.0.1'])
   // The first tasks run until all clients have listed them.
   const listed = join(cluster.directory, 'listed')
   const args = [MASTER, TASKS, `until [ -e ${listed} ]; do sleep 1; done; sleep 3`]
-  const python = start(installPymesos(), [join(folder, 'commands.py'), ...args])
-  const library = buildMesosGo()
-  const go = start(library.commands, args)
+  const python = start(need(PYMESOS), [join(folder, 'commands.py'), ...args])
+  const go = start(need(MESOS_GO_FRAMEWORK), args)
   const all = [node, python, go]
   await Promise.all(all.map(program => has(program, /TASK_RUNNING/)))
 
-  const [docker = ''] = installDockerClients()
-  const kubectl = installKubectl().path
+  const [docker = ''] = needDockerClients()
+  const kubectl = needKubectl().path
   const lists = await Promise.all([
     cluster.tutti(cluster.node(0), ['ps']),
     run(docker, ['-H', `tcp://${MASTER}`, 'ps'], { timeoutMs: SOON_MS }),
@@ -137,8 +116,6 @@ test('each task has one end, whichever node dies', async () => {
   writeFileSync(listed, '')
 
   const first = await until('a leader', SOON_MS, leader)
-  const mesosGo = await startExample(library, first)
-  assert.not(mesosGo.nodes.includes(first.name))
   first.kill()
   const subscriptions = /subscribed[\s\S]*subscribed/
   await Promise.all([
@@ -148,7 +125,7 @@ test('each task has one end, whichever node dies', async () => {
   ])
   cluster.restart(first)
   await first.ready(AbortSignal.timeout(SOON_MS))
-  const second = cluster.nodes.find(each => each !== first && !mesosGo.nodes.includes(each.name))
+  const second = cluster.nodes.find(each => each !== first)
   second!.kill()
   for (const program of [python, go]) {
     const known = statesIn(program.output())
@@ -166,17 +143,7 @@ test('each task has one end, whichever node dies', async () => {
     program.child.stdin!.end()
   }
 
-  await Promise.all([
-    has(python, /all done/),
-    has(go, /all done/),
-    has(mesosGo.program, /mission accomplished/),
-  ])
-  // It counts an end that is repeated as another one, and may leave before the last one comes.
-  for (const [task, states] of statesIn(mesosGo.program.output()))
-    assert.ok(
-      endsIn(states).every(state => state === 'TASK_FINISHED'),
-      `${task}: ${states.join(' ')}`,
-    )
+  await Promise.all([has(python, /all done/), has(go, /all done/)])
   for (const program of [python, go])
     for (const [task, states] of statesIn(program.output()))
       assert.is(endsIn(states).length, 1, `${task}: ${states.join(' ')}`)

@@ -6,8 +6,9 @@ import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { installToil } from '../../harness/install/python-libraries.ts'
 import { LocalCluster } from '../../harness/local-cluster.ts'
+import { TOIL } from '../../harness/prerequisites/catalog.ts'
+import { need } from '../../harness/prerequisites/prerequisite.ts'
 import { LAUNCHER } from '../../harness/program/launcher.ts'
 import { run } from '../../harness/run-command.ts'
 
@@ -18,7 +19,7 @@ let folder = ''
 
 test.before(async () => {
   folder = mkdtempSync(join(tmpdir(), 'tutti-toil-'))
-  const programs = dirname(installToil())
+  const programs = dirname(need(TOIL))
   // Nodes find its executor there.
   process.env.PATH = [programs, process.env.PATH].join(delimiter)
   cluster = await LocalCluster.start(3)
@@ -38,7 +39,7 @@ test.after(async () => {
 test('a workflow of Toil ends with its result', async () => {
   const script = join(import.meta.dirname, 'squares.py')
   const options = ['--batchSystem', 'mesos', '--mesosEndpoint', MASTER, '--disableProgress']
-  const done = await run(installToil(), [script, `file:${join(folder, 'jobs')}`, ...options], {
+  const done = await run(need(TOIL), [script, `file:${join(folder, 'jobs')}`, ...options], {
     timeoutMs: 120_000,
   })
   assert.is(done.code, 0, done.stdout + done.stderr)

@@ -1,5 +1,4 @@
 /** Every command that is compared with a real engine. */
-import { findGoClient } from '../../harness/install/go-client.ts'
 import type { Group } from '../command.ts'
 import { CLASSIC } from './groups/classic.ts'
 import { COMPOSE } from './groups/compose.ts'
@@ -19,6 +18,6 @@ export const STAGES: readonly (readonly Group[])[] = [
   [SYSTEM],
   [CONTAINERS],
   [STREAMS, NETWORKS, VOLUMES],
-  [CLASSIC, ...(findGoClient('compose5').length > 0 ? [COMPOSE_PLUGIN] : [])],
+  [CLASSIC, COMPOSE_PLUGIN],
   [IMAGES, COMPOSE, SWARM],
 ]

@@ -3,6 +3,8 @@
 const RULES: readonly (readonly [found: RegExp, instead: string])[] = [
   // The test engine leaves the machine's settings alone.
   [/^( ---> \[Warning\] |WARNING: )?IPv4 forwarding is disabled. Networking will not work.\n+/gm, ''],
+  // After a failed start, docker 20.10 cancels its wait call, and logs that unless it exits first.
+  [/^time="[^"]+" level=error msg="error waiting for container: context canceled"\n/gm, ''],
   [/\b(sha256:)?[0-9a-f]{64}\b/g, 'ID'],
   [/\b(sha256:)?(?=[a-f]*\d)(?=\d*[a-f])[0-9a-f]{12}\b/g, 'ID'],
   // It may be made of digits alone, where a line begins with it, or a build tells of an image or a container.

@@ -1,15 +1,17 @@
 /**
- * Makes the records anew with a real engine: all, or those of the groups that are named, and of the `libraries`. Each docker program of this
- * machine has records of its own.
+ * Makes the records anew with a real engine: all, or those of the groups that are named, and of the `libraries`. Each tested version of the
+ * docker client has records of its own.
  */
-import { installDockerClients } from '../../harness/install/docker-client.ts'
+
+import { DOCKER_CLIENTS } from '../../harness/prerequisites/clients.ts'
+import { need } from '../../harness/prerequisites/prerequisite.ts'
 import type { Command } from '../command.ts'
-import type { Answer } from '../records.ts'
+import { type Answer, recordsOf } from '../records.ts'
 import { STAGES } from './commands.ts'
 import { stepOf } from './libraries/differences.ts'
 import { dockerodeOf, PARTS, TOGETHER } from './libraries/parts.ts'
 import { writeSteps } from './libraries/records.ts'
-import { recordsOfClient, Subject, startEngine } from './subject.ts'
+import { Subject, startEngine } from './subject.ts'
 
 const named = process.argv.slice(2)
 const isNamed = (name: string): boolean => named.length === 0 || named.includes(name)
@@ -25,12 +27,12 @@ const compared = ({ differs }: Command, answer: Answer): Answer => {
   }
 }
 
-const recordCommands = async (client: string): Promise<void> => {
+const recordCommands = async (version: string, client: string): Promise<void> => {
   const subject = await new Subject(await startEngine(), client).start()
   for (const group of groups) {
     const answers: Answer[] = []
     await subject.runGroup(group, (_, command, answer) => answers.push(compared(command, answer)))
-    recordsOfClient(client).write(group, answers)
+    recordsOf('docker', version).write(group, answers)
   }
   await subject.close()
 }
@@ -51,5 +53,6 @@ const recordLibraries = async (): Promise<void> => {
   await engine.close()
 }
 
-if (groups.length > 0) for (const client of installDockerClients()) await recordCommands(client)
+if (groups.length > 0)
+  for (const [version, client] of Object.entries(DOCKER_CLIENTS)) await recordCommands(version, need(client))
 if (isNamed('libraries')) await recordLibraries()

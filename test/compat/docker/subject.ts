@@ -4,11 +4,12 @@ import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type ImageRegistry, startImageRegistry } from '../../contract/docker/image-registry.ts'
 import { startDockerEngine } from '../../harness/docker-engine.ts'
-import { findGoClient } from '../../harness/install/go-client.ts'
 import { LocalCluster } from '../../harness/local-cluster.ts'
-import { must, run } from '../../harness/run-command.ts'
+import { COMPOSE_1, COMPOSE_5 } from '../../harness/prerequisites/catalog.ts'
+import { need } from '../../harness/prerequisites/prerequisite.ts'
+import { run } from '../../harness/run-command.ts'
 import type { Command, Group } from '../command.ts'
-import { type Answer, type Records, recordsOf } from '../records.ts'
+import type { Answer } from '../records.ts'
 import { comparable } from './comparable.ts'
 
 const NODES = 3
@@ -18,10 +19,6 @@ const PORT = '8123'
 
 /** The newest one of the real engine. A cluster serves later ones, which have other replies. */
 export const ENGINE_API_VERSION = '1.41'
-
-/** Minor versions of the docker program say the same. */
-export const recordsOfClient = (client: string): Records =>
-  recordsOf('docker', /\d+/.exec(must(client, ['--version']))![0])
 
 export type Server = {
   /** As DOCKER_HOST has it. */
@@ -67,7 +64,8 @@ export class Subject {
   async start(): Promise<this> {
     const plugins = join(this.#directory, 'config', 'cli-plugins')
     mkdirSync(plugins, { recursive: true })
-    for (const compose of findGoClient('compose5')) symlinkSync(compose, join(plugins, 'docker-compose'))
+    need(COMPOSE_1)
+    symlinkSync(need(COMPOSE_5), join(plugins, 'docker-compose'))
     this.#registry = await startImageRegistry(join(this.#directory, 'registry'))
     return this
   }

@@ -1,4 +1,5 @@
 /** Every command that is compared with the real server. */
+import type { Kubectl } from '../../harness/prerequisites/clients.ts'
 import type { Group } from './command.ts'
 import { APPLY, SERVER_SIDE } from './groups/apply.ts'
 import { CREATE } from './groups/create.ts'
@@ -14,7 +15,7 @@ import { STREAMS } from './groups/streams.ts'
 import { JOBS, SETS } from './groups/workloads.ts'
 
 /** The longest first. */
-export const GROUPS: readonly Group[] = [
+const GROUPS: readonly Group[] = [
   DEPLOYMENTS,
   SETS,
   JOBS,
@@ -31,3 +32,9 @@ export const GROUPS: readonly Group[] = [
   SERVER,
   NODES,
 ]
+
+/** The groups that are recorded for kubectl 1.20 as well. */
+const FOR_1_20 = ['apply', 'create', 'deployments', 'errors', 'get', 'jobs', 'patch', 'server-side']
+
+export const groupsFor = ({ version }: Kubectl): readonly Group[] =>
+  GROUPS.filter(({ name }) => version === '1.32' || FOR_1_20.includes(name))

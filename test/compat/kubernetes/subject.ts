@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { WITHOUT_COLLECTION } from '../../harness/install/kubectl.ts'
+import { WITHOUT_COLLECTION } from '../../harness/prerequisites/clients.ts'
 import { type Finished, run, until } from '../../harness/run-command.ts'
 import type { Answer } from '../records.ts'
 import type { Command, Group } from './command.ts'

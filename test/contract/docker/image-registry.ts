@@ -3,7 +3,8 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
-import { installRegistry } from '../../harness/install/registry.ts'
+import { REGISTRY } from '../../harness/prerequisites/catalog.ts'
+import { need } from '../../harness/prerequisites/prerequisite.ts'
 import { until } from '../../harness/run-command.ts'
 
 export const REGISTRY_USER = { name: 'ann', password: 'sesame' } as const
@@ -18,7 +19,7 @@ export type ImageRegistry = {
 }
 
 export const startImageRegistry = async (directory: string): Promise<ImageRegistry> => {
-  installRegistry()
+  need(REGISTRY)
   const host = `127.0.0.1:${await freePort()}`
   const config = {
     version: '0.1',

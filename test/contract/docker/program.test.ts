@@ -7,6 +7,8 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { PROGRAMS } from '../../../node/runtime/docker/pod/program.ts'
+import { NETWORK_TOOLS } from '../../harness/prerequisites/catalog.ts'
+import { need, needRoot } from '../../harness/prerequisites/prerequisite.ts'
 
 const story = suite<{ directory: string; program: string; variables: string }>('the program for pods')
 
@@ -45,6 +47,8 @@ story('it finds commands as a shell does, and scripts without a first line', con
 })
 
 story('as the first process it buries dead children, and ends when asked', async ({ program }) => {
+  needRoot()
+  need(NETWORK_TOOLS)
   const args = ['--pid', '--fork', '--kill-child=KILL', '--mount-proc', program]
   const outer = spawn('unshare', args, { stdio: 'ignore' })
   const ended = new Promise<number | null>(resolve => outer.once('exit', resolve))

@@ -3,13 +3,14 @@ import { connect } from 'node:net'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Certificates } from '../../../node/network/sites/certificates.ts'
-import { installPackages } from '../../harness/install/packages.ts'
 import { certificatesFor, SiteWorld, site } from '../../harness/network/site-world.ts'
+import { HAPROXY } from '../../harness/prerequisites/catalog.ts'
+import { need } from '../../harness/prerequisites/prerequisite.ts'
 import { until } from '../../harness/run-command.ts'
 import { freePort } from '../runtime-ports.ts'
 
 const world = new SiteWorld()
-test.before(() => installPackages(['haproxy'], ['haproxy']))
+test.before(() => void need(HAPROXY))
 test.after.each(() => world.end())
 
 test('requests go to the same sites as without it', async () => {
@@ -42,6 +43,14 @@ test('requests go to the same sites as without it', async () => {
   assert.is(await at('example.com', '/api/../secret'), 'shop /secret')
   for (const host of ['a.www.example.com', 'example.org'])
     assert.is((await world.ask({ host })).status, 404, host)
+})
+
+test('cookies that HTTP/2 splits reach the pod as one line', async () => {
+  await world.start(certificatesFor('example.com'), true)
+  const cookies = ['theme=dark', 'session=a,b; lang=de', 'csrf=1']
+  assert.equal(await world.cookieLinesFor('example.com', cookies), [
+    'theme=dark; session=a,b; lang=de; csrf=1',
+  ])
 })
 
 test('pods learn the same of their visitors, whoever answers', async () => {

@@ -17,6 +17,7 @@ import { asStream, messageIn } from '../../../node/network/dns/message.ts'
 import { brokenBytes } from '../../chaos/fuzz/mutate.ts'
 import { type Reply, startNameServer } from '../../harness/name-server.ts'
 import { NetworkWorld } from '../../harness/network-world.ts'
+import { needRoot } from '../../harness/prerequisites/prerequisite.ts'
 import { prng } from '../../harness/prng.ts'
 import { run, until } from '../../harness/run-command.ts'
 
@@ -71,6 +72,7 @@ const addressFor = (question: Buffer, data: string): Buffer => {
 }
 
 test.before(async () => {
+  needRoot()
   dns = await openDns()
 })
 

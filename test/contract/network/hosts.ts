@@ -6,7 +6,8 @@ import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import type { Endpoint } from '../../../scheduler/index.ts'
-import { installPackages } from '../../harness/install/packages.ts'
+import { NETWORK_TOOLS } from '../../harness/prerequisites/catalog.ts'
+import { need, needRoot } from '../../harness/prerequisites/prerequisite.ts'
 import { attempt, must, run, until } from '../../harness/run-command.ts'
 import type { KernelCall } from './kernel-program.ts'
 
@@ -19,8 +20,8 @@ export class Hosts {
 
   /** Host N has the address 10.99.1.N; a client outside, `tk-client`, is behind a router. */
   constructor(count: number) {
-    if (process.getuid?.() !== 0) throw new Error('network namespaces need root')
-    installPackages(['ip', 'iptables', 'nft', 'nsenter'], ['iproute2', 'iptables', 'nftables', 'util-linux'])
+    needRoot()
+    need(NETWORK_TOOLS)
     process.on('exit', () => this.close())
     this.#add(SWITCH)
     for (const network of [1, 2]) {

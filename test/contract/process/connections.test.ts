@@ -12,9 +12,13 @@ import { createProcessRuntime } from '../../../node/runtime/process/process.ts'
 import { EXIT_FILE, folderOf } from '../../../node/runtime/process/record.ts'
 import type { ContainerRun } from '../../../node/runtime/runtime.ts'
 import type { ContainerSpec } from '../../../scheduler/index.ts'
+import { needRoot } from '../../harness/prerequisites/prerequisite.ts'
 import { makeProcessSandbox } from '../../harness/process-sandbox.ts'
 import { eventually, freePort, portNamed } from '../runtime-ports.ts'
 import { failureFrom, makeRun, prepared } from '../runtime-suite.ts'
+
+// Some of these tests run commands as other users, or give files to them.
+needRoot()
 
 const owner = { cluster: 'connections', node: 'ash' }
 const sandbox = makeProcessSandbox()

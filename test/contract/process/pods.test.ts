@@ -20,8 +20,12 @@ import { hostAbilities } from '../../../node/runtime/process/abilities.ts'
 import { createProcessRuntime } from '../../../node/runtime/process/process.ts'
 import type { ContainerRun, Runtime } from '../../../node/runtime/runtime.ts'
 import type { ContainerSpec } from '../../../scheduler/index.ts'
+import { needRoot } from '../../harness/prerequisites/prerequisite.ts'
 import { makeProcessSandbox, type ProcessSandbox } from '../../harness/process-sandbox.ts'
 import { failureFrom, makeRun, prepared } from '../runtime-suite.ts'
+
+// Some of these tests run commands as other users, or give files to them.
+needRoot()
 
 type Context = { sandbox: ProcessSandbox; runtime: Runtime; host: string }
 

@@ -7,9 +7,13 @@ import { systemClock } from '../../../node/clock.ts'
 import { silentLog } from '../../../node/log.ts'
 import { createProcessRuntime } from '../../../node/runtime/process/process.ts'
 import type { ContainerSpec } from '../../../scheduler/index.ts'
+import { needRoot } from '../../harness/prerequisites/prerequisite.ts'
 import { makeProcessSandbox } from '../../harness/process-sandbox.ts'
 import { eventually, freePort, portNamed } from '../runtime-ports.ts'
 import { failureFrom, makeRun, prepared } from '../runtime-suite.ts'
+
+// Some of these tests run commands as other users, or give files to them.
+needRoot()
 
 const owner = { cluster: 'sockets', node: 'ash' }
 const sandbox = makeProcessSandbox()

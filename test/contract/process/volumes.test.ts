@@ -5,7 +5,11 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { VolumeStore } from '../../../node/runtime/pod-sandbox.ts'
 import { createVolumeStore } from '../../../node/runtime/process/volumes.ts'
+import { needRoot } from '../../harness/prerequisites/prerequisite.ts'
 import { tarOf, volumeStories } from '../volume-suite.ts'
+
+// Some of these tests run commands as other users, or give files to them.
+needRoot()
 
 const story = suite<{ directory: string; volumes: VolumeStore }>('volumes as directories')
 story.before(context => {

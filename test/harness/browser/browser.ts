@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type BrowserContext, chromium, type Page } from 'playwright-core'
-import { installChromium } from '../install/chromium.ts'
-import { installPackages } from '../install/packages.ts'
+import { CHROMIUM } from '../prerequisites/catalog.ts'
+import { need } from '../prerequisites/prerequisite.ts'
 import { must } from '../run-command.ts'
 
 const PROGRAM = '/usr/bin/chromium'
@@ -39,7 +39,7 @@ export type TestBrowser = {
 
 /** `trusts`: the file of an authority that signs certificates of web sites. */
 export const openBrowser = async ({ trusts }: { readonly trusts?: string } = {}): Promise<TestBrowser> => {
-  installChromium()
+  need(CHROMIUM)
   const home = trusts === undefined ? null : homeThatTrusts(trusts)
   const browser = await chromium.launch({
     executablePath: PROGRAM,
@@ -60,7 +60,6 @@ export const openBrowser = async ({ trusts }: { readonly trusts?: string } = {})
 
 /** Chromium reads this database of its user. */
 const homeThatTrusts = (authority: string): string => {
-  installPackages(['certutil'], ['libnss3-tools'])
   const home = mkdtempSync(join(tmpdir(), 'tutti-browser-'))
   const folder = join(home, '.pki', 'nssdb')
   mkdirSync(folder, { recursive: true })

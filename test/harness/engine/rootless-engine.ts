@@ -7,7 +7,8 @@ import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ping } from '../docker-engine.ts'
-import { installRootless } from '../install/rootless.ts'
+import { DOCKER_ENGINE, NETWORK_TOOLS, ROOTLESS_ENGINES } from '../prerequisites/catalog.ts'
+import { need, needRoot } from '../prerequisites/prerequisite.ts'
 import { must, until } from '../run-command.ts'
 import { busyboxArchive } from './busybox-image.ts'
 
@@ -56,10 +57,11 @@ setpriv --reuid ${USER_ID} --regid ${USER_ID} --clear-groups ${COMMANDS[kind]} &
 wait $!
 `
 
-/** Installs the engine when it is missing; throws when it cannot be had. Needs root. */
 export const startRootlessEngine = async (kind: RootlessKind): Promise<RootlessEngine> => {
-  if (process.getuid?.() !== 0) throw new Error('a test engine needs root: it makes namespaces and mounts')
-  installRootless()
+  needRoot()
+  need(NETWORK_TOOLS)
+  need(DOCKER_ENGINE)
+  need(ROOTLESS_ENGINES)
   const directory = mkdtempSync(join(tmpdir(), `tutti-rootless-${process.pid}-`))
   chmodSync(directory, 0o755)
   for (const folder of ['etc', 'home', 'run']) mkdirSync(join(directory, folder))

@@ -2,7 +2,8 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { debianArchive } from '../install/debian.ts'
+import { FRESH_DEBIAN } from '../prerequisites/catalog.ts'
+import { need, needRoot } from '../prerequisites/prerequisite.ts'
 import { type Finished, must, run } from '../run-command.ts'
 
 /** The mount ends with the last process in its namespace. */
@@ -17,7 +18,8 @@ export class DebianMachine {
   readonly root = mkdtempSync(join(tmpdir(), 'tutti-debian-'))
 
   constructor() {
-    must('tar', ['-xf', debianArchive(), '-C', this.root])
+    needRoot()
+    must('tar', ['-xf', need(FRESH_DEBIAN), '-C', this.root])
   }
 
   /** The words that run a command there. The same process runs it in the end, so signals reach it. */

@@ -2,7 +2,8 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
-import { installPackages } from '../install/packages.ts'
+import { PYTHON_3 } from '../prerequisites/catalog.ts'
+import { need } from '../prerequisites/prerequisite.ts'
 
 export type DistantHost = { readonly namespace: string; readonly address: string; readonly region: string }
 
@@ -15,7 +16,7 @@ export class Distance {
 
   /** `delayMs`: one way. Hosts of one region reach each other as before. */
   static async between(hosts: readonly DistantHost[], delayMs: number): Promise<Distance> {
-    installPackages(['python3', 'ip'], ['python3', 'iproute2'])
+    need(PYTHON_3)
     const places = hosts.map(({ namespace, address, region }) => `${namespace}=${address}=${region}`)
     const program = spawn('python3', [join(import.meta.dirname, 'distance.py'), String(delayMs), ...places], {
       stdio: ['pipe', 'pipe', 'inherit'],

@@ -9,13 +9,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { issue } from '../../../node/authority/authority.ts'
 import { generateCluster } from '../../../node/generate-cluster.ts'
-import { installPackages } from '../install/packages.ts'
+import { NETWORK_TOOLS, PEBBLE } from '../prerequisites/catalog.ts'
+import { need, needRoot } from '../prerequisites/prerequisite.ts'
 import { attempt, must, until } from '../run-command.ts'
 import { hasOwnNetwork } from '../runner/own-network.ts'
-
-const ADDRESS = '127.0.78.1'
-const NAME_SERVER = '127.0.78.53'
-const DIRECTORY = `https://${ADDRESS}:14000/dir`
 
 export type WebAuthority = {
   /** Makes a cluster order its certificates here. */
@@ -27,27 +24,32 @@ export type WebAuthority = {
   stop(): void
 }
 
-/** Its certificates are valid for so long. */
-export const startWebAuthority = async (validSeconds: number): Promise<WebAuthority> => {
-  installPackages(['pebble', 'pebble-challtestsrv'], ['pebble'])
+/** Its certificates are valid for `validSeconds`. Both servers listen on `address`. */
+export const startWebAuthority = async (
+  validSeconds: number,
+  address = '127.0.78.1',
+): Promise<WebAuthority> => {
+  needRoot()
+  need(NETWORK_TOOLS)
+  need(PEBBLE)
   if (!hasOwnNetwork()) throw new Error('this test replaces /etc/resolv.conf: run it with test/run.ts')
   const folder = mkdtempSync(join(tmpdir(), 'tutti-authority-'))
   const file = (name: string, text: string): string => {
     writeFileSync(join(folder, name), text)
     return join(folder, name)
   }
-  const resolver = file('resolv.conf', `nameserver ${NAME_SERVER}\n`)
+  const resolver = file('resolv.conf', `nameserver ${address}\n`)
   must('mount', ['--bind', resolver, '/etc/resolv.conf'])
   const { key, cert } = issue(generateCluster(Date.now()), {
     name: 'authority',
-    hosts: [ADDRESS],
+    hosts: [address],
     nowMs: Date.now(),
   })
   const ca = file('ca.crt', cert)
   const config = {
     pebble: {
-      listenAddress: `${ADDRESS}:14000`,
-      managementListenAddress: `${ADDRESS}:15000`,
+      listenAddress: `${address}:14000`,
+      managementListenAddress: `${address}:15000`,
       certificate: ca,
       privateKey: file('key.pem', key),
       httpPort: 80,
@@ -63,31 +65,24 @@ export const startWebAuthority = async (validSeconds: number): Promise<WebAuthor
     })
   const pebble = ['pebble', '-config', file('pebble.json', JSON.stringify(config))]
   const programs = [
-    start([
-      'pebble-challtestsrv',
-      '-dns01',
-      `${NAME_SERVER}:53`,
-      '-management',
-      `${NAME_SERVER}:8055`,
-      ...off,
-    ]),
-    start([...pebble, '-dnsserver', `${NAME_SERVER}:53`], {
+    start(['pebble-challtestsrv', '-dns01', `${address}:53`, '-management', `${address}:8055`, ...off]),
+    start([...pebble, '-dnsserver', `${address}:53`], {
       PEBBLE_VA_NOSLEEP: '1',
       PEBBLE_WFE_NONCEREJECT: '0',
     }),
   ]
   const root = file(
     'root.crt',
-    await until('the authority', 20_000, () => read(`https://${ADDRESS}:15000/roots/0`)),
+    await until('the authority', 20_000, () => read(`https://${address}:15000/roots/0`)),
   )
   return {
     command: [
       ...['config', 'create', 'site-authority'],
-      ...['--from-literal', `directory=${DIRECTORY}`, '--from-file', ca],
+      ...['--from-literal', `directory=https://${address}:14000/dir`, '--from-file', ca],
     ],
     root,
     async lead(host, addresses) {
-      const answer = await fetch(`http://${NAME_SERVER}:8055/add-a`, {
+      const answer = await fetch(`http://${address}:8055/add-a`, {
         method: 'POST',
         body: JSON.stringify({ host, addresses }),
       })

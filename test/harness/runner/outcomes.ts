@@ -1,18 +1,25 @@
 /** What the output of a process says about each test file that it ran. */
 
 export const startOf = (file: string): string => `\nrunning ${file}\n`
-export const endOf = (file: string, seconds: number, processorSeconds: number): string =>
-  `\nran ${file} in ${seconds.toFixed(1)} s with ${processorSeconds.toFixed(1)} s of processors\n`
+export const endOf = (file: string, seconds: number, cpuSeconds: number): string =>
+  `\nran ${file} in ${seconds.toFixed(1)} s with ${cpuSeconds.toFixed(1)} s of CPU time\n`
 /** A file that never ended has the rest. */
-const PARTS = /^running (.+)\n([\s\S]*?)(?:^ran \1 in ([\d.]+) s with ([\d.]+) s of processors$|(?![\s\S]))/gm
+const PARTS = /^running (.+)\n([\s\S]*?)(?:^ran \1 in ([\d.]+) s with ([\d.]+) s of CPU time$|(?![\s\S]))/gm
+
+/** A test prints this line when a prerequisite is missing. */
+export const formatUnavailable = (reason: string): string => `\ncannot run here: ${reason}`
+const UNAVAILABLE = /^cannot run here: (.+)$/m
 
 export type Outcome = {
   readonly file: string
   readonly passed: number
   readonly failed: number
+  readonly skipped: number
+  /** Why a test of the file cannot run on this machine, or null. */
+  readonly unavailable: string | null
   readonly seconds: number
   /** 0 for a file that never ended. */
-  readonly processorSeconds: number
+  readonly cpuSeconds: number
   readonly output: string
 }
 
@@ -33,11 +40,18 @@ export const outcomesOf = (
     // Of much output, the beginning is not kept.
     const [, , own = files.length === 1 ? output : '', took = seconds, used = 0] = parts.get(file) ?? []
     const [total, passed] = [countIn(own, 'Total'), countIn(own, 'Passed')]
-    const base = { file, passed, seconds: Number(took), processorSeconds: Number(used) }
-    if (total > 0) return { ...base, failed: total - passed, output: own }
+    const unavailable = UNAVAILABLE.exec(own)?.[1] ?? null
+    const base = { file, passed, skipped: 0, unavailable, seconds: Number(took), cpuSeconds: Number(used) }
+    // A test that catches the error of a missing prerequisite has not tested what it should.
+    if (total > 0)
+      return { ...base, failed: Math.max(total - passed, unavailable === null ? 0 : 1), output: own }
     return { ...base, failed: 1, output: `${own}\nthe file ran no test (does it end with test.run()?)\n` }
   })
   const last = outcomes.at(-1)
   if (hasEndedWell || last === undefined || outcomes.some(({ failed }) => failed > 0)) return outcomes
   return outcomes.with(-1, { ...last, failed: 1, output })
 }
+
+/** Tests of one file build on each other, so after a missing prerequisite none of its failures means anything. */
+export const skipIfUnavailable = (outcome: Outcome): Outcome =>
+  outcome.unavailable === null ? outcome : { ...outcome, failed: 0, skipped: outcome.failed }

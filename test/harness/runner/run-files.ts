@@ -2,13 +2,16 @@
  * Runs test files one after another: `run-files.ts FILE…`. uvu alone does not say why a `before` has failed, and fast-check alone draws
  * other examples each time: a suite must fail only for what has changed. A file that `node` runs itself still draws others.
  */
-import { enableCompileCache, registerHooks } from 'node:module'
+import { enableCompileCache, flushCompileCache, registerHooks } from 'node:module'
 import { fileURLToPath, pathToFileURL } from 'node:url'
+import { readOwnCpuSeconds } from './cpu-time.ts'
 import { endOf, startOf } from './outcomes.ts'
-import { processorSeconds } from './processor-time.ts'
 
-// Most files load the same modules. Processes that a file starts don't inherit it.
-enableCompileCache(fileURLToPath(new URL('../../../node_modules/.cache/tutti-tests', import.meta.url)))
+// Most files load the same modules. So do the processes that they start, except in system tests, which run the program as users do.
+const CACHE = fileURLToPath(new URL('../../../node_modules/.cache/tutti-tests', import.meta.url))
+const isSystemTier = process.env.TUTTI_TEST_TIER === 'system'
+enableCompileCache(CACHE)
+if (!isSystemTier) process.env.NODE_COMPILE_CACHE = CACHE
 
 const HOOK = 'for (hook of before) await hook(state);'
 const REPORTED = `for (hook of before) try {
@@ -41,20 +44,34 @@ const files = process.argv.splice(2)
 let hasFailed = false
 for (const file of files) {
   const startedMs = performance.now()
-  const usedBefore = processorSeconds()
+  const usedBefore = readOwnCpuSeconds()
   process.stdout.write(startOf(file))
   // As if the file had been started itself.
   process.argv[1] = file
   tests.UVU_QUEUE?.splice(0, Number.POSITIVE_INFINITY, [null])
   try {
     await import(pathToFileURL(file).href)
+    if (file === files[0]) flushCompileCache()
     await exec()
   } catch (thrown) {
     console.error(thrown)
     process.exitCode = 1
   }
   const seconds = (performance.now() - startedMs) / 1_000
-  process.stdout.write(endOf(file, seconds, processorSeconds() - usedBefore))
+  process.stdout.write(endOf(file, seconds, readOwnCpuSeconds() - usedBefore))
   hasFailed ||= process.exitCode !== 0
 }
 process.exitCode = hasFailed ? 1 : 0
+
+/** Longer than the timers that close idle connections. */
+const EXIT_WITHIN_MS = 20_000
+
+// A leaked timer or socket would hold the process, and the time would be missing from the report of every file. System tests
+// are exempt, because the programs that they have stopped may take longer to exit.
+if (!isSystemTier)
+  setTimeout(() => {
+    console.error(
+      `the tests have ended, but these handles keep the process alive: ${process.getActiveResourcesInfo()}`,
+    )
+    process.exit(1)
+  }, EXIT_WITHIN_MS).unref()

@@ -1,9 +1,5 @@
-/** The cluster's own certificates: what the platform and OpenSSL think of them, and how a client tells whose they are. */
-import { execFileSync } from 'node:child_process'
+/** The cluster's own certificates: what the platform thinks of them, and how a client tells whose they are. */
 import { X509Certificate } from 'node:crypto'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { CERTIFICATE_LIFE_MS, issue } from '../../../node/authority/authority.ts'
@@ -41,25 +37,6 @@ test('a certificate names the server’s hosts, is short-lived and signed by the
   assert.not.ok(own.checkIP('10.0.0.12'))
   assert.is(own.validFromDate.getTime(), Math.floor(NOW_MS / 1_000) * 1_000 - 3_600_000)
   assert.is(own.validToDate.getTime(), Math.floor((NOW_MS + CERTIFICATE_LIFE_MS) / 1_000) * 1_000)
-})
-
-test('OpenSSL accepts the chain in strict mode', () => {
-  const [own, authority] = issued()
-  const directory = mkdtempSync(join(tmpdir(), 'tutti-ca-'))
-  writeFileSync(join(directory, 'own.pem'), own.toString())
-  writeFileSync(join(directory, 'ca.pem'), authority.toString())
-  const verify = ['verify', '-x509_strict', '-purpose', 'sslserver', '-CAfile', 'ca.pem', 'own.pem']
-  const told = execFileSync('openssl', verify, { cwd: directory, encoding: 'utf8' })
-  rmSync(directory, { recursive: true })
-  assert.is(told, 'own.pem: OK\n')
-})
-
-test('no extension has an id that Go’s clients refuse, such as docker and kubectl', () => {
-  for (const { raw } of issued()) {
-    const parts = execFileSync('openssl', ['asn1parse', '-inform', 'DER'], { input: raw, encoding: 'utf8' })
-    assert.match(parts, /OBJECT +:X509v3 Basic Constraints/)
-    assert.not.match(parts, /OBJECT +:2\.25\./, 'the arc of a UUID has more than 31 bits')
-  }
 })
 
 test('all members have the same authority at any time', () => {

@@ -22,7 +22,7 @@ test('the default socket follows the data directory', () => {
     'unix:/home/x/.local/share/tutti/tutti.sock',
     'unix:/var/lib/tutti/tutti.sock',
   ])
-  assert.equal(addressesOf({ HOME: '/root' }, null, true), ['unix:/var/lib/tutti/tutti.sock'])
+  assert.equal(addressesOf({ HOME: '/home/x' }, null, true), ['unix:/var/lib/tutti/tutti.sock'])
   assert.equal(addressesOf({ HOME: '/home/x', TUTTI_DATA: '/d' }), ['unix:/d/tutti.sock'])
   assert.is(defaultDataDirectory({ HOME: '/home/x', XDG_DATA_HOME: '/xdg' }, false), '/xdg/tutti')
 })

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { installReleased } from '../../harness/install/released.ts'
+import { installReleased } from '../../harness/prerequisites/released.ts'
 import { must } from '../../harness/run-command.ts'
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))

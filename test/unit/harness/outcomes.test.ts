@@ -1,11 +1,17 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { endOf, outcomesOf, startOf } from '../../harness/runner/outcomes.ts'
+import {
+  endOf,
+  formatUnavailable,
+  outcomesOf,
+  skipIfUnavailable,
+  startOf,
+} from '../../harness/runner/outcomes.ts'
 
 const counts = (total: number, passed: number): string => `\n  Total:     ${total}\n  Passed:    ${passed}\n`
 const countsOf = (output: string) =>
   outcomesOf(['/a', '/b'], output, { hasEndedWell: false, seconds: 9 }).map(
-    ({ passed, failed, seconds, processorSeconds }) => [passed, failed, seconds, processorSeconds],
+    ({ passed, failed, seconds, cpuSeconds }) => [passed, failed, seconds, cpuSeconds],
   )
 
 test('each file has its own count and time', () => {
@@ -31,6 +37,27 @@ test('a process that ends with an error after good tests is a failure of the las
     [3, 0, 1, 0.5],
     [2, 1, 2, 4],
   ])
+})
+
+test('a missing prerequisite skips the tests of its own file that did not pass, and hides no other failure', () => {
+  const missing = `${formatUnavailable('it needs root')}\n`
+  const output = [startOf('/a'), missing, counts(3, 1), endOf('/a', 1, 1), startOf('/b'), counts(2, 1)].join(
+    '',
+  )
+  assert.equal(
+    outcomesOf(['/a', '/b'], output, { hasEndedWell: false, seconds: 9 })
+      .map(skipIfUnavailable)
+      .map(({ passed, failed, skipped, unavailable }) => [passed, failed, skipped, unavailable]),
+    [
+      [1, 0, 2, 'it needs root'],
+      [1, 1, 0, null],
+    ],
+  )
+})
+
+test('a test that catches the error of a missing prerequisite does not pass silently', () => {
+  const output = `${startOf('/a')}${formatUnavailable('it needs root')}\n${counts(1, 1)}${endOf('/a', 1, 1)}`
+  assert.is(outcomesOf(['/a'], output, { hasEndedWell: true, seconds: 1 })[0]?.failed, 1)
 })
 
 test.run()

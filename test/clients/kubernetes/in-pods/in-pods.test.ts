@@ -5,8 +5,9 @@ import { fileURLToPath } from 'node:url'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { LabCluster } from '../../../chaos/cluster.ts'
-import { installKubectl } from '../../../harness/install/kubectl.ts'
-import { installKubernetesPy } from '../../../harness/install/python-libraries.ts'
+import { KUBERNETES_PY } from '../../../harness/prerequisites/catalog.ts'
+import { needKubectl } from '../../../harness/prerequisites/clients.ts'
+import { need } from '../../../harness/prerequisites/prerequisite.ts'
 import { type Finished, run, until } from '../../../harness/run-command.ts'
 
 const COMMAND_WITHIN_MS = 60_000
@@ -14,8 +15,8 @@ const REPOSITORY = fileURLToPath(new URL('../../../..', import.meta.url))
 const LAUNCHER = join(REPOSITORY, 'cli/bin.mjs')
 const DIRECTORY = '/var/run/secrets/kubernetes.io/serviceaccount'
 
-const { path: program } = installKubectl()
-const python = installKubernetesPy()
+const { path: program } = needKubectl()
+const python = need(KUBERNETES_PY)
 const CLIENTS = [
   [process.execPath, fileURLToPath(new URL('node-client.mjs', import.meta.url))],
   [python, fileURLToPath(new URL('python_client.py', import.meta.url))],

@@ -2,7 +2,8 @@
 import { fileURLToPath } from 'node:url'
 import Dockerode from 'dockerode'
 import * as assert from 'uvu/assert'
-import { installDockerPy } from '../../../harness/install/python-libraries.ts'
+import { DOCKER_PY } from '../../../harness/prerequisites/catalog.ts'
+import { need } from '../../../harness/prerequisites/prerequisite.ts'
 import { run } from '../../../harness/run-command.ts'
 import { ENGINE_API_VERSION, type Server } from '../subject.ts'
 import * as dockerode from './dockerode.ts'
@@ -28,7 +29,7 @@ const withDockerPy =
   (part: string): Use =>
   async ({ host }) => {
     const env = { PATH: process.env.PATH, DOCKER_HOST: host }
-    const { code, stdout, stderr } = await run(installDockerPy(), [SCRIPT, part], {
+    const { code, stdout, stderr } = await run(need(DOCKER_PY), [SCRIPT, part], {
       timeoutMs: SCRIPT_WITHIN_MS,
       env,
     })

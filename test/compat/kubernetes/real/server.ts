@@ -4,10 +4,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import {
-  installKubernetesServer,
-  type KubernetesPrograms,
-} from '../../../harness/install/kubernetes-server.ts'
+import { ETCD, KUBERNETES_SERVER } from '../../../harness/prerequisites/peers.ts'
+import { need } from '../../../harness/prerequisites/prerequisite.ts'
 import { must, run, until } from '../../../harness/run-command.ts'
 import { simulateNodes } from './simulated-nodes.ts'
 
@@ -22,9 +20,21 @@ export type RealServer = {
   stop(): void
 }
 
+type KubernetesPrograms = Readonly<Record<'etcd' | 'apiServer' | 'controllerManager' | 'scheduler', string>>
+
+const needPrograms = (): KubernetesPrograms => {
+  const folder = need(KUBERNETES_SERVER)
+  return {
+    etcd: need(ETCD),
+    apiServer: join(folder, 'kube-apiserver'),
+    controllerManager: join(folder, 'kube-controller-manager'),
+    scheduler: join(folder, 'kube-scheduler'),
+  }
+}
+
 /** `kubectl`: the program that makes the nodes known. */
 export const startRealServer = async (kubectl: string): Promise<RealServer> => {
-  const server = new Server(installKubernetesServer(), kubectl)
+  const server = new Server(needPrograms(), kubectl)
   process.once('exit', () => server.stop())
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(1))
   try {

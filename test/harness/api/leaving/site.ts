@@ -1,5 +1,4 @@
 /** Two nodes that serve all APIs, and a count of all that is open for their clients. */
-import { readdirSync } from 'node:fs'
 import { DIALECTS } from '../../../../node/api/dialects.ts'
 import { dataFrames } from '../../../../node/runtime/sessions/frames.ts'
 import { type Play, playedSession } from '../../../../node/runtime/sessions/played.ts'
@@ -8,6 +7,7 @@ import type { Prng } from '../../prng.ts'
 import { ask } from '../client.ts'
 import { bearer, type House, house } from '../house.ts'
 import { AT_MS, spec } from '../world.ts'
+import { watchOpenFiles } from './open-files.ts'
 import { type NotedRoute, noteRoutes } from './routes.ts'
 
 /** Soon more than a connection holds, so that the node waits for its client. */
@@ -88,7 +88,8 @@ export const buildSite = async (dice: Prng): Promise<Site> => {
   const routes = await noted.all()
   // Each node loads most routes of Kubernetes with the first request for one, and follows the state from then on.
   for (const node of ['ash', 'birch']) await ask(local, `/api/v1/pods?node=${node}`)
-  const before = { files: openFiles(), followers: world.log.subscriberCount() }
+  const newFiles = watchOpenFiles()
+  const followersBefore = world.log.subscriberCount()
   return {
     house: built,
     routes,
@@ -99,16 +100,13 @@ export const buildSite = async (dice: Prng): Promise<Site> => {
         streams: noted.streaming().join(', '),
         sessions: sessions.size,
         calls: world.openCallCount(),
-        files: Math.max(0, openFiles() - before.files),
-        followers: world.log.subscriberCount() - before.followers,
+        files: newFiles().join(', '),
+        followers: world.log.subscriberCount() - followersBefore,
       }
       return Object.fromEntries(Object.entries(counts).filter(([, count]) => count !== 0 && count !== ''))
     },
   }
 }
-
-/** Connections are files, too. */
-const openFiles = (): number => readdirSync('/proc/self/fd').length
 
 /** Some containers print without end, and others are silent. All run until their client leaves. */
 const playing = (open: Set<object>, dice: Prng): Play =>

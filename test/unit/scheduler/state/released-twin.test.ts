@@ -19,7 +19,7 @@ import {
   type State,
   snapshotOf,
 } from '../../../../scheduler/index.ts'
-import { installReleased } from '../../../harness/install/released.ts'
+import { installReleased } from '../../../harness/prerequisites/released.ts'
 import { actions, startCluster } from '../arbitrary.ts'
 import { type Act, constraint, id, nodeFacts, SECRET, spec, World } from '../fixtures.ts'
 

@@ -11,10 +11,10 @@ import {
   rmSync,
   symlinkSync,
 } from 'node:fs'
-import { homedir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { installGit } from './git.ts'
+import { GIT } from './catalog.ts'
+import { cachePath, need } from './prerequisite.ts'
 
 /** `first` speaks protocol 2, `last` the one before today's. */
 const COMMITS = {
@@ -36,9 +36,8 @@ const WITHOUT = '@bomb.sh/tab'
  */
 export const installReleased = (release: Release, repository = ROOT): string => {
   const commit = COMMITS[release]
-  const cache = join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'tutti-tests')
   const clone = createHash('sha256').update(repository).digest('hex').slice(0, 8)
-  const folder = join(cache, `${commit.slice(0, 7)}-${clone}`)
+  const folder = cachePath(`${commit.slice(0, 7)}-${clone}`)
   if (!existsSync(folder)) extractSources(repository, folder, commit)
   addPackages(repository, folder)
   return folder
@@ -46,7 +45,7 @@ export const installReleased = (release: Release, repository = ROOT): string => 
 
 /** The folder appears when it is complete. */
 const extractSources = (repository: string, folder: string, commit: string): void => {
-  installGit()
+  need(GIT)
   fetchCommit(repository, commit)
   const sources = must('git', ['-C', repository, 'archive', commit, ...SOURCES])
   mkdirSync(dirname(folder), { recursive: true })

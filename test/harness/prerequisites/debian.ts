@@ -1,0 +1,66 @@
+/** Prerequisites from Debian: installed packages, unpacked programs, and root file systems. */
+import { createHash } from 'node:crypto'
+import { existsSync, mkdirSync, readdirSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { cached } from './cached.ts'
+import { type Prerequisite, runStep } from './prerequisite.ts'
+
+const PROGRAM_FOLDERS = ['/usr/local/sbin', '/usr/local/bin', '/usr/sbin', '/usr/bin', '/sbin', '/bin']
+const SUITE = 'bookworm'
+const MIRROR = 'http://deb.debian.org/debian'
+/** Documentation and translations are a third of the size. */
+const EXCLUDED = ['doc', 'info', 'locale', 'man'].map(name => `--dpkgopt=path-exclude=/usr/share/${name}/*`)
+
+export const updatePackageLists = (): void => runStep('apt-get', ['update', '-qq'])
+
+export const installPackages = (packages: readonly string[]): void =>
+  runStep('apt-get', ['install', '-y', '-qq', '--no-install-recommends', ...packages], {
+    env: { DEBIAN_FRONTEND: 'noninteractive' },
+  })
+
+const findFile = (name: string): string | null =>
+  PROGRAM_FOLDERS.map(folder => resolve(folder, name)).find(path => existsSync(path)) ?? null
+
+/** `files`: names of programs, or absolute paths, which show that the packages are installed. Tests get the path of the first. */
+export const debianPackages = (
+  name: string,
+  { packages, files }: { readonly packages: readonly string[]; readonly files: readonly string[] },
+): Prerequisite<string> => ({
+  name,
+  source: 'Debian packages',
+  packages,
+  find() {
+    const paths = files.map(findFile)
+    return paths.includes(null) ? null : (paths[0] ?? null)
+  },
+})
+
+/** A program whose installation would start a service, or replace the machine's own version. */
+export const unpackedProgram = (name: string, packageName: string, program: string): Prerequisite<string> =>
+  cached({
+    name,
+    source: 'Debian, into the cache',
+    folder: `debian-${packageName}`,
+    path: join('usr', 'bin', program),
+    fill(cwd) {
+      mkdirSync(cwd)
+      runStep('apt-get', ['download', '-qq', packageName], { cwd })
+      for (const file of readdirSync(cwd)) runStep('dpkg-deb', ['-x', file, '.'], { cwd })
+    },
+  })
+
+/** A tar archive of a minimal Debian with these packages. */
+export const rootFileSystem = (name: string, included: readonly string[]): Prerequisite<string> => {
+  const args = ['--variant=essential', `--include=${included.join(',')}`, ...EXCLUDED, SUITE]
+  return cached({
+    name,
+    source: 'Debian, into the cache',
+    packages: ['mmdebstrap'],
+    folder: `rootfs-${createHash('sha256').update(args.join(' ')).digest('hex').slice(0, 12)}`,
+    path: 'root.tar',
+    fill(folder) {
+      mkdirSync(folder)
+      runStep('mmdebstrap', [...args, join(folder, 'root.tar'), MIRROR])
+    },
+  })
+}

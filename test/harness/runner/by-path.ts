@@ -1,0 +1,8 @@
+/** Tables of test files. A key is a file or the beginning of a path, and the longest matching key applies. */
+
+export type PathTable<Value> = Readonly<Record<string, Value>>
+
+export const lookUp = <Value>(table: PathTable<Value>, file: string): Value | null =>
+  Object.entries(table)
+    .filter(([prefix]) => file.startsWith(prefix))
+    .sort(([one], [other]) => other.length - one.length)[0]?.[1] ?? null

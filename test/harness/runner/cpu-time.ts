@@ -1,0 +1,30 @@
+/** The CPU time of tests, from `/proc/PID/stat` (proc_pid_stat(5)). Unlike their duration, it does not depend on the machine's load. */
+import { readdirSync, readFileSync } from 'node:fs'
+
+/** Positions among the fields after the program's name. */
+const GROUP_AT = 2
+const TIMES_FROM = 11
+const TICKS_PER_SECOND = 100
+
+/** Includes the children that have exited. Null: the process has exited, or the system has no `/proc`. */
+const readStat = (pid: string): { readonly group: number; readonly seconds: number } | null => {
+  try {
+    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
+    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
+    const ticks = fields.slice(TIMES_FROM, TIMES_FROM + 4).reduce((sum, field) => sum + Number(field), 0)
+    return { group: Number(fields[GROUP_AT]), seconds: ticks / TICKS_PER_SECOND }
+  } catch {
+    return null
+  }
+}
+
+export const readOwnCpuSeconds = (): number => readStat('self')?.seconds ?? 0
+
+/** The sum over a process group. Null: its leader cannot be read. */
+export const readGroupCpuSeconds = (group: number): number | null => {
+  if (readStat(String(group)) === null) return null
+  return readdirSync('/proc')
+    .filter(name => /^\d+$/.test(name))
+    .map(readStat)
+    .reduce((sum, stat) => sum + (stat?.group === group ? stat.seconds : 0), 0)
+}

@@ -1,0 +1,28 @@
+/** How long a test process may run. */
+
+export type Limit =
+  /** For tests that wait for real timers and programs. */
+  | { readonly type: 'deadline'; readonly seconds: number }
+  /** For tests on virtual time. A busy machine makes them slower, but cannot make them fail. */
+  | { readonly type: 'cpu'; readonly seconds: number }
+
+/** `cpuSeconds` is null where the system does not report it. */
+export type Usage = { readonly seconds: number; readonly cpuSeconds: number | null }
+
+/** A simulation never waits. One that gets less than a second of CPU time in this period is blocked. */
+const BLOCKED_SECONDS = 120
+
+/** Returns a function that takes the usage so far, from time to time, and returns why the process must end, or null. */
+export const watchLimit = (limit: Limit): ((usage: Usage) => string | null) => {
+  let progress = { seconds: 0, cpuSeconds: 0 }
+  return ({ seconds, cpuSeconds }) => {
+    if (limit.type === 'deadline')
+      return seconds > limit.seconds ? `this did not end within ${limit.seconds} s` : null
+    if (cpuSeconds === null) return null
+    if (cpuSeconds > limit.seconds) return `this used more than ${limit.seconds} s of CPU time`
+    if (cpuSeconds >= progress.cpuSeconds + 1) progress = { seconds, cpuSeconds }
+    return seconds - progress.seconds > BLOCKED_SECONDS
+      ? `this is blocked: it has used no CPU time for ${BLOCKED_SECONDS} s`
+      : null
+  }
+}
