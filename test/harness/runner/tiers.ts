@@ -38,6 +38,7 @@ export const TIER_PATHS: Readonly<Record<Tier, readonly string[]>> = {
   ],
   /** Needs root, the programs of `npm run test:setup`, or clusters of real daemons. */
   system: [
+    'test/apps/',
     'test/chaos/',
     'test/cli/',
     'test/clients/',
