@@ -1,3 +1,5 @@
+import { chmodSync } from 'node:fs'
+import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type {
@@ -66,12 +68,13 @@ reads('lists have the promised fields', async () => {
 })
 
 reads('the doctor runs all checks and compares clocks with the peers', async () => {
-  const { local } = await house(['ash', 'birch'])
+  const { local, directory } = await house(['ash', 'birch'])
+  chmodSync(join(directory, 'ash'), 0o777)
   const checks = (await ask(local, '/tutti/v1/doctor')).items<DoctorView>()
   assert.is(checks.find(({ check }) => check === 'runtime')?.text, 'the fake runtime answers')
   assert.match(checks.find(({ check }) => check === 'clock')?.text ?? '', 'agrees with one other node')
   assert.is(checks.find(({ check }) => check === 'replica')?.text, 'the same state as one other node')
-  assert.is(checks.find(({ check }) => check === 'data directory')?.state, 'failure', '/tmp is open to all')
+  assert.is(checks.find(({ check }) => check === 'data directory')?.state, 'failure', 'it is open to all')
 })
 
 reads('a linear read needs a quorum, and a local one does not', async () => {

@@ -72,6 +72,9 @@ const departAll = async (departures: readonly Departure[]): Promise<void> => {
 }
 
 const untilAllHasEnded = async (): Promise<void> => {
+  // Clients leave faster than a busy node accepts them. It accepts in order, so these answers show that it has seen all of them.
+  const { house, headers } = site
+  for (const door of [house.local, house.remote]) await ask(door, '/tutti/v1/version', { headers })
   const startedMs = performance.now()
   while (Object.keys(site.open()).length > 0) {
     if (performance.now() - startedMs > ENDED_WITHIN_MS)

@@ -1,5 +1,5 @@
 /** Nodes with their real HTTP servers over one fake log and a fake transport, for the contract tests of the API. */
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createApi } from '../../../node/api/api.ts'
@@ -44,7 +44,12 @@ export const house = async (
   })
   for (const [position, name] of names.entries()) {
     const own = typeof changes === 'function' ? changes(name) : changes
-    const api = createApi(optionsFor(directory, name, position === 0), world.deps(name, own), dialects)
+    // Nodes write files there, which must not reach other tests.
+    const dataDirectory = join(directory, name)
+    mkdirSync(dataDirectory, { mode: 0o700 })
+    const deps = world.deps(name, own)
+    const node = own.node ?? { ...deps.node, dataDirectory }
+    const api = createApi(optionsFor(directory, name, position === 0), { ...deps, node }, dialects)
     await api.start()
     apis.push(api)
   }

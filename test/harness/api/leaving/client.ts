@@ -73,7 +73,8 @@ export const leave = async (
     socket.end()
     await wait(restMs)
   }
-  if (way === 'reset' && !('socketPath' in door)) socket.resetAndDestroy()
+  // Node leaks the descriptor of a socket that is reset during its shutdown.
+  if (way === 'reset' && !('socketPath' in door) && !socket.writableEnded) socket.resetAndDestroy()
   else socket.destroy()
   if (!socket.closed) await new Promise(done => socket.once('close', done))
 }

@@ -88,6 +88,8 @@ export const buildSite = async (dice: Prng): Promise<Site> => {
   const routes = await noted.all()
   // Each node loads most routes of Kubernetes with the first request for one, and follows the state from then on.
   for (const node of ['ash', 'birch']) await ask(local, `/api/v1/pods?node=${node}`)
+  // A route of Mesos opens this listener on first use, and it stays open.
+  for (const api of built.apis) await api.listenForProcesses()
   const newFiles = watchOpenFiles()
   const followersBefore = world.log.subscriberCount()
   return {
