@@ -125,8 +125,9 @@ story('an endless body does not hold the check up', async ({ servers }) => {
     more()
   })
   const beganMs = performance.now()
-  assert.is((await prober.probe(http('/'), target(port))).ok, true)
-  assert.ok(performance.now() - beganMs < 400)
+  const check = { ...http('/'), timeoutMs: 60_000 }
+  assert.is((await prober.probe(check, target(port))).ok, true)
+  assert.ok(performance.now() - beganMs < check.timeoutMs / 2, 'it does not read until its timeout')
 })
 
 story(

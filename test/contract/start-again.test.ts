@@ -1,6 +1,6 @@
 /** Starts that come to nothing: on a data directory in use, under a name that is taken, from a copy, interrupted. They change nothing. */
 import { spawn } from 'node:child_process'
-import { cpSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import path from 'node:path'
 import { test } from 'uvu'
@@ -82,15 +82,34 @@ const copyFiles = (from: DemoNode, to: DemoNode): void => {
   cpSync(from.directory, to.directory, { recursive: true, filter: isFile })
 }
 
+/** Like a snapshot of its disk. A node that checkpoints its log between the copies of two files would leave a damaged copy. */
+const copyFilesOfRunning = async (from: DemoNode, to: DemoNode): Promise<void> => {
+  const pid = from.pid as number
+  const isStopped = (task: string) => /\) T /.test(readFileSync(`/proc/${pid}/task/${task}/stat`, 'utf8'))
+  process.kill(pid, 'SIGSTOP')
+  try {
+    await until(
+      'all threads to stop',
+      20_000,
+      () => readdirSync(`/proc/${pid}/task`).every(isStopped) || null,
+      undefined,
+      1,
+    )
+    copyFiles(from, to)
+  } finally {
+    process.kill(pid, 'SIGCONT')
+  }
+}
+
 test('a copy of a data directory is refused while the node runs, whichever of the two that is', async () => {
   const birch = cluster.node(1)
   const far = path.join(cluster.directory, 'far')
   mkdirSync(far)
   const copy = new DemoNode('birch', '127.0.77.8', far)
   cluster.nodes.push(copy)
-  copyFiles(birch, copy)
+  await copyFilesOfRunning(birch, copy)
   const refused = await startIn(copy, ['--listen', copy.peerAddress])
-  assert.match(refused.stderr, `node birch already runs at ${birch.peerAddress}`)
+  assert.match(refused.stderr, `node birch already runs at ${birch.peerAddress}`, refused.stderr)
   assert.match(refused.stderr, `start --data NEW-DIRECTORY --join ${birch.peerAddress}`)
   assert.is(refused.code, 4)
   await birch.stop()
@@ -102,7 +121,7 @@ test('a copy of a data directory is refused while the node runs, whichever of th
     return nodes.some(({ peerAddress }) => peerAddress === copy.peerAddress) ? true : null
   })
   const { stderr } = await startIn(birch, ['--listen', birch.peerAddress])
-  assert.match(stderr, `node birch already runs at ${copy.peerAddress}`)
+  assert.match(stderr, `node birch already runs at ${copy.peerAddress}`, stderr)
 })
 
 test('a member whose log is gone does not vote again as if it had promised nothing', async () => {

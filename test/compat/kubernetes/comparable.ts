@@ -29,11 +29,22 @@ const RULES: readonly (readonly [found: RegExp, instead: string])[] = [
   [/\b\d{1,3}(\.\d{1,3}){3}(:\d{4,5})?(\/\d+)?\b/g, 'ADDRESS'],
 ]
 
+const MANAGED_FIELDS = /^( *)managedFields:\n((?:\1[- ] .*\n)+)/gm
+
+/** Servers sort these entries by time in whole seconds, then by manager. So their order depends on when a second ends. */
+const sortManagedFields = (yaml: string): string =>
+  yaml.replaceAll(MANAGED_FIELDS, (_, indent: string, list: string) => {
+    const managerOf = (entry: string): string => /manager: (.*)/.exec(entry)?.[1] ?? ''
+    const entries = list.split(new RegExp(`^(?=${indent}- )`, 'm'))
+    const sorted = entries.toSorted((one, other) => managerOf(one).localeCompare(managerOf(other)))
+    return `${indent}managedFields:\n${sorted.join('')}`
+  })
+
 /** `nodes`: the names of its machines. Columns are as wide as their longest value, so their width is left out. */
 export const comparable = (output: string, nodes: readonly string[]): string => {
   const named = nodes.reduce(
     (text, node) => text.replaceAll(new RegExp(`\\b${node}\\b`, 'g'), 'NODE'),
-    output.replaceAll('\r\n', '\n'),
+    sortManagedFields(output.replaceAll('\r\n', '\n')),
   )
   return RULES.reduce((text, [found, instead]) => text.replaceAll(found, instead), named)
     .replaceAll(/(?<=\S)[ \t]{2,}/g, '  ')

@@ -43,10 +43,10 @@ test('it matches as the built-in expressions do', () => {
 })
 
 test('a pattern that would stall a backtracking engine takes no time', () => {
-  const started = performance.now()
+  const before = process.cpuUsage()
   assert.not(matches('^(a*)*(a|a)*(a*)*$', `${'a'.repeat(62)}b`))
   assert.not(matches('^(a?){30}(a+)+$', `${'a'.repeat(62)}b`))
-  assert.ok(performance.now() - started < 1_000)
+  assert.ok(process.cpuUsage(before).user < 1_000_000, 'matching does not backtrack')
 })
 
 test('a malformed or oversized pattern is refused with its place', () => {

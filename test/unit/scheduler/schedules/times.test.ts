@@ -45,9 +45,9 @@ test('a month without a leader takes no long search', () => {
   const world = new ScheduleWorld('2026-11-20T02:30:00Z')
   world.put(template({ cron: '* * * * *' }))
   world.wait(30 * DAY)
-  const startedMs = performance.now()
+  const before = process.cpuUsage()
   world.pass(0)
-  assert.ok(performance.now() - startedMs < 2_000, 'it does not look at all 43,200 times')
+  assert.ok(process.cpuUsage(before).user < 2_000_000, 'it does not look at all 43,200 times')
   assert.equal(world.history(), ['12-20 02:30 missed 100', '12-20 02:30 running'])
 })
 
