@@ -37,7 +37,7 @@ test.after(async () => {
 
 const tutti = async (...args: readonly string[]): Promise<string> => {
   const { code, stdout, stderr } = await cluster.tutti(cluster.node(0), args)
-  assert.is(code, 0, stderr)
+  assert.is(code, 0, `${stdout}${stderr}`)
   return stdout
 }
 const runShop = (version: string): Promise<string> =>
