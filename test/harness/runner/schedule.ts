@@ -21,6 +21,7 @@ const NEEDS: PathTable<Need> = {
   'test/chaos/linear.test.ts': 'quiet machine',
   'test/chaos/smoke.test.ts': 'quiet machine',
   'test/chaos/verdicts/': 'quiet machine',
+  'test/chaos/verdicts/region-loss.test.ts': 'whole machine',
   'test/cli/install/': 'machine network',
   'test/cli/launcher.test.ts': 'whole machine',
   'test/contract/transport/idle.test.ts': 'whole machine',
