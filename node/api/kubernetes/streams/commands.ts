@@ -168,7 +168,8 @@ const answer = (
     return {
       status: 101,
       headers,
-      connect: connection => talk(channelClient(webSocketOn(connection), protocol, conversation)),
+      connect: connection =>
+        talk(channelClient(webSocketOn(connection), protocol, conversation, request.headers['user-agent'])),
     }
   }
   if (!wantsSpdy(request)) throw badRequest('Upgrade request required')

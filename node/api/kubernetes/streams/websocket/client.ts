@@ -24,14 +24,20 @@ const RESIZE = 4
 const CLOSE = 255
 const RESIZE_BYTES_MAX = 1_024
 
+/** The default user agent of client-go: `kubectl/v1.32.3 (linux/amd64) kubernetes/32cc146`. */
+const CLIENT_GO = ') kubernetes/'
+
 export const channelClient = (
   socket: WebSocket,
   protocol: ChannelProtocol,
   { stdin, stdout, stderr }: Wanted,
+  userAgent = '',
 ): StreamClient => {
   const { parts, write, close } = channelsOn(socket, protocol.includes('base64') ? 'base64' : 'binary')
-  // Clients wait for it: it says that the streams are open.
-  void write(stdout ? STDOUT : stderr ? STDERR : OUTCOME, new Uint8Array())
+  // An empty message signals that the streams are open, and some clients wait for it. client-go does not: it starts to read before it has
+  // registered its streams, and logs "Unknown stream id" if the message arrives in between.
+  if (!userAgent.includes(CLIENT_GO))
+    void write(stdout ? STDOUT : stderr ? STDERR : OUTCOME, new Uint8Array())
   return {
     input: framesOf(parts, { takesInput: stdin, hasClose: protocol === 'v5.channel.k8s.io' }),
     send: (stream, bytes) => write(stream === 'stdout' ? STDOUT : STDERR, bytes),

@@ -31,12 +31,17 @@ const withPod = async () => {
   const is = (status: Partial<ContainerStatus> & Pick<ContainerStatus, 'state'>): void =>
     world.report({ id: pod!.id, containers: [{ ...main, ...status }] })
   const headers = bearer(await tokenFor('admin')).headers
-  const attach = async (): Promise<void> => {
+  /** Resolves with the channel of each message. */
+  const attach = async (userAgent = 'node'): Promise<readonly number[]> => {
     const socket = new WebSocket(`ws://${remote.host}:${remote.port}${ATTACH}`, {
       protocols: ['v4.channel.k8s.io'],
-      headers,
+      headers: { ...headers, 'user-agent': userAgent },
     } as never)
+    const channels: number[] = []
+    socket.binaryType = 'arraybuffer'
+    socket.addEventListener('message', ({ data }) => channels.push(new Uint8Array(data)[0]!))
     await new Promise(closed => socket.addEventListener('close', closed))
+    return channels
   }
   return { local, world, pod: pod!, asked, is, attach, nowMs: world.deps('ash').clock.wallMs() }
 }
@@ -67,6 +72,14 @@ test('who attaches right after the start gets the output from the first byte on'
     asked.map(request => request.type === 'attach' && request.fromStart),
     [true, false],
   )
+})
+
+test('client-go gets no empty first message, which it would log as an unknown stream', async () => {
+  const { is, attach, nowMs } = await withPod()
+  is({ state: 'running', startedAtMs: nowMs })
+  const [STDOUT, OUTCOME] = [1, 3]
+  assert.equal(await attach(), [STDOUT, OUTCOME])
+  assert.equal(await attach('kubectl/v1.32.3 (linux/amd64) kubernetes/32cc146'), [OUTCOME])
 })
 
 test.run()
