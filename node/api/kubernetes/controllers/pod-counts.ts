@@ -20,11 +20,19 @@ export type PodCounts = {
   readonly updatedAvailable: number
 }
 
-/** Pods of an earlier workload with this name may still be stopping. */
-export const livePodsOf = (state: State, { spec, createdIndex }: Workload): readonly Pod[] =>
-  podsOfWorkload(state, spec.name).filter(
-    pod => !isEnded(pod.state) && pod.desired === 'running' && pod.createdIndex > createdIndex,
+/**
+ * Pods of an earlier workload with this name may still be stopping. A pod that is being rebalanced and its successor are one replica:
+ * clients would take a surplus for a rollout.
+ */
+export const livePodsOf = (state: State, workload: Workload): readonly Pod[] => {
+  const live = podsOfWorkload(state, workload.spec.name).filter(
+    pod => !isEnded(pod.state) && pod.desired === 'running' && pod.createdIndex > workload.createdIndex,
   )
+  const moving = live.filter(pod => pod.movesTo !== undefined && !isOutdated(pod, workload))
+  if (moving.length === 0) return live
+  const movingSlots = new Set(moving.map(({ slot }) => slot))
+  return live.filter(pod => pod.movesTo !== undefined || !movingSlots.has(pod.slot))
+}
 
 /** The node's clock said when the pod became ready. It may be ahead, and that must not delay anything. */
 export const isAvailable = (pod: Pod, minReadyMs: number, nowMs: number): boolean => {

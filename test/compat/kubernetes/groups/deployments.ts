@@ -5,6 +5,8 @@ const DONE = 'kubectl rollout status deployment/web --timeout=40s | tail -n 1'
 /** Pods of an earlier update may still be ending. Their number depends on the moment, and `kubectl delete -l` names them too. */
 const NONE_IS_ENDING =
   '! kubectl get pods -l app=web -o jsonpath={.items[*].metadata.deletionTimestamp} | grep -q .'
+/** A pod that is being rebalanced has a successor beside it. */
+const TWO_PODS = 'test "$(kubectl get pods -l app=web -o name | wc -l)" = 2'
 
 export const DEPLOYMENTS: Group = {
   name: 'deployments',
@@ -89,7 +91,7 @@ export const DEPLOYMENTS: Group = {
     { name: 'delete-autoscaler', line: 'kubectl delete hpa web' },
     {
       name: 'pod-is-replaced',
-      until: NONE_IS_ENDING,
+      until: `${NONE_IS_ENDING} && ${TWO_PODS}`,
       line: 'kubectl delete pod -l app=web --wait=false',
     },
     {

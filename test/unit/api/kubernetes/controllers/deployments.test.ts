@@ -4,7 +4,7 @@ import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
 import { merge } from '../../../../../node/api/manifests/merge.ts'
 import { podsOfWorkload } from '../../../../../scheduler/index.ts'
 import { closeAll } from '../../../../harness/api/house.ts'
-import { spec } from '../../../../harness/api/world.ts'
+import { AT_MS, spec } from '../../../../harness/api/world.ts'
 import { APPS, deployment, KubernetesCluster, type Shown, template } from './cluster.ts'
 
 const cluster = await KubernetesCluster.start()
@@ -83,6 +83,22 @@ test('what the common check of specs refuses has the field of the document', asy
     causes.map(({ field }) => field),
     ['spec.template.spec.containers[1].name'],
   )
+})
+
+test('a pod that moves to another node is one replica, and starts no rollout', async () => {
+  await cluster.create(DEPLOYMENTS, deployment({ replicas: 2 }, 'moving'))
+  const { log } = cluster.house.world
+  const live = podsOfWorkload(cluster.state, 'moving')
+  const [pod] = live
+  const free = [...cluster.state.nodes.keys()].find(id => live.every(({ node }) => node !== id))!
+  const changes = [{ type: 'move', pod: pod!.id, to: free }] as const
+  log.commit({ type: 'plan/Apply', plan: { basedOnIndex: cluster.state.index, changes }, atMs: AT_MS })
+  cluster.house.world.settle()
+  const running = podsOfWorkload(cluster.state, 'moving').filter(({ desired }) => desired === 'running')
+  assert.is(running.length, 3, 'the successor runs beside the pod')
+  const { status } = await cluster.get(`${DEPLOYMENTS}/moving`)
+  assert.equal([status.replicas, status.updatedReplicas, status.readyReplicas], [2, 2, 2])
+  assert.is(status.conditions?.[1]?.reason, 'NewReplicaSetAvailable')
 })
 
 test.run()
