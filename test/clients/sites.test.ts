@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import type { Diagnosis } from '../../node/api/operations/doctor/diagnosis.ts'
 import { openBrowser } from '../harness/browser/browser.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
 import { keepLooking, look, type Seen } from '../harness/network/visitor.ts'
@@ -11,6 +12,8 @@ import { until } from '../harness/run-command.ts'
 const HOST = 'shop.example.com'
 /** A certificate is renewed when a third of this is left. */
 const VALID_SECONDS = 60
+/** These checks of `tutti doctor` have deadlines of a second or less, so they measure the load from the other test files. */
+const TIMED_CHECKS = ['event loop', 'mtu', 'ports']
 const APP = `
 const server = require('node:http').createServer((request, response) => {
   response.setHeader('content-type', 'text/html')
@@ -68,7 +71,13 @@ test('one command, and every node answers with a certificate', async () => {
   )
   for (const { address } of cluster.nodes)
     assert.match((await visit(address)).text, '<title>Shop 1</title><p>https')
-  assert.match(await tutti('doctor'), /sites +\S+ ok +all are answered/)
+  const doctor = await cluster.tutti(cluster.node(0), ['doctor', '-o', 'json'])
+  const checks = JSON.parse(doctor.stdout).items as readonly Diagnosis[]
+  assert.is(checks.find(({ check }) => check === 'sites')?.text, 'all are answered')
+  assert.equal(
+    checks.filter(({ check, state }) => state === 'failure' && !TIMED_CHECKS.includes(check)),
+    [],
+  )
 })
 
 test('a browser shows it without a warning', async () => {
