@@ -29,14 +29,17 @@ const runUnprivileged = async (files: readonly string[], jobs: number, drain: Dr
 const runSystem = async (files: readonly string[], jobs: number, drain: Drain): Promise<void> => {
   const queueOf = (need: Need): Group[] => planGroups(files.filter(file => needOf(file) === need))
   if (!canHaveOwnNetwork()) return drain(planGroups(files))
+  const fewLanes = jobs > 1 ? jobs + 1 : 1
+  const heavy = queueOf('all cores')
+  await inLanes(fewLanes, () => drain(heavy, inOwnNetwork))
   const separable = queueOf('own network')
-  // These files use a third of a core each: they wait for nodes and engines.
+  // These files wait for nodes and engines about half of the time.
   await inLanes(jobs > 1 ? 2 * jobs : 1, async lane => {
     if (lane === 0) await drain(queueOf('machine network'))
     await drain(separable, inOwnNetwork)
   })
   const quiet = queueOf('quiet machine')
-  await inLanes(jobs > 1 ? jobs + 1 : 1, () => drain(quiet, inOwnNetwork))
+  await inLanes(fewLanes, () => drain(quiet, inOwnNetwork))
   await drain(queueOf('whole machine'))
 }
 

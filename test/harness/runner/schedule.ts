@@ -7,10 +7,11 @@ import { tierOf } from './tiers.ts'
  * What a system test needs of the machine:
  * `own network`: fixed addresses, engines or firewall rules, but nothing outside of this machine.
  * `machine network`: the same, and downloads.
+ * `all cores`: the same as `own network`, and it runs many clients at once. It would starve files that have deadlines for their steps.
  * `quiet machine`: the same as `own network`, and it waits for deaths to be noticed, so only few files of its kind run beside it.
  * `whole machine`: it measures times, or its clock runs faster, so nothing may run beside it.
  */
-export type Need = 'own network' | 'machine network' | 'quiet machine' | 'whole machine'
+export type Need = 'own network' | 'all cores' | 'machine network' | 'quiet machine' | 'whole machine'
 
 /** All others need their own network. */
 const NEEDS: PathTable<Need> = {
@@ -24,6 +25,8 @@ const NEEDS: PathTable<Need> = {
   'test/chaos/verdicts/region-loss.test.ts': 'whole machine',
   'test/cli/install/': 'machine network',
   'test/cli/launcher.test.ts': 'whole machine',
+  'test/compat/docker/commands': 'all cores',
+  'test/compat/kubernetes/': 'all cores',
   'test/contract/transport/idle.test.ts': 'whole machine',
   'test/unit/': 'machine network',
   'test/upgrade/': 'machine network',
