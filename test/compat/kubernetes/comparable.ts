@@ -40,11 +40,15 @@ const sortManagedFields = (yaml: string): string =>
     return `${indent}managedFields:\n${sorted.join('')}`
   })
 
+/** A diff shows the same entries, with their order and times. They cannot be sorted there, so hunks with an existing entry are left out. */
+const dropManagedFieldsHunks = (diff: string): string =>
+  diff.replaceAll(/^@@ .* @@\n(?:[ +-].*\n)+/gm, hunk => (/^[ -] +manager: /m.test(hunk) ? '' : hunk))
+
 /** `nodes`: the names of its machines. Columns are as wide as their longest value, so their width is left out. */
 export const comparable = (output: string, nodes: readonly string[]): string => {
   const named = nodes.reduce(
     (text, node) => text.replaceAll(new RegExp(`\\b${node}\\b`, 'g'), 'NODE'),
-    sortManagedFields(output.replaceAll('\r\n', '\n')),
+    dropManagedFieldsHunks(sortManagedFields(output.replaceAll('\r\n', '\n'))),
   )
   return RULES.reduce((text, [found, instead]) => text.replaceAll(found, instead), named)
     .replaceAll(/(?<=\S)[ \t]{2,}/g, '  ')
