@@ -6,10 +6,8 @@ const RULES: readonly (readonly [found: RegExp, instead: string])[] = [
   // After a failed start, docker 20.10 cancels its wait call, and logs that unless it exits first.
   [/^time="[^"]+" level=error msg="error waiting for container: context canceled"\n/gm, ''],
   [/\b(sha256:)?[0-9a-f]{64}\b/g, 'ID'],
-  [/\b(sha256:)?(?=[a-f]*\d)(?=\d*[a-f])[0-9a-f]{12}\b/g, 'ID'],
-  // It may be made of digits alone, where a line begins with it, or a build tells of an image or a container.
-  [/^[0-9a-f]{12}(?= |$)/gm, 'ID'],
-  [/(---> |Running in |intermediate container |Successfully built )[0-9a-f]{12}\b/g, '$1ID'],
+  // A short id may consist of digits alone.
+  [/\b(sha256:)?[0-9a-f]{12}\b/g, 'ID'],
   [/\b(?=[a-z]*\d)(?=\d*[a-z])[0-9a-z]{25}\b/g, 'ID'],
   // What `docker service ps` shows of an id.
   [/\b(?=[a-z]*\d)(?=\d*[a-z])[0-9a-z]{12}\b/g, 'ID'],

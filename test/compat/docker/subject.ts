@@ -16,6 +16,8 @@ const NODES = 3
 const COMMAND_WITHIN_MS = 60_000
 /** For commands that publish one. */
 const PORT = '8123'
+/** The same digits may occur within a random id. */
+const PORT_AS_WORD = new RegExp(`\\b${PORT}\\b`, 'g')
 
 /** The newest one of the real engine. A cluster serves later ones, which have other replies. */
 export const ENGINE_API_VERSION = '1.41'
@@ -97,7 +99,7 @@ export class Subject {
         TERM: 'xterm',
       },
     })
-    const textOf = (output: string) => comparable(output.replaceAll(PORT, 'PORT'), this.#server.nodes)
+    const textOf = (output: string) => comparable(output.replaceAll(PORT_AS_WORD, 'PORT'), this.#server.nodes)
     return { code, stdout: textOf(stdout), stderr: textOf(stderr) }
   }
 
