@@ -33,7 +33,7 @@ const runSystem = async (files: readonly string[], jobs: number, drain: Drain): 
   const heavy = queueOf('all cores')
   await inLanes(fewLanes, () => drain(heavy, inOwnNetwork))
   const separable = queueOf('own network')
-  // These files wait for nodes and engines about half of the time.
+  // More lanes than cores, because these files often wait for nodes and engines.
   await inLanes(jobs > 1 ? 2 * jobs : 1, async lane => {
     if (lane === 0) await drain(queueOf('machine network'))
     await drain(separable, inOwnNetwork)
