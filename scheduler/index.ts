@@ -190,6 +190,12 @@ export {
 export { KEEP_PODS_MS, podsKeptMsOf, stoppedWords } from './stopped-node.ts'
 export { LABEL_KEY } from './validate/names.ts'
 export type { Problem } from './validate/report.ts'
+export {
+  classifyUnknown,
+  reviewSettings,
+  type SettingsReview,
+  type UnsupportedSetting,
+} from './validate/settings.ts'
 export { sameTemplate, validateSpec } from './validate/spec.ts'
 export { isHostAddress } from './validate/texts.ts'
 export { hasVanished, VANISH_MS_MAX } from './vanishing.ts'

@@ -1,5 +1,12 @@
 /** What each field of a dialect's documents does in Tutti, as a table. Requests are checked against it. */
-import { isSame, type WorkloadSpec } from '../../../scheduler/index.ts'
+import {
+  classifyUnknown,
+  isSame,
+  reviewSettings,
+  type SettingsReview,
+  type UnsupportedSetting,
+  type WorkloadSpec,
+} from '../../../scheduler/index.ts'
 import { invalid } from '../../errors.ts'
 import type { Json, JsonMap } from './json.ts'
 import { nearest } from './nearest.ts'
@@ -15,17 +22,16 @@ type PathOf<Value> = Value extends readonly (infer Item)[]
 type Below<Value> = '' | (Value extends readonly unknown[] ? PathOf<Value> : `.${PathOf<Value>}`)
 
 /** `unless`: a value that is taken all the same, such as the default of the original server. */
-type Unsupported = { readonly unless?: Json } & (
-  | { readonly warned: string } // why it has no effect
-  | { readonly refused: string } // what to do instead
-)
+type Unsupported = { readonly unless?: Json } & UnsupportedSetting
 
 /**
  * - a field of the spec, or several: `read` and `write` translate it
  * - `stored`: it has no effect, and no client needs one
  * - `output`: Tutti computes it for responses and ignores it in requests
  * - `warned`: it has no effect, and the client gets a warning
- * - `refused`: the request fails
+ * - `refused`: it is protective or essential, so the request fails
+ *
+ * A field without a row gets a warning, or is rejected if its name suggests a protection.
  */
 export type Field = SpecPath | readonly SpecPath[] | 'stored' | 'output' | Unsupported
 
@@ -41,6 +47,8 @@ export type CheckedDocument = {
 }
 
 const PROBLEMS_TOLD_MAX = 10
+/** Warnings travel in response headers, whose size clients limit. */
+const WARNINGS_MAX = 30
 /** Real documents have up to about 15 levels. */
 const DEPTH_MAX = 64
 
@@ -49,11 +57,41 @@ const isDeeper = (value: Json, levels: number): boolean =>
   value !== null &&
   (levels === 0 || Object.values(value).some(inner => isDeeper(inner, levels - 1)))
 
-/** Throws E_INVALID that names each refused field and says what to do instead. */
+/** Throws E_INVALID that names each rejected setting and says what to do instead. */
+export const assertEnforceable = ({ rejections }: Pick<SettingsReview, 'rejections'>): void => {
+  if (rejections.length === 0) return
+  throw invalid({
+    message: rejections.slice(0, PROBLEMS_TOLD_MAX).join('\n'),
+    why: 'Tutti refuses fields that it cannot honour, and has changed nothing',
+  })
+}
+
+/** Throws E_INVALID if a field is rejected. */
 export const checkFields = (fields: Fields, received: Json): CheckedDocument => {
+  const { document, warnings, rejections } = reviewFields(fields, received)
+  assertEnforceable({ rejections })
+  if (warnings.length <= WARNINGS_MAX) return { document, warnings }
+  const rest = `${warnings.length - WARNINGS_MAX} more fields have no effect`
+  return { document, warnings: [...warnings.slice(0, WARNINGS_MAX), rest] }
+}
+
+/** Classifies every field of a document. */
+export const reviewFields = (fields: Fields, received: Json): CheckedDocument & SettingsReview => {
   if (isDeeper(received, DEPTH_MAX)) throw invalid(`the document is nested deeper than ${DEPTH_MAX} levels`)
   const warnings: string[] = []
-  const refusals: string[] = []
+  const rejections: string[] = []
+  const report = (path: string, setting: UnsupportedSetting): void => {
+    const review = reviewSettings([[path, setting]])
+    warnings.push(...review.warnings)
+    rejections.push(...review.rejections)
+  }
+  const reportUnknown = (path: string, name: string, value: Json, known: Iterable<string>): void => {
+    const setting = classifyUnknown(name)
+    const guess = warnings.length < WARNINGS_MAX ? nearest(name, known) : null
+    const hint = guess === null ? '' : `; did you mean "${guess}"?`
+    if ('refused' in setting && !isUnset(value, undefined)) report(path, { refused: setting.refused + hint })
+    else warnings.push(`${path} is not a known field and has no effect${hint}`)
+  }
 
   /** The value without output; undefined: nothing is left. `covering` is the row above it that says what it does. */
   const check = (
@@ -65,12 +103,11 @@ export const checkFields = (fields: Fields, received: Json): CheckedDocument => 
     const field = node?.value ?? covering
     if (field === 'output') return undefined
     if (field !== undefined && isUnsupported(field) && !isUnset(value, field.unless)) {
-      if ('refused' in field) refusals.push(`${path} is not supported: ${field.refused}`)
-      else warnings.push(`${path} has no effect: ${field.warned}`)
+      report(path, field)
       return value
     }
     if (node === undefined || node.children.size === 0) {
-      if (field === undefined) warnings.push(`${path} is not a known field and has no effect`)
+      if (field === undefined) reportUnknown(path, path.slice(path.lastIndexOf('.') + 1), value, [])
       return value
     }
     if (Array.isArray(value)) {
@@ -83,9 +120,7 @@ export const checkFields = (fields: Fields, received: Json): CheckedDocument => 
     const kept = Object.entries(value as JsonMap).map(([name, inner]) => {
       const child = childOf(node, name)
       if (child === undefined && field === undefined) {
-        const guess = nearest(name, node.children.keys())
-        const text = guess === null ? '' : `; did you mean "${guess}"?`
-        warnings.push(`${below(path, name)} is not a known field and has no effect${text}`)
+        reportUnknown(below(path, name), name, inner, node.children.keys())
         return [name, inner] as const
       }
       return [name, check(inner, below(path, name), child, field)] as const
@@ -94,12 +129,7 @@ export const checkFields = (fields: Fields, received: Json): CheckedDocument => 
   }
 
   const document = check(received, '', fields, undefined) ?? {}
-  if (refusals.length > 0)
-    throw invalid({
-      message: refusals.slice(0, PROBLEMS_TOLD_MAX).join('\n'),
-      why: 'Tutti refuses fields that it cannot honour, and has changed nothing',
-    })
-  return { document, warnings: warnings.slice(0, PROBLEMS_TOLD_MAX) }
+  return { document, warnings, rejections }
 }
 
 const below = (path: string, name: string): string => (path === '' ? name : `${path}.${name}`)
