@@ -81,6 +81,16 @@ export type WorkloadSpec = {
    * feature. A leader of an earlier version waits until they are ready. Absent: none.
    */
   readonly dependsOnSuccess?: readonly string[]
+  /**
+   * Those of `dependsOn` that are not awaited when they do not exist or have failed. The leader alone acts on it. A leader of an earlier
+   * version waits for them. Absent: none.
+   */
+  readonly dependsOnOptional?: readonly string[]
+  /**
+   * It has no pods while one of these workloads is missing, stopped or has ended. A batch that has succeeded does not count as ended. The
+   * leader alone acts on it. A leader of an earlier version lets the pods run. Absent: none.
+   */
+  readonly stopsWith?: readonly string[]
   /** How clients reach its pods by its name. Absent: the name leads to the addresses of the pods. */
   readonly service?: ServiceSpec
   /** Web sites that its pods answer. Absent: none. */

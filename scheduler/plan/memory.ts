@@ -165,7 +165,10 @@ export class PlanMemory {
 
 /** What it needs depends on other workloads, too. */
 const watchesOthers = ({ spec, stopped }: Workload): boolean =>
-  stopped || spec.dependsOn !== undefined || spec.dependsOnSuccess !== undefined
+  stopped ||
+  spec.dependsOn !== undefined ||
+  spec.dependsOnSuccess !== undefined ||
+  spec.stopsWith !== undefined
 
 const changedNodes = (changes: readonly RowChange[]): ReadonlySet<NodeId> =>
   new Set(changes.flatMap(({ table, before, after }) => (table === 'node' ? (after ?? before)!.id : [])))

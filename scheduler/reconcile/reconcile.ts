@@ -13,7 +13,7 @@ import { podsOfNode } from '../state/tables.ts'
 import { hasVolumes } from '../volumes.ts'
 import type { ReconcileAction, StartAction } from './action.ts'
 import { reviewCounted, type WorkloadNeeds } from './counted.ts'
-import { isStillNeeded, whyDependent } from './dependencies.ts'
+import { isStillNeeded, stopsOfUnbound, whyDependent } from './dependencies.ts'
 import { mayHaveLost, whyGivenUp } from './given-up.ts'
 import { reviewGlobal } from './global.ts'
 import { whyUpdateWaits } from './prior-work.ts'
@@ -26,6 +26,11 @@ export const reconcile = (state: State, nowMs: number, memory?: PlanMemory): rea
   const actions = losses(state)
   const review = reviewOf(state, nowMs)
   for (const workload of byName(state, nowMs, memory)) {
+    const stops = workload.spec.stopsWith === undefined ? null : stopsOfUnbound(state, workload)
+    if (stops?.length) {
+      actions.push(...stops)
+      continue
+    }
     const { excess, needs } = reviewWorkload(review, workload, memory)
     if (excess.length === 0 && needs.every(need => need.actions.length === 0)) {
       memory?.rest(workload, nowMs, dueMsOf(review, workload, needs))

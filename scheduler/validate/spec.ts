@@ -45,7 +45,9 @@ export const validateSpec = (spec: WorkloadSpec): readonly Problem[] => {
   checkNumber(report, 'update.parallelism', spec.update.parallelism, 1, COUNT_MAX)
   if (spec.update.minReadyMs !== undefined)
     checkNumber(report, 'update.minReadyMs', spec.update.minReadyMs, 0, 86_400_000)
-  checkDependencies(report, spec)
+  checkDependencies(report, spec, 'dependsOn')
+  checkDependencies(report, spec, 'dependsOnOptional')
+  checkDependencies(report, spec, 'stopsWith')
   checkVolumeNames(report, spec)
   checkAllowed(report, spec)
   checkServing(report, spec)
@@ -98,12 +100,18 @@ const checkAllowed = (report: Report, { allowFrom = [] }: WorkloadSpec): void =>
     if (!isWorkloadName(name)) report(`allowFrom[${number}]`, `"${name}" is no name of a workload`)
 }
 
-const checkDependencies = (report: Report, { name, dependsOn = [] }: WorkloadSpec): void => {
-  if (dependsOn.length > DEPENDENCIES_MAX)
-    report('dependsOn', `a workload depends on at most ${DEPENDENCIES_MAX} others`)
+const checkDependencies = (
+  report: Report,
+  spec: WorkloadSpec,
+  field: 'dependsOn' | 'dependsOnOptional' | 'stopsWith',
+): void => {
+  const { name, [field]: others } = spec
+  if (others === undefined) return
+  if (others.length > DEPENDENCIES_MAX)
+    report(field, `a workload depends on at most ${DEPENDENCIES_MAX} others`)
   const seen = new Seen()
-  for (const [number, other] of dependsOn.entries()) {
-    const path = `dependsOn[${number}]`
+  for (const [number, other] of others.entries()) {
+    const path = `${field}[${number}]`
     checkReference(report, path, other)
     if (inNamespace(namespaceOf(name), other) === name) report(path, 'a workload cannot depend on itself')
     if (!seen.add(other)) report(path, `${other} is named twice`)

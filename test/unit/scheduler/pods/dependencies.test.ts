@@ -34,6 +34,33 @@ test('it waits until all pods of a service are ready, and a batch has succeeded'
   assert.is(reason(world), undefined)
 })
 
+test('an optional dependency is awaited only while it exists and has not failed', () => {
+  const optional = web(['db'], { dependsOnOptional: ['db'] })
+  assert.is(new World().init('ash').apply(optional).settle().running('web').length, 1)
+  const world = new World().init('ash').apply({ name: 'db', count: 1, restart: never }).apply(optional)
+  assert.is(reason(world), 'it waits for db, which is not ready yet')
+  world.report(world.slot('db.1'), { state: 'failed', reason: 'exited with code 3' }).settle()
+  assert.is(world.running('web').length, 1)
+})
+
+for (const kind of ['service', 'global'] as const)
+  test(`a ${kind} workload stops with the workload that it is bound to, and returns with it`, () => {
+    const db = { name: 'db', count: 1, restart: never }
+    const world = new World().init('ash').apply(db)
+    world.apply(web(['db'], { kind, stopsWith: ['db'] }))
+    const ends = {
+      'is stopped': () => world.ok({ type: 'workload/Stop', name: 'db' }),
+      'does not exist': () => world.ok({ type: 'workload/Remove', name: 'db' }),
+      'has ended': () => world.report(world.running('db')[0]!, { state: 'failed', reason: 'exited' }),
+    }
+    for (const [why, end] of Object.entries(ends)) {
+      assert.is(world.apply(db).settle().running('web').length, 1, `before db ${why}`)
+      end()
+      assert.equal(world.settle().live('web'), [], `after db ${why}`)
+      assert.is(reason(world), `it is bound to db, which ${why}`)
+    }
+  })
+
 /** It depends on the success of `migrate`. */
 const after = { ...web(['migrate']), dependsOnSuccess: ['migrate'] }
 const never = { policy: 'never', backoffMs: 500, backoffMsMax: 500, attemptsMax: null } as const
