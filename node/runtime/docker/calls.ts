@@ -2,17 +2,40 @@
 import type { Readable } from 'node:stream'
 import type Dockerode from 'dockerode'
 import type { ContainerInfo, ContainerInspectInfo, VolumeCreateOptions } from 'dockerode'
-import { type Engine, failureOfRefusal } from './client.ts'
+import { type Engine, failureOfRefusal, isStatus } from './client.ts'
+
+/** Each attempt can lose the race against another container's exit. */
+const READ_ATTEMPTS_MAX = 3
+
+/**
+ * Podman 4.3 reads /proc/PID/cgroup for each running container that it describes, and responds with 500 if the process exits meanwhile. The
+ * next read finds the container exited.
+ */
+const readContainers = async <Result>(read: () => Promise<Result>): Promise<Result> => {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await read()
+    } catch (thrown) {
+      if (attempt === READ_ATTEMPTS_MAX || !isStatus(thrown, 500)) throw thrown
+    }
+  }
+}
 
 export const inspectContainer = (engine: Engine, id: string): Promise<ContainerInspectInfo> =>
-  engine.call('describe a container', abortSignal => engine.docker.getContainer(id).inspect({ abortSignal }))
+  readContainers(() =>
+    engine.call('describe a container', abortSignal =>
+      engine.docker.getContainer(id).inspect({ abortSignal }),
+    ),
+  )
 
 type Filters = Readonly<Record<string, readonly string[]>>
 
 /** `all`: also those that do not run. */
 export const listContainers = (engine: Engine, filters: Filters, all = true): Promise<ContainerInfo[]> =>
-  engine.call('list containers', abortSignal =>
-    engine.docker.listContainers({ all, filters: filters as Record<string, string[]>, abortSignal }),
+  readContainers(() =>
+    engine.call('list containers', abortSignal =>
+      engine.docker.listContainers({ all, filters: filters as Record<string, string[]>, abortSignal }),
+    ),
   )
 
 export const engineVersion = (engine: Engine): Promise<Dockerode.DockerVersion> =>
