@@ -138,7 +138,7 @@ const open = async (
   checkRecord(dataDirectory, record, { hasLog: saved !== null })
   const identity = await loadIdentity(dataDirectory)
   const detected = await detect({
-    wanted: wantedRuntime(config.runtime, record),
+    wanted: wantedRuntime(config, record),
     wantsCommands: config.runtime !== 'docker',
     dockerSocket: config.dockerSocket,
     environment: process.env,

@@ -96,10 +96,17 @@ export const checkRecord = (
 
 /**
  * The runtime to start with: the user's choice, else the one of the previous run. A new detection would fail on a machine whose
- * engine does not answer at the moment, and the pods that still run in it would be lost.
+ * engine does not answer at the moment, and the pods that still run in it would be lost. A named engine socket is a choice of that engine.
  */
-export const wantedRuntime = (choice: RuntimeChoice, record: NodeRecord | null): RuntimeChoice => {
+export const wantedRuntime = (
+  {
+    runtime: choice,
+    dockerSocket,
+  }: { readonly runtime: RuntimeChoice; readonly dockerSocket: string | null },
+  record: NodeRecord | null,
+): RuntimeChoice => {
   if (choice !== 'auto' || record === null) return choice
+  if (dockerSocket !== null) return 'docker'
   return record.runtime === 'docker' || record.runtime === 'process' ? record.runtime : 'auto'
 }
 
