@@ -188,10 +188,12 @@ export {
   takeChanges,
 } from './state/tables.ts'
 export { KEEP_PODS_MS, podsKeptMsOf, stoppedWords } from './stopped-node.ts'
+export { isTmpfsOption } from './validate/mounts.ts'
 export { LABEL_KEY } from './validate/names.ts'
 export type { Problem } from './validate/report.ts'
 export {
   classifyUnknown,
+  IGNORED_FIELDS_LABEL,
   reviewSettings,
   type SettingsReview,
   type UnsupportedSetting,

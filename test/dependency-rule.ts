@@ -280,6 +280,8 @@ export const RULES: readonly Rule[] = [
       'node/api/manifests/quantities.ts',
       'node/api/manifests/engine-socket.ts',
       'node/api/manifests/shell-words.ts',
+      'node/api/manifests/network-options.ts',
+      'node/api/manifests/tmpfs-options.ts',
       'node/api/manifests/nearest.ts',
       'node/authority/endorsement.ts',
       'node/errors.ts',

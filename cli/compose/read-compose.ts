@@ -5,7 +5,7 @@ import { basename, dirname, relative, resolve } from 'node:path'
 import { CONTENT_KEY } from '../../node/api/manifests/docker-flags.ts'
 import { issueText, parseWorkload } from '../../node/api/native/workload-file.ts'
 import { Failure, messageOf } from '../../node/errors.ts'
-import { isNamespace } from '../../scheduler/index.ts'
+import { IGNORED_FIELDS_LABEL, isNamespace, type Labels } from '../../scheduler/index.ts'
 import { usage } from '../command.ts'
 import { openOnEveryNode } from '../run/publish.ts'
 import { refused } from '../yaml/refusal.ts'
@@ -58,11 +58,18 @@ export const readCompose = (files: ReadonlyMap<string, string>, options: Compose
   const sources = createComposeFiles(texts, shown)
   const complaints: string[] = []
   const warnings = new Set<string>()
+  /** Fields with a warning, by service. */
+  const ignored = new Map<string, Set<string>>()
   const say = (path: Path, message: string): string =>
     `${sources.placeOf(path)}  ${path.join('.')} ${message}`
   const notes: Notes = {
     refuse: (path, message) => void complaints.push(say(path, message)),
-    warn: (path, message) => void warnings.add(say(path, message)),
+    warn(path, message) {
+      warnings.add(say(path, message))
+      const [section, service = '', ...field] = path.map(String)
+      if (section === 'services')
+        ignored.set(service, (ignored.get(service) ?? new Set()).add(field.join('.')))
+    },
   }
   const refuse = (): void => {
     const all = [...new Set([...sources.complaints, ...complaints])].sort(BY_LINE.compare)
@@ -90,7 +97,12 @@ export const readCompose = (files: ReadonlyMap<string, string>, options: Compose
       const path = ['services', service, ...placeInCompose(issue.path)]
       complaints.push(`${sources.placeOf(path)}  ${issueText({ ...issue, path })}`)
     }
-    return { ...workload, at: sources.placeOf(['services', service]).replace(/:\d+$/, '') }
+    const fields = [...(ignored.get(service) ?? [])].join(' ')
+    const labels = {
+      ...(workload.labels as Labels),
+      ...(fields === '' ? {} : { [IGNORED_FIELDS_LABEL]: fields }),
+    }
+    return { ...workload, labels, at: sources.placeOf(['services', service]).replace(/:\d+$/, '') }
   })
   const configs = project.configs.map((config): ComposeConfig => {
     const path = [config.isSecret ? 'secrets' : 'configs', config.name]

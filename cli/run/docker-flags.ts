@@ -1,7 +1,9 @@
 /** Flags of `tutti run` that have the names and forms of `docker run`, as fields of a workload file. */
+
 import { CONTENT_KEY, propagationOf } from '../../node/api/manifests/docker-flags.ts'
 import { omitEmpty } from '../../node/api/manifests/json.ts'
 import { splitWords } from '../../node/api/manifests/shell-words.ts'
+import { isKnownTmpfsOption, tmpfsOptionsOf } from '../../node/api/manifests/tmpfs-options.ts'
 import { type Flags, type OptionSpec, option, usage } from '../command.ts'
 
 const repeatable = (flags: string, description: string): OptionSpec => ({
@@ -138,15 +140,16 @@ const fieldsOf = (text: string): Readonly<Record<string, string>> =>
 
 const tmpfsOf = (text: string): Record<string, unknown> => {
   const [path = '', options = ''] = text.split(':')
-  const { size, ro, mode: _mode, ...others } = fieldsOf(options)
-  const [unknown] = Object.keys(others).filter(
-    name => !/^(?:|rw|noexec|nosuid|nodev|exec|suid|dev)$/.test(name),
-  )
-  if (unknown !== undefined) throw usage(`--tmpfs knows size, mode and ro, not "${unknown}"`)
+  const { size, ro } = fieldsOf(options)
+  const all = options.split(',')
+  const unknown = all.find(option => !isKnownTmpfsOption(option))
+  if (unknown !== undefined)
+    throw usage(`--tmpfs knows size, mode, uid, gid, noexec, nosuid, nodev and ro, not "${unknown}"`)
   return {
     path,
     emptyDir: directoryName(path),
     memory: size ?? 0,
+    ...tmpfsOptionsOf(all),
     ...(ro === undefined ? {} : { readOnly: true }),
   }
 }

@@ -22,6 +22,7 @@ import { createLogins } from './logins/logins.ts'
 import { workloadFile } from './native/routes-workloads.ts'
 import { createOperations } from './operations/operations.ts'
 import { createRequestCounter } from './requests/counts.ts'
+import { listIgnoredSettings } from './stored-settings.ts'
 
 /** Other nodes are answered at once, clients after `start`. */
 export const createApi = (options: ApiOptions, deps: ApiDeps, factories = DIALECTS): ApiServer => {
@@ -36,6 +37,7 @@ export const createApi = (options: ApiOptions, deps: ApiDeps, factories = DIALEC
   const dialectDeps = {
     ...operationDeps,
     operations: createOperations(operationDeps),
+    listIgnoredSettings,
     processAddress: () => server.listenForProcesses(),
   }
   const dialects = [first(dialectDeps), ...others.map(factory => factory(dialectDeps))] as const

@@ -1,5 +1,6 @@
 /** An API that every node serves: its routes, and the form of its errors. Each dialect has a folder of its own. */
 import type { IncomingMessage } from 'node:http'
+import type { Workload } from '../../scheduler/index.ts'
 import type { Failure } from '../errors.ts'
 import type { Caller } from '../peers/caller.ts'
 import type { Authenticate } from './logins/auth.ts'
@@ -11,6 +12,8 @@ import type { RequestHead, Route, RouteTable } from './requests/route.ts'
 /** What a dialect gets. It changes the cluster by `operations` only. */
 export type DialectDeps = OperationDeps & {
   readonly operations: Operations
+  /** The settings in a workload's documents of all dialects that have no effect. Absent: they are not listed. */
+  listIgnoredSettings?(workload: Workload): Promise<readonly string[]>
   /** `HOST:PORT` of this node for commands that run on it and know neither TLS nor tokens. Opened by the first call. Absent: there is none. */
   processAddress?(): Promise<string>
 }

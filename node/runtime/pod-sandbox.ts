@@ -31,7 +31,12 @@ export type RunMount = {
   readonly source: /** By its name in the cluster. Made when missing, then with the files that the image has at `path`. */
     | { readonly type: 'volume'; readonly name: string; readonly options?: VolumeOptions }
     /** Of this pod only. `memoryBytes`: in memory; absent: on disk. */
-    | { readonly type: 'empty'; readonly name: string; readonly memoryBytes?: number }
+    | {
+        readonly type: 'empty'
+        readonly name: string
+        readonly memoryBytes?: number
+        readonly options?: readonly string[]
+      }
     | { readonly type: 'host'; readonly path: string; readonly create?: 'file' | 'directory' }
     /** In memory, never on disk. `user`: `1000:1000`; absent: the container's. */
     | { readonly type: 'files'; readonly files: readonly MountedFile[]; readonly user?: string }

@@ -25,7 +25,12 @@ export type MountSource =
    */
   | { readonly volume: string; readonly perSlot?: true; readonly namespace?: string }
   /** Shared by the containers of a pod, and removed with it. `memoryBytes`: in memory, up to this size; absent: on disk. */
-  | { readonly emptyDir: string; readonly memoryBytes?: number }
+  | {
+      readonly emptyDir: string
+      readonly memoryBytes?: number
+      /** Mount options of a directory in memory: `noexec`, `mode=700`. Absent: everyone may write to it, and run its files. */
+      readonly options?: readonly string[]
+    }
   /** `create`: what is made there when nothing exists; absent: it must exist. */
   | { readonly hostPath: string; readonly create?: 'file' | 'directory' }
   | FileSource

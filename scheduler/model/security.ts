@@ -12,6 +12,8 @@ export type Security = {
   /** Programs may gain rights, as by setuid. */
   readonly allowPrivilegeEscalation?: true
   readonly readOnlyRootFilesystem?: true
+  /** The container does not start unless its user is known to differ from root. */
+  readonly runAsNonRoot?: true
   readonly capAdd?: readonly string[]
   readonly capDrop?: readonly string[]
   readonly devices?: readonly Device[]

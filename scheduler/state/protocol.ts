@@ -1,6 +1,6 @@
 /**
  * The protocols of the log. Members may speak two neighbouring ones, so a cluster can be upgraded node by node. What is new is used once all
- * members understand it: `protocolLevel(state) >= 4`. Pure.
+ * members understand it: `protocolLevel(state) >= 5`. Pure.
  */
 import type { Node } from '../model/node.ts'
 import type { WorkloadSpec } from '../model/workload.ts'
@@ -11,7 +11,7 @@ import type { CommandType, Refusal } from './commands.ts'
 import type { State } from './state.ts'
 
 /** The protocol of this program. Raise it with the first change after a release that older programs would not understand. */
-export const PROTOCOL = 4
+export const PROTOCOL = 5
 
 /** The first programs did not name their protocol. */
 export const protocolOf = ({ protocol }: { readonly protocol?: number }): number => protocol ?? 1
@@ -43,12 +43,39 @@ const levelOf = (nodes: Roster['nodes']): number => {
  */
 export const isOldEntry = (state: Roster): boolean => protocolLevel(state) < 3
 
-/** What members of the protocol before would not understand, as it stands in a sentence; null: nothing. */
-export const newPartOf = (command: {
+type Proposal = {
   readonly type: CommandType
   readonly spec?: object
   readonly withinMs?: number
-}): string | null => {
+  readonly commands?: readonly Proposal[]
+}
+
+/** `what` is a noun phrase for the error message. */
+type NewPart = { readonly what: string; readonly protocol: number }
+
+/** The part of a command that needs the newest protocol. Null: every supported protocol has the whole command. */
+export const newPartOf = (command: Proposal): NewPart | null => {
+  const newest = partOfProtocol5(command)
+  if (newest !== null) return { what: newest, protocol: 5 }
+  const what = partOfProtocol4(command)
+  return what === null ? null : { what, protocol: 4 }
+}
+
+const partOfProtocol5 = ({ spec, commands = [] }: Proposal): string | null => {
+  for (const command of commands) {
+    const what = partOfProtocol5(command)
+    if (what !== null) return what
+  }
+  if (spec === undefined) return null
+  const containers = (spec as Partial<WorkloadSpec>).pod?.containers ?? []
+  if (containers.some(({ security }) => security?.runAsNonRoot)) return 'runAsNonRoot'
+  if (containers.some(({ user }) => user?.startsWith(':'))) return 'a group without a user'
+  if (containers.some(({ mounts = [] }) => mounts.some(({ source }) => 'options' in source)))
+    return 'tmpfs options'
+  return null
+}
+
+const partOfProtocol4 = (command: Proposal): string | null => {
   if (command.type === 'group/Apply') return 'several changes at once'
   if (command.type === 'cluster/SetRegionLoss') return 'a time to wait for lost regions'
   if (command.type === 'cluster/SetMachines') return 'requests for machines'
@@ -85,9 +112,9 @@ const hasNewTimes = (spec: object): boolean => {
   return hasDelays(schedule) || /;|L-|(?:\S+\s+){5}\S/.test(cron)
 }
 
-/** The members whose programs are older than this one. */
-export const olderMembers = ({ nodes }: Roster): readonly Node[] =>
-  [...nodes.values()].filter(node => node.state !== 'left' && protocolOf(node) < PROTOCOL)
+/** The members that do not speak this protocol yet. */
+export const olderMembers = ({ nodes }: Roster, protocol: number): readonly Node[] =>
+  [...nodes.values()].filter(node => node.state !== 'left' && protocolOf(node) < protocol)
 
 type Claim = { readonly id: string; readonly protocol?: number }
 

@@ -7,7 +7,8 @@ import { checkSecurity } from './security.ts'
 import { checkSockets } from './sockets.ts'
 import { checkAbsolutePath, checkRelativePath, isAddress } from './texts.ts'
 
-const USER = /^[^\s:\p{C}]{1,255}(?::[^\s:\p{C}]{1,255})?$/u
+/** `:1000` keeps the image's user, and sets only the group. */
+const USER = /^(?:[^\s:\p{C}]{1,255}(?::[^\s:\p{C}]{1,255})?|:\d{1,10})$/u
 const GROUP = /^[^\s:\p{C}]{1,255}$/u
 const GROUPS_MAX = 100
 const DIGEST = /^sha256:[0-9a-f]{64}$/

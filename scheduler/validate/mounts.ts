@@ -11,6 +11,9 @@ const MOUNTS_MAX = 200
 const SOURCES_MAX = 1_000
 const DIRECTORY = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,252}$/
 const OWNER = /^\d{1,10}(?::\d{1,10})?$/
+const TMPFS_OPTION = /^(?:noexec|nosuid|nodev|mode=[0-7]{1,5}|[ug]id=\d{1,10})$/
+
+export const isTmpfsOption = (option: string): boolean => TMPFS_OPTION.test(option)
 
 export const checkFiles = (report: Report, path: string, container: ContainerSpec): void => {
   const { mounts = [], envFrom = [], registryCredentials = [] } = container
@@ -59,6 +62,13 @@ const checkMountSource = (report: Report, path: string, source: MountSource): vo
       )
     if (source.memoryBytes !== undefined)
       checkNumber(report, `${path}.memoryBytes`, source.memoryBytes, 0, Number.MAX_SAFE_INTEGER)
+    else if (source.options !== undefined) report(`${path}.options`, 'only a directory in memory has options')
+    for (const option of source.options ?? [])
+      if (!isTmpfsOption(option))
+        report(
+          `${path}.options`,
+          `"${option}" is none of noexec, nosuid, nodev, mode=700, uid=1000, gid=1000`,
+        )
   } else if ('config' in source) {
     checkReference(report, `${path}.config`, source.config)
     for (const file of Object.values(source.keys ?? {})) checkRelativePath(report, `${path}.keys`, file)

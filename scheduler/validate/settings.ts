@@ -9,6 +9,9 @@ export type UnsupportedSetting =
   /** Protective, or essential to the workload. The text says what to do instead. */
   | { readonly refused: string }
 
+/** A workload label. Clients that read a file themselves list its harmless settings there, for `tutti explain`. */
+export const IGNORED_FIELDS_LABEL = 'tutti.ignored-fields'
+
 export type SettingsReview = {
   /** A sentence for each harmless setting. */
   readonly warnings: readonly string[]

@@ -7,7 +7,7 @@ import { POD_ADDRESS } from '../../node/runtime/pod-address.ts'
 import type { RunMount } from '../../node/runtime/pod-sandbox.ts'
 import type { ContainerRun, Runtime } from '../../node/runtime/runtime.ts'
 import type { ContainerSpec } from '../../scheduler/index.ts'
-import type { DockerEngine } from '../harness/docker-engine.ts'
+import { type DockerEngine, TEST_IMAGE } from '../harness/docker-engine.ts'
 import { packed, unpacked } from '../harness/tar.ts'
 import { besides, outputIn, withSandbox } from './runtime-pods.ts'
 import { COMMANDS, failureFrom, prepared, type Story } from './runtime-suite.ts'
@@ -100,6 +100,47 @@ export const mountStories = (story: Story, engine: () => DockerEngine): void => 
     await closed(runtime, init, main)
     assert.is(engine().docker('volume', 'ls', '-q', '--filter', `label=tutti.pod=${init.key.pod}`).trim(), '')
   })
+
+  story('a directory in memory has its mount options', async ({ runtime, make }) => {
+    const source = {
+      type: 'empty',
+      name: 'private',
+      memoryBytes: 0,
+      options: ['noexec', 'mode=700', 'uid=55'],
+    } as const
+    const run = await started(
+      runtime,
+      withSandbox({ ...make(COMMANDS.sleep), mounts: [{ path: '/private', source }] }),
+    )
+    const script =
+      'stat -c "%a %u" /private; cp /bin/busybox /private/true; /private/true 2>/dev/null || echo denied'
+    assert.is(await outputIn(runtime, run, script), '700 55\ndenied')
+    await closed(runtime, run)
+  })
+
+  story(
+    "runAsNonRoot needs a numeric user other than root, and a group alone keeps the image's user",
+    async ({ runtime, make }) => {
+      const imageAs = (user: string): string => {
+        const id = engine().docker('create', TEST_IMAGE, 'true')
+        engine().docker('commit', '--change', `USER ${user}`, id, `as-${user}:1`)
+        engine().docker('rm', id)
+        return `as-${user}:1`
+      }
+      const security = { runAsNonRoot: true } as const
+      for (const spec of [{}, { user: '0' }, { user: ':55' }, { image: imageAs('nobody') }]) {
+        const run = withSandbox(make(COMMANDS.sleep, { ...spec, security }))
+        assert.match((await failureFrom(started(runtime, run))).message, 'has runAsNonRoot')
+        await closed(runtime, run)
+      }
+      const run = await started(
+        runtime,
+        withSandbox(make(COMMANDS.sleep, { image: imageAs('1234'), user: ':55', security })),
+      )
+      assert.is(await outputIn(runtime, run, 'echo $(id -u):$(id -g)'), '1234:55')
+      await closed(runtime, run)
+    },
+  )
 
   story('an empty directory is open to all users, whatever the image has there', async context => {
     const { runtime, make } = context

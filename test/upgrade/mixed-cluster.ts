@@ -12,8 +12,8 @@ import { type Finished, run, until } from '../harness/run-command.ts'
 
 /** They work side by side. */
 export const VERSIONS = ['released', 'present'] as const
-/** `first` is the first release, from which a cluster is upgraded while all of its nodes are stopped. */
-export type Version = (typeof VERSIONS)[number] | 'first'
+/** A cluster of the `first` or `second` release is upgraded while all of its nodes are stopped. */
+export type Version = (typeof VERSIONS)[number] | 'first' | 'second'
 type Seed = { readonly join: string | null; readonly token: string | null }
 
 /** A node takes a snapshot after so many bytes of entries (`snapshotBytes` in node/consensus/create.ts, in both versions). */
@@ -47,7 +47,7 @@ export class MixedCluster {
   readonly #launcherOf = (version: Version): string =>
     version === 'present'
       ? NODE_LAUNCHER
-      : join(installReleased(version === 'first' ? 'first' : 'last'), 'cli', 'bin.mjs')
+      : join(installReleased(version === 'released' ? 'last' : version), 'cli', 'bin.mjs')
 
   constructor(runtime: DemoRuntime = 'process') {
     this.#runtime = runtime

@@ -1,4 +1,4 @@
-/** Clusters of the first release are upgraded to this version while they are stopped: what runs on them goes on. */
+/** Clusters of the first two releases are upgraded to this version while they are stopped: what runs on them goes on. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../cli/demo/demo-node.ts'
@@ -15,11 +15,12 @@ test.after.each(async () => {
 const upgrade = async (
   cluster: MixedCluster,
   what: readonly string[],
+  version: 'first' | 'second' = 'first',
 ): Promise<readonly [DemoNode, readonly string[]]> => {
   clusters.push(cluster)
-  await cluster.found(['first'])
+  await cluster.found([version])
   const [ash] = cluster.nodes as [DemoNode]
-  await cluster.tutti({ version: 'first', node: ash }, ['run', '--name', 'web', ...what])
+  await cluster.tutti({ version, node: ash }, ['run', '--name', 'web', ...what])
   const before = processesOf(await cluster.runningPods('web', 1))
   await cluster.replace(ash, 'present')
   assert.equal(processesOf(await cluster.runningPods('web', 1)), before, 'it runs on')
@@ -38,6 +39,10 @@ test('processes run on, and the released version does not come back', async () =
     before,
     'the refused start has ended nothing',
   )
+})
+
+test('a node of the second release skips a protocol, and its processes run on', async () => {
+  await upgrade(new MixedCluster(), ['--', 'sleep', '1000'], 'second')
 })
 
 test('three nodes that are upgraded while all are stopped form their cluster again', async () => {

@@ -1,4 +1,5 @@
 /** Volumes, configs and secrets of a service as mounts of a workload file. */
+
 import {
   CONTENT_KEY,
   emptyDirName,
@@ -6,6 +7,7 @@ import {
   parseMount,
 } from '../../../node/api/manifests/docker-flags.ts'
 import { ENGINE_SOCKET, hostPathFor } from '../../../node/api/manifests/engine-socket.ts'
+import { tmpfsOptionsOf } from '../../../node/api/manifests/tmpfs-options.ts'
 import { type Tree, TreeReader } from './values.ts'
 
 /** The top-level sections, by the names in them. */
@@ -88,9 +90,13 @@ const longMount = (service: string, named: Named, reader: TreeReader): readonly 
   }[bind?.text('propagation') ?? '']
   const subPath = volume?.text('subpath') ?? null
   const size = tmpfs?.bytes('size') ?? null
-  for (const name of ['selinux', 'recursive']) bind?.text(name)
-  for (const name of ['nocopy', 'labels']) volume?.value(name)
-  tmpfs?.text('mode')
+  bind?.text('selinux')
+  if (['disabled', 'readonly'].includes(bind?.text('recursive') ?? ''))
+    bind?.refuse('recursive', 'is not supported: mounts below the path are visible, and may be writable')
+  if (volume?.flag('nocopy') === true)
+    volume.warn('nocopy', 'has no effect: a new volume has the files of the image')
+  volume?.value('labels')
+  const options = tmpfs === null ? [] : tmpfsModeOf(tmpfs)
   reader.text('consistency')
   for (const each of [bind, volume, tmpfs, reader]) each?.end()
   if (target === null) {
@@ -116,7 +122,7 @@ const longMount = (service: string, named: Named, reader: TreeReader): readonly 
       reader.notes.refuse(reader.path, 'needs a source: the path on the host')
       return []
     case 'tmpfs':
-      return [{ ...mount, emptyDir: emptyDirName(target), memory: size ?? 0 }]
+      return [{ ...mount, emptyDir: emptyDirName(target), memory: size ?? 0, ...tmpfsOptionsOf(options) }]
     case 'volume':
       return source === null
         ? [{ ...unnamed(service, target), ...mount }]
@@ -127,12 +133,28 @@ const longMount = (service: string, named: Named, reader: TreeReader): readonly 
   }
 }
 
+/** YAML reads `0700` and `0o700` as octal, and `448` as decimal. `1777` is what Compose's documentation shows for the default. */
+const tmpfsModeOf = (tmpfs: TreeReader): readonly string[] => {
+  const text = tmpfs.text('mode')
+  if (text === null || text === '1777') return []
+  const mode = Number(text.replace(/^0(?=\d)/, '0o'))
+  if (Number.isInteger(mode) && mode >= 0 && mode <= 0o7777) return [`mode=${mode.toString(8)}`]
+  tmpfs.refuse('mode', `must be permissions such as 0o700, got "${text}"`)
+  return []
+}
+
 /** `/run`, `/tmp:size=64m,mode=1777`. */
 export const tmpfsOf = (text: string): Mount => {
   const [path = '', options = ''] = text.split(':')
   const size = /(?:^|,)size=(\w+)/.exec(options)?.[1]
   const isReadOnly = /(?:^|,)ro(?:,|$)/.test(options)
-  return { path, emptyDir: emptyDirName(path), memory: size ?? 0, ...(isReadOnly ? { readOnly: true } : {}) }
+  return {
+    path,
+    emptyDir: emptyDirName(path),
+    memory: size ?? 0,
+    ...tmpfsOptionsOf(options.split(',')),
+    ...(isReadOnly ? { readOnly: true } : {}),
+  }
 }
 
 const filesOf = (

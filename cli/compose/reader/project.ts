@@ -1,5 +1,7 @@
 /** What a compose file asks for: one workload for each service, and the volumes, configs and secrets that they use. Pure. */
+
 import { nearest } from '../../../node/api/manifests/nearest.ts'
+import { classifyNetworkOptions } from '../../../node/api/manifests/network-options.ts'
 import type { ImageBuild } from '../../images/build.ts'
 import type { SecretSource } from '../../images/secrets.ts'
 import { buildOf } from './build.ts'
@@ -199,21 +201,17 @@ const volumesOf = (tree: Tree, notes: Notes): ReadonlyMap<string, string> =>
 const checkNetworks = (tree: Tree, notes: Notes): void => {
   const networks = readersOf(tree, 'networks', notes)
   for (const [, reader] of networks) {
-    for (const field of [
-      'name',
-      'driver',
-      'driver_opts',
-      'labels',
-      'attachable',
-      'ipam',
-      'enable_ipv4',
-      'enable_ipv6',
-    ])
+    for (const field of ['name', 'driver', 'labels', 'attachable', 'ipam', 'enable_ipv4', 'enable_ipv6'])
       reader.value(field)
     if (isExternal(reader))
       reader.warn('external', 'has no effect: services of other projects are not reached by name')
     if (reader.flag('internal') === true)
-      reader.warn('internal', 'has no effect: services reach other networks')
+      reader.refuse(
+        'internal',
+        'is not supported: its services would reach other networks; remove it to run without that isolation',
+      )
+    const { refused } = { refused: null, ...classifyNetworkOptions(reader.pairs('driver_opts')) }
+    if (refused !== null) reader.refuse('driver_opts', `is not supported: ${refused}`)
     reader.end()
   }
   if (networks.length > 1)

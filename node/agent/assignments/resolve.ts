@@ -261,11 +261,8 @@ const mountOf = async (mount: Mount, lookUp: LookUp): Promise<RunMount> => {
     return { ...place, source: { type: 'volume', name, ...lookUp.volumeOptions(name) } }
   }
   if ('emptyDir' in source) {
-    const { emptyDir: name, memoryBytes } = source
-    return {
-      ...place,
-      source: { type: 'empty', name, ...(memoryBytes === undefined ? {} : { memoryBytes }) },
-    }
+    const { emptyDir: name, ...inMemory } = source
+    return { ...place, source: { type: 'empty', name, ...inMemory } }
   }
   if ('hostPath' in source) {
     const { hostPath: path, create } = source

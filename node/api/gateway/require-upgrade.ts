@@ -1,13 +1,14 @@
 /** Refuses commands that a member with an older program would ignore or misread, and names that member. */
-import { newPartOf, olderMembers, PROTOCOL, protocolLevel, type State } from '../../../scheduler/index.ts'
+import { newPartOf, olderMembers, protocolLevel, type State } from '../../../scheduler/index.ts'
 import { Failure } from '../../errors.ts'
 import { listed } from '../requests/names.ts'
 
 /** Throws E_VERSION unless every member understands the command. */
 export const requireUpgrade = (state: State, command: Parameters<typeof newPartOf>[0]): void => {
-  const what = newPartOf(command)
-  if (what === null || protocolLevel(state) >= PROTOCOL) return
-  const names = olderMembers(state).map(node => node.name)
+  const part = newPartOf(command)
+  if (part === null || protocolLevel(state) >= part.protocol) return
+  const { what, protocol } = part
+  const names = olderMembers(state, protocol).map(node => node.name)
   if (names.length === 0)
     throw new Failure('E_VERSION', {
       message: `this node does not know yet whether every member understands ${what}`,

@@ -21,8 +21,12 @@ type PathOf<Value> = Value extends readonly (infer Item)[]
     : never
 type Below<Value> = '' | (Value extends readonly unknown[] ? PathOf<Value> : `.${PathOf<Value>}`)
 
-/** `unless`: a value that is taken all the same, such as the default of the original server. */
-type Unsupported = { readonly unless?: Json } & UnsupportedSetting
+/** A value that is accepted all the same, such as the default of the original server, or a predicate for such values. */
+type Unless = Json | ((value: Json) => boolean)
+type Unsupported = ({ readonly unless?: Unless } & UnsupportedSetting) | ByValue
+
+/** For a field whose class depends on its value, even on `false`. Null: the value asks for nothing that Tutti lacks. */
+type ByValue = { readonly classify: (value: Json) => UnsupportedSetting | null }
 
 /**
  * - a field of the spec, or several: `read` and `write` translate it
@@ -70,10 +74,13 @@ export const assertEnforceable = ({ rejections }: Pick<SettingsReview, 'rejectio
 export const checkFields = (fields: Fields, received: Json): CheckedDocument => {
   const { document, warnings, rejections } = reviewFields(fields, received)
   assertEnforceable({ rejections })
-  if (warnings.length <= WARNINGS_MAX) return { document, warnings }
-  const rest = `${warnings.length - WARNINGS_MAX} more fields have no effect`
-  return { document, warnings: [...warnings.slice(0, WARNINGS_MAX), rest] }
+  return { document, warnings: limitWarnings(warnings) }
 }
+
+export const limitWarnings = (warnings: readonly string[]): readonly string[] =>
+  warnings.length <= WARNINGS_MAX
+    ? warnings
+    : [...warnings.slice(0, WARNINGS_MAX), `${warnings.length - WARNINGS_MAX} more fields have no effect`]
 
 /** Classifies every field of a document. */
 export const reviewFields = (fields: Fields, received: Json): CheckedDocument & SettingsReview => {
@@ -102,8 +109,9 @@ export const reviewFields = (fields: Fields, received: Json): CheckedDocument & 
   ): Json | undefined => {
     const field = node?.value ?? covering
     if (field === 'output') return undefined
-    if (field !== undefined && isUnsupported(field) && !isUnset(value, field.unless)) {
-      report(path, field)
+    const setting = field !== undefined && isUnsupported(field) ? settingOf(field, value) : null
+    if (setting !== null) {
+      report(path, setting)
       return value
     }
     if (node === undefined || node.children.size === 0) {
@@ -137,11 +145,16 @@ const below = (path: string, name: string): string => (path === '' ? name : `${p
 const isUnsupported = (field: Field): field is Unsupported =>
   typeof field === 'object' && !Array.isArray(field)
 
+const settingOf = (field: Unsupported, value: Json): UnsupportedSetting | null => {
+  if ('classify' in field) return field.classify(value)
+  return isUnset(value, field.unless) ? null : field
+}
+
 /** Clients written in Go send the zero value of fields that their user has not set. */
-const isUnset = (value: Json, unless: Json | undefined): boolean =>
+const isUnset = (value: Json, unless: Unless | undefined): boolean =>
   !value ||
   (typeof value === 'object' && Object.keys(value).length === 0) ||
-  (unless !== undefined && isSame(value, unless))
+  (typeof unless === 'function' ? unless(value) : unless !== undefined && isSame(value, unless))
 
 /** `pod.containers[0].image` as the document names it; null: the document has no such field. */
 export const documentPathOf = (fields: Fields, specPath: string): string | null => {

@@ -6,11 +6,19 @@ import {
   compareText,
   isSame,
   type Problem,
+  sameTemplate,
   validateSpec,
   type WorkloadSpec,
 } from '../../../scheduler/index.ts'
 import { Failure } from '../../errors.ts'
-import { checkFields, documentPathOf, type Fields, type SpecPath } from './fields.ts'
+import {
+  assertEnforceable,
+  documentPathOf,
+  type Fields,
+  limitWarnings,
+  reviewFields,
+  type SpecPath,
+} from './fields.ts'
 import type { Json } from './json.ts'
 import { byFields, byValue, type MergeRule, type MergeRules, merge, mergeRules } from './merge.ts'
 
@@ -156,18 +164,75 @@ export const acceptDocument = (
   received: Json,
   present = row?.spec ?? null,
 ): Accepted => {
-  const { document, warnings } = checkFields(translation.fields, received)
+  const { document, warnings, rejections } = reviewFields(translation.fields, received)
+  // An earlier version may have stored a protective setting. Its workload can still be scaled, labelled and stopped.
+  const stored = rejections.length === 0 ? [] : storedRejections(translation, row)
+  assertEnforceable({ rejections: rejections.filter(rejection => !stored.includes(rejection)) })
   const asked = translation.read(document, present)
   const spec =
     row === null || present === null
       ? asked
-      : mergeSpecs(translation.read(shownDocument(translation, row), present), present, asked)
+      : withNonRoot(
+          mergeSpecs(translation.read(shownDocument(translation, row), present), present, asked),
+          asked,
+          findUnenforcedNonRoot(translation, row),
+        )
+  if (rejections.length > 0 && !sameTemplate(spec.pod, present!.pod)) assertEnforceable({ rejections })
   const problems = validateSpec(spec)
   if (problems.length > 0) throw new InvalidDocument(translation, problems)
   const manifest = { dialect: translation.name, text: JSON.stringify(document) }
   return {
     change: { spec, manifest },
-    warnings: [...warnings, ...(translation.warningsOf?.(document) ?? [])],
+    warnings: limitWarnings([...rejections, ...warnings, ...(translation.warningsOf?.(document) ?? [])]),
+  }
+}
+
+const isNonRoot = ({ pod }: WorkloadSpec, container: string): boolean =>
+  pod.containers.some(({ name, security }) => name === container && security?.runAsNonRoot)
+
+/** Containers with `runAsNonRoot` in the manifest only, as versions before protocol 5 stored it. */
+const findUnenforcedNonRoot = (translation: Translation, { spec, manifests }: Row): readonly string[] => {
+  const text = manifests?.[translation.name]
+  if (!text?.includes('runAsNonRoot')) return []
+  const written = translation.read(JSON.parse(text) as Json, spec)
+  return spec.pod.containers
+    .map(({ name }) => name)
+    .filter(name => isNonRoot(written, name) && !isNonRoot(spec, name))
+}
+
+/** A merge takes the setting of those containers for unchanged, and would leave it unenforced. */
+const withNonRoot = (
+  spec: WorkloadSpec,
+  requested: WorkloadSpec,
+  unenforced: readonly string[],
+): WorkloadSpec => {
+  const containers = spec.pod.containers.map(container =>
+    unenforced.includes(container.name) && isNonRoot(requested, container.name)
+      ? { ...container, security: { ...container.security, runAsNonRoot: true as const } }
+      : container,
+  )
+  return { ...spec, pod: { ...spec.pod, containers } }
+}
+
+const storedRejections = ({ name, fields }: Translation, row: Row | null): readonly string[] => {
+  const text = row?.manifests?.[name]
+  return text === undefined ? [] : reviewFields(fields, JSON.parse(text) as Json).rejections
+}
+
+/** A sentence for each setting of the row's manifest that has no effect. */
+export const reviewManifest = (translation: Translation, row: Row): readonly string[] => {
+  const text = row.manifests?.[translation.name]
+  if (text === undefined) return []
+  const manifest = JSON.parse(text) as Json
+  const { warnings, rejections } = reviewFields(translation.fields, manifest)
+  const unenforced = rejections.map(rejection => `Not enforced: ${rejection}`)
+  try {
+    if (findUnenforcedNonRoot(translation, row).length > 0)
+      unenforced.push('Not enforced: runAsNonRoot, until the object is changed')
+    return limitWarnings([...unenforced, ...warnings, ...(translation.warningsOf?.(manifest) ?? [])])
+  } catch (thrown) {
+    if (!(thrown instanceof Failure)) throw thrown
+    return [...unenforced, `This version would reject its document: ${thrown.message}`]
   }
 }
 

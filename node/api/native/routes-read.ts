@@ -14,7 +14,7 @@ import type { ActorView, VersionView } from './schema.ts'
 import { checkTarget } from './target.ts'
 import { tokensView } from './view-access.ts'
 import { digestView, membersView, nodesView, statusView } from './view-cluster.ts'
-import { explainView } from './view-explain.ts'
+import { explainSettings, explainView } from './view-explain.ts'
 import { podsView, workloadsView, workloadView } from './view-workloads.ts'
 import { callOf } from './write.ts'
 
@@ -79,7 +79,9 @@ export const readRoutes = (deps: DialectDeps): readonly Route[] => {
       await prepareTimes(deps.gateway.state())
       const input = viewInputOf(deps)
       checkTarget(input.state, target, caller)
-      return json(listOf(input, [explainView(input.state, target, input.nowMs)]))
+      const view = explainView(input.state, target, input.nowMs)
+      const sentences = [...view.sentences, ...(await explainSettings(deps, input, target))]
+      return json(listOf(input, [{ ...view, sentences }]))
     }),
     get('/doctor', operations.cluster.diagnose.access, async request => {
       const found = await operations.cluster.diagnose.run(callOf(request), undefined)

@@ -2,12 +2,15 @@
 import {
   type Explanation,
   explain,
+  IGNORED_FIELDS_LABEL,
   isEnded,
   type Pod,
   type State,
   slotKey,
   subnetOf,
+  type Workload,
 } from '../../../scheduler/index.ts'
+import type { DialectDeps } from '../dialect.ts'
 import { isoTime } from '../operations/view-input.ts'
 import { nameOfNode } from '../requests/names.ts'
 import { templateSentences } from './schedules/sentences.ts'
@@ -38,6 +41,28 @@ export const explainView = (state: State, target: string, nowMs: number): Explai
       return decisionView(state, isAsked ? { ...pod, decision: explanation.decision! } : pod)
     }),
   }
+}
+
+/** Warnings about the settings of the target's workload that have no effect. */
+export const explainSettings = async (
+  { listIgnoredSettings }: DialectDeps,
+  { state, nowMs }: { readonly state: State; readonly nowMs: number },
+  target: string,
+): Promise<readonly string[]> => {
+  const explanation = explain(state, target, nowMs)
+  const workload = explanation && explanation.type !== 'node' && state.workloads.get(explanation.workload)
+  if (!workload) return []
+  const ignored = [...((await listIgnoredSettings?.(workload)) ?? []), ...labelledSettings(workload)]
+  return ignored.map(sentence => `Warning: ${sentence}`)
+}
+
+const labelledSettings = ({ spec }: Workload): readonly string[] => {
+  const fields = spec.labels?.[IGNORED_FIELDS_LABEL]
+  return fields === undefined
+    ? []
+    : [
+        `these fields of its file have no effect, or another one than with Docker: ${fields.replaceAll(' ', ', ')}`,
+      ]
 }
 
 const updateOf = (

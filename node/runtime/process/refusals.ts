@@ -43,6 +43,7 @@ const fieldsBeyond = ({ spec, key, pod, address, mounts = [] }: ContainerRun): r
     sysctls: isFilled(sandbox?.sysctls),
     'ports.internal': spec.ports.some(port => port.internal === true),
     'ports.hostAddress': spec.ports.some(({ hostAddress = address }) => hostAddress !== address),
+    'mounts.options': mounts.some(({ source }) => source.type === 'empty' && isFilled(source.options)),
     'mounts.propagation': mounts.some(mount => mount.propagation === 'bidirectional'),
   }
   return [

@@ -21,13 +21,30 @@ const LOOK_UP_DEADLINE_MS = 10_000
 const UNKNOWN_NAME_CODE = 2
 const ID_MAX = 2 ** 32 - 2
 
-/** Null: as the node itself. Throws E_COMMAND_INVALID for an unknown user, and for another one than the node's unless that is root. */
+/**
+ * Null: the node's own user. Throws E_COMMAND_INVALID for an unknown user, for root despite `runAsNonRoot`, and for another user than the node's
+ * unless that is root.
+ */
 export const findUser = async (
+  run: Pick<ContainerRun, 'spec'>,
+  abilities: HostAbilities,
+): Promise<FoundUser | null> => {
+  const { name, security } = run.spec
+  const found = await resolveUser(run, abilities)
+  if (security?.runAsNonRoot !== true || (found ?? ownUser()).uid !== 0) return found
+  throw new Failure('E_COMMAND_INVALID', {
+    message: `The container ${name} has runAsNonRoot and would run as root.`,
+    try: 'set its user',
+  })
+}
+
+const resolveUser = async (
   { spec: { name, user, groups = [], security } }: Pick<ContainerRun, 'spec'>,
   abilities: HostAbilities,
 ): Promise<FoundUser | null> => {
   if (user === undefined && groups.length === 0) return null
-  const found = user === undefined ? ownUser() : await lookUpUser(user, abilities)
+  const found =
+    user === undefined ? ownUser() : await lookUpUser(user.replace(/^:/, `${ownUser().uid}:`), abilities)
   const further = await Promise.all(groups.map(group => lookUpGroup(group, abilities)))
   if (!abilities.isRoot) {
     const own = ownUser()

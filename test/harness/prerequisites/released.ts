@@ -16,10 +16,11 @@ import { fileURLToPath } from 'node:url'
 import { GIT } from './catalog.ts'
 import { cachePath, need } from './prerequisite.ts'
 
-/** `first` speaks protocol 2, `last` the one before today's. */
+/** `first` speaks protocol 2, `second` protocol 3, and `last` the one before today's. */
 const COMMITS = {
   first: 'e96f0915e7dc28bef2e5ab693a8f5d870e67b74a',
-  last: '339f0af0e407c8ecdcca304f5773c4a023f097ec',
+  second: '339f0af0e407c8ecdcca304f5773c4a023f097ec',
+  last: '1aa30738d11563b469b7970be15a149b95a2d2a4',
 } as const
 export type Release = keyof typeof COMMITS
 

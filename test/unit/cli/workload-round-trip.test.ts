@@ -43,7 +43,7 @@ pod:
       ports: [{ container: 9090, internal: true }, { container: 9443, hostAddress: 127.0.0.1 }]
       mounts:
         - { path: /data, volume: data, perSlot: true, subPath: "1.10", readOnly: true }
-        - { path: /tmp, emptyDir: tmp, memory: 1500k }
+        - { path: /tmp, emptyDir: tmp, memory: 1500k, options: [noexec] }
         - { path: /log, hostPath: /var/log, create: directory, propagation: host-to-container }
         - { path: /etc/db, config: db, keys: { pass: 0600 }, mode: 0440, user: 10:20, optional: true }
         - { path: /etc/pod, podInfo: { name: pod.name }, texts: { note: "1.10" } }
@@ -63,6 +63,7 @@ pod:
         privileged: true
         allowPrivilegeEscalation: true
         readOnlyRootFilesystem: true
+        runAsNonRoot: true
         capAdd: [NET_ADMIN]
         capDrop: [ALL]
         devices: [{ hostPath: /dev/fuse, path: /dev/fuse, permissions: r }]

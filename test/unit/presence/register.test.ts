@@ -77,7 +77,7 @@ test('a node whose version skips one is taken back when the leader skips it too'
   consensus.fail(new Failure('E_INVALID', 'a proposal is no known command'))
   const refusal = await registerNode({ ...deps, consensus })
   assert.ok(typeof refusal === 'object')
-  assert.match(refusal.message, /node ash still 2; .* upgrade one version at a time/)
+  assert.match(refusal.message, /node ash still 3; .* upgrade one version at a time/)
   consensus.fail(null)
   assert.is(await registerNode({ ...deps, consensus }), 'known')
   assert.equal(

@@ -1,9 +1,11 @@
 /** Creates and removes networks. */
+
 import { inNamespace, namespaceOf, parseRange, podNetworks, type State } from '../../../../scheduler/index.ts'
 import { Failure, hasCode, invalid, notFound } from '../../../errors.ts'
 import { DocumentReader } from '../../manifests/document-reader.ts'
 import { checkFields, fieldTable } from '../../manifests/fields.ts'
 import type { Json } from '../../manifests/json.ts'
+import { classifyNetworkOptions, ONE_NETWORK } from '../../manifests/network-options.ts'
 import { empty, json, type Reply } from '../../requests/reply.ts'
 import type { ApiRequest } from '../../requests/request.ts'
 import { isPlain } from '../containers/plain.ts'
@@ -83,8 +85,6 @@ export const usersOf = (state: State, network: Pick<DockerNetwork, 'name'>): rea
   ]
 }
 
-const ONE_NETWORK = 'all containers have addresses of one network, which Tutti gives them'
-
 const FIELDS = fieldTable({
   Name: 'stored',
   CheckDuplicate: 'stored',
@@ -92,13 +92,15 @@ const FIELDS = fieldTable({
   Scope: 'stored',
   Attachable: 'stored',
   Ingress: { refused: 'every port that a service publishes is open on all nodes already' },
-  Internal: { warned: 'its containers reach everything that others reach' },
+  Internal: {
+    refused: 'its containers would reach everything that others reach; use allowFrom or a NetworkPolicy',
+  },
   EnableIPv6: { warned: 'containers have IPv4 addresses only' },
   EnableIPv4: 'stored',
   ConfigOnly: 'stored',
   ConfigFrom: 'stored',
   Labels: 'stored',
-  Options: { warned: ONE_NETWORK },
+  Options: { classify: classifyNetworkOptions },
   // Docker's clients always name these drivers.
   'IPAM.Driver': { warned: ONE_NETWORK, unless: 'default' },
   'IPAM.Options': { warned: ONE_NETWORK },

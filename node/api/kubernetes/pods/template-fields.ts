@@ -24,6 +24,8 @@ const probe = (name: string, own: 'health' | 'readiness' | 'startup'): Rows => {
 
 const SOCKET_HOOK = { refused: 'use exec or httpGet' } as const
 
+const WRITABLE_SUBMOUNTS = 'mounts below the path may be writable'
+
 const CONTAINER: Rows = {
   name: 'pod.containers[].name',
   image: 'pod.containers[].image',
@@ -44,8 +46,10 @@ const CONTAINER: Rows = {
   volumeMounts: 'pod.containers[].mounts',
   'volumeMounts[].subPathExpr': { refused: 'use subPath' },
   'volumeMounts[].recursiveReadOnly': {
-    warned: 'what is mounted below the path may be written to',
-    unless: 'Disabled',
+    classify: mode => {
+      if (mode === 'Enabled') return { refused: `${WRITABLE_SUBMOUNTS}; use IfPossible` }
+      return mode === 'IfPossible' ? { warned: WRITABLE_SUBMOUNTS } : null
+    },
   },
   volumeDevices: { refused: 'use volumeMounts' },
   ...probe('livenessProbe', 'health'),
@@ -65,7 +69,7 @@ const CONTAINER: Rows = {
   'securityContext.readOnlyRootFilesystem': 'pod.containers[].security.readOnlyRootFilesystem',
   'securityContext.runAsUser': 'pod.containers[].user',
   'securityContext.runAsGroup': 'pod.containers[].user',
-  'securityContext.runAsNonRoot': 'stored',
+  'securityContext.runAsNonRoot': 'pod.containers[].security.runAsNonRoot',
   'securityContext.seLinuxOptions': 'pod.containers[].security.profiles',
   'securityContext.seccompProfile': 'pod.containers[].security.profiles',
   'securityContext.appArmorProfile': 'pod.containers[].security.profiles',
@@ -103,9 +107,12 @@ const VOLUME: Rows = {
 const POD_SECURITY: Rows = {
   runAsUser: 'pod.containers[].user',
   runAsGroup: 'pod.containers[].user',
-  runAsNonRoot: 'stored',
+  runAsNonRoot: 'pod.containers[].security.runAsNonRoot',
   supplementalGroups: 'pod.containers[].groups',
-  supplementalGroupsPolicy: 'stored',
+  supplementalGroupsPolicy: {
+    refused: "engines add the groups of the image's user; use Merge",
+    unless: 'Merge',
+  },
   fsGroup: 'pod.containers[].groups',
   fsGroupChangePolicy: 'stored',
   seLinuxOptions: 'pod.containers[].security.profiles',
@@ -148,7 +155,12 @@ export const TEMPLATE_FIELDS: Rows = {
   'spec.hostNetwork': 'pod.hostNamespaces',
   'spec.hostPID': 'pod.hostNamespaces',
   'spec.hostIPC': 'pod.hostNamespaces',
-  'spec.hostUsers': 'stored',
+  'spec.hostUsers': {
+    classify: isShared =>
+      isShared === false
+        ? { refused: 'pods have no user namespace of their own; remove it, and set runAsUser' }
+        : null,
+  },
   'spec.shareProcessNamespace': 'pod.sharedPidNamespace',
   'spec.hostname': 'pod.hostname',
   'spec.subdomain': 'pod.subdomain',

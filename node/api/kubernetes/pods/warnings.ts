@@ -4,22 +4,6 @@ import type { JsonMap } from '../../manifests/json.ts'
 import { mapsOf } from '../checks/rules.ts'
 import { priorityOfClass } from './priority-class.ts'
 
-const securityOf = (map: JsonMap): JsonMap => (map.securityContext ?? {}) as JsonMap
-
-/** Engines run an image as the user that it names. */
-const rootWarnings = (spec: JsonMap, path: string): readonly string[] =>
-  ['containers', 'initContainers'].flatMap(list =>
-    mapsOf(spec, list).flatMap((container, at) => {
-      const { runAsNonRoot, runAsUser } = { ...securityOf(spec), ...securityOf(container) }
-      if (runAsNonRoot !== true || Number(runAsUser ?? 0) > 0) return []
-      const why =
-        runAsUser === 0
-          ? 'runAsUser is 0, which is root'
-          : 'the image chooses the user; set runAsUser as well'
-      return [`${path}.${list}[${at}].securityContext.runAsNonRoot has no effect: ${why}`]
-    }),
-  )
-
 const nameWarnings = ({ dnsPolicy, dnsConfig }: JsonMap, path: string): readonly string[] => {
   const hasServers = mapsOf((dnsConfig ?? {}) as JsonMap, 'nameservers').length > 0
   if (dnsPolicy === 'Default')
@@ -38,7 +22,6 @@ export const podWarnings = (
   const name = String(spec.priorityClassName ?? '')
   const isMissing = name !== '' && priorityOfClass(state, name) === null
   return [
-    ...rootWarnings(spec, path),
     ...nameWarnings(spec, path),
     ...(isMissing ? [`${path}.priorityClassName has no effect: there is no PriorityClass "${name}"`] : []),
   ]

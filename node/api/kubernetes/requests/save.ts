@@ -1,6 +1,7 @@
 /** Writes one object: the rules for every kind, the lock, and the answer. */
 import { DEFAULT_NAMESPACE, isSame, type State } from '../../../../scheduler/index.ts'
 import { Failure } from '../../../errors.ts'
+import { assertEnforceable } from '../../manifests/fields.ts'
 import { isMap, type Json, omitUndefined } from '../../manifests/json.ts'
 import { WRITE_TIMEOUT_MS } from '../../operations/operation.ts'
 import type { Reply } from '../../requests/reply.ts'
@@ -20,6 +21,7 @@ import { type Answer, answerTo } from './answer.ts'
 import type { ReadDocument } from './document.ts'
 import { factsOf } from './kind-facts.ts'
 import type { WriteOptions } from './options.ts'
+import { reviewObject } from './protections.ts'
 import { withOutputOf, withServerFields } from './server-fields.ts'
 
 const withSchemaDefaults = (value: Json, schema: Schema | null): Json => {
@@ -94,9 +96,13 @@ export const createSave = ({ gateway, clock }: KubernetesDeps, kind: Kind, kinds
       ...newProblems(kind, final, before),
     ]
     if (problems.length > 0) throw invalid(kind, name, problems)
+    const ignored = await checkProtections(kind, final, before).catch(asStatus(kind, name))
 
     const answer = (object: KubernetesObject, more: readonly string[]): Reply =>
-      input.answer(object, { status: before === null ? 201 : 200, warnings: [...earlier, ...more] })
+      input.answer(object, {
+        status: before === null ? 201 : 200,
+        warnings: [...earlier, ...ignored, ...more],
+      })
     const lock = before === null ? 0 : indexOfVersion(before.metadata.resourceVersion!)
     const { isDryRun } = options
     const shown = () =>
@@ -171,6 +177,18 @@ const newProblems = (
   if (problems.length === 0 || before === null) return problems
   const old = problemsOf!(before, before)
   return problems.filter(problem => !old.some(each => isSame(each, problem)))
+}
+
+/** Rejects new protective settings. Returns warnings for harmless ones, and for protective ones that an earlier version stored. */
+const checkProtections = async (
+  { kind }: Kind,
+  wanted: KubernetesObject,
+  before: KubernetesObject | null,
+): Promise<readonly string[]> => {
+  const { warnings, rejections } = reviewObject(kind, wanted)
+  const stored = rejections.length === 0 || before === null ? [] : reviewObject(kind, before).rejections
+  assertEnforceable({ rejections: rejections.filter(rejection => !stored.includes(rejection)) })
+  return [...rejections, ...warnings]
 }
 
 /** It was removed, and the last one that had to agree has done so. */

@@ -101,6 +101,7 @@ const securityShape = {
   privileged: flag,
   allowPrivilegeEscalation: flag,
   readOnlyRootFilesystem: flag,
+  runAsNonRoot: flag,
   capAdd: textOrList(capability).optional(),
   capDrop: textOrList(capability).optional(),
   devices: textOrList(device).optional(),

@@ -56,6 +56,7 @@ const mountShape = {
   perSlot: flag,
   emptyDir: matching(/^[\w.-]{1,63}$/, 'a name of letters, digits and dashes').optional(),
   memory: read(parseMemory).optional(),
+  options: z.array(loose).min(1).optional(),
   hostPath: inContainer.optional(),
   create: z.enum(['file', 'directory']).optional(),
   ...fileSourceShape,
@@ -70,7 +71,7 @@ type FileFields = z.infer<z.ZodObject<typeof fileSourceShape>>
 /** What a source may have beside its name. */
 const SOURCES = {
   volume: ['perSlot'],
-  emptyDir: ['memory'],
+  emptyDir: ['memory', 'options'],
   hostPath: ['create'],
   config: ['kind', 'keys', 'mode', 'user', 'optional'],
   podInfo: ['texts'],
@@ -91,9 +92,9 @@ const problemOf = (fields: Partial<Fields>, names = SOURCE_NAMES): string | null
 }
 
 const sourceOf = (fields: Fields): MountSource => {
-  const { volume, perSlot, emptyDir, memory, hostPath, create, projected } = fields
+  const { volume, perSlot, emptyDir, memory, options, hostPath, create, projected } = fields
   if (volume !== undefined) return omitUndefined({ volume, perSlot })
-  if (emptyDir !== undefined) return omitUndefined({ emptyDir, memoryBytes: memory })
+  if (emptyDir !== undefined) return omitUndefined({ emptyDir, memoryBytes: memory, options })
   if (hostPath !== undefined) return omitUndefined({ hostPath, create })
   return projected === undefined ? filesOf(fields) : { projected }
 }

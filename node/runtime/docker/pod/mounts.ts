@@ -120,7 +120,7 @@ export const createMounts = (parts: {
       const Source =
         source.type === 'volume'
           ? await volumes.provide(source.name, source.options)
-          : await volumes.empty(run.key, source.name, source.memoryBytes)
+          : await volumes.empty(run.key, source.name, source.memoryBytes, source.options)
       // What the image has there, and who may write to it, is not for an empty directory.
       const VolumeOptions = {
         ...(source.type === 'empty' ? { NoCopy: true } : {}),

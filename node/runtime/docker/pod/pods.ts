@@ -12,6 +12,7 @@ import { createPresentPlaces, type PresentPlaces } from './present-places.ts'
 import { createProgramImage } from './program-image.ts'
 import { createSandboxes, type Sandboxes } from './sandbox.ts'
 import { createSecretVariables, type SecretVariables } from './secret-variables.ts'
+import { resolveUser } from './user.ts'
 import { shareVolume, sharingGroup } from './volume-access.ts'
 import { createVolumeContainers } from './volume-containers.ts'
 import { createVolumes } from './volumes.ts'
@@ -54,7 +55,8 @@ export const createPods = (parts: {
     offers: { volumes: volumes.store, joinNetworks: sandboxes.joinNetworks },
     places,
     share: secrets.share,
-    async complete(run, wanted) {
+    async complete(run, requested) {
+      const wanted = await resolveUser(engine, run, requested)
       const Mounts = await mounts.provide(run)
       const HostConfig = { ...wanted.HostConfig, ...(Mounts.length === 0 ? {} : { Mounts }) }
       return secrets.hide(run, { ...wanted, HostConfig } as ContainerCreateOptions)

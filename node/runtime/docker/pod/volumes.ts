@@ -24,7 +24,12 @@ export type EngineVolumes = {
   /** The engine's name of a volume of the cluster. Made when missing. */
   provide(name: string, options?: VolumeOptions): Promise<string>
   /** The engine's name of a directory that the containers of a pod share. Made when missing. */
-  empty(key: PodKey, name: string, memoryBytes: number | undefined): Promise<string>
+  empty(
+    key: PodKey,
+    name: string,
+    memoryBytes: number | undefined,
+    options?: readonly string[],
+  ): Promise<string>
   /** Removes the shared directories of a pod. */
   close(key: PodKey): Promise<void>
 }
@@ -167,11 +172,12 @@ export const createVolumes = (
   return {
     store,
     provide,
-    async empty(key, name, memoryBytes) {
+    async empty(key, name, memoryBytes, options = []) {
       const engineName = nameFrom(`${key.podName}-${name}`, key.cluster, key.node, key.pod, name)
       const isThere = (await list([...podFilter(key), `${LABEL.volume}=${name}`])).length > 0
-      const size = memoryBytes ? `size=${memoryBytes},` : ''
-      const inMemory = { type: 'tmpfs', device: 'tmpfs', o: `${size}mode=1777` }
+      const size = memoryBytes ? [`size=${memoryBytes}`] : []
+      const mode = options.some(option => option.startsWith('mode=')) ? [] : ['mode=1777']
+      const inMemory = { type: 'tmpfs', device: 'tmpfs', o: [...size, ...mode, ...options].join(',') }
       if (!isThere)
         await createVolume(engine, {
           Name: engineName,

@@ -2,7 +2,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createGateway } from '../../../../node/api/gateway/gateway.ts'
 import { Failure } from '../../../../node/errors.ts'
-import { type ClusterEvent, type Pod, PROTOCOL } from '../../../../scheduler/index.ts'
+import type { ClusterEvent, Pod } from '../../../../scheduler/index.ts'
 import { AT_MS, apiWorld, spec } from '../../../harness/api/world.ts'
 import { fakeLog } from '../../../harness/fake-consensus.ts'
 import { virtualClock } from '../../../harness/virtual-clock.ts'
@@ -47,7 +47,7 @@ test('a command that a member would not understand is refused, and the member is
   const { consensus, clock } = gatewayOf()
   const state = consensus.state()
   const [node] = state.nodes.values()
-  const nodes = new Map([[node!.id, { ...node!, protocol: PROTOCOL - 1 }]])
+  const nodes = new Map([[node!.id, { ...node!, protocol: 3 }]])
   const gateway = createGateway({ consensus: { ...consensus, state: () => ({ ...state, nodes }) }, clock })
   const apply = { type: 'workload/Apply', spec: spec('web'), checkIndex: null } as const
   const group = { type: 'group/Apply', commands: [apply] } as const

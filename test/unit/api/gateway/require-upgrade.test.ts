@@ -25,31 +25,42 @@ test('a new command may be used once every member understands it, those that lef
   assert.is(
     refusalIn([
       { name: 'ash', protocol: PROTOCOL },
-      { name: 'birch', protocol: PROTOCOL - 1, state: 'left' },
+      { name: 'birch', protocol: 3, state: 'left' },
     ]),
     null,
   )
 })
 
 test('the members that are too old are named, dead ones included', () => {
-  const birch = { name: 'birch', protocol: PROTOCOL - 1 }
+  const birch = { name: 'birch', protocol: 3 }
   const one = refusalIn([{ name: 'ash', protocol: PROTOCOL }, birch])
   assert.is(one?.code, 'E_VERSION')
   assert.is(one?.message, 'node birch does not understand several changes at once yet')
   assert.is(one?.hint, 'upgrade or remove it: tutti nodes -o wide')
-  const both = refusalIn([birch, { name: 'cedar', protocol: PROTOCOL - 1, state: 'dead' }])
+  const both = refusalIn([birch, { name: 'cedar', protocol: 3, state: 'dead' }])
   assert.is(both?.message, 'nodes birch, cedar do not understand several changes at once yet')
 })
 
 test('times of a schedule that an older member cannot read wait for its upgrade', () => {
   const applied = (cron: string) =>
-    refusalIn([{ name: 'birch', protocol: PROTOCOL - 1 }], {
+    refusalIn([{ name: 'birch', protocol: 3 }], {
       type: 'workload/Apply',
       spec: { schedule: { cron } },
     })?.message
   for (const cron of ['10 0 3 * * *', '0 3 * * *; 0 4 * * *', '0 3 L-2 * *'])
     assert.match(applied(cron) ?? '', /birch does not understand such times in a schedule yet/)
   for (const cron of ['0 3 * * *', ' 0  3 * * * ', '0 3 L * *', '@daily']) assert.is(applied(cron), undefined)
+})
+
+test('a command waits only for the protocol that introduced it, also inside a group', () => {
+  const members = [{ name: 'birch', protocol: 4 }]
+  const spec = { pod: { containers: [{ security: { runAsNonRoot: true } }] } }
+  const applied = { type: 'workload/Apply', spec } as const
+  assert.is(refusalIn(members), null)
+  for (const command of [applied, { type: 'group/Apply', commands: [applied] } as const]) {
+    assert.is(refusalIn(members, command)?.message, 'node birch does not understand runAsNonRoot yet')
+    assert.is(refusalIn([{ name: 'birch', protocol: 5 }], command), null)
+  }
 })
 
 test('a node that does not know the members refuses too', () => {

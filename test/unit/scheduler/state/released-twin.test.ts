@@ -1,6 +1,6 @@
 /**
- * The log leads to the state that the last release computes: old and new nodes apply it side by side, and replay entries from before their
- * upgrade. That version's own code comes from the history of the repository.
+ * The log leads to the state that each release computes: old and new nodes apply it side by side, and replay entries from before their
+ * upgrade. The releases' own code comes from the history of the repository.
  */
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -28,16 +28,16 @@ type Released = {
   emptyState(): State
   apply(state: State, request: Request, at: { index: number; term: number }): Outcome
   snapshotOf(state: State): unknown
-  featuresOf(act: Act): readonly { readonly feature: string; readonly what: string }[]
-  mayUse(state: State, feature: string): boolean
+  /** Only protocol 3 has these two. The tests' commands are all part of protocol 4. */
+  featuresOf?(act: Act): readonly { readonly feature: string; readonly what: string }[]
+  mayUse?(state: State, feature: string): boolean
   plan: typeof plan
 }
 
-const test = suite<{ released: Released }>('released twin')
+const test = suite('released twin')
 
-test.before(async context => {
-  context.released = await import(pathToFileURL(join(installReleased('last'), 'scheduler/index.ts')).href)
-})
+const loadRelease = (protocol: number): Promise<Released> =>
+  import(pathToFileURL(join(installReleased(protocol < 4 ? 'second' : 'last'), 'scheduler/index.ts')).href)
 
 /** The first release checked names and labels by other limits, and refused bad ones before they entered the log. */
 const TEXTS = {
@@ -107,7 +107,7 @@ const mistakesOf = (names: fc.Arbitrary<string>, labels: fc.Arbitrary<Labels>): 
     fc.constantFrom('t1', 't9').map((token): Act => ({ type: 'token/Revoke', id: token })),
   )
 
-/** Its leader and gateway run the last release: they propose only what every member understands. */
+/** Its leader and gateway run a release: they propose only what every member understands. */
 class ReleasedWorld extends World {
   readonly #released: Released
   #podNumber = 0
@@ -119,8 +119,8 @@ class ReleasedWorld extends World {
 
   override do(act: Act, ...more: [requestId?: string, afterIndex?: number]): Outcome {
     const missing = this.#released
-      .featuresOf(act)
-      .find(({ feature }) => !this.#released.mayUse(this.state, feature))
+      .featuresOf?.(act)
+      .find(({ feature }) => !this.#released.mayUse?.(this.state, feature))
     if (missing === undefined) return super.do(act, ...more)
     const refusal = { code: 'E_VERSION', message: missing.what, facts: {} } as const
     return { ok: false, index: this.state.index, refusal }
@@ -132,11 +132,10 @@ class ReleasedWorld extends World {
   }
 }
 
-for (const protocol of [2, 3] as const)
-  test(`entries of protocol ${protocol} have the outcome and lead to the state that the released version computes`, ({
-    released,
-  }) => {
-    const texts = TEXTS[protocol]
+for (const protocol of [2, 3, 4] as const)
+  test(`entries of protocol ${protocol} have the outcome and lead to the state that the released version computes`, async () => {
+    const released = await loadRelease(protocol)
+    const texts = TEXTS[protocol === 2 ? 2 : 3]
     const mistakes = mistakesOf(fc.constantFrom(...texts.names), fc.constantFrom<Labels>(...texts.labels))
     const steps = fc.oneof({ weight: 3, arbitrary: actions }, { weight: 1, arbitrary: mistakes })
     fc.assert(

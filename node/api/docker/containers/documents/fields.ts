@@ -22,14 +22,16 @@ const MOUNTS: Readonly<Record<string, Field>> = {
   'HostConfig.VolumeDriver': { ...NO_DRIVER, unless: 'local' },
   'HostConfig.Mounts': 'pod.containers[].mounts',
   'HostConfig.Mounts[].Consistency': 'stored',
-  'HostConfig.Mounts[].BindOptions.NonRecursive': { warned: 'what is mounted below the path comes along' },
+  'HostConfig.Mounts[].BindOptions.NonRecursive': {
+    refused: 'mounts below the path are visible too; mount a path without any',
+  },
   'HostConfig.Mounts[].BindOptions.ReadOnlyNonRecursive': 'stored',
-  'HostConfig.Mounts[].BindOptions.ReadOnlyForceRecursive': 'stored',
+  'HostConfig.Mounts[].BindOptions.ReadOnlyForceRecursive': {
+    refused: 'mounts below the path may be writable; mount each of them read-only',
+  },
   'HostConfig.Mounts[].VolumeOptions.NoCopy': { warned: 'a new volume has the files of the image' },
   'HostConfig.Mounts[].VolumeOptions.Labels': 'stored',
   'HostConfig.Mounts[].VolumeOptions.DriverConfig': { ...NO_DRIVER, unless: { Name: 'local' } },
-  'HostConfig.Mounts[].TmpfsOptions.Mode': { warned: 'every user may write there', unless: 0o1777 },
-  'HostConfig.Mounts[].TmpfsOptions.Options': { warned: 'only the size can be chosen' },
 }
 
 const NETWORKING: Readonly<Record<string, Field>> = {

@@ -5,6 +5,7 @@ import { PROPAGATION_NAMES, propagationOf } from '../../../manifests/docker-flag
 import type { DocumentReader } from '../../../manifests/document-reader.ts'
 import { withApiSocket, withEngineSocket } from '../../../manifests/engine-socket.ts'
 import { type JsonMap, omitUnset } from '../../../manifests/json.ts'
+import { readTmpfsOptions, tmpfsOptionsOf } from '../../../manifests/tmpfs-options.ts'
 import { checkPath, readBind, writeBind } from './bind.ts'
 import { isUnnamed, type Surroundings } from './surroundings.ts'
 
@@ -78,7 +79,12 @@ const readMount = (mount: DocumentReader, unnamed: (path: string) => MountSource
   const readOnly = mount.flag('ReadOnly')
   if (type === 'tmpfs') {
     if (source !== '') throw refuse('field Source must not be specified')
-    return mountOf({ path }, inMemory(path, mount.map('TmpfsOptions').number('SizeBytes', 0)), readOnly)
+    const tmpfs = mount.map('TmpfsOptions')
+    return mountOf(
+      { path },
+      { ...inMemory(path, tmpfs.number('SizeBytes', 0)), ...readTmpfsOptions(tmpfs) },
+      readOnly,
+    )
   }
   if (type === 'volume') {
     if (source === '' && readOnly) throw refuse('must not set ReadOnly mode when using anonymous volumes')
@@ -112,7 +118,7 @@ const readTmpfs = (path: string, text: string): Mount => {
   const [, digits = '0', unit = ''] =
     /^size=(\d{1,15})([kmg]?)$/i.exec(options.find(each => each.startsWith('size=')) ?? '') ?? []
   const bytes = Number(digits) * 1_024 ** UNITS.indexOf(unit.toLowerCase())
-  return mountOf({ path }, inMemory(path, bytes), options.includes('ro'))
+  return mountOf({ path }, { ...inMemory(path, bytes), ...tmpfsOptionsOf(options) }, options.includes('ro'))
 }
 
 export const writeMounts = (
@@ -135,7 +141,7 @@ export const writeMounts = (
       else long.push({ Type: 'bind', Source: source.hostPath, Target: path, ...access, ...optionsOf(mount) })
     } else if ('emptyDir' in source && source.memoryBytes !== undefined) {
       const size = source.memoryBytes === 0 ? [] : [`size=${source.memoryBytes}`]
-      tmpfs.push([path, [...(readOnly ? ['ro'] : []), ...size].join(',')])
+      tmpfs.push([path, [...(readOnly ? ['ro'] : []), ...(source.options ?? []), ...size].join(',')])
     }
   }
   return {

@@ -4,6 +4,7 @@ import { DocumentReader } from '../../../manifests/document-reader.ts'
 import { type Json, type JsonMap, omitUnset } from '../../../manifests/json.ts'
 import { byFields, byTextBefore, byValue, mergeRules } from '../../../manifests/merge.ts'
 import { shownDocument, type Translation } from '../../../manifests/rule.ts'
+import { isKnownTmpfsOption } from '../../../manifests/tmpfs-options.ts'
 import type { Container } from '../containers.ts'
 import { pathOfBind } from './bind.ts'
 import { CONTAINER_FIELDS } from './fields.ts'
@@ -16,9 +17,6 @@ import { writeAmounts, writeOptions } from './resources.ts'
 import { writeRights } from './rights.ts'
 
 type Warn = (body: DocumentReader, host: DocumentReader) => readonly string[]
-
-/** Those that every directory in memory has, or that the spec says. */
-const TMPFS_KNOWN = /^(?:|rw|ro|noexec|nosuid|nodev|mode=1777|size=.*)$/
 
 const WARNINGS: readonly Warn[] = [
   // The first two are an engine's own words.
@@ -53,8 +51,8 @@ const WARNINGS: readonly Warn[] = [
     Object.entries(host.textMap('Tmpfs')).flatMap(([path, options]) =>
       options
         .split(',')
-        .filter(option => !TMPFS_KNOWN.test(option))
-        .map(option => `${option} of the tmpfs ${path} has no effect: only its size can be chosen`),
+        .filter(option => !isKnownTmpfsOption(option))
+        .map(option => `${option} of the tmpfs ${path} has no effect: Tutti does not know this option`),
     ),
 ]
 

@@ -76,11 +76,11 @@ export const SERVICE_FIELDS = fieldTable({
   'TaskTemplate.ContainerSpec.Mounts': 'pod.containers[].mounts',
   'TaskTemplate.ContainerSpec.Mounts[].Consistency': 'stored',
   'TaskTemplate.ContainerSpec.Mounts[].BindOptions.NonRecursive': {
-    warned: 'what is mounted below the path is there, too',
+    refused: 'mounts below the path are visible too; mount a path without any',
   },
   'TaskTemplate.ContainerSpec.Mounts[].BindOptions.ReadOnlyNonRecursive': 'stored',
   'TaskTemplate.ContainerSpec.Mounts[].BindOptions.ReadOnlyForceRecursive': {
-    warned: 'what is mounted below the path may be written to',
+    refused: 'mounts below the path may be writable; mount each of them read-only',
   },
   'TaskTemplate.ContainerSpec.Mounts[].VolumeOptions.NoCopy': 'stored',
   'TaskTemplate.ContainerSpec.Mounts[].VolumeOptions.Labels': {
@@ -90,8 +90,6 @@ export const SERVICE_FIELDS = fieldTable({
     warned: 'make the volume with docker volume create --driver',
     unless: { Name: 'local' },
   },
-  'TaskTemplate.ContainerSpec.Mounts[].TmpfsOptions.Mode': { warned: 'everyone may write to the directory' },
-  'TaskTemplate.ContainerSpec.Mounts[].TmpfsOptions.Options': { warned: 'only its size can be set' },
   'TaskTemplate.ContainerSpec.Mounts[].ClusterOptions': { refused: 'use a volume' },
   'TaskTemplate.ContainerSpec.Mounts[].ImageOptions': { refused: 'copy the files into the image' },
   'TaskTemplate.ContainerSpec.Healthcheck.Test': 'pod.containers[].health',

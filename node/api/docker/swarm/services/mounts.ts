@@ -9,6 +9,7 @@ import {
 } from '../../../manifests/docker-flags.ts'
 import type { DocumentReader } from '../../../manifests/document-reader.ts'
 import { type Json, type JsonMap, omitDefault, omitEmpty } from '../../../manifests/json.ts'
+import { readTmpfsOptions, writeTmpfsOptions } from '../../../manifests/tmpfs-options.ts'
 
 const SECRETS = '/run/secrets/'
 const FILE_MODE = 0o444
@@ -65,7 +66,11 @@ const readSource = (
         ...(fields.map('BindOptions').flag('CreateMountpoint') ? { create: 'directory' } : {}),
       }
     case 'tmpfs':
-      return { emptyDir, memoryBytes: fields.map('TmpfsOptions').number('SizeBytes', 0) }
+      return {
+        emptyDir,
+        memoryBytes: fields.map('TmpfsOptions').number('SizeBytes', 0),
+        ...readTmpfsOptions(fields.map('TmpfsOptions')),
+      }
     default:
       return refuse(`the mount ${path} has the type "${type}": a service may have volume, bind and tmpfs`)
   }
@@ -133,7 +138,10 @@ const writeMount = ({ path, source, readOnly, propagation, subPath }: Mount): re
     omitEmpty({
       Type: 'tmpfs',
       ...common,
-      TmpfsOptions: omitEmpty({ SizeBytes: omitDefault(memoryBytes, 0) }),
+      TmpfsOptions: omitEmpty({
+        SizeBytes: omitDefault(memoryBytes, 0),
+        ...writeTmpfsOptions(source.options),
+      }),
     }),
   ]
 }

@@ -24,12 +24,14 @@ export const readSecurity = (pod: DocumentReader, own: DocumentReader): Rights =
     ...profileOf('apparmor', from('appArmorProfile').map('appArmorProfile')),
   ]
   return omitUnset({
-    user: uid === undefined && gid === undefined ? null : userOf(uid ?? 0, gid),
+    user: uid === undefined && gid === undefined ? null : userOf(uid ?? '', gid),
     groups: [...new Set(groups)].map(String),
     security: omitUnset({
       privileged: own.flag('privileged'),
       allowPrivilegeEscalation: mayGainRights(own),
       readOnlyRootFilesystem: own.flag('readOnlyRootFilesystem'),
+      // An explicit user other than root needs no check on the node.
+      runAsNonRoot: from('runAsNonRoot').flag('runAsNonRoot') && !(Number(uid) > 0),
       capAdd: capabilities.texts('add'),
       capDrop: capabilities.texts('drop'),
       profiles,
@@ -87,6 +89,7 @@ export const writeSecurity = ({ user = '', security = {} }: ContainerSpec): Json
     runAsUser: numberOf(uid),
     runAsGroup: numberOf(gid),
     readOnlyRootFilesystem: security.readOnlyRootFilesystem,
+    runAsNonRoot: security.runAsNonRoot,
     allowPrivilegeEscalation: security.privileged
       ? security.allowPrivilegeEscalation
       : security.allowPrivilegeEscalation

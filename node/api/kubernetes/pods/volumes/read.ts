@@ -75,13 +75,23 @@ const readSource = (volume: DocumentReader, name: string, facts: PodFacts): Moun
 
 type ConfigFiles = Extract<FileSource, { readonly config: string }>
 
-const readConfig = (fields: DocumentReader, kind: 'config' | 'secret'): ConfigFiles => {
+/** The files of a config have one mode. Where the items' modes differ, a file gets only the permissions that all items grant. */
+const sharedMode = (fields: DocumentReader, defaultMode: number): number => {
+  const modes = fields.maps('items').map(item => item.number('mode', defaultMode))
+  return modes.length === 0 ? defaultMode : modes.reduce((shared, mode) => shared & mode)
+}
+
+const readConfig = (
+  fields: DocumentReader,
+  kind: 'config' | 'secret',
+  defaultMode = fields.number('defaultMode', FILE_MODE),
+): ConfigFiles => {
   const items = fields.maps('items').map(item => [item.text('key'), item.text('path')] as const)
   return {
     config: fields.text(kind === 'secret' ? 'secretName' : 'name', ''),
     kind,
     ...(items.length > 0 ? { keys: Object.fromEntries(items) } : {}),
-    mode: fields.number('defaultMode', FILE_MODE),
+    mode: sharedMode(fields, defaultMode),
     ...(fields.flag('optional') ? { optional: true } : {}),
   }
 }
@@ -106,7 +116,7 @@ const readFiles = (
   if (source.has('downwardAPI')) return readPodFiles(source.map('downwardAPI'), facts)
   const kind = source.has('secret') ? 'secret' : 'config'
   const reference = source.map(kind === 'secret' ? 'secret' : 'configMap')
-  return { ...readConfig(reference, kind), config: reference.text('name', ''), kind, mode }
+  return { ...readConfig(reference, kind, mode), config: reference.text('name', ''), kind }
 }
 
 const readPodFiles = (fields: DocumentReader, facts: PodFacts): FileSource => {

@@ -284,6 +284,29 @@ test('an image without a command needs one', () => {
   assert.throws(() => created({ Image: 'empty' }, { image: {} }), 'No command specified')
 })
 
+test('protective settings reach the container, or are rejected', () => {
+  const Mounts = [{ Type: 'tmpfs', Target: '/b', TmpfsOptions: { Mode: 0o700 } }]
+  const { main } = created({
+    Image: 'busybox',
+    HostConfig: { Tmpfs: { '/a': 'rw,noexec,nosuid,size=1m' }, Mounts },
+  })
+  assert.equal(
+    main.mounts?.map(({ source }) => 'options' in source && source.options),
+    [['noexec', 'nosuid'], ['mode=700']],
+  )
+  for (const name of ['NonRecursive', 'ReadOnlyForceRecursive']) {
+    const bind = {
+      Type: 'bind',
+      Source: '/srv',
+      Target: '/srv',
+      ReadOnly: true,
+      BindOptions: { [name]: true },
+    }
+    assert.match(refusalOf({ HostConfig: { Mounts: [bind] } }) ?? '', `${name} is not supported`)
+  }
+  assert.match(refusalOf({ HostConfig: { SeccompLevel: 2 } }) ?? '', 'suggests a protection')
+})
+
 test('what has no effect is warned about', () => {
   const warningsOf = (HostConfig: JsonMap) => created({ Image: 'busybox', HostConfig }).warnings
   assert.equal(warningsOf({ NetworkMode: 'host', PortBindings: { '80/tcp': [{ HostPort: '80' }] } }), [
@@ -293,7 +316,7 @@ test('what has no effect is warned about', () => {
     warningsOf({ PortBindings: { '80/tcp': [{ HostPort: '8000-8010' }] } })[0] ?? '',
     'any free one',
   )
-  assert.match(warningsOf({ Tmpfs: { '/run': 'mode=700,size=1m' } })[0] ?? '', 'mode=700 of the tmpfs /run')
+  assert.match(warningsOf({ Tmpfs: { '/run': 'noatime,size=1m' } })[0] ?? '', 'noatime of the tmpfs /run')
   assert.match(warningsOf({ CpuCount: 2 })[0] ?? '', 'HostConfig.CpuCount has no effect')
   assert.equal(
     warningsOf({ CpuCount: 0, Isolation: 'default', MemorySwappiness: -1, ConsoleSize: [40, 80] }),

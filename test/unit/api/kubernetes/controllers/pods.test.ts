@@ -158,17 +158,11 @@ test('a client is warned of what its pods do not get', async () => {
   const spec = {
     priorityClassName: 'nosuch',
     dnsPolicy: 'Default',
-    securityContext: { runAsNonRoot: true },
-    containers: [
-      { name: 'main', image: 'busybox' },
-      { name: 'other', image: 'busybox', securityContext: { runAsUser: 1_000 } },
-    ],
+    containers: [{ name: 'main', image: 'busybox' }],
   }
   const { headers } = await ask(cluster.house.local, PODS, { method: 'POST', body: pod('warned', spec) })
   const text = String(headers.warning)
-  for (const field of ['containers[0].securityContext.runAsNonRoot', 'dnsPolicy', 'priorityClassName'])
-    assert.match(text, `spec.${field} has no effect`)
-  assert.not.match(text, 'containers[1]')
+  for (const field of ['dnsPolicy', 'priorityClassName']) assert.match(text, `spec.${field} has no effect`)
 })
 
 test.run()

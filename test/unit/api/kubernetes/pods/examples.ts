@@ -264,4 +264,16 @@ const ON_NODE: Json = {
   },
 }
 
-export const EXAMPLES: readonly Json[] = [SMALL, WEB, PROBED, ON_NODE]
+const NON_ROOT: Json = {
+  metadata: { name: 'web' },
+  spec: {
+    securityContext: { runAsNonRoot: true },
+    initContainers: [{ name: 'setup', image: 'setup', securityContext: { runAsNonRoot: false } }],
+    containers: [
+      { name: 'main', image: 'app' },
+      { name: 'agent', image: 'agent', securityContext: { runAsNonRoot: false } },
+    ],
+  },
+}
+
+export const EXAMPLES: readonly Json[] = [SMALL, WEB, PROBED, ON_NODE, NON_ROOT]

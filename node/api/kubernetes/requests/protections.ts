@@ -1,0 +1,106 @@
+/** Protective settings of Kubernetes objects that no field table covers: labels, annotations, and fields of kinds that are no workloads. Pure. */
+import { reviewSettings, type SettingsReview, type UnsupportedSetting } from '../../../../scheduler/index.ts'
+import { isMap, type Json, type JsonMap } from '../../manifests/json.ts'
+import type { KubernetesObject } from '../object.ts'
+
+type Setting = readonly [name: string, setting: UnsupportedSetting | null]
+
+const mapAt = (value: Json | undefined, ...steps: readonly string[]): JsonMap => {
+  const found = steps.reduce((outer, step) => (isMap(outer) ? outer[step] : undefined), value)
+  return isMap(found) ? found : {}
+}
+
+const listOf = (value: Json | undefined): readonly Json[] => (Array.isArray(value) ? value : [])
+
+const PUBLIC_PORT = {
+  refused:
+    'every node opens the port to all addresses; restrict the port in the firewall of the machines, or use the type ClusterIP',
+} as const
+const SOURCE_RANGES = 'service.beta.kubernetes.io/load-balancer-source-ranges'
+/** How the large cloud providers are asked for a load balancer on a private network. */
+const INTERNAL_BALANCER = /(?:load-balancer|lb)-(?:internal|scheme|type)$|internal-load-balancer$/
+
+const isRestricted = (ranges: readonly Json[]): boolean =>
+  ranges.length > 0 && !ranges.some(range => String(range).trim() === '0.0.0.0/0')
+
+const restrictsBalancer = (name: string, value: string): boolean => {
+  if (name === SOURCE_RANGES) return isRestricted(value.split(',').filter(Boolean))
+  return INTERNAL_BALANCER.test(name) && /^(?:true|internal|0\.0\.0\.0\/0)$/i.test(value)
+}
+
+/** Kubernetes applies these to the type LoadBalancer only. */
+function* serviceSettings(service: JsonMap): Generator<Setting> {
+  const { type, loadBalancerSourceRanges } = mapAt(service, 'spec')
+  if (type !== 'LoadBalancer') return
+  if (isRestricted(listOf(loadBalancerSourceRanges))) yield ['spec.loadBalancerSourceRanges', PUBLIC_PORT]
+  for (const [name, value] of Object.entries(mapAt(service, 'metadata', 'annotations')))
+    if (restrictsBalancer(name, String(value))) yield [`metadata.annotations[${name}]`, PUBLIC_PORT]
+}
+
+const NO_POD_SECURITY = 'Tutti has no Pod Security Admission'
+
+function* namespaceSettings(namespace: JsonMap): Generator<Setting> {
+  const labels = mapAt(namespace, 'metadata', 'labels')
+  for (const mode of ['enforce', 'audit', 'warn']) {
+    const name = `pod-security.kubernetes.io/${mode}`
+    if ((labels[name] ?? 'privileged') === 'privileged') continue
+    yield [
+      `metadata.labels[${name}]`,
+      mode === 'enforce'
+        ? { refused: `${NO_POD_SECURITY}; a token without --allow host-mounts cannot run privileged pods` }
+        : { warned: NO_POD_SECURITY },
+    ]
+  }
+}
+
+function* claimSettings(claim: JsonMap, path: string): Generator<Setting> {
+  if (listOf(mapAt(claim, 'spec').accessModes).includes('ReadWriteOncePod'))
+    yield [
+      `${path}spec.accessModes: ReadWriteOncePod`,
+      { refused: 'all pods on the node of a volume can mount it; use ReadWriteOnce' },
+    ]
+}
+
+const APPARMOR = 'container.apparmor.security.beta.kubernetes.io/'
+
+const hasSeveralModes = ({ items, defaultMode }: JsonMap): boolean =>
+  new Set(listOf(items).map(item => mapAt(item).mode ?? defaultMode)).size > 1
+
+function* podSettings(pod: JsonMap, path: string): Generator<Setting> {
+  for (const [name, value] of Object.entries(mapAt(pod, 'metadata', 'annotations')))
+    if (name.startsWith(APPARMOR) && String(value).startsWith('localhost/'))
+      yield [`${path}metadata.annotations[${name}]`, { refused: 'use securityContext.appArmorProfile' }]
+  for (const [at, volume] of listOf(mapAt(pod, 'spec').volumes).entries()) {
+    const projected = mapAt(volume, 'projected')
+    const sources = [volume, ...listOf(projected.sources)]
+    if (
+      sources.some(source =>
+        ['configMap', 'secret'].some(kind => hasSeveralModes({ ...projected, ...mapAt(source, kind) })),
+      )
+    )
+      yield [
+        `${path}spec.volumes[${at}]: a mode for each item`,
+        { warned: 'every file gets the permissions that all items share' },
+      ]
+  }
+}
+
+function* settingsOf(kind: string, object: JsonMap): Generator<Setting> {
+  if (kind === 'Service') yield* serviceSettings(object)
+  else if (kind === 'Namespace') yield* namespaceSettings(object)
+  else if (kind === 'PersistentVolumeClaim') yield* claimSettings(object, '')
+  else if (kind === 'Pod') yield* podSettings(object, '')
+  else if (kind === 'CronJob')
+    yield* podSettings(
+      mapAt(object, 'spec', 'jobTemplate', 'spec', 'template'),
+      'spec.jobTemplate.spec.template.',
+    )
+  else {
+    yield* podSettings(mapAt(object, 'spec', 'template'), 'spec.template.')
+    for (const [at, claim] of listOf(mapAt(object, 'spec').volumeClaimTemplates).entries())
+      yield* claimSettings(mapAt(claim), `spec.volumeClaimTemplates[${at}].`)
+  }
+}
+
+export const reviewObject = (kind: string, object: KubernetesObject): SettingsReview =>
+  reviewSettings(settingsOf(kind, object as JsonMap))
