@@ -23,6 +23,8 @@ export type SiteServer = {
   entrances(): readonly Entrance[]
   /** Sentences. */
   problems(): readonly string[]
+  /** Why HAProxy does not answer. Null: it does, or it is not wanted. */
+  haproxyFailure(): string | null
   stop(): Promise<void>
 }
 
@@ -115,6 +117,7 @@ export const createSiteServer = (
     entrances: () => (latest?.sites.length === 0 || (busy !== null && problem === null) ? [] : entrances),
     problems: () =>
       problem === null ? [] : [`HAProxy does not answer web sites, so this program does: ${problem}`],
+    haproxyFailure: () => problem,
     async stop() {
       cancelLook()
       busy?.stop()
