@@ -3,31 +3,34 @@
  * let nothing out of the folder.
  */
 import { execFile } from 'node:child_process'
-import { lookup } from 'node:dns/promises'
 import { createWriteStream } from 'node:fs'
 import { chmod, mkdir, readdir, readlink, realpath, rm } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
-import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { promisify } from 'node:util'
 import type { Download } from '../../scheduler/index.ts'
 import { Failure, messageOf } from '../errors.ts'
-import { isLinkLocal } from './link-local.ts'
+import { type AddressGuard, denyLinkLocal, denyNodeLocal, guardedFetch, isSuccess } from './guarded-get.ts'
+import type { ContainerRun } from './runtime.ts'
 
 const run = promisify(execFile)
 const DOWNLOAD_MS_MAX = 600_000
 const UNPACK_MS_MAX = 300_000
-const REDIRECTS_MAX = 5
 const ZIP = /\.zip$/i
 const TAR = /\.(?:tar|tgz|tar\.gz|tbz2|tar\.bz2|txz|tar\.xz)$/i
 
 /** Throws E_COMMAND_INVALID with the address of what cannot be had. */
-export const downloadAll = async (folder: string, downloads: readonly Download[] = []): Promise<void> => {
+export const downloadAll = async (
+  folder: string,
+  downloads: readonly Download[] = [],
+  confinement?: ContainerRun['confinement'],
+): Promise<void> => {
+  const guard = confinement === undefined ? denyLinkLocal : denyNodeLocal(confinement.clusterRanges)
   for (const [at, download] of downloads.entries())
     try {
       // The node itself writes the files, with rights that the container may lack.
       if (at > 0) await assertNoWayOut(folder)
-      await downloadOne(folder, download)
+      await downloadOne(folder, download, guard)
     } catch (thrown) {
       throw new Failure(
         'E_COMMAND_INVALID',
@@ -41,15 +44,19 @@ export const downloadAll = async (folder: string, downloads: readonly Download[]
     }
 }
 
-const downloadOne = async (folder: string, { url, name, isExecutable, isKept }: Download): Promise<void> => {
+const downloadOne = async (
+  folder: string,
+  { url, name, isExecutable, isKept }: Download,
+  guard: AddressGuard,
+): Promise<void> => {
   const path = join(folder, name ?? fileNameOf(url))
   await mkdir(dirname(path), { recursive: true })
-  const response = await ask(url)
-  if (!response.ok || response.body === null) throw new Error(`the server answers with ${response.status}`)
-  await pipeline(
-    Readable.fromWeb(response.body as Parameters<typeof Readable.fromWeb>[0]),
-    createWriteStream(path),
-  )
+  const response = await guardedFetch(new URL(url), { guard, signal: AbortSignal.timeout(DOWNLOAD_MS_MAX) })
+  if (!isSuccess(response)) {
+    response.destroy()
+    throw new Error(`the server answers with ${response.statusCode}`)
+  }
+  await pipeline(response, createWriteStream(path))
   if (isExecutable) return chmod(path, 0o755)
   if (isKept) return
   const unpack = TAR.test(path)
@@ -78,21 +85,4 @@ const assertNoWayOut = async (folder: string): Promise<void> => {
     if (!`${real}/`.startsWith(inside) || !`${target}/`.startsWith(inside))
       throw new Error(`an archive before it has the link ${entry.name}, which leads out of the folder`)
   }
-}
-
-/** Each place that it is sent on to is looked at, too. */
-const ask = async (url: string): Promise<Response> => {
-  const signal = AbortSignal.timeout(DOWNLOAD_MS_MAX)
-  let next = new URL(url)
-  for (let count = 0; count <= REDIRECTS_MAX; count++) {
-    const found = await lookup(next.hostname.replace(/^\[|\]$/g, ''), { all: true })
-    if (found.some(({ address }) => isLinkLocal(address))) throw new Error('it has a link-local address')
-    const response = await fetch(next, { redirect: 'manual', signal })
-    const location = response.status >= 300 && response.status < 400 ? response.headers.get('location') : null
-    if (location === null) return response
-    await response.body?.cancel()
-    next = new URL(location, next)
-    if (!/^https?:$/.test(next.protocol)) throw new Error(`it leads to ${next.protocol}`)
-  }
-  throw new Error(`it leads on more than ${REDIRECTS_MAX} times`)
 }

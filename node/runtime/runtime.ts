@@ -50,6 +50,11 @@ export type ContainerRun = {
   }
   /** With all that the node had to look up. Absent: none. */
   readonly mounts?: readonly RunMount[]
+  /**
+   * The author of the downloads lacks the permission `host-mounts`, so they reach neither this node's loopback nor the CIDR ranges of pods and
+   * services. Absent: the author has it, or there are no downloads.
+   */
+  readonly confinement?: { readonly clusterRanges: readonly string[] }
   /** Names what the pod is made from. The first time that it runs here, its image is asked for again. Absent: only a missing one. */
   readonly revision?: string
   /** Credentials of the workload for the registry of its image. Absent: none. */

@@ -7,12 +7,12 @@ import { askPrometheus } from '../../node/autoscale/query.ts'
 import { failureOf } from '../../node/errors.ts'
 
 /** The number, or why there is none. */
-const askServer = async (answer: RequestListener): Promise<number | string | undefined> => {
+const askServer = async (answer: RequestListener, path = '/'): Promise<number | string | undefined> => {
   const server = createServer(answer)
   await new Promise<void>(done => server.listen(0, '127.0.0.1', done))
   try {
     const { port } = server.address() as AddressInfo
-    return await askPrometheus(`http://127.0.0.1:${port}/`, 'sum(jobs)').catch(
+    return await askPrometheus(`http://127.0.0.1:${port}${path}`, 'sum(jobs)').catch(
       thrown => failureOf(thrown).why,
     )
   } finally {
@@ -38,6 +38,16 @@ test('a status that means an error is the reason', async () => {
 
 test('a connection that breaks is named', async () => {
   assert.is(await askServer(({ socket }) => void socket.destroy()), 'other side closed')
+})
+
+test('a fragment or query in the URL does not cut off the path of the query', async () => {
+  const paths: string[] = []
+  const note: RequestListener = ({ url = '' }, reply) => {
+    paths.push(new URL(url, 'http://host').pathname)
+    reply.end()
+  }
+  for (const path of ['/backup#', '/backup?x=']) await askServer(note, path)
+  assert.equal(paths, ['/backup/api/v1/query', '/backup/api/v1/query'])
 })
 
 test.run()

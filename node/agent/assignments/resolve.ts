@@ -79,8 +79,19 @@ export const resolveRun = async (
       ...withVariables(run, found, source),
       ...(mounts.length === 0 ? {} : { mounts }),
       ...(registryConfigs.length === 0 ? {} : { registryConfigs }),
+      ...confinementOf(source, spec, sources.state()),
     },
   }
+}
+
+const confinementOf = (
+  { template }: RunSource,
+  { downloads }: ContainerSpec,
+  { cluster }: State,
+): Pick<ContainerRun, 'confinement'> => {
+  if (downloads === undefined || template.mayReachNode) return {}
+  const network = cluster?.network
+  return { confinement: { clusterRanges: network === undefined ? [] : [network.pods, network.services] } }
 }
 
 /** As a container names it. */

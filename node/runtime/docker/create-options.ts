@@ -45,10 +45,11 @@ export const createOptions = (
       [LABEL.container]: key.container,
       ...(host === null ? {} : { [LABEL.network]: host.id }),
       ...(host?.sandbox === undefined ? {} : { [LABEL.sandbox]: host.id }),
-      ...(host?.address ? { [LABEL.address]: host.address } : {}),
+      // A container inherits the labels of its image. These two direct probes and hooks, so they are always set.
+      [LABEL.address]: host?.address ?? '',
+      [LABEL.published]: run.ports.length === 0 ? '' : publishedText(run),
       ...(run.pod.keepsContainers ? { [LABEL.kept]: 'yes' } : {}),
       [LABEL.ports]: JSON.stringify({ ...internalPorts(spec), ...byName(run.ports, innerPort) }),
-      ...(run.ports.length === 0 ? {} : { [LABEL.published]: publishedText(run) }),
     },
     ...(host === null ? { ExposedPorts: publishing(run).exposed } : {}),
     ...(host === null || abilities.isPodman ? hostname(run.pod.sandbox) : {}),

@@ -44,7 +44,7 @@ export const probeOf = (
   canReach: CanReach,
 ): ContainerState['probe'] => {
   const given = info.Labels[LABEL.address]
-  if (given !== undefined) return { address: given, ports: portsOf(info.Labels) }
+  if (given) return { address: given, ports: portsOf(info.Labels) }
   const own = { address: addressOf(networkHolderOf(listed, info)), ports: portsOf(info.Labels) }
   if (own.address !== '' && canReach(own.address)) return own
   const published = publishedOf(info.Labels)

@@ -37,7 +37,7 @@ export const statsOf = async (
     told.add(networkId)
     const holder = running.find(({ Id }) => Id === networkId)
     const sharing = isTold || holder === info ? undefined : holder
-    if (info.Labels[LABEL.address] !== undefined) {
+    if (info.Labels[LABEL.address]) {
       const [use, transferred] = await Promise.all([
         groupOf(engine, info.Id),
         sharing === undefined ? null : transferredIn(engine, sharing.Id),

@@ -1,5 +1,6 @@
 /** What engines have no call for, asked of a registry itself by the OCI Distribution Specification. */
 import { isLoopback } from '../../../scheduler/index.ts'
+import { type AddressGuard, guardBySpelling, guardedFetch, isSuccess, readText } from '../guarded-get.ts'
 import type { RegistryAuth } from './credentials.ts'
 import { repositoryOf, tagOf } from './name.ts'
 
@@ -75,13 +76,18 @@ const askFor = async (
     })
   const first = await ask(null)
   const challenge = first.status === 401 ? first.headers.get('www-authenticate') : null
-  return challenge === null ? first : ask(await authorizationFor(challenge, auth, signal))
+  return challenge === null
+    ? first
+    : ask(await authorizationFor(challenge, auth, { guard: guardBySpelling(new URL(origin)), signal }))
 }
 
+const TOKEN_BYTES_MAX = 1024 * 1024
+
+/** The registry chooses the URL of the token, and gets what it answers. So a remote registry cannot name this machine. */
 const authorizationFor = async (
   challenge: string,
   auth: RegistryAuth | null,
-  signal: AbortSignal,
+  options: { readonly guard: AddressGuard; readonly signal: AbortSignal },
 ): Promise<string | null> => {
   const { username, password } = auth ?? {}
   const basic =
@@ -94,8 +100,13 @@ const authorizationFor = async (
   const url = new URL(realm)
   url.searchParams.set('service', service)
   url.searchParams.set('scope', scope)
-  const answer = await fetch(url, { headers: basic === null ? {} : { authorization: basic }, signal })
-  if (!answer.ok) throw new Error(`the registry gives no token: status ${answer.status}`)
-  const { token, access_token } = (await answer.json()) as { token?: string; access_token?: string }
+  const answer = await guardedFetch(url, {
+    ...options,
+    headers: basic === null ? {} : { authorization: basic },
+  })
+  const text = await readText(answer, TOKEN_BYTES_MAX)
+  if (!isSuccess(answer) || text === null)
+    throw new Error(`the registry gives no token: status ${answer.statusCode}`)
+  const { token, access_token } = JSON.parse(text) as { token?: string; access_token?: string }
   return `Bearer ${token ?? access_token}`
 }

@@ -100,7 +100,7 @@ export const planRun = async (run: ContainerRun, folder: string, host: Host, own
   const furnish = async (): Promise<void> => {
     if (user !== null) await chown(work, user.uid, user.gid)
     if (!isApart) await linkPlaces(places)
-    await downloadAll(work, run.spec.downloads)
+    await downloadAll(work, run.spec.downloads, run.confinement)
     if (start.takesInput) await makeInput(folder, abilities)
   }
   return { record, start, furnish }

@@ -154,7 +154,7 @@ export const createMounts = (parts: {
       const folder = join(downloadsOf(run.key), safeName(name))
       await rm(folder, { recursive: true, force: true })
       await mkdir(folder, { recursive: true })
-      await downloadAll(folder, downloads)
+      await downloadAll(folder, downloads, run.confinement)
       // It comes first: a volume may be below it.
       return [{ Type: 'bind', Source: folder, Target: DOWNLOADS_FOLDER, ReadOnly: false }, ...mounts]
     },

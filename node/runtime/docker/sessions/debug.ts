@@ -49,7 +49,8 @@ export const openDebug = async (
   const id = await launcher.create(name, {
     ...optionsOf(containerId, request, { seesHost: HostConfig.PidMode === 'host' }),
     Image: await images.referenceOf({ image: request.image }),
-    Labels: { [DEBUG_LABEL]: owner, [LABEL.network]: containerId },
+    // The empty label overrides that of the image, which could otherwise pass for a container of a pod.
+    Labels: { [DEBUG_LABEL]: owner, [LABEL.network]: containerId, [LABEL.cluster]: '' },
   })
   const container = engine.docker.getContainer(id)
   const remove = (): void => {

@@ -2,6 +2,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { keyOfLabels, nameOf } from '../../../../node/runtime/docker/containers.ts'
 import { createOptions } from '../../../../node/runtime/docker/create-options.ts'
+import { probeOf } from '../../../../node/runtime/docker/probe.ts'
 import type { ContainerRun } from '../../../../node/runtime/runtime.ts'
 import type { ContainerSpec } from '../../../../scheduler/index.ts'
 import { containerSpec } from '../../../harness/agent-world.ts'
@@ -70,6 +71,13 @@ test('limits are asked for only where the engine has them and something was rese
 test('labels lead back to the key, and strangers have none', () => {
   assert.equal(keyOfLabels(createOptions(run, able, null).Labels ?? {}), run.key)
   assert.is(keyOfLabels({ 'tutti.cluster': 'c1', 'tutti.node': 'n1' }), null)
+})
+
+test('the labels of an image cannot direct the probes of its container', () => {
+  const ofImage = { 'tutti.address': '127.0.0.1', 'tutti.published': '{"address":"127.0.0.1"}' }
+  const Labels = { ...ofImage, ...createOptions({ ...run, ports: [] }, able, null).Labels }
+  const info = { Labels, NetworkSettings: { Networks: { bridge: { IPAddress: '172.17.0.2' } } } }
+  assert.is(probeOf([], info as never, () => false).address, '172.17.0.2')
 })
 
 test('containers do without raw sockets and device files unless they ask for them', () => {
