@@ -146,6 +146,11 @@ export type Kind = KindNames & {
   measure?(request: ApiRequest, namespace: string | null): Promise<Pick<Kind, 'list' | 'get'>>
   /** What an entry of the log has done to its objects. `state` is that entry's or a newer one. */
   changes(state: State, entry: EntryChanges): Iterable<ObjectChange>
+  /** Objects of the caller's namespace that it may neither see nor change. Absent: there are none. */
+  isHiddenFrom?(
+    caller: ApiRequest['caller'],
+    object: { readonly name: string; readonly namespace?: string },
+  ): boolean
   /** Adds what only some callers may read, such as the values of a secret. Absent: nothing. */
   reveal?(request: ApiRequest, object: KubernetesObject): Promise<KubernetesObject>
   /** The columns show it too. */

@@ -7,7 +7,9 @@ import {
   type ConfigKind,
   type ConfigRow,
   configKind,
+  isSame,
   type Manifest,
+  namespaceOf,
   type State,
   usersOfConfig,
 } from '../../../scheduler/index.ts'
@@ -27,6 +29,8 @@ import {
   type Written,
   writeOf,
 } from './operation.ts'
+import { checkClusterConfig, isConfigHiddenFrom } from './tenancy/cluster-configs.ts'
+import { checkConsumers } from './tenancy/privileges.ts'
 
 export type ConfigChange = {
   readonly name: string
@@ -83,6 +87,12 @@ const operationsFor = (deps: OperationDeps, kind: ConfigKind) => {
   const { gateway } = deps
   const writer = kind === 'secret' ? ({ ...OPERATOR, grant: 'secrets' } as const) : OPERATOR
 
+  const nameFor = ({ caller }: Call, action: string, asked: string, state: State): string => {
+    const name = ownName(asked, caller, state)
+    checkClusterConfig(caller, action, name)
+    return name
+  }
+
   const found = (state: State, name: string): ConfigRow => {
     const row = rowOf(state, name)
     if (row !== null && configKind(row.spec) === kind) return row
@@ -94,21 +104,23 @@ const operationsFor = (deps: OperationDeps, kind: ConfigKind) => {
     list: operation(`list ${kind}s`, VIEWER, ({ caller }): readonly ConfigRow[] =>
       rowsOf(gateway.state())
         .filter(({ spec }) => configKind(spec) === kind && isOwn(spec.name, caller))
+        .filter(({ spec }) => !isConfigHiddenFrom(caller, spec.name))
         .sort((a, b) => (a.spec.name < b.spec.name ? -1 : 1)),
     ),
-    get: operation(`read ${kind}s`, VIEWER, ({ caller }, { name }: Named): ConfigRow => {
+    get: operation(`read ${kind}s`, VIEWER, (call, { name }: Named): ConfigRow => {
       const state = gateway.state()
-      return found(state, ownName(name, caller, state))
+      return found(state, nameFor(call, 'read', name, state))
     }),
     put: operation(`change ${kind}s`, writer, async (call, change: ConfigChange): Promise<ConfigWritten> => {
       const first = await stateToChange(deps, call)
-      const name = ownName(change.name, call.caller, first)
+      const name = nameFor(call, 'change', change.name, first)
       return write(deps, call, { ...change, name }, kind)
     }),
     remove: operation(`remove ${kind}s`, writer, async (call, input: Removal): Promise<Written & Named> => {
       const state = await stateToChange(deps, call)
-      const name = ownName(input.name, call.caller, state)
+      const name = nameFor(call, 'remove', input.name, state)
       const { modifiedIndex } = found(state, name)
+      checkConsumers(call.caller, state, name, kind)
       const intent = {
         type: 'object/Remove',
         key: `config/${name}`,
@@ -165,6 +177,14 @@ const write = async (
       ...Object.fromEntries(same.map(([key]) => [key, start[key] as string])),
       ...(kind === 'secret' ? await vault.seal(name, written) : base64Of(written)),
     }
+    // A deployment that writes the same values again needs no further permission.
+    if (
+      row === null ||
+      row.isRemoved ||
+      !isSame(data, row.spec.data) ||
+      (change.isImmutable && !row.spec.immutable)
+    )
+      checkConsumers(call.caller, gateway.state(), name, kind)
     const labels = change.labels ?? row?.spec.labels ?? {}
     const spec: NamedConfig = {
       type: 'config',
@@ -253,7 +273,12 @@ const unknown = (state: State, name: string, kind: ConfigKind, other: ConfigRow 
       message: `${name} is a ${configKind(other.spec)}, not a ${kind}`,
       try: `tutti ${configKind(other.spec)} show ${name}`,
     })
-  const names = rowsOf(state).flatMap(({ spec }) => (configKind(spec) === kind ? [spec.name] : []))
+  // The guess reveals nothing that a caller of this namespace may not see.
+  const namespace = namespaceOf(name)
+  const names = rowsOf(state)
+    .filter(({ spec }) => configKind(spec) === kind && namespaceOf(spec.name) === namespace)
+    .map(({ spec }) => spec.name)
+    .filter(each => !isConfigHiddenFrom({ namespace }, each))
   const guess = nearest(name, names)
   return notFound({
     message: `there is no ${kind} ${name}`,

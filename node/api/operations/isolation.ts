@@ -1,6 +1,9 @@
 /** Pods that could reach their node take a permission beside the role. Every way to apply a workload checks it. */
 import {
   hasHostCommands,
+  isLoopback,
+  isSame,
+  type PodTemplate,
   protocolLevel,
   type State,
   sameTemplate,
@@ -11,23 +14,50 @@ import {
 } from '../../../scheduler/index.ts'
 import { checkCaller, hasGrant } from '../requests/access.ts'
 import { type Call, OPERATOR } from './operation.ts'
+import { checkCertificates, checkClusterConfig, clusterConfigsOf } from './tenancy/cluster-configs.ts'
+import { checkNeighbours } from './tenancy/neighbours.ts'
+import { checkPrivileges } from './tenancy/privileges.ts'
 
 /** Of the reasons that an error lists. */
 const REASONS_MAX = 3
 const GRANT = 'host-mounts'
 
+/** Parameters become variables of the containers, so they are as powerful as the template. */
+const runsTheSame = (row: Workload | null, { pod, parameters = {} }: WorkloadSpec): boolean =>
+  row !== null && sameTemplate(row.spec.pod, pod) && isSame(row.spec.parameters ?? {}, parameters)
+
 /** `row`: the workload as it is. Whoever may scale it may also apply it with the template that it has. Throws E_FORBIDDEN. */
-export const checkIsolation = ({ caller }: Call, row: Workload | null, { pod }: WorkloadSpec): void => {
+export const checkIsolation = ({ caller }: Call, row: Workload | null, spec: WorkloadSpec): void => {
+  const { name, pod } = spec
+  checkCertificates(caller, name, spec.sites, row?.spec.sites)
+  const url = spec.autoscale?.query?.url
+  if (
+    url !== undefined &&
+    url !== row?.spec.autoscale?.query?.url &&
+    isLoopback(URL.parse(url)?.hostname ?? '')
+  )
+    checkCaller(caller, `query ${url}, which is on the node's loopback`, { ...OPERATOR, grant: GRANT })
   const reasons = weakenedBy(pod)
   const [volume] = volumesOfOthers(pod)
-  if (reasons.length === 0 && volume === undefined) return
-  if (row !== null && sameTemplate(row.spec.pod, pod)) return
+  const [config] = clusterConfigsOf(name, pod)
+  if (reasons.length === 0 && volume === undefined && config === undefined) return
+  if (runsTheSame(row, spec)) return
+  if (config !== undefined) checkClusterConfig(caller, 'give pods', config)
   if (volume !== undefined)
     checkCaller(caller, `mount the volume ${volume}`, { ...OPERATOR, scope: 'cluster' })
   if (reasons.length === 0) return
   const more = reasons.length > REASONS_MAX ? ` and ${reasons.length - REASONS_MAX} more` : ''
   const what = `${reasons.slice(0, REASONS_MAX).join(', ')}${more}`
   checkCaller(caller, `run pods that can reach their node (${what})`, { ...OPERATOR, grant: GRANT })
+}
+
+/** `target`: an earlier spec, which returns with the permissions of its author. Throws E_FORBIDDEN. */
+export const checkRollback = (call: Call, state: State, row: Workload | null, target: WorkloadSpec): void => {
+  const { name, pod } = target
+  checkIsolation(call, row, target)
+  checkNeighbours(call.caller, state, row, target)
+  if (!runsTheSame(row, target) || pod.mayReachNode !== row?.spec.pod.mayReachNode)
+    checkPrivileges(call.caller, { action: `return to a version of ${name}`, workload: name, pod })
 }
 
 type Change = {
@@ -39,8 +69,8 @@ type Change = {
 }
 
 /**
- * Notes whether commands of the host may run beside the containers of an engine. Every operator may write such commands: without the
- * permission, they run on nodes that run nothing else.
+ * Notes whether commands of the host may run beside the containers of an engine, and downloads may reach the node's loopback. Every operator
+ * may write both: without the permission, the commands run on nodes that run nothing else, and such downloads fail.
  */
 export const withReach = (
   { caller }: Call,
@@ -48,12 +78,20 @@ export const withReach = (
   { row, spec, hasCommands }: Change,
 ): WorkloadSpec => {
   const { mayReachNode = false, ...pod } = spec.pod
-  const isAsBefore = row !== null && sameTemplate(row.spec.pod, pod)
+  const isAsBefore = runsTheSame(row, spec)
+  const hadReach = row?.spec.pod.mayReachNode === true
+  const urls = downloadUrlsOf(pod)
+  // An admin who only changes the image or restarts the pods does not vouch for a tenant's downloads.
+  const isAuthor = hasHostCommands(pod)
+    ? hasCommands || !isAsBefore
+    : hasCommands || hadReach || row === null || !isSame(urls, downloadUrlsOf(row.spec.pod))
   const mayReach =
-    hasHostCommands(pod) &&
+    (hasHostCommands(pod) || urls.length > 0) &&
     protocolLevel(state) >= 4 &&
-    ((isAsBefore && row.spec.pod.mayReachNode === true) ||
-      (hasGrant(caller, GRANT) && (hasCommands || !isAsBefore)))
+    ((isAsBefore && hadReach) || (hasGrant(caller, GRANT) && isAuthor))
   if (mayReach === mayReachNode) return spec
   return { ...spec, pod: mayReach ? { ...pod, mayReachNode: true } : pod }
 }
+
+const downloadUrlsOf = ({ containers }: PodTemplate): readonly string[] =>
+  containers.flatMap(({ downloads = [] }) => downloads.map(({ url }) => url))

@@ -18,6 +18,7 @@ import {
   submit,
   type Written,
 } from './operation.ts'
+import { checkCertificates } from './tenancy/cluster-configs.ts'
 
 type KeptObject = {
   /** `ingresses`: a name is unique among the objects of one kind. */
@@ -77,6 +78,8 @@ export const putStored = async (
       try: 'tutti nodes -o wide',
     })
   const name = ownName(asked, call.caller, state)
+  const former = state.objects.get(`${kind}/${name}`)?.spec
+  checkCertificates(call.caller, name, sites, former?.type === 'stored' ? former.sites : [])
   const labelled = Object.keys(labels).length > 0 ? { labels } : {}
   const spec = {
     type: 'stored',

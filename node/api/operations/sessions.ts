@@ -6,6 +6,7 @@ import type { Session, SessionRequest } from '../../session.ts'
 import type { AuditEvent } from '../audit-notes.ts'
 import { type Access, checkCaller, isOwn } from '../requests/access.ts'
 import { type ApiRequest, authorOf } from '../requests/request.ts'
+import { checkEntry } from './tenancy/privileges.ts'
 
 const withGrant = (grant: 'exec' | 'copy'): Access => ({ role: 'operator', grant, scope: 'namespace' })
 
@@ -47,6 +48,7 @@ export const openSessionFor = async (
   const pod = gateway.state().pods.get(request.pod)
   if (pod === undefined || !isOwn(pod.workload, caller))
     throw notFound({ message: `there is no pod ${request.pod}`, try: 'tutti ps' })
+  if (SESSION_ACCESS[request.type].grant !== undefined) checkEntry(caller, gateway.state(), pod)
   const { who, from } = authorOf(caller)
   const target = `pod/${slotKey(pod.workload, pod.slot)}`
   const record = (outcome: string): void =>

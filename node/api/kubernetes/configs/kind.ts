@@ -12,6 +12,7 @@ import {
   withKind,
 } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../manifests/json.ts'
+import { isConfigHiddenFrom } from '../../operations/tenancy/cluster-configs.ts'
 import type { Access } from '../../requests/access.ts'
 import type { KubernetesDeps } from '../deps.ts'
 import { changesOfRows, type Kind, type KindNames, type WriteInput } from '../kind.ts'
@@ -85,6 +86,8 @@ export const configMapping = ({ operations, gateway }: KubernetesDeps, mapping: 
 
   return {
     ...kind,
+    isHiddenFrom: (caller, { name, namespace = DEFAULT_NAMESPACE }) =>
+      isConfigHiddenFrom(caller, inNamespace(namespace, name)),
     list: (state, namespace) =>
       [...state.objects.values()]
         .filter((row): row is ConfigRow => isShown(row as ConfigRow, config))

@@ -55,9 +55,15 @@ export const ownedObjects = async (
 export const dependentsOf = async (
   deps: Pick<KubernetesDeps, 'gateway' | 'clock'>,
   kinds: readonly Kind[],
-  { metadata: { uid = '' } }: KubernetesObject,
+  { metadata: { uid = '', namespace } }: KubernetesObject,
 ): Promise<readonly Dependent[]> => {
-  const found = await ownedObjects(deps, kinds, owners => owners.some(owner => owner.uid === uid))
+  // An owner in a namespace has dependents only there. Otherwise another namespace could block its removal.
+  const found = await ownedObjects(
+    deps,
+    kinds,
+    (owners, where) =>
+      (namespace === undefined || where === namespace) && owners.some(owner => owner.uid === uid),
+  )
   return found.map(({ kind, object }) => ({
     kind,
     object,

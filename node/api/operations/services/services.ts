@@ -22,6 +22,7 @@ import {
   VIEWER,
   type Written,
 } from '../operation.ts'
+import { checkNodePorts } from '../tenancy/neighbours.ts'
 import { outsideAddress } from './outside.ts'
 
 type Named = { readonly name: string }
@@ -60,6 +61,7 @@ export const serviceOperations = (deps: OperationDeps) => {
         try: `tutti services ${name}`,
       })
     const service = serviceTo(outside, state)
+    checkNodePorts(call.caller, state, service)
     const spec = { name, ...service }
     const index = await submit(deps, call, { type: 'object/Put', spec, checkIndex: 0 })
     const where = service.externalName ?? outside.to.join(', ')
@@ -72,6 +74,8 @@ export const serviceOperations = (deps: OperationDeps) => {
   ): Promise<Written> => {
     const state = await stateToChange(deps, call)
     const name = ownName(asked, call.caller, state)
+    const former = state.objects.get(keyOf(name))?.spec
+    checkNodePorts(call.caller, state, service, former?.type === 'service' ? former : {})
     const spec = { name, ...(Object.keys(labels).length > 0 ? { labels } : {}), ...service }
     const index = await submit(deps, call, {
       type: 'object/Put',

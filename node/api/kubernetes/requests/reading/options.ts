@@ -32,7 +32,10 @@ export type ListOptions = {
 }
 
 /** Throws 400, 422. */
-export const listOptionsOf = ({ query }: Pick<ApiRequest, 'query'>, kind: Kind): ListOptions => {
+export const listOptionsOf = (
+  { query, caller }: Pick<ApiRequest, 'query' | 'caller'>,
+  kind: Kind,
+): ListOptions => {
   const isWatch = isTrue(query.watch)
   const sendsInitialEvents = query.sendInitialEvents === undefined ? null : isTrue(query.sendInitialEvents)
   const problems = problemsOf(query, { isWatch, sendsInitialEvents })
@@ -45,7 +48,8 @@ export const listOptionsOf = ({ query }: Pick<ApiRequest, 'query'>, kind: Kind):
   const seconds = wholeNumberOf(query, 'timeoutSeconds')
   const index = resourceVersion === '' ? null : indexOfVersion(resourceVersion)
   return {
-    isSelected: object => hasLabels(labelsOf(object)) && hasFields(object),
+    isSelected: object =>
+      !kind.isHiddenFrom?.(caller, object.metadata) && hasLabels(labelsOf(object)) && hasFields(object),
     hasSelector: labelSelector !== '' || fieldSelector !== '',
     limit: wholeNumberOf(query, 'limit'),
     continue: query.continue ?? '',

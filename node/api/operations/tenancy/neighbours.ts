@@ -1,0 +1,121 @@
+/**
+ * Settings of a workload or service that act on other namespaces: preemption, anti-affinity, and ports or addresses of the nodes. Only what a
+ * write adds is checked, so a workload that an admin or an earlier version has accepted can still be changed and scaled.
+ */
+import { isIPv6 } from 'node:net'
+import {
+  isInRange,
+  isLoopback,
+  isSame,
+  namespaceOf,
+  type PodAffinity,
+  type ServiceSpec,
+  type State,
+  sitesOf,
+  type Workload,
+  type WorkloadSpec,
+} from '../../../../scheduler/index.ts'
+import { Failure } from '../../../errors.ts'
+import { checkCaller, hasGrant } from '../../requests/access.ts'
+import type { Caller } from '../../requests/request.ts'
+import { CLUSTER_OPERATOR, OPERATOR } from '../operation.ts'
+
+const HOST_MOUNTS = { ...OPERATOR, grant: 'host-mounts' } as const
+
+/** `row`: the workload as it is. Throws E_FORBIDDEN. */
+export const checkNeighbours = (
+  caller: Caller,
+  state: State,
+  row: Workload | null,
+  spec: WorkloadSpec,
+): void => {
+  if (caller.namespace === null) return
+  const before = row?.spec
+  checkPriority(caller, state, spec.priority ?? 0, before?.priority ?? 0)
+  for (const affinity of added(spec.place.podAffinity, before?.place.podAffinity))
+    if (repelsOthers(affinity, caller.namespace))
+      checkCaller(caller, 'keep the pods of other namespaces away by anti-affinity', CLUSTER_OPERATOR)
+  for (const address of added(hostAddressesOf(spec), before && hostAddressesOf(before)))
+    if (isForeignAddress(address, state)) checkCaller(caller, `publish a port on ${address}`, HOST_MOUNTS)
+  checkSitePorts(caller, state, added(tcpPortsOf(spec), before && tcpPortsOf(before)))
+}
+
+/** For a service of its own. Throws E_FORBIDDEN. */
+export const checkNodePorts = (
+  caller: Caller,
+  state: State,
+  spec: ServiceSpec,
+  before: ServiceSpec = {},
+): void => checkSitePorts(caller, state, added(nodePortsOf(spec), nodePortsOf(before)))
+
+const added = <Item>(items: readonly Item[] = [], before: readonly Item[] = []): readonly Item[] =>
+  items.filter(item => !before.some(known => isSame(known, item)))
+
+/** An admin allows preemption by creating a PriorityClass. The built-in classes have no row. */
+const checkPriority = (caller: Caller, { objects }: State, priority: number, before: number): void => {
+  if (priority <= Math.max(0, before)) return
+  let highest = 0
+  for (const { spec, manifests } of objects.values())
+    if (spec.type === 'stored' && spec.kind === 'priorityclasses')
+      highest = Math.max(
+        highest,
+        (JSON.parse(manifests?.kubernetes ?? '{}') as { value?: number }).value ?? 0,
+      )
+  if (priority <= highest) return
+  throw new Failure('E_FORBIDDEN', {
+    message: `the priority ${priority} is above ${highest}, the highest that ${caller.name} may give`,
+    why: 'it would preempt pods of other namespaces, so a PriorityClass must allow it',
+    try: `as an admin: kubectl create priorityclass NAME --value ${priority}`,
+  })
+}
+
+/** Hard anti-affinity is mutual: the selected pods stay away from this one. */
+const repelsOthers = ({ selector, atMost, hard }: PodAffinity, namespace: string): boolean => {
+  if (!hard || atMost === undefined || selector === 'self') return false
+  const namespaces = selector.filter(({ attribute }) => attribute === 'pod.namespace')
+  const isOwnOnly = namespaces.some(
+    ({ operator, values, negated }) =>
+      !negated && (operator === '==' || operator === 'in') && values.every(value => value === namespace),
+  )
+  return namespaces.length > 0 && !isOwnOnly
+}
+
+const hostAddressesOf = ({ pod }: WorkloadSpec): readonly string[] =>
+  pod.containers.flatMap(({ ports }) => ports.flatMap(({ hostAddress }) => hostAddress ?? []))
+
+/** Global unicast and unique local addresses. */
+const ROUTED_IPV6 = /^(?:[23]|f[cd])[\da-f]{2,3}:/i
+
+/** Other nodes connect to this address for the pod. They must not take it for their own loopback, nor for another pod or service. */
+const isForeignAddress = (address: string, { cluster }: State): boolean => {
+  if (isLoopback(address) || address === '0.0.0.0' || address === '::') return false
+  if (isIPv6(address)) return !ROUTED_IPV6.test(address)
+  const own = cluster?.network === undefined ? [] : [cluster.network.pods, cluster.network.services]
+  return ['0.0.0.0/8', '169.254.0.0/16', ...own].some(range => isInRange(address, range))
+}
+
+const nodePortsOf = ({ ports = [] }: ServiceSpec): readonly number[] =>
+  ports.flatMap(({ protocol, nodePort }) => (protocol === 'tcp' ? (nodePort ?? []) : []))
+
+const tcpPortsOf = ({ pod, service = {} }: WorkloadSpec): readonly number[] => [
+  ...pod.containers.flatMap(({ ports }) =>
+    ports.flatMap(({ protocol, host }) => (protocol === 'tcp' ? (host ?? []) : [])),
+  ),
+  ...nodePortsOf(service),
+]
+
+/** Where nodes answer sites, unless `--site-ports` says otherwise. A published port takes precedence over the sites. */
+const SITE_PORTS: readonly number[] = [80, 443]
+
+const checkSitePorts = (caller: Caller, state: State, ports: readonly number[]): void => {
+  const port = ports.find(each => SITE_PORTS.includes(each))
+  if (port === undefined || caller.namespace === null || hasGrant(caller, 'host-mounts')) return
+  if (sitesOf(state).every(({ service }) => namespaceOf(service) === caller.namespace)) return
+  throw new Failure('E_FORBIDDEN', {
+    message: `port ${port} of the nodes serves the sites of other namespaces`,
+    why: 'publishing it would take their visitors, which needs the permission host-mounts',
+    try: 'a site instead (tutti help web-sites), or another port',
+    // A LoadBalancer of Kubernetes then gets other ports, as when a service has this one.
+    facts: { path: 'nodePort' },
+  })
+}
