@@ -80,7 +80,7 @@ accounts('a RoleBinding holds in its namespace, a ClusterRoleBinding everywhere'
   assert.equal(await all(), [200, 403, 403, 403])
   assert.is(await may('DELETE', `${CORE}/shop/configmaps/none`), 404)
   await post(local, `${RBAC}/clusterrolebindings`, binding('ClusterRoleBinding', 'view', [ROBOT]))
-  assert.equal(await all(), [200, 200, 200, 200])
+  assert.equal(await all(), [200, 200, 200, 403])
   assert.is(await may('DELETE', `${CORE}/default/configmaps/none`), 403)
   assert.is(await may('DELETE', `${CORE}/shop/configmaps/none`), 404, 'the stronger role still holds there')
 })

@@ -1,10 +1,11 @@
 /** Whether a caller may do something, by the same rules that the routes have. */
 import { Failure } from '../../../errors.ts'
 import { type Access, checkCaller } from '../../requests/access.ts'
-import type { Caller } from '../../requests/request.ts'
 import { resourcesOf, verbsOf } from '../discovery/resources.ts'
 import type { Kind } from '../kind.ts'
-import { NOWHERE } from './rights.ts'
+import { isOwnNamespaceRead } from './guard.ts'
+import { type BoundCaller, NOWHERE } from './rights.ts'
+import { includesRole, leastRoleFor } from './role-rules.ts'
 
 /** As clients ask: `*` means all. */
 export type Attributes = {
@@ -12,6 +13,7 @@ export type Attributes = {
   readonly group?: string
   readonly resource?: string
   readonly subresource?: string
+  readonly name?: string
   /** Empty: all of them. */
   readonly namespace?: string
 }
@@ -20,7 +22,7 @@ export type Verdict = { readonly allowed: boolean; readonly reason: string }
 
 const READING: ReadonlySet<string> = new Set(['get', 'list', 'watch'])
 
-const verdict = (caller: Caller, access: Access): Verdict => {
+const verdict = (caller: BoundCaller, access: Access): Verdict => {
   try {
     checkCaller(caller, 'do this', access)
     return { allowed: true, reason: `the role ${caller.role} may` }
@@ -44,9 +46,9 @@ const accessesOf = (kind: Kind, verb: string, subresource: string): readonly Acc
 const ANYTHING: Access = { role: 'admin', scope: 'cluster' }
 
 export const isAllowed = (
-  caller: Caller,
+  caller: BoundCaller,
   kinds: readonly Kind[],
-  { verb = '*', group = '', resource = '*', subresource = '', namespace = '' }: Attributes,
+  { verb = '*', group = '', resource = '*', subresource = '', namespace = '', name }: Attributes,
 ): Verdict => {
   const meant = kinds.filter(
     kind => (resource === '*' || kind.plural === resource) && (group === '*' || kind.group === group),
@@ -62,6 +64,20 @@ export const isAllowed = (
       reason:
         caller.namespace === NOWHERE ? '' : `${caller.name} is bound to the namespace ${caller.namespace}`,
     }
+  const { clusterRole } = caller
+  const least = meant
+    .filter(({ access }) => access.write.scope !== 'any')
+    .map(({ group, plural }) =>
+      leastRoleFor({
+        group,
+        resource: subresource === '' ? plural : `${plural}/${subresource}`,
+        isRead: READING.has(verb),
+      }),
+    )
+  if (clusterRole !== undefined && !least.every(role => includesRole(clusterRole, role)))
+    return { allowed: false, reason: '' }
+  if (name === caller.namespace && meant.length === 1 && isOwnNamespaceRead(meant[0]!, verb === 'get'))
+    return verdict(caller, { role: 'viewer', scope: 'namespace' })
   const verdicts = (accesses.length === 0 ? [ANYTHING] : accesses).map(access => verdict(caller, access))
   return verdicts.find(({ allowed }) => !allowed) ?? verdicts[0]!
 }
@@ -69,7 +85,7 @@ export const isAllowed = (
 /** What a caller may do with each resource, as the rules of a role. `callerFor`: with its rights for this kind. */
 export const rulesFor = (
   kinds: readonly Kind[],
-  callerFor: (kind: Kind) => Caller,
+  callerFor: (kind: Kind) => BoundCaller,
   namespace = '',
 ): readonly { readonly verbs: string[]; readonly apiGroups: string[]; readonly resources: string[] }[] =>
   kinds.flatMap(resourcesOf).flatMap(({ name, kind, verbs: known }) => {

@@ -11,7 +11,7 @@ import type { Clock } from '../../../clock.ts'
 import { Failure } from '../../../errors.ts'
 import type { Authenticate } from '../../logins/auth.ts'
 import { uidOf } from '../row-metadata.ts'
-import { accountRow, boundRights, userOf } from './rights.ts'
+import { accountRow, boundRights, confined, userOf } from './rights.ts'
 
 const USUAL = 'default'
 const OWN_PATH = /^\/apis?\//
@@ -49,8 +49,9 @@ export const accountAuthenticator =
         why: 'tokens of service accounts end with their pod, their account or their time',
         try: 'kubectl create token ACCOUNT',
       })
+    const asked = askedIn(path, claims.namespace)
     return {
-      ...boundRights(state(), userOf(claims), askedIn(path, claims.namespace)),
+      ...confined(boundRights(state(), userOf(claims), asked), asked ?? claims.namespace),
       name: accountUserName(claims),
       via: null,
       from: address,

@@ -5,6 +5,7 @@ import { type BuiltIn, withBuiltIn } from '../stored/built-in.ts'
 import { storedKind } from '../stored/stored-kind.ts'
 import { rulesFor } from './allowed.ts'
 import { ROLES } from './rights.ts'
+import { CLUSTER_ROLES } from './role-rules.ts'
 import { API, ROLE } from './roles.ts'
 
 const EVERYTHING = [
@@ -16,12 +17,19 @@ const EVERYTHING = [
 export const clusterRoleKind = (deps: KubernetesDeps, all: () => readonly Kind[]): Kind => {
   const stored = storedKind(deps, { ...kindNames(API, 'ClusterRole', { isNamespaced: false }), ...ROLE })
   const builtIn = (): readonly BuiltIn[] =>
-    Object.entries(ROLES).map(([name, rights]) => ({
+    CLUSTER_ROLES.map(name => ({
       metadata: { name, labels: { 'kubernetes.io/bootstrapping': 'rbac-defaults' } },
       rules:
-        rights.role === 'admin'
+        name === 'cluster-admin'
           ? EVERYTHING
-          : rulesFor(all(), () => ({ ...rights, name, namespace: null, via: null, from: null })),
+          : rulesFor(all(), () => ({
+              ...ROLES[name],
+              clusterRole: name,
+              name,
+              namespace: null,
+              via: null,
+              from: null,
+            })),
     }))
   return withBuiltIn(deps, stored, builtIn)
 }

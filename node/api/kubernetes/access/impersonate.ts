@@ -12,7 +12,15 @@ import { badRequest, forbidden } from '../errors.ts'
 import { kindNames } from '../kind.ts'
 import { decoded } from '../requests/refusal.ts'
 import { askedIn } from './authenticate.ts'
-import { AUTHENTICATED, accountOfCaller, LOCAL_ADMIN, rightsOfUser, type User, userOf } from './rights.ts'
+import {
+  AUTHENTICATED,
+  accountOfCaller,
+  confined,
+  LOCAL_ADMIN,
+  rightsOfUser,
+  type User,
+  userOf,
+} from './rights.ts'
 
 const PREFIX = 'impersonate-'
 const EXTRA = `${PREFIX}extra-`
@@ -68,7 +76,7 @@ export const impersonator =
     const user = userFrom(name, headersDistinct[`${PREFIX}group`] ?? [])
     const asked = askedIn(url.replace(/\?.*$/s, ''), accountOfCaller({ name })?.namespace ?? null)
     const { via, from, name: by } = caller
-    const rights = rightsOfUser(state(), user, { asked, nowMs: clock.wallMs() })
+    const rights = confined(rightsOfUser(state(), user, { asked, nowMs: clock.wallMs() }), asked)
     return { ...rights, name, via, from, impersonation: { by, groups: user.groups } }
   }
 

@@ -3,7 +3,7 @@ import type { State } from '../../../../scheduler/index.ts'
 import type { Json } from '../../manifests/json.ts'
 import { ADMIN, OPERATOR } from '../../operations/operation.ts'
 import type { Access } from '../../requests/access.ts'
-import type { ApiRequest, Caller } from '../../requests/request.ts'
+import type { ApiRequest } from '../../requests/request.ts'
 import { invalidValue } from '../checks/problems.ts'
 import type { KubernetesDeps } from '../deps.ts'
 import { badRequest, invalid } from '../errors.ts'
@@ -12,7 +12,7 @@ import type { KubernetesObject } from '../object.ts'
 import { uidOf } from '../row-metadata.ts'
 import { type Attributes, isAllowed, rulesFor } from './allowed.ts'
 import { sentIdentity } from './impersonate.ts'
-import { AUTHENTICATED, accountOfCaller, callerIn, rightsOfUser, userOf } from './rights.ts'
+import { AUTHENTICATED, accountOfCaller, type BoundCaller, callerIn, rightsOfUser, userOf } from './rights.ts'
 
 const ANYBODY = { role: 'viewer', scope: 'any' } as const
 
@@ -101,19 +101,19 @@ export const reviewKinds = (
   /** `callerAbout`: the user, with its rights in a namespace. */
   const verdictOf = (
     { resourceAttributes, nonResourceAttributes }: ReviewSpec,
-    callerAbout: (namespace: string | undefined) => Caller,
+    callerAbout: (namespace: string | undefined) => BoundCaller,
   ): Json => {
     if (resourceAttributes === undefined) {
       const { path = '', verb } = nonResourceAttributes ?? {}
       const caller = callerAbout(undefined)
-      const isViewer = path === '/metrics' && caller.namespace === null
+      const isViewer = path === '/metrics' && caller.namespace === null && caller.clusterRole === undefined
       return { allowed: caller.role === 'admin' || (verb === 'get' && (isPublic(path) || isViewer)) }
     }
-    const { group = '', resource = '', namespace } = resourceAttributes
+    const { group = '', resource = '', namespace, name } = resourceAttributes
     const isClusterWide = all().some(
       kind => kind.group === group && kind.plural === resource && !kind.isNamespaced,
     )
-    const caller = callerAbout(isClusterWide ? undefined : namespace)
+    const caller = callerAbout(resource === 'namespaces' ? name : isClusterWide ? undefined : namespace)
     const { allowed, reason } = isAllowed(caller, all(), resourceAttributes)
     return { allowed, ...(reason === '' ? {} : { reason }) }
   }
@@ -141,7 +141,7 @@ export const reviewKinds = (
     const caller = callerIn(state, asking, within(namespace))
     const clusterWide = callerIn(state, asking, within(undefined))
     if (clusterWide.role === 'admin') return everything(all().filter(isForAll))
-    const callerFor = ({ isNamespaced }: Kind): Caller => (isNamespaced ? caller : clusterWide)
+    const callerFor = ({ isNamespaced }: Kind): BoundCaller => (isNamespaced ? caller : clusterWide)
     const resourceRules = rulesFor(all(), callerFor, namespace)
     return { incomplete: false, nonResourceRules: NON_RESOURCE_RULES, resourceRules }
   }

@@ -1,32 +1,39 @@
 /**
  * What a service account may do, and a user that another caller acts as: bindings to the roles that Kubernetes has from the start give them the
- * roles of Tutti. All other roles have no effect. Pure.
+ * roles of Tutti, which role-rules.ts narrows. All other roles have no effect. Pure.
  */
 import {
   type ClusterObject,
+  DEFAULT_NAMESPACE,
   type Grant,
   inNamespace,
   namespaceOf,
   type State,
 } from '../../../../scheduler/index.ts'
 import { accountUserName } from '../../../authority/account-token.ts'
-import { type Caller, ROLE_RANKS } from '../../../peers/caller.ts'
+import type { Caller } from '../../../peers/caller.ts'
 import { memoized } from '../memoized.ts'
 import { type KubernetesObject, writtenIn } from '../object.ts'
+import { CLUSTER_ROLES, type ClusterRole } from './role-rules.ts'
 
 export type Account = { readonly namespace: string; readonly account: string }
 
 /** As bindings name it. */
 export type User = { readonly name: string; readonly groups: readonly string[] }
 
-export type Rights = Pick<Caller, 'role' | 'namespace' | 'grants'>
+export type Rights = Pick<Caller, 'role' | 'namespace' | 'grants'> & {
+  /** The binding's role. Absent: the rights are from no binding. */
+  readonly clusterRole?: ClusterRole
+}
+
+export type BoundCaller = Caller & Pick<Rights, 'clusterRole'>
 
 /** No namespace has this name, so such a caller sees nothing, on nodes of all versions. */
 export const NOWHERE = '-'
 const NONE: Rights = { role: 'viewer', namespace: NOWHERE, grants: [] }
 
 const EDIT_GRANTS: readonly Grant[] = ['exec', 'copy', 'secrets']
-export const ROLES: Readonly<Record<string, Omit<Rights, 'namespace'>>> = {
+export const ROLES: Readonly<Record<ClusterRole, Omit<Rights, 'namespace'>>> = {
   view: { role: 'viewer', grants: [] },
   edit: { role: 'operator', grants: EDIT_GRANTS },
   admin: { role: 'operator', grants: EDIT_GRANTS },
@@ -40,13 +47,14 @@ type Binding = { readonly rights: Rights; readonly subjects: readonly Subject[] 
 /** Null: it has no effect. */
 export const rightsOfBinding = ({ kind, metadata, roleRef }: KubernetesObject): Rights | null => {
   const { kind: roleKind, name } = (roleRef ?? {}) as { readonly kind?: string; readonly name?: string }
-  const given = roleKind === 'ClusterRole' && name !== undefined && Object.hasOwn(ROLES, name) && ROLES[name]
-  if (!given) return null
+  const clusterRole = CLUSTER_ROLES.find(each => each === name)
+  if (roleKind !== 'ClusterRole' || clusterRole === undefined) return null
+  const given = { ...ROLES[clusterRole], clusterRole }
   if (kind === 'ClusterRoleBinding') return { ...given, namespace: null }
   const namespace = metadata.namespace ?? 'default'
   // An admin of Tutti is one of the whole cluster.
   return given.role === 'admin'
-    ? { role: 'operator', grants: EDIT_GRANTS, namespace }
+    ? { role: 'operator', grants: EDIT_GRANTS, namespace, clusterRole }
     : { ...given, namespace }
 }
 
@@ -79,6 +87,8 @@ const isMeant = (
   return subject.kind === 'ServiceAccount' && accountUserName(account) === name
 }
 
+const rankOf = ({ clusterRole = 'view' }: Rights): number => CLUSTER_ROLES.indexOf(clusterRole)
+
 /** By bindings. `asked`: the namespace that a request is about; null: all, or none. */
 export const boundRights = (
   { objects }: Pick<State, 'objects'>,
@@ -95,12 +105,24 @@ export const boundRights = (
     const { rights, subjects } = binding
     if (rights.namespace !== null && rights.namespace !== asked) continue
     if (!subjects.some(subject => isMeant(user, subject, rights))) continue
-    const lead = best === null ? 1 : ROLE_RANKS[rights.role] - ROLE_RANKS[best.role]
+    const lead = best === null ? 1 : rankOf(rights) - rankOf(best)
     // Of two equal ones, that for the whole cluster includes the other.
     if (lead > 0 || (lead === 0 && rights.namespace === null)) best = rights
   }
   return best ?? NONE
 }
+
+/**
+ * For the server, which knows only the roles of Tutti. `view`, `edit` and `admin` give nothing about the cluster itself, such as its nodes, in any
+ * API. So they count for one namespace at a time, and only guard.ts widens them to lists of all namespaces.
+ */
+export const confined = (
+  { clusterRole, ...rights }: Rights,
+  asked: string | null,
+): Omit<Rights, 'clusterRole'> =>
+  clusterRole === undefined || rights.role === 'admin'
+    ? rights
+    : { ...rights, namespace: rights.namespace ?? asked ?? DEFAULT_NAMESPACE }
 
 const ADMIN: Rights = { role: 'admin', namespace: null, grants: [] }
 export const ADMINS = 'system:masters'
@@ -141,7 +163,7 @@ export const callerIn = (
   state: Pick<State, 'objects' | 'tokens'>,
   caller: Caller,
   place: { readonly asked: string | null; readonly nowMs: number },
-): Caller => {
+): BoundCaller => {
   const { name, impersonation } = caller
   if (impersonation !== undefined)
     return { ...caller, ...rightsOfUser(state, { name, groups: impersonation.groups }, place) }

@@ -2,7 +2,6 @@
 import { isSame } from '../../../../scheduler/index.ts'
 import { ROLE_RANKS } from '../../../peers/caller.ts'
 import type { Json } from '../../manifests/json.ts'
-import type { Caller } from '../../requests/request.ts'
 import { invalidValue, problemsIn, required } from '../checks/problems.ts'
 import { check, each, needed, oneOf, type Rule, type Rules } from '../checks/rules.ts'
 import { NAME } from '../columns.ts'
@@ -19,7 +18,8 @@ import {
 import type { KubernetesObject } from '../object.ts'
 import { type BuiltIn, withBuiltIn } from '../stored/built-in.ts'
 import { type StoredKind, storedKind } from '../stored/stored-kind.ts'
-import { ADMINS, type Rights, rightsOfBinding, type Subject } from './rights.ts'
+import { ADMINS, type BoundCaller, callerIn, type Rights, rightsOfBinding, type Subject } from './rights.ts'
+import { includesRole } from './role-rules.ts'
 
 const GROUP = 'rbac.authorization.k8s.io'
 export const API = `${GROUP}/v1`
@@ -85,9 +85,10 @@ const isAccount = ({ kind, name }: Subject): boolean =>
   kind === 'ServiceAccount' || name.startsWith('system:serviceaccount')
 
 /** Nobody may give more than he has himself. Otherwise an operator could make an admin. */
-const checkHeld = (caller: Caller, kind: KindNames, name: string, rights: Rights): void => {
-  const { role, grants, namespace } = rights
+const checkHeld = (caller: BoundCaller, kind: KindNames, name: string, rights: Rights): void => {
+  const { role, grants, namespace, clusterRole = 'view' } = rights
   const holds =
+    includesRole(caller.clusterRole ?? 'cluster-admin', clusterRole) &&
     ROLE_RANKS[caller.role] >= ROLE_RANKS[role] &&
     (caller.role === 'admin' || grants.every(grant => caller.grants.includes(grant))) &&
     (caller.namespace === null || caller.namespace === namespace)
@@ -109,7 +110,15 @@ const bindingKind = (deps: KubernetesDeps, names: KindNames): Kind => {
     async put(input) {
       const { request, document } = input
       const rights = rightsOfBinding(document)
-      if (rights !== null) checkHeld(request.caller, names, document.metadata.name, rights)
+      if (rights !== null) {
+        const place = { asked: rights.namespace, nowMs: deps.clock.wallMs() }
+        checkHeld(
+          callerIn(deps.gateway.state(), request.caller, place),
+          names,
+          document.metadata.name,
+          rights,
+        )
+      }
       const warnings = await stored.put!(input)
       if (rights === null) return [...warnings, ROLE_WARNING]
       const subjects = (document.subjects ?? []) as unknown as readonly Subject[]

@@ -5,6 +5,7 @@ import { parseQuantity } from '../../manifests/kubernetes-quantity.ts'
 import { type Amounts, quotaIn } from '../../operations/limits/documents.ts'
 import { isKnownScope, usedOf } from '../../operations/limits/quotas.ts'
 import { amountText } from '../../operations/limits/usage.ts'
+import { CLUSTER_OPERATOR, VIEWER } from '../../operations/operation.ts'
 import { invalidValue } from '../checks/problems.ts'
 import { AGE, NAME } from '../columns.ts'
 import type { KubernetesDeps } from '../deps.ts'
@@ -81,6 +82,8 @@ export const quotaKind = (deps: KubernetesDeps, all: () => readonly Kind[]): Kin
   })
   return {
     ...stored,
+    // A tenant cannot lift its own limits.
+    access: { read: VIEWER, write: CLUSTER_OPERATOR },
     problemsOf,
     async put(input) {
       const unknown = quotaOf(input.document).scopes.filter(scope => !isKnownScope(scope))

@@ -3,6 +3,7 @@ import type { State } from '../../../../scheduler/index.ts'
 import { type Json, type JsonMap, omitEmpty } from '../../manifests/json.ts'
 import { type Amounts, type LimitItem, limitItemsOf } from '../../operations/limits/documents.ts'
 import { amountOf } from '../../operations/limits/usage.ts'
+import { CLUSTER_OPERATOR, VIEWER } from '../../operations/operation.ts'
 import { forbiddenField, invalidValue, problemsIn, required } from '../checks/problems.ts'
 import { NAME } from '../columns.ts'
 import type { KubernetesDeps } from '../deps.ts'
@@ -113,6 +114,8 @@ export const rangeKind = (deps: KubernetesDeps): Kind => ({
     ...kindNames('v1', 'LimitRange', { shortNames: ['limits'] }),
     columns: [NAME, { name: 'Created At', cell: ({ metadata }) => metadata.creationTimestamp ?? '' }],
   }),
+  // A tenant cannot lift its own limits.
+  access: { read: VIEWER, write: CLUSTER_OPERATOR },
   withDefaults,
   problemsOf: document =>
     itemsOf(document).flatMap((item, index) => {

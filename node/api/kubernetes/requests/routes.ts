@@ -3,6 +3,7 @@
 import type { JsonMap } from '../../manifests/json.ts'
 import { json } from '../../requests/reply.ts'
 import type { Handler, Method, Route } from '../../requests/route.ts'
+import { guarded } from '../access/guard.ts'
 import { bytesOf, documentIn } from '../bodies/body.ts'
 import type { KubernetesDeps } from '../deps.ts'
 import { apiVersionOf, type Kind } from '../kind.ts'
@@ -36,12 +37,13 @@ export const kindRoutes = (deps: KubernetesDeps, kind: Kind, kinds: readonly Kin
     writeHandlers(deps, kind, kinds),
     removeHandlers(deps, kind, kinds),
   ]
-  const route = (method: Method, path: string, handler: Route['handler']): Route => ({
-    method,
-    path,
-    access: method === 'GET' ? kind.access.read : kind.access.write,
-    handler,
-  })
+  const route = (method: Method, path: string, handler: Route['handler']): Route =>
+    guarded(deps, kind, {
+      method,
+      path,
+      access: method === 'GET' ? kind.access.read : kind.access.write,
+      handler,
+    })
   const saving = (method: Method, path: string, handler: Route['handler']): Route => ({
     ...route(method, path, handler),
     isOptimistic: true,
@@ -59,11 +61,8 @@ export const kindRoutes = (deps: KubernetesDeps, kind: Kind, kinds: readonly Kin
         ]
       : []),
     ...(kind.remove ? [route('DELETE', one, remove.one), route('DELETE', all, remove.all)] : []),
-    ...(kind.subresources ?? []).map(({ name, method, access, handler }) => ({
-      method,
-      path: `${one}/${name}`,
-      access,
-      handler,
-    })),
+    ...(kind.subresources ?? []).map(({ name, method, access, handler }) =>
+      guarded(deps, kind, { method, path: `${one}/${name}`, access, handler }, name),
+    ),
   ]
 }

@@ -1,0 +1,120 @@
+/** The ClusterRoles `view`, `edit` and `admin` allow what they allow in Kubernetes, in every API, and `kubectl auth can-i` agrees. */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { bearer, closeAll, type House, house } from '../../harness/api/house.ts'
+import { type Client, clientOf, tenantOf } from '../../harness/api/tenants/tenant.ts'
+
+const RBAC = 'rbac.authorization.k8s.io'
+const ROLES = ['view', 'edit', 'admin'] as const
+let made: House
+
+const binding = (name: string, role: string): object => ({
+  metadata: { name },
+  roleRef: { kind: 'ClusterRole', name: role },
+  subjects: [{ kind: 'ServiceAccount', name, namespace: 'shop' }],
+})
+
+const BINDINGS = `/apis/${RBAC}/v1/namespaces/shop/rolebindings`
+
+const accountWith = async (role: string, isWide: boolean, purpose: string): Promise<Client> => {
+  const admin = clientOf(made.local)
+  const name = `${purpose}-${role}-${isWide}`
+  await admin.must('POST', '/api/v1/namespaces/shop/serviceaccounts', { metadata: { name } })
+  await admin.must('POST', isWide ? `/apis/${RBAC}/v1/clusterrolebindings` : BINDINGS, binding(name, role))
+  const answer = await admin.must('POST', `/api/v1/namespaces/shop/serviceaccounts/${name}/token`, {
+    spec: {},
+  })
+  return clientOf(made.remote, bearer(answer.json<{ status: { token: string } }>().status.token).headers)
+}
+
+test.before(async () => {
+  made = await house()
+  await clientOf(made.local).must('POST', '/api/v1/namespaces', { metadata: { name: 'shop' } })
+})
+test.after(closeAll)
+
+/** With the least role that reads and that writes it. Null: none of the three. */
+const CASES: readonly (readonly [
+  group: string,
+  resource: string,
+  read: string | null,
+  write: string | null,
+])[] = [
+  ['', 'pods', 'view', 'edit'],
+  ['apps', 'deployments', 'view', 'edit'],
+  ['', 'secrets', 'edit', 'edit'],
+  ['coordination.k8s.io', 'leases', 'edit', 'edit'],
+  ['', 'resourcequotas', 'view', null],
+  ['', 'limitranges', 'view', null],
+  ['', 'endpoints', 'view', null],
+  [RBAC, 'roles', 'admin', 'admin'],
+  [RBAC, 'rolebindings', 'admin', 'admin'],
+  ['', '/nodes', null, null],
+  ['', '/persistentvolumes', null, null],
+  [RBAC, '/clusterroles', null, null],
+  [RBAC, '/clusterrolebindings', null, null],
+  ['scheduling.k8s.io', '/priorityclasses', null, null],
+]
+
+test('each role reads and writes the resources that it does in Kubernetes', async () => {
+  for (const [rank, role] of ROLES.entries())
+    for (const isWide of [false, true]) {
+      const account = await accountWith(role, isWide, 'each')
+      for (const [group, text, read, write] of CASES)
+        for (const [verb, least] of [
+          ['get', read],
+          ['delete', write],
+        ] as const) {
+          const resource = text.replace('/', '')
+          // The kind has no such route.
+          if (resource === 'persistentvolumes' && verb === 'delete') continue
+          const place = resource === text ? { namespace: 'shop' } : {}
+          const base = `${group === '' ? '/api' : `/apis/${group}`}/v1${resource === text ? '/namespaces/shop' : ''}`
+          const { status } = await account.send(verb.toUpperCase(), `${base}/${resource}/none`)
+          const isAllowed = least !== null && ROLES.indexOf(least as never) <= rank
+          const what = `${role}${isWide ? ' of the cluster' : ''}: ${verb} ${resource}`
+          assert.is(status !== 403, isAllowed, `${what}: ${status}`)
+          const spec = { resourceAttributes: { verb, group, resource, ...place } }
+          const review = await account.must(
+            'POST',
+            '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews',
+            { spec },
+          )
+          assert.is(
+            review.json<{ status: { allowed: boolean } }>().status.allowed,
+            isAllowed,
+            `can-i ${what}`,
+          )
+        }
+      await account.must('GET', '/api/v1/namespaces/shop')
+      for (const path of ['/api/v1/namespaces', '/api/v1/namespaces/default', '/api/v1/pods'])
+        assert.is((await account.send('GET', path)).status, isWide ? 200 : 403, `${role}: ${path}`)
+      await account.isRefused('DELETE', '/api/v1/namespaces/shop')
+      await account.isRefused('PATCH', '/apis/networking.k8s.io/v1/namespaces/shop/ingresses/none/status', {})
+    }
+})
+
+test('a ClusterRoleBinding to admin gives nothing about the cluster in the other APIs', async () => {
+  const account = await accountWith('admin', true, 'other')
+  await account.must('GET', '/tutti/v1/workloads')
+  await account.isRefused('POST', '/tutti/v1/nodes/ash/drain', {})
+  await account.isRefused('POST', '/images/prune')
+  await account.isRefused('GET', '/metrics')
+  await account.isRefused('POST', '/api/v1', { type: 'GET_AGENTS' })
+})
+
+test('the admin of a namespace binds its own role, and no higher one', async () => {
+  const account = await accountWith('admin', false, 'binds')
+  await account.must('POST', BINDINGS, binding('peer', 'admin'))
+  await account.isRefused('POST', BINDINGS, binding('higher', 'cluster-admin'))
+})
+
+test('a token of a namespace reads its quotas and limit ranges, and cannot lift them', async () => {
+  const tenant = await tenantOf(made, 'shop')
+  for (const plural of ['resourcequotas', 'limitranges']) {
+    await tenant.must('GET', `/api/v1/namespaces/shop/${plural}`)
+    await tenant.isRefused('DELETE', `/api/v1/namespaces/shop/${plural}`)
+  }
+})
+
+test.run()
