@@ -23,7 +23,7 @@ import {
   withNewDigests,
   withoutDigests,
 } from './images/digests.ts'
-import { checkIsolation, withReach } from './isolation.ts'
+import { checkIsolation, checkRollback, withReach } from './isolation.ts'
 import { checkChange, withinLimits } from './limits/limits.ts'
 import {
   type Call,
@@ -37,6 +37,7 @@ import {
   writeOf,
 } from './operation.ts'
 import { checkScheduleTimes } from './schedules/check-times.ts'
+import { checkNeighbours } from './tenancy/neighbours.ts'
 
 export type WorkloadChange = Written & {
   /** With its namespace. */
@@ -130,6 +131,7 @@ export const workloadOperations = (deps: OperationDeps) => {
       const { apply, dependsOnRow } = row === before ? first : input.compute(row)
       checkIsolation(call, row, apply.spec)
       const state = gateway.state()
+      checkNeighbours(call.caller, state, row, apply.spec)
       const spec = withReach(call, state, { row, spec: withinLimits(state, row, apply), hasCommands })
       return { apply: { ...apply, spec }, dependsOnRow }
     }
@@ -206,6 +208,7 @@ export const workloadOperations = (deps: OperationDeps) => {
       const { apply } = applyOn(row, name, input)
       checkIsolation(call, row, apply.spec)
       await checkScheduleTimes(row?.spec, apply.spec)
+      checkNeighbours(call.caller, state, row, apply.spec)
       const change = { row, spec: withinLimits(state, row, apply), hasCommands: true }
       const allowed = withReach(call, state, change)
       const spec = withDigests(allowed, row?.spec ?? null, NO_DIGESTS)
@@ -251,7 +254,7 @@ export const workloadOperations = (deps: OperationDeps) => {
           ? row && versionBefore(row)
           : row?.versions?.find(({ generation }) => generation === version)
       if (target) {
-        checkIsolation(call, row, target.spec)
+        checkRollback(call, gateway.state(), row, target.spec)
         withinLimits(gateway.state(), row, { spec: { ...target.spec, count: row?.spec.count ?? 0 } })
       }
       return change(call, { type: 'workload/Rollback', name, version })
