@@ -4,6 +4,7 @@ import {
   type Resources,
   type Workload,
   type WorkloadSpec,
+  weakenedBy,
 } from '../../../../scheduler/index.ts'
 import { invalid } from '../../../errors.ts'
 import { TOKEN_VARIABLE } from '../../http/process-listener.ts'
@@ -131,6 +132,6 @@ export const inItsName = (request: ApiRequest, { spec: { name, pod } }: Workload
   caller: {
     ...request.caller,
     role: 'operator',
-    grants: pod.mayReachNode === true || !hasHostCommands(pod) ? ['host-mounts'] : [],
+    grants: pod.mayReachNode || (!hasHostCommands(pod) && weakenedBy(pod).length > 0) ? ['host-mounts'] : [],
   },
 })
