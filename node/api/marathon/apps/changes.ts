@@ -35,19 +35,26 @@ export const savedDocument = (workload: Workload): SavedDocument => {
 
 export const noApp = (id: string): Failure => new Failure('E_NOT_FOUND', `App '${id}' does not exist`)
 
+/**
+ * Whether `id` is the id of the workload. The workload's name does not tell, because `/a/b/c` and `/a/b.c` give the same name. A bound caller
+ * may leave out its namespace.
+ */
+export const hasId = (row: Workload, id: string, { caller }: Pick<ApiRequest, 'caller'>): boolean => {
+  const own = appOfWorkload(row)
+  if (own === id) return true
+  return caller.namespace !== null && (own === `/${caller.namespace}${id}` || row.spec.pod.marathonId === id)
+}
+
 /** Throws E_NOT_FOUND. */
 export const findApp = (
   { gateway }: DialectDeps,
-  { caller }: Pick<ApiRequest, 'caller'>,
+  request: Pick<ApiRequest, 'caller'>,
   text: string,
 ): Workload => {
   const id = `/${text.split('/').filter(Boolean).join('/')}`
   const state = gateway.state()
-  const row =
-    state.workloads.get(ownName(workloadOfApp(id), caller, state)) ??
-    // Made by others: a dot in its name is one.
-    state.workloads.get(ownName(id.slice(1), caller, state))
-  if (row === undefined || !isApp(row)) throw noApp(id)
+  const row = state.workloads.get(ownName(workloadOfApp(id), request.caller, state))
+  if (row === undefined || !isApp(row) || !hasId(row, id, request)) throw noApp(id)
   return row
 }
 
@@ -72,6 +79,20 @@ export const changesOf = (deps: DialectDeps, request: ApiRequest) => {
   const { gateway, operations } = deps
   const whole = (id: string): string => ownName(workloadOfApp(pathOf(id)), request.caller, gateway.state())
 
+  /** The app that a write to `id` replaces. Throws E_CONFLICT if something else has its workload's name. */
+  const appAt = (id: string): Workload | undefined => {
+    const row = gateway.state().workloads.get(whole(id))
+    if (row === undefined) return undefined
+    // An app stays writable after another client has added a container.
+    const isWritable = isApp(row) || (row.spec.kind !== 'batch' && row.manifests?.[APPS.name] !== undefined)
+    if (isWritable && hasId(row, pathOf(id), request)) return row
+    const kind = isWritable ? 'app' : isPod(row) ? 'pod' : 'job'
+    throw conflict({
+      message: `the ${kind} ${appOfWorkload(row)} already has the workload name ${row.spec.name}, which ${pathOf(id)} needs`,
+      try: 'choose another id',
+    })
+  }
+
   const complete = (app: JsonMap, row: Workload | undefined): JsonMap => {
     const before = row === undefined ? null : (shownDocument(APPS, row) as JsonMap)
     const used = new Set(
@@ -92,7 +113,7 @@ export const changesOf = (deps: DialectDeps, request: ApiRequest) => {
   /** `document`: without the defaults. */
   const put = (document: JsonMap, { lock }: { readonly lock: number | null }): Change => {
     const name = whole(String(document.id ?? ''))
-    const row = gateway.state().workloads.get(name)
+    const row = appAt(String(document.id ?? ''))
     const input = {
       name,
       document: complete(document, row),
@@ -138,7 +159,7 @@ export const changesOf = (deps: DialectDeps, request: ApiRequest) => {
     /** `isPartial`: what it lacks stays as it is. A `version` brings an earlier one back. */
     update(id: string, update: JsonMap, isPartial: boolean): Change {
       const { version, ...fields } = update
-      const row = gateway.state().workloads.get(whole(id))
+      const row = appAt(id)
       if (row === undefined) return put({ ...fields, id }, { lock: 0 })
       const shown = shownDocument(APPS, row) as JsonMap
       if (typeof version === 'string' && Object.keys(fields).every(name => name === 'id')) {

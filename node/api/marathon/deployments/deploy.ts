@@ -8,7 +8,7 @@ import {
   type State,
   type Workload,
 } from '../../../../scheduler/index.ts'
-import { Failure } from '../../../errors.ts'
+import { conflict } from '../../../errors.ts'
 import { appOfWorkload } from '../../../marathon-names.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import { isMap, type JsonMap } from '../../manifests/json.ts'
@@ -19,7 +19,8 @@ import { warningHeader } from '../../requests/warnings.ts'
 import { isPod, savedDocument } from '../apps/changes.ts'
 import { versionOf } from '../apps/versions.ts'
 import type { Change } from './change.ts'
-import { type DeploymentRecord, KIND, openDeployments, planOf } from './view.ts'
+import { hasDeploymentEnded, unlock } from './unlock.ts'
+import { type DeploymentRecord, KIND, planOf } from './view.ts'
 
 export type Deployed = {
   readonly deploymentId: string
@@ -46,8 +47,23 @@ export const deployedReply = ({ warnings, ...deployed }: Deployed, status = 200)
 const warningsIn = (result: unknown): readonly string[] =>
   isMap(result) && Array.isArray(result.warnings) ? result.warnings : []
 
+/** Each further attempt needs another overridden deployment to end at that very moment. */
+const ATTEMPTS_MAX = 8
+
 /** `plan` looks at the state itself, because it runs again when another write comes first. */
 export const deploy = async (deps: DialectDeps, request: ApiRequest, plan: Plan): Promise<Deployed> => {
+  for (let attempt = 1; ; attempt++) {
+    // The log remembers the refusal under the id of the attempt before.
+    const requestId = attempt === 1 ? request.requestId : `${request.requestId}.again${attempt}`
+    try {
+      return await deployOnce(deps, { ...request, requestId }, plan)
+    } catch (thrown) {
+      if (!hasDeploymentEnded(thrown) || attempt === ATTEMPTS_MAX) throw thrown
+    }
+  }
+}
+
+const deployOnce = async (deps: DialectDeps, request: ApiRequest, plan: Plan): Promise<Deployed> => {
   const { gateway, operations, randomId } = deps
   const id = uuidOf(randomId())
   const { result } = await together(deps, request, async () => {
@@ -95,7 +111,16 @@ export const previewDeployment = async (
 const begin = async (deps: DialectDeps, request: ApiRequest, plan: Plan): Promise<Begun> => {
   const { gateway, operations, clock } = deps
   const changes = await plan()
-  const names = new Set(changes.map(({ name }) => name))
+  const names = new Set<string>()
+  for (const { name } of changes) {
+    if (names.has(name))
+      throw conflict({
+        message: `two ids in the request name the workload ${name}`,
+        why: 'below the first group, a slash and a dot in an id give the same name',
+        try: 'list each app once, or rename one',
+      })
+    names.add(name)
+  }
   // Now, because the changes change this state.
   const old = new Map(
     [...names].flatMap(name => {
@@ -132,32 +157,6 @@ const facts = (row: Workload) => ({
   isPod: isPod(row),
   document: savedDocument(row),
 })
-
-/** With `force`, the new deployment takes the place of those that are under way. Throws E_CONFLICT without. */
-const unlock = async (
-  { gateway, operations }: DialectDeps,
-  request: ApiRequest,
-  names: ReadonlySet<string>,
-): Promise<void> => {
-  const locking = openDeployments(gateway.state()).filter(open => open.names.some(name => names.has(name)))
-  if (locking.length === 0) return
-  const deployments = locking.map(({ id }) => id).join(' ')
-  if (!isForced(request))
-    throw new Failure(
-      'E_CONFLICT',
-      {
-        message: `App is locked by one or more deployments. Override with the option '?force=true'. View details at '/v2/deployments/<DEPLOYMENT_ID>'.`,
-      },
-      { facts: { deployments } },
-    )
-  for (const { id } of locking)
-    await operations.objects.remove.run(
-      { ...request, requestId: `${request.requestId}.unlock.${id}` },
-      { kind: KIND, name: id },
-    )
-}
-
-export const isForced = ({ query }: Pick<ApiRequest, 'query'>): boolean => /^true$/i.test(query.force ?? '')
 
 /** Those that others depend on come first, and what is removed goes at the end. */
 const stepsOf = (state: State, changes: readonly Change[]): readonly (readonly DeploymentAction[])[] => {

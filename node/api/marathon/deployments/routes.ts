@@ -5,7 +5,8 @@ import { isOwn } from '../../requests/access.ts'
 import { empty, json } from '../../requests/reply.ts'
 import { type Route, route } from '../../requests/route.ts'
 import { changesOf } from '../apps/changes.ts'
-import { deploy, deployedReply, isForced } from './deploy.ts'
+import { deploy, deployedReply } from './deploy.ts'
+import { isForced, rewriteDeployment } from './unlock.ts'
 import { openDeployment, openDeployments, viewDeployment } from './view.ts'
 
 export const deploymentRoutes = (deps: DialectDeps): readonly Route[] => {
@@ -24,14 +25,7 @@ export const deploymentRoutes = (deps: DialectDeps): readonly Route[] => {
         throw new Failure('E_NOT_FOUND', `DeploymentPlan ${id} does not exist`)
       if (isForced(request)) {
         // The leader lets the pods go on that waited, and forgets it.
-        await operations.objects.put.run(request, {
-          kind: 'deployment',
-          name: row.spec.name,
-          labels: {},
-          manifest: { dialect: 'marathon', text: row.manifests?.marathon ?? '{}' },
-          lock: row.modifiedIndex,
-          deployment: { ...open.deployment, isCancelled: true },
-        })
+        await rewriteDeployment(deps, request, row, open, { ...open.deployment, isCancelled: true })
         return empty(202)
       }
       const forced = { ...request, query: { ...request.query, force: 'true' } }

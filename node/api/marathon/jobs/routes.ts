@@ -1,6 +1,6 @@
 /** `/v1/scheduler`: the jobs of Chronos. */
 import { inNamespace, namespaceOf, type Workload } from '../../../../scheduler/index.ts'
-import { Failure, invalid, notFound } from '../../../errors.ts'
+import { conflict, Failure, invalid, notFound } from '../../../errors.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import { isMap, type JsonMap } from '../../manifests/json.ts'
 import { ownName } from '../../requests/access.ts'
@@ -11,7 +11,17 @@ import { type Route, route } from '../../requests/route.ts'
 import { warningHeader } from '../../requests/warnings.ts'
 import { jobName } from './times.ts'
 import { JOBS } from './translation.ts'
-import { csvOf, dotOf, durationsOf, isJob, nameOfJob, PERCENTILES, summaryOf, viewJob } from './view.ts'
+import {
+  csvOf,
+  dotOf,
+  durationsOf,
+  hasJobName,
+  isJob,
+  nameOfJob,
+  PERCENTILES,
+  summaryOf,
+  viewJob,
+} from './view.ts'
 
 const PROGRESS = 'job-progress'
 
@@ -26,10 +36,11 @@ export const jobRoutes = (deps: DialectDeps): readonly Route[] => {
   const { workloads, schedules, objects } = operations
   const all = async (request: ApiRequest): Promise<readonly Workload[]> =>
     (await workloads.list.run(request, undefined)).filter(isJob)
-  const find = ({ caller }: ApiRequest, text: string): Workload => {
-    const state = gateway.state()
-    const row = state.workloads.get(ownName(jobName(text), caller, state))
-    if (row !== undefined && isJob(row)) return row
+  const rowAt = ({ caller }: ApiRequest, text: string): Workload | undefined =>
+    gateway.state().workloads.get(ownName(jobName(text), caller, gateway.state()))
+  const find = (request: ApiRequest, text: string): Workload => {
+    const row = rowAt(request, text)
+    if (row !== undefined && isJob(row) && hasJobName(row, text)) return row
     throw notFound(`Job '${text}' not found`)
   }
 
@@ -43,11 +54,20 @@ export const jobRoutes = (deps: DialectDeps): readonly Route[] => {
       typeof body.schedule === 'string'
         ? { schedule: body.schedule.replace('//', `/${new Date(clock.wallMs()).toISOString()}/`) }
         : {}
-    for (const parent of Array.isArray(body.parents) ? body.parents : []) find(request, String(parent))
+    for (const parent of Array.isArray(body.parents) ? body.parents : []) {
+      // A job may show its parents by their workload names.
+      const row = rowAt(request, String(parent))
+      if (row === undefined || !isJob(row)) throw notFound(`Job '${parent}' not found`)
+    }
     const document = { ...body, ...schedule }
     const name = jobName(String(body.name ?? ''))
-    const row = gateway.state().workloads.get(ownName(name, request.caller, gateway.state()))
-    if (row !== undefined && row.manifests?.[JOBS.name] !== undefined && nameOfJob(row) !== body.name)
+    const row = rowAt(request, name)
+    if (row !== undefined && row.spec.kind !== 'batch')
+      throw conflict({
+        message: `the workload ${row.spec.name} exists and is no job`,
+        try: 'choose another name',
+      })
+    if (row?.manifests?.[JOBS.name] !== undefined && !hasJobName(row, String(body.name)))
       throw invalid(`the job ${nameOfJob(row)} has nearly the same name, which is ${name} for other clients`)
     const { warnings } = await workloads.applyDocument.run(request, {
       name,

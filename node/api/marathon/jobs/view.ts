@@ -11,6 +11,16 @@ export const isJob = ({ spec }: Workload): boolean => spec.schedule !== undefine
 export const nameOfJob = (workload: Workload): string =>
   String((shownDocument(JOBS, workload) as JsonMap).name)
 
+const withoutNamespace = (name: string): string => name.slice(name.indexOf('/') + 1)
+
+/** Whether `name` is the name of the job. The workload's name does not tell, because `a b` and `a#b` give the same name. */
+export const hasJobName = (workload: Workload, name: string): boolean => {
+  const sent = JSON.parse(workload.manifests?.[JOBS.name] ?? '{}') as { readonly name?: string }
+  return [nameOfJob(workload), sent.name].some(
+    own => own !== undefined && withoutNamespace(own) === withoutNamespace(name),
+  )
+}
+
 const runsOf = ({ runs }: Workload): readonly Run[] => runs?.recent ?? []
 
 const lastAt = (workload: Workload, state: Run['state']): string => {

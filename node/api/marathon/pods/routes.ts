@@ -10,7 +10,7 @@ import { empty, json, type Reply } from '../../requests/reply.ts'
 import type { ApiRequest } from '../../requests/request.ts'
 import { type Route, route } from '../../requests/route.ts'
 import { warningHeader } from '../../requests/warnings.ts'
-import { appBody, changesOf, isPod } from '../apps/changes.ts'
+import { appBody, changesOf, hasId, isPod } from '../apps/changes.ts'
 import { livingPods } from '../apps/tasks.ts'
 import { pathOf } from '../apps/translation.ts'
 import { findVersion, versionsOf } from '../apps/versions.ts'
@@ -28,7 +28,8 @@ export const podRoutes = (deps: DialectDeps): readonly Route[] => {
   const find = ({ caller }: ApiRequest, text: string): Workload => {
     const id = pathOf(text)
     const row = gateway.state().workloads.get(ownName(workloadOfApp(id), caller, gateway.state()))
-    if (row === undefined || !isPod(row)) throw new Failure('E_NOT_FOUND', `Pod '${id}' does not exist`)
+    if (row === undefined || !isPod(row) || !hasId(row, id, { caller }))
+      throw new Failure('E_NOT_FOUND', `Pod '${id}' does not exist`)
     return row
   }
   const deployed = (workload: Workload, { deploymentId, warnings }: Deployed, status: number): Reply => {

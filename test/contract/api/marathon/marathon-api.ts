@@ -1,0 +1,40 @@
+/** A node in this process, and a short way to call its Marathon and Chronos routes. */
+import * as assert from 'uvu/assert'
+import type { ApiDeps } from '../../../../node/api/deps.ts'
+import type { TokenRequest } from '../../../../node/api/native/schema-access.ts'
+import type { WorkloadSpec } from '../../../../scheduler/index.ts'
+import { type Answer, ask } from '../../../harness/api/client.ts'
+import { bearer, house } from '../../../harness/api/house.ts'
+
+export type Call = (method: string, path: string, body?: unknown) => Promise<Answer>
+
+export const expectStatus = (answer: Answer, status: number): Answer => {
+  assert.is(answer.status, status, answer.text.slice(0, 500))
+  return answer
+}
+
+export const startMarathon = async (changes: Partial<ApiDeps> = {}) => {
+  const { world, local, remote, consensus, tokenFor } = await house(['ash'], changes)
+  const { state } = world.log
+  const admin: Call = (method, path, body) => ask(local, path, { method, body })
+  return {
+    world,
+    state,
+    consensus,
+    admin,
+    /** An operator without further permissions. */
+    async operator(token: Partial<TokenRequest> = {}): Promise<Call> {
+      const { headers } = bearer(await tokenFor('operator', token))
+      const json = { ...headers, 'content-type': 'application/json' }
+      return (method, path, body) => ask(remote, path, { method, body, headers: json })
+    },
+    /** With `force`, because no leader ends the deployments here. */
+    put: async (path: string, body: unknown): Promise<Answer> => {
+      const answer = await admin('PUT', `${path}?force=true`, body)
+      assert.ok(answer.status < 300, answer.text)
+      return answer
+    },
+    names: (): readonly string[] => [...state.workloads.keys()].sort(),
+    specOf: (name: string): WorkloadSpec => state.workloads.get(name)!.spec,
+  }
+}
