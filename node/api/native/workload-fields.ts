@@ -94,6 +94,8 @@ export const workloadFields = z.strictObject({
   labels,
   dependsOn: textOrList(workloadName).optional(),
   dependsOnSuccess: textOrList(workloadName).optional(),
+  dependsOnOptional: textOrList(workloadName).optional(),
+  stopsWith: textOrList(workloadName).optional(),
   networks: textOrList(network).optional(),
   pod: z.strictObject(podShape),
   place: z.strictObject(placeShape).optional(),

@@ -216,11 +216,20 @@ const complete = (fields: WorkloadFields, issues: Issue[]): WorkloadSpec => {
 const dependenciesOf = ({
   dependsOn = [],
   dependsOnSuccess = [],
-}: WorkloadFields): Pick<WorkloadSpec, 'dependsOn' | 'dependsOnSuccess'> => {
-  const added = dependsOnSuccess.filter(name => !dependsOn.includes(name))
+  dependsOnOptional = [],
+  stopsWith,
+}: WorkloadFields): Pick<
+  WorkloadSpec,
+  'dependsOn' | 'dependsOnSuccess' | 'dependsOnOptional' | 'stopsWith'
+> => {
+  const added = [...new Set([...dependsOnSuccess, ...dependsOnOptional])].filter(
+    name => !dependsOn.includes(name),
+  )
   return omitUndefined({
     dependsOn: filled([...dependsOn, ...added]),
     dependsOnSuccess: filled(dependsOnSuccess),
+    dependsOnOptional: filled(dependsOnOptional),
+    stopsWith: filled(stopsWith),
   })
 }
 

@@ -88,6 +88,8 @@ pod:
 labels: { team: 007 }
 dependsOn: [db]
 dependsOnSuccess: [db]
+dependsOnOptional: [db]
+stopsWith: [db]
 networks: [{ name: back, aliases: [1.10.example] }]
 place:
   strategy: binpack

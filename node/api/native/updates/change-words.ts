@@ -14,6 +14,8 @@ const WORDS: Readonly<Record<string, string>> = {
   stopGraceMs: 'stop grace',
   dependsOn: 'dependencies',
   dependsOnSuccess: 'dependencies',
+  dependsOnOptional: 'dependencies',
+  stopsWith: 'dependencies',
   templateMark: 'restart',
 }
 
