@@ -1,92 +1,157 @@
-/** Rules of Traefik's routers, as people write them in labels: ``Host(`a.org`) && PathPrefix(`/api`)``. */
+/** Parses the rules of Traefik's routers, as people write them in labels: ``Host(`a.org`) && PathPrefix(`/api`)``. Linear in the rule's length. */
+import { literalPrefixOf, normalizeHost, trimSlashes } from './proxies/places.ts'
 
 /** Absent: any. */
 export type Place = { readonly host?: string; readonly path?: string; readonly isExact?: true }
 
-export type Rule =
-  /** One of them must fit. */
-  | { readonly ok: true; readonly places: readonly Place[] }
-  /** Why the rule can't be followed, as the end of a sentence. */
-  | { readonly ok: false; readonly problem: string }
-
-const TOKEN = /\s*(?:(\w+)\s*\(\s*((?:[`"'][^`"']*[`"']\s*,?\s*)+)\)|(&&|\|\||[()!]))/y
-const PLACES_MAX = 50
-
-/** By the name of a matcher in lower case. */
-const MATCHERS: Readonly<Record<string, (value: string) => Place>> = {
-  host: host => ({ host: host.toLowerCase() }),
-  path: path => ({ path, isExact: true }),
-  pathprefix: path => {
-    const plain = path.replace(/\/+$/, '')
-    return plain === '' ? {} : { path: plain }
-  },
+export type Rule = {
+  /** A request matches the rule if it matches one place. With a `problem`, the places cover at least the requests that the rule matches. */
+  readonly places: readonly Place[]
+  /** Why Tutti cannot evaluate the rule. Null: the places are exact. */
+  readonly problem: string | null
 }
+
+/** Enough for PLACES_MAX long host names. */
+const RULE_LENGTH_MAX = 16 * 1024
+const PLACES_MAX = 50
+/** Of parentheses and negations. The parser is recursive. */
+const DEPTH_MAX = 16
+const QUOTED_LENGTH_MAX = 80
+
+/** No alternative can backtrack into another, and the parser stops at the first text that is no token. */
+const TOKEN = /\s*(\w+|`[^`]*`|"[^"]*"|'[^']*'|&&|\|\||[(),!])/y
+const QUOTES = '`"\''
+const ANYWHERE: readonly Place[] = [{}]
+
+class RuleError extends Error {}
 
 export const parseRule = (text: string): Rule => {
-  const tokens: string[][] = []
-  TOKEN.lastIndex = 0
-  while (TOKEN.lastIndex < text.trimEnd().length) {
-    const [, name, values, sign] = TOKEN.exec(text) ?? []
-    if (sign !== undefined) tokens.push([sign])
-    else if (name === undefined) return refused(`the rule ${text.slice(0, 80)} is not understood`)
-    else
-      tokens.push([
-        name,
-        ...[...(values ?? '').matchAll(/[`"']([^`"']*)[`"']/g)].map(([, value = '']) => value),
-      ])
+  try {
+    if (text.length > RULE_LENGTH_MAX)
+      throw new RuleError(`the rule is longer than ${RULE_LENGTH_MAX} characters`)
+    return new RuleParser(text).parse()
+  } catch (thrown) {
+    if (!(thrown instanceof RuleError)) throw thrown
+    return { places: findHosts(text), problem: thrown.message }
   }
-  let at = 0
-  const next = (): string | undefined => tokens[at]?.[0]
-
-  const either = (): Rule => {
-    const all: Place[] = []
-    for (;;) {
-      const part = both()
-      if (!part.ok) return part
-      all.push(...part.places)
-      if (next() !== '||') return limited(all)
-      at++
-    }
-  }
-  const both = (): Rule => {
-    let places: readonly Place[] = [{}]
-    for (;;) {
-      const part = one()
-      if (!part.ok) return part
-      const joined = places.flatMap(place => part.places.flatMap(other => joinedOf(place, other)))
-      if (joined.length === 0) return refused('two parts of the rule exclude each other')
-      places = joined
-      if (next() !== '&&') return limited(places)
-      at++
-    }
-  }
-  const one = (): Rule => {
-    const [name = '', ...values] = tokens[at++] ?? []
-    if (name === '(') {
-      const inner = either()
-      if (next() !== ')') return refused('a bracket of the rule is not closed')
-      at++
-      return inner
-    }
-    const matcher = MATCHERS[name.toLowerCase()]
-    if (matcher === undefined || values.length === 0)
-      return refused(
-        name === '' ? 'the rule is not complete' : `the rule has ${name}, which only Traefik itself knows`,
-      )
-    return { ok: true, places: values.map(matcher) }
-  }
-
-  const whole = either()
-  return whole.ok && at < tokens.length ? refused(`the rule ${text.slice(0, 80)} is not understood`) : whole
 }
 
-const refused = (problem: string): Rule => ({ ok: false, problem })
+/** The hosts that a malformed rule names. Any host, if it names none or too many. */
+const findHosts = (text: string): readonly Place[] => {
+  const calls = text.matchAll(/\bHost\s{0,8}\(([^()]*)/gi)
+  const names = [...calls].flatMap(([, values = '']) => values.split(/[\s,`"']+/))
+  const hosts = [...new Set(names.map(normalizeHost))].filter(host => host !== '')
+  const places = hosts.slice(0, PLACES_MAX).map(host => ({ host }))
+  return hosts.length === 0 || hosts.length > PLACES_MAX ? [...places, {}] : places
+}
 
-const limited = (places: readonly Place[]): Rule =>
-  places.length > PLACES_MAX ? refused(`the rule has more than ${PLACES_MAX} places`) : { ok: true, places }
+/** Recursive descent: `||` binds less tightly than `&&`. */
+class RuleParser {
+  readonly #text: string
+  readonly #tokens: string[] = []
+  #at = 0
+  #problem: string | null = null
 
-/** Empty: nothing fits both. */
-const joinedOf = (a: Place, b: Place): readonly Place[] => {
+  constructor(text: string) {
+    this.#text = text.trim()
+    TOKEN.lastIndex = 0
+    while (TOKEN.lastIndex < this.#text.length) {
+      const token = TOKEN.exec(this.#text)?.[1]
+      if (token === undefined) throw this.#malformed()
+      this.#tokens.push(token)
+    }
+  }
+
+  parse(): Rule {
+    const places = this.#parseOr(0)
+    if (this.#at < this.#tokens.length) throw this.#malformed()
+    return { places, problem: this.#problem }
+  }
+
+  #parseOr(depth: number): readonly Place[] {
+    let places = this.#parseAnd(depth)
+    while (this.#take('||')) places = limited([...places, ...this.#parseAnd(depth)])
+    return places
+  }
+
+  #parseAnd(depth: number): readonly Place[] {
+    let places = this.#parseTerm(depth)
+    while (this.#take('&&')) {
+      const others = this.#parseTerm(depth)
+      places = limited(places.flatMap(place => others.flatMap(other => intersect(place, other))))
+      if (places.length === 0) throw new RuleError('two parts of the rule exclude each other')
+    }
+    return places
+  }
+
+  #parseTerm(depth: number): readonly Place[] {
+    if (depth > DEPTH_MAX) throw new RuleError(`the rule is nested deeper than ${DEPTH_MAX} levels`)
+    if (this.#take('!')) {
+      this.#noteUnsupported('!')
+      this.#parseTerm(depth + 1)
+      return ANYWHERE
+    }
+    if (this.#take('(')) {
+      const inner = this.#parseOr(depth + 1)
+      if (!this.#take(')')) throw new RuleError('a bracket of the rule is not closed')
+      return inner
+    }
+    const name = this.#tokens[this.#at++]
+    if (name === undefined) throw new RuleError('the rule is not complete')
+    return limited(this.#parseArguments().map(value => this.#match(name, value)))
+  }
+
+  #parseArguments(): readonly string[] {
+    if (!this.#take('(')) throw this.#malformed()
+    const values: string[] = []
+    do {
+      const token = this.#tokens[this.#at++]
+      if (token === undefined || !QUOTES.includes(token[0]!)) throw this.#malformed()
+      values.push(token.slice(1, -1))
+      this.#take(',')
+    } while (!this.#take(')'))
+    return values
+  }
+
+  #match(name: string, value: string): Place {
+    const matcher = name.toLowerCase()
+    if (matcher === 'host') return { host: normalizeHost(value) }
+    const isPath = matcher === 'path' || matcher === 'pathprefix'
+    // Traefik 2 has patterns in paths: `/users/{id:[0-9]+}`.
+    if (isPath && !value.includes('{'))
+      return matcher === 'path' ? { path: value, isExact: true } : below(value)
+    this.#noteUnsupported(isPath ? `a pattern in ${name}` : name)
+    if (isPath) return below(value.slice(0, value.indexOf('{')))
+    return matcher === 'pathregexp' && value.startsWith('^/') ? below(literalPrefixOf(value.slice(1))) : {}
+  }
+
+  #take(token: string): boolean {
+    if (this.#tokens[this.#at] !== token) return false
+    this.#at++
+    return true
+  }
+
+  #noteUnsupported(what: string): void {
+    this.#problem ??= `the rule has ${what.slice(0, QUOTED_LENGTH_MAX)}, which only Traefik itself knows`
+  }
+
+  #malformed(): RuleError {
+    return new RuleError(`the rule ${this.#text.slice(0, QUOTED_LENGTH_MAX)} is not understood`)
+  }
+}
+
+const below = (prefix: string): Place => {
+  const path = trimSlashes(prefix)
+  return path === '' ? {} : { path }
+}
+
+const limited = (places: readonly Place[]): readonly Place[] => {
+  if (places.length > PLACES_MAX) throw new RuleError(`the rule has more than ${PLACES_MAX} places`)
+  return places
+}
+
+/** Empty: no request matches both. */
+const intersect = (a: Place, b: Place): readonly Place[] => {
   if (a.host !== undefined && b.host !== undefined && a.host !== b.host) return []
   if (a.path !== undefined && b.path !== undefined && a.path !== b.path) return []
   return [{ ...a, ...b }]

@@ -1,17 +1,20 @@
 /** All sites of the cluster, for the nodes that answer them. Of two for the same requests, the older one counts. */
 import { compareText, isSame } from '../canonical.ts'
-import type { Meta } from '../model/meta.ts'
+import type { Labels, Meta } from '../model/meta.ts'
 import type { NodeId } from '../model/node.ts'
-import type { ObjectSpec } from '../model/object.ts'
+import type { ClusterObject } from '../model/object.ts'
 import type { ServedSite } from '../model/site.ts'
 import type { WorkloadSpec } from '../model/workload.ts'
 import { bareName, inNamespace, namespaceOf } from '../namespace.ts'
 import { versionOfRows, writtenSince } from '../state/changes.ts'
 import type { State } from '../state/state.ts'
-import { hasSites, type LabelSite, sitesInLabels } from './label-sites.ts'
+import { claimantOf, HOST_CLAIM, HOST_SHARE, isHostSharedWith } from './host-claims.ts'
+import { hasSiteLabels, sitesInLabels } from './label-sites.ts'
+import { requiresHttps, reviewIngress } from './proxies/ingress-annotations.ts'
+import { type LabelSite, literalPrefixOf, trimSlashes } from './proxies/places.ts'
 import type { Endpoint, ServiceView } from './service-view.ts'
 
-export type SiteView = Omit<ServedSite, 'service' | 'certificate'> & {
+export type SiteView = Omit<LabelSite, 'certificate'> & {
   /** `workload/web`, `ingress/shop/web`: who has it. */
   readonly owner: string
   /** With its namespace, as the name of a `ServiceView`. */
@@ -19,8 +22,8 @@ export type SiteView = Omit<ServedSite, 'service' | 'certificate'> & {
   /** The key of the secret's object. Null: the cluster orders a certificate. */
   readonly certificate: string | null
   readonly createdIndex: number
-  /** Why nobody answers it, as a sentence. Absent: its pods do. */
-  readonly problem?: string
+  /** Another namespace has claimed its hostname, so it gets no requests. It also has a `problem`. */
+  readonly isForeign?: true
 }
 
 type Known = {
@@ -71,17 +74,32 @@ export const sitesOf = (state: State): readonly SiteView[] => {
     for (const [key, { spec }] of state.objects)
       if (spec.type === 'stored' && spec.siteClass !== undefined) changed.add(key)
   for (const key of changed) {
+    if (key.startsWith(`${HOST_CLAIM}/`) || key.startsWith(`${HOST_SHARE}/`)) isOther = true
     const row = state.objects.get(key)
-    const own = row === undefined ? [] : sitesIn(state, row.spec)
+    const own = row === undefined ? [] : sitesIn(state, row)
     put(key, row === undefined ? [] : own.map(site => viewOf(site, { owner: key, name: row.spec.name, row })))
   }
   versions.workloads = versionOfRows(state.workloads)
   versions.objects = versionOfRows(state.objects)
   if (isOther)
-    known.sorted = [...sites.values()]
-      .flat()
-      .sort((a, b) => a.createdIndex - b.createdIndex || compareText(a.owner, b.owner))
+    known.sorted = markForeign(state, [...sites.values()].flat()).sort(
+      (a, b) => a.createdIndex - b.createdIndex || compareText(a.owner, b.owner),
+    )
   return known.sorted
+}
+
+/** Sites also appear without the API's check, as after an automatic rollback, and shares can be withdrawn. */
+const markForeign = (state: State, sites: readonly SiteView[]): SiteView[] => {
+  const isClaimants = ({ host, service }: SiteView): boolean =>
+    claimantOf(state, host) === namespaceOf(service)
+  const claimed = new Set(sites.filter(isClaimants).map(({ host }) => host))
+  return sites.map(site =>
+    !claimed.has(site.host) ||
+    isClaimants(site) ||
+    isHostSharedWith(state, site.host, namespaceOf(site.service))
+      ? site
+      : { ...site, problem: 'the hostname belongs to another namespace', yields: true, isForeign: true },
+  )
 }
 
 type ServedPort = ServiceView['ports'][number]
@@ -113,11 +131,19 @@ export const portOfSite = (
 /** Where images of web servers listen. */
 const PORT_DEFAULT = 80
 
-const sitesOfSpec = ({ sites = [], labels = {}, pod, service }: WorkloadSpec): readonly LabelSite[] => {
-  if (!hasSites(labels) && !hasSites(pod.labels)) return sites
+/** Rows are immutable, and each draft of a write is a new state, so what is parsed from a row is cached by the row. */
+const labelSites = new WeakMap<WorkloadSpec, readonly LabelSite[]>()
+const ingressSites = new WeakMap<ClusterObject, readonly (ServedSite & LabelSite)[]>()
+
+/** The sites of a workload's `sites` field and of its labels. */
+export const sitesOfSpec = (spec: WorkloadSpec): readonly LabelSite[] => {
+  const { sites = [], labels = {}, pod, service } = spec
+  if (!hasSiteLabels(labels) && !hasSiteLabels(pod.labels)) return sites
   const open = pod.containers.flatMap(({ ports }) => ports).filter(({ protocol }) => protocol === 'tcp')
   const port = open[0]?.container || service?.ports?.[0]?.port || PORT_DEFAULT
-  return [...sites, ...sitesInLabels({ ...pod.labels, ...labels }, port)]
+  const all = labelSites.get(spec) ?? [...sites, ...sitesInLabels({ ...pod.labels, ...labels }, port)]
+  labelSites.set(spec, all)
+  return all
 }
 
 const WORKLOAD = 'workload/'
@@ -125,10 +151,44 @@ const CLASS = 'ingressclasses/'
 /** Of this program. */
 const OWN_CLASS = 'tutti'
 
-const sitesIn = ({ objects }: State, spec: ObjectSpec): readonly ServedSite[] => {
-  if (spec.type !== 'stored' || spec.sites === undefined) return []
-  const { sites, siteClass = OWN_CLASS } = spec
-  return siteClass !== OWN_CLASS && objects.has(CLASS + siteClass) ? [] : sites
+/** Whether an IngressClass hands the Ingresses of this class to another controller. */
+export const hasOwnController = ({ objects }: Pick<State, 'objects'>, siteClass = OWN_CLASS): boolean =>
+  siteClass !== OWN_CLASS && objects.has(CLASS + siteClass)
+
+const sitesIn = (state: State, row: ClusterObject): readonly ServedSite[] => {
+  const { spec } = row
+  if (spec.type !== 'stored' || spec.sites === undefined || hasOwnController(state, spec.siteClass)) return []
+  const sites = ingressSites.get(row) ?? withAnnotations(spec.sites, readAnnotations(row), spec.siteClass)
+  ingressSites.set(row, sites)
+  return sites
+}
+
+/** Only the manifest has the annotations, also of an Ingress that an earlier version accepted without checking them. */
+const readAnnotations = ({ manifests }: ClusterObject): Labels => {
+  try {
+    return JSON.parse(manifests?.kubernetes ?? '{}').metadata?.annotations ?? {}
+  } catch {
+    // The log does not check manifests. One malformed row must not stop the sites of all others.
+    return {}
+  }
+}
+
+const withAnnotations = (
+  sites: readonly ServedSite[],
+  annotations: Labels,
+  siteClass: string | undefined,
+): readonly (ServedSite & LabelSite)[] => {
+  const [problem] = reviewIngress(annotations, siteClass).rejections
+  const secured = requiresHttps(annotations) ? sites.map(({ https: _https, ...site }) => site) : sites
+  return problem === undefined ? secured : secured.map(site => ({ ...widenPattern(site), problem }))
+}
+
+/** Controllers may read a path as a regular expression. A denial then covers everything that the expression could match. */
+const widenPattern = (site: ServedSite): ServedSite => {
+  const { path = '', isExact: _isExact, ...rest } = site
+  if (!/[()[\]{}*+?|^$\\]/.test(path)) return site
+  const prefix = trimSlashes(literalPrefixOf(path))
+  return prefix === '' ? rest : { ...rest, path: prefix }
 }
 
 type Owner = {

@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { sitesOf } from '../../../../scheduler/index.ts'
-import { sitesInLabels } from '../../../../scheduler/services/label-sites.ts'
+import { reviewSiteLabels, sitesInLabels } from '../../../../scheduler/services/label-sites.ts'
 import { World } from '../fixtures.ts'
 
 type Labels = Readonly<Record<string, string>>
@@ -30,8 +30,8 @@ test('rules become hosts and paths', () => {
     'a.org/one 80 isExact=true',
   ])
   assert.equal(ruled('PathPrefix(`/`)'), [' 80'.trim()])
-  assert.equal(ruled('Host(`a.org`) && Host(`b.org`)'), ['a.org 80 two parts of the rule exclude each other'])
   for (const [rule, problem] of [
+    ['Host(`a.org`) && Host(`b.org`)', 'two parts of the rule exclude each other'],
     ['Host(`a.org`) && Headers(`X`, `1`)', 'the rule has Headers, which only Traefik itself knows'],
     ['HostRegexp(`.+`)', 'the rule has HostRegexp, which only Traefik itself knows'],
     ['Host(`a.org`', 'the rule Host(`a.org` is not understood'],
@@ -71,7 +71,7 @@ test('nobody gets past a password that only the other program knows', () => {
     'middlewares.auth.basicauth.users': 'ann:$apr1$x',
   }
   assert.equal(meant(http(basic)), [
-    'a.org 80 it needs the middleware auth (basicauth): only Traefik itself has that',
+    "a.org 80 traefik.http.middlewares.auth.basicauth.users is not supported: Tutti's proxy does not authenticate visitors",
   ])
   assert.match(
     meant(http({ ...app, 'routers.app.middlewares': 'auth@file' }))[0]!,
@@ -79,8 +79,95 @@ test('nobody gets past a password that only the other program knows', () => {
   )
   assert.match(
     meant({ caddy: 'a.org', 'caddy.reverse_proxy': '{{upstreams}}', 'caddy.basic_auth.ann': 'x' })[0]!,
-    'it needs caddy.basic_auth.ann',
+    'caddy.basic_auth.ann is not supported',
   )
+})
+
+const review = (labels: Labels) => reviewSiteLabels({ pod: { labels } })
+const deniedIn = (labels: Labels): readonly string[] =>
+  sitesInLabels(labels, 80).flatMap(({ host, path = '', problem }) => (problem ? [host + path] : []))
+const APP = http({ 'routers.app.rule': 'Host(`a.org`)' })
+const withMiddleware = (option: string, value = 'x'): Labels => ({
+  ...APP,
+  ...http({ 'routers.app.middlewares': 'm', [`middlewares.m.${option}`]: value }),
+})
+const CADDY = { caddy: 'a.org', 'caddy.reverse_proxy': '{{upstreams}}' }
+
+test('a protective or unknown setting is a rejection, and its route is denied', () => {
+  const middlewares =
+    `basicauth.users digestauth.users forwardauth.address ipallowlist.sourcerange ipWhiteList.sourceRange ratelimit.average
+    inflightreq.amount plugin.geoblock.countries future.option addprefix.prefix stripprefix.prefixes redirectregex.regex chain.middlewares
+    headers.allowedhosts headers.customrequestheaders.X-User headers.future`.split(/\s+/)
+  for (const labels of [
+    ...middlewares.map(option => withMiddleware(option)),
+    { ...withMiddleware('chain.middlewares', 'm,pw'), ...http({ 'middlewares.pw.basicauth.users': 'x' }) },
+    { ...APP, ...http({ 'routers.app.entrypoints': 'internal' }) },
+    { ...APP, ...http({ 'routers.app.tls.options': 'mtls@file' }) },
+    { ...APP, ...http({ 'routers.app.middleware': 'misspelt' }) },
+    { ...APP, 'traefik.HTTP.Routers.app.Middlewares': 'auth@file' },
+    { ...APP, 'traefik.frontend.auth.basic': 'ann:x' },
+    { 'tutti.sites': 'a.org', 'tutti.sites.password': 'x' },
+    http({ 'routers.app.rule': 'Host(`a.org`) && ClientIP(`10.0.0.0/8`)' }),
+    { ...CADDY, 'caddy.tls.client_auth.mode': 'require' },
+    { ...CADDY, 'caddy.reverse_proxy': '/public/* {{upstreams}}' },
+    { ...CADDY, caddy: 'a.org:9000' },
+    { caddy_1: 'a.org', 'caddy_1.basicauth.ann': 'x' },
+  ]) {
+    assert.is.not(review(labels).rejections.length, 0, JSON.stringify(labels))
+    assert.equal(deniedIn(labels), ['a.org'], JSON.stringify(labels))
+  }
+})
+
+test('a harmless setting is named in a warning, and its route is served', () => {
+  for (const [labels, name] of [
+    [withMiddleware('headers.stsSeconds', '3600'), 'headers.stsSeconds'],
+    [withMiddleware('compress', 'true'), 'compress'],
+    [withMiddleware('headers.customrequestheaders.X-Forwarded-Proto', 'https'), 'X-Forwarded-Proto'],
+    [{ ...APP, ...http({ 'services.auth.loadbalancer.passhostheader': 'true' }) }, 'passhostheader'],
+    [{ ...APP, ...http({ 'middlewares.unused.basicauth.users': 'x' }) }, 'unused.basicauth'],
+    [{ ...APP, 'traefik.tcp.routers.db.rule': 'HostSNI(`*`)' }, 'traefik.tcp'],
+    [{ ...CADDY, 'caddy.encode': 'gzip' }, 'caddy.encode'],
+  ] as const) {
+    const { warnings, rejections } = review(labels)
+    assert.equal([warnings.length, rejections, deniedIn(labels)], [1, [], []], name)
+    assert.match(warnings[0]!, name)
+  }
+})
+
+test('labels for an external proxy are accepted, and Tutti still denies their routes', () => {
+  const labels = { ...withMiddleware('basicauth.users'), 'tutti.sites.proxy': 'external' }
+  assert.equal([review(labels).rejections, deniedIn(labels)], [[], ['a.org']])
+})
+
+test('a redirecting router beside an HTTPS router is one site, and the stricter router decides', () => {
+  const pair = http({
+    'middlewares.secure.redirectscheme.scheme': 'https',
+    'routers.plain.rule': 'Host(`a.org`)',
+    'routers.plain.entrypoints': 'http',
+    'routers.plain.middlewares': 'secure',
+    'routers.app.rule': 'Host(`a.org`)',
+    'routers.app.entrypoints': 'https',
+    'routers.app.tls': 'true',
+  })
+  assert.equal([meant(pair), review(pair)], [['a.org 80'], { warnings: [], rejections: [] }])
+  const guarded = { ...pair, ...withMiddleware('basicauth.users') }
+  assert.equal([meant(guarded).length, deniedIn(guarded)], [1, ['a.org']])
+  const narrow = { ...pair, ...http({ 'routers.app.rule': 'Host(`a.org`) && PathPrefix(`/app`)' }) }
+  assert.equal(meant(narrow), ['a.org/app 80'], 'the redirect exposes no further path')
+  const { 'traefik.http.routers.plain.middlewares': _redirect, ...both } = pair
+  assert.equal(meant(both), ['a.org 80 https=optional'])
+})
+
+test('a denial covers every request that its router could get in Traefik', () => {
+  const guarded = (rule: string, more: Labels = {}): readonly string[] =>
+    deniedIn({ ...withMiddleware('basicauth.users'), ...http({ 'routers.app.rule': rule, ...more }) })
+  assert.equal(guarded('Host(`a.org.`) && PathRegexp(`^/admin/[0-9]+`)'), ['a.org/admin'])
+  assert.equal(guarded('Host(`a.org`) && PathRegexp(`^/a|/b`)'), ['a.org'])
+  assert.equal(guarded('Host(`a.org`) && Path(`/users/{id}`)'), ['a.org/users'])
+  assert.equal(guarded('(Host(`a.org`) || Host(`b.org`)) && !Path(`/open`)'), ['a.org', 'b.org'])
+  const api = { 'routers.api.rule': 'Host(`a.org`) && PathPrefix(`/api`)' }
+  assert.equal(guarded('Host(`a.org`)', api), ['a.org'])
+  assert.equal(guarded('Host(`a.org`)', { ...api, 'routers.app.priority': '100' }), ['a.org', 'a.org/api'])
 })
 
 test('a label of Tutti itself', () => {

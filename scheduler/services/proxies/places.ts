@@ -1,0 +1,58 @@
+/** Host names, paths and lists in the settings of other proxies. The text is unvalidated, so each function takes linear time. */
+import type { Site } from '../../model/site.ts'
+import type { SettingsReview } from '../../validate/settings.ts'
+
+export type LabelSite = Site & {
+  /** Why the route denies requests, as a sentence. Absent: its pods answer. */
+  readonly problem?: string
+  /** The problem involves no protection, so another route for the same requests takes precedence. */
+  readonly yields?: true
+}
+
+/** What the labels of one proxy ask for. */
+export type LabelReading = SettingsReview & {
+  readonly sites: readonly LabelSite[]
+  /** A rejection that cannot be attributed to one route, so that every route of the workload's labels denies requests. Absent: none. */
+  readonly problem?: string
+}
+
+/** A regular expression such as `/\/+$/` would take quadratic time. */
+const trimEnd = (text: string, character: string): string => {
+  let end = text.length
+  while (text[end - 1] === character) end--
+  return text.slice(0, end)
+}
+
+export const trimSlashes = (path: string): string => trimEnd(path, '/')
+
+export const normalizeHost = (host: string): string => trimEnd(host.toLowerCase(), '.')
+
+export const splitList = (text = ''): readonly string[] => text.split(/[\s,]+/).filter(word => word !== '')
+
+/** The same for two sites that match the same requests. */
+export const placeKeyOf = ({ host, path = '/', isExact }: Pick<Site, 'host' | 'path' | 'isExact'>): string =>
+  `${host} ${path} ${isExact === true}`
+
+/** The text with which every match of an anchored regular expression begins. */
+export const literalPrefixOf = (pattern: string): string => {
+  if (hasTopLevelAlternative(pattern)) return ''
+  const end = pattern.search(/[.()[\]{}*+?|^$\\]/)
+  if (end < 0) return pattern
+  // These quantifiers make the character before them optional.
+  return pattern.slice(0, '*?{'.includes(pattern[end]!) ? Math.max(0, end - 1) : end)
+}
+
+const hasTopLevelAlternative = (pattern: string): boolean => {
+  // Escapes and classes may hide parentheses.
+  if (/[\\[]/.test(pattern)) return pattern.includes('|')
+  let depth = 0
+  for (const character of pattern) {
+    if (character === '(') depth++
+    else if (character === ')') depth--
+    else if (character === '|' && depth <= 0) return true
+  }
+  return false
+}
+
+/** Go's `strconv.ParseBool`, which these proxies use. */
+export const isFalse = (value: string | undefined): boolean => /^(?:false|f|0)$/i.test(value ?? '')

@@ -1,0 +1,125 @@
+/** Classifies Traefik's settings (doc.traefik.io/traefik/reference/dynamic-configuration/docker). Names are in lower case. Null: implemented. */
+import { classifyUnknown, type UnsupportedSetting } from '../../validate/settings.ts'
+import { splitList } from './places.ts'
+
+type Setting = UnsupportedSetting | null
+type Table = ReadonlyMap<string, Setting>
+
+const tableOf = (rows: readonly (readonly [names: string, setting: Setting])[]): Table =>
+  new Map(rows.flatMap(([names, setting]) => splitList(names).map(name => [name, setting] as const)))
+
+export const NO_AUTHENTICATION = { refused: "Tutti's proxy does not authenticate visitors" }
+export const NO_ADDRESS_FILTER = { refused: "Tutti's proxy does not filter visitors by address" }
+export const NO_RATE_LIMIT = { refused: "Tutti's proxy does not limit the rate of requests" }
+export const NO_REWRITE = {
+  refused: "Tutti's proxy only strips a route's own path prefix, so other paths would be exposed",
+}
+export const NO_REDIRECT = { refused: "Tutti's proxy only redirects to HTTPS, so the page would be served" }
+export const NO_TLS_OPTIONS = { refused: "Tutti's proxy has fixed TLS options and no client certificates" }
+export const NO_BACKEND_TLS = { refused: "Tutti's proxy does not use TLS towards pods" }
+const UNKNOWN = { refused: 'Tutti does not know this setting, which may restrict access' }
+const OWN_BALANCING = { warned: "Tutti's proxy balances and retries by its own rules" }
+
+const MIDDLEWARES = tableOf([
+  ['redirectscheme stripprefix chain', null],
+  ['basicauth digestauth forwardauth passtlsclientcert', NO_AUTHENTICATION],
+  ['ipallowlist ipwhitelist', NO_ADDRESS_FILTER],
+  ['ratelimit inflightreq', NO_RATE_LIMIT],
+  ['addprefix replacepath replacepathregex stripprefixregex', NO_REWRITE],
+  ['redirectregex', NO_REDIRECT],
+  ['retry circuitbreaker', OWN_BALANCING],
+  ['buffering compress contenttype errors grpcweb', { warned: "Tutti's proxy streams bodies unchanged" }],
+])
+
+const HEADERS = tableOf([
+  ['sslredirect', null],
+  ['allowedhosts', { refused: "Tutti's proxy checks the host only against the router's rule" }],
+  [
+    `accesscontrolallowcredentials accesscontrolallowheaders accesscontrolallowmethods accesscontrolalloworigin accesscontrolalloworiginlist
+    accesscontrolalloworiginlistregex accesscontrolexposeheaders accesscontrolmaxage addvaryheader browserxssfilter contentsecuritypolicy
+    contentsecuritypolicyreportonly contenttypenosniff custombrowserxssvalue customframeoptionsvalue customresponseheaders featurepolicy
+    forcestsheader framedeny hostsproxyheaders isdevelopment permissionspolicy publickey referrerpolicy sslforcehost sslhost sslproxyheaders
+    ssltemporaryredirect stsincludesubdomains stspreload stsseconds`,
+    { warned: "Tutti's proxy does not change response headers; set them in the application" },
+  ],
+])
+
+/** Tutti's proxy replaces or removes what visitors send under these names. */
+const PROXY_HEADER = /^(?:x-forwarded-(?:for|host|port|prefix|proto)|x-real-ip|forwarded|connection|upgrade)$/
+
+/** A pod may trust a header that its proxy overwrites or removes. */
+export const classifyRequestHeader = (name: string): UnsupportedSetting =>
+  PROXY_HEADER.test(name)
+    ? { warned: "Tutti's proxy sets this header itself" }
+    : { refused: "Tutti's proxy does not change this request header, so visitors could forge it" }
+
+const headOf = (option: string): string => option.split(/[.[]/, 1)[0]!
+const lookUp = (table: Table, name: string, otherwise: Setting): Setting =>
+  table.has(name) ? (table.get(name) ?? null) : otherwise
+
+/** `option`: what follows the middleware's name, such as `basicauth.users`. Plugins and other unknown middlewares are protective. */
+export const classifyMiddleware = (option: string, value: string): Setting => {
+  const [type = '', field = '', header = ''] = option.split('.', 3)
+  if (option === 'redirectscheme.scheme' && value.toLowerCase() !== 'https') return NO_REDIRECT
+  if (option === 'redirectscheme.port' && value !== '443')
+    return { warned: "Tutti's proxy redirects to its own HTTPS port" }
+  if (type === 'chain' && field !== 'middlewares') return UNKNOWN
+  if (type !== 'headers') return lookUp(MIDDLEWARES, type, UNKNOWN)
+  return field === 'customrequestheaders'
+    ? classifyRequestHeader(header)
+    : lookUp(HEADERS, headOf(field), UNKNOWN)
+}
+
+const PLAIN_ENTRY_POINT = /^(?:web|http|(?:web[-_]?)?insecure|(?:web|http|port)?[-_]?80)$/
+const SECURE_ENTRY_POINT = /^(?:https|(?:web[-_]?)?secured?|web[-_]?(?:ssl|tls)|(?:web|https|port)?[-_]?443)$/
+const PUBLIC_ENTRY_POINT = /^(?:public|external)(?:[-_]?(?:web|websecure|https?|secure))?$/
+
+const entryPointsIn = (value: string | undefined): readonly string[] => splitList(value?.toLowerCase())
+const isPublic = (name: string): boolean =>
+  [PLAIN_ENTRY_POINT, SECURE_ENTRY_POINT, PUBLIC_ENTRY_POINT].some(pattern => pattern.test(name))
+
+/** Whether the public entry points of a router all have TLS, going by their names. */
+export const hasOnlySecureEntryPoints = (value: string | undefined): boolean => {
+  const names = entryPointsIn(value).filter(isPublic)
+  return names.length > 0 && names.every(name => SECURE_ENTRY_POINT.test(name))
+}
+
+const ROUTER_OPTIONS = tableOf([
+  ['rule rulesyntax service middlewares tls tls.certresolver', null],
+  ['priority', { warned: 'the most exact host wins, then the longest path' }],
+])
+
+/** Entry points are defined in Traefik's static configuration, which Tutti cannot see. Only their usual names are taken as public. */
+export const classifyRouterOption = (option: string, value: string): Setting => {
+  if (option === 'entrypoints') {
+    const names = entryPointsIn(value)
+    if (names.length === 0 || names.some(isPublic)) return null
+    return {
+      refused: 'Tutti serves routes publicly on every node; if this route is public, name web or websecure',
+    }
+  }
+  if (option === 'tls.options') return value === 'default' ? null : NO_TLS_OPTIONS
+  if (option.startsWith('tls.domains')) return { warned: 'Tutti orders one certificate for each host' }
+  if (['observability', 'respondingtimeouts'].includes(headOf(option)))
+    return { warned: "Tutti's proxy has its own metrics and timeouts" }
+  return lookUp(ROUTER_OPTIONS, option, UNKNOWN)
+}
+
+export const classifyServiceOption = (option: string, value: string): Setting => {
+  if (option === 'loadbalancer.server.port' || option === 'loadbalancer.sticky.cookie') return null
+  if (option.startsWith('loadbalancer.sticky.')) return { warned: "Tutti's proxy sets its own sticky cookie" }
+  if (option === 'loadbalancer.server.scheme' && value.toLowerCase() === 'http') return null
+  if (option === 'loadbalancer.server.scheme' && value.toLowerCase() === 'https') return NO_BACKEND_TLS
+  return option.startsWith('loadbalancer.healthcheck.') || 'warned' in classifyUnknown(option)
+    ? OWN_BALANCING
+    : UNKNOWN
+}
+
+/** `label`: what follows `traefik.`, outside of HTTP routers, middlewares and services. It includes the labels of Traefik 1. */
+export const classifyOtherLabel = (label: string): Setting => {
+  if (label === 'enable') return null
+  const head = headOf(label)
+  if (head === 'tcp' || head === 'udp') return { warned: "Tutti's proxy routes only HTTP; publish the port" }
+  if (head === 'docker' || head === 'swarm') return { warned: "Tutti's proxy finds the pods itself" }
+  return label.startsWith('tls.options.') ? NO_TLS_OPTIONS : classifyUnknown(label)
+}

@@ -1,0 +1,92 @@
+/** Every node parses the proxy labels of every workload, so no text may crash the parsers or take long. */
+import fc from 'fast-check'
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { parseRule } from '../../../../scheduler/services/label-rule.ts'
+import { sitesInLabels } from '../../../../scheduler/services/label-sites.ts'
+import { reviewIngress } from '../../../../scheduler/services/proxies/ingress-annotations.ts'
+
+/** The slowest input takes a few dozen milliseconds. Quadratic work on these sizes takes many seconds. */
+const CPU_MS_MAX = 750
+/** Of all labels of a workload. */
+const LABELS_LENGTH_MAX = 256 * 1024
+
+const withinBudget = <Result>(act: () => Result): Result => {
+  const before = process.cpuUsage()
+  const result = act()
+  const { user, system } = process.cpuUsage(before)
+  assert.ok((user + system) / 1_000 < CPU_MS_MAX, `it took ${(user + system) / 1_000} ms of CPU time`)
+  return result
+}
+
+const PIECES = [
+  ...'( ) ! && || , ` " \' / . * { {{ }} \\ a upstreams Host( constructor(`a`) __proto__(`a`)'.split(' '),
+  ...[' ', '\n', '`a` ', 'Host(`a`)', 'Host(`a`,`b`)||', 'Path(`/a`)&&', 'PathRegexp(`^/a(|b`)'],
+]
+const piece = fc.constantFrom(...PIECES)
+const short = fc.array(fc.oneof(piece, fc.string()), { maxLength: 12 }).map(parts => parts.join(''))
+const flood = (unit: string, length: number): string => unit.repeat(Math.ceil(length / unit.length))
+const long = fc
+  .tuple(short, fc.array(piece, { minLength: 1, maxLength: 3 }), short, fc.constantFrom(15_000, 200_000))
+  .map(([head, unit, tail, length]) => head + flood(unit.join(''), length) + tail)
+
+test('any rule yields a limited list of places', () => {
+  const check = (text: string): void => {
+    const { places } = withinBudget(() => parseRule(text))
+    assert.ok(places.length > 0 && places.length <= 51, `${places.length} places`)
+  }
+  fc.assert(fc.property(short, check), { numRuns: 500 })
+  fc.assert(fc.property(long, check), { numRuns: 60 })
+  for (const unit of PIECES)
+    for (const [head, tail] of [
+      ['', 'x'],
+      ['Host(', 'x'],
+      ['PathPrefix(`', 'x`)'],
+    ])
+      check(head + flood(unit, 16_000) + tail)
+})
+
+test('any value of a label or annotation is read in limited time', () => {
+  const base = {
+    caddy: 'a.org',
+    'caddy.reverse_proxy': '{{upstreams}}',
+    'traefik.http.routers.a.rule': 'PathPrefix(`/a`)',
+    'traefik.http.routers.a.middlewares': 'm',
+    'traefik.http.middlewares.m.stripprefix.prefixes': '/a',
+  }
+  const names = [...Object.keys(base), 'tutti.sites', 'traefik.http.routers.a.entrypoints']
+  const annotations = ['rewrite-target', 'whitelist-source-range', 'scheme'].map(name => `nginx.org/${name}`)
+  const check = (value: string): void => {
+    for (const name of names) withinBudget(() => sitesInLabels({ ...base, [name]: value }, 80))
+    withinBudget(() => reviewIngress(Object.fromEntries([value, ...annotations].map(n => [n, value])), 'a'))
+  }
+  fc.assert(fc.property(long, check), { numRuns: 10 })
+  for (const unit of ['/', '.', ' ']) check(`a/{{upstreams${flood(unit, LABELS_LENGTH_MAX)}x`)
+})
+
+test('labels that multiply routes or middlewares are denied as a whole', () => {
+  const hosts = Array.from({ length: 50 }, (_, at) => `"h${at}"`).join()
+  const routers = (count: number, options: Readonly<Record<string, string>>) =>
+    Object.fromEntries(
+      Array.from({ length: count }, (_, at) =>
+        Object.entries(options).map(([name, value]) => [`traefik.http.routers.r${at}.${name}`, value]),
+      ).flat(),
+    )
+  const chain = Array.from({ length: 30_000 }, (_, at) => `m${at}`).join()
+  for (const labels of [
+    routers(100, { rule: `Host(${hosts})` }),
+    routers(5_000, { rule: 'Host(`a`)' }),
+    {
+      ...routers(499, { rule: 'Host(`a`)', middlewares: 'm' }),
+      'traefik.http.middlewares.m.chain.middlewares': chain,
+    },
+  ]) {
+    const sites = withinBudget(() => sitesInLabels(labels, 80))
+    assert.equal(
+      sites.map(({ problem }) => problem !== undefined),
+      [true],
+    )
+  }
+})
+
+test.run()
