@@ -113,11 +113,22 @@ export { isMisplaced, isOutdated, revisionOf } from './replacement.ts'
 export { isOverdue } from './rollout/rules.ts'
 export { isGivenUp } from './rollout/slot.ts'
 export { isSuspended, type NextTime, nextRunMs } from './schedule/steps.ts'
-export { sitesInLabels } from './services/label-sites.ts'
+export { HOST_CLAIM, HOST_SHARE, hostObjectName, isHostSharedWith } from './services/host-claims.ts'
+export {
+  findAddedHosts,
+  findHostConflict,
+  findHostNamespaces,
+  findHostOverlaps,
+  findShadowingSites,
+  sitesByHost,
+  wildcardOf,
+} from './services/hostnames.ts'
+export { reviewSiteLabels, sitesInLabels } from './services/label-sites.ts'
 export { type NamedPod, namedPodsOf } from './services/named-pods.ts'
 export { NODE_PORTS } from './services/node-ports.ts'
 export { NAMELESS_NETWORK, namedNetworks, podNetworks } from './services/pod-networks.ts'
 export { type Allowed, type PodPolicy, podPoliciesOf } from './services/policies.ts'
+export { reviewIngress } from './services/proxies/ingress-annotations.ts'
 export {
   addressOfNumber,
   apiAddressOf,
@@ -136,7 +147,7 @@ export {
 export { isServing, selectedPods } from './services/selected.ts'
 export { type Endpoint, placesOf, type ServiceMember, type ServiceView } from './services/service-view.ts'
 export { servicesOf } from './services/services.ts'
-export { portOfSite, type SiteView, sitesOf } from './services/sites.ts'
+export { hasOwnController, portOfSite, type SiteView, sitesOf, sitesOfSpec } from './services/sites.ts'
 export { type Part, partsOf } from './share/parts.ts'
 export { shareOut, shareSteps } from './share/share-out.ts'
 export type * from './share/tenant.ts'
