@@ -47,6 +47,7 @@ export const createComposeFiles = (
   const read = new Map<string, Read>()
   const complaints: string[] = []
   const missing = new Set<string>()
+  const inserted = { length: 0 }
 
   const load = (file: string): Read => {
     const text = texts.get(file) ?? readText(file)
@@ -75,7 +76,7 @@ export const createComposeFiles = (
   }
   const filled = (document: PlainDocument, { complain }: Read, variables: Variables): Tree => {
     const tree = fill(document.value, [], (value, path) => {
-      const parsed = interpolate(value, variables, name => missing.add(name))
+      const parsed = interpolate(value, variables, name => missing.add(name), inserted)
       if (parsed.ok) return parsed.value
       complain(document.offsetOf(path, false), `${path.join('.')}: ${parsed.message}`)
       return value

@@ -39,6 +39,7 @@ export const readDotEnv = (text: string, outside: Variables, earlier: Found = {}
     found.set(name, value)
     if (valueIn(outside, name) === undefined) variables[name] = value
   }
+  const inserted = { length: 0 }
   let at = 0
   const next = (pattern: RegExp): RegExpExecArray | null => {
     pattern.lastIndex = at
@@ -69,7 +70,7 @@ export const readDotEnv = (text: string, outside: Variables, earlier: Found = {}
     }
     const plain =
       double === undefined ? (next(LINE)?.[0] ?? '').replace(/ #.*/, '').trimEnd() : unescaped(double)
-    const filled = interpolate(plain, variables, () => {})
+    const filled = interpolate(plain, variables, () => {}, inserted)
     if (!filled.ok) throw wrong(filled.message, start)
     set(name, filled.value)
   }
