@@ -31,7 +31,10 @@ function refuse(what, why, hint) {
 // A node lives for long and is at rest for most of it: it gives back what only its start needed (node/memory-use.ts),
 // and does not let the C library keep a heap for each of a dozen threads. Neither can be said to a process that runs.
 const isNode = process.argv.slice(2).find(word => !word.startsWith('-')) === 'start'
-const flags = isNode ? ['--expose-gc', '--v8-pool-size=2'] : []
+// On a large machine V8 would let garbage grow to 190 MB of young objects, and to four times the live heap, so a burst of large requests
+// would triple the node's memory.
+const HEAP_FLAGS = ['--max-semi-space-size=16', '--heap-growing-percent=50']
+const flags = isNode ? ['--expose-gc', '--v8-pool-size=2'].concat(HEAP_FLAGS) : []
 const settings = isNode ? { MALLOC_ARENA_MAX: '2' } : {}
 
 // The launcher's end is the program's end: signals are passed on, and the channel tells the program when the launcher
