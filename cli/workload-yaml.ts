@@ -21,7 +21,7 @@ const LIMITS: Limits = { parts: 300_000, documents: 100, values: VALUES_MAX, dep
 
 /** A file of services, whatever its name. */
 export const isCompose = (text: string): boolean =>
-  /^(?:services|include)[ \t]*:|^["']services["'][ \t]*:|^\s*\{\s*(?:"(?:name|version)"\s*:\s*"[^"]*"\s*,\s*)*"services"\s*:/m.test(
+  /^(?:services|include)[ \t]*:|^["']services["'][ \t]*:|^[^\S\n\r]*\{\s*(?:"(?:name|version)"\s*:\s*"[^"]*"\s*,\s*)*"services"\s*:/m.test(
     text,
   ) && !/^(?:pod|apiVersion)[ \t]*:/m.test(text)
 

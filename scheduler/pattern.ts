@@ -237,7 +237,12 @@ const emitAny = (program: Step[], of: readonly Tree[]): void => {
 }
 
 const emitRepeat = (program: Step[], tree: Extract<Tree, { type: 'repeat' }>): void => {
-  for (let i = 0; i < tree.min; i++) emit(program, tree.of)
+  const { length } = program
+  for (let i = 0; i < tree.min; i++) {
+    emit(program, tree.of)
+    // An empty group never reaches the limit on the program, however deeply its repeats are nested.
+    if (program.length === length) break
+  }
   if (tree.max === Number.POSITIVE_INFINITY) {
     const fork = reserve(program)
     emit(program, tree.of)

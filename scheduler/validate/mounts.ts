@@ -22,7 +22,7 @@ export const checkFiles = (report: Report, path: string, container: ContainerSpe
   for (const [number, mount] of mounts.entries()) {
     const at = `${path}.mounts[${number}]`
     checkMount(report, at, container, mount)
-    if (!paths.add(mount.path.replace(/\/+$/, '').replace(/\/{2,}/g, '/')))
+    if (!paths.add(mount.path.replace(/(?<!\/)\/+$/, '').replace(/\/{2,}/g, '/')))
       report(`${at}.path`, `something else is mounted at ${mount.path} already`)
   }
   if (envFrom.length > SOURCES_MAX)

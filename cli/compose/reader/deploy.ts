@@ -105,7 +105,8 @@ const ATTRIBUTES: Readonly<Record<string, string>> = {
 const placementOf = (placement: TreeReader | null): Fields => {
   if (placement === null) return {}
   const constraints = placement.texts('constraints').flatMap((text, at) => {
-    const [, attribute = '', sign = '', value = ''] = /^\s*([\w./-]+)\s*(==|!=)\s*(.*?)\s*$/.exec(text) ?? []
+    const [, attribute = '', sign = '', value = ''] =
+      /^([\w./-]+)\s*(==|!=)\s*(\S.*)?$/.exec(text.trim()) ?? []
     const label = /^(?:node|engine)\.labels\.(.+)$/.exec(attribute)?.[1] ?? ATTRIBUTES[attribute]
     if (label !== undefined) return [`${label}${sign}${value}`]
     const path = [...placement.path, 'constraints', at]

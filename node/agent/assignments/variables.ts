@@ -1,4 +1,5 @@
 /** `$(NAME)` in commands and variables, as Kubernetes has it: `$$(NAME)` is the text `$(NAME)`, and unknown names stay as they are. Pure. */
+import { Failure } from '../../errors.ts'
 
 /** `secret`: whoever sees it must not see the text that it becomes part of. */
 export type Variable = { readonly value: string; readonly isSecret: boolean }
@@ -7,11 +8,29 @@ export type Variables = ReadonlyMap<string, Variable>
 
 const REFERENCE = /\$\$|\$\(([^()]*)\)/g
 
-export const expand = (text: string, lookUp: (name: string) => Variable | null): Variable => {
+/** Linux starts no program with more (ARG_MAX). Without a limit, thirty variables that each double the last would exhaust the node's memory. */
+const INSERTED_LENGTH_MAX = 2 * 1024 * 1024
+
+/** The characters that references have inserted so far. Texts that go to one program share it. */
+type Inserted = { length: number }
+
+/** Throws E_COMMAND_INVALID when references insert too much. */
+export const expand = (
+  text: string,
+  lookUp: (name: string) => Variable | null,
+  inserted: Inserted = { length: 0 },
+): Variable => {
   let isSecret = false
   const value = text.replace(REFERENCE, (reference, name: string | undefined) => {
     if (name === undefined) return '$'
     const found = lookUp(name)
+    inserted.length += found?.value.length ?? 0
+    if (inserted.length > INSERTED_LENGTH_MAX)
+      throw new Failure('E_COMMAND_INVALID', {
+        message: `References such as $(${name}) expand to more than ${INSERTED_LENGTH_MAX} characters.`,
+        why: 'Linux limits the size of the arguments and environment variables of a program',
+        try: 'mount large values as files',
+      })
     isSecret ||= found?.isSecret === true
     return found?.value ?? reference
   })
@@ -21,6 +40,7 @@ export const expand = (text: string, lookUp: (name: string) => Variable | null):
 /** Variables may use each other, in any order. One that needs itself sees the reference as text. */
 export const expandAll = (own: Readonly<Record<string, string>>, others: Variables): Variables => {
   const expanded = new Map<string, Variable>()
+  const inserted: Inserted = { length: 0 }
   const open = new Set<string>()
   const lookUp = (name: string): Variable | null => {
     const done = expanded.get(name)
@@ -29,7 +49,7 @@ export const expandAll = (own: Readonly<Record<string, string>>, others: Variabl
     // `PATH: /opt/bin:$(PATH)` adds to what stands below.
     if (text === undefined || open.has(name)) return others.get(name) ?? null
     open.add(name)
-    const variable = expand(text, lookUp)
+    const variable = expand(text, lookUp, inserted)
     open.delete(name)
     expanded.set(name, variable)
     return variable

@@ -35,7 +35,7 @@ export const createPublicAnswers = ({
     body: isWell ? 'ok' : 'not ready',
   })
   return ({ method = '', url = '' }, body) => {
-    const path = url.replace(/\?.*$/, '')
+    const path = url.replace(/\?.*/s, '')
     if (method === 'POST' && path === LOGIN_PATH) return login(logins, body, clock)
     if (method !== 'GET' && method !== 'HEAD') return null
     // A load balancer has no token. It learns no more than that.

@@ -14,4 +14,4 @@ export const siteHost = (text: string): string | null => {
 
 /** Below `/api/` is below `/api`, and everything is below `/`: undefined. */
 export const sitePath = (path: string | undefined, isExact: boolean): string | undefined =>
-  path === undefined || isExact ? path : path.replace(/\/+$/, '') || undefined
+  path === undefined || isExact ? path : path.replace(/(?<!\/)\/+$/, '') || undefined

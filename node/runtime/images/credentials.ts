@@ -146,7 +146,7 @@ const authOf = (entry: unknown, registry: string): readonly RegistryAuth[] => {
   const found = {
     username: user ?? username,
     // Some versions padded it.
-    password: secret?.replace(/^\0+|\0+$/g, '') ?? password,
+    password: secret?.replace(/^\0+|(?<!\0)\0+$/g, '') ?? password,
     identitytoken,
     registrytoken,
   }

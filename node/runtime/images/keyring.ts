@@ -5,6 +5,7 @@
  * A key is a host with or without a path, as in `ghcr.io/team`. It fits all images below it. Each part of the host may have `*`, `?` and
  * `[a-z]`. Keys with a longer path come first.
  */
+import { matchesGlob } from './glob.ts'
 import { repositoryOf } from './name.ts'
 
 type Place = { readonly host: readonly string[]; readonly port: string; readonly path: string }
@@ -28,18 +29,21 @@ const placeOf = (text: string): Place | null => {
   return host === undefined || host === '' ? null : { host: host.split('.'), port, path }
 }
 
+/** A label of a host name has 63 characters. Keys come from users' secrets, and the cost of a pattern grows with its length. */
+const PATTERN_LENGTH_MAX = 253
+
 /** As Go's `filepath.Match` reads a part without a slash. */
 const fits = (pattern: string, part: string): boolean => {
-  const source = pattern.replace(/\[\^?[^\]]+\]|[\s\S]/g, token => {
-    if (token === '*') return '.*'
-    if (token === '?') return '.'
-    return token.length > 1 ? token.replaceAll('\\', '\\\\') : token.replace(/[\\^$.*+?()[\]{}|]/, '\\$&')
+  if (pattern.length > PATTERN_LENGTH_MAX) return false
+  const tokens = pattern.match(/\[\^?[^\]]+\]|[\s\S]/g) ?? []
+  return matchesGlob(tokens, part, (token, character) => {
+    if (token.length === 1) return token === '?' || token === character
+    try {
+      return new RegExp(token.replaceAll('\\', '\\\\')).test(character)
+    } catch {
+      return false
+    }
   })
-  try {
-    return new RegExp(`^${source}$`, 's').test(part)
-  } catch {
-    return false
-  }
 }
 
 const isFor = (key: Place | null, image: Place | null): boolean =>

@@ -18,11 +18,11 @@ export const registryOf = (image: string): string => {
 
 /** Whether a key in Docker's `config.json` has the host of a registry. People write that of Docker Hub in several ways. */
 export const isKeyOf = (key: string, registry: string): boolean => {
-  const host = key.replace(/^https?:\/\//, '').replace(/\/.*$/, '')
+  const host = key.replace(/^https?:\/\//, '').replace(/\/.*/s, '')
   return registry === DOCKER_HUB ? HUB_HOSTS.has(host) : host === registry
 }
 
-const withoutDigest = (image: string): string => image.replace(/@.*$/, '')
+const withoutDigest = (image: string): string => image.replace(/@.*/s, '')
 
 /** `docker.io/library/nginx` of `nginx:1`, as engines write it in different ways. */
 export const repositoryOf = (image: string): string => {

@@ -96,12 +96,29 @@ const hasDigest = ({ spec }: Container, values: readonly string[]): boolean =>
       spec?.imageDigest?.replace(/^sha256:/, '').startsWith(text.replace(/^sha256:/, '')),
   )
 
+/** Of all patterns of one filter. Matching takes time for each alternative and repeat, for every character of every container. */
+const BRANCHES_MAX = 300
+
+/** An upper bound, as if each counted repeat applied to the whole pattern. Plain names have none. */
+const countBranches = (pattern: string): number => {
+  const counts = [...pattern.matchAll(/(\d{1,3}),?\}/g)].map(([, count]) => Math.max(1, Number(count)))
+  return counts.reduce((product, count) => product * count, pattern.split(/[*+?|]/).length) - 1
+}
+
 const anyPattern = (
   name: string,
   values: readonly string[],
   textsOf: (container: Container) => readonly string[],
 ): Matches => {
+  let branches = 0
   const patterns = values.map(text => {
+    branches += countBranches(text)
+    if (branches > BRANCHES_MAX)
+      throw invalidValue(
+        name,
+        text,
+        `the patterns of a filter have at most ${BRANCHES_MAX} repeats and alternatives`,
+      )
     const pattern = compilePattern(text)
     if (pattern.ok) return pattern.matches
     throw invalidValue(name, text, pattern.problem)

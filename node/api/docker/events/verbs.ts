@@ -62,7 +62,7 @@ const imageEvents = ({
   if (outcome !== 'ok') return []
   const name = target.slice(IMAGE.length)
   const Actor = BY_NAME.includes(Action)
-    ? { ID: name, Attributes: { name: name.replace(/(?:@.*|:[^:/]*)$/, '') } }
+    ? { ID: name, Attributes: { name: name.replace(/(?:@.*|:[^:/]*)$/s, '') } }
     : { ID: id, Attributes: { name } }
   return [{ workload: null, atMs, event: { Type: 'image', Action, Actor, scope: 'local' } }]
 }

@@ -22,7 +22,11 @@ export const archiveOfUnstarted: Act<[Container]> = async (deps, request, contai
   const { spec, name } = container
   if (spec === null || spec.image === null)
     throw conflict(`Container ${name} has no image, and no files before its first start`)
-  const volume = volumeAt(deps.gateway.state(), container, (request.query.path ?? '').replace(/\/+$/, ''))
+  const volume = volumeAt(
+    deps.gateway.state(),
+    container,
+    (request.query.path ?? '').replace(/(?<!\/)\/+$/, ''),
+  )
   const from = exactName(spec.image, spec.imageDigest)
   const chosen = volume === null ? null : homeOf(deps, request, container, volume)
   // The node that has the volume may lack the image.

@@ -9,13 +9,14 @@ const BINARY = ['', 'Ki', 'Mi', 'Gi', 'Ti', 'Pi', 'Ei']
 /** Parts of one. Smaller parts are rounded up. */
 const DIGITS = 9
 const ONE = 10n ** BigInt(DIGITS)
+/** Arithmetic on long numbers takes super-linear time. */
+const QUANTITY_LENGTH_MAX = 100
 const MAX = (2n ** 63n - 1n) * ONE
 
 /** `0.5` → `500m`, `1024Mi` → `1Gi`. Null: it is no amount. */
 export const canonicalQuantity = (value: Json): string | null => {
-  const match = PATTERN.exec(
-    typeof value === 'number' ? String(value) : typeof value === 'string' ? value.trim() : '',
-  )
+  const written = typeof value === 'number' ? String(value) : typeof value === 'string' ? value.trim() : ''
+  const match = written.length > QUANTITY_LENGTH_MAX ? null : PATTERN.exec(written)
   if (match === null) return null
   const [, sign = '', whole = '', fraction = '', decimal = '', binary, exponent] = match
   if (whole === '' && fraction === '') return null
@@ -50,6 +51,9 @@ const inDecimal = (parts: bigint, hasExponent: boolean): string => {
   return exponent === 0 ? String(count) : `${count}e${exponent}`
 }
 
+/** In errors and warnings about unknown and duplicate fields, as in the original server. */
+export const FIELDS_NAMED_MAX = 100
+
 export type Typed = {
   readonly document: JsonMap
   /** `spec.containers[0].foo`: fields that the kind does not have. */
@@ -62,7 +66,10 @@ export class TypeMismatch extends Error {}
 /** Throws TypeMismatch. */
 export const typed = (document: JsonMap, schema: Schema): Typed => {
   const reader = new Reader()
-  return { document: reader.value(document, schema, '') as JsonMap, unknown: reader.unknown }
+  return {
+    document: reader.value(document, schema, '') as JsonMap,
+    unknown: reader.unknown.slice(0, FIELDS_NAMED_MAX),
+  }
 }
 
 class Reader {
@@ -148,7 +155,7 @@ const isInteger = (value: Json, { format, type }: Schema): value is number =>
   ((format !== 'int32' && type === 'integer') || Math.abs(value as number) <= INT32_MAX)
 
 const TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/
-const BASE64 = /^[A-Za-z0-9+/\r\n]*={0,2}[\r\n]*$/
+const BASE64 = /^[A-Za-z0-9+/\r\n]*(?:={1,2}[\r\n]*)?$/
 
 const text = (value: Json, schema: Schema, path: string): Json => {
   const isRight =

@@ -110,13 +110,27 @@ const linesOf = (text: string): readonly string[] => {
     .map(line => line.trim())
 }
 
-/** `$NAME`, `${NAME}`, `${NAME:-other}` and `${NAME:+other}`. */
-const withArguments = (text: string, values: ReadonlyMap<string, string>): string =>
-  text.replace(/\$(?:(\w+)|\{(\w+)(?::([-+])([^}]*))?\})/g, (_whole, plain, braced, sign, other = '') => {
-    const value = values.get(plain ?? braced) ?? ''
-    if (sign === '+') return value === '' ? '' : other
-    return value === '' && sign === '-' ? other : value
-  })
+/** Of a word, and of what its arguments insert. A longer one is no image name. Without a limit, each `ARG` could double the last. */
+const WORD_LENGTH_MAX = 1_024
+/** Each is looked up on the other nodes. The engine pulls further ones itself. */
+const IMAGES_MAX = 100
+
+/** `$NAME`, `${NAME}`, `${NAME:-other}` and `${NAME:+other}`. Empty if the result is too long. */
+const withArguments = (text: string, values: ReadonlyMap<string, string>): string => {
+  if (text.length > WORD_LENGTH_MAX) return ''
+  let inserted = 0
+  const result = text.replace(
+    /\$(?:(\w+)|\{(\w+)(?::([-+])([^}]*))?\})/g,
+    (_whole, plain, braced, sign, other = '') => {
+      const value = values.get(plain ?? braced) ?? ''
+      if (sign === '+') return value === '' ? '' : other
+      inserted += value.length
+      if (inserted > WORD_LENGTH_MAX) return ''
+      return value === '' && sign === '-' ? other : value
+    },
+  )
+  return inserted > WORD_LENGTH_MAX ? '' : result
+}
 
 const unquoted = (text: string): string => text.replace(/^(["'])(.*)\1$/, '$2')
 
@@ -147,5 +161,5 @@ export const imagesIn = (text: string, given: Readonly<Record<string, string | n
     if (/^run$/i.test(instruction))
       for (const flag of flags) add(/^--mount=(?:.*,)?from=([^,]+)/.exec(flag)?.[1] ?? '')
   }
-  return [...images]
+  return [...images].slice(0, IMAGES_MAX)
 }

@@ -1,5 +1,5 @@
 /** Chooses the node that builds. As with the classic Swarm, build arguments such as `constraint:zone==a` say where. */
-import { bareName, type Node, type NodeId } from '../../../../../scheduler/index.ts'
+import { bareName, compilePattern, type Node, type NodeId } from '../../../../../scheduler/index.ts'
 import { Failure, invalid } from '../../../../errors.ts'
 import { isMap } from '../../../manifests/json.ts'
 import { engineNodes } from '../../../operations/images/engines.ts'
@@ -18,6 +18,8 @@ type BuildArguments = {
 }
 
 const PREFIX = 'constraint:'
+/** Each is tested against every node. */
+const CONSTRAINTS_MAX = 10
 const CONSTRAINT = /^([\w.-]+)(==|!=)(~?)(.*)$/
 
 /** Throws E_INVALID. */
@@ -53,6 +55,8 @@ export const builderNode = (
   { constraints }: BuildArguments,
 ): NodeId => {
   if (isForwarded || constraints.length === 0) return anyEngineNode(deps, 'docker build')
+  if (constraints.length > CONSTRAINTS_MAX)
+    throw invalid(`a build has at most ${CONSTRAINTS_MAX} constraints`)
   const rules = constraints.map(ruleOf)
   const satisfying = (isAll: boolean): Node | undefined =>
     engineNodes(deps).find(node => rules.every(({ isSoft, holds }) => (isSoft && !isAll) || holds(node)))
@@ -68,22 +72,19 @@ export const builderNode = (
 const ruleOf = (text: string): { readonly isSoft: boolean; holds(node: Node): boolean } => {
   const [, key = '', operator = '', soft = '', pattern = ''] = CONSTRAINT.exec(text) ?? []
   if (key === '') throw invalid(`"${text}" is no constraint: write constraint:KEY==VALUE or KEY!=VALUE`)
-  const expression = patternOf(pattern)
+  const isMatch = patternOf(pattern)
   const matches = ({ id, name, labels }: Node): boolean =>
-    (key === 'node' ? [id, name] : [labels[key] ?? '']).some(value => expression.test(value))
+    (key === 'node' ? [id, name] : [labels[key] ?? '']).some(isMatch)
   return { isSoft: soft === '~', holds: node => matches(node) === (operator === '==') }
 }
 
 /** `/a|b/` is a regular expression, and a `*` stands for any text. */
-const patternOf = (text: string): RegExp => {
+const patternOf = (text: string): ((value: string) => boolean) => {
   const [, expression] = /^\/(.*)\/$/.exec(text) ?? []
-  try {
-    if (expression !== undefined) return new RegExp(expression)
-  } catch {
-    throw invalid(`"${text}" is no regular expression`)
-  }
   const escaped = text.split('*').map(part => part.replace(/[.+?^${}()|[\]\\]/g, '\\$&'))
-  return new RegExp(`^${escaped.join('.*')}$`)
+  const pattern = compilePattern(expression ?? `^${escaped.join('.*')}$`)
+  if (pattern.ok) return pattern.matches
+  throw invalid({ message: `"${text}" is no regular expression`, why: pattern.problem })
 }
 
 type Parameters = Readonly<Record<string, readonly string[]>>

@@ -5,7 +5,7 @@ import type { DocumentReader } from '../../../manifests/document-reader.ts'
 import { type Json, type JsonMap, omitEmpty } from '../../../manifests/json.ts'
 import { onMachines } from '../../../manifests/processors.ts'
 
-const CONSTRAINT = /^\s*([\w./-]+)\s*(==|!=)\s*(.*?)\s*$/
+const CONSTRAINT = /^([\w./-]+)\s*(==|!=)\s*(\S.*)?$/
 const LABEL = /^(?:node|engine)\.labels\.(.+)$/i
 const ATTRIBUTES: Readonly<Record<string, string>> = {
   'node.id': 'node.id',
@@ -22,7 +22,7 @@ export const constraintKey = (item: Json): string => String(item).replace(/\s+/g
 const parsed = (
   text: string,
 ): readonly [attribute: string, operator: Constraint['operator'], value: string] => {
-  const [, attribute = '', operator, value = ''] = CONSTRAINT.exec(text) ?? []
+  const [, attribute = '', operator, value = ''] = CONSTRAINT.exec(text.trim()) ?? []
   if (operator === '==' || operator === '!=') return [attribute, operator, value]
   throw invalid({
     message: `invalid constraint "${text}"`,

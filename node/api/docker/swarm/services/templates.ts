@@ -4,7 +4,15 @@
  */
 import { invalid } from '../../../../errors.ts'
 
-const PLACEHOLDER = /\{\{\s*(.*?)\s*\}\}/g
+/** Without its end, it takes the rest of the text, so that no character is read twice. */
+const PLACEHOLDER = /\{\{(.*?)(\}\}|$)/gs
+/** A service may repeat a label in thousands of placeholders. */
+const LABEL_LENGTH_MAX = 1_024
+
+const fill = (text: string, valueFor: (expression: string) => string): string =>
+  text.replace(PLACEHOLDER, (all, inner: string, end: string) =>
+    end === '' || inner.trim().includes('\n') ? all : valueFor(inner.trim()),
+  )
 
 /** Containers do not have it by themselves. */
 export const NODE_ID = 'TUTTI_NODE_ID'
@@ -28,7 +36,10 @@ const ofService = (expression: string, { name, labels }: Service): string | null
   const label =
     /^\.Service\.Labels\.([\w-]+)$/.exec(expression)?.[1] ??
     /^index \.Service\.Labels "([^"]+)"$/.exec(expression)?.[1]
-  return label === undefined ? null : Object.hasOwn(labels, label) ? (labels[label] ?? '') : ''
+  if (label === undefined) return null
+  const value = Object.hasOwn(labels, label) ? (labels[label] ?? '') : ''
+  if (value.length <= LABEL_LENGTH_MAX) return value
+  throw invalid(`{{${expression}}}: a label in a placeholder has at most ${LABEL_LENGTH_MAX} characters`)
 }
 
 const refuse = (path: string, expression: string, known: readonly string[]): never => {
@@ -40,7 +51,7 @@ const refuse = (path: string, expression: string, known: readonly string[]): nev
 
 /** For texts in which `$(NAME)` is replaced. What looks like that in the text itself stays as it is. */
 export const withVariables = (text: string, path: string, service: Service): string =>
-  text.replace(/\$\(/g, '$$$$(').replace(PLACEHOLDER, (_all, expression: string) => {
+  fill(text.replace(/\$\(/g, '$$$$('), expression => {
     const known = ofService(expression, service)
     if (known !== null) return known
     const variable = Object.hasOwn(VARIABLES, expression) ? VARIABLES[expression] : undefined
@@ -62,7 +73,7 @@ const IN_HOSTNAMES: Readonly<Record<string, string>> = {
 }
 
 export const hostnameFrom = (text: string, path: string, service: Service): string =>
-  text.replace(PLACEHOLDER, (_all, expression: string) => {
+  fill(text, expression => {
     const own = Object.hasOwn(IN_HOSTNAMES, expression) ? IN_HOSTNAMES[expression] : undefined
     return own ?? ofService(expression, service) ?? refuse(path, expression, Object.keys(IN_HOSTNAMES))
   })

@@ -15,7 +15,7 @@ const UNITS: Readonly<Record<string, number>> = {
   h: 3_600_000,
 }
 
-const PART = /(\d+\.?\d*|\.\d+)(ns|us|µs|μs|ms|s|m|h)/g
+const PART = /(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|μs|ms|s|m|h)/g
 
 /** As Go reads it, in milliseconds: `1h30m`, `1.5h`. Null: it is no duration. */
 const durationOf = (text: string): number | null => {
@@ -121,8 +121,12 @@ const OWN_SHAPE = /^(?:[\w*,/#+?-]+\s+){4,6}[\w*,/#+?-]+$/
 const readOwn = (text: string): Time | null =>
   OWN_SIGNS.test(text) && splitCron(text).every(cron => OWN_SHAPE.test(cron)) ? { cron: text } : null
 
+/** The patterns above take super-linear time. */
+const TEXT_LENGTH_MAX = 512
+
 /** Null: it is no schedule. */
 export const readTime = (text: string): Time | null => {
+  if (text.length > TEXT_LENGTH_MAX) return null
   if (text.startsWith(EVERY)) return everyOf(text.slice(EVERY.length))
   if (text.startsWith('@')) return Object.hasOwn(SHORT, text) ? { cron: SHORT[text]! } : null
   const fields = text.split(/\s+/).filter(field => field !== '')
