@@ -2,6 +2,7 @@
 import type { Clock } from '../../clock.ts'
 import { Failure, invalid } from '../../errors.ts'
 import { withDeadline } from '../../stream.ts'
+import { findExcess, findJsonExcess } from '../requests/body-limits.ts'
 import type { ApiRequest } from '../requests/request.ts'
 
 /** Of a body that is parsed. One that is read as bytes has no limit. */
@@ -82,9 +83,10 @@ const tooSlow = (): Failure =>
 export const parseBody = (bytes: Uint8Array): unknown => {
   const text = utf8Of(bytes)
   if (text.trim() === '') return undefined
-  if (isTooDeep(text)) throw invalid(`the body nests more than ${DEPTH_MAX} levels deep`)
+  rejectExcess(findJsonExcess(text, DEPTH_MAX))
+  let document: unknown
   try {
-    return parseJson(text)
+    document = parseJson(text)
   } catch (cause) {
     throw invalid({
       message: 'the body is not valid JSON',
@@ -92,6 +94,12 @@ export const parseBody = (bytes: Uint8Array): unknown => {
       cause,
     })
   }
+  rejectExcess(findExcess(document, DEPTH_MAX))
+  return document
+}
+
+const rejectExcess = (message: string | null): void => {
+  if (message !== null) throw invalid({ message, try: 'tutti help limits' })
 }
 
 /** Fields that hold texts. Their numbers must keep their spelling: `1.10` is not 1.1, and long numbers would be rounded. */
@@ -132,30 +140,3 @@ const tooLarge = (): Failure =>
     why: `at most ${BODY_BYTES_MAX / 1024} KiB are taken`,
     facts: { bytesMax: BODY_BYTES_MAX },
   })
-
-const [BACKSLASH, QUOTE, OPEN_LIST, CLOSE_LIST, OPEN_MAP, CLOSE_MAP] = [0x5c, 0x22, 0x5b, 0x5d, 0x7b, 0x7d]
-
-const isTooDeep = (text: string): boolean => {
-  // Nearly every body has so few brackets that it cannot be too deep.
-  if (countOf('[', text) + countOf('{', text) <= DEPTH_MAX) return false
-  let depth = 0
-  let isInString = false
-  for (let i = 0; i < text.length; i++) {
-    const char = text.charCodeAt(i)
-    if (isInString) {
-      if (char === BACKSLASH) i++
-      else if (char === QUOTE) isInString = false
-    } else if (char === QUOTE) isInString = true
-    else if (char === OPEN_LIST || char === OPEN_MAP) {
-      if (++depth > DEPTH_MAX) return true
-    } else if (char === CLOSE_LIST || char === CLOSE_MAP) depth--
-  }
-  return false
-}
-
-/** Stops counting above DEPTH_MAX. */
-const countOf = (char: string, text: string): number => {
-  let count = 0
-  for (let at = text.indexOf(char); at >= 0 && count <= DEPTH_MAX; at = text.indexOf(char, at + 1)) count++
-  return count
-}

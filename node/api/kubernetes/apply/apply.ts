@@ -11,6 +11,7 @@ import {
   type Fields,
   fieldsIn,
   itemKey,
+  itemPart,
   pathText,
   SEPARATOR,
 } from './fields.ts'
@@ -40,15 +41,16 @@ const mergeApplied = (present: Json | undefined, applied: Json, schema: Schema |
 /** Items of others come first, and those that the client applies stand in its order. */
 const mergeItems = (present: readonly Json[], applied: readonly Json[], schema: Schema): readonly Json[] => {
   const keyOf = (item: Json): string => itemKey(item, schema)
-  const old = new Map(present.map(item => [keyOf(item), item]))
+  const keys = present.map(keyOf)
+  const old = new Map(present.map((item, at) => [keys[at]!, item]))
   const wanted = new Set(applied.map(keyOf))
   const merged = new Set<string>()
-  const rest = [...present]
+  let next = 0
   const result: Json[] = []
   const takeOthers = (): void => {
-    for (; rest.length > 0; rest.shift()) {
-      const key = keyOf(rest[0]!)
-      if (!wanted.has(key)) result.push(rest[0]!)
+    for (; next < present.length; next++) {
+      const key = keys[next]!
+      if (!wanted.has(key)) result.push(present[next]!)
       else if (!merged.has(key)) return
     }
   }
@@ -87,7 +89,8 @@ const withoutParts = (
   }
   if (!Array.isArray(value)) return value
   const items = (value as readonly Json[])
-    .map(item => withoutParts(item, gone, isMap(item) ? schema.items : null, below(itemKey(item, schema))))
+    .map(item => itemPart(item, schema))
+    .map(part => withoutParts(part.value, gone, part.schema, below(part.key)))
     .filter(item => item !== undefined)
   return items.length === 0 && value.length > 0 ? undefined : items
 }
@@ -155,8 +158,11 @@ const appliedPaths = (fields: Fields): ReadonlySet<FieldPath> =>
 const abandoned = (last: ReadonlySet<FieldPath>, owned: readonly FieldPath[]): ReadonlySet<FieldPath> => {
   const needed = new Set<FieldPath>()
   for (const path of owned)
-    for (let end = path.length; end > 0; end = path.lastIndexOf(SEPARATOR, end - 1))
-      needed.add(path.slice(0, end))
+    for (let end = path.length; end > 0; end = path.lastIndexOf(SEPARATOR, end - 1)) {
+      const above = path.slice(0, end)
+      if (needed.has(above)) break
+      needed.add(above)
+    }
   return last.difference(needed)
 }
 

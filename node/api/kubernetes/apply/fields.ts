@@ -75,12 +75,17 @@ const partsOf = (value: Json, schema: Schema): readonly Part[] | null => {
     })
   }
   if (!Array.isArray(value)) return null
-  return (value as readonly Json[]).map(item => ({
-    key: itemKey(item, schema),
-    value: item,
-    schema: isMap(item) ? schema.items : null,
-    isItem: true,
-  }))
+  return (value as readonly Json[]).map(item => itemPart(item, schema))
+}
+
+/** An item with a longer key is owned as a whole, because the path of every field below it would repeat the key. */
+const ITEM_KEY_LENGTH_MAX = 512
+
+/** `schema`: of the list. */
+export const itemPart = (item: Json, schema: Schema): Part => {
+  const key = itemKey(item, schema)
+  const hasParts = isMap(item) && key.length <= ITEM_KEY_LENGTH_MAX
+  return { key, value: item, schema: hasParts ? schema.items : null, isItem: true }
 }
 
 /** What makes an item of this list the same in another version of the list. `schema`: of the list. */

@@ -6,7 +6,7 @@ import { badRequest, tooLarge, unsupportedMediaType } from '../errors.ts'
 import { apiVersionOf, type KindNames } from '../kind.ts'
 import { memoized } from '../memoized.ts'
 import { schemaOf } from '../schema/schema.ts'
-import { parseJson } from './json.ts'
+import { assertWithinLimits, decodeJson, duplicatesIn, parseJson } from './json.ts'
 
 /** As the original server has it. */
 const BODY_BYTES_MAX = 3 * 1024 * 1024
@@ -28,6 +28,20 @@ export const bytesOf = memoized(async ({ headers, bytes }: ApiRequest): Promise<
 export const mediaTypeOf = ({ headers }: ApiRequest): string =>
   (headers['content-type'] ?? '').split(';', 1)[0]!.trim().toLowerCase()
 
+/** JSON is YAML, and kubectl sends it for server-side apply. Its own parser is a hundred times faster. Throws an Error. */
+export const parseYamlOrJson = async (bytes: Buffer): Promise<unknown> => {
+  let value: unknown
+  try {
+    value = decodeJson(bytes)
+  } catch {
+    return (await import('./yaml.ts')).parseYaml(bytes)
+  }
+  assertWithinLimits(value)
+  const [duplicate] = duplicatesIn(bytes.toString())
+  if (duplicate !== undefined) throw new Error(`yaml: Map keys must be unique: ${duplicate}`)
+  return value
+}
+
 const PARSE_ERROR = "couldn't get version/kind; json parse error"
 
 /** Nearly all clients send JSON. The others are loaded when one needs them. */
@@ -39,9 +53,9 @@ const PARSERS: Readonly<Record<string, (bytes: Buffer) => unknown>> = {
       throw new Error(`${PARSE_ERROR}: ${(thrown as Error).message}`, { cause: thrown })
     }
   },
-  'application/yaml': async bytes => (await import('./yaml.ts')).parseYaml(bytes),
+  'application/yaml': parseYamlOrJson,
   'application/vnd.kubernetes.protobuf': async bytes =>
-    (await import('./protobuf/protobuf.ts')).parseProtobuf(bytes),
+    assertWithinLimits(await (await import('./protobuf/protobuf.ts')).parseProtobuf(bytes)),
 }
 
 /** The object in a body. Its `apiVersion` and `kind` may be absent. Throws 400 and 415. */

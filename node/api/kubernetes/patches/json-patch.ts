@@ -1,6 +1,9 @@
 /** JSON patches: RFC 6902. The one home of rfc6902. Few clients send such patches, so it is loaded with the first one. */
 import { applyPatch, type Operation, Pointer } from 'rfc6902'
+import { isSame } from '../../../../scheduler/index.ts'
 import { isMap, type JsonMap } from '../../manifests/json.ts'
+import { BODY_VALUES_MAX, measureJson } from '../../requests/body-limits.ts'
+import { DEPTH_MAX } from '../bodies/json.ts'
 import { badRequest, StatusFailure } from '../errors.ts'
 
 /** As the original server has them. */
@@ -26,17 +29,27 @@ export const jsonPatchOf = (patch: unknown): readonly Operation[] => {
 
 /** Throws 422 when a step does not fit. */
 export const applyJsonPatch = (object: JsonMap, steps: readonly Operation[]): JsonMap => {
-  const sizeAt = (root: unknown, path: unknown): number =>
-    JSON.stringify(Pointer.fromJSON(String(path)).get(root))?.length ?? 0
-  const document = { root: structuredClone(object) as unknown }
-  let copied = 0
-  for (const step of structuredClone(steps)) {
-    if (step.op === 'copy') copied += sizeAt(document.root, step.from)
-    const [problem] =
-      copied > COPIED_CHARACTERS_MAX ? [new Error('too large')] : applyPatch(document.root, [step])
-    if (problem !== null) throw unfit()
+  const root: unknown = structuredClone(object)
+  const valueAt = (path: unknown): unknown => Pointer.fromJSON(String(path)).get(root)
+  const copied = { length: 0, values: 0 }
+  const isApplied = (step: Operation): boolean => {
+    // The library's test computes an edit distance, which is quadratic for lists.
+    if (step.op === 'test') return isSame(valueAt(step.path), step.value)
+    if (step.op === 'copy') {
+      const text = JSON.stringify(valueAt(step.from)) ?? ''
+      copied.length += text.length
+      copied.values += measureJson(text).values
+      if (copied.length > COPIED_CHARACTERS_MAX || copied.values > BODY_VALUES_MAX) return false
+    }
+    return applyPatch(root, [step])[0] === null
   }
-  if (isMap(document.root)) return document.root
+  try {
+    // Moves can nest values deeper than any body.
+    if (structuredClone(steps).every(isApplied) && measureJson(JSON.stringify(root)).depth <= DEPTH_MAX)
+      return root as JsonMap
+  } catch {
+    // A malformed pointer, or a value that is too deep to copy.
+  }
   throw unfit()
 }
 

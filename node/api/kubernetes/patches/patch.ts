@@ -1,11 +1,12 @@
 /** Patches in the forms that clients send. Each is applied to the object that clients read. */
 
 import { isMap, type Json, type JsonMap } from '../../manifests/json.ts'
+import { findExcess, measureJson } from '../../requests/body-limits.ts'
 import type { ApiRequest } from '../../requests/request.ts'
 import { applied } from '../apply/apply.ts'
 import { duplicateIn } from '../apply/fields.ts'
-import { bytesOf, mediaTypeOf } from '../bodies/body.ts'
-import { parseJson } from '../bodies/json.ts'
+import { bytesOf, mediaTypeOf, parseYamlOrJson } from '../bodies/body.ts'
+import { DEPTH_MAX, decodeJson, parseJson } from '../bodies/json.ts'
 import { TypeMismatch, typed } from '../checks/typed.ts'
 import { badRequest, StatusFailure, unsupportedMediaType } from '../errors.ts'
 import { apiVersionOf, type Kind } from '../kind.ts'
@@ -45,7 +46,7 @@ export const isApply = (request: ApiRequest): boolean => mediaTypeOf(request) ==
 const FORMS: Readonly<Record<string, Form>> = {
   'application/json-patch+json': async bytes => {
     const { applyJsonPatch, jsonPatchOf } = await import('./json-patch.ts')
-    const steps = jsonPatchOf(parsed(bytes))
+    const steps = jsonPatchOf(parsed(bytes, { parse: decodeJson }))
     return object => applyJsonPatch(object!, steps)
   },
   'application/merge-patch+json': bytes => {
@@ -53,7 +54,7 @@ const FORMS: Readonly<Record<string, Form>> = {
     return object => mergePatch(object!, map) as JsonMap
   },
   'application/strategic-merge-patch+json': (bytes, { schema }) => {
-    const map = mapOf(parsed(bytes, ''))
+    const map = mapOf(parsed(bytes, { prefix: '' }))
     return object => strategicMerge(object!, map, schema)
   },
   [APPLY]: async (bytes, { kind, schema, options: { manager, force }, time }) => {
@@ -71,13 +72,26 @@ export const patchOf = async (
 ): Promise<Patch> => {
   const form = FORMS[mediaTypeOf(request)]
   if (form === undefined) throw unsupportedMediaType(Object.keys(FORMS))
-  return form(await bytesOf(request), { ...context, kind, schema: await schemaOf(kind) })
+  const patch = await form(await bytesOf(request), { ...context, kind, schema: await schemaOf(kind) })
+  return object => checkGrowth(object, patch(object))
 }
 
+/** A series of patches must not build what one body may not hold. An object that is over a limit already may still shrink. Throws 400. */
+const checkGrowth = (before: KubernetesObject | null, after: JsonMap): JsonMap => {
+  const excess = findExcess(after, DEPTH_MAX)
+  if (excess === null) return after
+  const [old, patched] = [measure(before), measure(after)]
+  if (patched.values <= old.values && patched.depth <= old.depth && findExcess(before, DEPTH_MAX) !== null)
+    return after
+  throw badRequest(`the patched object is too large: ${excess}`)
+}
+
+const measure = (object: unknown): ReturnType<typeof measureJson> => measureJson(JSON.stringify(object))
+
 /** `prefix`: of the error, which the original server leaves out for a strategic merge. */
-const parsed = (bytes: Buffer, prefix = 'error decoding patch: '): unknown => {
+const parsed = (bytes: Buffer, { prefix = 'error decoding patch: ', parse = parseJson } = {}): unknown => {
   try {
-    return parseJson(bytes)
+    return parse(bytes)
   } catch (thrown) {
     throw badRequest(`${prefix}${(thrown as Error).message}`)
   }
@@ -91,11 +105,9 @@ const mapOf = (patch: unknown): JsonMap => {
   )
 }
 
-/** Loaded when a client first sends YAML. */
 const yamlIn = async (bytes: Buffer): Promise<JsonMap> => {
-  const { parseYaml } = await import('../bodies/yaml.ts')
   try {
-    const value = parseYaml(bytes)
+    const value = await parseYamlOrJson(bytes)
     if (isMap(value)) return value
   } catch (thrown) {
     throw badRequest(`error decoding YAML: ${(thrown as Error).message}`)

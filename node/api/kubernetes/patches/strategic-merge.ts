@@ -3,6 +3,7 @@
  * with `$` say more: what to remove, to keep, and in which order.
  */
 import { isMap, type Json, type JsonMap } from '../../manifests/json.ts'
+import { shown } from '../../manifests/quantities.ts'
 import { badRequest } from '../errors.ts'
 import type { Schema } from '../schema/schema.ts'
 
@@ -44,6 +45,9 @@ const inOrder = (
 /** Of several items with one key, the first counts. */
 const placesOf = (list: readonly Json[], keyOf: KeyOf): ReadonlyMap<Json, number> =>
   new Map(list.map((item, place) => [keyOf(item), place] as const).reverse())
+
+/** Each repeat merges the whole item again. Real lists have two, such as one port for TCP and UDP. */
+const KEY_REPEATS_MAX = 8
 
 const DIRECTIVE = '$patch'
 const RETAINED = '$retainKeys'
@@ -91,7 +95,7 @@ const mergeList = (
   schema: Schema | null,
 ): Json | undefined => {
   const order = listIn(patch, `${ORDER}${name}`, 'setElementOrder list')
-  const removed = listIn(patch, `${REMOVED}${name}`, 'primitive list') ?? []
+  const removed = new Set(listIn(patch, `${REMOVED}${name}`, 'primitive list'))
   const value = patch[name]
   const old = Array.isArray(before) ? (before as readonly Json[]) : undefined
   const items = Array.isArray(value) ? (value as readonly Json[]) : undefined
@@ -105,7 +109,7 @@ const mergeList = (
         : items
   if (merged === undefined) return before
   const ordered = order === undefined ? merged : inOrder(merged, order, old ?? [], keyOf)
-  return ordered.filter(item => !removed.includes(item))
+  return ordered.filter(item => !removed.has(item))
 }
 
 const listIn = (patch: JsonMap, name: string, what: string): readonly Json[] | undefined => {
@@ -131,8 +135,14 @@ const mergeItems = (
   if (directives.some(item => item[DIRECTIVE] === 'replace')) return changes
   const gone = new Set(directives.map(keyOf))
   const merged = new Map(old.filter(item => !gone.has(keyOf(item))).map(item => [keyOf(item), item]))
+  const repeats = new Map<Json, number>()
   for (const item of changes) {
     const key = keyOf(item)
+    repeats.set(key, (repeats.get(key) ?? 0) + 1)
+    if (repeats.get(key)! > KEY_REPEATS_MAX)
+      throw badRequest(
+        `a list of the patch has more than ${KEY_REPEATS_MAX} items with the merge key ${shown(key)}`,
+      )
     const present = merged.get(key)
     merged.set(
       key,
@@ -158,11 +168,11 @@ const keyBy =
 const retained = (object: JsonMap, patch: JsonMap): JsonMap => {
   const names = patch[RETAINED]
   if (names === undefined) return object
-  const isKnown = (name: string): boolean =>
-    (names as readonly Json[]).includes(name) || patch[name] === null || name.startsWith('$')
+  const kept = new Set<Json>(Array.isArray(names) ? names : [])
+  const isKnown = (name: string): boolean => kept.has(name) || patch[name] === null || name.startsWith('$')
   if (!Array.isArray(names) || !Object.keys(patch).every(isKnown))
     throw badRequest('invalid patch format of retainKeys')
-  return Object.fromEntries(Object.entries(object).filter(([name]) => names.includes(name)))
+  return Object.fromEntries(Object.entries(object).filter(([name]) => kept.has(name)))
 }
 
 /** What a patch adds: nulls and removals mean nothing there. Undefined: nothing is left. */

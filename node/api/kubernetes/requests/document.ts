@@ -3,48 +3,13 @@
 import type { JsonMap } from '../../manifests/json.ts'
 import type { ApiRequest } from '../../requests/request.ts'
 import { bytesOf, documentIn, mediaTypeOf } from '../bodies/body.ts'
-import { TypeMismatch, typed } from '../checks/typed.ts'
+import { duplicatesIn } from '../bodies/json.ts'
+import { FIELDS_NAMED_MAX, TypeMismatch, typed } from '../checks/typed.ts'
 import { badRequest, invalid } from '../errors.ts'
 import type { KindNames } from '../kind.ts'
 import type { KubernetesObject } from '../object.ts'
 import { schemaOf } from '../schema/schema.ts'
 import type { WriteOptions } from './options.ts'
-
-const TOKEN = /"(?:[^"\\]|\\.)*"|[{}[\],:]/g
-
-/** `spec.containers[0].image`. The text is valid JSON. */
-const duplicatesIn = (text: string): readonly string[] => {
-  const duplicates: string[] = []
-  /** The objects and lists around the present place. `names` null: a list. */
-  const around: { readonly names: Set<string> | null; readonly path: string; place: string | number }[] = []
-  const pathHere = (): string => {
-    const inner = around.at(-1)
-    if (inner === undefined) return ''
-    if (inner.names === null) return `${inner.path}[${inner.place}]`
-    return inner.path === '' ? String(inner.place) : `${inner.path}.${inner.place}`
-  }
-  let isName = false
-  for (const [token] of text.matchAll(TOKEN)) {
-    const inner = around.at(-1)
-    if (token === '{' || token === '[') {
-      isName = token === '{'
-      around.push({ names: isName ? new Set() : null, path: pathHere(), place: 0 })
-    } else if (token === '}' || token === ']') {
-      around.pop()
-      isName = false
-    } else if (token === ',') {
-      isName = inner!.names !== null
-      if (!isName) (inner!.place as number)++
-    } else if (token === ':') isName = false
-    else if (isName) {
-      const name = JSON.parse(token) as string
-      inner!.place = name
-      if (inner!.names!.has(name)) duplicates.push(pathHere())
-      inner!.names!.add(name)
-    }
-  }
-  return duplicates
-}
 
 export type ReadDocument = {
   readonly object: KubernetesObject
@@ -100,7 +65,7 @@ const checked = async (
     const problems = [
       ...duplicates.map(path => `duplicate field "${path}"`),
       ...unknown.map(path => `unknown field "${path}"`),
-    ]
+    ].slice(0, FIELDS_NAMED_MAX)
     if (validation === 'Strict' && problems.length > 0)
       throw refusal(`strict decoding error: ${problems.join(', ')}`)
     return { object: objectOf(fit), warnings: validation === 'Warn' ? problems : [] }

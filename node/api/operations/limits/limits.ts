@@ -4,18 +4,20 @@ import { hasCode } from '../../../errors.ts'
 import { withoutDigests } from '../images/digests.ts'
 import { checkQuotas } from './quotas.ts'
 import { withinRanges } from './ranges.ts'
+import { checkSpecSize } from './spec-size.ts'
 
 type Wanted = { readonly spec: WorkloadSpec; readonly stopped?: boolean }
 
 /**
  * The spec of a workload with the defaults of its namespace. A template that stays as it is gets none, because they would replace its pods.
- * `row`: the workload as it is; null: there is none. Throws E_FORBIDDEN.
+ * `row`: the workload as it is; null: there is none. Throws E_FORBIDDEN, and E_INVALID for a spec that is too large.
  */
 export const withinLimits = (
   state: State,
   row: Workload | null,
   { spec, stopped = false }: Wanted,
 ): WorkloadSpec => {
+  checkSpecSize(spec, row?.spec ?? null)
   const before = row && { ...row, spec: withoutDigests(row.spec) }
   const isSame = before !== null && sameTemplate(before.spec.pod, withoutDigests(spec).pod)
   const allowed = isSame ? spec : withinRanges(state, spec)

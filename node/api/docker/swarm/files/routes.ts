@@ -1,6 +1,7 @@
 /** `docker secret` and `docker config`. What a service uses is in `services/references.ts`. */
 import { type ConfigKind, type ConfigRow, usersOfConfig } from '../../../../../scheduler/index.ts'
 import { conflict, Failure, hasCode, insteadOf, invalid } from '../../../../errors.ts'
+import { parseBody } from '../../../http/body.ts'
 import { CONTENT_KEY } from '../../../manifests/docker-flags.ts'
 import { DocumentReader } from '../../../manifests/document-reader.ts'
 import type { Json } from '../../../manifests/json.ts'
@@ -17,7 +18,7 @@ import { fileId, fileOf, findFile } from './view.ts'
 
 /** Docker's own limit, and what fits into an entry of the log. The number itself is too much. */
 const BYTES_MAX = { secret: 512_000, config: 780_000 } as const
-const NAME = /^[a-zA-Z0-9]+(?:[a-zA-Z0-9-_.]*[a-zA-Z0-9])?$/
+const NAME = /^[a-zA-Z0-9](?:[a-zA-Z0-9-_.]*[a-zA-Z0-9])?$/
 const NAME_LENGTH_MAX = 64
 const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/
 
@@ -141,9 +142,7 @@ export const largeBody = async (request: Pick<ApiRequest, 'bytes'>): Promise<Jso
       throw new Failure('E_TOO_LARGE', `the body has more than ${BODY_BYTES_MAX} bytes`)
     parts.push(part)
   }
-  try {
-    return spell(JSON.parse(Buffer.concat(parts).toString())) as Json
-  } catch {
-    throw invalid('the body is not valid JSON')
-  }
+  const document = parseBody(Buffer.concat(parts))
+  if (document === undefined) throw invalid('the body is not valid JSON')
+  return spell(document) as Json
 }
