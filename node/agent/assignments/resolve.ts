@@ -221,8 +221,9 @@ const withVariables = (
     ? expandAll(spec.env, below)
     : new Map(Object.entries(spec.env).map(([name, value]) => [name, { value, isSecret: false }]))
   const all: Variables = new Map([...below, ...own])
+  const inserted = { length: 0 }
   const command = (words: readonly string[]): readonly string[] =>
-    spec.expandVariables ? words.map(word => expandWord(word, all, spec.name)) : words
+    spec.expandVariables ? words.map(word => expandWord(word, all, spec.name, inserted)) : words
   const secrets = [...new Map([...found, ...own])].filter(([, { isSecret }]) => isSecret)
   return {
     spec: {
@@ -254,8 +255,13 @@ const givenByRuntime = (run: ContainerRun): Record<string, string> => ({
   TUTTI_ADDRESS: run.address,
 })
 
-const expandWord = (word: string, variables: Variables, container: string): string => {
-  const { value, isSecret } = expand(word, name => variables.get(name) ?? null)
+const expandWord = (
+  word: string,
+  variables: Variables,
+  container: string,
+  inserted: { length: number },
+): string => {
+  const { value, isSecret } = expand(word, name => variables.get(name) ?? null, inserted)
   if (!isSecret) return value
   throw new Failure('E_COMMAND_INVALID', {
     message: `The command of ${container} has a secret in it.`,

@@ -94,7 +94,7 @@ const authorizationFor = async (
     username === undefined ? null : `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`
   if (!/^bearer /i.test(challenge)) return basic
   const parameters = Object.fromEntries(
-    [...challenge.matchAll(/(\w+)="([^"]*)"/g)].map(([, key, value]) => [key, value]),
+    [...challenge.matchAll(/\b(\w+)="([^"]*)"/g)].map(([, key, value]) => [key, value]),
   ) as Readonly<Record<string, string>>
   const { realm = '', service = '', scope = '' } = parameters
   const url = new URL(realm)
