@@ -6,7 +6,8 @@ import { labelsText } from '../columns.ts'
 import { kindNames } from '../kind.ts'
 import type { KubernetesObject } from '../object.ts'
 import { balancerOf, classOf, sitesOfIngress, warningsOfIngress } from './ingress.ts'
-import { policyOfDocument } from './network-policy.ts'
+import { policyOfDocument, statusOfPolicy } from './network-policy.ts'
+import { policyProblems } from './network-policy-problems.ts'
 import type { StoredKind } from './stored-kind.ts'
 
 const API = 'networking.k8s.io/v1'
@@ -62,6 +63,8 @@ export const NETWORKING_KINDS: readonly StoredKind[] = [
   {
     ...kindNames(API, 'NetworkPolicy', { plural: 'networkpolicies', shortNames: ['netpol'] }),
     meaningOf: policyOfDocument,
+    problemsOf: policyProblems,
+    statusOf: statusOfPolicy,
     warningsOf: (_, state) => unguardedNote(state),
     columns: [
       {

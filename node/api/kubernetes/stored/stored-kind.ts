@@ -102,10 +102,11 @@ export type StoredKind = KindNames & {
   readonly warning?: string
   /** Absent: nothing beyond the schema. */
   readonly withDefaults?: NonNullable<Kind['withDefaults']>
+  readonly problemsOf?: NonNullable<Kind['problemsOf']>
   /** Clients write its status by itself. */
   readonly hasStatus?: true
   /** Until a client has written one. Absent: none. */
-  statusOf?(object: KubernetesObject, state: State): KubernetesObject['status']
+  statusOf?(object: KubernetesObject, state: State): KubernetesObject['status'] | undefined
   /** What the document means for the cluster. Absent: nothing. */
   meaningOf?(document: JsonMap): Meaning
   /** For the client that writes one. Absent: nothing. */
