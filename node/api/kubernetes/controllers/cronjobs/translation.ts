@@ -7,22 +7,18 @@ import { JOB_FIELDS, readJob, writeJob } from '../jobs/translation.ts'
 import { below } from '../metadata-fields.ts'
 import { controllerTranslation } from '../translation.ts'
 import { NEVER, readTime } from './cron-text.ts'
+import { formatInterval } from './interval-text.ts'
 
 const KEPT = { successfulJobsHistoryLimit: 3, failedJobsHistoryLimit: 1 } as const
 const OVERLAPS = { Allow: 'allow', Forbid: 'skip', Replace: 'replace' } as const
 /** It names no time, so a workload that runs after others, or only when a client asks, has it here. */
 const NO_TIME = '0 0 31 2 *'
 
-const INTERVAL = /^PT(?:(\d+)H)?(?:(\d+)M)?(?:(\d+)S)?$/
-
 const textOf = (schedule: Schedule | undefined): string => {
   if (schedule === undefined) return NO_TIME
   if ('cron' in schedule) return schedule.cron
-  if (!('interval' in schedule)) return NO_TIME
-  const [isPlain, hours, minutes, seconds] = INTERVAL.exec(schedule.interval) ?? []
-  if (!isPlain) return NO_TIME
-  const part = (value: string | undefined, unit: string): string => (value === undefined ? '' : value + unit)
-  return `@every ${part(hours, 'h')}${part(minutes, 'm')}${part(seconds, 's')}`
+  if (!('interval' in schedule) || schedule.interval === NEVER) return NO_TIME
+  return formatInterval(schedule.interval, schedule.timeZone) ?? NO_TIME
 }
 
 /** `current`: what Kubernetes has no word for stays, while the text is the same. */
@@ -33,6 +29,7 @@ const readSchedule = (spec: DocumentReader, current: WorkloadSpec | null): Pick<
     textOf(present) === NO_TIME && !(present && 'interval' in present && present.interval === NEVER)
   if (text === NO_TIME && current !== null && isKept)
     return present === undefined ? {} : { schedule: present }
+  const isSameInterval = present !== undefined && 'interval' in present && text === textOf(present)
   const overlap = OVERLAPS[spec.text('concurrencyPolicy', 'Allow') as keyof typeof OVERLAPS] ?? 'allow'
   const succeeded = spec.number('successfulJobsHistoryLimit', KEPT.successfulJobsHistoryLimit)
   const failed = spec.number('failedJobsHistoryLimit', KEPT.failedJobsHistoryLimit)
@@ -40,7 +37,7 @@ const readSchedule = (spec: DocumentReader, current: WorkloadSpec | null): Pick<
   return {
     schedule: {
       // The rules of the kind refuse a text that is no schedule.
-      ...(readTime(text) ?? { cron: text }),
+      ...(isSameInterval ? { interval: present.interval } : (readTime(text) ?? { cron: text })),
       ...omitUndefined({ startWithinMs: spec.ms('startingDeadlineSeconds') }),
       ...omitUnset({
         timeZone: spec.text('timeZone', ''),
