@@ -9,6 +9,7 @@ import { ownName } from '../../requests/access.ts'
 import type { ApiRequest } from '../../requests/request.ts'
 import type { Change } from '../deployments/change.ts'
 import type { SavedDocument } from '../deployments/view.ts'
+import { assertDocumentSize } from '../limits.ts'
 import { PODS } from '../pods/translation.ts'
 import { servicePortsOf, withDefaults } from './defaults.ts'
 import { receivedApp } from './received.ts'
@@ -93,30 +94,42 @@ export const changesOf = (deps: DialectDeps, request: ApiRequest) => {
     })
   }
 
-  const complete = (app: JsonMap, row: Workload | undefined): JsonMap => {
-    const before = row === undefined ? null : (shownDocument(APPS, row) as JsonMap)
-    const used = new Set(
+  /** By service port, the workload that has it. Includes the apps that this request has planned so far. */
+  let portOwners: Map<number, string> | undefined
+  const listPortOwners = (): Map<number, string> =>
+    new Map(
       [...gateway.state().workloads.values()]
-        .filter(each => each !== row && each.manifests?.[APPS.name] !== undefined)
-        .flatMap(each => servicePortsOf(shownDocument(APPS, each) as JsonMap)),
+        .filter(each => each.manifests?.[APPS.name] !== undefined)
+        .flatMap(each =>
+          servicePortsOf(shownDocument(APPS, each) as JsonMap).map(port => [port, each.spec.name] as const),
+        ),
     )
+
+  const complete = (app: JsonMap, name: string, before: JsonMap | null): JsonMap => {
+    portOwners ??= listPortOwners()
+    const owners = portOwners
+    const used = { has: (port: number) => (owners.get(port) ?? name) !== name }
     const id = pathOf(String(app.id))
     const dependencies = Array.isArray(app.dependencies)
       ? app.dependencies.map(each => dependencyPath(String(each), id))
       : []
-    return withDefaults(
+    const completed = withDefaults(
       { ...receivedApp(app), id, ...(dependencies.length === 0 ? {} : { dependencies }) },
       { used, before },
     )
+    for (const port of servicePortsOf(completed)) owners.set(port, name)
+    return completed
   }
 
   /** `document`: without the defaults. */
   const put = (document: JsonMap, { lock }: { readonly lock: number | null }): Change => {
     const name = whole(String(document.id ?? ''))
     const row = appAt(String(document.id ?? ''))
+    const before = row === undefined ? null : (shownDocument(APPS, row) as JsonMap)
+    assertDocumentSize(document, before)
     const input = {
       name,
-      document: complete(document, row),
+      document: complete(document, name, before),
       translation: APPS,
       lock,
       hasCommands: true,
@@ -130,6 +143,7 @@ export const changesOf = (deps: DialectDeps, request: ApiRequest) => {
     const id = pathOf(String(document.id ?? ''))
     const name = whole(id)
     const row = gateway.state().workloads.get(name)
+    assertDocumentSize(document, row === undefined ? null : (shownDocument(PODS, row) as JsonMap))
     const input = {
       name,
       document: { ...document, id },

@@ -28,19 +28,20 @@ const SERVICE_PORTS = { first: 10_000, last: 20_000 } as const
 /** `used`: service ports of other apps. `before`: the document of the same app. */
 export const withDefaults = (
   app: JsonMap,
-  { used, before }: { readonly used: ReadonlySet<number>; readonly before: JsonMap | null },
+  { used, before }: { readonly used: Pick<ReadonlySet<number>, 'has'>; readonly before: JsonMap | null },
 ): JsonMap => {
   const known = before === null ? [] : servicePortsOf(before)
-  const taken = new Set([...used, ...servicePortsOf(app)])
+  const taken = new Set(servicePortsOf(app))
+  const isTaken = (port: number): boolean => taken.has(port) || used.has(port)
   let next: number = SERVICE_PORTS.first
   const assign = (number: Json | undefined, at: number): number => {
     if (typeof number === 'number' && number !== 0) return number
     const former = known[at]
-    if (former !== undefined && !taken.has(former)) {
+    if (former !== undefined && !isTaken(former)) {
       taken.add(former)
       return former
     }
-    while (taken.has(next) && next < SERVICE_PORTS.last) next++
+    while (isTaken(next) && next < SERVICE_PORTS.last) next++
     taken.add(next)
     return next
   }

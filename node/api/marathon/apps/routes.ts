@@ -11,6 +11,7 @@ import { type Route, route } from '../../requests/route.ts'
 import { warningHeader } from '../../requests/warnings.ts'
 import type { Change } from '../deployments/change.ts'
 import { type Deployed, deploy, deployedReply } from '../deployments/deploy.ts'
+import { assertRequestSize } from '../limits.ts'
 import { killTasks, tasksReply } from '../tasks/routes.ts'
 import { appBody, changesOf, findApp, isApp } from './changes.ts'
 import { selectorOf } from './selector.ts'
@@ -89,6 +90,7 @@ export const appRoutes = (deps: DialectDeps): readonly Route[] => {
   const changeAll = async (request: ApiRequest) => {
     const body = await request.body()
     if (!Array.isArray(body) || !body.every(isMap)) throw invalid('the body must be a list of apps')
+    assertRequestSize(body)
     const isPartial = request.method === 'PATCH' || !/^false$/i.test(request.query.partialUpdate ?? '')
     const deployed = await deploy(deps, request, () => {
       const changes = changesOf(deps, request)

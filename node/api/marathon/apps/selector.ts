@@ -1,8 +1,12 @@
 /** Label selectors: `tier`, `tier==web`, `tier!=web`, `tier in (web, api)`, `tier notin (web)`, joined by commas. Pure. */
 import type { Labels } from '../../../../scheduler/index.ts'
 import { invalid } from '../../../errors.ts'
+import { assertAtMost } from '../limits.ts'
 
 type Matches = (labels: Labels) => boolean
+
+/** PART takes quadratic time on white space. */
+const SELECTOR_LENGTH_MAX = 1_024
 
 /** Labels and values may have any sign behind a backslash. */
 const WORD = String.raw`(?:\\.|[-A-Za-z0-9_.])+`
@@ -13,6 +17,7 @@ const plain = (word: string): string => word.replace(/\\(.)/g, '$1')
 
 /** Throws E_INVALID. */
 export const selectorOf = (text: string): Matches => {
+  assertAtMost('the label selector', text.length, 'characters', SELECTOR_LENGTH_MAX)
   const parts: Matches[] = []
   for (let rest = text; rest.trim() !== ''; ) {
     const found = PART.exec(rest)

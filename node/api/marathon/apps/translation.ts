@@ -8,6 +8,7 @@ import { type Json, type JsonMap, omitDefault, omitEmpty, omitUnset } from '../.
 import { byFields, byValue, mergeRules } from '../../manifests/merge.ts'
 import { isLine, readParameters, writeParameters } from '../../manifests/parameters.ts'
 import type { Translation } from '../../manifests/rule.ts'
+import { assertAtMost, ID_LENGTH_MAX } from '../limits.ts'
 import { readHealth, readReadiness, writeHealth, writeReadiness } from './checks.ts'
 import { readConstraints, writeConstraints } from './constraints.ts'
 import { readDownloads, writeDownloads } from './downloads.ts'
@@ -121,6 +122,7 @@ const isPart = (part: string): boolean =>
 
 /** With its slash. Throws E_INVALID. */
 export const pathOf = (id: string): string => {
+  assertAtMost('id', id.length, 'characters', ID_LENGTH_MAX)
   const parts = id.split('/').filter(Boolean)
   if (parts.length > 0 && parts.every(isPart)) return `/${parts.join('/')}`
   throw invalid(
@@ -146,6 +148,7 @@ const readCommand = (
 /** `/prod/db`, or `db` and `../db` as seen from the group. */
 export const dependencyPath = (text: string, id: string): string => {
   if (text.startsWith('/')) return pathOf(text)
+  assertAtMost('a dependency', text.length, 'characters', ID_LENGTH_MAX)
   const parts = id.split('/').slice(0, -1)
   for (const part of text.split('/')) {
     if (part === '..') parts.pop()

@@ -76,7 +76,7 @@ export const readVolumes = (app: DocumentReader, hasImage: boolean): readonly Mo
 
 /** Of the app's own volume, which has the name of its pod, too. */
 const nameOf = (path: string): string =>
-  path.replace(/^\/+|\/+$/g, '').replace(/[^A-Za-z0-9_.-]+/g, '-') || 'data'
+  path.replace(/^\/+|(?<!\/)\/+$/g, '').replace(/[^A-Za-z0-9_.-]+/g, '-') || 'data'
 
 const shortPath = (path: string): string =>
   path.startsWith(`${DOWNLOADS_FOLDER}/`) ? path.slice(DOWNLOADS_FOLDER.length + 1) : path

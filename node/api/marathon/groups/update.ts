@@ -3,6 +3,14 @@ import { invalid } from '../../../errors.ts'
 import { checkFields, fieldTable } from '../../manifests/fields.ts'
 import { isMap, type Json, type JsonMap } from '../../manifests/json.ts'
 import { dependencyPath, pathOf } from '../apps/translation.ts'
+import {
+  APPS_MAX,
+  assertAtMost,
+  assertDocumentSize,
+  assertRequestSize,
+  DEPENDENCIES_MAX,
+  GROUP_DEPTH_MAX,
+} from '../limits.ts'
 
 /** Apps and subgroups are checked one by one. */
 const GROUP_FIELDS = fieldTable({
@@ -21,6 +29,7 @@ export const isIn = (id: string, group: string): boolean => group === '/' || id.
 const childPath = (parent: string, id: Json | undefined): string => {
   const text = String(id ?? '')
   const path = groupPath(text.startsWith('/') ? text : `${parent}/${text}`)
+  assertAtMost(path, path.split('/').length - 1, 'levels', GROUP_DEPTH_MAX)
   if (path === parent || isIn(path, parent)) return path
   throw invalid(`${path} is not in its group ${parent}`)
 }
@@ -51,6 +60,7 @@ const listIn = (group: JsonMap, name: string, id: string): readonly JsonMap[] =>
 const dependenciesIn = ({ dependencies }: JsonMap, id: string): readonly string[] => {
   if (dependencies == null) return []
   if (!Array.isArray(dependencies)) throw invalid(`dependencies of ${id} must be a list of ids`)
+  assertAtMost(id, dependencies.length, 'dependencies', DEPENDENCIES_MAX)
   return dependencies.map(each => dependencyPath(String(each), id === '/' ? '' : id))
 }
 
@@ -61,10 +71,15 @@ export const parseGroupUpdate = (document: JsonMap, rootId: string): GroupUpdate
   const warnings: string[] = []
   const visit = (group: JsonMap, id: string, inherited: readonly string[]): void => {
     const { apps: ownApps, groups: ownGroups, ...fields } = group
+    assertAtMost('the request', groups.size + 1, 'or more groups', APPS_MAX)
+    assertDocumentSize(fields, null)
     warnings.push(...checkFields(GROUP_FIELDS, fields).warnings)
     groups.set(id, { hasApps: ownApps != null, hasGroups: ownGroups != null })
     const dependencies = [...inherited, ...dependenciesIn(group, id)]
-    for (const app of listIn(group, 'apps', id)) {
+    assertAtMost(id, dependencies.length, 'dependencies', DEPENDENCIES_MAX)
+    const listed = listIn(group, 'apps', id)
+    assertAtMost('the request', apps.length + listed.length, 'or more apps', APPS_MAX)
+    for (const app of listed) {
       const path = childPath(id, app.id)
       if (path === id) throw invalid(`an app of the group ${id} has no id of its own`)
       apps.push({ ...app, id: path, dependencies: [...dependenciesIn(app, path), ...dependencies] })
@@ -76,6 +91,7 @@ export const parseGroupUpdate = (document: JsonMap, rootId: string): GroupUpdate
     }
   }
   visit(document, rootId, [])
+  assertRequestSize(apps)
   return { apps, groups, warnings }
 }
 
@@ -117,6 +133,7 @@ export const resolveDependencies = (
     for (const path of new Set(dependencies as readonly string[]))
       for (const { id } of known.has(path) ? [{ id: path }] : (members.get(path) ?? []))
         if (id !== app.id) others.add(id)
+    assertAtMost(String(app.id), others.size, 'dependencies', DEPENDENCIES_MAX)
     return others.size === 0 ? app : { ...app, dependencies: [...others] }
   })
 }

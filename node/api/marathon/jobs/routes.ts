@@ -3,12 +3,16 @@ import { inNamespace, namespaceOf, type Workload } from '../../../../scheduler/i
 import { conflict, Failure, invalid, notFound } from '../../../errors.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import { isMap, type JsonMap } from '../../manifests/json.ts'
+import { shownDocument } from '../../manifests/rule.ts'
+import { together } from '../../operations/operation.ts'
 import { ownName } from '../../requests/access.ts'
 import { empty, json, type Reply } from '../../requests/reply.ts'
 import type { ApiRequest } from '../../requests/request.ts'
 import { fieldsOf } from '../../requests/request.ts'
 import { type Route, route } from '../../requests/route.ts'
 import { warningHeader } from '../../requests/warnings.ts'
+import { assertDocumentSize } from '../limits.ts'
+import { isFirstRunDue, withStart } from './first-run.ts'
 import { jobName } from './times.ts'
 import { JOBS } from './translation.ts'
 import {
@@ -49,19 +53,14 @@ export const jobRoutes = (deps: DialectDeps): readonly Route[] => {
     if (!isMap(body)) throw invalid('the body must be a job, as a JSON object')
     if (!body.schedule && !(Array.isArray(body.parents) && body.parents.length > 0))
       throw invalid('a job needs a schedule, such as R/2026-12-24T18:00:00Z/P1D, or parents')
-    // An empty start means now.
-    const schedule =
-      typeof body.schedule === 'string'
-        ? { schedule: body.schedule.replace('//', `/${new Date(clock.wallMs()).toISOString()}/`) }
-        : {}
+    const name = jobName(String(body.name ?? ''))
+    const row = rowAt(request, name)
+    assertDocumentSize(body, row === undefined ? null : (shownDocument(JOBS, row) as JsonMap))
     for (const parent of Array.isArray(body.parents) ? body.parents : []) {
       // A job may show its parents by their workload names.
       const row = rowAt(request, String(parent))
       if (row === undefined || !isJob(row)) throw notFound(`Job '${parent}' not found`)
     }
-    const document = { ...body, ...schedule }
-    const name = jobName(String(body.name ?? ''))
-    const row = rowAt(request, name)
     if (row !== undefined && row.spec.kind !== 'batch')
       throw conflict({
         message: `the workload ${row.spec.name} exists and is no job`,
@@ -69,12 +68,22 @@ export const jobRoutes = (deps: DialectDeps): readonly Route[] => {
       })
     if (row?.manifests?.[JOBS.name] !== undefined && !hasJobName(row, String(body.name)))
       throw invalid(`the job ${nameOfJob(row)} has nearly the same name, which is ${name} for other clients`)
-    const { warnings } = await workloads.applyDocument.run(request, {
-      name,
-      document,
-      translation: JOBS,
-      lock: null,
-      hasCommands: true,
+    const { result: warnings } = await together(deps, request, async () => {
+      const nowMs = clock.wallMs()
+      const input = {
+        name,
+        document: withStart(body, nowMs),
+        translation: JOBS,
+        lock: null,
+        hasCommands: true,
+      } as const
+      const applied = await workloads.applyDocument.run(request, input)
+      if (isFirstRunDue(applied.before?.spec.schedule, applied.spec.schedule, nowMs))
+        await schedules.run.run(
+          { ...request, requestId: `${request.requestId}.run` },
+          { name, parameters: {} },
+        )
+      return applied.warnings
     })
     return { ...empty(204), headers: warningHeader(warnings) }
   }

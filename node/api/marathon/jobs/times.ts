@@ -3,10 +3,15 @@ import type { Schedule } from '../../../../scheduler/index.ts'
 import { invalid } from '../../../errors.ts'
 import type { DocumentReader } from '../../manifests/document-reader.ts'
 import { type Json, type JsonMap, omitEmpty } from '../../manifests/json.ts'
+import { assertAtMost, DURATION_LENGTH_MAX, SCHEDULE_LENGTH_MAX } from '../limits.ts'
 
 const SHAPE = /^(R\d*)\/([^/]*)\/(P.+)$/
 const OFFSET = /(?:Z|(?<=T.*)[+-]\d\d:?\d\d)$/i
-const UNITS = { W: 604_800, D: 86_400, H: 3_600, M: 60, S: 1 } as const
+const DURATION = /^P(?!$)(?:(\d+)W)?(?:(\d+)D)?(?:T(?!$)(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/
+/** In the order of the groups of DURATION. */
+const UNIT_SECONDS = [604_800, 86_400, 3_600, 60, 1] as const
+/** As the scheduler allows: 31 years. */
+const DURATION_MS_MAX = 1e12
 
 /** A job's name as that of a workload: it may have spaces and number signs, and a namespace before it. */
 export const jobName = (name: string): string => {
@@ -20,20 +25,20 @@ export const jobName = (name: string): string => {
 }
 
 /** `PT15M`. Months and years have no length of their own. */
-const msOf = (duration: string, field: string): number => {
-  const [, date = '', time = ''] = /^P([^T]*)(?:T(.+))?$/.exec(duration) ?? []
-  const parts = [...date.matchAll(/(\d+)([WD])/g), ...time.matchAll(/(\d+)([HMS])/g)]
-  const whole = `P${date}${time === '' ? '' : `T${time}`}`
-  const isWhole = parts.length > 0 && parts.map(([text]) => text).join('') === date + time
-  if (!isWhole || whole !== duration)
+const parseDurationMs = (duration: string, field: string): number => {
+  assertAtMost(field, duration.length, 'characters', DURATION_LENGTH_MAX)
+  const found = DURATION.exec(duration)
+  const seconds = UNIT_SECONDS.reduce((sum, unit, at) => sum + Number(found?.[at + 1] ?? 0) * unit, 0)
+  const ms = Math.round(seconds * 1_000)
+  if (found === null || ms > DURATION_MS_MAX)
     throw invalid(`${field} must be a duration such as PT15M or P1D, got "${duration}"`)
-  return parts.reduce((sum, [, count, unit]) => sum + Number(count) * UNITS[unit as 'W'] * 1_000, 0)
+  return ms
 }
 
 const durationOf = (ms: number): string => `PT${ms / 1_000}S`
 
 /** `PST` and the like are names of Java, too. */
-const zoneOf = (name: string): string => {
+export const parseTimeZone = (name: string): string => {
   try {
     return new Intl.DateTimeFormat('en', { timeZone: name }).resolvedOptions().timeZone
   } catch {
@@ -47,12 +52,13 @@ export const readSchedule = (job: DocumentReader): Schedule | null => {
   const text = job.text('schedule', '')
   if (parents.length > 0 && text !== '') throw invalid('a job has either a schedule or parents, not both')
   const common = {
-    ...(job.has('epsilon') ? { startWithinMs: msOf(job.text('epsilon'), 'epsilon') } : {}),
+    ...(job.has('epsilon') ? { startWithinMs: parseDurationMs(job.text('epsilon'), 'epsilon') } : {}),
     ...(job.flag('concurrent') ? { overlap: 'allow' as const } : {}),
     ...(job.flag('disabled') ? { suspended: true as const } : {}),
   }
   if (parents.length > 0) return { after: parents.map(jobName), ...common }
   if (text === '') return null
+  assertAtMost('schedule', text.length, 'characters', SCHEDULE_LENGTH_MAX)
   const [, count, start = '', duration] = SHAPE.exec(text) ?? []
   if (count === undefined)
     throw invalid(
@@ -64,7 +70,7 @@ export const readSchedule = (job: DocumentReader): Schedule | null => {
   // Chronos counts down, so this job has had its last run. Clients can still start it.
   const isOver = count === 'R0'
   const interval = [isOver ? 'R1' : count, ...(local === '' ? [] : [local]), duration].join('/')
-  const timeZone = zone === '' ? {} : { timeZone: zoneOf(zone) }
+  const timeZone = zone === '' ? {} : { timeZone: parseTimeZone(zone) }
   return { interval, ...timeZone, ...common, ...(isOver ? { suspended: true as const } : {}) }
 }
 
