@@ -51,6 +51,7 @@ import { createPeerApi } from './peers/peer-api.ts'
 import { roomAt, watchDisks } from './presence/disk-watch.ts'
 import { factsOf, hostOf, peerAddressesOf } from './presence/facts.ts'
 import { createPressureCheck } from './presence/machine-pressure.ts'
+import { reportFailures } from './presence/report-failures.ts'
 import { podsEndWithNode } from './presence/service-unit.ts'
 import { guardProcess } from './process-guard.ts'
 import { backUpLogIn } from './recovery/keep-copy.ts'
@@ -377,6 +378,8 @@ const run = async (wiring: Wiring): Promise<RunningNode> => {
   wiring.network.serveApi(api.listenForPods)
   // Comes before the API stops, which may take seconds. If all nodes stop, this write still needs a majority.
   opened.push(() => hasFailed || node.announceStop())
+  // Stops before that announcement, which a later registration would revoke.
+  opened.push(reportFailures({ facts, network: wiring.network, consensus: node.consensus, clock, log }))
   if (entry.how !== 'resumed') await Promise.race([node.ready, pause(READY_WITHIN_MS)])
   return {
     id: facts.id,

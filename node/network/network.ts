@@ -50,6 +50,10 @@ export type Network = {
   serveApi(listen: ListenForPods): void
   /** What does not work, as sentences for `tutti doctor`. */
   problems(): readonly string[]
+  /** For the node's row: configuration that is not in effect now. */
+  failures(): NonNullable<NodeNetwork['failures']>
+  /** `listener` is called when `failures` may have another answer. Called once. */
+  watchFailures(listener: () => void): void
   /** Throws E_CONFLICT when this machine uses addresses of these ranges. `isFounder`: it may choose others. */
   check(ranges: ClusterNetwork, options: { readonly isFounder: boolean }): Promise<void>
   /** The node is no member any longer: `stop` then removes what it has made in the machine's network. */
@@ -65,12 +69,15 @@ const UPDATE_DELAY_MS = 10
 export const openNetwork = async ({ config, detected, clock, log }: NetworkParts): Promise<Network> => {
   let submitUse = (_workload: string): void => undefined
   let updateSoon = (): void => undefined
+  let updateNow = (): void => undefined
+  let onFailures = (): void => undefined
   let certificates = NO_CERTIFICATES
   const proxy = createProxy({
     clock,
     log,
     use: workload => submitUse(workload),
     onPorts: () => updateSoon(),
+    onSiteServer: () => onFailures(),
     sites: {
       ports: config.sitePorts,
       isBusy: config.siteProxy === 'haproxy',
@@ -89,6 +96,7 @@ export const openNetwork = async ({ config, detected, clock, log }: NetworkParts
     ports: proxy,
     clock,
     log,
+    onFailure: () => onFailures(),
   })
   const dns = createDns({
     clock,
@@ -109,7 +117,18 @@ export const openNetwork = async ({ config, detected, clock, log }: NetworkParts
 
   return {
     abilities: kernel.abilities,
-    pods: kernel.pods,
+    pods: {
+      ...kernel.pods,
+      // The agent has seen the pod in the state. The kernel must know the pod's policy before the pod gets a network.
+      open(...asked) {
+        updateNow()
+        return kernel.pods.open(...asked)
+      },
+      attach(...asked) {
+        updateNow()
+        return kernel.pods.attach(...asked)
+      },
+    },
     follow(self, consensus) {
       followed = consensus
       const send = (command: Parameters<Consensus['submit']>[0]): void =>
@@ -134,6 +153,7 @@ export const openNetwork = async ({ config, detected, clock, log }: NetworkParts
           proxy.update({ ...view, self: { ...view.self, network: kernel.current() } })
           kernel.update(forRules(view, dns.ports()))
           if (kernel.abilities.pods === 'addresses') dns.update(view)
+          onFailures()
           return
         }
         if (state.cluster !== null && !state.cluster.network) kernel.update(null)
@@ -149,6 +169,9 @@ export const openNetwork = async ({ config, detected, clock, log }: NetworkParts
         if (isUpdateDue) return
         isUpdateDue = true
         clock.after(UPDATE_DELAY_MS, update)
+      }
+      updateNow = () => {
+        if (isUpdateDue) update()
       }
       updateSoon = () => {
         toldOfPods = null
@@ -169,6 +192,20 @@ export const openNetwork = async ({ config, detected, clock, log }: NetworkParts
       await kernel.settled()
     },
     problems: () => [...kernel.problems(), ...dns.problems(), ...podApi.problems(), ...proxy.problems()],
+    failures() {
+      const overLimit = [...new Set(former?.policies.flatMap(policy => policy.overLimit ?? []))]
+      const [nftables, haproxy] = [kernel.failure(), proxy.haproxyFailure()]
+      return {
+        ...(nftables === null ? {} : { nftables }),
+        ...(haproxy === null ? {} : { haproxy }),
+        ...(overLimit.length === 0
+          ? {}
+          : { policies: `over the limits of a namespace, so they allow nothing: ${overLimit.join(', ')}` }),
+      }
+    },
+    watchFailures(listener) {
+      onFailures = listener
+    },
     serveApi: podApi.serve,
     check: kernel.check,
     leave() {
@@ -176,6 +213,7 @@ export const openNetwork = async ({ config, detected, clock, log }: NetworkParts
     },
     async stop() {
       unsubscribe()
+      updateNow = () => undefined
       podApi.stop()
       if (former !== null && !hasLeft) {
         // Pods ask other nodes until the program is back.

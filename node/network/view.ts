@@ -46,7 +46,7 @@ export type NetworkView = {
   readonly others: readonly NetworkNode[]
   readonly services: readonly ServiceView[]
   readonly sites: readonly SiteView[]
-  /** Of its pods with an address of their own. */
+  /** For the pods of this node that a policy selects. */
   readonly policies: readonly PodPolicy[]
   /** Those with an address of their own. */
   readonly pods: readonly NamedPod[]
@@ -62,17 +62,27 @@ export type HostPort = {
   readonly pod: NonNullable<Endpoint['own']>
 }
 
-type Seen = { readonly id: NodeId; readonly nodesVersion: number; readonly view: NetworkView }
+type Seen = {
+  readonly id: NodeId
+  readonly nodesVersion: number
+  readonly stored: ClusterNetwork
+  readonly view: NetworkView
+}
 
 const seenIn = new WeakMap<State, Seen>()
 
 /** Null: the cluster has no ranges yet, or this node no number. The same object as before when nothing has changed in it. */
 export const networkView = (state: State, id: NodeId): NetworkView | null => {
-  const { id: cluster, network: ranges } = state.cluster ?? {}
-  if (cluster === undefined || ranges === undefined) return null
+  const { id: cluster, network: stored } = state.cluster ?? {}
+  if (cluster === undefined || stored === undefined) return null
   const seen = seenIn.get(state)
   const nodesVersion = versionOfRows(state.nodes)
-  const former = seen?.id === id && seen.view.ranges === ranges ? seen.view : null
+  const former = seen?.id === id && seen.stored === stored ? seen.view : null
+  const ranges = former?.ranges ?? {
+    ...stored,
+    pods: trimRange(stored.pods),
+    services: trimRange(stored.services),
+  }
   const nodes = former !== null && seen?.nodesVersion === nodesVersion ? former : nodesFor(ranges, state, id)
   if (nodes === null) return null
   const own = podsOfNode(state, id)
@@ -91,9 +101,12 @@ export const networkView = (state: State, id: NodeId): NetworkView | null => {
     ),
   }
   const view = former !== null && isSameView(former, now) ? former : now
-  seenIn.set(state, { id, nodesVersion, view })
+  seenIn.set(state, { id, nodesVersion, stored, view })
   return view
 }
+
+/** The log validates a range up to a second slash. Any text after that slash must not reach nftables or `ip`. */
+const trimRange = (range: string): string => range.split('/', 2).join('/')
 
 const isSameView = (before: NetworkView, now: NetworkView): boolean =>
   before.services === now.services &&

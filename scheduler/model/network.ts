@@ -20,4 +20,16 @@ export type NodeNetwork = {
   readonly reason?: string
   /** Of WireGuard, in base64. Absent: its kernel has none. */
   readonly encryptionKey?: string
+  /** The node registers again whenever these change. Older programs store the field without reading it. Absent: none. */
+  readonly failures?: NetworkFailures
+}
+
+/** Configuration that a node could not put into effect, with the reasons. */
+export type NetworkFailures = {
+  /** The last reload of the packet filter failed. */
+  readonly nftables?: string
+  /** HAProxy did not start, or refused its configuration. */
+  readonly haproxy?: string
+  /** Policies exceed the limits of their namespace, and allow nothing. */
+  readonly policies?: string
 }

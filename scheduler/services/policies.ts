@@ -1,210 +1,161 @@
 /** What policies mean for the pods of one node, as addresses and ports. Nothing is done while the cluster has none. */
 import { compareText, isSame } from '../canonical.ts'
+import { isEnded } from '../lifecycle.ts'
 import type { NodeId } from '../model/node.ts'
-import type { Constraint } from '../model/placement.ts'
-import type { Pod } from '../model/pod.ts'
-import type { Policy, PolicyPeer, PolicyPort, PolicyRule } from '../model/policy.ts'
-import { bareName, namespaceOf } from '../namespace.ts'
-import { testOf } from '../place/match.ts'
-import { revisionOf } from '../replacement.ts'
-import { versionOfRows, writtenSince } from '../state/changes.ts'
+import type { Pod, PodId } from '../model/pod.ts'
+import { namespaceOf } from '../namespace.ts'
 import type { State } from '../state/state.ts'
 import { podsOfNode } from '../state/tables.ts'
-import { namedPodsOf } from './named-pods.ts'
-import { WORKLOAD_LABEL } from './selected.ts'
+import {
+  type Allowed,
+  groupPeers,
+  type PeerGroup,
+  type RuleContext,
+  resolveRule,
+  revisionKey,
+  traitsOf,
+} from './policy/allowed.ts'
+import { type KnownPolicy, knownPolicies } from './policy/known.ts'
+import type { ParsedRules } from './policy/parse.ts'
 
-export type AllowedPort = { readonly protocol: 'tcp' | 'udp'; readonly from: number; readonly to: number }
-
-export type Allowed = {
-  /** Addresses and ranges. Null: all. */
-  readonly peers: readonly string[] | null
-  /** Ranges that are left out of `peers`. */
-  readonly except: readonly string[]
-  /** Null: all. */
-  readonly ports: readonly AllowedPort[] | null
-}
+export type { Allowed }
 
 export type PodPolicy = {
-  readonly address: string
+  /** The id by which the runtime knows the pod: that of the pod which it resumes, or its own. */
+  readonly pod: PodId
+  /** Null: the pod has not reported one yet. Its node knows the address earlier, and installs the rules before the pod starts. */
+  readonly address: string | null
   /** Who may connect to the pod. Null: everybody. */
   readonly from: readonly Allowed[] | null
   /** Where it may connect to. Null: everywhere. */
   readonly to: readonly Allowed[] | null
+  /** Owners of policies that allow nothing here, because their namespace has exceeded `NAMESPACE_BUDGET`. Absent: none. */
+  readonly overLimit?: readonly string[]
 }
 
-type NamedPolicy = { readonly namespace: string; readonly policy: Policy }
+type Budget = { weight: number; rules: number; intervals: number }
 
-type Known = {
-  readonly versions: { workloads: number; objects: number }
-  /** By owner. */
-  readonly policies: Map<string, NamedPolicy>
-  last: readonly PodPolicy[]
-}
+/**
+ * What the policies of one namespace may cost on one node. All namespaces share one nftables transaction, whose time grows with the square
+ * of its sets: 1,000 rules take about half a second, and so do 50,000 intervals. `weight` limits the evaluation of selectors.
+ */
+const NAMESPACE_BUDGET: Readonly<Budget> = { weight: 10_000, rules: 1_000, intervals: 50_000 }
 
 const NONE: readonly PodPolicy[] = []
-const knownOf = new WeakMap<State, Known>()
+const lastOf = new WeakMap<State, readonly PodPolicy[]>()
 
-/** By address. The same list as before when nothing has changed in it. */
+/** Oldest pod first. The same list as before when nothing has changed in it. */
 export const podPoliciesOf = (state: State, node: NodeId): readonly PodPolicy[] => {
-  const known: Known = knownOf.get(state) ?? {
-    versions: { workloads: -1, objects: -1 },
-    policies: new Map(),
-    last: NONE,
-  }
-  knownOf.set(state, known)
-  follow(state, known)
-  if (known.policies.size === 0) {
-    known.last = NONE
-    return NONE
-  }
-  const all = namedPodsOf(state).flatMap(({ pod }) => {
-    const row = state.pods.get(pod)
-    return row?.address === undefined ? [] : [{ row, address: row.address, labels: labelsOf(state, row) }]
-  })
-  const policies = [...known.policies.values()]
-  const now = podsOfNode(state, node).flatMap((pod): readonly PodPolicy[] => {
-    const one = all.find(({ row }) => row.id === pod.id)
-    if (one === undefined) return []
-    const own = policies.filter(
-      ({ namespace, policy }) => namespace === namespaceOf(pod.workload) && fits(policy.selector, one.labels),
-    )
-    const rules = (way: 'from' | 'to'): readonly Allowed[] | null => {
-      const asked = own.filter(({ policy }) => policy[way] !== undefined)
-      if (asked.length === 0) return null
-      return asked.flatMap(({ namespace, policy }) =>
-        (policy[way] ?? []).map(rule =>
-          allowedOf(state, { namespace, rule, all, target: way === 'from' ? pod : null }),
-        ),
-      )
-    }
-    const [from, to] = [rules('from'), rules('to')]
-    return from === null && to === null ? [] : [{ address: one.address, from, to }]
-  })
-  now.sort((a, b) => compareText(a.address, b.address))
-  if (!isSame(known.last, now)) known.last = now
-  return known.last
-}
-
-const follow = (state: State, { versions, policies }: Known): void => {
-  const owners = (): readonly string[] => [...policies.keys()]
-  const put = (owner: string, found: NamedPolicy | null): void => {
-    if (found === null) policies.delete(owner)
-    else policies.set(owner, found)
-  }
-  const names = () =>
-    owners().flatMap(owner => (owner.startsWith(WORKLOAD) ? [owner.slice(WORKLOAD.length)] : []))
-  for (const name of writtenSince(state.workloads, versions.workloads, names)) {
-    const allowed = state.workloads.get(name)?.spec.allowFrom
-    const namespace = namespaceOf(name)
-    put(
-      WORKLOAD + name,
-      allowed === undefined
-        ? null
-        : {
-            namespace,
-            policy: {
-              selector: [isWorkload(bareName(name))],
-              from: [{ peers: allowed.map(peer => peerOf(namespace, peer)) }],
-            },
-          },
-    )
-  }
-  for (const key of writtenSince(state.objects, versions.objects, owners)) {
-    const spec = state.objects.get(key)?.spec
-    const policy = spec?.type === 'stored' ? spec.policy : undefined
-    if (!key.startsWith(WORKLOAD))
-      put(key, policy === undefined ? null : { namespace: namespaceOf(spec!.name), policy })
-  }
-  versions.workloads = versionOfRows(state.workloads)
-  versions.objects = versionOfRows(state.objects)
-}
-
-const WORKLOAD = 'workload/'
-
-const equals = (attribute: string, value: string): Constraint => ({
-  attribute,
-  operator: '==',
-  values: [value],
-  hard: true,
-  weight: 1,
-})
-const isWorkload = (name: string): Constraint => equals(WORKLOAD_LABEL, name)
-
-/** `web`, `shop/web`. */
-const peerOf = (namespace: string, name: string): PolicyPeer => ({
-  pods: [isWorkload(bareName(name))],
-  namespaces: [equals(NAMESPACE_LABEL, name.includes('/') ? namespaceOf(name) : namespace)],
-})
-
-/** Kubernetes gives it to each namespace. */
-const NAMESPACE_LABEL = 'kubernetes.io/metadata.name'
-
-type Labels = Readonly<Record<string, string>>
-
-const labelsOf = ({ workloads }: State, { workload, generation }: Pod): Labels => ({
-  [WORKLOAD_LABEL]: bareName(workload),
-  ...revisionOf(workloads.get(workload), generation)?.pod.labels,
-})
-
-const fits = (selector: readonly Constraint[], labels: Labels): boolean =>
-  selector.every(constraint =>
-    testOf(constraint)(
-      Object.hasOwn(labels, constraint.attribute) ? labels[constraint.attribute] : undefined,
-    ),
+  const policies = knownPolicies(state)
+  if (policies.size === 0) return NONE
+  const pods = podsOfNode(state, node)
+    .filter(pod => !isEnded(pod.state) && policies.has(namespaceOf(pod.workload)))
+    .sort((a, b) => a.createdIndex - b.createdIndex || compareText(a.id, b.id))
+  const groups = pods.length === 0 ? [] : groupPeers(state)
+  const now = [...Map.groupBy(pods, ({ workload }) => namespaceOf(workload))].flatMap(([namespace, own]) =>
+    resolveNamespace(state, own, policies.get(namespace)!, groups),
   )
-
-type Reachable = { readonly row: Pod; readonly address: string; readonly labels: Labels }
-
-type Asked = {
-  readonly namespace: string
-  readonly rule: PolicyRule
-  readonly all: readonly Reachable[]
-  /** The pod that has the named ports. Null: the peers have them. */
-  readonly target: Pod | null
+  const last = lastOf.get(state) ?? NONE
+  if (isSame(last, now)) return last
+  lastOf.set(state, now)
+  return now
 }
 
-const allowedOf = (state: State, { namespace, rule: { peers, ports }, all, target }: Asked): Allowed => {
-  const ranges = peers?.flatMap(peer => ('range' in peer ? [peer] : []))
-  const pods =
-    peers === undefined
-      ? all
-      : all.filter(pod => peers.some(peer => !('range' in peer) && isPeer(state, namespace, peer, pod)))
-  const numbers = (port: PolicyPort): readonly AllowedPort[] => {
-    if (port.port === undefined) return [{ protocol: port.protocol, from: 1, to: 65_535 }]
-    if (typeof port.port === 'number')
-      return [{ protocol: port.protocol, from: port.port, to: port.endPort ?? port.port }]
-    const having = target === null ? pods.map(({ row }) => row) : [target]
-    const found = new Set(having.flatMap(row => portsNamed(state, row, port.port as string)))
-    return [...found].map(number => ({ protocol: port.protocol, from: number, to: number }))
+type Resolved = { readonly allowed: readonly Allowed[]; readonly overLimit: readonly string[] }
+
+const resolveNamespace = (
+  state: State,
+  pods: readonly Pod[],
+  policies: readonly KnownPolicy[],
+  groups: readonly PeerGroup[],
+): readonly PodPolicy[] => {
+  const budget = { ...NAMESPACE_BUDGET }
+  /** Pods with the same policies share their rules, which are charged once. */
+  const shared = new Map<string, Resolved>()
+  return pods.flatMap(row => {
+    const pod = traitsOf(state, row)
+    const selecting = policies.filter(({ selects }) => selects(pod.labels))
+    const [from, to] = (['from', 'to'] as const).map(direction => {
+      const own = selecting.filter(policy => policy[direction] !== null)
+      if (own.length === 0) return null
+      const hasOwnPorts =
+        direction === 'from' && own.some(({ from }) => from?.rules.some(rule => rule.namedPorts.length > 0))
+      const key = [direction, hasOwnPorts ? revisionKey(row) : '', ...own.map(({ owner }) => owner)].join(
+        '\n',
+      )
+      const resolved = shared.get(key) ?? resolvePolicies(own, { pod, direction, groups }, budget)
+      shared.set(key, resolved)
+      return resolved
+    })
+    if (!from && !to) return []
+    const overLimit = [...new Set([...(from?.overLimit ?? []), ...(to?.overLimit ?? [])])]
+    return {
+      pod: row.resumes ?? row.id,
+      address: row.address ?? null,
+      from: from?.allowed ?? null,
+      to: to?.allowed ?? null,
+      ...(overLimit.length === 0 ? {} : { overLimit }),
+    }
+  })
+}
+
+/** Policies only add to what is allowed, so leaving one out fails closed. */
+const resolvePolicies = (
+  policies: readonly KnownPolicy[],
+  context: RuleContext,
+  budget: Budget,
+): Resolved => {
+  const results = policies.map(policy => resolveWithin(budget, policy[context.direction]!, context))
+  return {
+    allowed: results.flatMap(allowed => allowed ?? []),
+    overLimit: policies.filter((_, position) => results[position] === null).map(({ owner }) => owner),
+  }
+}
+
+/** Null: the rules exceed the budget. Otherwise they are charged to it. */
+const resolveWithin = (
+  budget: Budget,
+  { rules, weight }: ParsedRules,
+  context: RuleContext,
+): readonly Allowed[] | null => {
+  if (rules.length === 0) return []
+  if (weight > budget.weight || rules.length > budget.rules) return null
+  budget.weight -= weight
+  const left = { rules: budget.rules, intervals: budget.intervals }
+  const all: Allowed[] = []
+  for (const rule of rules)
+    for (const allowed of resolveRule(rule, context)) {
+      // The packet filter has one rule for each protocol.
+      for (const ports of allowed.ports ? Object.values(allowed.ports).filter(own => own.length > 0) : [[]]) {
+        left.rules -= 1
+        left.intervals -= ports.length + (allowed.peers?.length ?? 0)
+      }
+      if (left.rules < 0 || left.intervals < 0) return null
+      all.push(allowed)
+    }
+  Object.assign(budget, left)
+  return all
+}
+
+export type PolicyGaps = {
+  /** Owners of stored policies with an invalid peer or port, which allows nothing. */
+  readonly invalid: readonly string[]
+  /** Running pods that a policy selects, and that no packet filter guards. */
+  readonly unenforced: readonly Pod[]
+}
+
+/** Where policies do not do what they say, in the whole cluster. */
+export const findPolicyGaps = (state: State): PolicyGaps => {
+  const policies = knownPolicies(state)
+  const isUnenforced = (pod: Pod): boolean => {
+    const own = policies.get(namespaceOf(pod.workload))
+    if (own === undefined || pod.state !== 'running') return false
+    if (pod.address !== undefined && state.nodes.get(pod.node)?.network?.services === 'kernel') return false
+    const { labels } = traitsOf(state, pod)
+    return own.some(({ selects, from, to }) => (from !== null || to !== null) && selects(labels))
   }
   return {
-    peers:
-      peers === undefined
-        ? null
-        : [...pods.map(({ address }) => address), ...(ranges ?? []).map(({ range }) => range)],
-    except: (ranges ?? []).flatMap(({ except }) => except),
-    ports: ports === undefined ? null : ports.flatMap(numbers),
+    invalid: [...policies.values()].flat().flatMap(policy => (policy.hasInvalidEntries ? policy.owner : [])),
+    unenforced: policies.size === 0 ? [] : [...state.pods.values()].filter(isUnenforced),
   }
 }
-
-const isPeer = (
-  state: State,
-  namespace: string,
-  { pods = [], namespaces }: Extract<PolicyPeer, { readonly pods?: unknown }>,
-  { row, labels }: Reachable,
-): boolean => {
-  const own = namespaceOf(row.workload)
-  if (namespaces === undefined ? own !== namespace : !fits(namespaces, labelsOfNamespace(state, own)))
-    return false
-  return fits(pods, labels)
-}
-
-const labelsOfNamespace = ({ objects }: State, name: string): Labels => ({
-  ...objects.get(`namespaces/${name}`)?.spec.labels,
-  [NAMESPACE_LABEL]: name,
-})
-
-const portsNamed = ({ workloads }: State, { workload, generation }: Pod, name: string): readonly number[] =>
-  (revisionOf(workloads.get(workload), generation)?.pod.containers ?? []).flatMap(({ ports }) =>
-    ports.flatMap(port => (port.name === name && port.container > 0 ? [port.container] : [])),
-  )

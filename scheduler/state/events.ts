@@ -1,10 +1,12 @@
 /** Makes events for people and scripts from the row changes of an entry. Pure, so equal on all nodes. */
 
 import { batchPhrase, whyRemoved } from '../batch/words.ts'
+import { isSame } from '../canonical.ts'
 import { isEnded } from '../lifecycle.ts'
 import { machinePhrases } from '../machines/phrases.ts'
 import type { Token } from '../model/access.ts'
 import type { Meta } from '../model/meta.ts'
+import type { NetworkFailures } from '../model/network.ts'
 import type { ClusterObject } from '../model/object.ts'
 import type { Pod } from '../model/pod.ts'
 import type { Workload } from '../model/workload.ts'
@@ -211,9 +213,23 @@ const nodePhrases = (
     default:
       if (before.state !== 'alive') return [{ subject, verb: 'alive', text: 'it came back' }]
       if (before.stopped !== undefined) return [{ subject, verb: 'alive', text: 'it runs again' }]
+      if (before.address === after.address && !isSame(before.network?.failures, after.network?.failures))
+        return reloadPhrases(subject, before.network?.failures, after.network?.failures)
       return [{ subject, verb: 'changed', text: `now at ${after.address}` }]
   }
 }
+
+const reloadPhrases = (
+  subject: string,
+  before: NetworkFailures = {},
+  after: NetworkFailures = {},
+): readonly Phrase[] =>
+  (['nftables', 'haproxy', 'policies'] as const).flatMap(part => {
+    if (before[part] === after[part]) return []
+    return after[part] === undefined
+      ? { subject, verb: 'reloaded', text: `${part}: the configuration is in effect again` }
+      : { subject, verb: 'reload-failed', text: `${part}: ${after[part]}` }
+  })
 
 const stopText = (keepPodsMs: number): string =>
   keepPodsMs === 0

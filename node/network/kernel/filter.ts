@@ -1,4 +1,6 @@
 /** Loads the rules into the kernel's packet filter, whole at first, then what changes; and lets the machine forward packets. */
+import type { PodPolicy } from '../../../scheduler/index.ts'
+import { messageOf } from '../../errors.ts'
 import type { NetworkView } from '../view.ts'
 import { allChains, type Chain, forwardChain, inputChain, restoreText } from './iptables-text.ts'
 import type { Machine } from './machine.ts'
@@ -10,6 +12,10 @@ import { changesText, isSameBase, wholeText } from './rules-text.ts'
 export type Filter = {
   /** Throws Failure. The next call then begins anew. */
   update(view: NetworkView): Promise<void>
+  /** The policies of the last successful reload. Empty when the table may be gone. */
+  installed(): readonly PodPolicy[]
+  /** Why the last reload of nftables failed. Null: it succeeded. */
+  failure(): string | null
   /** Shell commands whose output `judge` needs. */
   readonly questions: readonly string[]
   /** Finds out what others have removed, as a restart of the machine's firewall does. The next update puts it back. */
@@ -24,15 +30,47 @@ export const createFilter = (run: RunProgram, parts: Parts): Filter => {
   const iptables = parts.hasIptables ? createIptables(run, hasNft) : null
   let isRouterNew: boolean | null = null
   let loaded: Rules | null = null
+  let installed: readonly PodPolicy[] = []
+  let failure: string | null = null
+
+  const load = async (former: Rules | null, next: Rules): Promise<void> => {
+    if (former !== null && isSameBase(former, next)) {
+      const text = changesText(former, next)
+      // Changes fail when another program has altered the table. The whole text replaces whatever is there.
+      if (
+        text === '' ||
+        (await run('nft', ['-f', '-'], text).then(
+          () => true,
+          () => false,
+        ))
+      )
+        return
+    }
+    await run('nft', ['-f', '-'], wholeText(next))
+  }
+
+  const isTableGone = (): Promise<boolean> =>
+    run('nft', ['list', 'tables']).then(
+      listed => !listed.split('\n').includes(TABLES[0]!),
+      () => false,
+    )
 
   const updateNft = async (view: NetworkView, isRouter: boolean): Promise<void> => {
     const { holds, hasConntrack, hasZones } = parts
     const next = rulesOf(view, { holds, refusesWaiting: !hasConntrack, hasZones, isNewRouter: isRouter })
     const former = loaded
     loaded = null
-    const text = former !== null && isSameBase(former, next) ? changesText(former, next) : wholeText(next)
-    if (text !== '') await run('nft', ['-f', '-'], text)
+    try {
+      await load(former, next)
+    } catch (thrown) {
+      failure = messageOf(thrown)
+      // A failed transaction leaves the former rules in place.
+      if (await isTableGone()) installed = []
+      throw thrown
+    }
     loaded = next
+    installed = view.policies
+    failure = null
   }
 
   return {
@@ -42,11 +80,14 @@ export const createFilter = (run: RunProgram, parts: Parts): Filter => {
       await iptables?.update(view, isRouterNew)
       startRouting()
     },
+    installed: () => installed,
+    failure: () => failure,
     questions: [...(hasNft ? ['nft list tables'] : []), ...(iptables?.questions ?? [])],
     judge(answers) {
       const tables = hasNft ? answers[0]!.split('\n') : TABLES
       const missing = TABLES.filter(table => !tables.includes(table))
       if (missing.length > 0) loaded = null
+      if (missing.includes(TABLES[0]!)) installed = []
       const rest = iptables?.judge(answers.slice(hasNft ? 1 : 0)) ?? { missing: [], isOutdated: false }
       return {
         missing: [...missing.map(table => `${table} of nftables`), ...rest.missing],

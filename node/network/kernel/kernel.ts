@@ -4,9 +4,11 @@
  */
 import {
   type ClusterNetwork,
+  isSame,
   NETWORK_DEFAULT,
   type NodeNetwork,
   otherDnsOf,
+  type PodPolicy,
 } from '../../../scheduler/index.ts'
 import type { Clock } from '../../clock.ts'
 import { Failure, failureOf, messageOf } from '../../errors.ts'
@@ -20,10 +22,12 @@ import { createFilter } from './filter.ts'
 import { findMachine, type Machine, type MachineFacts, takeLock } from './machine.ts'
 import { TUNNEL } from './names.ts'
 import { checkRanges, freeRanges, readAllRoutes } from './overlap.ts'
-import { createPodLinks, type Subnet } from './pods.ts'
+import { hasPolicy, placePolicies, unguardedAddresses } from './pod-policies.ts'
+import { createPodLinks, type PodLinks, type Subnet } from './pods.ts'
 import { answersTo, PRESENT, presentNames } from './present.ts'
 import { hasLink } from './proc.ts'
 import { runProgram } from './programs.ts'
+import { createQuarantine } from './quarantine.ts'
 import { removeNetwork } from './remove.ts'
 import { createTunnel, mtuOf } from './tunnel.ts'
 import { loadWireguardKey, type WireguardKey } from './wireguard-key.ts'
@@ -35,6 +39,8 @@ export type KernelParts = {
   readonly ports: Pick<ServiceProxy, 'openPod' | 'closePod' | 'holds' | 'tried'>
   readonly clock: Clock
   readonly log: Log
+  /** `failure` has another answer now. */
+  onFailure(): void
 }
 
 export type Kernel = {
@@ -48,6 +54,8 @@ export type Kernel = {
   /** What it does now. A machine that refuses something has less than its abilities. */
   current(): NodeNetwork
   problems(): readonly string[]
+  /** Why the last reload of nftables failed. Null: it succeeded, or this node has no nftables. */
+  failure(): string | null
   /** Throws E_CONFLICT when this machine uses addresses of these ranges. `isFounder`: it may choose others. */
   check(ranges: ClusterNetwork, options: { readonly isFounder: boolean }): Promise<void>
   /** For a cluster that has none yet. */
@@ -75,6 +83,7 @@ export const openKernel = async (parts: KernelParts): Promise<Kernel> => {
     settled: async () => undefined,
     current: () => abilities,
     problems: () => [],
+    failure: () => null,
     check: async () => undefined,
     freeRanges: async () => NETWORK_DEFAULT,
     async stop({ hasLeft }) {
@@ -97,7 +106,7 @@ const [RETRY_MS_MIN, RETRY_MS_MAX] = [1_000, 60_000]
 const SUBNET_DEADLINE_MS = 10_000
 
 const createKernel = (
-  { directory, ports, clock, log }: KernelParts,
+  { directory, ports, clock, log, onFailure }: KernelParts,
   machine: Machine,
   key: WireguardKey | null,
 ): Kernel => {
@@ -116,12 +125,17 @@ const createKernel = (
   })
   const forget = createForgetting(runProgram, clock)
   const filter = createFilter(runProgram, { ...machine, holds: ports.holds })
+  const quarantine = createQuarantine(runProgram, log)
   let former: NetworkView | null = null
   /** Undefined: not known yet. Null: pods get no addresses. */
   let subnet: Subnet | null | undefined
   let problem: string | null = null
   const waiting: (() => void)[] = []
+  /** The last update. */
+  let latest: NetworkView | null = null
+  /** `latest` with the addresses that only this node knows yet. */
   let wanted: NetworkView | null = null
+  let attempted: NetworkView | null = null
   let running: Promise<void> | null = null
   let retryMs = RETRY_MS_MIN
   let endRetry = (): void => undefined
@@ -134,10 +148,26 @@ const createKernel = (
     subnet = next
     for (const resolve of waiting.splice(0)) resolve()
   }
-  const pods = createPodLinks({
+  const pods: PodLinks = createPodLinks({
     run: runProgram,
     ports,
     log,
+    onAddress(pod) {
+      if (hasPolicy(latest, pod)) refresh()
+    },
+    async guard(pod) {
+      const isInstalled = ({ pod: id, address }: PodPolicy): boolean =>
+        id === pod && address !== null && address === pods.addressOf(pod)
+      const isOpen = (): boolean => hasPolicy(latest, pod) && !filter.installed().some(isInstalled)
+      if (nftProblem !== null || !isOpen()) return
+      await settled()
+      if (isOpen())
+        throw new Failure('E_RUNTIME_UNAVAILABLE', {
+          message: "the pod's network policy is not installed, so the pod gets no network",
+          why: problem ?? 'the rules of this node are still being loaded',
+          try: 'tutti doctor',
+        })
+    },
     async subnet() {
       if (subnet === undefined)
         await new Promise<void>(resolve => {
@@ -159,6 +189,10 @@ const createKernel = (
     checkRanges(ranges, await readAllRoutes(runProgram), options)
 
   const apply = async (view: NetworkView): Promise<void> => {
+    const formerFailure = filter.failure()
+    attempted = view
+    endRetry()
+    isPausing = false
     try {
       // Ranges may be older than a network of this machine.
       if (!hasLink(TUNNEL)) await check(view.ranges, { isFounder: false })
@@ -188,15 +222,30 @@ const createKernel = (
       })
       retryMs = Math.min(RETRY_MS_MAX, 2 * retryMs)
     }
+    if (nftProblem === null) await quarantine.update(unguardedAddresses(view.policies, filter.installed()))
+    if (filter.failure() !== formerFailure) onFailure()
   }
   /** One at a time; of what arrives meanwhile, the newest. */
   const start = (view: NetworkView | null): void => {
     wanted = view
-    if (running !== null || view === null || isPausing || isStopped) return
+    if (running !== null || view === null || isStopped) return
+    // A changed policy does not wait for the retry: it is installed now, or its pod is closed.
+    if (isPausing && isSame(view.policies, attempted?.policies)) return
     running = apply(view).finally(() => {
       running = null
-      if (wanted !== view) start(wanted)
+      // The pause may have ended during the attempt.
+      if (wanted !== view || (problem !== null && !isPausing)) start(wanted)
     })
+  }
+  const refresh = (): void => {
+    if (latest === null) return
+    const policies = placePolicies(latest, wanted?.policies ?? [], pods.addressOf)
+    start(policies === latest.policies ? latest : { ...latest, policies })
+  }
+  const settled = async (): Promise<void> => {
+    await running
+    // That of the newest view begins when the one before it has ended. Later ones may go on for ever.
+    await running
   }
   const damage = createDamage({ clock, log })
   const partsNow = (): readonly string[] => [...tunnel.parts(), ...pods.parts()]
@@ -227,14 +276,12 @@ const createKernel = (
     abilities,
     pods,
     update(view) {
-      if (view === null) settle(null)
-      else start(view)
+      if (view === null) return settle(null)
+      latest = view
+      refresh()
     },
-    async settled() {
-      await running
-      // That of the newest view begins when the one before it has ended. Later ones may go on for ever.
-      await running
-    },
+    settled,
+    failure: filter.failure,
     current: () => (subnet === null ? { ...abilities, pods: 'host-ports' } : abilities),
     problems: () => [...(problem === null ? [] : [problem]), ...damage.problems()],
     check,

@@ -25,6 +25,13 @@ const NAME_DIGITS = 10
 /** `tutti1a2b3c4d5e`: 15 characters at most. */
 export const podLinkOf = (pod: string): string => `tutti${hash('sha256', pod).slice(0, NAME_DIGITS)}`
 
+/** 96 bits, so that no tenant can find a text whose chain replaces that of another. Old kernels limit names to 31 characters. */
+const CHAIN_DIGITS = 24
+
+/** Users' text reaches the name of an nftables chain only as a hash. */
+export const chainName = (prefix: 'svc' | 'policy', text: string): string =>
+  `${prefix}-${hash('sha256', text).slice(0, CHAIN_DIGITS)}`
+
 /** `02:74:74:00:01:02` of node 258. */
 export const macOf = (node: number): string =>
   `02:74:74:00:${[node >> 8, node & 255].map(byte => byte.toString(16).padStart(2, '0')).join(':')}`

@@ -24,9 +24,15 @@ export type PodLinksParts = {
   readonly log: Log
   /** Resolves when the node's own part is there; null: this cluster has no ranges. Rejects when it can't be made for now. */
   subnet(): Promise<Subnet | null>
+  /** Resolves when the pod's network policy is installed, or it has none. Throws Failure otherwise. */
+  guard(pod: string): Promise<void>
+  /** A pod has got its address. */
+  onAddress(pod: string): void
 }
 
 export type PodLinks = PodNetwork & {
+  /** Null: the pod has none from this node. */
+  addressOf(pod: string): string | null
   /** The routes to pods with a link, by their names in `present.ts`. */
   parts(): readonly string[]
   /** Makes routes and links again that others have removed. */
@@ -47,7 +53,7 @@ const BOTH_SIDES = 'printf %s "$1" | ip -batch - && printf %s "$2" | nsenter "$0
 const pathOf = (namespace: Namespace): string =>
   'pid' in namespace ? `/proc/${namespace.pid}/ns/net` : namespace.path
 
-export const createPodLinks = ({ run, ports, log, subnet }: PodLinksParts): PodLinks => {
+export const createPodLinks = ({ run, ports, log, subnet, guard, onAddress }: PodLinksParts): PodLinks => {
   const pods = new Map<string, Entry>()
   /** An address comes again as late as possible: others may still send to it. */
   let lastOffset = Math.floor(Math.random() * PODS_MAX)
@@ -100,12 +106,17 @@ export const createPodLinks = ({ run, ports, log, subnet }: PodLinksParts): PodL
   return {
     async open(pod, podPorts, hostAddress) {
       const own = await subnet()
-      if (own === null) return null
+      if (own === null) {
+        // With only ports of the node, a pod that needs a policy would be open.
+        await guard(pod)
+        return null
+      }
       let entry = pods.get(pod)
       if (entry === undefined) {
         const address = freeAddress(own.gateway)
         entry = { address, opened: ports.openPod(pod, address, podPorts, hostAddress), attached: null }
         pods.set(pod, entry)
+        onAddress(pod)
       }
       try {
         await entry.opened
@@ -117,6 +128,7 @@ export const createPodLinks = ({ run, ports, log, subnet }: PodLinksParts): PodL
     },
     async attach(pod, { address, gateway }, namespace) {
       const own = await subnet()
+      await guard(pod)
       const path = pathOf(namespace)
       const id = namespaceId(path)
       if (own === null || id === null)
@@ -132,6 +144,7 @@ export const createPodLinks = ({ run, ports, log, subnet }: PodLinksParts): PodL
         .openPod(pod, address, podPorts, hostAddress)
         .catch(thrown => log.warn('ports of a pod that runs are not held', { pod, error: messageOf(thrown) }))
       pods.set(pod, { address, opened, attached: null })
+      onAddress(pod)
     },
     async close(pod) {
       pods.delete(pod)
@@ -140,6 +153,7 @@ export const createPodLinks = ({ run, ports, log, subnet }: PodLinksParts): PodL
       // The kernel removes it with the pod's namespace, perhaps at this very moment.
       if (hasLink(name)) await run('ip', ['link', 'del', name]).catch(() => undefined)
     },
+    addressOf: pod => pods.get(pod)?.address ?? null,
     parts: () => attachedLinks().map(({ link }) => routeName(link.address)),
     async restore() {
       for (const { pod, link, path } of attachedLinks())

@@ -1,9 +1,8 @@
 /** Which packet filter rules this node needs: the members, the services and the ports of its pods. Pure; `rules-text.ts` writes them. */
-import { hash } from 'node:crypto'
 import { isIPv4 } from 'node:net'
-import { isLoopback, type ServiceView } from '../../../scheduler/index.ts'
+import { isLoopback, namespaceOf, type ServiceView } from '../../../scheduler/index.ts'
 import { isForKernel, type NetworkView, reachOf } from '../view.ts'
-import { macOf, markOf } from './names.ts'
+import { chainName, macOf, markOf } from './names.ts'
 import { policyRulesOf } from './policy-rules.ts'
 import { peersOf } from './tunnel-lines.ts'
 
@@ -59,15 +58,19 @@ export const rulesOf = (
   const chains = new Map<string, string>()
   const services = new Map<string, string>()
   const published = new Map<string, string>()
+  const fitsBudget = createBudget()
   for (const service of view.services)
-    for (const { chain, rule, protocol, virtual, nodePort } of portRulesOf(view, service)) {
+    for (const { chain, rule, size, protocol, virtual, nodePort } of portRulesOf(view, service)) {
       const isPublished = nodePort !== null && holds(nodePort, protocol)
+      if ((virtual === null && !isPublished) || !fitsBudget(service.name, size)) continue
       if (virtual !== null) services.set(virtual, `goto ${chain}`)
       if (isPublished) published.set(`${protocol} . ${nodePort}`, `goto ${chain}`)
-      if (virtual !== null || isPublished) chains.set(chain, rule)
+      chains.set(chain, rule)
     }
   const ownPrefix = self.subnet.replace('0/24', '')
-  const ownPods = view.pods.map(({ address }) => address).filter(address => address.startsWith(ownPrefix))
+  const ownPods = view.pods
+    .map(({ address }) => address)
+    .filter(address => address.startsWith(ownPrefix) && isIPv4(address))
   return {
     pods: ranges.pods,
     services: ranges.services,
@@ -86,22 +89,54 @@ export const rulesOf = (
       services,
       published,
       hosts: new Map(
-        hostPorts.map(({ protocol, port, pod }) => [
-          `${self.address} . ${protocol} . ${port}`,
-          `${pod.address} . ${pod.port}`,
-        ]),
+        hostPorts
+          .filter(port => isIPv4(self.address) && isServable(port) && isDestination(port.pod))
+          .map(({ protocol, port, pod }) => [
+            `${self.address} . ${protocol} . ${port}`,
+            `${pod.address} . ${pod.port}`,
+          ]),
       ),
       hairpin: new Map(ownPods.map(address => [`${address} . ${address}`, ''])),
-      staying: new Map(staying.map(address => [address, ''])),
+      staying: new Map(staying.filter(address => isIPv4(address)).map(address => [address, ''])),
       guarded: policies.guarded,
       leaving: policies.leaving,
     },
   }
 }
 
+/** Values from the state are checked again before they become text, because earlier versions and other nodes have written them. */
+const isPort = (port: number): boolean => Number.isInteger(port) && port >= 1 && port <= 65_535
+
+const isServable = ({ protocol, port }: { readonly protocol: string; readonly port: number }): boolean =>
+  (protocol === 'tcp' || protocol === 'udp') && isPort(port)
+
+const isDestination = ({ address, port }: Pick<Destination, 'address' | 'port'>): boolean =>
+  isIPv4(address) && !isLoopback(address) && isPort(port)
+
+/** For the services of one namespace, so that no namespace can make the shared transaction time out. The proxy serves the rest. */
+const NAMESPACE_PORTS_MAX = 4_000
+const NAMESPACE_DESTINATIONS_MAX = 100_000
+
+const createBudget = (): ((service: string, destinations: number) => boolean) => {
+  const used = new Map<string, { ports: number; destinations: number }>()
+  return (service, destinations) => {
+    // A service of the node itself: see `ownService`.
+    if (service.includes(' ')) return true
+    const own = used.get(namespaceOf(service)) ?? { ports: 0, destinations: 0 }
+    used.set(namespaceOf(service), own)
+    if (own.ports >= NAMESPACE_PORTS_MAX || own.destinations + destinations > NAMESPACE_DESTINATIONS_MAX)
+      return false
+    own.ports += 1
+    own.destinations += destinations
+    return true
+  }
+}
+
 type PortRule = {
   readonly chain: string
   readonly rule: string
+  /** The number of destinations. */
+  readonly size: number
   readonly protocol: 'tcp' | 'udp'
   /** Its element. Null: the service has no virtual address. */
   readonly virtual: string | null
@@ -127,14 +162,15 @@ const portRuleOf = (view: NetworkView, service: ServiceView, port: ServedPort): 
   const { name, address, spec } = service
   const { protocol, nodePort } = port
   const places = destinationsOf(view, service, port)
-  if (places.length === 0) return []
+  if (places.length === 0 || !isServable(port)) return []
   return [
     {
-      chain: `svc-${hash('sha256', `${name} ${port.name}`).slice(0, 12)}`,
+      chain: chainName('svc', `${name} ${port.name}`),
       rule: forwardRule(protocol, places, spec.sessionAffinityMs !== undefined),
+      size: places.length,
       protocol,
-      virtual: address === null ? null : `${address} . ${protocol} . ${port.port}`,
-      nodePort: places.every(({ isOwn }) => isOwn) ? nodePort : null,
+      virtual: address === null || !isIPv4(address) ? null : `${address} . ${protocol} . ${port.port}`,
+      nodePort: nodePort !== null && isPort(nodePort) && places.every(({ isOwn }) => isOwn) ? nodePort : null,
     },
   ]
 }
@@ -154,7 +190,7 @@ const destinationsOf = (
       const place = reachOf(view, endpoint)
       return place === null ? [] : [{ ...place, isOwn: place === endpoint.own }]
     })
-  return places.every(({ address }) => isIPv4(address) && !isLoopback(address)) ? places : []
+  return places.every(isDestination) ? places : []
 }
 
 /** All nodes choose the same pod for a client that is to stay with one. */

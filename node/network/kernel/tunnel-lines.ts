@@ -1,4 +1,5 @@
 /** The commands that connect this node with the pods of all others, with WireGuard where they are encrypted. Text for `ip -batch` and `bridge -batch`. Pure. */
+import { isIPv4 } from 'node:net'
 import { nodeNumberMax } from '../../../scheduler/index.ts'
 import type { NetworkNode, NetworkView } from '../view.ts'
 import {
@@ -110,11 +111,18 @@ export const removePeerLines = ({ number, subnet }: Pick<NetworkNode, 'number' |
   ],
 })
 
-/** A node without a tunnel has only host ports, which all nodes reach without one. */
+const WIREGUARD_KEY = /^[A-Za-z0-9+/]{43}=$/
+
+/**
+ * A node without a tunnel has only host ports, which all nodes reach without one. The log does not check what a node says about itself, so
+ * this is where its address and key are validated for nftables, iptables, `bridge` and WireGuard.
+ */
 export const peersOf = ({ ranges, others }: Pick<NetworkView, 'ranges' | 'others'>): readonly NetworkNode[] =>
   others.filter(
-    ({ network }) =>
-      network?.pods === 'addresses' && (ranges.isEncrypted !== true || network.encryptionKey !== undefined),
+    ({ address, network }) =>
+      network?.pods === 'addresses' &&
+      isIPv4(address) &&
+      (ranges.isEncrypted !== true || WIREGUARD_KEY.test(network.encryptionKey ?? '')),
   )
 
 /** An encrypted tunnel ends at an address inside WireGuard: the first one of the node's subnet, which no pod gets. */

@@ -87,7 +87,7 @@ export const createTunnel = ({ run, uplinkMtu, privateKey, directory }: TunnelPa
     const mtu = mtuOf(view, uplinkMtu)
     const present = await readRules(run)
     const wanted = new Map([...ownRules(view), ...peers.map(ruleOf)])
-    const stale = present.filter(priority => !wanted.has(priority))
+    const stale = present.filter(priority => priority >= FIRST_RULE && !wanted.has(priority))
     const staleLines = stale.map(priority => {
       const number = priority - FIRST_RULE
       return removePeerLines({ number, subnet: subnetOf(ranges, number) })

@@ -28,6 +28,8 @@ export type ProxyParts = {
   use(workload: string): void
   /** The answers of `holds` have changed. */
   onPorts(): void
+  /** `haproxyFailure` may have another answer now. */
+  onSiteServer?(): void
 }
 
 export type Proxy = {
@@ -49,6 +51,8 @@ export type Proxy = {
   detours(): readonly ServiceView[]
   /** Ports that another program holds, as sentences. */
   problems(): readonly string[]
+  /** Why HAProxy does not answer the sites. Null: it does, or it is not wanted. */
+  haproxyFailure(): string | null
   stop(): Promise<void>
 }
 
@@ -56,7 +60,7 @@ const CONNECTIONS_MAX = 20_000
 /** The rest of the node needs some, too. A connection takes two. */
 const FILES_SHARE = 1 / 4
 
-export const createProxy = ({ clock, log, use, onPorts, sites }: ProxyParts): Proxy => {
+export const createProxy = ({ clock, log, use, onPorts, onSiteServer, sites }: ProxyParts): Proxy => {
   const traffic = { tcp: new Traffic(), udp: new Traffic() }
   const usage = new Usage(clock, use)
   const connections = new Set<Connection>()
@@ -73,7 +77,10 @@ export const createProxy = ({ clock, log, use, onPorts, sites }: ProxyParts): Pr
     ...tcpParts,
     connectionsMax,
     log,
-    onLoaded: () => arrange(),
+    onLoaded() {
+      arrange()
+      onSiteServer?.()
+    },
   })
   let isStopped = false
   let deadNodes: ReadonlySet<NodeId> = new Set()
@@ -173,6 +180,7 @@ export const createProxy = ({ clock, log, use, onPorts, sites }: ProxyParts): Pr
       ...takenFrom(siteServer.entrances(), published),
       ...siteServer.problems(),
     ],
+    haproxyFailure: siteServer.haproxyFailure,
     async stop() {
       isStopped = true
       listeners.close()

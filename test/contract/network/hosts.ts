@@ -112,8 +112,11 @@ export class Hosts {
     return done.stderr
   }
 
-  /** The kernel's part of a node's program, in a process on that host. `without`: a program that it doesn't find. */
-  async node(number: number, { without }: { readonly without?: string } = {}): Promise<NodeProgram> {
+  /** The kernel's part of a node's program, in a process on that host. `without`: a program that it doesn't find. `first`: a folder before its PATH. */
+  async node(
+    number: number,
+    { without, first }: { readonly without?: string; readonly first?: string } = {},
+  ): Promise<NodeProgram> {
     const hide = `mount --bind /dev/null "$(command -v ${without})" && exec "$@"`
     const hidden =
       without === undefined ? [] : ['unshare', '--mount', '--propagation', 'private', 'sh', '-c', hide, 'sh']
@@ -122,6 +125,7 @@ export class Hosts {
       [`--net=/run/netns/tk-h${number}`, ...hidden, process.execPath, PROGRAM, String(number)],
       {
         stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
+        env: first === undefined ? process.env : { ...process.env, PATH: `${first}:${process.env.PATH}` },
       },
     )
     this.#children.push(child)

@@ -18,6 +18,7 @@ export type KernelCall =
   /** Answers when the last update has been carried out. */
   | { readonly type: 'settled' }
   | { readonly type: 'problems' }
+  | { readonly type: 'failure' }
   | { readonly type: 'check'; readonly ranges: ClusterNetwork; readonly isFounder: boolean }
   /** The node is no member any longer. */
   | { readonly type: 'leave' }
@@ -37,6 +38,7 @@ const kernel = await openKernel({
   },
   clock: { ...clock, after: (ms, run) => clock.after(ms === CHECK_MS ? SOON_MS : ms, run) },
   log: createLog({ level: 'warn' }),
+  onFailure: () => undefined,
 })
 
 const answer = async (call: KernelCall): Promise<unknown> => {
@@ -57,6 +59,8 @@ const answer = async (call: KernelCall): Promise<unknown> => {
       return kernel.settled()
     case 'problems':
       return kernel.problems()
+    case 'failure':
+      return kernel.failure()
     case 'check':
       return kernel.check(call.ranges, call)
     case 'leave':

@@ -153,27 +153,6 @@ test('a client may use one of its ports for two nodes that lead to the same pod'
   await serve([web()])
 })
 
-test('a policy says who may reach a pod, and whom it may reach', async () => {
-  const [one, two] = places.map(({ address }) => address) as [string, string]
-  const allow = (...peers: readonly string[]) => ({
-    peers,
-    except: [],
-    ports: [{ protocol: 'tcp' as const, from: 80, to: 80 }],
-  })
-  const guarded = { address: two, from: [], to: null }
-  await update(1, { policies: [guarded] })
-  assert.is(hosts.ask('tk-p1', at(1), 2), null)
-  assert.is(hosts.ask('tk-h1', at(1)), 'tk-p2 10.80.1.1', 'nodes reach all pods')
-  await update(1, { policies: [{ ...guarded, from: [allow('10.80.9.9'), allow(one, '10.90.0.0/16')] }] })
-  assert.is(hosts.ask('tk-p1', at(1)), `tk-p2 ${one}`)
-  assert.is(hosts.ask('tk-p2', at(0)), `tk-p1 ${two}`, 'it may go where it likes')
-  await update(1, { policies: [{ address: two, from: null, to: [allow('10.80.9.9')] }] })
-  assert.is(hosts.ask('tk-p2', at(0), 2), null)
-  assert.is(hosts.ask('tk-p1', at(1)), `tk-p2 ${one}`, 'answers leave')
-  await update(1, {})
-  assert.is(hosts.ask('tk-p2', at(0)), `tk-p1 ${two}`)
-})
-
 test('an outsider with a route reaches neither pods nor services', () => {
   hosts.inside(
     'tk-switch',

@@ -39,7 +39,7 @@ const ports = createProxy({
   onPorts: () => undefined,
 })
 const facts = { isWanted: true, isOneMachine: false, address, isEngineLocal: true, hasEngine }
-const kernel = await openKernel({ facts, directory: tmpdir(), ports, clock, log })
+const kernel = await openKernel({ facts, directory: tmpdir(), ports, clock, log, onFailure: () => undefined })
 const options = { owner: JSON.parse(owner), clock, network: kernel.pods }
 const runtime: Runtime = hasEngine
   ? await createDockerRuntime({ ...options, socket: place })

@@ -25,7 +25,9 @@ import { virtualClock } from '../../../harness/virtual-clock.ts'
 import { nodeOf, podAt, ranges, serviceOf, viewOf } from './views.ts'
 
 const withKey = (number: number): NetworkNode =>
-  nodeOf(number, { network: { pods: 'addresses', services: 'kernel', encryptionKey: `key-${number}` } })
+  nodeOf(number, {
+    network: { pods: 'addresses', services: 'kernel', encryptionKey: `${String(number).padStart(43, 'A')}=` },
+  })
 
 test('a node has a way to the pods of another, and one for replies to clients outside', () => {
   assert.equal(peerLines(viewOf(), nodeOf(258)), {
@@ -56,7 +58,7 @@ PrivateKey = private
 ListenPort = 7701
 
 [Peer]
-PublicKey = key-2
+PublicKey = AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA2=
 Endpoint = 10.0.0.2:7701
 AllowedIPs = 10.80.2.0/32
 `,

@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { policyOfDocument } from '../../../../node/api/kubernetes/stored/network-policy.ts'
-import { podPoliciesOf } from '../../../../scheduler/index.ts'
+import { type Allowed, addressOfNumber, podPoliciesOf } from '../../../../scheduler/index.ts'
 import { NetworkWorld } from '../../../harness/network-world.ts'
 import { container, id } from '../fixtures.ts'
 
@@ -22,6 +22,11 @@ const put = (to: NetworkWorld, name: string, spec: object): void =>
     checkIndex: null,
   })
 
+const listed = (intervals: NonNullable<Allowed['peers']>, format: (number: number) => string): string =>
+  intervals
+    .map(({ first, last }) => (first === last ? [first] : [first, last]).map(format).join('-'))
+    .join(',')
+
 /** `10.80.1.2 from 10.80.1.3 tcp 5432`; `-`: nobody. */
 const shown = ({ state }: NetworkWorld): readonly string[] =>
   podPoliciesOf(state, id('ash')).flatMap(({ address, from, to }) =>
@@ -35,14 +40,13 @@ const shown = ({ state }: NetworkWorld): readonly string[] =>
         ? []
         : allowed.length === 0
           ? [`${address} ${way} -`]
-          : allowed.map(({ peers, except, ports }) =>
+          : allowed.map(({ peers, ports }) =>
               [
                 address,
                 way,
-                peers?.join(',') ?? 'all',
-                ...except.map(range => `!${range}`),
-                ...(ports ?? []).map(
-                  port => `${port.protocol} ${port.from}${port.to === port.from ? '' : `-${port.to}`}`,
+                peers === null ? 'all' : listed(peers, addressOfNumber),
+                ...Object.entries(ports ?? {}).flatMap(([protocol, own]) =>
+                  own.length === 0 ? [] : `${protocol} ${listed(own, String)}`,
                 ),
               ].join(' '),
             ),
@@ -68,7 +72,7 @@ test('a policy is for the pods of its namespace that it selects', () => {
     ingress: [{ from: [{ podSelector: { matchLabels: { role: 'web' } } }], ports: [{ port: 'sql' }] }],
   })
   // Each policy allows something more.
-  assert.equal(shown(one), ['10.80.1.2 from 10.80.1.3,10.80.1.4 tcp 5432'])
+  assert.equal(shown(one), ['10.80.1.2 from 10.80.1.3-10.80.1.4 tcp 5432'])
   one.ok({ type: 'object/Remove', key: 'networkpolicies/shop/sql', checkIndex: null })
   assert.equal(shown(one), ['10.80.1.2 from -'])
 })
@@ -82,7 +86,7 @@ test('peers of other namespaces, ranges of addresses and ports', () => {
       {
         from: [
           { namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'blog' } }, podSelector: {} },
-          { ipBlock: { cidr: '10.0.0.0/8', except: ['10.1.0.0/16'] } },
+          { ipBlock: { cidr: '11.0.0.0/8', except: ['11.1.0.0/16'] } },
         ],
         ports: [{ port: 80, endPort: 90 }, { protocol: 'UDP' }],
       },
@@ -90,7 +94,7 @@ test('peers of other namespaces, ranges of addresses and ports', () => {
     egress: [{}],
   })
   assert.equal(shown(one), [
-    '10.80.1.2 from 10.80.1.5,10.0.0.0/8 !10.1.0.0/16 tcp 80-90 udp 1-65535',
+    '10.80.1.2 from 10.80.1.5,11.0.0.0-11.0.255.255,11.2.0.0-11.255.255.255 tcp 80-90 udp 1-65535',
     '10.80.1.2 to all',
   ])
 })
@@ -99,9 +103,91 @@ test('a workload names the others that may connect to it', () => {
   const one = world()
   const db = one.state.workloads.get('shop/db')!.spec
   one.ok({ type: 'workload/Apply', spec: { ...db, allowFrom: ['web'] }, checkIndex: null })
-  assert.equal(shown(one), ['10.80.1.2 from 10.80.1.3,10.80.1.4'])
+  assert.equal(shown(one), ['10.80.1.2 from 10.80.1.3-10.80.1.4'])
   one.ok({ type: 'workload/Apply', spec: { ...db, allowFrom: ['blog/web'] }, checkIndex: null })
   assert.equal(shown(one), ['10.80.1.2 from 10.80.1.5'])
+})
+
+const DB = { podSelector: { matchLabels: { role: 'db' } } }
+const block = (cidr: string, ...except: readonly string[]) => ({ ipBlock: { cidr, except } })
+
+/** What one stored ingress rule allows. Nothing has validated the rule. */
+const allowedBy = (rule: object): string => {
+  const one = world()
+  put(one, 'shop/db', { ...DB, ingress: [rule] })
+  return shown(one).join('; ').replaceAll('10.80.1.2 from ', '')
+}
+
+test('an exception belongs to its own block, and blocks may overlap', () => {
+  const from = [block('1.0.0.0/8', '1.128.0.0/9'), block('1.200.0.0/16'), block('1.2.3.4/24')]
+  assert.is(allowedBy({ from }), '1.0.0.0-1.127.255.255,1.200.0.0-1.200.255.255')
+  assert.is(
+    allowedBy({ from: [block('0.0.0.0/0', '0.0.0.0/1', '255.0.0.0/8')] }),
+    '128.0.0.0-254.255.255.255',
+  )
+})
+
+test('an invalid or IPv6 peer or port allows nothing, and the rest of its rule holds', () => {
+  const peers = [
+    ...['::/0', '', '1.2.3.4', '1.0.0.0/33', '01.0.0.0/8', '1.0.0.0/8\n', '1.0.0.0/8/x'].map(cidr =>
+      block(cidr),
+    ),
+    block('1.0.0.0/8', '1.1.0.0/16 x'),
+    block('1.0.0.0/8', '::/0'),
+    {},
+  ]
+  for (const peer of peers) {
+    assert.is(allowedBy({ from: [peer] }), '-', JSON.stringify(peer))
+    assert.is(allowedBy({ from: [peer, block('2.2.2.2/32')] }), '2.2.2.2', JSON.stringify(peer))
+  }
+  const ports = [{ port: 0 }, { port: 65_536 }, { port: 1.5 }, { port: 9, endPort: 8 }, { endPort: 8 }]
+  for (const port of [
+    ...ports,
+    { port: '80 accept' },
+    { protocol: 'SCTP' },
+    { protocol: 'UDP', port: 'sql' },
+  ]) {
+    assert.is(allowedBy({ ports: [port] }), '-', JSON.stringify(port))
+    assert.is(allowedBy({ ports: [port, { port: 80 }] }), 'all tcp 80', JSON.stringify(port))
+  }
+})
+
+test('empty policyTypes have their default', () => {
+  const one = world()
+  put(one, 'shop/db', { ...DB, policyTypes: [], egress: [] })
+  assert.equal(shown(one), ['10.80.1.2 from -'])
+})
+
+test('a named port of a destination opens that number on no other destination', () => {
+  const one = world()
+  put(one, 'blog/out', { podSelector: {}, policyTypes: ['Egress'], egress: [{ ports: [{ port: 'sql' }] }] })
+  assert.equal(shown(one), ['10.80.1.5 to 10.80.1.2 tcp 5432'])
+})
+
+test('a pod has its policy before it has reported an address', () => {
+  const one = world()
+  one.apply({ name: 'shop/new', count: 1, allowFrom: [] }).step()
+  assert.equal(podPoliciesOf(one.state, id('ash')), [
+    { pod: one.slot('shop/new.1').id, address: null, from: [], to: null },
+  ])
+})
+
+test('a policy over the limits of its namespace allows nothing, and changes no other policy', () => {
+  const rules = Array.from({ length: 1_001 }, (_, at) => ({ ports: [{ port: at + 1 }] }))
+  const blocks = Array.from({ length: 50_001 }, (_, at) => block(`${addressOfNumber(2 * at)}/32`))
+  for (const ingress of [
+    rules,
+    [0, 1].map(half => ({ from: blocks.slice(half * 25_000, 25_000 + half * 25_001) })),
+  ]) {
+    const one = world()
+    // An object has a size limit, so one policy may not be enough.
+    put(one, 'shop/first', { ...DB, ingress: ingress.slice(0, 1) })
+    put(one, 'shop/huge', { ...DB, ingress: ingress.slice(1) })
+    put(one, 'shop/small', { ...DB, ingress: [{ ports: [{ protocol: 'UDP', port: 53 }] }] })
+    put(one, 'blog/small', { podSelector: {}, ingress: [{ ports: [{ port: 80 }] }] })
+    assert.equal(shown(one).slice(1), ['10.80.1.2 from all udp 53', '10.80.1.5 from all tcp 80'])
+    assert.equal(podPoliciesOf(one.state, id('ash'))[0]?.overLimit, ['networkpolicies/shop/huge'])
+  }
 })
 
 test.run()

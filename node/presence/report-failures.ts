@@ -1,0 +1,90 @@
+/** Keeps the failed reloads of this node in its row. From there they become events, metrics and doctor findings on every node. */
+import { isSame, type NodeNetwork, type NodeRegistration } from '../../scheduler/index.ts'
+import type { Clock } from '../clock.ts'
+import type { Consensus } from '../consensus/consensus.ts'
+import { messageOf } from '../errors.ts'
+import type { Log } from '../log.ts'
+
+type Failures = NonNullable<NodeNetwork['failures']>
+
+export type FailureReportDeps = {
+  readonly facts: NodeRegistration
+  readonly network: { failures(): Failures; watchFailures(listener: () => void): void }
+  readonly consensus: Pick<Consensus, 'state' | 'submit' | 'subscribe'>
+  readonly clock: Clock
+  readonly log: Log
+}
+
+const SUBMIT_TIMEOUT_MS = 10_000
+/** Between two writes, so that a flapping part cannot fill the log. A recovery must last that long, too. */
+const PAUSE_MS = 3_000
+/** A program's error may quote a whole line of its configuration. */
+const REASON_LENGTH_MAX = 300
+
+/** Returns a function that stops the reports. */
+export const reportFailures = ({
+  facts,
+  network,
+  consensus,
+  clock,
+  log,
+}: FailureReportDeps): (() => void) => {
+  let failures: Failures = {}
+  let cancelRecovery: (() => void) | null = null
+  let cancelPause = (): void => undefined
+  let isPausing = false
+  let isStopped = false
+
+  const write = (): void => {
+    const row = consensus.state().nodes.get(facts.id)
+    // A registration would declare the node alive. That decision belongs to register.ts.
+    if (isPausing || isStopped || !facts.network || row?.state !== 'alive' || row.stopped !== undefined)
+      return
+    if (isSame(row.network?.failures ?? {}, failures)) return
+    isPausing = true
+    const own = Object.keys(failures).length === 0 ? facts.network : { ...facts.network, failures }
+    const command = { type: 'node/Update', atMs: clock.wallMs(), node: { ...facts, network: own } } as const
+    void consensus
+      .submit(command, { timeoutMs: SUBMIT_TIMEOUT_MS })
+      .catch(thrown => log.debug('failed reloads not reported yet', { error: messageOf(thrown) }))
+      .then(() => {
+        if (isStopped) return
+        cancelPause = clock.after(PAUSE_MS, () => {
+          isPausing = false
+          write()
+        })
+      })
+  }
+
+  const read = (): Failures =>
+    Object.fromEntries(
+      Object.entries(network.failures()).map(([part, why]) => [part, why.slice(0, REASON_LENGTH_MAX)]),
+    )
+
+  const onChange = (): void => {
+    if (isStopped) return
+    const now = read()
+    failures = { ...failures, ...now }
+    if (isSame(failures, now)) {
+      cancelRecovery?.()
+      cancelRecovery = null
+    } else
+      cancelRecovery ??= clock.after(PAUSE_MS, () => {
+        cancelRecovery = null
+        failures = read()
+        write()
+      })
+    write()
+  }
+
+  network.watchFailures(onChange)
+  // Each registration of the node replaces the failures in its row.
+  const unsubscribe = consensus.subscribe(write)
+  onChange()
+  return () => {
+    isStopped = true
+    unsubscribe()
+    cancelPause()
+    cancelRecovery?.()
+  }
+}

@@ -1,0 +1,137 @@
+/** Resolves the selectors and named ports of a rule to addresses and port numbers. */
+import type { Labels } from '../../model/meta.ts'
+import type { Pod } from '../../model/pod.ts'
+import { bareName, namespaceOf } from '../../namespace.ts'
+import { revisionOf } from '../../replacement.ts'
+import type { State } from '../../state/state.ts'
+import { namedPodsOf } from '../named-pods.ts'
+import { numberOfAddress } from '../ranges.ts'
+import { WORKLOAD_LABEL } from '../selected.ts'
+import { containsNumber, type Interval, mergeIntervals } from './intervals.ts'
+import { NAMESPACE_LABEL } from './known.ts'
+import type { ParsedRule, Ports, Protocol } from './parse.ts'
+
+/** Connections with one of these peers, to one of these ports. */
+export type Allowed = {
+  /** Merged intervals of IPv4 addresses. Null: all. */
+  readonly peers: readonly Interval[] | null
+  /** Null: all. */
+  readonly ports: Ports | null
+}
+
+/** What policies see of a pod. */
+export type PodTraits = {
+  readonly namespace: string
+  readonly labels: Labels
+  readonly ports: readonly {
+    readonly name: string
+    readonly protocol: Protocol
+    readonly container: number
+  }[]
+}
+
+/** The pods of one revision of a workload, so that each selector is evaluated once for all of them. */
+export type PeerGroup = PodTraits & { readonly namespaceLabels: Labels; readonly addresses: Interval[] }
+
+export const revisionKey = ({ workload, generation }: Pod): string => `${workload} ${generation}`
+
+export const traitsOf = ({ workloads }: State, { workload, generation }: Pod): PodTraits => {
+  const template = revisionOf(workloads.get(workload), generation)?.pod
+  return {
+    namespace: namespaceOf(workload),
+    labels: { [WORKLOAD_LABEL]: bareName(workload), ...template?.labels },
+    ports: template?.containers.flatMap(({ ports }) => ports) ?? [],
+  }
+}
+
+/** All pods of the cluster that have an address. */
+export const groupPeers = (state: State): readonly PeerGroup[] => {
+  const groups = new Map<string, PeerGroup>()
+  for (const { pod, address } of namedPodsOf(state)) {
+    const [row, number] = [state.pods.get(pod), numberOfAddress(address)]
+    if (row === undefined || Number.isNaN(number)) continue
+    const group = groups.get(revisionKey(row)) ?? emptyGroup(state, traitsOf(state, row))
+    groups.set(revisionKey(row), group)
+    group.addresses.push({ first: number, last: number })
+  }
+  return [...groups.values()]
+}
+
+const emptyGroup = ({ objects }: State, traits: PodTraits): PeerGroup => ({
+  ...traits,
+  namespaceLabels: {
+    ...objects.get(`namespaces/${traits.namespace}`)?.spec.labels,
+    [NAMESPACE_LABEL]: traits.namespace,
+  },
+  addresses: [],
+})
+
+export type RuleContext = {
+  /** The pod that the rule is for. */
+  readonly pod: PodTraits
+  readonly direction: 'from' | 'to'
+  readonly groups: readonly PeerGroup[]
+}
+
+/** Leaves out what has no peer or no port. */
+export const resolveRule = (rule: ParsedRule, context: RuleContext): readonly Allowed[] => {
+  const { pod, direction, groups } = context
+  const selected = new Set(groups.filter(group => isSelected(rule, pod.namespace, group)))
+  const addresses = [...selected].flatMap(group => group.addresses)
+  const ranges = rule.peers?.ranges ?? null
+  const peers = ranges === null || addresses.length === 0 ? ranges : mergeIntervals([...ranges, ...addresses])
+  const all =
+    direction === 'from'
+      ? [{ peers, ports: rule.ports && withNamedPorts(rule.ports, rule, pod) }]
+      : [{ peers, ports: rule.ports }, ...resolveNamedDestinations(rule, groups, selected)]
+  return all.filter(
+    ({ peers, ports }) => peers?.length !== 0 && (ports === null || ports.tcp.length + ports.udp.length > 0),
+  )
+}
+
+const isSelected = ({ peers }: ParsedRule, namespace: string, group: PeerGroup): boolean =>
+  peers?.selectors.some(
+    ({ pods, namespaces }) =>
+      (namespaces === null ? group.namespace === namespace : namespaces(group.namespaceLabels)) &&
+      pods(group.labels),
+  ) === true
+
+const NO_PORTS: Ports = { tcp: [], udp: [] }
+
+const withNamedPorts = (ports: Ports, { namedPorts }: ParsedRule, pod: PodTraits): Ports => {
+  const found = pod.ports.filter(
+    port =>
+      port.container > 0 &&
+      namedPorts.some(({ name, protocol }) => name === port.name && protocol === port.protocol),
+  )
+  if (found.length === 0) return ports
+  const merge = (protocol: Protocol): readonly Interval[] =>
+    mergeIntervals([
+      ...ports[protocol],
+      ...found.flatMap(port =>
+        port.protocol === protocol ? { first: port.container, last: port.container } : [],
+      ),
+    ])
+  return { tcp: merge('tcp'), udp: merge('udp') }
+}
+
+/** A name stands for another number on each destination, and opens that number only there. */
+const resolveNamedDestinations = (
+  rule: ParsedRule,
+  groups: readonly PeerGroup[],
+  selected: ReadonlySet<PeerGroup>,
+): readonly Allowed[] => {
+  if (rule.namedPorts.length === 0) return []
+  const found = groups.flatMap(group => {
+    const ports = withNamedPorts(NO_PORTS, rule, group)
+    if (ports === NO_PORTS) return []
+    const peers = group.addresses.filter(
+      ({ first }) => rule.peers === null || selected.has(group) || containsNumber(rule.peers.ranges, first),
+    )
+    return [{ peers, ports }]
+  })
+  return [...Map.groupBy(found, ({ ports }) => JSON.stringify(ports)).values()].map(same => ({
+    peers: mergeIntervals(same.flatMap(({ peers }) => peers)),
+    ports: same[0]!.ports,
+  }))
+}

@@ -1,0 +1,157 @@
+/** Network policies with real packets: from a replicated state to the kernels of two machines, with an `nft` that can be made to fail. */
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { policyOfDocument } from '../../node/api/kubernetes/stored/network-policy.ts'
+import type { PodPlace } from '../../node/runtime/pod-network.ts'
+import { podPoliciesOf } from '../../scheduler/index.ts'
+import { Hosts, type NodeProgram } from '../contract/network/hosts.ts'
+import { viewOf } from '../contract/network/views.ts'
+import { NetworkWorld } from '../harness/network-world.ts'
+import { until } from '../harness/run-command.ts'
+import { id } from '../unit/scheduler/fixtures.ts'
+
+const hosts = new Hosts(2)
+const folder = mkdtempSync(join(tmpdir(), 'tutti-nft-'))
+/** While this file exists, the second machine's `nft` refuses to load anything. */
+const BROKEN = join(folder, 'broken')
+const world = new NetworkWorld().found('ash')
+/** Of the second machine. The first one has only the pod `tk-far`. */
+let node: NodeProgram
+const addresses = new Map<string, string>()
+
+const update = async (): Promise<void> => {
+  const staying = world.live().flatMap(pod => pod.address ?? [])
+  const view = viewOf(2, { policies: podPoliciesOf(world.state, id('ash')), staying })
+  await node.call({ type: 'update', view })
+  await node.call({ type: 'settled' })
+}
+
+const connect = async (program: NodeProgram, pod: string, namespace: string): Promise<void> => {
+  const path = existsSync(`/run/netns/${namespace}`) ? `/run/netns/${namespace}` : await hosts.pod(namespace)
+  const place = await program.call<PodPlace>({ type: 'open', pod })
+  addresses.set(namespace, place.address)
+  await program.call({ type: 'attach', pod, place, namespace: { path } })
+}
+
+/** The state does not learn the pod's address. */
+const start = async (
+  name: string,
+  namespace: string,
+  facts: { allowFrom?: string[] } = {},
+): Promise<void> => {
+  world.apply({ name, count: 1, ...facts }).step()
+  await update()
+  await connect(node, world.slot(`${name}.1`).id, namespace)
+}
+
+const run = async (name: string, namespace: string): Promise<void> => {
+  await start(name, namespace)
+  world.report(world.slot(`${name}.1`), { state: 'running', address: addresses.get(namespace)! })
+}
+
+/** Without the API's validation, as an earlier version has stored it. */
+const put = (name: string, spec: object): Promise<void> => {
+  const meaning = policyOfDocument({ spec: { podSelector: {}, ...spec } } as never)
+  world.ok({
+    type: 'object/Put',
+    spec: { type: 'stored', kind: 'networkpolicies', name, ...meaning },
+    checkIndex: null,
+  })
+  return update()
+}
+
+const at = (namespace: string) => ({ address: addresses.get(namespace)!, port: 80 })
+const reaches = (from: string, to: string): void =>
+  assert.ok(hosts.ask(from, at(to))?.startsWith(to), `${from} reaches ${to}`)
+const misses = (from: string, to: string): void =>
+  assert.is(hosts.ask(from, at(to), 1), null, `${from} does not reach ${to}`)
+const fromBlocks = (...cidrs: readonly string[]) => ({
+  ingress: [{ from: cidrs.map(cidr => ({ ipBlock: { cidr } })) }],
+})
+
+test.before(async () => {
+  const real = hosts.inside('tk-h2', 'command -v nft')
+  const script = `#!/bin/sh\nif [ "$1" = -f ] && [ -e ${BROKEN} ]; then echo 'out of order' >&2; exit 1; fi\nexec ${real} "$@"\n`
+  writeFileSync(join(folder, 'nft'), script, { mode: 0o755 })
+  const [other, own] = await Promise.all([hosts.node(1), hosts.node(2, { first: folder })])
+  node = own
+  await other.call({ type: 'update', view: viewOf(1) })
+  await connect(other, 'far', 'tk-far')
+  await run('blue/web', 'tk-blue')
+  await run('green/web', 'tk-green')
+})
+test.after(() => {
+  hosts.close()
+  rmSync(folder, { recursive: true })
+})
+
+test('a policy says who may reach a pod, and whom it may reach', async () => {
+  await put('blue/web', {})
+  misses('tk-far', 'tk-blue')
+  reaches('tk-h1', 'tk-blue')
+  reaches('tk-blue', 'tk-far')
+  const far = { ipBlock: { cidr: '10.80.0.0/14', except: ['10.80.2.0/24'] } }
+  await put('blue/web', { ingress: [{ from: [far], ports: [{ port: 80 }] }] })
+  reaches('tk-far', 'tk-blue')
+  misses('tk-green', 'tk-blue')
+  await put('blue/web', { policyTypes: ['Egress'], egress: [{ to: [far] }] })
+  misses('tk-blue', 'tk-green')
+  reaches('tk-blue', 'tk-far')
+  reaches('tk-green', 'tk-blue')
+  world.ok({ type: 'object/Remove', key: 'networkpolicies/blue/web', checkIndex: null })
+  await update()
+  reaches('tk-blue', 'tk-green')
+})
+
+test('IPv6 ranges and nft syntax in a stored policy allow nothing, and the other ranges hold', async () => {
+  const injected = '10.0.0.0/8 counter return comment "written by a tenant"\nip saddr 10.1.0.0/16'
+  await put('blue/web', fromBlocks('::/0', injected, '10.80.1.0/24'))
+  assert.is(await node.call({ type: 'failure' }), null)
+  reaches('tk-far', 'tk-blue')
+  misses('tk-green', 'tk-blue')
+})
+
+test('a pod is closed from its first packet until its link is gone', async () => {
+  await start('red/db', 'tk-red', { allowFrom: ['nobody'] })
+  reaches('tk-h2', 'tk-red')
+  misses('tk-blue', 'tk-red')
+  world.ok({ type: 'workload/Remove', name: 'red/db' })
+  await update()
+  misses('tk-blue', 'tk-red')
+})
+
+test('while nft fails, pods whose policy is not installed are closed, and the others are not', async () => {
+  writeFileSync(BROKEN, '')
+  await put('blue/other', { policyTypes: ['Egress'], podSelector: { matchLabels: { none: 'none' } } })
+  assert.not.ok(
+    await start('red/new', 'tk-new', { allowFrom: [] }).then(
+      () => true,
+      () => false,
+    ),
+    'a pod with a policy gets no link',
+  )
+  assert.match(await node.call<string>({ type: 'failure' }), /out of order/)
+  // This change comes during the pause before the next attempt.
+  await put('green/web', fromBlocks('10.80.1.0/24'))
+  for (const client of ['tk-far', 'tk-blue']) misses(client, 'tk-green')
+  misses('tk-green', 'tk-far')
+  reaches('tk-h2', 'tk-green')
+  reaches('tk-far', 'tk-blue')
+
+  rmSync(BROKEN)
+  await until('the reload', 30_000, async () =>
+    (await node.call({ type: 'failure' })) === null ? true : null,
+  )
+  await node.call({ type: 'settled' })
+  reaches('tk-far', 'tk-green')
+  misses('tk-blue', 'tk-green')
+  assert.not.match(hosts.inside('tk-h2', 'ip rule'), /prohibit/)
+  await connect(node, world.slot('red/new.1').id, 'tk-new')
+  reaches('tk-h2', 'tk-new')
+  misses('tk-far', 'tk-new')
+})
+
+test.run()
