@@ -26,6 +26,14 @@ groups:
         annotations:
           summary: "{{ $value }} nodes are dead. Start them again, or remove them."
           try: tutti nodes
+      - alert: TuttiReloadFailed
+        expr: max by (member, program) (tutti_reload_failed) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.program }} on node {{ $labels.member }} has not taken its configuration."
+          try: tutti doctor
       - alert: TuttiPodsMissing
         expr: max by (workload) (tutti_workload_wanted_pods) - max by (workload) (tutti_workload_healthy_pods) > 0
         for: 5m

@@ -3,6 +3,7 @@ import type { Dialect, DialectDeps } from '../dialect.ts'
 import { CLUSTER_VIEWER } from '../operations/operation.ts'
 import { viewInputOf } from '../operations/view-input.ts'
 import { json, type Reply } from '../requests/reply.ts'
+import { policyFamilies, reloadFamilies } from './enforcement.ts'
 import { actorFamilies, apiFamilies, gossipFamilies, programFamilies, raftFamilies } from './own.ts'
 import { CONTENT_TYPE, metricsText } from './text.ts'
 import { clusterFamilies, containerFamilies, machineFamilies } from './work.ts'
@@ -39,10 +40,12 @@ const measure = async (deps: DialectDeps): Promise<Reply> => {
       ...programFamilies(input, deps.loopLagMs()),
       ...raftFamilies(input),
       ...gossipFamilies(input),
+      ...reloadFamilies(input.state, deps.node.id),
       ...actorFamilies(deps.actors()),
       ...apiFamilies(deps.requestCounts()),
       ...machineFamilies(use),
       ...containerFamilies(input, use),
+      ...(isLeader ? policyFamilies(input.state) : []),
       ...(isLeader ? clusterFamilies(input, workloadCounts(input.state)) : []),
     ]),
   )

@@ -3,6 +3,7 @@ import { type DiskProblem, diskWords, type NodeNetwork } from '../../../../sched
 import { listed } from '../../requests/names.ts'
 import type { CriticalRegion } from '../quorum.ts'
 import { type Diagnosis, failure, ok, warning } from './diagnosis.ts'
+import { type Enforcement, judgePolicies, judgeReloads } from './enforcement.ts'
 import { few, judgeMtu, judgeReach, type NodeConnectivity } from './pairs.ts'
 
 export type Findings = {
@@ -39,6 +40,7 @@ export type Findings = {
     /** Sentences. */
     readonly problems: readonly string[]
   }
+  readonly enforcement: Enforcement
   /** What keeps web sites from working, as sentences. Null: there are no sites. */
   readonly siteProblems: readonly string[] | null
   readonly loopLagMs: number
@@ -301,6 +303,8 @@ const JUDGES: readonly Judge[] = [
   judgeSpace,
   judgeRoom,
   judgeNetwork,
+  ({ enforcement }) => judgeReloads(enforcement),
+  ({ enforcement }) => judgePolicies(enforcement),
   judgeSites,
   judgeLoop,
   judgeRuntime,

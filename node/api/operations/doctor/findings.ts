@@ -14,6 +14,7 @@ import { criticalRegionOf, failureTolerance } from '../quorum.ts'
 import { siteProblemsOf } from '../sites.ts'
 import type { ViewInput } from '../view-input.ts'
 import type { Findings } from './doctor.ts'
+import { findEnforcement } from './enforcement.ts'
 import { freeSpaceOf, listeningOn, modeOf, openEnginesOn, syncPaceOf } from './looks.ts'
 import type { NodeConnectivity } from './pairs.ts'
 
@@ -84,6 +85,7 @@ export const collectFindings = async (
       withoutAddresses: living.filter(node => node.network?.pods !== 'addresses').map(node => node.name),
       problems: deps.networkProblems(),
     },
+    enforcement: findEnforcement(state),
     siteProblems,
     loopLagMs: deps.loopLagMs(),
     runtime,

@@ -1,5 +1,5 @@
 /** Lets HAProxy answer the sites of a busy node. It gets a new file whenever something changes, and lets go of no connection for that. */
-import { type ChildProcess, spawn } from 'node:child_process'
+import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -8,13 +8,14 @@ import type { Clock } from '../../../clock.ts'
 import { messageOf } from '../../../errors.ts'
 import type { Log } from '../../../log.ts'
 import { type BusySite, type BusyText, haproxyText } from './haproxy-text.ts'
+import { hasLoaded, type Master, reload } from './master-socket.ts'
 
 export type BusyParts = Pick<BusyText, 'http' | 'https' | 'connectionsMax'> & {
   readonly clock: Clock
   readonly log: Log
   /** Takes what HAProxy can't do. */
   serve(socket: Socket): void
-  /** HAProxy is not there, or has ended: this program must answer itself. Null: it answers. */
+  /** HAProxy is not there, has ended, or has refused its configuration: this program must answer itself. Null: it answers. */
   onProblem(problem: string | null): void
 }
 
@@ -32,6 +33,7 @@ export type BusyProxy = {
 /** Changes come in bursts, and each makes new processes. */
 const GATHER_MS = 100
 const RETRY_MS = 10_000
+const CHECK_MS_MAX = 30_000
 const PATHS = '/usr/local/sbin:/usr/sbin:/sbin'
 /** In memory, because it holds the keys of certificates. */
 const MEMORY = '/dev/shm'
@@ -49,6 +51,23 @@ const newFolder = (): string => {
   return mkdtempSync(join(around, `tutti-sites-${process.pid}-`))
 }
 
+const environment = (): NodeJS.ProcessEnv => ({ ...process.env, PATH: `${process.env.PATH ?? ''}:${PATHS}` })
+
+/** The first alert, or why `setpriv` could not run HAProxy. Without the process id, so that the same cause has the same text. */
+const findReason = (printed: string): string | undefined =>
+  /^\[ALERT\] +\(\d+\) : (.*)$/m.exec(printed)?.[1] ?? /^setpriv: .*$/m.exec(printed)?.[0]
+
+/** Null: HAProxy accepts the file. */
+const checkFile = (file: string): Promise<string | null> =>
+  new Promise(resolve => {
+    execFile(
+      'haproxy',
+      ['-c', '-f', file],
+      { env: environment(), timeout: CHECK_MS_MAX },
+      (error, _, printed) => resolve(error === null ? null : (findReason(printed) ?? messageOf(error))),
+    )
+  })
+
 export const startHaproxy = ({
   http,
   https,
@@ -62,6 +81,7 @@ export const startHaproxy = ({
   const [file, own, certificates] = ['haproxy.cfg', 'own.sock', 'certificates'].map(name =>
     join(folder, name),
   ) as [string, string, string]
+  const master = join(folder, 'master.sock')
   mkdirSync(certificates)
   const server = createServer({ allowHalfOpen: true, noDelay: true }, serve)
   server.listen(own)
@@ -70,6 +90,11 @@ export const startHaproxy = ({
   let isDue = false
   let isStopped = false
   let child: ChildProcess | null = null
+  /** The end of what `child` has printed since its last reload. */
+  let said = ''
+  let problem: string | null = null
+  let applying = Promise.resolve()
+  let cancelRetry = (): void => undefined
 
   const write = ({ sites, certificates: pems }: BusyInput): boolean => {
     const text = haproxyText(sites, {
@@ -90,50 +115,86 @@ export const startHaproxy = ({
     return true
   }
 
-  const start = (): void => {
-    const env = { ...process.env, PATH: `${process.env.PATH ?? ''}:${PATHS}` }
-    // It must not outlive this program: the next one needs its ports.
-    const started = spawn('setpriv', ['--pdeathsig', 'SIGTERM', 'haproxy', '-W', '-db', '-f', file], {
-      stdio: ['ignore', 'ignore', 'pipe'],
-      env,
+  /** HAProxy would go on with its former file, which lacks new sites and new restrictions. This program answers instead. */
+  const fail = (reason: string): void => {
+    if (isStopped) return
+    child?.kill('SIGUSR1')
+    child = null
+    if (reason !== problem) log.error('haproxy does not answer', { reason })
+    problem = reason
+    onProblem(reason)
+    cancelRetry()
+    cancelRetry = clock.after(RETRY_MS, () => {
+      written = ''
+      applySoon()
     })
-    child = started
-    let said = ''
-    started.stderr.on('data', text => {
-      said = `${said}${text}`.slice(-2_000)
-    })
-    const ended = (reason: string): void => {
-      if (child !== started || isStopped) return
-      child = null
-      log.error('haproxy has ended', { reason })
-      onProblem(reason)
-      clock.after(RETRY_MS, () => {
-        if (!isStopped && child === null) start()
-      })
-    }
-    started.on('error', error => ended(messageOf(error)))
-    started.on('exit', code =>
-      ended(said.split('\n').find(line => /ALERT|haproxy/.test(line)) ?? `it ended with ${code}`),
-    )
-    started.on('spawn', () => onProblem(null))
   }
 
-  const apply = (): void => {
-    isDue = false
+  const masterOf = (started: ChildProcess): Master => ({
+    socket: master,
+    clock,
+    isGone: () => isStopped || child !== started,
+  })
+
+  const start = async (): Promise<void> => {
+    // This program gives up its ports for each start, so after a failure the file is checked first.
+    const refusal = problem === null ? null : await checkFile(file)
+    if (refusal !== null) return fail(refusal)
+    if (isStopped) return
+    cancelRetry()
+    // It must not outlive this program: the next one needs its ports.
+    const command = ['--pdeathsig', 'SIGTERM', 'haproxy', '-W', '-db', '-S', master, '-f', file]
+    const started = spawn('setpriv', command, { stdio: ['ignore', 'ignore', 'pipe'], env: environment() })
+    child = started
+    said = ''
+    started.stderr.on('data', text => {
+      if (child === started) said = `${said}${text}`.slice(-2_000)
+    })
+    const ended = (reason: string): void => {
+      if (child === started) fail(reason)
+    }
+    started.on('error', error => ended(messageOf(error)))
+    started.on('exit', code => ended(findReason(said) ?? `it ended with ${code}`))
+    started.on('spawn', () => {
+      problem = null
+      onProblem(null)
+    })
+    if (!(await hasLoaded(masterOf(started)))) ended('it did not finish loading its configuration')
+  }
+
+  const apply = async (): Promise<void> => {
     if (isStopped || latest === null || !write(latest)) return
-    if (child === null) start()
-    else child.kill('SIGUSR2')
+    const running = child
+    if (running === null) return start()
+    said = ''
+    if (await reload(masterOf(running))) return
+    // The alerts may still be in the pipe. A check of the file repeats them.
+    const reason = findReason(said) ?? (await checkFile(file)) ?? findReason(said) ?? 'it gave no reason'
+    if (child === running) fail(`its reload failed: ${reason}`)
+  }
+
+  /** One at a time, so that no file changes while HAProxy reads it. */
+  const applySoon = (): void => {
+    if (isDue) return
+    isDue = true
+    clock.after(GATHER_MS, () => {
+      applying = applying
+        .then(() => {
+          isDue = false
+          return apply()
+        })
+        .catch(thrown => fail(`its configuration was not written: ${messageOf(thrown)}`))
+    })
   }
 
   return {
     update(input) {
       latest = input
-      if (isDue) return
-      isDue = true
-      clock.after(GATHER_MS, apply)
+      applySoon()
     },
     stop() {
       isStopped = true
+      cancelRetry()
       child?.kill('SIGUSR1')
       // It may take a minute to finish what it has begun. This program does not wait for that.
       child?.stderr?.destroy()

@@ -22,6 +22,7 @@ const WELL: Findings = {
   freeDisk: { bytes: 50 * 1024 ** 3, totalBytes: 100 * 1024 ** 3 },
   diskProblems: [],
   network: { own: { pods: 'addresses', services: 'kernel' }, withoutAddresses: [], problems: [] },
+  enforcement: { failedReloads: [], policyProblems: [] },
   siteProblems: null,
   loopLagMs: 3,
   runtime: { isReachable: true, text: 'docker 29 answers' },

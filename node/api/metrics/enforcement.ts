@@ -1,0 +1,28 @@
+/** Whether the configuration of the network is in effect. */
+import { findPolicyGaps, type State } from '../../../scheduler/index.ts'
+import { type Family, familiesOf, figure } from './text.ts'
+
+/** Every node tells of all. Only failures have a sample, except for the node that answers, so that the series do not grow with nodes². */
+export const reloadFamilies = ({ nodes }: State, self: string): readonly Family[] => {
+  const samples = [...nodes.values()].flatMap(({ id, name, state, network }) =>
+    (['nftables', 'haproxy'] as const).flatMap(program => {
+      const hasFailed = state === 'alive' && network?.failures?.[program] !== undefined
+      return hasFailed || id === self ? { member: name, program, hasFailed } : []
+    }),
+  )
+  return familiesOf(samples, ({ member, program }) => ({ member, program }), [
+    [
+      'tutti_reload_failed',
+      'Whether the last reload of nftables or HAProxy failed on a node.',
+      one => one.hasFailed,
+    ],
+  ])
+}
+
+export const policyFamilies = (state: State): readonly Family[] => [
+  figure(
+    'tutti_policy_unenforced_pods',
+    'Running pods whose network policy their node cannot enforce.',
+    findPolicyGaps(state).unenforced.length,
+  ),
+]

@@ -1,0 +1,91 @@
+/** Whether policies and configuration are in effect on all nodes. The facts come from the replicated state, so every node says the same. Pure. */
+import { type ClusterObject, findPolicyGaps, type Pod, type State } from '../../../../scheduler/index.ts'
+import { type Json, mapOf } from '../../manifests/json.ts'
+import { type Diagnosis, failure, ok, warning } from './diagnosis.ts'
+import { few } from './pairs.ts'
+
+type Problem = { readonly text: string; readonly try: string }
+
+export type Enforcement = {
+  /** Sentences. */
+  readonly failedReloads: readonly string[]
+  readonly policyProblems: readonly Problem[]
+}
+
+export const findEnforcement = (state: State): Enforcement => {
+  const failing = [...state.nodes.values()].flatMap(({ name, state, network }) =>
+    state === 'alive' && network?.failures ? { name, ...network.failures } : [],
+  )
+  const { invalid, unenforced } = findPolicyGaps(state)
+  const problem = (what: string, names: readonly string[], hint: string): readonly Problem[] =>
+    names.length === 0 ? [] : [{ text: `${what}: ${few(names)}`, try: hint }]
+  return {
+    failedReloads: failing.flatMap(({ name, nftables, haproxy }) => [
+      ...(nftables === undefined
+        ? []
+        : [`nftables on ${name}, where pods with a new policy are closed: ${nftables}`]),
+      ...(haproxy === undefined
+        ? []
+        : [`HAProxy on ${name}, where the node program answers instead: ${haproxy}`]),
+    ]),
+    policyProblems: [
+      ...problem(
+        'pods are open although a policy selects them',
+        unenforced.map(pod => describeUnenforced(state, pod)),
+        'a policy needs a node with root and nft, and a pod with an address of its own: tutti help networking',
+      ),
+      ...problem(
+        'stored by an earlier version, and without effect until written again',
+        [...state.objects].flatMap(([key, row]) => (isDocumentOnly(state, row) ? key : [])),
+        'kubectl annotate KIND NAME -n NAMESPACE tutti/rewritten=true',
+      ),
+      ...problem(
+        'invalid peers or ports allow nothing',
+        invalid,
+        'correct them: kubectl edit networkpolicy NAME -n NAMESPACE',
+      ),
+      ...failing.flatMap(({ name, policies }) =>
+        problem(
+          `on ${name}`,
+          policies === undefined ? [] : [policies],
+          'use fewer rules: tutti help networking',
+        ),
+      ),
+    ],
+  }
+}
+
+const describeUnenforced = ({ nodes }: State, pod: Pod): string => {
+  const { name, network } = nodes.get(pod.node) ?? {}
+  const why = network?.services === 'kernel' ? 'it has no address of its own' : network?.reason
+  return `${pod.workload}.${pod.slot} on ${name}${why === undefined ? '' : ` (${why})`}`
+}
+
+/** Versions without sites and policies stored an Ingress or a NetworkPolicy as a document, and nothing else. */
+const isDocumentOnly = ({ objects }: State, { spec, manifests }: ClusterObject): boolean => {
+  if (spec.type !== 'stored') return false
+  if (spec.kind === 'networkpolicies') return spec.policy === undefined
+  if (spec.kind !== 'ingresses' || spec.sites !== undefined) return false
+  const document = JSON.parse(manifests?.kubernetes ?? '{}') as Json
+  const { ingressClassName, defaultBackend, rules } = mapOf(document, 'spec')
+  const name = ingressClassName ?? mapOf(document, 'metadata', 'annotations')['kubernetes.io/ingress.class']
+  // Another controller serves it.
+  if (name !== 'tutti' && objects.has(`ingressclasses/${name}`)) return false
+  const paths = listOf(rules).flatMap(rule => listOf(mapOf(rule, 'http').paths))
+  return [defaultBackend, ...paths.map(path => mapOf(path).backend)].some(
+    backend => 'service' in mapOf(backend),
+  )
+}
+
+const listOf = (value: Json | undefined): readonly Json[] => (Array.isArray(value) ? value : [])
+
+export const judgeReloads = ({ failedReloads }: Enforcement): Diagnosis =>
+  failedReloads.length === 0
+    ? ok('reloads', 'no node reports a failed reload of nftables or HAProxy')
+    : failure('reloads', few(failedReloads), 'tutti events; the log of that node has each attempt')
+
+export const judgePolicies = ({ policyProblems }: Enforcement): Diagnosis => {
+  const [first] = policyProblems
+  if (first === undefined) return ok('policies', 'no network policy is without effect')
+  return warning('policies', policyProblems.map(({ text }) => text).join('. '), first.try)
+}

@@ -1,0 +1,54 @@
+/** A configuration that HAProxy refuses is noticed, and HAProxy does not go on with its former one. */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { systemClock } from '../../node/clock.ts'
+import { silentLog } from '../../node/log.ts'
+import { startHaproxy } from '../../node/network/sites/busy/haproxy.ts'
+import { answers, freePort } from '../contract/runtime-ports.ts'
+import { HAPROXY } from '../harness/prerequisites/catalog.ts'
+import { need } from '../harness/prerequisites/prerequisite.ts'
+import { until } from '../harness/run-command.ts'
+
+test('a failed reload has a reason and frees the ports, until a good configuration comes', async () => {
+  need(HAPROXY)
+  const [http, https] = [await freePort(), await freePort()]
+  const problems: (string | null)[] = []
+  const busy = startHaproxy({
+    http: `127.0.0.1:${http}`,
+    https: `127.0.0.1:${https}`,
+    connectionsMax: 100,
+    clock: systemClock(),
+    log: silentLog,
+    serve: socket => socket.destroy(),
+    onProblem: problem => problems.push(problem),
+  })
+  const waitForPort = (isOpen: boolean) =>
+    until(
+      `the port to be ${isOpen ? 'open' : 'closed'}`,
+      30_000,
+      async () => (await answers('127.0.0.1', http)) === isOpen || null,
+    )
+  const update = (...pems: readonly string[]): void =>
+    busy.update({ sites: [], certificates: new Map(pems.map(pem => ['example.com', pem])) })
+  try {
+    update()
+    await waitForPort(true)
+    update('no certificate')
+    assert.match(
+      await until('the failure', 30_000, () => problems.at(-1) ?? null),
+      /reload failed: .*certificate/,
+    )
+    await waitForPort(false)
+    const count = problems.length
+    update('no certificate either')
+    await until('the next attempt', 30_000, () => problems.length > count || null)
+    assert.not.ok(problems.slice(count).includes(null), 'the node program keeps the ports meanwhile')
+    update()
+    await waitForPort(true)
+    assert.is(problems.at(-1), null)
+  } finally {
+    busy.stop()
+  }
+})
+
+test.run()
