@@ -127,12 +127,8 @@ export { reviewSiteLabels, sitesInLabels } from './services/label-sites.ts'
 export { type NamedPod, namedPodsOf } from './services/named-pods.ts'
 export { NODE_PORTS } from './services/node-ports.ts'
 export { NAMELESS_NETWORK, namedNetworks, podNetworks } from './services/pod-networks.ts'
-<<<<<<< HEAD
-export { type Allowed, type PodPolicy, podPoliciesOf } from './services/policies.ts'
-export { reviewIngress } from './services/proxies/ingress-annotations.ts'
-=======
 export { type Allowed, findPolicyGaps, type PodPolicy, podPoliciesOf } from './services/policies.ts'
->>>>>>> f6e112e7 (rest)
+export { reviewIngress } from './services/proxies/ingress-annotations.ts'
 export {
   addressOfNumber,
   apiAddressOf,
