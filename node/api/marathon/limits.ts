@@ -64,7 +64,7 @@ export const assertAtMost = (what: string, size: number, unit: string, limit: nu
 export const assertRequestSize = (documents: readonly JsonMap[]): void => {
   assertAtMost('the request', documents.length, 'apps', APPS_MAX)
   const values = documents.flatMap(document =>
-    Object.keys(document).flatMap(name => (OUTPUT.has(name) ? [] : [document[name]!])),
+    Object.keys(document).flatMap(name => (OUTPUT.has(name) ? [] : [document[name] ?? null])),
   )
   for (let at = 0; at < values.length; at++) {
     const value = values[at]
