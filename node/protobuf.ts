@@ -4,21 +4,34 @@ import { type Reader, reader, writer } from 'protons-runtime'
 /** A value as it stands in the message: of wire type 0, 1 and 5 a number, of type 2 bytes. */
 export type Part = { readonly field: number; readonly value: number | Buffer }
 
-/** Throws an Error for what is no message. */
-export const partsOf = (bytes: Uint8Array): readonly Part[] => {
+/** Counts the values of one untrusted message, over all its levels. Throws when there are too many, before they are decoded. */
+export type CountValue = () => void
+
+export const createValueCounter = (valuesMax: number, tooMany: () => Error): CountValue => {
+  let count = 0
+  return () => {
+    if (++count > valuesMax) throw tooMany()
+  }
+}
+
+/** The parts share the memory of `bytes`. Throws an Error for what is no message. */
+export const partsOf = (bytes: Uint8Array, countValue?: CountValue): readonly Part[] => {
   const source = reader(bytes)
   const parts: Part[] = []
   while (source.pos < source.len) {
+    countValue?.()
     const tag = source.uint32()
     parts.push({ field: tag >>> 3, value: valueIn(source, tag & 7) })
   }
   return parts
 }
 
+const viewOf = ({ buffer, byteOffset, length }: Uint8Array): Buffer => Buffer.from(buffer, byteOffset, length)
+
 const valueIn = (source: Reader, wireType: number): number | Buffer => {
   if (wireType === 0) return source.int64Number()
   if (wireType === 1) return source.double()
-  if (wireType === 2) return Buffer.from(source.bytes())
+  if (wireType === 2) return viewOf(source.bytes())
   if (wireType === 5) return source.float()
   throw new Error(`proto: illegal wireType ${wireType}`)
 }
@@ -34,10 +47,13 @@ export const numberAt = (parts: readonly Part[], field: number): number => {
 }
 
 /** The numbers of a packed list, all of wire type 0. */
-export const wholeNumbersOf = (bytes: Uint8Array): readonly number[] => {
+export const wholeNumbersOf = (bytes: Uint8Array, countValue: CountValue): readonly number[] => {
   const source = reader(bytes)
   const numbers: number[] = []
-  while (source.pos < source.len) numbers.push(source.int64Number())
+  while (source.pos < source.len) {
+    countValue()
+    numbers.push(source.int64Number())
+  }
   return numbers
 }
 

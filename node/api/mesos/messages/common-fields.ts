@@ -169,12 +169,12 @@ TTYInfo.WindowSize: rows 1 uint32!, columns 2 uint32!
 Task: name 1 string!, task_id 2 TaskID!, framework_id 3 FrameworkID!, executor_id 4 ExecutorID, agent_id 5 AgentID!, state 6 TaskState!,
   resources 7 Resource[], statuses 8 TaskStatus[], status_update_state 9 TaskState, status_update_uuid 10 bytes, labels 11 Labels,
   discovery 12 DiscoveryInfo, container 13 ContainerInfo, health_check 15 HealthCheck, kill_policy 16 KillPolicy, user 14 string,
-  limits 17 Value.Scalar{}
+  limits 17 Value.Limit{}
 TaskGroupInfo: tasks 1 TaskInfo[]
 TaskID: value 1 string!
 TaskInfo: name 1 string!, task_id 2 TaskID!, agent_id 3 AgentID!, resources 4 Resource[], executor 5 ExecutorInfo, command 7 CommandInfo,
   container 9 ContainerInfo, health_check 8 HealthCheck, check 13 CheckInfo, kill_policy 12 KillPolicy, data 6 bytes, labels 10 Labels,
-  discovery 11 DiscoveryInfo, max_completion_time 14 DurationInfo, limits 15 Value.Scalar{}
+  discovery 11 DiscoveryInfo, max_completion_time 14 DurationInfo, limits 15 Value.Limit{}
 TaskResourceLimitation: resources 1 Resource[]
 enum TaskState: TASK_STAGING 6, TASK_STARTING 0, TASK_RUNNING 1, TASK_KILLING 8, TASK_FINISHED 2, TASK_FAILED 3, TASK_KILLED 4,
   TASK_ERROR 7, TASK_LOST 5, TASK_DROPPED 9, TASK_UNREACHABLE 10, TASK_GONE 11, TASK_GONE_BY_OPERATOR 12, TASK_UNKNOWN 13
@@ -196,6 +196,7 @@ TimeInfo: nanoseconds 1 int64!
 URL: scheme 1 string!, address 2 Address!, path 3 string, query 4 Parameter[], fragment 5 string
 UUID: value 1 bytes!
 Unavailability: start 1 TimeInfo!, duration 2 DurationInfo
+Value.Limit: value 1 limit!
 Value.Range: begin 1 uint64!, end 2 uint64!
 Value.Ranges: range 1 Range[]
 Value.Scalar: value 1 double!

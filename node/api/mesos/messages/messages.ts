@@ -1,7 +1,11 @@
 /** The messages of Mesos' v1 HTTP API, as JSON and as protobuf. */
+import { classifyUnknown, reviewSettings, type UnsupportedSetting } from '../../../../scheduler/index.ts'
 import { hasCode, invalid, messageOf } from '../../../errors.ts'
-import { isMap, type JsonMap } from '../../manifests/json.ts'
-import { checkMessage, withDefaults } from './json.ts'
+import { assertEnforceable } from '../../manifests/fields.ts'
+import { isMap, type Json, type JsonMap } from '../../manifests/json.ts'
+import { findExcess, findJsonExcess } from '../../requests/body-limits.ts'
+import { checkMessage, DEPTH_MAX, type OnUnknown, withDefaults } from './json.ts'
+import { checkListLengths, exceedsLimit } from './limits.ts'
 import { decodeMessage, encodeMessage } from './protobuf.ts'
 import { messageNamed } from './schema.ts'
 
@@ -17,6 +21,9 @@ export type MessageType =
 /** What clients know of it. */
 export const MESOS_VERSION = '1.11.0'
 
+/** For the warnings about one call. */
+const [UNKNOWN_FIELDS_MAX, PATH_LENGTH_MAX] = [10, 200]
+
 const JSON_TYPE = 'application/json'
 const PROTOBUF_TYPE = 'application/x-protobuf'
 
@@ -28,22 +35,52 @@ export const readMessage = (
   type: MessageType,
   body: Uint8Array,
   contentType: string | undefined,
+  onUnknown?: OnUnknown,
 ): JsonMap => {
-  const mediaType = (contentType ?? JSON_TYPE).split(';')[0]!.trim().toLowerCase()
-  const schema = messageNamed(type)
+  const message = checkMessage(messageNamed(type), decodeBody(type, body, contentType), { onUnknown })
+  checkListLengths(message)
+  return message
+}
+
+/** Mesos ignores what it does not know. Here that gets a warning, or is rejected if its name suggests a protection. */
+export const readSchedulerCall = (
+  body: Uint8Array,
+  contentType: string | undefined,
+): { readonly call: JsonMap; readonly warnings: readonly string[] } => {
+  const unknown: [string, UnsupportedSetting][] = []
+  const call = readMessage('scheduler.Call', body, contentType, (path, name) => {
+    const setting = classifyUnknown(name)
+    if (unknown.length < UNKNOWN_FIELDS_MAX || 'refused' in setting)
+      unknown.push([path.slice(0, PATH_LENGTH_MAX), setting])
+  })
+  const review = reviewSettings(unknown)
+  assertEnforceable(review)
+  return { call, warnings: review.warnings }
+}
+
+const decodeBody = (type: MessageType, body: Uint8Array, contentType = JSON_TYPE): JsonMap => {
+  const mediaType = contentType.split(';')[0]!.trim().toLowerCase()
   if (mediaType === PROTOBUF_TYPE)
-    return checkMessage(
-      schema,
-      parsed(type, 'protobuf', () => decodeMessage(schema, body)),
-    )
+    return parsed(type, 'protobuf', () => decodeMessage(messageNamed(type), body))
   if (mediaType !== JSON_TYPE)
     throw invalid({
       message: `a ${type} cannot have the content type "${mediaType}"`,
       try: `send it as ${JSON_TYPE} or ${PROTOBUF_TYPE}`,
     })
-  const message = parsed(type, 'JSON', () => JSON.parse(Buffer.from(body).toString()) as unknown)
+  const message = parsed(type, 'JSON', () => parseJson(new TextDecoder().decode(body)))
   if (!isMap(message)) throw invalid(`the body must be a ${type}, as a JSON object`)
-  return checkMessage(schema, message)
+  return message
+}
+
+/** Throws E_INVALID above the limits, and a SyntaxError. */
+export const parseJson = (text: string): Json => {
+  const refuse = (excess: string | null): void => {
+    if (excess !== null) throw exceedsLimit(excess)
+  }
+  refuse(findJsonExcess(text, DEPTH_MAX))
+  const value = JSON.parse(text) as Json
+  refuse(findExcess(value, DEPTH_MAX))
+  return value
 }
 
 const parsed = <Value>(type: MessageType, form: string, parse: () => Value): Value => {
@@ -83,6 +120,14 @@ export const contentTypeOf = (accept: string | undefined): 'application/json' | 
   const types = (accept ?? JSON_TYPE).split(',').map(type => type.split(';')[0]!.trim().toLowerCase())
   const takesJson = types.some(type => type === JSON_TYPE || type === 'application/*' || type === '*/*')
   return !takesJson && types.includes(PROTOBUF_TYPE) ? PROTOBUF_TYPE : JSON_TYPE
+}
+
+/** The part of a call that is named like its type. Throws E_INVALID if it is missing. */
+export const requireCallBody = (call: JsonMap): JsonMap => {
+  const name = String(call.type).toLowerCase()
+  const body = call[name]
+  if (isMap(body)) return body
+  throw invalid(`the call ${call.type} needs the field ${name}`)
 }
 
 /** RecordIO: the length in decimal digits, a line feed, and the bytes. */

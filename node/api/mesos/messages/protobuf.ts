@@ -1,6 +1,8 @@
 /** Messages of Mesos as protobuf, to and from their JSON form. Pure. */
 import {
   bytesAt,
+  type CountValue,
+  createValueCounter,
   messageOf,
   type Part,
   partsOf,
@@ -8,7 +10,9 @@ import {
   wholeNumbersOf,
 } from '../../../protobuf.ts'
 import type { Json, JsonMap } from '../../manifests/json.ts'
+import { BODY_VALUES_MAX, TOO_MANY_VALUES } from '../../requests/body-limits.ts'
 import { DEPTH_MAX, tooDeep } from './json.ts'
+import { exceedsLimit } from './limits.ts'
 import type { Field, Message, ValueType } from './schema.ts'
 
 /** Takes a message that `checkMessage` has returned. */
@@ -43,7 +47,7 @@ const encodeValue = (field: number, type: ValueType, value: Json): WrittenPart =
     case 'enum':
       return { field, value: type.numbers.get(value as string)! }
     case 'double':
-      return { field, double: value as number }
+      return { field, double: Number(value) }
     case 'whole': {
       const isShort = (value as number) >= 0 && Number.isSafeInteger(value)
       return { field, value: isShort ? (value as number) : BigInt(value as number) }
@@ -51,14 +55,25 @@ const encodeValue = (field: number, type: ValueType, value: Json): WrittenPart =
   }
 }
 
-/** Throws an Error for what is no message. Its values may be out of range, and required fields may be missing. */
-export const decodeMessage = (schema: Message, bytes: Uint8Array, depth = 0): JsonMap => {
-  if (depth > DEPTH_MAX) throw tooDeep('')
-  const parts = Map.groupBy(partsOf(bytes), ({ field }) => field)
+/** Throws an Error for what is no message, and E_INVALID above the limits. Values may be out of range, and required fields may be missing. */
+export const decodeMessage = (schema: Message, bytes: Uint8Array): JsonMap => {
+  const countValue = createValueCounter(BODY_VALUES_MAX, () => exceedsLimit(TOO_MANY_VALUES))
+  return decodePieces(schema, [bytes], { countValue, depth: 0 })
+}
+
+type Progress = { readonly countValue: CountValue; readonly depth: number }
+
+/** Protobuf merges the occurrences of a message field. They are not concatenated, because each level would copy the body again. */
+const decodePieces = (schema: Message, pieces: readonly Uint8Array[], progress: Progress): JsonMap => {
+  if (progress.depth > DEPTH_MAX) throw tooDeep('')
+  const parts = Map.groupBy(
+    pieces.flatMap(piece => partsOf(piece, progress.countValue)),
+    ({ field }) => field,
+  )
   const message: Record<string, Json> = {}
   for (const field of schema.fields) {
     const found = parts.get(field.number)
-    const value = found === undefined ? undefined : decodeField(field, found, depth)
+    const value = found === undefined ? undefined : decodeField(field, found, progress)
     if (value !== undefined) message[field.name] = value
   }
   return message
@@ -67,18 +82,21 @@ export const decodeMessage = (schema: Message, bytes: Uint8Array, depth = 0): Js
 const decodeField = (
   { form, value: type }: Field,
   parts: readonly Part[],
-  depth: number,
+  progress: Progress,
 ): Json | undefined => {
+  const { countValue } = progress
   if (form === 'list')
     return parts
-      .flatMap(({ value }) => (isNumeric(type) && typeof value !== 'number' ? wholeNumbersOf(value) : value))
-      .map(value => decodeValue(type, [value], depth))
+      .flatMap(({ value }) =>
+        isNumeric(type) && typeof value !== 'number' ? wholeNumbersOf(value, countValue) : value,
+      )
+      .map(value => decodeValue(type, [value], progress))
       .filter(item => item !== undefined)
   const values = parts.map(({ value }) => value)
-  if (form !== 'map') return decodeValue(type, values, depth)
+  if (form !== 'map') return decodeValue(type, values, progress)
   const entries = values.flatMap((value): readonly [string, Json][] => {
-    const entry = typeof value === 'number' ? [] : partsOf(value)
-    const item = decodeValue(type, [bytesAt(entry, 2)], depth)
+    const entry = typeof value === 'number' ? [] : partsOf(value, countValue)
+    const item = decodeValue(type, [bytesAt(entry, 2)], progress)
     return item === undefined ? [] : [[bytesAt(entry, 1).toString(), item]]
   })
   return Object.fromEntries(entries)
@@ -87,13 +105,14 @@ const decodeField = (
 const isNumeric = ({ type }: ValueType): boolean =>
   type !== 'message' && type !== 'string' && type !== 'bytes'
 
-/** The last value counts. The parts of a message that is there several times are one message. */
-const decodeValue = (type: ValueType, values: Part['value'][], depth: number): Json | undefined => {
+/** The last occurrence of a scalar counts. */
+const decodeValue = (type: ValueType, values: Part['value'][], progress: Progress): Json | undefined => {
   const known = values.filter(value => isNumeric(type) === (typeof value === 'number'))
   const last = known.at(-1)
   if (last === undefined) return undefined
   if (typeof last !== 'number') {
-    if (type.type === 'message') return decodeMessage(type, Buffer.concat(known as Buffer[]), depth + 1)
+    if (type.type === 'message')
+      return decodePieces(type, known as Buffer[], { ...progress, depth: progress.depth + 1 })
     return last.toString(type.type === 'bytes' ? 'base64' : 'utf8')
   }
   if (type.type === 'bool') return last !== 0

@@ -20,7 +20,8 @@ export type Enum = {
 export type WholeNumber = { readonly type: 'whole'; readonly min: number; readonly max: number }
 
 export type ValueType =
-  | { readonly type: 'string' | 'bytes' | 'bool' | 'double' }
+  | { readonly type: 'string' | 'bytes' | 'bool' }
+  | { readonly type: 'double'; readonly mayBeInfinite?: true }
   | WholeNumber
   | Enum
   | Message
@@ -39,6 +40,7 @@ const SCALARS: Readonly<Record<string, ValueType>> = {
   bytes: { type: 'bytes' },
   bool: { type: 'bool' },
   double: { type: 'double' },
+  limit: { type: 'double', mayBeInfinite: true },
   int32: { type: 'whole', min: -(2 ** 31), max: 2 ** 31 - 1 },
   uint32: { type: 'whole', min: 0, max: 2 ** 32 - 1 },
   int64: { type: 'whole', min: -(2 ** 63), max: 2 ** 63 },

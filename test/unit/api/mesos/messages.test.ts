@@ -195,6 +195,23 @@ test('numbers may be texts of digits', () => {
   assert.equal(readJson('scheduler.Call', call).decline, { filters: { refuse_seconds: 2.5 } })
 })
 
+test('only the limits of a task may be infinite', () => {
+  const task = {
+    name: 't',
+    task_id: { value: 't' },
+    agent_id: { value: 'a' },
+    limits: { cpus: { value: 'Infinity' } },
+  }
+  const event = { launch: { task } }
+  for (const type of [JSON_TYPE, PROTOBUF_TYPE])
+    assert.equal(readMessage('executor.Event', writeMessage('executor.Event', event, type), type), event)
+  const resources = [{ name: 'cpus', type: 'SCALAR', scalar: { value: 'Infinity' } }]
+  assert.is(
+    refusalOf(() => readJson('executor.Event', { launch: { task: { ...task, resources } } })).code,
+    'E_INVALID',
+  )
+})
+
 test('the largest numbers of 64 bits stay within them', () => {
   const shown = { unavailability: { start: { nanoseconds: '9223372036854775807' } } }
   const schedule = { update_maintenance_schedule: { schedule: { windows: [shown] } } }

@@ -6,8 +6,21 @@
 import { readFile } from 'node:fs/promises'
 import { promisify } from 'node:util'
 import { brotliDecompress } from 'node:zlib'
-import { bytesAt, numberAt, type Part, partsOf } from '../../../../protobuf.ts'
+import {
+  bytesAt,
+  type CountValue,
+  createValueCounter,
+  numberAt,
+  type Part,
+  partsOf,
+} from '../../../../protobuf.ts'
 import type { Json, JsonMap } from '../../../manifests/json.ts'
+import {
+  BODY_VALUES_MAX,
+  findJsonExcess,
+  measureJson,
+  TOO_MANY_VALUES,
+} from '../../../requests/body-limits.ts'
 import { loadedOnce } from '../../memoized.ts'
 import { type Schema, schemaOf } from '../../schema/schema.ts'
 
@@ -29,33 +42,41 @@ const loadFieldNames = loadedOnce(async (): Promise<FieldNames> => {
 /** `k8s` and a zero byte. */
 const MAGIC = Buffer.from([0x6b, 0x38, 0x73, 0])
 
+/** Only the schemas of custom resources are recursive. Real documents have up to about 30 levels. */
+const DEPTH_MAX = 100
+
 /** Throws an Error that says what is wrong. */
 export const parseProtobuf = async (bytes: Buffer): Promise<JsonMap> => {
   if (!bytes.subarray(0, MAGIC.length).equals(MAGIC))
     throw new Error('provided data does not appear to be a protobuf message, expected prefix [107 56 115 0]')
-  const unknown = partsOf(bytes.subarray(MAGIC.length))
-  const type = partsOf(bytesAt(unknown, 1))
+  const countValue = createValueCounter(BODY_VALUES_MAX, () => new Error(TOO_MANY_VALUES))
+  const unknown = partsOf(bytes.subarray(MAGIC.length), countValue)
+  const type = partsOf(bytesAt(unknown, 1), countValue)
   const [apiVersion, kind] = [bytesAt(type, 1).toString(), bytesAt(type, 2).toString()]
-  const [version = '', group = ''] = apiVersion.split('/').reverse()
+  const [version = '', group = ''] = apiVersion.split('/', 3).reverse()
   const schema =
     (await schemaOf({ group, version, kind })) ?? (await schemaOf({ group: '', version: 'v1', kind }))
   if (schema === null) throw new Error(`no kind "${kind}" is registered for version "${apiVersion}"`)
-  const document = new Message(await loadFieldNames()).read(bytesAt(unknown, 2), schema)
+  const document = new Message(await loadFieldNames(), countValue).read(bytesAt(unknown, 2), schema)
   return { ...document, apiVersion, kind }
 }
 
 class Message {
   readonly #names: FieldNames
+  readonly #countValue: CountValue
+  #depth = 0
 
-  constructor(names: FieldNames) {
+  constructor(names: FieldNames, countValue: CountValue) {
     this.#names = names
+    this.#countValue = countValue
   }
 
   /** `definition`: of a message whose fields belong to `schema`. */
   read(bytes: Buffer, schema: Schema, definition = schema.name ?? ''): JsonMap {
+    if (++this.#depth > DEPTH_MAX) throw new Error(`the body nests more than ${DEPTH_MAX} levels deep`)
     const names = this.#names.get(definition) ?? {}
     const document: Record<string, Json> = {}
-    for (const [field, parts] of Map.groupBy(partsOf(bytes), ({ field }) => field)) {
+    for (const [field, parts] of Map.groupBy(partsOf(bytes, this.#countValue), ({ field }) => field)) {
       const mark = names[field]
       // Of a newer version.
       if (mark === undefined) continue
@@ -70,6 +91,7 @@ class Message {
       const value = this.#field(parts, part)
       if (mark.endsWith('?') || !isZero(value)) document[name] = value
     }
+    this.#depth--
     return document
   }
 
@@ -77,7 +99,7 @@ class Message {
     if (schema.type === 'list') return parts.map(({ value }) => this.#value(value, schema.items!))
     if (schema.type !== 'map') return this.#value(parts.at(-1)!.value, schema)
     const entries = parts.map(({ value }) => {
-      const entry = partsOf(bytesOf(value))
+      const entry = partsOf(bytesOf(value), this.#countValue)
       return [bytesAt(entry, 1).toString(), this.#value(bytesAt(entry, 2), schema.items!)] as const
     })
     return Object.fromEntries(entries)
@@ -87,9 +109,11 @@ class Message {
     const { type, format } = schema
     if (type === 'boolean') return value !== 0
     if (typeof value === 'number') return value
-    if (type === 'string') return format === 'byte' ? value.toString('base64') : textOf(value, format)
+    if (type === 'string' && format !== 'date-time')
+      return value.toString(format === 'byte' ? 'base64' : 'utf8')
     if (type === 'object') return this.read(value, schema)
-    const parts = partsOf(value)
+    const parts = partsOf(value, this.#countValue)
+    if (type === 'string') return formatTime(parts)
     if (type === 'quantity') return bytesAt(parts, 1).toString()
     if (type === 'integer-or-string')
       return numberAt(parts, 1) === 0 ? numberAt(parts, 2) : bytesAt(parts, 3).toString()
@@ -97,7 +121,15 @@ class Message {
     if (type === 'list')
       return parts.filter(({ field }) => field === 1).map(part => this.#value(part.value, schema.items!))
     const raw = bytesAt(parts, 1)
-    return raw.length === 0 ? null : (JSON.parse(raw.toString()) as Json)
+    return raw.length === 0 ? null : this.#embeddedJson(raw.toString())
+  }
+
+  /** Its values count for the limit of the whole body. */
+  #embeddedJson(text: string): Json {
+    const excess = findJsonExcess(text, DEPTH_MAX - this.#depth)
+    if (excess !== null) throw new Error(excess)
+    for (let left = measureJson(text).values; left > 0; left--) this.#countValue()
+    return JSON.parse(text) as Json
   }
 }
 
@@ -111,9 +143,7 @@ const isZero = (value: Json): boolean =>
   (typeof value === 'object' && Object.keys(value).length === 0)
 
 /** Times are messages of seconds and nanoseconds. */
-const textOf = (value: Buffer, format: Schema['format']): string | null => {
-  if (format !== 'date-time') return value.toString()
-  const parts = partsOf(value)
+const formatTime = (parts: readonly Part[]): string | null => {
   const [seconds, nanoseconds] = [numberAt(parts, 1), numberAt(parts, 2)]
   if (seconds === 0 && nanoseconds === 0) return null
   const text = new Date(seconds * 1_000).toISOString()
