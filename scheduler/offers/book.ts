@@ -23,6 +23,8 @@ import { FreeRoom, freeOn } from './room.ts'
 import { UnusedRoom } from './unused-room.ts'
 import { type WaitingPods, waitingPods } from './waiting-pods.ts'
 
+type Wishes = Pick<Seeker, 'roles' | 'admits'> & { readonly suppressed: readonly string[] }
+
 type Acceptance = Offer & {
   /** Null: they are not in the log yet. */
   workloads: readonly string[] | null
@@ -99,24 +101,38 @@ export class OfferBook {
   /** The returned function ends it, and its offers. */
   seek(
     framework: string,
-    {
-      roles,
-      suppressed,
-      listener,
-    }: Pick<Seeker, 'roles' | 'listener'> & { readonly suppressed: readonly string[] },
+    { roles, suppressed, admits, listener }: Wishes & Pick<Seeker, 'listener'>,
   ): () => void {
     this.#drop(framework)
     const seeker: Seeker = {
       roles,
+      admits,
       suppressed: new Set(suppressed),
       refused: new Map(),
       listener,
     }
     this.#seekers.set(framework, seeker)
+    // A cycle in progress may have shares for its former connection, which had other constraints.
+    if (admits !== undefined) this.#cycle = null
     this.#onChange?.()
     return () => {
-      if (this.#seekers.get(framework) === seeker) this.#drop(framework)
+      // `update` replaces the seeker, and keeps its filters.
+      if (this.#seekers.get(framework)?.refused === seeker.refused) this.#drop(framework)
     }
+  }
+
+  /** Rescinds the offers for roles that the framework has left. */
+  update(framework: string, { roles, suppressed, admits }: Wishes): void {
+    const seeker = this.#seekers.get(framework)
+    if (seeker === undefined) return
+    this.#seekers.set(framework, { ...seeker, roles, admits, suppressed: new Set(suppressed) })
+    for (const offer of this.offersOf(framework).filter(({ role }) => !roles.includes(role))) {
+      this.#offers.delete(offer.id)
+      seeker.listener({ type: 'rescind', offer })
+    }
+    // A cycle in progress has the former wishes.
+    this.#cycle = null
+    this.#onChange?.()
   }
 
   #drop(framework: string): void {

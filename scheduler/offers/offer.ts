@@ -1,6 +1,6 @@
 /** Offers, and the frameworks that seek some. */
 import type { Resources } from '../model/container.ts'
-import type { NodeId } from '../model/node.ts'
+import type { Node, NodeId } from '../model/node.ts'
 import type { NodeTable } from '../place/rows/node-table.ts'
 import { fits } from '../share/amount.ts'
 import type { State } from '../state/state.ts'
@@ -36,6 +36,8 @@ type Filter = Pick<Offer, 'resources' | 'reservationIndex'> & { readonly untilMs
 export type Seeker = {
   readonly roles: readonly string[]
   readonly suppressed: Set<string>
+  /** Its offer constraints, as a pure function. Absent: every node may be offered. */
+  readonly admits?: ((role: string, node: Node) => boolean) | undefined
   /** Until when it wants nothing of a node, by `keyOf`. */
   readonly refused: Map<string, Filter>
   readonly listener: (event: OfferEvent) => void
@@ -51,10 +53,12 @@ export type Standing = {
 export const keyOf = (role: string, node: NodeId): string => `${node} ${role}`
 
 export const isRefused = (
-  { refused }: Seeker,
+  { refused, admits }: Seeker,
   { state, nowMs }: Standing,
   offer: Pick<Offer, 'role' | 'node' | 'resources'>,
 ): boolean => {
+  const node = admits && state.nodes.get(offer.node)
+  if (node !== undefined && !admits?.(offer.role, node)) return true
   const filter = refused.get(keyOf(offer.role, offer.node))
   return (
     filter !== undefined &&
