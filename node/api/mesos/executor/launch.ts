@@ -6,6 +6,7 @@ import { GROUP_COMMANDS_MAX, inNamespace, type State } from '../../../../schedul
 import { conflict, invalid } from '../../../errors.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import { TOKEN_VARIABLE } from '../../http/process-listener.ts'
+import { assertEnforceable } from '../../manifests/fields.ts'
 import { type JsonMap, mapOf } from '../../manifests/json.ts'
 import { submit, together } from '../../operations/operation.ts'
 import type { ApiRequest } from '../../requests/request.ts'
@@ -13,6 +14,8 @@ import { reservedEntries } from '../reservations/entries.ts'
 import { frameworkKey } from '../scheduler/frameworks.ts'
 import { isUncertain } from '../scheduler/uncertain.ts'
 import { workloadOfTask } from '../tasks/names.ts'
+import { reviewLaunch } from '../tasks/review.ts'
+import { type Extracted, extractSecrets, storeSecrets } from '../tasks/secrets.ts'
 import type { TaskKeeper } from '../tasks/task.ts'
 import { agentEndpoints } from './endpoint.ts'
 import { DIALECT, EXECUTOR, type ExecutorRow, type Found, findExecutor, idOf } from './rows.ts'
@@ -23,8 +26,8 @@ import { putTask, resizeExecutor } from './writes.ts'
 /** Of one name, on any nodes and one after the other. */
 const RUNS_MAX = 1_000
 
-/** Beside one for each task: three that start an executor, or one that changes its resources. */
-const LAUNCH_COMMANDS_MAX = 3
+/** Beside one for each task: four that start an executor, or one that changes its resources. */
+const LAUNCH_COMMANDS_MAX = 4
 
 type Launch = {
   readonly request: ApiRequest
@@ -33,6 +36,8 @@ type Launch = {
   readonly info: JsonMap
   readonly agentId: string
   readonly tasks: readonly JsonMap[]
+  /** Of the executor. */
+  readonly secrets: Omit<Extracted, 'programs'>
   /** With the workload of the executor. */
   readonly done: PromiseWithResolvers<string>
 }
@@ -70,7 +75,7 @@ export const executorLauncher = (deps: DialectDeps): TaskKeeper['launch'] => {
 
   const startExecutor = async (
     request: ApiRequest,
-    { framework, info, agentId, tasks }: Launch,
+    { framework, info, agentId, tasks, secrets }: Launch,
     endpoint: string,
   ): Promise<string> => {
     const namespace = idOf(framework, 'id')
@@ -91,6 +96,7 @@ export const executorLauncher = (deps: DialectDeps): TaskKeeper['launch'] => {
     const data = await vault.seal(secret, { [TOKEN_VARIABLE]: Buffer.from(token) })
     const config = { type: 'config', secret: true, name: secret, data } as const
     await submit(deps, request, { type: 'object/Put', spec: config, checkIndex: 0, owner })
+    await storeSecrets(deps, request, name, secrets)
     const row: ExecutorRow = { framework, info, agentId, secretHash }
     const manifest = { dialect: DIALECT, text: JSON.stringify(row) }
     await operations.objects.put.run(request, { kind: EXECUTOR, name, labels: {}, manifest, lock: 0, owner })
@@ -144,16 +150,30 @@ export const executorLauncher = (deps: DialectDeps): TaskKeeper['launch'] => {
     queues.delete(key)
   }
 
-  return async (request, framework, tasks) => {
-    if (tasks.some(({ resources }) => reservedEntries(resources).some(({ disk }) => disk !== undefined)))
+  return async (request, framework, asked) => {
+    if (asked.some(({ resources }) => reservedEntries(resources).some(({ disk }) => disk !== undefined)))
       throw invalid({
         message: 'a task with an executor of its own cannot have a persistent volume',
         why: 'it runs in the pod of its executor',
         try: 'the volume in the resources of the executor',
       })
-    const info = executorOfTasks(tasks)
-    const agentId = idOf(tasks[0]!, 'agent_id')
-    const launch = { request, framework, info, agentId, tasks, done: Promise.withResolvers<string>() }
+    const executor = executorOfTasks(asked)
+    const agentId = idOf(asked[0]!, 'agent_id')
+    const {
+      programs: [info = {}],
+      ...secrets
+    } = extractSecrets([executor], `executor ${agentId} ${idOf(executor, 'executor_id')}`)
+    const tasks = asked.map(task => ({ ...task, executor: info }))
+    assertEnforceable(reviewLaunch(tasks))
+    const launch = {
+      request,
+      framework,
+      info,
+      agentId,
+      tasks,
+      secrets,
+      done: Promise.withResolvers<string>(),
+    }
     // Before its turn, so that no other launch waits for the agent.
     if (findExecutor(gateway.state(), executorKeyOf(launch)) === null) await endpointOf(request, agentId)
     void enqueue(launch)

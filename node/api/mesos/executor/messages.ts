@@ -8,6 +8,7 @@ import { ownRequest } from '../../../peers/forwarding.ts'
 import { createNotifier } from '../../../stream.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import type { ApiRequest } from '../../requests/request.ts'
+import { WAITING_DATA_LENGTH_MAX } from '../messages/limits.ts'
 import { findExecutor } from './rows.ts'
 import { EXECUTOR_PATH } from './tokens.ts'
 
@@ -43,10 +44,16 @@ class Post {
   listen(address: string, signal: AbortSignal): AsyncGenerator<ExecutorMessage> {
     const waiting: ExecutorMessage[] = []
     const notifier = createNotifier()
+    let dataLength = 0
+    const shift = (): ExecutorMessage | undefined => {
+      dataLength -= waiting[0]?.data.length ?? 0
+      return waiting.shift()
+    }
     const own: Listener = {
       take(message) {
-        if (waiting.length >= WAITING_MAX) waiting.shift()
         waiting.push(message)
+        dataLength += message.data.length
+        while (waiting.length > WAITING_MAX || dataLength > WAITING_DATA_LENGTH_MAX) shift()
         notifier.notify()
       },
     }
@@ -63,7 +70,7 @@ class Post {
       try {
         while (!signal.aborted) {
           const next = notifier.next()
-          const message = waiting.shift()
+          const message = shift()
           if (message === undefined) await next
           else yield message
         }

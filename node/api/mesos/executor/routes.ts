@@ -9,6 +9,7 @@ import { empty, json, type Reply } from '../../requests/reply.ts'
 import type { ApiRequest } from '../../requests/request.ts'
 import { type Route, route } from '../../requests/route.ts'
 import { readWhole } from '../messages/body.ts'
+import { EXECUTOR_BODY_MIB_MAX } from '../messages/limits.ts'
 import { ACCEPTED, contentTypeOf, readMessage, recordOf, writeMessage } from '../messages/messages.ts'
 import { isEndStatus } from '../scheduler/statuses.ts'
 import { untilCertain } from '../scheduler/uncertain.ts'
@@ -20,7 +21,6 @@ import { hasEnded } from './statuses.ts'
 import { EXECUTOR_PATH, executorOfCaller } from './tokens.ts'
 import { putTask, resizeExecutor } from './writes.ts'
 
-const BODY_MIB_MAX = 4
 /** Of an idle stream, so that both ends know that the other one is there. */
 const HEARTBEAT_MS = 15_000
 
@@ -30,6 +30,10 @@ async function* recordsOf(
   accept: string | undefined,
 ): AsyncGenerator<Uint8Array> {
   for await (const event of events) yield recordOf(writeMessage('executor.Event', event, accept))
+}
+
+const checkForwarded = ({ isForwarded, path }: ApiRequest): void => {
+  if (!isForwarded) throw new Failure('E_FORBIDDEN', `only nodes of the cluster may call ${path}`)
 }
 
 export const executorRoutes = (deps: DialectDeps): readonly Route[] => {
@@ -124,7 +128,7 @@ export const executorRoutes = (deps: DialectDeps): readonly Route[] => {
   const answer = async (request: ApiRequest): Promise<Reply> => {
     const call = readMessage(
       'executor.Call',
-      await readWhole(request, BODY_MIB_MAX),
+      await readWhole(request, EXECUTOR_BODY_MIB_MAX),
       request.headers['content-type'],
     )
     switch (call.type) {
@@ -155,6 +159,7 @@ export const executorRoutes = (deps: DialectDeps): readonly Route[] => {
 
   /** From another node, which has checked it. */
   const take = (to: 'executor' | 'framework') => async (request: ApiRequest) => {
+    checkForwarded(request)
     const message = (await request.body()) as ExecutorMessage
     if (!isOwn(`${message.framework}/`, request.caller))
       throw new Failure('E_FORBIDDEN', `${message.framework} is not a framework of the caller`)
@@ -163,7 +168,10 @@ export const executorRoutes = (deps: DialectDeps): readonly Route[] => {
 
   return [
     route('POST', EXECUTOR_PATH, OPERATOR, answer),
-    route('POST', ENDPOINT_PATH, OPERATOR, async () => json({ endpoint: await ownEndpoint(deps) })),
+    route('POST', ENDPOINT_PATH, OPERATOR, async request => {
+      checkForwarded(request)
+      return json({ endpoint: await ownEndpoint(deps) })
+    }),
     route('POST', TO_EXECUTOR_PATH, OPERATOR, take('executor')),
     route('POST', TO_FRAMEWORK_PATH, OPERATOR, take('framework')),
   ]

@@ -1,7 +1,6 @@
 /** What the cluster keeps of executors and their tasks, as stored objects. Any node can answer for them. */
 import {
   type ClusterObject,
-  inNamespace,
   isEnded,
   type Pod,
   podsOfWorkload,
@@ -65,7 +64,8 @@ export const findTask = ({ objects }: State, framework: string, id: string): Fou
 
 /** Of one kind, in the namespace of a framework. */
 export const rowsWith = <Row>({ objects }: State, kind: string, framework: string): readonly Found<Row>[] => {
-  const start = `${kind}/${inNamespace(framework, '')}`
+  // Not `inNamespace`: its empty prefix for `default` would match every namespace.
+  const start = `${kind}/${framework}/`
   const found: Found<Row>[] = []
   for (const [key, object] of objects) if (key.startsWith(start)) found.push(read<Row>(object))
   return found

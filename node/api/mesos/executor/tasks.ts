@@ -4,6 +4,7 @@ import type { DialectDeps } from '../../dialect.ts'
 import { mapOf } from '../../manifests/json.ts'
 import { together } from '../../operations/operation.ts'
 import type { ApiRequest } from '../../requests/request.ts'
+import { hasOwnExecutor } from '../tasks/review.ts'
 import type { Task, TaskKeeper } from '../tasks/task.ts'
 import { executorLauncher } from './launch.ts'
 import { type Found, findTask, TASK, type TaskRow, tasksOf } from './rows.ts'
@@ -27,7 +28,7 @@ export const executorTasks = (deps: DialectDeps): TaskKeeper => {
   }
 
   return {
-    takes: info => Object.keys(mapOf(info, 'executor', 'command')).length > 0,
+    takes: info => hasOwnExecutor(info) && Object.keys(mapOf(info, 'executor', 'command')).length > 0,
     tasksOf: (state, framework) => tasksOf(state, framework).map(found => viewTask(state, framework, found)),
     find(state, framework, id) {
       const found = findTask(state, framework, id)

@@ -93,7 +93,7 @@ export const sandboxFiles = (deps: DialectDeps): SandboxFiles => {
   }
 
   const content: SandboxFiles['content'] = async (request, path) => {
-    const found = findFile(gateway.state(), path)
+    const found = findFile(gateway.state(), path, request.caller)
     if (isOutput(found.file)) return outputOf(request, found, found.file)
     if (found.file === '') throw notFound(`${path} is no file`)
     return fileOf(entriesOf(await open(request, found)), path)
@@ -137,7 +137,7 @@ export const sandboxFiles = (deps: DialectDeps): SandboxFiles => {
   return {
     content,
     async list(request, path) {
-      const found = findFile(gateway.state(), path)
+      const found = findFile(gateway.state(), path, request.caller)
       const others = await otherFiles(request, found, path)
       if (found.file !== '') return others
       const outputs = await Promise.all(

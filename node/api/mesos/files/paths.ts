@@ -7,7 +7,9 @@ import {
   type State,
   type Workload,
 } from '../../../../scheduler/index.ts'
-import { notFound } from '../../../errors.ts'
+import { invalid, notFound } from '../../../errors.ts'
+import { isOwn } from '../../requests/access.ts'
+import type { Caller } from '../../requests/request.ts'
 import { executorsOf, idOf } from '../executor/rows.ts'
 import { rowOfTask } from '../tasks/document.ts'
 import { containerOfTask } from '../tasks/names.ts'
@@ -21,6 +23,8 @@ type Place = {
 
 const ROOT = '/var/lib/mesos'
 const LATEST = 'latest'
+/** As Linux. It also bounds the backtracking of PATH, which is quadratic. */
+const PATH_LENGTH_MAX = 4_096
 const PATH =
   /\/frameworks\/([^/]+)\/executors\/([^/]+)\/runs\/([^/]+)(?:\/tasks\/([^/]+)(?=\/|$))?((?:\/[^/]+)*)\/?$/
 
@@ -49,10 +53,13 @@ const programOf = (state: State, framework: string, executorId: string, taskId: 
   return task === null ? null : { workload: task.row, container: containerOfTask(taskId) }
 }
 
-/** Throws E_NOT_FOUND. */
-export const findFile = (state: State, path: string): SandboxFile => {
+/** Throws E_NOT_FOUND, also for a sandbox in a namespace that the caller may not see, and E_INVALID. */
+export const findFile = (state: State, path: string, caller: Caller): SandboxFile => {
+  if (path.length > PATH_LENGTH_MAX || path.split('/').includes('..'))
+    throw invalid(`a path has at most ${PATH_LENGTH_MAX} characters, and no ".."`)
   const [, framework = '', executorId = '', run = '', taskId = executorId, rest = ''] = PATH.exec(path) ?? []
-  const program = programOf(state, framework, executorId, taskId)
+  const found = programOf(state, framework, executorId, taskId)
+  const program = found !== null && isOwn(found.workload.spec.name, caller) ? found : null
   const pods = program === null ? [] : podsOfWorkload(state, program.workload.spec.name)
   const pod = run === LATEST ? pods.at(-1) : pods.find(({ id }) => id === run)
   if (program === null || pod === undefined)

@@ -77,6 +77,7 @@ export const taskVariables = (task: Surroundings): Readonly<Record<string, strin
 const variablesOf = (command: DocumentReader): readonly DocumentReader[] =>
   command.map('environment').maps('variables')
 
+/** Only documents of earlier versions have one: `secrets.ts` replaces it before the launch. */
 const textOfSecret = (variable: DocumentReader): string =>
   Buffer.from(variable.map('secret').map('value').text('data', ''), 'base64').toString()
 

@@ -24,7 +24,7 @@ import { readPersistentVolumes, readVolumes, writeVolumes } from './volumes.ts'
 export type Owner = {
   readonly framework: string
   readonly role: string
-  /** Runs commands that name no user. Empty: the user of the node. */
+  /** Runs tasks that name no user, except those of the Docker containerizer, as in Mesos. Empty: the user of the node or image. */
   readonly user: string
   readonly agent: string
 }
@@ -64,7 +64,7 @@ export const readTask = (task: DocumentReader, owner: Owner, used: ReadonlySet<s
       readiness: readReadiness(task, ports),
       downloads: readUris(command),
       envFrom: readSecretVariables(command),
-      user: command.text('user', '') || parameters.user || (hasImage ? '' : owner.user),
+      user: command.text('user', '') || parameters.user || (docker.has('image') ? '' : owner.user),
       workingDir: parameters.workingDir,
       groups: parameters.groups,
       ulimits: { ...readUlimits(container), ...parameters.ulimits },
@@ -80,7 +80,7 @@ export const readTask = (task: DocumentReader, owner: Owner, used: ReadonlySet<s
       security: omitUnset({
         privileged: docker.flag('privileged') && (true as const),
         capAdd: [...readCapabilities(container), ...parameters.capAdd],
-        capDrop: parameters.capDrop,
+        capDrop: [...readDroppedCapabilities(container), ...parameters.capDrop],
         devices: parameters.devices,
         profiles: parameters.profiles,
       }),
@@ -106,6 +106,21 @@ const readCapabilities = (container: DocumentReader): readonly string[] => {
   return linux.map(name).texts('capabilities')
 }
 
+/** Those that Docker gives a container by default. */
+const DEFAULT_CAPABILITIES =
+  'AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL MKNOD NET_BIND_SERVICE NET_RAW SETFCAP SETGID SETPCAP SETUID SYS_CHROOT'.split(
+    ' ',
+  )
+
+/** The effective set is all that a task has, also when it is empty. A bounding set alone only takes capabilities away. */
+const readDroppedCapabilities = (container: DocumentReader): readonly string[] => {
+  const linux = container.map('linux_info')
+  if (linux.has('effective_capabilities') || linux.has('capability_info')) return ['ALL']
+  if (!linux.has('bounding_capabilities')) return []
+  const kept = linux.map('bounding_capabilities').texts('capabilities')
+  return DEFAULT_CAPABILITIES.filter(name => !kept.includes(name))
+}
+
 /** `owner`: as `readTask` will have it. `pod`: only for the first task. */
 export const writeTask = (container: ContainerSpec, owner: Owner, pod: PodTemplate | null): JsonMap => {
   const { name, image, env, resources, limits, health, mounts, ports } = container
@@ -118,6 +133,7 @@ export const writeTask = (container: ContainerSpec, owner: Owner, pod: PodTempla
   const { entrypoint: _, ...withoutProgram } = container
   const docker = omitEmpty<Json>({
     image,
+    network: pod?.networks?.length === 0 ? 'NONE' : null,
     force_pull_image: container.pullPolicy === 'always' ? true : null,
     privileged: container.security?.privileged ?? null,
     port_mappings: writeMappings(listed),

@@ -8,6 +8,7 @@ const MEGABYTE = 1_024 * 1_024
 const MILLIS = 1_000
 /** Of a pod. A wrong range must not make millions of them. */
 const PORTS_MAX = 100
+const PORT_MAX = 65_535
 
 /** A resource may come in several parts, such as a reserved one. */
 const amountOf = (task: DocumentReader, name: string): number =>
@@ -75,6 +76,8 @@ export const portNumbersOf = (task: DocumentReader): readonly number[] => {
     if (resource.text('name') !== 'ports') continue
     for (const range of resource.map('ranges').maps('range')) {
       const [begin, end] = [range.number('begin'), range.number('end')]
+      if (begin > end || end > PORT_MAX)
+        throw invalid(`the port range ${begin}-${end} must ascend, and end at ${PORT_MAX} at most`)
       if (numbers.length + end - begin >= PORTS_MAX)
         throw invalid(
           `a task has at most ${PORTS_MAX} ports, and its resources have the range ${begin}-${end}`,

@@ -6,12 +6,14 @@ import { createHash } from 'node:crypto'
 import { isEnded, type State, type Workload } from '../../../../scheduler/index.ts'
 import { isMap, type Json, type JsonMap, omitEmpty } from '../../manifests/json.ts'
 import { checkStatusOf, hasPassed } from './checks.ts'
-import { hasCapability, idOfTask, type TaskRow } from './document.ts'
+import { hasCapability, idOfTask, type TaskDocument, type TaskRow } from './document.ts'
 import { endOf, hasRun, hasStarted, podOfTask, type Status, type Subject, silentNodeOf } from './ends.ts'
 import { containerOfTask } from './names.ts'
+import { reviewLaunch } from './review.ts'
 
 /** A check that changes its mind all the time must not fill the log. */
 const CHECK_CHANGES_MAX = 20
+const WARNINGS_MAX = 10
 const SECOND = 1_000
 const NANOS_PER_MS = 1_000_000
 
@@ -31,6 +33,18 @@ const rankOf = (name: string): number => (name in CHANGES ? RANKS.TASK_RUNNING! 
 
 export const isEnd = (name: string): boolean => rankOf(name) === END_RANK
 
+const warnings = new WeakMap<TaskDocument, Pick<Status, 'message'>>()
+
+/** Client libraries hide the headers of a response, and frameworks log the message of a status. */
+const warningsIn = (document: TaskDocument): Pick<Status, 'message'> => {
+  const known = warnings.get(document)
+  if (known !== undefined) return known
+  const text = reviewLaunch(document.tasks).warnings.slice(0, WARNINGS_MAX).join('\n')
+  const found = text === '' ? {} : { message: text }
+  warnings.set(document, found)
+  return found
+}
+
 /** What the rows tell now, the oldest first. */
 const seenOf = (subject: Subject): readonly Status[] => {
   const { row, document, pod, container } = subject
@@ -38,7 +52,7 @@ const seenOf = (subject: Subject): readonly Status[] => {
   if (pod === null) return end === null ? [] : [end]
   const isKilled = row.stopped && (pod.state === 'stopped' || !isEnded(pod.state))
   return [
-    ...(hasStarted(pod) ? [{ name: 'TASK_STARTING', atMs: pod.createdAtMs }] : []),
+    ...(hasStarted(pod) ? [{ name: 'TASK_STARTING', atMs: pod.createdAtMs, ...warningsIn(document) }] : []),
     ...(hasRun(pod, container)
       ? [{ name: 'TASK_RUNNING', atMs: container?.startedAtMs ?? pod.createdAtMs }]
       : []),

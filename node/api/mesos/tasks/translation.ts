@@ -2,13 +2,14 @@
 import { LABEL_KEY, namespaceOf, type PodTemplate, type WorkloadSpec } from '../../../../scheduler/index.ts'
 import { invalid } from '../../../errors.ts'
 import { DocumentReader } from '../../manifests/document-reader.ts'
-import { isMap, type Json, type JsonMap, mapOf, omitEmpty, omitUnset } from '../../manifests/json.ts'
+import { isMap, type Json, type JsonMap, mapOf, mapsOf, omitEmpty, omitUnset } from '../../manifests/json.ts'
 import { byFields, type KeyOf, mergeRules } from '../../manifests/merge.ts'
 import { readParameters } from '../../manifests/parameters.ts'
 import type { Translation } from '../../manifests/rule.ts'
 import { idOf, type Owner, readTask, writeTask } from './container.ts'
 import { TASK_FIELDS } from './fields.ts'
 import { containerOfTask, workloadOfTask } from './names.ts'
+import { reviewValues } from './review.ts'
 
 const NANOS_PER_MS = 1_000_000
 const NODE = 'node.id'
@@ -73,6 +74,9 @@ const readTasks = (document: Json): WorkloadSpec => {
         hostAliases: Object.keys(parameters.hosts).length > 0 && parameters.hosts,
         activeDeadlineMs: msOf(first.map('max_completion_time')),
       }),
+      ...(tasks.some(task => task.map('container').map('docker').value('network') === 'NONE')
+        ? { networks: [] }
+        : {}),
       ...(grace.length === 0 ? {} : { stopGraceMs: Math.max(...grace) }),
     },
     place: {
@@ -159,5 +163,6 @@ export const TASKS: Translation = {
     'tasks[].health_check': 'removed-whole',
   }),
   read: readTasks,
+  warningsOf: document => reviewValues(mapsOf(mapOf(document).tasks)).warnings,
   write: writeTasks,
 }

@@ -10,7 +10,8 @@ import { reservedEntries, volumeOf } from '../reservations/entries.ts'
 import { referenceTo } from './command.ts'
 
 /** Tasks of a group share what has the same path in the folder of the group. */
-const folderOf = (path: string): string => path.replace(/^\/+|\/+$/g, '').replace(/[^A-Za-z0-9_.-]+/g, '-')
+const folderOf = (path: string): string =>
+  path.replace(/^\/+|(?<!\/)\/+$/g, '').replace(/[^A-Za-z0-9_.-]+/g, '-')
 
 const sourceOf = (volume: DocumentReader): MountSource => {
   const source = volume.map('source')

@@ -10,7 +10,9 @@ import {
 import { Failure, hasCode, invalid } from '../../../errors.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import { DocumentReader } from '../../manifests/document-reader.ts'
-import { type JsonMap, mapOf } from '../../manifests/json.ts'
+import { assertEnforceable } from '../../manifests/fields.ts'
+import { type JsonMap, mapOf, mapsOf } from '../../manifests/json.ts'
+import type { Translation } from '../../manifests/rule.ts'
 import { together } from '../../operations/operation.ts'
 import { isOwn } from '../../requests/access.ts'
 import type { ApiRequest, Caller } from '../../requests/request.ts'
@@ -26,6 +28,8 @@ import {
 } from './document.ts'
 import { isDone, podOfTask } from './ends.ts'
 import { workloadOfTask } from './names.ts'
+import { hasOwnExecutor, reviewLaunch } from './review.ts'
+import { extractSecrets, storeSecrets } from './secrets.ts'
 import { isEnd, nameOfStatus, statusesOf } from './statuses.ts'
 import type { Task, TaskKeeper } from './task.ts'
 import { graceMsOf, TASKS } from './translation.ts'
@@ -37,9 +41,27 @@ const KEPT_IN_ALL_MAX = 1_000
 /** Writes of others between reading a row and changing it. */
 const ATTEMPTS_MAX = 8
 
-const hasOwnExecutor = ({ executor }: JsonMap): boolean => {
-  const { type, command } = mapOf(executor)
-  return type === 'CUSTOM' || (type !== 'DEFAULT' && command !== undefined && command !== null)
+/** An acknowledgement never changes the spec, even if this version translates the document differently than the one that stored it. */
+const STORED_TASKS: Translation = {
+  ...TASKS,
+  read: (document, current) => current ?? TASKS.read(document, null),
+}
+
+/** In Mesos, the tasks of a group are in the networks of their default executor. */
+const withExecutorNetworks = (task: JsonMap): JsonMap => {
+  const networks = mapsOf(mapOf(task.executor, 'container').network_infos).flatMap(({ name }) =>
+    name ? [{ name }] : [],
+  )
+  if (networks.length === 0) return task
+  const container = mapOf(task.container)
+  return {
+    ...task,
+    container: {
+      type: 'MESOS',
+      ...container,
+      network_infos: [...mapsOf(container.network_infos), ...networks],
+    },
+  }
 }
 
 /** With an id of its own for each write of a request. */
@@ -103,7 +125,7 @@ export const workloadTasks = (deps: DialectDeps): TaskKeeper => {
       const { row } = found
       const input = {
         name: row.spec.name,
-        translation: TASKS,
+        translation: STORED_TASKS,
         document: document as unknown as JsonMap,
         lock: row.modifiedIndex,
         ...(row.stopped || isOver(found, document) ? { stopped: true as const } : {}),
@@ -139,12 +161,17 @@ export const workloadTasks = (deps: DialectDeps): TaskKeeper => {
       return found === null ? null : (tasksIn(state, found).find(task => task.id === id) ?? null)
     },
 
-    async launch(request, framework, tasks) {
-      const [first] = tasks
+    async launch(request, framework, asked) {
+      const [first, ...others] = asked
       const namespace = String(mapOf(framework.id).value ?? '')
       if (first === undefined) throw invalid('a launch needs at least one task')
       const name = workloadOfTask(namespace, idOfTask(first))
       const owner = frameworkKey(namespace)
+      const { programs: tasks, ...secrets } = extractSecrets(
+        [withExecutorNetworks(first), ...others],
+        `task ${name}`,
+      )
+      assertEnforceable(reviewLaunch(tasks))
       await together(deps, callOf(request, `launch.${name}`), async () => {
         for (const id of tasks.map(idOfTask)) {
           const found = rowOfTask(gateway.state(), namespace, id)
@@ -166,6 +193,7 @@ export const workloadTasks = (deps: DialectDeps): TaskKeeper => {
           hasCommands: true,
           ...(gateway.state().objects.has(owner) ? { owner } : {}),
         })
+        await storeSecrets(deps, callOf(request, `secrets.${name}`), name, secrets)
       })
       return [name]
     },

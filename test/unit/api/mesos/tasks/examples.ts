@@ -97,3 +97,15 @@ export const GROUP: Json = {
     },
   ],
 }
+
+export const WITHOUT_NETWORK: Json = {
+  framework,
+  tasks: [
+    {
+      name: 'web',
+      task_id: { value: 'web-1' },
+      agent_id: { value: 'peer-ash' },
+      container: { type: 'DOCKER', docker: { image: 'nginx:1', network: 'NONE' } },
+    },
+  ],
+}

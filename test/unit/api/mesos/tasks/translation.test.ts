@@ -3,10 +3,11 @@ import { test } from 'uvu'
 import { TASKS } from '../../../../../node/api/mesos/tasks/translation.ts'
 import { deployments } from '../../../../contract/dialects/deployments.ts'
 import { PROPERTIES } from '../../../../contract/dialects/suite.ts'
-import { COMMAND, DOCKER, GROUP } from './examples.ts'
+import { COMMAND, DOCKER, GROUP, WITHOUT_NETWORK } from './examples.ts'
 
 const examplesFor = (property: string) => {
-  if (property.includes('the table') || property.includes('read understands')) return [COMMAND, DOCKER, GROUP]
+  if (property.includes('the table') || property.includes('read understands'))
+    return [COMMAND, DOCKER, GROUP, WITHOUT_NETWORK]
   // Other clients change images as those of Docker, which tasks for Mesos' own containers have elsewhere.
   if (property.includes('alters only')) return [DOCKER]
   // Without an image, a command may not be removed.
