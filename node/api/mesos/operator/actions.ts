@@ -9,10 +9,11 @@ import { FRAMEWORK_KIND, findFramework, frameworkName } from '../scheduler/frame
 import type { Action } from './action.ts'
 import { maintenanceOf } from './maintenance.ts'
 import { shareActions } from './shares.ts'
+import type { Viewer } from './view.ts'
 
 const agentOf = (call: JsonMap): { readonly name: string } => ({ name: String(mapOf(call.agent_id).value) })
 
-export const actionsOf = (deps: DialectDeps): Readonly<Record<string, Action>> => {
+export const actionsOf = (deps: DialectDeps, viewer: Viewer): Readonly<Record<string, Action>> => {
   const { gateway, operations } = deps
   const { nodes, objects } = operations
   const maintenance = maintenanceOf(deps)
@@ -49,11 +50,13 @@ export const actionsOf = (deps: DialectDeps): Readonly<Record<string, Action>> =
         await nodes.set.run(request, { ...agentOf(call), cordoned: false })
       }),
     MARK_AGENT_GONE: (request, call) => nodes.remove.run(request, { ...agentOf(call), isForced: false }),
-    TEARDOWN(request, call) {
+    async TEARDOWN(request, call) {
       const id = String(mapOf(call.framework_id).value)
       if (findFramework(gateway.state(), id) === null)
         throw notFound({ message: `there is no framework ${id}`, try: 'GET_FRAMEWORKS' })
-      return objects.remove.run(request, { kind: FRAMEWORK_KIND, name: frameworkName(id) })
+      viewer.record(id)
+      await objects.remove.run(request, { kind: FRAMEWORK_KIND, name: frameworkName(id) })
+      viewer.record(id)
     },
   }
 }

@@ -1,10 +1,10 @@
 /** `POST /api/v1`: finds what answers a call. */
 import { invalid } from '../../../errors.ts'
 import type { DialectDeps } from '../../dialect.ts'
-import { type JsonMap, mapOf } from '../../manifests/json.ts'
+import type { JsonMap } from '../../manifests/json.ts'
 import type { ApiRequest } from '../../requests/request.ts'
 import type { Answer } from '../../requests/route.ts'
-import { contentTypeOf, readMessage, writeMessage } from '../messages/messages.ts'
+import { contentTypeOf, readMessage, requireCallBody, writeMessage } from '../messages/messages.ts'
 import type { Action } from './action.ts'
 import type { AskLeader } from './leader.ts'
 import { questionsOf } from './questions.ts'
@@ -45,12 +45,13 @@ export const callsOf = (
     const type = String(call.type ?? '')
     const { accept } = request.headers
     const action = actions[type]
+    const again = withBody(request, body)
     if (action !== undefined) {
-      await action(request, mapOf(call[type.toLowerCase()]))
-      return DONE
+      const act = (): Promise<Answer> => action(request, requireCallBody(call)).then(() => DONE)
+      // The leader keeps the history of frameworks.
+      return type === 'TEARDOWN' ? askLeader(again, act) : act()
     }
     const headers = { 'content-type': contentTypeOf(accept) }
-    const again = withBody(request, body)
     if (type === 'SUBSCRIBE')
       return askLeader(again, async () => ({
         status: 200,

@@ -3,16 +3,14 @@ import { loadavg } from 'node:os'
 import type { DialectDeps } from '../../dialect.ts'
 import type { JsonMap } from '../../manifests/json.ts'
 import { isActive, totalOf, usedOn } from './agents.ts'
+import { historyOf } from './history.ts'
 import { leaderRow, ownRow } from './master.ts'
 import { summedOf } from './resources.ts'
 import { type FrameworkView, membersOf, type TaskView, type Viewer } from './view.ts'
 
 const RESOURCES = ['cpus', 'gpus', 'mem', 'disk']
-/** Mesos has counters of those that have ended. Here they are the ones that are still known. */
-const STATES = [
-  ...['staging', 'starting', 'running', 'killing', 'unreachable', 'finished', 'failed', 'killed', 'lost'],
-  ...['error', 'dropped', 'gone', 'gone_by_operator'],
-]
+const GAUGES = ['staging', 'starting', 'running', 'killing', 'unreachable']
+const COUNTERS = ['finished', 'failed', 'killed', 'lost', 'error', 'dropped', 'gone', 'gone_by_operator']
 
 export type Metrics = Readonly<Record<string, number>>
 
@@ -34,13 +32,19 @@ const resourceMetrics = (
   )
 }
 
-const taskMetrics = (program: 'master' | 'slave', tasks: readonly TaskView[]): Metrics =>
-  Object.fromEntries(
-    STATES.map(name => [
+const taskMetrics = (
+  program: 'master' | 'slave',
+  tasks: readonly TaskView[],
+  countEnded: (state: string) => number,
+): Metrics => {
+  const countPresent = (wanted: string): number => tasks.filter(({ state }) => state === wanted).length
+  return Object.fromEntries(
+    [...GAUGES, ...COUNTERS].map(name => [
       `${program}/tasks_${name}`,
-      tasks.filter(({ state }) => state === `TASK_${name.toUpperCase()}`).length,
+      (GAUGES.includes(name) ? countPresent : countEnded)(`TASK_${name.toUpperCase()}`),
     ]),
   )
+}
 
 const frameworkMetrics = (frameworks: readonly FrameworkView[]): Metrics => {
   const connected = frameworks.filter(({ isConnected }) => isConnected).length
@@ -69,6 +73,7 @@ const systemMetrics = async ({ stats }: Pick<DialectDeps, 'stats'>): Promise<Met
 export const metricsOf = async (deps: DialectDeps, viewer: Viewer): Promise<Metrics> => {
   const { clock, node } = deps
   const { state, agents, frameworks } = viewer.cluster()
+  const history = historyOf(deps.gateway)
   const self = ownRow(deps)
   const tasks = frameworks.flatMap(framework => framework.tasks)
   const own = tasks.filter(({ agent }) => agent === self.id)
@@ -83,7 +88,7 @@ export const metricsOf = async (deps: DialectDeps, viewer: Viewer): Promise<Metr
     'master/slaves_disconnected': 0,
     'master/slaves_unreachable': membersOf(state).length - agents.length,
     ...frameworkMetrics(frameworks),
-    ...taskMetrics('master', tasks),
+    ...taskMetrics('master', tasks, name => history.endedCount(name)),
     ...resourceMetrics(
       'master',
       agents.flatMap(totalOf),
@@ -93,7 +98,7 @@ export const metricsOf = async (deps: DialectDeps, viewer: Viewer): Promise<Metr
     'slave/uptime_secs': uptimeSeconds,
     'slave/frameworks_active': new Set(own.filter(({ hasEnded }) => !hasEnded).map(task => task.framework))
       .size,
-    ...taskMetrics('slave', own),
+    ...taskMetrics('slave', own, name => history.endedCount(name, self.id)),
     ...resourceMetrics('slave', totalOf(self), usedOn(state, self)),
     ...(await systemMetrics(deps)),
   }

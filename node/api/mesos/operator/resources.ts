@@ -35,8 +35,14 @@ const rangeText = ({ begin, end }: JsonMap): string => `${begin}-${end}`
 
 /** `{ cpus: 1, mem: 128, disk: 0, gpus: 0, ports: "[31000-31001]" }`: known tools need the first four. */
 export const summedOf = (resources: readonly JsonMap[]): JsonMap => {
-  const sums: Record<string, number> = { cpus: 0, gpus: 0, mem: 0, disk: 0 }
-  const ranges: Record<string, string[]> = {}
+  // Without prototypes, because a resource may be named `constructor`.
+  const sums: Record<string, number> = Object.assign(Object.create(null), {
+    cpus: 0,
+    gpus: 0,
+    mem: 0,
+    disk: 0,
+  })
+  const ranges: Record<string, string[]> = Object.create(null)
   for (const { name, scalar, ranges: some } of resources) {
     const key = String(name)
     if (scalar !== undefined) sums[key] = (sums[key] ?? 0) + Number(mapOf(scalar).value ?? 0)

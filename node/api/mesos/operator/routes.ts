@@ -4,6 +4,7 @@ import { CLUSTER_VIEWER } from '../../operations/operation.ts'
 import { type Route, route } from '../../requests/route.ts'
 import { executorTasks } from '../executor/tasks.ts'
 import { readWhole } from '../messages/body.ts'
+import { OPERATOR_BODY_MIB_MAX } from '../messages/limits.ts'
 import { workloadTasks } from '../tasks/workloads.ts'
 import { actionsOf } from './actions.ts'
 import { callsOf } from './calls.ts'
@@ -12,22 +13,21 @@ import { changeRoutes } from './older/changes.ts'
 import { olderRoutes } from './older/routes.ts'
 import { createViewer } from './view.ts'
 
-const BODY_MIB_MAX = 16
 /** The last one is what a known client asks. Mesos takes any path below the first. */
 const PATHS = ['/api/v1', '/master/api/v1', '/api/v1/operator']
 
 export const operatorRoutes = (deps: DialectDeps): readonly Route[] => {
   const viewer = createViewer(deps, [workloadTasks(deps), executorTasks(deps)])
   const askLeader = createAskLeader(deps)
-  const actions = actionsOf(deps)
+  const actions = actionsOf(deps, viewer)
   const calls = callsOf(deps, viewer, askLeader, actions)
   return [
     ...PATHS.map(path =>
       route('POST', path, CLUSTER_VIEWER, async request =>
-        calls(request, await readWhole(request, BODY_MIB_MAX)),
+        calls(request, await readWhole(request, OPERATOR_BODY_MIB_MAX)),
       ),
     ),
     ...olderRoutes(deps, viewer, askLeader),
-    ...changeRoutes(actions),
+    ...changeRoutes(actions, askLeader),
   ]
 }

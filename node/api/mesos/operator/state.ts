@@ -36,8 +36,8 @@ const tasksIn = (frameworks: readonly FrameworkView[]): readonly TaskView[] =>
 
 export const isUnreachable = ({ state }: TaskView): boolean => state === 'TASK_UNREACHABLE'
 
-export const getTasks = ({ frameworks }: ClusterView): JsonMap => {
-  const tasks = tasksIn(frameworks)
+export const getTasks = ({ frameworks, completed }: ClusterView): JsonMap => {
+  const tasks = tasksIn([...frameworks, ...completed])
   const some = (isMeant: (task: TaskView) => boolean) => tasks.filter(isMeant).map(viewTask)
   return {
     tasks: some(task => !task.hasEnded && !isUnreachable(task)),
@@ -71,6 +71,10 @@ export const viewFramework = (view: Pick<ClusterView, 'state'>, framework: Frame
 
 export const getFrameworks = (view: ClusterView): JsonMap => ({
   frameworks: view.frameworks.map(framework => viewFramework(view, framework)),
+  completed_frameworks: view.completed.map(framework => ({
+    ...viewFramework(view, framework),
+    unregistered_time: timeOf(framework.unregisteredAtMs),
+  })),
 })
 
 /** Those that frameworks bring themselves, and that have work. */

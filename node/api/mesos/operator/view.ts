@@ -7,6 +7,8 @@ import { isEndStatus } from '../scheduler/statuses.ts'
 import { idOfTask, rowsOf } from '../tasks/document.ts'
 import { statusesOf } from '../tasks/statuses.ts'
 import type { Task, TaskKeeper } from '../tasks/task.ts'
+import { type CompletedFramework, historyOf } from './history.ts'
+import { viewMarathon } from './marathon.ts'
 
 export type TaskView = Pick<Task, 'framework' | 'id' | 'info' | 'statuses'> & {
   /** `TASK_RUNNING` */
@@ -34,6 +36,7 @@ export type ClusterView = {
   /** Nodes that have contact, by name. */
   readonly agents: readonly Node[]
   readonly frameworks: readonly FrameworkView[]
+  readonly completed: readonly CompletedFramework[]
 }
 
 const viewTask = ({ framework, id, info, statuses }: Omit<Task, 'acknowledgedCount'>): TaskView => {
@@ -61,6 +64,12 @@ const forgottenTasks = (state: State, framework: string, nowMs: number): readonl
 
 export type Viewer = {
   cluster(): ClusterView
+  /** With the apps of Marathon's API as one more framework. */
+  withMarathon(): ClusterView
+  /** Updates the history. Call it before and after a framework is removed. */
+  record(id: string): void
+  /** Updates the history, before a task that has ended is forgotten. */
+  recordEnd(task: Task): void
   agents(): readonly Node[]
   frameworkIds(): readonly string[]
   /** Null: there is none. */
@@ -68,10 +77,11 @@ export type Viewer = {
 }
 
 export const createViewer = (
-  { gateway, offers: book, clock }: Pick<DialectDeps, 'gateway' | 'offers' | 'clock'>,
+  { gateway, offers: book, clock, node }: Pick<DialectDeps, 'gateway' | 'offers' | 'clock' | 'node'>,
   keepers: readonly TaskKeeper[],
 ): Viewer => {
-  const framework = (id: string): FrameworkView | null => {
+  const history = historyOf(gateway)
+  const read = (id: string): FrameworkView | null => {
     const state = gateway.state()
     const row = state.objects.get(frameworkKey(id))
     const info = infoOf(row)
@@ -93,17 +103,38 @@ export const createViewer = (
     [...gateway.state().objects.values()].flatMap(({ spec }) =>
       spec.type === 'stored' && spec.kind === FRAMEWORK_KIND ? [namespaceOf(spec.name)] : [],
     )
+  const framework = (id: string): FrameworkView | null => {
+    const view = read(id)
+    if (view === null) history.complete(id, clock.wallMs())
+    else history.observe(view)
+    return view
+  }
+  const cluster = (): ClusterView => {
+    const state = gateway.state()
+    const frameworks = [...new Set([...frameworkIds(), ...history.knownIds])]
+      .map(framework)
+      .filter(found => found !== null)
+    return { state, agents: agentsOf(state), frameworks, completed: history.completed }
+  }
   return {
     framework,
     frameworkIds,
     agents: () => agentsOf(gateway.state()),
-    cluster: () => ({
-      state: gateway.state(),
-      agents: agentsOf(gateway.state()),
-      frameworks: frameworkIds()
-        .map(framework)
-        .filter(found => found !== null),
-    }),
+    cluster,
+    withMarathon() {
+      const view = cluster()
+      const marathon = viewMarathon(view.state, view.state.nodes.get(node.id as Node['id'])?.address ?? '')
+      return marathon === null ? view : { ...view, frameworks: [...view.frameworks, marathon] }
+    },
+    record(id) {
+      framework(id)
+      // Frameworks that timed out are noticed here, so that none is remembered for ever.
+      for (const known of history.knownIds)
+        if (!gateway.state().objects.has(frameworkKey(known))) history.complete(known, clock.wallMs())
+    },
+    recordEnd(task) {
+      if (!history.observeEnd(viewTask(task))) framework(task.framework)
+    },
   }
 }
 

@@ -92,7 +92,15 @@ export const entriesOf = (resources: unknown): readonly Entry[] => {
   })
 }
 
-const keyOf = ({ value: _, ...rest }: Entry): string => canonicalText(rest)
+/** Entries are compared pair by pair, and their labels may be long. */
+const keys = new WeakMap<Entry, string>()
+
+const keyOf = (entry: Entry): string => {
+  const { value: _, ...rest } = entry
+  const key = keys.get(entry) ?? canonicalText(rest)
+  keys.set(entry, key)
+  return key
+}
 
 export const plus = (entries: readonly Entry[], added: Entry): readonly Entry[] => {
   const at = entries.findIndex(entry => keyOf(entry) === keyOf(added))

@@ -10,6 +10,7 @@ import {
 import { invalid } from '../../../errors.ts'
 import { type JsonMap, mapOf } from '../../manifests/json.ts'
 import { documentOf } from '../tasks/document.ts'
+import { isDone } from '../tasks/ends.ts'
 import { type Entry, reservedEntries, volumeOf, without } from './entries.ts'
 
 const DIALECT = 'mesos'
@@ -31,8 +32,11 @@ export const freeDiskOf = (state: Pick<State, 'objects'>, { id, attributes }: No
 export const manifestOf = (entries: readonly Entry[]) => ({ dialect: DIALECT, text: JSON.stringify(entries) })
 
 /** Those that no task of the node names. */
-export const unnamedEntries = (state: State, node: NodeId): readonly Entry[] => {
-  const pods = podsOfNode(state, node)
+export const unnamedEntries = (
+  state: State,
+  node: NodeId,
+  pods = podsOfNode(state, node),
+): readonly Entry[] => {
   const mounted = new Set(pods.flatMap(({ volumes = [] }) => volumes))
   let left: readonly Entry[] = entriesOn(state, node).filter(
     entry => entry.disk === undefined || !mounted.has(volumeOf(node, entry)),
@@ -60,9 +64,24 @@ export const offeredEntries = (state: State, { node, role, reserved }: Offer): r
   })
 }
 
-/** Throws E_INVALID for a task with a volume that is not there, or that another task has. */
-export const checkVolumes = (state: State, node: NodeId, tasks: readonly JsonMap[]): void => {
-  let free = unnamedEntries(state, node)
+/** Throws E_INVALID for a volume that is not there, that another task has, or that belongs to none of the framework's `roles`. */
+export const checkVolumes = (
+  state: State,
+  node: NodeId,
+  tasks: readonly JsonMap[],
+  roles: readonly string[],
+): void => {
+  const foreign = tasks
+    .flatMap(task => [task, mapOf(task.executor)].flatMap(({ resources }) => reservedEntries(resources)))
+    .find(({ disk, role }) => disk !== undefined && !roles.includes(role))
+  if (foreign !== undefined)
+    throw invalid({
+      message: `the volume ${mapOf(foreign.disk, 'persistence').id} belongs to the role ${foreign.role}, which the framework lacks`,
+      try: 'the resource as an offer has it',
+    })
+  // A framework learns that a task has finished before the pod has ended, and may launch the next one at once.
+  const running = podsOfNode(state, node).filter(pod => !isDone(pod))
+  let free = unnamedEntries(state, node, running)
   for (const entry of tasks.flatMap(({ resources }) => reservedEntries(resources))) {
     if (entry.disk === undefined) continue
     const left = without(free, entry)

@@ -1,13 +1,20 @@
 /** Frameworks in the replicated state. All that a framework runs has its row as owner, and goes with it. */
-import type { ClusterObject, State } from '../../../../scheduler/index.ts'
+import {
+  type ClusterObject,
+  DEFAULT_NAMESPACE,
+  isNamespace,
+  type State,
+} from '../../../../scheduler/index.ts'
 import { invalid } from '../../../errors.ts'
 import { type JsonMap, mapOf } from '../../manifests/json.ts'
 
 export const FRAMEWORK_KIND = 'framework'
 const DIALECT = 'mesos'
 const YEARS_MAX_MS = 100 * 366 * 86_400_000
-/** So that the id is a namespace. */
-const ID = /^[a-z0-9][a-z0-9_-]{0,62}$/
+const STREAM_LABEL = 'stream'
+
+/** After this event, clients do not connect again. */
+export const REMOVED: JsonMap = { error: { message: 'Framework has been removed' } }
 
 export const frameworkName = (id: string): string => `${id}/${FRAMEWORK_KIND}`
 export const frameworkKey = (id: string): string => `${FRAMEWORK_KIND}/${frameworkName(id)}`
@@ -28,20 +35,24 @@ export const infoOf = (row: ClusterObject | undefined): JsonMap | null => {
 export const findFramework = ({ objects }: State, id: string): JsonMap | null =>
   infoOf(objects.get(frameworkKey(id)))
 
-/** Throws E_INVALID. */
+/** The `Mesos-Stream-Id` of its last subscription. Undefined: an older version has written the row. */
+export const lastStreamOf = ({ objects }: State, id: string): string | undefined =>
+  objects.get(frameworkKey(id))?.spec.labels?.[STREAM_LABEL]
+
+/** The id is also the namespace of its tasks. Throws E_INVALID. */
 export const checkId = (id: string): string => {
-  if (ID.test(id)) return id
+  if (isNamespace(id) && id !== DEFAULT_NAMESPACE) return id
   throw invalid({
-    message: `the framework id ${JSON.stringify(id)} is not from this cluster`,
+    message: `the framework id ${JSON.stringify(id.slice(0, 100))} is not from this cluster`,
     try: 'subscribe without an id, and keep the one that comes back',
   })
 }
 
 /** For `operations.objects.put`. */
-export const rowOf = (id: string, info: JsonMap) => ({
+export const rowOf = (id: string, info: JsonMap, streamId?: string) => ({
   kind: FRAMEWORK_KIND,
   name: frameworkName(id),
-  labels: {},
+  labels: streamId === undefined ? {} : { [STREAM_LABEL]: streamId },
   lock: null,
   manifest: { dialect: DIALECT, text: JSON.stringify(info) },
   role: rolesOf(info)[0]!,

@@ -6,9 +6,11 @@ import type { DialectDeps } from '../../dialect.ts'
 import { type JsonMap, mapOf, mapsOf } from '../../manifests/json.ts'
 import type { ApiRequest } from '../../requests/request.ts'
 import { findExecutor, idOf } from '../executor/rows.ts'
+import { historyOf } from '../operator/history.ts'
 import { checkVolumes } from '../reservations/offered.ts'
+import { reviewLaunch } from '../tasks/review.ts'
 import type { TaskKeeper } from '../tasks/task.ts'
-import { hasCapability } from './frameworks.ts'
+import { hasCapability, rolesOf } from './frameworks.ts'
 import { isChange, type Operations } from './operations.ts'
 import type { Session } from './session.ts'
 import { isUncertain, RETRY_MS } from './uncertain.ts'
@@ -65,12 +67,15 @@ const roomsOf = (offers: readonly Offer[]): ReadonlyMap<string, Room> =>
     ]),
   )
 
+export const countTasks = ({ operations }: JsonMap): number => launchesOf(mapsOf(operations)).flat().length
+
+/** Returns the warnings about its tasks. */
 export type Launcher = (
   request: ApiRequest,
   session: Session,
   framework: string,
   accept: JsonMap,
-) => Promise<void>
+) => Promise<readonly string[]>
 
 export const createLauncher = (
   deps: DialectDeps,
@@ -84,6 +89,7 @@ export const createLauncher = (
     hasCapability(info, 'PARTITION_AWARE') ? 'TASK_DROPPED' : 'TASK_LOST'
 
   const refuse = (session: Session, launch: Launch, status: JsonMap): void => {
+    historyOf(gateway).countRefused(String(status.state), launch.length)
     for (const { task_id, agent_id } of launch)
       session.send({
         update: {
@@ -155,7 +161,7 @@ export const createLauncher = (
     let workloads: readonly string[] = []
     try {
       if (keeper === undefined) throw new Error('a task needs a command, a container or an executor')
-      checkVolumes(gateway.state(), offer.node, launch)
+      checkVolumes(gateway.state(), offer.node, launch, rolesOf(session.info))
       workloads = await launchOnce(request, session, keeper, launch)
     } catch (thrown) {
       if (isUncertain(thrown)) return
@@ -187,7 +193,7 @@ export const createLauncher = (
           message: 'Task launched with invalid offers: Offer is no longer valid',
         })
       operations.refuse(session, asked)
-      return
+      return []
     }
     // Without a pause between `take` and `accept`, in which others could be offered the room.
     const release = asked.some(isChange)
@@ -221,5 +227,6 @@ export const createLauncher = (
     await Promise.all(started)
     const rest = offers.map(offer => ({ ...offer, resources: rooms.get(offer.node)! }))
     book.refuse(rest, refusedUntilMs(accept.filters, clock.wallMs()))
+    return launches.flatMap(launch => reviewLaunch(launch).warnings)
   }
 }

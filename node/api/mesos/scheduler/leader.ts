@@ -5,10 +5,10 @@ import type { DialectDeps } from '../../dialect.ts'
 import type { ApiRequest } from '../../requests/request.ts'
 import type { Answer } from '../../requests/route.ts'
 import { readWhole } from '../messages/body.ts'
+import { FRAMEWORK_BODY_MIB_MAX } from '../messages/limits.ts'
 import { HEARTBEAT_MS } from './session.ts'
 
 export const STREAM_ID = 'mesos-stream-id'
-const BODY_MIB_MAX = 64
 /** After the death of a leader there is a new one within seconds. Known clients wait 10 s, and then never ask again. */
 const LEADER_WITHIN_MS = 9_000
 /** The node that forwards a call knows the next leader sooner than a former one. */
@@ -18,7 +18,7 @@ const SILENCE_MS_MAX = 3 * HEARTBEAT_MS
 
 /** The same request, with a body that can be read again. */
 const withBody = async (request: ApiRequest): Promise<readonly [ApiRequest, Uint8Array]> => {
-  const body = await readWhole(request, BODY_MIB_MAX)
+  const body = await readWhole(request, FRAMEWORK_BODY_MIB_MAX)
   async function* bytes() {
     yield body
   }

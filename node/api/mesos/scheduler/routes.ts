@@ -5,48 +5,47 @@ import { type JsonMap, mapOf, mapsOf } from '../../manifests/json.ts'
 import { CLUSTER_OPERATOR } from '../../operations/operation.ts'
 import type { ApiRequest } from '../../requests/request.ts'
 import { type Answer, type Route, route } from '../../requests/route.ts'
-import { executorCalls, forwardMessages } from '../executor/scheduler-calls.ts'
+import { warningHeader } from '../../requests/warnings.ts'
+import { idOf } from '../executor/rows.ts'
+import { executorCalls } from '../executor/scheduler-calls.ts'
 import { executorTasks } from '../executor/tasks.ts'
-import { ACCEPTED, contentTypeOf, readMessage } from '../messages/messages.ts'
-import { masterInfo, ownRow } from '../operator/master.ts'
+import { ACCEPT_TASKS_MAX, exceedsLimit } from '../messages/limits.ts'
+import { ACCEPTED, readSchedulerCall, requireCallBody } from '../messages/messages.ts'
+import { createViewer } from '../operator/view.ts'
 import { workloadTasks } from '../tasks/workloads.ts'
-import { checkId, FRAMEWORK_KIND, findFramework, frameworkName, rowOf } from './frameworks.ts'
-import { createLauncher, idsOf, refusedUntilMs } from './launch.ts'
+import { FRAMEWORK_KIND, findFramework, frameworkName } from './frameworks.ts'
+import { countTasks, createLauncher, idsOf, refusedUntilMs } from './launch.ts'
 import { byLeader, STREAM_ID } from './leader.ts'
+import { MissedAccepts } from './missed-accepts.ts'
 import { Operations } from './operations.ts'
-import { HEARTBEAT_MS } from './session.ts'
 import { type Connected, Sessions } from './sessions.ts'
 import { isEndStatus } from './statuses.ts'
+import { createSubscriber } from './subscribe.ts'
+
+const CALLS_WITHOUT_BODY: ReadonlySet<string> = new Set(['TEARDOWN', 'REVIVE', 'SUPPRESS'])
+
+/** Some clients compare these texts with those of Mesos. */
+const refuse = (status: number, message: string): Answer => ({
+  status,
+  headers: { 'content-type': 'text/plain; charset=utf-8' },
+  body: message,
+})
+
+const accepted = (status: number, warnings: readonly string[]): Answer => ({
+  ...ACCEPTED,
+  status,
+  headers: { ...ACCEPTED.headers, ...warningHeader(warnings) },
+})
 
 export const schedulerRoutes = (deps: DialectDeps): readonly Route[] => {
-  const { offers: book, gateway, clock, operations, randomId } = deps
+  const { offers: book, gateway, clock, operations } = deps
   const keepers = [workloadTasks(deps), executorTasks(deps)]
+  const viewer = createViewer(deps, keepers)
   const changes = new Operations(deps)
-  const sessions = new Sessions(deps, keepers, changes)
+  const sessions = new Sessions(deps, keepers, changes, viewer)
+  const subscriber = createSubscriber(deps, sessions, viewer)
   const launch = createLauncher(deps, keepers, changes)
-
-  const subscribe = async (request: ApiRequest, call: JsonMap): Promise<Answer> => {
-    const { framework_info, suppressed_roles } = mapOf(call.subscribe)
-    const asked = mapOf(mapOf(framework_info).id).value ?? mapOf(call.framework_id).value
-    const id = typeof asked === 'string' && asked !== '' ? checkId(asked) : `mesos-${randomId()}`
-    const info = { ...mapOf(framework_info), id: { value: id } }
-    await operations.objects.put.run(request, rowOf(id, info))
-    const suppressed = Array.isArray(suppressed_roles) ? suppressed_roles.map(String) : []
-    const session = sessions.open(request, id, info, suppressed)
-    void forwardMessages(deps, id, request.signal, event => session.send(event))
-    session.send({
-      subscribed: {
-        framework_id: { value: id },
-        heartbeat_interval_seconds: HEARTBEAT_MS / 1_000,
-        master_info: masterInfo(ownRow(deps)),
-      },
-    })
-    return {
-      status: 200,
-      headers: { 'content-type': contentTypeOf(request.headers.accept), [STREAM_ID]: session.id },
-      body: session.read(),
-    }
-  }
+  const missed = new MissedAccepts()
 
   const findTask = (framework: string, id: string) => {
     for (const keeper of keepers) {
@@ -66,7 +65,9 @@ export const schedulerRoutes = (deps: DialectDeps): readonly Route[] => {
       const status = task.statuses[task.acknowledgedCount]
       if (status === undefined || status.uuid !== uuid) return
       await keeper.acknowledge(request, task)
-      if (isEndStatus(status)) await keeper.forget(request, task)
+      if (!isEndStatus(status)) return
+      viewer.recordEnd(task)
+      await keeper.forget(request, task)
     },
     ACKNOWLEDGE_OPERATION_STATUS: (request, framework, { acknowledge_operation_status }) =>
       changes.acknowledge(request, framework, mapOf(acknowledge_operation_status)),
@@ -78,13 +79,13 @@ export const schedulerRoutes = (deps: DialectDeps): readonly Route[] => {
     },
     async TEARDOWN(request, framework, _call, connected) {
       connected?.close()
+      viewer.record(framework)
       await operations.objects.remove.run(request, { kind: FRAMEWORK_KIND, name: frameworkName(framework) })
+      viewer.record(framework)
     },
   }
   const CALLS: Readonly<Record<string, Act<Connected>>> = {
     ...CALLS_OF_TASKS,
-    ACCEPT: (request, framework, { accept }, { session }) =>
-      launch(request, session, framework, mapOf(accept)),
     DECLINE(_request, framework, { decline }) {
       const { offer_ids, filters } = mapOf(decline)
       const nowMs = clock.wallMs()
@@ -109,36 +110,62 @@ export const schedulerRoutes = (deps: DialectDeps): readonly Route[] => {
     },
     ...executorCalls(deps),
   }
+  const TYPES = ['SUBSCRIBE', 'UPDATE_FRAMEWORK', 'ACCEPT', ...Object.keys(CALLS)]
+
+  /** Reports the tasks and operations of such calls as lost. */
+  const answerMissed = async (request: ApiRequest, framework: string): Promise<void> => {
+    const session = sessions.find(framework)?.session
+    if (session !== undefined)
+      for (const accept of missed.take(framework)) await launch(request, session, framework, accept)
+  }
+
+  /**
+   * Mesos rejects every call of a disconnected framework, and pymesos then exits. That must not happen to a scheduler whose call was in
+   * flight while a node died.
+   */
+  const answerDisconnected = async (
+    request: ApiRequest,
+    framework: string,
+    call: JsonMap,
+  ): Promise<Answer> => {
+    if (findFramework(gateway.state(), framework) === null) return refuse(400, 'Framework cannot be found')
+    const isTolerated =
+      call.type !== 'UPDATE_FRAMEWORK' &&
+      (await sessions.wasCutOff(framework, request.headers[STREAM_ID] ?? '')) &&
+      (call.type !== 'ACCEPT' || missed.add(gateway.state(), framework, mapOf(call.accept)))
+    if (!isTolerated) return refuse(403, 'Framework is not subscribed')
+    await CALLS_OF_TASKS[String(call.type)]?.(request, framework, call, null)
+    await answerMissed(request, framework)
+    return ACCEPTED
+  }
 
   const answer = async (request: ApiRequest, body: Uint8Array): Promise<Answer> => {
-    const call = readMessage('scheduler.Call', body, request.headers['content-type'])
-    if (call.type === 'SUBSCRIBE') return subscribe(request, call)
-    const framework = String(mapOf(call.framework_id).value ?? '')
-    const connected = sessions.find(framework)
-    const refuse = (message: string): Answer => ({
-      status: 400,
-      headers: { 'content-type': 'text/plain; charset=utf-8' },
-      body: message,
-    })
-    if (connected === null) {
-      if (findFramework(gateway.state(), framework) === null) return refuse('Framework cannot be found')
-      // Its stream has ended with the former leader, and its offers, too. Some clients end when a call is refused.
-      await CALLS_OF_TASKS[String(call.type)]?.(request, framework, call, null)
-      return ACCEPTED
+    const { call, warnings } = readSchedulerCall(body, request.headers['content-type'])
+    const type = String(call.type)
+    if (type === 'SUBSCRIBE') {
+      const { framework, reply } = await subscriber.subscribe(request, call, warnings)
+      await answerMissed(request, framework)
+      return reply
     }
+    if (!TYPES.includes(type))
+      throw invalid({ message: 'the call has no known type', why: `known are ${TYPES.join(', ')}` })
+    const fields = CALLS_WITHOUT_BODY.has(type) ? {} : requireCallBody(call)
+    if (type === 'ACCEPT' && countTasks(fields) > ACCEPT_TASKS_MAX)
+      throw exceedsLimit(`an ACCEPT call launches at most ${ACCEPT_TASKS_MAX} tasks`)
+    const framework = idOf(call, 'framework_id')
+    const connected = sessions.find(framework)
+    if (connected === null) return answerDisconnected(request, framework, call)
     if (request.headers[STREAM_ID] !== connected.session.id)
       return refuse(
-        "The stream ID included in this request didn't match the stream ID currently associated with framework ID " +
-          framework,
+        400,
+        `The stream ID included in this request didn't match the stream ID currently associated with framework ID ${framework}`,
       )
-    const act = CALLS[String(call.type)]
-    if (act === undefined)
-      throw invalid({
-        message: `the call ${call.type} is not supported`,
-        why: `known are SUBSCRIBE, ${Object.keys(CALLS).join(', ')}`,
-      })
-    await act(request, framework, call, connected)
-    return ACCEPTED
+    if (type === 'UPDATE_FRAMEWORK')
+      return accepted(200, [...warnings, ...(await subscriber.update(request, framework, fields, connected))])
+    if (type === 'ACCEPT')
+      return accepted(202, [...warnings, ...(await launch(request, connected.session, framework, fields))])
+    await CALLS[type]?.(request, framework, call, connected)
+    return accepted(202, warnings)
   }
   return [route('POST', '/api/v1/scheduler', CLUSTER_OPERATOR, byLeader(deps, answer))]
 }

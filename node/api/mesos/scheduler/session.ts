@@ -1,13 +1,14 @@
 /** The connection by which a framework's scheduler gets its events. */
 import type { Clock } from '../../../clock.ts'
 import { createNotifier, pause } from '../../../stream.ts'
-import type { JsonMap } from '../../manifests/json.ts'
+import { type JsonMap, mapOf } from '../../manifests/json.ts'
+import { WAITING_DATA_LENGTH_MAX } from '../messages/limits.ts'
 import { recordOf, writeMessage } from '../messages/messages.ts'
 
 /** Known clients give up after 10 s of silence. */
 export const HEARTBEAT_MS = 5_000
 /** Of a client that does not read. It connects again, and learns what it has missed. */
-const WAITING_MAX = 10_000
+const WAITING_MAX = 20_000
 /** A known client, which names no type in `Accept`, reads two events that come at once as one. */
 const GAP_MS = 5
 
@@ -23,10 +24,12 @@ export type SessionOptions = {
 
 export class Session {
   readonly id: string
-  readonly info: JsonMap
+  /** UPDATE_FRAMEWORK replaces it. */
+  info: JsonMap
   readonly #options: SessionOptions
   readonly #waiting: JsonMap[] = []
   readonly #notifier = createNotifier()
+  #waitingDataLength = 0
   #isOver = false
 
   constructor(options: SessionOptions) {
@@ -42,6 +45,9 @@ export class Session {
   /** An event without its type: `{ offers: … }`. */
   send(event: JsonMap): void {
     if (this.#waiting.length >= WAITING_MAX) return this.end()
+    const length = dataLengthOf(event)
+    if (length > 0 && this.#waitingDataLength + length > WAITING_DATA_LENGTH_MAX) return
+    this.#waitingDataLength += length
     this.#waiting.push(event)
     this.#notifier.notify()
   }
@@ -60,6 +66,7 @@ export class Session {
         const notified = this.#notifier.next()
         const event = this.#waiting.shift()
         if (event !== undefined) {
+          this.#waitingDataLength -= dataLengthOf(event)
           yield recordOf(writeMessage('scheduler.Event', withType(event), accept))
           if (accept === undefined) await pause(clock, GAP_MS, signal)
           continue
@@ -75,6 +82,8 @@ export class Session {
     }
   }
 }
+
+const dataLengthOf = ({ message }: JsonMap): number => String(mapOf(message).data ?? '').length
 
 const withType = (event: JsonMap): JsonMap => {
   const [name = ''] = Object.keys(event)

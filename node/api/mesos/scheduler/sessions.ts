@@ -1,10 +1,13 @@
 /** The schedulers that are connected to this node, while it leads: one for each framework. */
-import { namespaceOf, type RowChange } from '../../../../scheduler/index.ts'
+import { type NodeId, namespaceOf, type RowChange } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import type { JsonMap } from '../../manifests/json.ts'
 import type { ApiRequest } from '../../requests/request.ts'
+import { idOf } from '../executor/rows.ts'
+import type { Viewer } from '../operator/view.ts'
 import type { TaskKeeper } from '../tasks/task.ts'
-import { frameworkKey, rolesOf } from './frameworks.ts'
+import type { Admits } from './constraints.ts'
+import { frameworkKey, lastStreamOf, REMOVED, rolesOf } from './frameworks.ts'
 import { InverseOffers } from './inverse-offers.ts'
 import { offerOf } from './offers.ts'
 import type { Operations } from './operations.ts'
@@ -15,6 +18,14 @@ import { StatusSender } from './statuses.ts'
 const GATHER_MS = 5
 /** For statuses that time alone brings, and for those that are repeated. */
 const LOOK_MS = 1_000
+const PROBE_TIMEOUT_MS = 3_000
+
+/** What a framework asks for. `info`: `FrameworkInfo` with its id. */
+export type Settings = {
+  readonly info: JsonMap
+  readonly suppressed: readonly string[]
+  readonly admits: Admits | undefined
+}
 
 export type Connected = {
   readonly session: Session
@@ -36,33 +47,69 @@ export class Sessions {
   readonly #keepers: readonly TaskKeeper[]
   readonly #operations: Operations
   readonly #byFramework = new Map<string, Connected>()
+  readonly #viewer: Viewer
+  /** By framework: its last stream that was closed from the other end. */
+  readonly #closed = new Map<string, { readonly streamId: string; readonly isByClient: Promise<boolean> }>()
   #watch: AbortController | null = null
 
-  constructor(deps: DialectDeps, keepers: readonly TaskKeeper[], operations: Operations) {
+  constructor(deps: DialectDeps, keepers: readonly TaskKeeper[], operations: Operations, viewer: Viewer) {
     this.#deps = deps
     this.#keepers = keepers
     this.#operations = operations
+    this.#viewer = viewer
   }
 
   find(framework: string): Connected | null {
     return this.#byFramework.get(framework) ?? null
   }
 
+  /**
+   * Whether the framework's stream ended through a failure of the cluster: a change of the leader, or the death of the node that forwarded it.
+   * Its scheduler may not have noticed yet.
+   */
+  async wasCutOff(framework: string, streamId: string): Promise<boolean> {
+    if (streamId === '' || streamId !== (lastStreamOf(this.#deps.gateway.state(), framework) ?? streamId))
+      return false
+    const closed = this.#closed.get(framework)
+    return closed?.streamId !== streamId || !(await closed.isByClient)
+  }
+
+  /** False: the node that forwarded the stream does not answer. */
+  async #isForwarderAlive({ caller: { via } }: ApiRequest): Promise<boolean> {
+    const { gateway, peers } = this.#deps
+    const forwarder = via === null ? undefined : gateway.state().nodes.get(via as NodeId)
+    if (forwarder === undefined) return true
+    return peers.echo(forwarder, '', AbortSignal.timeout(PROBE_TIMEOUT_MS)).then(
+      () => true,
+      () => false,
+    )
+  }
+
   /** Takes the place of an earlier connection of the framework. */
-  open(request: ApiRequest, framework: string, info: JsonMap, suppressed: readonly string[]): Session {
-    const { offers: book, gateway, clock, randomId } = this.#deps
+  open(
+    request: ApiRequest,
+    streamId: string,
+    { info, suppressed, admits }: Settings,
+    first: JsonMap,
+  ): Session {
+    const { offers: book, gateway, clock } = this.#deps
+    const framework = idOf(info, 'id')
     this.#byFramework.get(framework)?.close({ error: { message: 'Framework failed over' } })
+    for (const id of this.#closed.keys())
+      if (!gateway.state().objects.has(frameworkKey(id))) this.#closed.delete(id)
     const { accept } = request.headers
-    const session = new Session({ id: randomId(), info, accept, clock, signal: request.signal })
+    const session = new Session({ id: streamId, info, accept, clock, signal: request.signal })
+    session.send(first)
     const endSeeking = book.seek(framework, {
       roles: rolesOf(info),
       suppressed,
+      admits,
       listener(event) {
         if (event.type === 'end') return connected.close()
         if (event.type === 'rescind')
           return session.send({ rescind: { offer_id: { value: event.offer.id } } })
         const state = gateway.state()
-        session.send({ offers: { offers: event.offers.map(offer => offerOf(state, offer, info)) } })
+        session.send({ offers: { offers: event.offers.map(offer => offerOf(state, offer, session.info)) } })
       },
     })
     const connected: Connected = {
@@ -76,11 +123,19 @@ export class Sessions {
         if (event !== undefined) session.send(event)
         session.end()
         endSeeking()
+        this.#viewer.record(framework)
       },
     }
     this.#byFramework.set(framework, connected)
-    request.signal.addEventListener('abort', () => connected.close())
+    this.#viewer.record(framework)
     this.#follow()
+    const onAbort = (): void => {
+      if (this.#byFramework.get(framework) !== connected) return
+      this.#closed.set(framework, { streamId, isByClient: this.#isForwarderAlive(request) })
+      connected.close()
+    }
+    request.signal.addEventListener('abort', onAbort)
+    if (request.signal.aborted) onAbort()
     return session
   }
 
@@ -131,9 +186,8 @@ export class Sessions {
     const state = gateway.state()
     for (const framework of frameworks) {
       const connected = this.#byFramework.get(framework)
-      // By an operator. After an error, clients do not connect again.
-      if (!state.objects.has(frameworkKey(framework)))
-        connected?.close({ error: { message: 'Framework has been removed' } })
+      // By an operator.
+      if (!state.objects.has(frameworkKey(framework))) connected?.close(REMOVED)
       else if (connected !== undefined) {
         connected.statuses.sendNews(state, clock.monotonicMs())
         this.#operations.sendNews(connected.session)

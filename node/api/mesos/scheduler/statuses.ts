@@ -56,13 +56,15 @@ export class StatusSender {
       return
     }
     const byId = new Map(known.map(task => [task.id, task]))
+    const unknown: JsonMap[] = []
     for (const asked of tasks) {
       const { task_id, agent_id } = asked
       const task = byId.get(String(mapOf(task_id).value))
       if (task !== undefined) answer(reconciled(task))
       else if (this.#isSettled) answer(this.#unknown(task_id, agent_id))
-      else this.#waiting.push(later => this.reconcile(later, [asked], atSeconds))
+      else unknown.push(asked)
     }
+    if (unknown.length > 0) this.#waiting.push(later => this.reconcile(later, unknown, atSeconds))
   }
 
   #unknown(task_id: JsonMap[string] | undefined, agent_id: JsonMap[string] | undefined): JsonMap {

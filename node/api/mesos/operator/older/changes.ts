@@ -5,8 +5,10 @@ import { CLUSTER_OPERATOR } from '../../../operations/operation.ts'
 import type { ApiRequest } from '../../../requests/request.ts'
 import { type Method, type Params, type Route, route } from '../../../requests/route.ts'
 import { readWhole } from '../../messages/body.ts'
-import { readMessage } from '../../messages/messages.ts'
+import { OPERATOR_BODY_MIB_MAX } from '../../messages/limits.ts'
+import { parseJson, readMessage, requireCallBody } from '../../messages/messages.ts'
 import type { Action } from '../action.ts'
+import type { AskLeader } from '../leader.ts'
 
 const DONE = { status: 200, headers: {}, body: '' } as const
 
@@ -20,10 +22,8 @@ type Change = {
 
 const bodyOf = async (request: ApiRequest): Promise<Json> => ((await request.body()) ?? {}) as Json
 
-const FORM_MIB_MAX = 16
-
 const formOf = async (request: ApiRequest): Promise<URLSearchParams> =>
-  new URLSearchParams(Buffer.from(await readWhole(request, FORM_MIB_MAX)).toString())
+  new URLSearchParams(Buffer.from(await readWhole(request, OPERATOR_BODY_MIB_MAX)).toString())
 
 const both = (path: string): readonly string[] => [path, `/master${path}`]
 
@@ -40,7 +40,7 @@ const readList =
 
 const listOf = (name: string, text: string | null): Json => {
   try {
-    return JSON.parse(text ?? '') as Json
+    return parseJson(text ?? '')
   } catch (thrown) {
     throw invalid({ message: `${name} is no list in JSON`, why: messageOf(thrown), cause: thrown })
   }
@@ -99,17 +99,23 @@ const CHANGES: readonly Change[] = [
   },
 ]
 
-export const changeRoutes = (actions: Readonly<Record<string, Action>>): readonly Route[] =>
+export const changeRoutes = (
+  actions: Readonly<Record<string, Action>>,
+  askLeader: AskLeader,
+): readonly Route[] =>
   CHANGES.flatMap(({ type, method, paths, read }) => {
     const action = actions[type]
     if (action === undefined) return []
     const part = type.toLowerCase()
+    const act = async (request: ApiRequest, params: Params) => {
+      const text = JSON.stringify({ type, [part]: await read(request, params) })
+      await action(request, requireCallBody(readMessage('master.Call', Buffer.from(text), undefined)))
+      return DONE
+    }
     return paths.map(path =>
-      route(method, path, CLUSTER_OPERATOR, async (request, params) => {
-        const text = JSON.stringify({ type, [part]: await read(request, params) })
-        const call = readMessage('master.Call', Buffer.from(text), undefined)
-        await action(request, (call[part] ?? {}) as JsonMap)
-        return DONE
-      }),
+      route(method, path, CLUSTER_OPERATOR, (request, params) =>
+        // The leader keeps the history of frameworks.
+        type === 'TEARDOWN' ? askLeader(request, () => act(request, params)) : act(request, params),
+      ),
     )
   })

@@ -58,9 +58,9 @@ export const olderRoutes = (deps: DialectDeps, viewer: Viewer, askLeader: AskLea
     const count =
       request.query.limit === '-1' ? COUNT_MAX : (numberOf(request, 'limit', limits) ?? TASKS_COUNT)
     const direction = order === 'asc' ? 1 : -1
-    const found = viewer
-      .cluster()
-      .frameworks.filter(({ id }) => framework_id === undefined || id === framework_id)
+    const { frameworks, completed } = viewer.withMarathon()
+    const found = [...frameworks, ...completed]
+      .filter(({ id }) => framework_id === undefined || id === framework_id)
       .flatMap(framework => framework.tasks)
       .filter(({ id }) => task_id === undefined || id === task_id)
       .sort((a, b) => direction * (firstAtOf(a) - firstAtOf(b)))
@@ -68,12 +68,15 @@ export const olderRoutes = (deps: DialectDeps, viewer: Viewer, askLeader: AskLea
   }
 
   const documents: Readonly<Record<string, (request: ApiRequest) => JsonMap>> = {
-    state: () => stateDocument(viewer.cluster(), masters()),
-    'state-summary': () => summaryDocument(viewer.cluster(), masters()),
+    state: () => stateDocument(viewer.withMarathon(), masters()),
+    'state-summary': () => summaryDocument(viewer.withMarathon(), masters()),
     slaves: ({ query: { slave_id } }) =>
       agentsDocument(viewer.cluster(), ({ id }) => slave_id === undefined || id === slave_id),
     frameworks: ({ query: { framework_id } }) =>
-      frameworksDocument(viewer.cluster(), ({ id }) => framework_id === undefined || id === framework_id),
+      frameworksDocument(
+        viewer.withMarathon(),
+        ({ id }) => framework_id === undefined || id === framework_id,
+      ),
     roles: () => rolesDocument(viewer.cluster()),
     tasks,
   }

@@ -27,7 +27,10 @@ export const frameworksDocument = (
   isMeant: (framework: FrameworkView) => boolean = () => true,
 ): JsonMap => ({
   frameworks: view.frameworks.filter(isMeant).map(framework => frameworkDocument(view, framework)),
-  completed_frameworks: [],
+  completed_frameworks: view.completed.filter(isMeant).map(framework => ({
+    ...frameworkDocument(view, framework),
+    unregistered_time: framework.unregisteredAtMs / SECOND,
+  })),
   unregistered_frameworks: [],
 })
 

@@ -43,7 +43,7 @@ export const start = async (names: readonly string[] = ['ash']) => {
     seen.push(deps)
     return { name: 'witness', owns: () => false, mount() {}, errorReply: () => empty(500) }
   }
-  const { world, apis } = await house(
+  const { world, apis, remote, tokenFor } = await house(
     [...names],
     name => {
       const dataDirectory = join(folder, name)
@@ -65,5 +65,5 @@ export const start = async (names: readonly string[] = ['ash']) => {
   const messages = executorMessages(deps)
   const launch = (...tasks: readonly JsonMap[]) => keeper.launch(request(), FRAMEWORK, tasks)
   const task = (id: string): Task => keeper.find(world.log.state, 'fw-1', id)!
-  return { world, apis, seen, deps, keeper, messages, request, launch, task }
+  return { world, apis, remote, tokenFor, seen, deps, keeper, messages, request, launch, task }
 }

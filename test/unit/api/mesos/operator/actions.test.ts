@@ -85,7 +85,7 @@ test('a framework that is torn down is gone', async () => {
   const { call, refusal } = await start()
   const teardown = { teardown: { framework_id: { value: 'f1' } } }
   await call('TEARDOWN', teardown)
-  assert.equal((await call('GET_FRAMEWORKS')).get_frameworks, {})
+  assert.equal(Object.keys((await call('GET_FRAMEWORKS')).get_frameworks ?? {}), ['completed_frameworks'])
   assert.match(await refusal('TEARDOWN', teardown), /there is no framework f1/)
 })
 

@@ -1,0 +1,61 @@
+/** The apps and pods of Marathon's API as the framework `marathon`. Mesos-DNS makes names such as `app.marathon.mesos` of its tasks. Pure. */
+import {
+  isEnded,
+  isRestarting,
+  type Pod,
+  podsOfWorkload,
+  type State,
+  type Workload,
+} from '../../../../scheduler/index.ts'
+import { appOfWorkload, taskOf } from '../../../marathon-names.ts'
+import { listOf } from './resources.ts'
+import type { FrameworkView, TaskView } from './view.ts'
+
+const DIALECTS = ['marathon', 'marathon-pod']
+
+const viewPod = ({ nodes }: State, framework: string, workload: Workload, pod: Pod): TaskView => {
+  const app = appOfWorkload(workload)
+  const id = taskOf(app, pod)
+  const isRunning = pod.state === 'running' && !isRestarting(pod)
+  const state = isRunning ? 'TASK_RUNNING' : 'TASK_STAGING'
+  const range = pod.ports.map(({ host }) => ({ begin: host, end: host }))
+  const ip_address = pod.address ?? nodes.get(pod.node)?.address ?? ''
+  const status = {
+    task_id: { value: id },
+    state,
+    timestamp: pod.stateChangedAtMs / 1_000,
+    container_status: { network_infos: [{ ip_addresses: [{ protocol: 'IPv4', ip_address }] }] },
+    ...(pod.health === 'healthy' || pod.health === 'unhealthy' ? { healthy: pod.health === 'healthy' } : {}),
+  }
+  const info = {
+    // `/shop/web` is `web.shop`.
+    name: app.slice(1).split('/').reverse().join('.'),
+    resources: [
+      ...listOf(pod.resources),
+      ...(range.length === 0 ? [] : [{ name: 'ports', ranges: { range } }]),
+    ],
+  }
+  return { framework, id, info, statuses: isRunning ? [status] : [], state, agent: pod.node, hasEnded: false }
+}
+
+/** Null: nobody uses Marathon's API. Its id is the one in Marathon's `/v2/info`. */
+export const viewMarathon = (state: State, hostname: string): FrameworkView | null => {
+  const id = state.cluster?.id ?? ''
+  const workloads = [...state.workloads.values()].filter(({ manifests }) =>
+    DIALECTS.some(name => manifests?.[name] !== undefined),
+  )
+  if (workloads.length === 0) return null
+  return {
+    id,
+    info: { id: { value: id }, name: 'marathon', user: 'root', hostname },
+    registeredAtMs: 0,
+    modifiedIndex: 0,
+    isConnected: true,
+    tasks: workloads.flatMap(workload =>
+      podsOfWorkload(state, workload.spec.name)
+        .filter(pod => !isEnded(pod.state))
+        .map(pod => viewPod(state, id, workload, pod)),
+    ),
+    offers: [],
+  }
+}
