@@ -15,6 +15,8 @@ export class CallingFramework {
   isConnected = false
   readonly events: Event[] = []
   readonly #token: string
+  /** A status comes again if its acknowledgement is slow. */
+  readonly #acknowledged = new Set<string>()
   #end: () => void = () => undefined
 
   constructor(token: string) {
@@ -22,12 +24,12 @@ export class CallingFramework {
   }
 
   /** The node to connect to next. Events of the former connection stay. */
-  async subscribe(address: string, info: object = {}): Promise<void> {
+  async subscribe(address: string, info: object = {}, more: object = {}): Promise<void> {
     this.#end()
     this.streamId = ''
     const id = this.id === '' ? {} : { id: { value: this.id } }
     const framework_info = { user: 'root', name: 'try', failover_timeout: 60, ...id, ...info }
-    const response = await this.#open(address, { type: 'SUBSCRIBE', subscribe: { framework_info } })
+    const response = await this.#open(address, { type: 'SUBSCRIBE', subscribe: { framework_info, ...more } })
     if (response.statusCode !== 200)
       throw new Error(`SUBSCRIBE: ${response.statusCode} ${await textOf(response)}`)
     this.streamId = String(response.headers['mesos-stream-id'])
@@ -57,7 +59,8 @@ export class CallingFramework {
         const at = this.events.findIndex(event => event.type === type && isMeant(event))
         return at < 0 ? null : (this.events.splice(at, 1)[0] ?? null)
       },
-      () => JSON.stringify(this.events).slice(0, 2_000),
+      () =>
+        `${this.isConnected ? '' : 'The stream has ended. '}${JSON.stringify(this.events).slice(0, 2_000)}`,
     )
   }
 
@@ -73,11 +76,39 @@ export class CallingFramework {
 
   /** The next status of a task. Acknowledges it. */
   async status(address: string, id: string): Promise<Event> {
-    const { update } = await this.next('UPDATE', event => event.update.status.task_id.value === id)
+    const { update } = await this.next(
+      'UPDATE',
+      ({ update: { status } }) => status.task_id.value === id && !this.#acknowledged.has(status.uuid),
+    )
     const { status } = update
     const { agent_id, task_id, uuid } = status
-    if (uuid !== undefined) await this.call(address, 'ACKNOWLEDGE', { agent_id, task_id, uuid })
+    if (uuid === undefined) return status
+    const answer = await this.call(address, 'ACKNOWLEDGE', { agent_id, task_id, uuid })
+    if (answer.status !== 202) throw new Error(`ACKNOWLEDGE: ${answer.status} ${answer.text}`)
+    this.#acknowledged.add(uuid)
     return status
+  }
+
+  /** The next status of an operation. Only one that waits for its acknowledgement has a uuid, and it comes again every 10 s. */
+  async operationStatus(id: string, { hasUuid }: { readonly hasUuid: boolean }): Promise<Event> {
+    const { update_operation_status } = await this.next(
+      'UPDATE_OPERATION_STATUS',
+      ({ update_operation_status: { status } }) =>
+        status.operation_id.value === id && 'uuid' in status === hasUuid,
+    )
+    return update_operation_status.status
+  }
+
+  /** As any scheduler, it forgets an offer that is rescinded. */
+  #receive(event: Event): void {
+    this.events.push(event)
+    if (event.type !== 'RESCIND') return
+    for (const earlier of this.events.filter(({ type }) => type === 'OFFERS')) {
+      earlier.offers.offers = earlier.offers.offers.filter(
+        ({ id }: Offer) => id.value !== event.rescind.offer_id.value,
+      )
+      if (earlier.offers.offers.length === 0) this.events.splice(this.events.indexOf(earlier), 1)
+    }
   }
 
   #open(address: string, body: object, headers: Record<string, string> = {}): Promise<IncomingMessage> {
@@ -100,7 +131,7 @@ export class CallingFramework {
           const [line, length] = /^(\d+)\n/.exec(text) ?? []
           const end = (line?.length ?? 0) + Number(length)
           if (line === undefined || text.length < end) break
-          this.events.push(JSON.parse(text.slice(line.length, end)))
+          this.#receive(JSON.parse(text.slice(line.length, end)))
           text = text.slice(end)
         }
       }

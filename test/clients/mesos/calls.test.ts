@@ -15,17 +15,40 @@ test.before(async () => {
   cluster = await LocalCluster.start(3)
   token = (await clientOf(cluster)).token
 })
-test.after.each(() => {
+// A framework that only disconnects keeps its tasks, and its share for 10 s. The next test would get offers that depend on the time.
+test.after.each(async () => {
+  for (const { id } of (await masterState()).frameworks)
+    await askMaster('teardown', new URLSearchParams({ frameworkId: id }))
   for (const framework of frameworks.splice(0)) framework.close()
+  await until('an idle cluster', 60_000, async () =>
+    (await masterState()).slaves.every(({ used_resources }: Offer) => used_resources.cpus === 0)
+      ? true
+      : null,
+  )
 })
 test.after(() => cluster?.stop())
 
 const node = (position: number): string => String(cluster.node(position).apiAddress)
 
-const connected = async (position: number, info: object = {}): Promise<CallingFramework> => {
+const askMaster = (path: string, body?: URLSearchParams): Promise<Response> =>
+  fetch(`http://${node(1)}/master/${path}`, {
+    headers: { authorization: `Bearer ${token}` },
+    ...(body && { method: 'POST', body }),
+  })
+
+const masterState = async (): Promise<Offer> => (await askMaster('state')).json()
+
+const cpusOf = ({ resources }: Offer): number =>
+  resources.find(({ name }: Offer) => name === 'cpus').scalar.value
+
+const connected = async (
+  position: number,
+  info: object = {},
+  more: object = {},
+): Promise<CallingFramework> => {
   const framework = new CallingFramework(token)
   frameworks.push(framework)
-  await framework.subscribe(node(position), info)
+  await framework.subscribe(node(position), info, more)
   return framework
 }
 
@@ -64,10 +87,12 @@ test('a call needs the stream that belongs to its framework', async () => {
 
 test('offers stop with filters and SUPPRESS, and come again with REVIVE', async () => {
   const framework = await connected(1)
-  const nodes = new Set<string>()
-  while (nodes.size < 3) {
+  // A filter holds only for offers that are no larger than the declined one, so each node is declined as a whole.
+  const left = new Map((await masterState()).slaves.map(({ id, resources }: Offer) => [id, resources.cpus]))
+  while (left.size > 0) {
     const { offers } = (await framework.next('OFFERS')).offers
-    for (const offer of offers) nodes.add(offer.agent_id.value)
+    for (const offer of offers)
+      if (cpusOf(offer) === left.get(offer.agent_id.value)) left.delete(offer.agent_id.value)
     await framework.call(node(1), 'DECLINE', {
       offer_ids: offers.map((offer: { id: object }) => offer.id),
       filters: NEVER,
@@ -84,6 +109,36 @@ test('offers stop with filters and SUPPRESS, and come again with REVIVE', async 
   await framework.call(node(1), 'DECLINE', { offer_ids: [offer.id], filters: { refuse_seconds: 0 } })
 })
 
+test('offers follow the constraints and roles of a framework, also after UPDATE_FRAMEWORK', async () => {
+  const only = (role: string, position: number) => {
+    const constraint = {
+      selector: { attribute_name: 'name' },
+      predicate: { text_matches: { regex: `${cluster.node(position).name}|oak` } },
+    }
+    return {
+      offer_constraints: {
+        role_constraints: { [role]: { groups: [{ attribute_constraints: [constraint] }] } },
+      },
+    }
+  }
+  const framework = await connected(0, { roles: ['web'] }, only('web', 1))
+  const nextPlaces = async (role: string) => {
+    const { offers } = await framework.next(
+      'OFFERS',
+      event => event.offers.offers[0].allocation_info.role === role,
+    )
+    return offers.offers.map(({ hostname }: Offer) => hostname)
+  }
+  assert.equal(await nextPlaces('web'), [cluster.node(1).address])
+  const framework_info = { user: 'root', name: 'try', id: { value: framework.id }, roles: ['db'] }
+  assert.is(
+    (await framework.call(node(1), 'UPDATE_FRAMEWORK', { framework_info, ...only('db', 2) })).status,
+    200,
+  )
+  await framework.next('RESCIND')
+  assert.equal(await nextPlaces('db'), [cluster.node(2).address])
+})
+
 const offersOfTwoNodes = async (framework: CallingFramework): Promise<readonly Offer[]> => {
   const byNode = new Map<string, Offer>()
   while (byNode.size < 2)
@@ -95,8 +150,7 @@ test('a task for an offer that is gone is lost, and one that needs too much is a
   const framework = await connected(2)
   const [offer, other] = await offersOfTwoNodes(framework)
   const large = taskOf(offer, 'large', 'true')
-  const cpus = offer.resources.find(({ name }: { name: string }) => name === 'cpus').scalar.value
-  const resources = [{ name: 'cpus', type: 'SCALAR', scalar: { value: cpus + 0.1 } }]
+  const resources = [{ name: 'cpus', type: 'SCALAR', scalar: { value: cpusOf(offer) + 0.1 } }]
   const operations = [{ type: 'LAUNCH', launch: { task_infos: [{ ...large, resources }] } }]
   // The room of another node does not help.
   await framework.call(node(0), 'ACCEPT', { offer_ids: [offer.id, other.id], operations })
@@ -191,16 +245,17 @@ test('an operator reserves resources, and hears why when there is too little', a
   const { agent_id } = await framework.offer()
   const ask = async (path: string, resources: readonly object[]): Promise<readonly [number, string]> => {
     const body = new URLSearchParams({ slaveId: agent_id.value, resources: JSON.stringify(resources) })
-    const headers = { authorization: `Bearer ${token}` }
-    const response = await fetch(`http://${node(1)}/master/${path}`, { method: 'POST', headers, body })
+    const response = await askMaster(path, body)
     return [response.status, await response.text()]
   }
   const cpus = { name: 'cpus', type: 'SCALAR', scalar: { value: 0.25 }, role: 'ops', reservation: {} }
   assert.equal(await ask('reserve', [cpus]), [200, ''])
-  const { offers } = await framework.next('OFFERS', event =>
-    event.offers.offers.some(({ resources }: Offer) => resources.some(({ role }: Offer) => role === 'ops')),
+  const isReserved = ({ resources }: Offer): boolean => resources.some(({ role }: Offer) => role === 'ops')
+  const { offers } = await framework.next('OFFERS', event => event.offers.offers.some(isReserved))
+  assert.equal(
+    offers.offers.filter(isReserved).map((offer: Offer) => offer.agent_id),
+    [agent_id],
   )
-  assert.is(offers.offers.length, 1)
   const [status, text] = await ask('reserve', [{ ...cpus, scalar: { value: 1_000 } }])
   assert.is(status, 409)
   assert.match(text, /cannot reserve 1000 cpus: only .* are free there/)
@@ -258,8 +313,13 @@ test('a persistent volume keeps the files of one task for the next', async () =>
     ['unreserve', 'OPERATION_FINISHED'],
     ['grow', 'OPERATION_ERROR'],
   ]) {
-    const { status } = (await framework.next('UPDATE_OPERATION_STATUS')).update_operation_status
-    assert.equal([status.operation_id.value, status.state], [id, state], status.message)
+    const {
+      update_operation_status: { status },
+    } = await framework.next(
+      'UPDATE_OPERATION_STATUS',
+      event => event.update_operation_status.status.operation_id.value === id,
+    )
+    assert.is(status.state, state, status.message)
   }
   const late = await endOf('late')
   assert.is(late.state, 'TASK_ERROR')
@@ -276,8 +336,8 @@ test('what a framework reserves is offered to its role only, also after the deat
       operations: [{ type, id: { value: id }, [type.toLowerCase()]: { resources: list } }],
     })
   await accept('first', 'RESERVE', resources, offer)
-  const { update_operation_status: first } = await framework.next('UPDATE_OPERATION_STATUS')
-  assert.equal([first.status.operation_id.value, first.status.state], ['first', 'OPERATION_FINISHED'])
+  const first = await framework.operationStatus('first', { hasUuid: true })
+  assert.is(first.state, 'OPERATION_FINISHED')
   const again = await reservedOffer(framework)
   assert.equal(
     reservedIn(again).map(({ allocation_info: _, ...resource }) => resource),
@@ -285,47 +345,46 @@ test('what a framework reserves is offered to its role only, also after the deat
   )
   assert.is(again.agent_id.value, offer.agent_id.value)
   await framework.call(node(0), 'RECONCILE_OPERATIONS', { operations: [{ operation_id: { value: 'none' } }] })
-  const { update_operation_status: unknown } = await framework.next('UPDATE_OPERATION_STATUS')
-  assert.is(unknown.status.state, 'OPERATION_UNKNOWN')
+  assert.is((await framework.operationStatus('none', { hasUuid: false })).state, 'OPERATION_UNKNOWN')
 
   const { leader } = await cluster.node(0).client(AbortSignal.timeout(10_000)).status()
   const dead = cluster.nodes.findIndex(({ name }) => name === leader)
   const isOnDead = cluster.nodes[dead]!.address === offer.hostname
   cluster.node(dead).kill()
-  if (isOnDead) cluster.restart(cluster.node(dead))
+  await until('the end of the leader', 30_000, () => (cluster.node(dead).hasEnded() ? true : null))
+  const revive = (): Promise<unknown> => {
+    cluster.restart(cluster.node(dead))
+    return cluster.node(dead).ready(AbortSignal.timeout(60_000))
+  }
+  // Offers of a node that is down are rescinded as soon as it is declared dead.
+  if (isOnDead) await revive()
   const next = node((dead + 1) % 3)
   const other = await connected((dead + 2) % 3, { roles: ['web'], ...REFINED })
   const { offers } = (await other.next('OFFERS')).offers
   assert.equal(offers.flatMap(reservedIn), [])
+  // The offers and statuses of the former leader say nothing about the new one.
+  framework.close()
+  framework.events.length = 0
   await framework.subscribe(next, { roles: ['db'], ...REFINED })
   const asked = { operations: [{ operation_id: { value: 'first' } }] }
   await framework.call(next, 'RECONCILE_OPERATIONS', asked)
-  const statuses = [
-    await framework.next('UPDATE_OPERATION_STATUS'),
-    await framework.next('UPDATE_OPERATION_STATUS'),
-  ].map(({ update_operation_status }) => update_operation_status.status)
-  const { uuid, ...answer } = first.status
-  assert.equal(
-    statuses.find(status => status.uuid === undefined),
-    answer,
-  )
-  const repeated = statuses.find(status => status.uuid !== undefined)
-  assert.equal(repeated, first.status, 'it was not acknowledged')
-  const { operation_id, agent_id } = first.status
+  const { uuid, ...answer } = first
+  assert.equal(await framework.operationStatus('first', { hasUuid: false }), answer)
+  assert.equal(await framework.operationStatus('first', { hasUuid: true }), first, 'it was not acknowledged')
+  const { operation_id, agent_id } = first
   const acknowledged = { operation_id, agent_id, uuid: uuid.value }
   await framework.call(next, 'ACKNOWLEDGE_OPERATION_STATUS', acknowledged)
   await framework.call(next, 'RECONCILE_OPERATIONS', asked)
-  const { update_operation_status: forgotten } = await framework.next('UPDATE_OPERATION_STATUS')
-  assert.is(forgotten.status.state, 'OPERATION_UNKNOWN')
+  assert.is((await framework.operationStatus('first', { hasUuid: false })).state, 'OPERATION_UNKNOWN')
   const later = await reservedOffer(framework)
-  if (!isOnDead) cluster.restart(cluster.node(dead))
 
   await framework.call(next, 'ACCEPT', {
     offer_ids: [later.id],
     operations: [{ type: 'UNRESERVE', id: { value: 'last' }, unreserve: { resources } }],
   })
-  const { update_operation_status: last } = await framework.next('UPDATE_OPERATION_STATUS')
-  assert.equal([last.status.state, last.status.message], ['OPERATION_FINISHED', undefined])
+  const last = await framework.operationStatus('last', { hasUuid: true })
+  assert.equal([last.state, last.message], ['OPERATION_FINISHED', undefined])
+  if (!isOnDead) await revive()
 })
 
 test.run()
