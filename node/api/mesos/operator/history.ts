@@ -2,7 +2,7 @@
  * What this node remembers of tasks and frameworks that have left the replicated state. As in Mesos, it is in memory, and only the leader's is
  * complete: other nodes know what they saw when they were asked.
  */
-import type { FrameworkView, TaskView } from './view.ts'
+import type { FrameworkView, TaskView } from './framework-view.ts'
 
 export type CompletedFramework = FrameworkView & { readonly unregisteredAtMs: number }
 

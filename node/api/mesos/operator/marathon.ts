@@ -8,8 +8,8 @@ import {
   type Workload,
 } from '../../../../scheduler/index.ts'
 import { appOfWorkload, taskOf } from '../../../marathon-names.ts'
+import type { FrameworkView, TaskView } from './framework-view.ts'
 import { listOf } from './resources.ts'
-import type { FrameworkView, TaskView } from './view.ts'
 
 const DIALECTS = ['marathon', 'marathon-pod']
 

@@ -3,10 +3,11 @@ import { loadavg } from 'node:os'
 import type { DialectDeps } from '../../dialect.ts'
 import type { JsonMap } from '../../manifests/json.ts'
 import { isActive, totalOf, usedOn } from './agents.ts'
+import type { FrameworkView, TaskView } from './framework-view.ts'
 import { historyOf } from './history.ts'
 import { leaderRow, ownRow } from './master.ts'
 import { summedOf } from './resources.ts'
-import { type FrameworkView, membersOf, type TaskView, type Viewer } from './view.ts'
+import { membersOf, type Viewer } from './view.ts'
 
 const RESOURCES = ['cpus', 'gpus', 'mem', 'disk']
 const GAUGES = ['staging', 'starting', 'running', 'killing', 'unreachable']

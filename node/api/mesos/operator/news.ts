@@ -2,8 +2,9 @@
 import type { Node, State } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../manifests/json.ts'
 import { viewAgent } from './agents.ts'
+import type { FrameworkView, TaskView } from './framework-view.ts'
 import { viewFramework, viewTask } from './state.ts'
-import type { ClusterView, FrameworkView, TaskView } from './view.ts'
+import type { ClusterView } from './view.ts'
 
 const taskNews = (before: TaskView | undefined, task: TaskView): readonly JsonMap[] => {
   const { framework, statuses } = task

@@ -4,8 +4,9 @@ import { type Json, type JsonMap, mapOf, omitEmpty } from '../../manifests/json.
 import { rolesOf } from '../scheduler/frameworks.ts'
 import { offerOf } from '../scheduler/offers.ts'
 import { offeredBy, roleOfTenant, timeOf, viewAgent } from './agents.ts'
+import type { FrameworkView, TaskView } from './framework-view.ts'
 import { listOf, resourcesOf } from './resources.ts'
-import type { ClusterView, FrameworkView, TaskView } from './view.ts'
+import type { ClusterView } from './view.ts'
 
 /** Of `TaskInfo`, which `Task` has too. */
 const SAME_FIELDS = ['labels', 'discovery', 'container', 'health_check', 'kill_policy', 'limits'] as const

@@ -6,9 +6,10 @@ import type { DialectDeps } from '../../dialect.ts'
 import type { JsonMap } from '../../manifests/json.ts'
 import type { ApiRequest } from '../../requests/request.ts'
 import { recordOf, writeMessage } from '../messages/messages.ts'
+import type { FrameworkView } from './framework-view.ts'
 import { agentNews, frameworkNews } from './news.ts'
 import { getState } from './state.ts'
-import type { FrameworkView, Viewer } from './view.ts'
+import type { Viewer } from './view.ts'
 
 /** As Mesos. */
 const HEARTBEAT_MS = 15_000

@@ -1,35 +1,15 @@
 /** What the cluster runs, as operators of Mesos see it: agents, frameworks and their tasks, taken at one moment. */
-import { compareText, type Node, namespaceOf, type Offer, type State } from '../../../../scheduler/index.ts'
+import { compareText, type Node, namespaceOf, type State } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../dialect.ts'
-import { type JsonMap, mapOf } from '../../manifests/json.ts'
+import { mapOf } from '../../manifests/json.ts'
 import { FRAMEWORK_KIND, frameworkKey, infoOf } from '../scheduler/frameworks.ts'
 import { isEndStatus } from '../scheduler/statuses.ts'
 import { idOfTask, rowsOf } from '../tasks/document.ts'
 import { statusesOf } from '../tasks/statuses.ts'
 import type { Task, TaskKeeper } from '../tasks/task.ts'
+import type { FrameworkView, TaskView } from './framework-view.ts'
 import { type CompletedFramework, historyOf } from './history.ts'
 import { viewMarathon } from './marathon.ts'
-
-export type TaskView = Pick<Task, 'framework' | 'id' | 'info' | 'statuses'> & {
-  /** `TASK_RUNNING` */
-  readonly state: string
-  readonly agent: string
-  readonly hasEnded: boolean
-}
-
-export type FrameworkView = {
-  readonly id: string
-  /** `FrameworkInfo` */
-  readonly info: JsonMap
-  readonly registeredAtMs: number
-  /** Of its row, which changes when it subscribes with other settings. */
-  readonly modifiedIndex: number
-  /** Its scheduler is connected. Only the leader knows. */
-  readonly isConnected: boolean
-  /** Those that have ended included. */
-  readonly tasks: readonly TaskView[]
-  readonly offers: readonly Offer[]
-}
 
 export type ClusterView = {
   readonly state: State

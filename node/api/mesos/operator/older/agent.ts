@@ -6,8 +6,9 @@ import { type JsonMap, mapOf } from '../../../manifests/json.ts'
 import { sandboxPath } from '../../files/paths.ts'
 import { containerOfTask, workloadOfTask } from '../../tasks/names.ts'
 import { pidOf } from '../agents.ts'
+import type { TaskView } from '../framework-view.ts'
 import { flagsOf, leaderRow, ownRow, versionInfo } from '../master.ts'
-import type { ClusterView, TaskView } from '../view.ts'
+import type { ClusterView } from '../view.ts'
 import { agentDocument, frameworkSummary, taskDocument } from './documents.ts'
 
 const SECOND = 1_000

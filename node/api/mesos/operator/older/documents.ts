@@ -7,9 +7,10 @@ import { entriesOn } from '../../reservations/offered.ts'
 import { hasCapability, rolesOf } from '../../scheduler/frameworks.ts'
 import { offerOf } from '../../scheduler/offers.ts'
 import { attributesOf, isActive, offeredBy, pidOf, portOf, sumOf, totalOf, usedOn } from '../agents.ts'
+import type { FrameworkView, TaskView } from '../framework-view.ts'
 import { resourcesOf, summedOf } from '../resources.ts'
 import { allocatedTo, executorsOf, isUnreachable } from '../state.ts'
-import type { ClusterView, FrameworkView, TaskView } from '../view.ts'
+import type { ClusterView } from '../view.ts'
 
 const SECOND = 1_000
 

@@ -3,9 +3,10 @@ import { type Node, tenantsOf } from '../../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../manifests/json.ts'
 import { rolesOf } from '../../scheduler/frameworks.ts'
 import { isActive, pidOf, roleOfTenant } from '../agents.ts'
+import type { FrameworkView, TaskView } from '../framework-view.ts'
 import { flagsOf, masterInfo, versionInfo } from '../master.ts'
 import { listOf, summedOf } from '../resources.ts'
-import { type ClusterView, type FrameworkView, membersOf, type TaskView } from '../view.ts'
+import { type ClusterView, membersOf } from '../view.ts'
 import { agentDocument, agentInFull, frameworkDocument, frameworkSummary } from './documents.ts'
 
 const SECOND = 1_000
