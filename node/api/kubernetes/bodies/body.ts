@@ -11,9 +11,14 @@ import { assertWithinLimits, decodeJson, duplicatesIn, parseJson } from './json.
 /** As the original server has it. */
 const BODY_BYTES_MAX = 3 * 1024 * 1024
 
-/** The same for each attempt to answer a request. */
-export const bytesOf = memoized(async ({ headers, bytes }: ApiRequest): Promise<Buffer> => {
+/** The same for each attempt to answer a request. Throws 413. */
+export const bytesOf = async ({ headers, bytes }: Pick<ApiRequest, 'headers' | 'bytes'>): Promise<Buffer> => {
   if (Number(headers['content-length'] ?? 0) > BODY_BYTES_MAX) throw tooLarge(BODY_BYTES_MAX)
+  return collect(bytes)
+}
+
+/** By the reader, because each attempt may have its own copy of the request. */
+const collect = memoized(async (bytes: ApiRequest['bytes']): Promise<Buffer> => {
   const pieces: Uint8Array[] = []
   let count = 0
   for await (const piece of bytes()) {

@@ -1,0 +1,16 @@
+/** The body of a Kubernetes request can be read by each attempt to answer it. */
+import { Readable } from 'node:stream'
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { readersOf } from '../../../../../node/api/http/body.ts'
+import { bytesOf } from '../../../../../node/api/kubernetes/bodies/body.ts'
+import { systemClock } from '../../../../../node/clock.ts'
+
+test('a retry on a newer state gets the same body, although it has a copy of the request', async () => {
+  const bytes = Readable.from([Buffer.from('{}')])
+  const request = { headers: {}, ...readersOf({ lengthBytes: 2, bytes }, systemClock()) }
+  assert.is(String(await bytesOf({ ...request })), '{}')
+  assert.is(String(await bytesOf({ ...request })), '{}')
+})
+
+test.run()
