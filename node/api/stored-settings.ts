@@ -1,5 +1,5 @@
-/** The settings of a workload's stored documents that have no effect, for `tutti explain`. Loads a dialect's translation on first use. */
-import type { Workload } from '../../scheduler/index.ts'
+/** The settings of a workload's stored documents and labels that have no effect, for `tutti explain`. Loads a dialect's translation on first use. */
+import { reviewSiteLabels, type Workload } from '../../scheduler/index.ts'
 import { reviewManifest, type Translation } from './manifests/rule.ts'
 
 const loadKubernetes = async (workload: Workload): Promise<Translation | undefined> => {
@@ -23,7 +23,8 @@ const TRANSLATIONS: Readonly<Record<string, (workload: Workload) => Promise<Tran
 
 /** A sentence for each setting. */
 export const listIgnoredSettings = async (workload: Workload): Promise<readonly string[]> => {
-  const sentences: string[] = []
+  const { warnings, rejections } = reviewSiteLabels(workload.spec)
+  const sentences = [...rejections.map(rejection => `The route denies requests: ${rejection}`), ...warnings]
   for (const [dialect, load] of Object.entries(TRANSLATIONS)) {
     const translation = workload.manifests?.[dialect] === undefined ? undefined : await load(workload)
     if (translation !== undefined) sentences.push(...reviewManifest(translation, workload))

@@ -177,6 +177,19 @@ test('explain repeats the warnings that the client got, for the workload and its
   }
 })
 
+test('explain reports a proxy label that has no effect', async () => {
+  const labels = {
+    'traefik.http.routers.web.rule': 'Host(`web.test`)',
+    'traefik.http.routers.web.middlewares': 'small',
+    'traefik.http.middlewares.small.compress': 'true',
+  }
+  await post('/tutti/v1/workloads', {
+    spec: { name: 'labelled', pod: { labels, containers: [{ image: 'nginx:1', ports: [80] }] } },
+  })
+  const { text } = await ask(cluster.house.local, '/tutti/v1/explain/labelled')
+  assert.match(text, /Warning: [^"]*compress/)
+})
+
 test('a protective setting that an earlier version stored is reported, and blocks only new pod templates', () => {
   const stored = withPod('old', { hostUsers: false })
   const row = { spec: DEPLOYMENTS.read(stored, null), manifests: { kubernetes: JSON.stringify(stored) } }
