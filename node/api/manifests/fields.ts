@@ -94,7 +94,7 @@ export const reviewFields = (fields: Fields, received: Json): CheckedDocument & 
   }
   const reportUnknown = (path: string, name: string, value: Json, known: Iterable<string>): void => {
     const setting = classifyUnknown(name)
-    const guess = warnings.length < WARNINGS_MAX ? nearest(name, known) : null
+    const guess = warnings.length + rejections.length < WARNINGS_MAX ? nearest(name, known) : null
     const hint = guess === null ? '' : `; did you mean "${guess}"?`
     if ('refused' in setting && !isUnset(value, undefined)) report(path, { refused: setting.refused + hint })
     else warnings.push(`${path} is not a known field and has no effect${hint}`)
