@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { Failure, messageOf } from '../node/errors.ts'
 import { type Call, type CommandContext, type OptionSpec, option, usage } from './command.ts'
 import type { ComposeApply } from './compose/apply-compose.ts'
+import { escapeLine } from './output/escape.ts'
 import type { FileWorkload } from './workload-yaml.ts'
 import { textOf } from './yaml/encoding.ts'
 
@@ -104,7 +105,8 @@ export const readFiles = async (call: Call, session: CommandContext, verb: strin
   }
   const compose = composeFiles.size === 0 ? null : await composeOf(composeFiles, call, session)
   workloads.push(...(compose?.workloads ?? []))
-  if (units.size > 0) workloads.push(...(await import('./units/read-units.ts')).readUnits(units))
+  const warn = (text: string): void => session.terminal.note(`${escapeLine(text)}\n`)
+  if (units.size > 0) workloads.push(...(await import('./units/read-units.ts')).readUnits(units, warn))
   refuseTwins(workloads)
   return { workloads, compose }
 }

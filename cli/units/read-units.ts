@@ -1,13 +1,19 @@
 /** Unit files of systemd and fleet, as workloads: `tutti apply -f hello.service`. */
 import { basename } from 'node:path'
-import { triggered, unitOf } from '../../node/api/fleet/units/files.ts'
+import { translateUnits, unitOf } from '../../node/api/fleet/units/files.ts'
 import { parseUnitName } from '../../node/api/fleet/units/names.ts'
 import { asFile } from '../../node/api/native/workload-file.ts'
 import { Failure } from '../../node/errors.ts'
 import type { FileWorkload } from '../workload-yaml.ts'
 
-/** By path: the texts of services, and of their timers and sockets. Templates are left out, unless a socket starts them. Throws E_INVALID with the file. */
-export const readUnits = (files: ReadonlyMap<string, string>): readonly FileWorkload[] => {
+/**
+ * By path: the texts of services, and of their timers and sockets. Templates are left out, unless a socket starts them.
+ * `warn` gets each line that has no effect. Throws E_INVALID with the file.
+ */
+export const readUnits = (
+  files: ReadonlyMap<string, string>,
+  warn: (text: string) => void,
+): readonly FileWorkload[] => {
   const inFile = <Value>(path: string, read: () => Value): Value => {
     try {
       return read()
@@ -39,12 +45,13 @@ export const readUnits = (files: ReadonlyMap<string, string>): readonly FileWork
     )
     .map(({ path, unit }) => {
       const own = triggers.filter(each => each.unit.starts === unit.name.whole)
-      const spec = inFile(path, () =>
-        triggered(
+      const { spec, warnings } = inFile(path, () =>
+        translateUnits(
           unit,
           own.map(each => each.unit),
         ),
       )
+      for (const warning of new Set(warnings)) warn(`${path}: ${warning}`)
       return { name: spec.name, value: asFile(spec), isStopped: false, at: path }
     })
 }

@@ -1,16 +1,27 @@
 /** Units that run nothing themselves: templates, and the timers and sockets of services. */
 import type { ClusterObject, Workload } from '../../../scheduler/index.ts'
-import { conflict, invalid } from '../../errors.ts'
+import { conflict, Failure, invalid } from '../../errors.ts'
 import type { DialectDeps } from '../dialect.ts'
-import type { Json, JsonMap } from '../manifests/json.ts'
+import { checkFields } from '../manifests/fields.ts'
+import { type Json, type JsonMap, mapOf } from '../manifests/json.ts'
 import { shownDocument } from '../manifests/rule.ts'
 import { together } from '../operations/operation.ts'
 import { isOwn, ownName } from '../requests/access.ts'
 import type { ApiRequest } from '../requests/request.ts'
+import { stopUnit } from './stop.ts'
 import { documentOf, optionsOf, type UnitOption, type UnitState } from './units/document.ts'
-import { checkStarted, isTrigger, linesOfTriggers, serviceOfTemplate, startedBy } from './units/files.ts'
+import { withPresentRules } from './units/earlier-rules.ts'
+import {
+  checkStarted,
+  checkTrigger,
+  isTrigger,
+  linesOfTriggers,
+  serviceOfTemplate,
+  startedBy,
+} from './units/files.ts'
 import { parseUnitName, type UnitName } from './units/names.ts'
-import { UNITS } from './units/translation.ts'
+import { UNCHECKED_UNITS, UNITS } from './units/translation.ts'
+import { listWarnings } from './units/warnings.ts'
 import { hashOf } from './view.ts'
 
 const KIND = 'fleet-unit'
@@ -23,6 +34,29 @@ export const isKept = ({ type, isTemplate }: UnitName): boolean => isTemplate ||
 export const triggersOf = (workload: Workload | undefined): JsonMap => {
   const { timer, socket } = (workload === undefined ? {} : shownDocument(UNITS, workload)) as JsonMap
   return { ...(timer ? { timer } : {}), ...(socket ? { socket } : {}) }
+}
+
+/** Returns the warnings. Throws E_INVALID. */
+const checkKept = (name: UnitName, document: JsonMap): readonly string[] => {
+  if (name.type === 'service') {
+    // A template must be right for its instances.
+    const instance = { ...document, name: name.whole.replace('@', '@1') }
+    UNITS.read(instance, null)
+    return [...checkFields(UNITS.fields, instance).warnings, ...listWarnings(instance)]
+  }
+  const lines = { socket: mapOf(document.sections, 'Socket'), timer: mapOf(document.sections, 'Timer') }
+  return [...checkTrigger(document), ...checkFields(UNITS.fields, lines).warnings]
+}
+
+/** False: an earlier version stored the unit, and today's limits reject it. */
+const isReadable = (document: JsonMap): boolean => {
+  try {
+    UNITS.read(document, null)
+    return true
+  } catch (thrown) {
+    if (thrown instanceof Failure) return false
+    throw thrown
+  }
 }
 
 export const keptUnits = (deps: DialectDeps) => {
@@ -50,10 +84,10 @@ export const keptUnits = (deps: DialectDeps) => {
     template: UnitName,
     socket: { readonly name: UnitName; readonly document: JsonMap },
     isOn: boolean,
-  ): Promise<void> => {
+  ): Promise<readonly string[]> => {
     const found = find(template, request)
     if (found === null) {
-      if (!isOn) return
+      if (!isOn) return []
       throw conflict({
         message: `${socket.name.whole} starts ${template.whole}, which does not exist`,
         try: `submit ${template.whole} first`,
@@ -62,26 +96,33 @@ export const keptUnits = (deps: DialectDeps) => {
     const { name, document } = serviceOfTemplate(found.document)
     const own = { ...request, requestId: `${request.requestId}.service` }
     const state = gateway.state()
-    if (isOn)
-      await workloads.applyDocument.run(own, {
-        name: name.workload,
-        document: { ...document, desiredState: 'launched', socket: linesOfTriggers('socket', [socket]) },
-        translation: UNITS,
-        lock: null,
-        hasCommands: true,
-      })
-    else if (state.workloads.has(ownName(name.workload, request.caller, state)))
-      await workloads.remove.run(own, { name: name.workload })
+    if (!isOn) {
+      if (state.workloads.has(ownName(name.workload, request.caller, state)))
+        await workloads.remove.run(own, { name: name.workload })
+      return []
+    }
+    const { warnings } = await workloads.applyDocument.run(own, {
+      name: name.workload,
+      document: {
+        ...withPresentRules(document),
+        desiredState: 'launched',
+        socket: linesOfTriggers('socket', [socket]),
+      },
+      translation: UNITS,
+      lock: null,
+      hasCommands: true,
+    })
+    return warnings
   }
 
-  /** Starts or ends the work of a timer or socket: the service has its lines, or loses them and stops. */
+  /** Starts or ends the work of a timer or socket: the service has its lines, or loses them and stops. Returns the warnings. */
   const trigger = async (
     request: ApiRequest,
     name: UnitName,
     kept: JsonMap,
     isOn: boolean,
-  ): Promise<void> => {
-    if (name.isTemplate || !isTrigger(name.type)) return
+  ): Promise<readonly string[]> => {
+    if (name.isTemplate || !isTrigger(name.type)) return []
     const { type } = name
     const started = startedBy(name, type, kept)
     if (isOn) checkStarted(name, started)
@@ -91,7 +132,7 @@ export const keptUnits = (deps: DialectDeps) => {
     const workloadOf = (unit: string): string => ownName(parseUnitName(unit).workload, request.caller, state)
     const workload = state.workloads.get(workloadOf(started))
     if (workload === undefined) {
-      if (!isOn) return
+      if (!isOn) return []
       throw conflict({
         message: `${name.whole} starts ${service.whole}, which does not exist`,
         try: `submit ${service.whole} first`,
@@ -108,8 +149,12 @@ export const keptUnits = (deps: DialectDeps) => {
       )
     const triggers = isOn ? [...others, { name, document: kept }] : others
     const isTriggered = triggers.length > 0
-    const { [type]: _former, ...document } = shownDocument(UNITS, workload) as JsonMap
+    const { [type]: _former, ...document } = withPresentRules(shownDocument(UNITS, workload) as JsonMap)
     const next = { ...document, ...(isTriggered ? { [type]: linesOfTriggers(type, triggers) } : {}) }
+    if (!isOn && !isReadable(next)) {
+      await stopUnit(deps, { ...request, requestId: `${request.requestId}.service` }, workload)
+      return []
+    }
     const { kind } = UNITS.read(next, null)
     // Only what does not run can become a batch, or a service again.
     if (kind !== workload.spec.kind) {
@@ -120,40 +165,43 @@ export const keptUnits = (deps: DialectDeps) => {
         { name: service.workload },
       )
     }
-    await workloads.applyDocument.run(
+    const { warnings } = await workloads.applyDocument.run(
       { ...request, requestId: `${request.requestId}.service` },
       {
         name: service.workload,
         document: next,
-        translation: UNITS,
+        translation: isOn ? UNITS : UNCHECKED_UNITS,
         lock: null,
         hasCommands: true,
         ...(isTriggered ? {} : { stopped: true }),
       },
     )
+    return warnings
   }
 
   const put = async (
     request: ApiRequest,
     name: UnitName,
     { options, state }: { readonly options: readonly UnitOption[] | null; readonly state: UnitState | null },
-  ): Promise<'new' | 'changed'> => {
+  ): Promise<{ readonly isNew: boolean; readonly warnings: readonly string[] }> => {
     const before = find(name, request)
     if (name.isTemplate && state !== null && state !== 'inactive')
       throw invalid({
         message: `${name.whole} is a template`,
         try: `start an instance of it: ${name.prefix}@1.${name.type}`,
       })
-    const lines = options ?? (before && optionsOf(before.document))
-    if (lines === null) throw conflict('unit does not exist and options field empty')
+    if (options === null && before === null) throw conflict('unit does not exist and options field empty')
     const wanted = state ?? (before?.document.desiredState as UnitState | undefined) ?? 'inactive'
-    const document = documentOf(name.whole, wanted, lines)
-    // It must be right for its instances.
-    if (name.isTemplate && name.type === 'service')
-      UNITS.read({ ...document, name: name.whole.replace('@', '@1') }, null)
+    const document =
+      options === null
+        ? { ...before!.document, desiredState: wanted }
+        : documentOf(name.whole, wanted, options)
+    // A stop checks nothing: the unit may be from a version that accepted more.
+    const own = options === null && wanted !== 'launched' ? [] : checkKept(name, document)
     const wasOn = before?.document.desiredState === 'launched'
-    await together(deps, request, async () => {
-      if (wanted === 'launched' || wasOn) await trigger(request, name, document, wanted === 'launched')
+    const { result: ofService } = await together(deps, request, async () => {
+      const isOn = wanted === 'launched'
+      const warnings = isOn || wasOn ? await trigger(request, name, document, isOn) : []
       await objects.put.run(request, {
         kind: KIND,
         name: name.whole,
@@ -161,8 +209,9 @@ export const keptUnits = (deps: DialectDeps) => {
         manifest: { dialect: UNITS.name, text: JSON.stringify(document) },
         lock: null,
       })
+      return warnings
     })
-    return before === null ? 'new' : 'changed'
+    return { isNew: before === null, warnings: [...own, ...ofService] }
   }
 
   const remove = async (request: ApiRequest, name: UnitName): Promise<void> => {

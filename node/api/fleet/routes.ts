@@ -1,8 +1,11 @@
 /** `/fleet/v1`: units, their states, and machines. */
-import type { Workload } from '../../../scheduler/index.ts'
+import { inNamespace, namespaceOf, type Workload } from '../../../scheduler/index.ts'
 import { conflict, invalid, notFound } from '../../errors.ts'
 import type { DialectDeps } from '../dialect.ts'
-import { isMap, type JsonMap } from '../manifests/json.ts'
+import { isMap, type JsonMap, mapOf } from '../manifests/json.ts'
+import { shown } from '../manifests/quantities.ts'
+import { shownDocument } from '../manifests/rule.ts'
+import { together } from '../operations/operation.ts'
 import { ownName } from '../requests/access.ts'
 import { empty, json, type Reply } from '../requests/reply.ts'
 import { type ApiRequest, numberOf } from '../requests/request.ts'
@@ -10,18 +13,29 @@ import { type Route, route } from '../requests/route.ts'
 import { warningHeader } from '../requests/warnings.ts'
 import { DISCOVERY } from './discovery.ts'
 import { isKept, keptUnits, triggersOf, viewKept, viewKeptState } from './kept.ts'
+import { stopUnit } from './stop.ts'
 import { documentOf, readOptions, STATES, type UnitOption, type UnitState } from './units/document.ts'
+import { isOfEarlierRules, withPresentRules } from './units/earlier-rules.ts'
 import { machineOf, nodeOf, parseUnitName, type UnitName } from './units/names.ts'
 import { UNITS } from './units/translation.ts'
 import { optionsOfWorkload, viewStates, viewUnit, wantedState } from './view.ts'
 
 const PAGE = 100
+const MISSING_TOLD_MAX = 5
+/** Each change is a log entry. */
+const MACHINE_CHANGES_MAX = 1_000
 
 const page = (request: ApiRequest, name: string, all: readonly JsonMap[]): Reply => {
   const from = numberOf(request, 'nextPageToken', { min: 0, max: 1e9 }) ?? 0
   const rest = from + PAGE < all.length ? { nextPageToken: String(from + PAGE) } : {}
   return json({ [name]: all.slice(from, from + PAGE), ...rest })
 }
+
+const written = (isNew: boolean, warnings: readonly string[]): Reply => ({
+  status: isNew ? 201 : 204,
+  headers: warningHeader(warnings),
+  body: '',
+})
 
 const isState = (value: unknown): value is UnitState => (STATES as readonly unknown[]).includes(value)
 
@@ -51,12 +65,58 @@ export const fleetRoutes = (deps: DialectDeps): readonly Route[] => {
     throw notFound(`unit ${text} does not exist`)
   }
 
+  /** Returns the warnings. */
+  const apply = async (
+    request: ApiRequest,
+    name: UnitName,
+    document: JsonMap,
+  ): Promise<readonly string[]> => {
+    const spec = UNITS.read(document, null)
+    const write = (own: ApiRequest) =>
+      workloads.applyDocument.run(own, {
+        name: name.workload,
+        document,
+        translation: UNITS,
+        lock: null,
+        hasCommands: true,
+        ...(document.desiredState === 'launched' ? {} : { stopped: true }),
+      })
+    // A oneshot that remains after its exit was a batch under the earlier rules, and a workload cannot change its kind.
+    const replace = async () => {
+      await workloads.remove.run(
+        { ...request, requestId: `${request.requestId}.former` },
+        { name: name.workload },
+      )
+      return write(request)
+    }
+    const before = workloadOf(name, request)
+    const isOtherKind =
+      before?.stopped === true &&
+      before.spec.kind !== spec.kind &&
+      isOfEarlierRules(shownDocument(UNITS, before))
+    const { warnings } = isOtherKind ? (await together(deps, request, replace)).result : await write(request)
+    const missing = [...new Set([...(spec.dependsOn ?? []), ...(spec.stopsWith ?? [])])].filter(
+      other => !spec.dependsOnOptional?.includes(other) && !workloadExists(name, other, request),
+    )
+    return [
+      ...warnings,
+      ...missing
+        .slice(0, MISSING_TOLD_MAX)
+        .map(other => `the unit waits for ${other}.service, which is no unit of the cluster yet`),
+    ]
+  }
+
+  const workloadExists = ({ workload }: UnitName, other: string, { caller }: ApiRequest): boolean => {
+    const state = gateway.state()
+    return state.workloads.has(inNamespace(namespaceOf(ownName(workload, caller, state)), other))
+  }
+
   const put = async (request: ApiRequest, text: string): Promise<Reply> => {
     const body = await request.body()
     if (!isMap(body)) throw invalid('the body must be a unit, as a JSON object')
     const name = parseUnitName(text)
     if (body.name !== undefined && body.name !== text)
-      throw invalid(`the path has the unit ${text}, and the body ${String(body.name)}`)
+      throw invalid(`the path has the unit ${text}, and the body ${shown(body.name)}`)
     if (name.type !== 'service' && !isKept(name))
       throw invalid({
         message: `${text} is not supported: there are services, timers and sockets`,
@@ -64,11 +124,11 @@ export const fleetRoutes = (deps: DialectDeps): readonly Route[] => {
       })
     const state = body.desiredState ?? undefined
     if (state !== undefined && !isState(state))
-      throw invalid(`desiredState must be one of ${STATES.join(', ')}, got "${String(state)}"`)
+      throw invalid(`desiredState must be one of ${STATES.join(', ')}, got ${shown(state)}`)
     const given = Array.isArray(body.options) && body.options.length > 0 ? readOptions(body.options) : null
     if (isKept(name)) {
-      const done = await kept.put(request, name, { options: given, state: state ?? null })
-      return empty(done === 'new' ? 201 : 204)
+      const { isNew, warnings } = await kept.put(request, name, { options: given, state: state ?? null })
+      return written(isNew, warnings)
     }
     const before = workloadOf(name, request)
     if (before === undefined && given === null) throw conflict('unit does not exist and options field empty')
@@ -87,15 +147,16 @@ export const fleetRoutes = (deps: DialectDeps): readonly Route[] => {
       await schedules.run.run(request, { name: before.spec.name, parameters: {} })
       return empty(204)
     }
-    const { warnings } = await workloads.applyDocument.run(request, {
-      name: name.workload,
-      document: { ...documentOf(text, wanted, options), ...triggersOf(before) },
-      translation: UNITS,
-      lock: null,
-      hasCommands: true,
-      ...(wanted === 'launched' ? {} : { stopped: true }),
-    })
-    return { status: before === undefined ? 201 : 204, headers: warningHeader(warnings), body: '' }
+    if (before === undefined || options !== present) {
+      const document = { ...documentOf(text, wanted, options), ...triggersOf(before) }
+      return written(before === undefined, await apply(request, name, document))
+    }
+    if (wanted === 'launched') {
+      const document = { ...withPresentRules(mapOf(shownDocument(UNITS, before))), desiredState: wanted }
+      return written(false, await apply(request, name, document))
+    }
+    await stopUnit(deps, request, before, { desiredState: wanted })
+    return empty(204)
   }
 
   const remove = async (request: ApiRequest, text: string): Promise<Reply> => {
@@ -154,10 +215,13 @@ export const fleetRoutes = (deps: DialectDeps): readonly Route[] => {
     route('PATCH', '/machines', nodes.set.access, async request => {
       const body = await request.body()
       if (!Array.isArray(body)) throw invalid('the body must be a list of changes')
+      if (body.length > MACHINE_CHANGES_MAX)
+        throw invalid(`a request may have at most ${MACHINE_CHANGES_MAX} changes`)
       const changes = body.map(change => {
         const { op, path, value } = isMap(change) ? change : {}
-        const [, id, key] = /^\/([^/]+)\/metadata\/([^/]+)$/.exec(String(path)) ?? []
-        if (id === undefined || key === undefined || !/^(?:add|remove|replace)$/.test(String(op)))
+        const [, id, key] = /^\/([^/]+)\/metadata\/([^/]+)$/.exec(typeof path === 'string' ? path : '') ?? []
+        const isKnown = op === 'remove' || ((op === 'add' || op === 'replace') && typeof value !== 'object')
+        if (id === undefined || key === undefined || !isKnown)
           throw invalid('a change is as in {"op": "add", "path": "/MACHINE/metadata/KEY", "value": "…"}')
         return { name: nodeOf(id), labels: { [key]: op === 'remove' ? null : String(value) } }
       })

@@ -1,6 +1,6 @@
 /** Workloads as units, and how they are as systemd would say it. Pure. */
 import { createHash } from 'node:crypto'
-import { type Pod, podsOfWorkload, type State, type Workload } from '../../../scheduler/index.ts'
+import { isReady, type Pod, podsOfWorkload, type State, type Workload } from '../../../scheduler/index.ts'
 import type { Json, JsonMap } from '../manifests/json.ts'
 import { shownDocument } from '../manifests/rule.ts'
 import { optionsOf, type UnitOption, type UnitState } from './units/document.ts'
@@ -65,14 +65,16 @@ export const viewUnit = (state: State, workload: Workload, nowMs: number): JsonM
   }
 }
 
-const activeOf = (pod: Pod, remains: boolean): readonly [active: string, sub: string] => {
+/** `isHeld`: a oneshot whose pod runs on after its commands, so that a stop can run ExecStop. */
+const activeOf = (pod: Pod, remains: boolean, isHeld: boolean): readonly [active: string, sub: string] => {
   switch (pod.state) {
     case 'assigned':
     case 'preparing':
     case 'starting':
       return ['activating', 'start-pre']
     case 'running':
-      return ['active', 'running']
+      if (!isHeld) return ['active', 'running']
+      return isReady(pod) ? ['active', 'exited'] : ['activating', 'start']
     case 'stopping':
       return ['deactivating', 'stop-sigterm']
     case 'failed':
@@ -100,8 +102,12 @@ export const viewStates = (state: State, workload: Workload): readonly JsonMap[]
   const remains = options.some(
     ({ name, value }) => name === 'RemainAfterExit' && /^(?:1|yes|true|on)$/i.test(value),
   )
+  const isOneshot =
+    options.some(({ name, value }) => name === 'Type' && value === 'oneshot') ||
+    !options.some(({ name }) => name === 'ExecStart')
+  const isHeld = remains && isOneshot && workload.spec.pod.containers[0]?.hooks?.postStart !== undefined
   return pods.map(pod => {
-    const [systemdActiveState, systemdSubState] = activeOf(pod, remains)
+    const [systemdActiveState, systemdSubState] = activeOf(pod, remains, isHeld)
     return { ...common, machineID: machineOf(pod.node), systemdActiveState, systemdSubState }
   })
 }

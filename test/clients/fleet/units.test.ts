@@ -1,5 +1,5 @@
 /** What units do on real nodes: they start together, move together, and run at their times or with their sockets. */
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { get, type IncomingMessage } from 'node:http'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
@@ -9,6 +9,7 @@ import { killOrphans } from '../../../cli/demo/orphans.ts'
 import { readUnitFile } from '../../../node/api/fleet/units/file.ts'
 import { LocalCluster } from '../../harness/local-cluster.ts'
 import { needDockerClients, needKubectl } from '../../harness/prerequisites/clients.ts'
+import { needRoot } from '../../harness/prerequisites/prerequisite.ts'
 import { until } from '../../harness/run-command.ts'
 import { clientOf } from '../api-client.ts'
 import { DockerClient } from '../docker-client.ts'
@@ -99,6 +100,69 @@ test('units keep apart, a sidekick runs beside its unit, and both move when thei
   cluster.restart(victim)
   await victim.ready(AbortSignal.timeout(SOON_MS))
   for (const name of after.keys()) await ask('DELETE', `units/${encodeURIComponent(name)}`)
+})
+
+test('a sidekick signs off when the unit that it is bound to stops, which gets its own signal', async () => {
+  const [registered, graceful] = ['registered', 'graceful'].map(name => join(cluster.directory, name)) as [
+    string,
+    string,
+  ]
+  await start({
+    'hello.service': `[Unit]
+Wants=postgresql.service
+After=postgresql.service
+[Service]
+ExecStart=/bin/sh -c "trap 'touch ${graceful}; exit' USR1; touch ${graceful}.ready; sleep 1000 & wait"
+ExecStartPost=/bin/sh -c "until [ -e ${graceful}.ready ]; do sleep 0.1; done"
+ExecStop=/bin/kill -USR1 $MAINPID`,
+    'discovery.service': `[Unit]
+BindsTo=hello.service
+After=hello.service
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStart=/bin/touch ${registered}
+ExecStop=/bin/rm ${registered}`,
+  })
+  await until('the registration', SOON_MS, async () =>
+    (await ask('GET', 'state/discovery.service')).systemdSubState === 'exited' ? true : null,
+  )
+  assert.ok(existsSync(registered), 'ExecStart has run')
+  await ask('PUT', 'units/hello.service', { desiredState: 'loaded' })
+  await until('both stops', SOON_MS, async () =>
+    existsSync(graceful) && !existsSync(registered) ? true : null,
+  )
+  for (const name of ['discovery', 'hello']) await ask('DELETE', `units/${name}.service`)
+})
+
+test('a unit with a user gets its directory, umask and output file, and keeps no privileges', async () => {
+  needRoot()
+  const name = `tutti-test-${process.pid}`
+  const [file, log] = ['limited.service', 'limited.log'].map(each => join(cluster.directory, each)) as [
+    string,
+    string,
+  ]
+  const command =
+    'id -un; umask; stat -c %%U:%%a $$RUNTIME_DIRECTORY; grep -c NoNewPrivs:.1 /proc/self/status; exec sleep 1000'
+  const lines = `User=nobody\nUMask=0077\nRuntimeDirectory=${name}\nRuntimeDirectoryMode=0750\nStandardOutput=append:${log}`
+  writeFileSync(
+    file,
+    `[Service]\n${lines}\nNice=5\nExecStart=/bin/sh -c "${command}"\nExecStop=/usr/bin/id -un`,
+  )
+  const printed = (text: string) =>
+    until(text, SOON_MS, async () =>
+      existsSync(log) && readFileSync(log, 'utf8').startsWith(text) ? true : null,
+    )
+  try {
+    const { code, stderr } = await cluster.tutti(cluster.nodes[0]!, ['apply', '-f', file])
+    assert.is(code, 0, stderr)
+    assert.match(stderr, /limited\.service: \S+Nice has no effect/)
+    await printed('nobody\n0077\nnobody:750\n1\n')
+    await ask('DELETE', 'units/limited.service')
+    await printed('nobody\n0077\nnobody:750\n1\nnobody\n')
+  } finally {
+    rmSync(`/run/${name}`, { recursive: true, force: true })
+  }
 })
 
 test('a timer runs its service again and again, until it is stopped', async () => {

@@ -35,12 +35,20 @@ const WITHOUT_EFFECT = new Set([
   'interactive',
 ])
 
+/** The parameters whose parts `readDockerRun` uses, or that need no effect. Another one would be accepted and then lost. */
+const PARAMETERS = new Set(
+  `volume ulimit device cap-add cap-drop security-opt group-add add-host workdir user hostname entrypoint label name log-driver
+  log-opt`.split(/\s+/),
+)
+
 type Run = {
   readonly parts: DockerParts
   readonly ports: Port[]
   readonly flags: Set<string>
   memoryBytes: number
   network: string
+  /** The value of a variable of the unit, for `-e NAME`; null: the flag sets nothing. */
+  readonly lookUp: (name: string) => string | null
 }
 
 type Container = Pick<ContainerSpec, 'image' | 'command' | 'env' | 'ports' | 'resources'> &
@@ -59,6 +67,12 @@ const takeFlag = (run: Run, name: string, value: string): void => {
     case 'publish':
       run.ports.push(readPort(value, run.ports.length))
       return
+    case 'env': {
+      const own = value.includes('=') ? null : run.lookUp(value)
+      if (value.includes('=') || own !== null)
+        readParameter(run.parts, name, own === null ? value : `${value}=${own}`)
+      return
+    }
     case 'memory': {
       const parsed = parseMemory(value)
       if (!parsed.ok) throw invalid(`--memory of docker run ${parsed.message}`)
@@ -72,10 +86,10 @@ const takeFlag = (run: Run, name: string, value: string): void => {
     case 'tty':
     case 'privileged':
     case 'read-only':
-      if (value !== 'false') run.flags.add(name)
+      if (!/^(?:false|f|0)$/i.test(value)) run.flags.add(name)
       return
     default:
-      if (!readParameter(run.parts, name, value))
+      if (!PARAMETERS.has(name) || !readParameter(run.parts, name, value))
         throw invalid({
           message: `--${name} of docker run is not supported in a unit`,
           try: 'a workload file (tutti help workload-file), or leave it out',
@@ -83,9 +97,13 @@ const takeFlag = (run: Run, name: string, value: string): void => {
   }
 }
 
+/** Old versions of Docker took these after a single dash. Today's rules would read `-link` as `-l ink`. */
+const SINGLE_DASH =
+  /^-(?:attach|cidfile|cpu-shares|cpuset|detach|dns|dns-search|entrypoint|env|env-file|expose|hostname|interactive|link|lxc-conf|memory|name|net|networking|privileged|publish|publish-all|rm|sig-proxy|tty|user|volume|volumes-from|workdir)(?:=|$)/
+
 /** What stands behind `docker run`. Throws E_INVALID. */
-export const readDockerRun = (words: readonly string[]): DockerRun => {
-  const run: Run = { parts: noParts(), ports: [], flags: new Set(), memoryBytes: 0, network: '' }
+export const readDockerRun = (words: readonly string[], lookUp: Run['lookUp']): DockerRun => {
+  const run: Run = { parts: noParts(), ports: [], flags: new Set(), memoryBytes: 0, network: '', lookUp }
   let at = 0
   while (words[at]?.startsWith('-')) {
     const word = words[at++]!
@@ -94,6 +112,11 @@ export const readDockerRun = (words: readonly string[]): DockerRun => {
       takeFlag(run, long, value ?? (SWITCHES.has(long) ? 'true' : (words[at++] ?? '')))
       continue
     }
+    if (SINGLE_DASH.test(word))
+      throw invalid({
+        message: `docker run has no flag ${word.split('=', 1)[0]}`,
+        try: 'two dashes before a long flag',
+      })
     // `-dit`, `-p80:80`, `-e A=1`
     for (let letter = 1; letter < word.length; letter++) {
       const name = SHORT[word[letter]!]

@@ -1,29 +1,52 @@
 /** A unit as its client sends it, a list of lines, and as a document with a list for each name. Pure. */
 import { invalid } from '../../../errors.ts'
 import { isMap, type Json, type JsonMap } from '../../manifests/json.ts'
+import { assertAtMost, UNIT_LIMITS } from './limits.ts'
 
 export type UnitOption = { readonly section: string; readonly name: string; readonly value: string }
 
 export const STATES = ['inactive', 'loaded', 'launched'] as const
 export type UnitState = (typeof STATES)[number]
 
-/** `order` has the name of each line, so that the unit comes back as it was sent. */
+/** Documents without it were translated by the rules of an earlier version (earlier-rules.ts). */
+export const REVISION = 2
+
+/** Throws E_INVALID. A specifier grows to the length of the unit's name at most. */
+const assertWithinLimits = (unit: string, options: readonly UnitOption[]): void => {
+  assertAtMost(options.length, UNIT_LIMITS.lines, 'lines')
+  let length = 0
+  for (const { section, name, value } of options) {
+    assertAtMost(Math.max(section.length, name.length), UNIT_LIMITS.nameCharacters, 'characters in a name')
+    length += name.length + value.length
+    assertAtMost(length, UNIT_LIMITS.characters, 'characters')
+    length += (value.match(/%[%nNpPiIjJf]/g) ?? []).filter(found => found !== '%%').length * unit.length
+    assertAtMost(length, UNIT_LIMITS.characters, 'characters, with its specifiers replaced')
+    if (/[/\0\n]/.test(section) || /[\0\n]/.test(name) || value.includes('\0'))
+      throw invalid(
+        `the line ${JSON.stringify(name)} of the section ${JSON.stringify(section)} has a character that a unit cannot have`,
+      )
+  }
+}
+
+/** `order` has the name of each line, so that the unit comes back as it was sent. Throws E_INVALID. */
 export const documentOf = (
   name: string,
   desiredState: UnitState,
   options: readonly UnitOption[],
 ): JsonMap => {
-  const sections: Record<string, Record<string, string[]>> = {}
-  for (const { section, name: key, value } of options) {
-    sections[section] ??= {}
-    sections[section][key] ??= []
-    sections[section][key].push(value)
-  }
+  assertWithinLimits(name, options)
+  // Names come from clients, so they are never assigned as properties: one may be `__proto__`.
+  const valuesByName = (lines: readonly UnitOption[]): JsonMap =>
+    Object.fromEntries(
+      [...Map.groupBy(lines, line => line.name)].map(([key, same]) => [key, same.map(({ value }) => value)]),
+    )
+  const sections = [...Map.groupBy(options, ({ section }) => section)]
   return {
     name,
     desiredState,
+    revision: REVISION,
     order: options.map(({ section, name: key }) => `${section}/${key}`),
-    sections,
+    sections: Object.fromEntries(sections.map(([section, lines]) => [section, valuesByName(lines)])),
   }
 }
 
@@ -55,6 +78,7 @@ export const optionsOf = (document: Json): readonly UnitOption[] => {
 /** Throws E_INVALID. */
 export const readOptions = (value: unknown): readonly UnitOption[] => {
   if (!Array.isArray(value)) throw invalid('options must be a list of lines')
+  assertAtMost(value.length, UNIT_LIMITS.lines, 'lines')
   return value.map(item => {
     const { section, name, value: text } = isMap(item) ? item : {}
     if (typeof section !== 'string' || typeof name !== 'string' || typeof text !== 'string')

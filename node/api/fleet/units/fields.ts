@@ -1,13 +1,61 @@
 /** What each line of a unit does, as a table. */
-import { fieldTable } from '../../manifests/fields.ts'
+import { type Field, fieldTable } from '../../manifests/fields.ts'
+import {
+  refused,
+  UNSUPPORTED_IN_SERVICE,
+  UNSUPPORTED_IN_SOCKET,
+  UNSUPPORTED_IN_UNIT,
+  warned,
+} from './directives.ts'
+import { PATH_CONDITIONS } from './script/conditions.ts'
+import { DIRECTORY_KINDS } from './script/setup.ts'
+
+type Rows = Readonly<Record<string, Field>>
 
 const OF_COMMANDS = 'pod.containers[].command'
 const OPENED_ITSELF = { refused: 'let the service open it itself' } as const
 
+const DESCRIPTIONS: Rows = {
+  Description: 'stored',
+  Documentation: 'stored',
+  SourcePath: 'stored',
+  DefaultDependencies: 'stored',
+}
+
+const below = (path: string, rows: Rows): Rows =>
+  Object.fromEntries(Object.entries(rows).map(([name, field]) => [`${path}.${name}`, field]))
+
+const ofCommands = (names: readonly string[]): Rows =>
+  Object.fromEntries(names.map(name => [name, OF_COMMANDS]))
+
+/** The section Unit of a timer or socket. */
+export const TRIGGER_FIELDS = fieldTable(
+  below('Unit', {
+    ...UNSUPPORTED_IN_UNIT,
+    ...DESCRIPTIONS,
+    ...refused('move the line to the service', PATH_CONDITIONS.join(' '), ['']),
+    ...warned('only the dependencies of the service count', 'Requires Requisite Wants BindsTo After'),
+  }),
+)
+
 export const UNIT_FIELDS = fieldTable({
   name: 'name',
   desiredState: 'stored',
-  order: 'stored',
+  revision: 'stored',
+  order: OF_COMMANDS,
+  ...below('sections.Unit', { ...UNSUPPORTED_IN_UNIT, ...DESCRIPTIONS, ...ofCommands(PATH_CONDITIONS) }),
+  ...below('sections.Service', {
+    ...UNSUPPORTED_IN_SERVICE,
+    ...ofCommands([
+      'ExecCondition',
+      'SuccessExitStatus',
+      'UMask',
+      'NoNewPrivileges',
+      'RuntimeDirectoryPreserve',
+    ]),
+    ...ofCommands(DIRECTORY_KINDS.flatMap(kind => [`${kind}Directory`, `${kind}DirectoryMode`])),
+  }),
+  ...below('socket', UNSUPPORTED_IN_SOCKET),
   'timer.OnCalendar': 'schedule',
   'timer.OnUnitActiveSec': 'schedule',
   'timer.Persistent': 'schedule.startWithinMs',
@@ -38,12 +86,7 @@ export const UNIT_FIELDS = fieldTable({
   'socket.SocketGroup': 'pod.containers[].socketFiles',
   'socket.RemoveOnStop': 'pod.containers[].socketFiles',
   'socket.Accept': 'pod.containers[].startsForEachConnection',
-  'socket.Backlog': 'stored',
-  'socket.NoDelay': 'stored',
-  'socket.ReusePort': 'stored',
   'socket.Service': 'stored',
-  'socket.FreeBind': 'stored',
-  'socket.KeepAlive': 'stored',
   'socket.MaxConnections': 'pod.containers[].connectionsMax',
   'socket.MaxConnectionsPerSource': 'pod.containers[].connectionsMaxPerSource',
   'socket.BindIPv6Only': { warned: 'ListenStream=[::1]:8080 is for one address', unless: ['both'] },
@@ -54,14 +97,10 @@ export const UNIT_FIELDS = fieldTable({
   'socket.ListenUSBFunction': OPENED_ITSELF,
   'socket.SocketProtocol': { refused: 'let the service open its port itself' },
   'sections.Unit.Requires': 'dependsOn',
-  'sections.Unit.Wants': 'dependsOn',
-  'sections.Unit.BindsTo': 'dependsOn',
+  'sections.Unit.Wants': 'dependsOnOptional',
+  'sections.Unit.BindsTo': 'stopsWith',
+  'sections.Unit.Requisite': 'dependsOn',
   'sections.Unit.After': 'dependsOn',
-  'sections.Unit.Description': 'stored',
-  'sections.Unit.Documentation': 'stored',
-  'sections.Unit.Before': 'stored',
-  'sections.Unit.PartOf': 'stored',
-  'sections.Unit.DefaultDependencies': 'stored',
   'sections.Install': 'stored',
   'sections.Service.Type': 'kind',
   'sections.Service.ExecStart': [
@@ -74,32 +113,28 @@ export const UNIT_FIELDS = fieldTable({
   'sections.Service.ExecStartPost': 'pod.containers[].hooks.postStart',
   'sections.Service.ExecStop': 'pod.containers[].hooks.preStop',
   'sections.Service.ExecStopPost': OF_COMMANDS,
-  'sections.Service.ExecReload': { warned: 'a changed unit is started again' },
   'sections.Service.Environment': ['pod.containers[].env', 'pod.containers[].envFrom'],
   'sections.Service.EnvironmentFile': OF_COMMANDS,
   'sections.Service.User': 'pod.containers[].user',
   'sections.Service.Group': 'pod.containers[].user',
+  'sections.Service.SupplementaryGroups': 'pod.containers[].groups',
   'sections.Service.WorkingDirectory': 'pod.containers[].workingDir',
   'sections.Service.Restart': 'restart.policy',
   'sections.Service.RestartSec': 'restart.backoffMs',
   'sections.Service.StartLimitBurst': 'restart.attemptsMax',
-  'sections.Service.StartLimitInterval': 'stored',
   'sections.Service.TimeoutStopSec': 'pod.stopGraceMs',
-  'sections.Service.TimeoutStartSec': 'stored',
+  'sections.Service.TimeoutStartSec': OF_COMMANDS,
   'sections.Service.TimeoutSec': 'pod.stopGraceMs',
   'sections.Service.KillSignal': 'pod.containers[].stopSignal',
-  'sections.Service.KillMode': 'stored',
-  'sections.Service.RemainAfterExit': 'stored',
+  'sections.Service.RemainAfterExit': OF_COMMANDS,
   'sections.Service.PIDFile': 'stored',
   'sections.Service.NonBlocking': 'pod.containers[].blockingSockets',
   'sections.Service.StandardInput': 'pod.containers[].socketStreams',
   'sections.Service.StandardOutput': 'pod.containers[].socketStreams',
   'sections.Service.StandardError': 'pod.containers[].socketStreams',
-  'sections.Service.SyslogIdentifier': 'stored',
   'sections.Service.MemoryLimit': 'pod.containers[].resources.memoryBytes',
   'sections.Service.MemoryMax': 'pod.containers[].resources.memoryBytes',
   'sections.Service.CPUQuota': 'pod.containers[].limits.cpuMillis',
-  'sections.Service.CPUShares': { warned: 'use CPUQuota' },
   'sections.Service.LimitNOFILE': 'pod.containers[].ulimits',
   'sections.Service.LimitNPROC': 'pod.containers[].ulimits',
   'sections.Service.LimitCORE': 'pod.containers[].ulimits',

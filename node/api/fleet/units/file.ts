@@ -1,21 +1,36 @@
 /** Unit files as people write them. Pure. */
 import { invalid } from '../../../errors.ts'
 import type { UnitOption } from './document.ts'
+import { assertAtMost, UNIT_LIMITS } from './limits.ts'
+
+const isComment = (line: string): boolean => line.startsWith('#') || line.startsWith(';')
+
+/** A line continues after an odd number of backslashes: two are one escaped backslash. */
+const isContinued = (line: string): boolean => {
+  let count = 0
+  while (line[line.length - 1 - count] === '\\') count++
+  return count % 2 === 1
+}
 
 /** Throws E_INVALID with the number of the line. */
 export const readUnitFile = (text: string): readonly UnitOption[] => {
+  assertAtMost(text.length, UNIT_LIMITS.characters, 'characters')
   const options: UnitOption[] = []
   let section: string | null = null
   const lines = text.replace(/^\uFEFF/, '').split(/\r\n|\n|\r/)
   for (let at = 0; at < lines.length; at++) {
     const first = at
-    let line = lines[at]!.trim()
-    if (line === '' || /^[#;]/.test(line)) continue
+    let last = lines[at]!.trim()
+    if (last === '' || isComment(last)) continue
+    const parts: string[] = []
     // Comments between the parts of a long line are left out.
-    while (line.endsWith('\\') && at + 1 < lines.length) {
+    while (isContinued(last) && at + 1 < lines.length) {
       const next = lines[++at]!.trim()
-      if (!/^[#;]/.test(next)) line = `${line.slice(0, -1).trimEnd()} ${next}`
+      if (isComment(next)) continue
+      parts.push(last.slice(0, -1).trimEnd())
+      last = next
     }
+    const line = [...parts, last].filter(Boolean).join(' ')
     const [, name] = /^\[([^\]]+)\]$/.exec(line) ?? []
     if (name !== undefined) {
       section = name

@@ -5,12 +5,14 @@ import { DocumentReader } from '../../manifests/document-reader.ts'
 import { checkFields } from '../../manifests/fields.ts'
 import { type JsonMap, mapOf } from '../../manifests/json.ts'
 import { documentOf } from './document.ts'
+import { TRIGGER_FIELDS } from './fields.ts'
 import { readUnitFile } from './file.ts'
 import { parseUnitName, type UnitName } from './names.ts'
 import { Section } from './section.ts'
 import { linesOfSockets, startsTemplate } from './sockets.ts'
 import { checkTimer } from './timers.ts'
 import { UNITS } from './translation.ts'
+import { listWarnings } from './warnings.ts'
 
 /** Units that start a service: their section, and the field in it that names the service. */
 const TRIGGERS = { timer: ['Timer', 'Unit'], socket: ['Socket', 'Service'] } as const
@@ -39,7 +41,7 @@ export const serviceOfTemplate = (
 ): { readonly name: UnitName; readonly document: JsonMap } => {
   const { whole, prefix } = parseUnitName(String(template.name))
   const lines = Object.values(mapOf(template.sections, 'Service')).flat()
-  if (lines.some(line => /^(?:[^%]|%[^iI])*%[iI]/.test(String(line))))
+  if (lines.some(line => /%[iI]/.test(String(line).replaceAll('%%', ''))))
     throw invalid({
       message: `${whole} has %i, which is another one for each connection`,
       try: 'the variables REMOTE_ADDR and REMOTE_PORT',
@@ -72,18 +74,25 @@ export const unitOf = (name: UnitName, text: string): Unit => {
 /** What the timers or the sockets of a service say together. Throws E_INVALID. */
 export const linesOfTriggers = (type: TriggerType, units: readonly Omit<Unit, 'starts'>[]): JsonMap => {
   if (type === 'socket') return linesOfSockets(units)
-  const lines: Record<string, readonly string[]> = {}
+  const lines = new Map<string, readonly string[]>()
   for (const { name, document } of units) {
     const own = new DocumentReader(mapOf(document.sections, TRIGGERS[type][0]))
     const section = new Section(own, name)
     checkTimer(section)
-    for (const field of own.names()) lines[field] = [...(lines[field] ?? []), ...section.list(field)]
+    for (const field of own.names()) lines.set(field, [...(lines.get(field) ?? []), ...section.list(field)])
   }
-  return lines
+  return Object.fromEntries(lines)
 }
 
-/** Throws E_INVALID. */
-export const triggered = (service: Unit, triggers: readonly Unit[]): WorkloadSpec => {
+/** The warnings about the section Unit of a timer or socket. Throws E_INVALID. */
+export const checkTrigger = ({ sections }: JsonMap): readonly string[] =>
+  checkFields(TRIGGER_FIELDS, { Unit: mapOf(sections, 'Unit') }).warnings
+
+/** The workload of a service with its timers and sockets, and what has no effect in them. Throws E_INVALID. */
+export const translateUnits = (
+  service: Unit,
+  triggers: readonly Unit[],
+): { readonly spec: WorkloadSpec; readonly warnings: readonly string[] } => {
   const lines = Object.keys(TRIGGERS)
     .filter(isTrigger)
     .flatMap(type => {
@@ -91,6 +100,13 @@ export const triggered = (service: Unit, triggers: readonly Unit[]): WorkloadSpe
       return units.length === 0 ? [] : [[type, linesOfTriggers(type, units)] as const]
     })
   const own = service.name.isTemplate ? serviceOfTemplate(service.document) : service
-  const { document } = checkFields(UNITS.fields, { ...own.document, ...Object.fromEntries(lines) })
-  return UNITS.read(document, null)
+  const { document, warnings } = checkFields(UNITS.fields, { ...own.document, ...Object.fromEntries(lines) })
+  return {
+    spec: UNITS.read(document, null),
+    warnings: [
+      ...warnings,
+      ...listWarnings(document),
+      ...triggers.flatMap(each => checkTrigger(each.document)),
+    ],
+  }
 }

@@ -39,8 +39,8 @@ export const machineOf = (node: string): string => (node.startsWith(HEAD) ? node
 export const nodeOf = (machine: string): string =>
   machine.length === 44 && !machine.startsWith(HEAD) ? HEAD + machine : machine
 
-/** Directories of a machine. */
-const DIRECTORIES: Readonly<Record<string, string>> = {
+/** As for the system manager of systemd: `User=` does not change them. */
+const CONSTANTS: Readonly<Record<string, string>> = {
   t: '/run',
   S: '/var/lib',
   C: '/var/cache',
@@ -48,6 +48,13 @@ const DIRECTORIES: Readonly<Record<string, string>> = {
   E: '/etc',
   T: '/tmp',
   V: '/var/tmp',
+  D: '/usr/share',
+  h: '/root',
+  s: '/bin/sh',
+  u: 'root',
+  U: '0',
+  g: 'root',
+  G: '0',
 }
 
 /** In names, a hyphen stands for the slash of a path. */
@@ -55,7 +62,7 @@ const asPath = (text: string): string => text.replaceAll('-', '/')
 
 /** Specifiers of systemd, such as `%i`. Those that only the node knows stay. `percent`: what `%%` becomes. */
 export const withSpecifiers = (text: string, unit: UnitName, percent: '%' | '%%' = '%'): string =>
-  text.replace(/%([%nNpPiIjJtSCLETV])/g, (_, letter: string) => {
+  text.replace(/%([%nNpPiIjJftSCLETVDhsuUgG])/g, (_, letter: string) => {
     const { whole, workload, prefix, instance } = unit
     const last = prefix.slice(prefix.lastIndexOf('-') + 1)
     switch (letter) {
@@ -73,10 +80,12 @@ export const withSpecifiers = (text: string, unit: UnitName, percent: '%' | '%%'
         return instance ?? ''
       case 'I':
         return asPath(instance ?? '')
+      case 'f':
+        return instance === '-' ? '/' : `/${asPath(instance ?? prefix)}`
       case 'j':
       case 'J':
         return last
       default:
-        return DIRECTORIES[letter]!
+        return CONSTANTS[letter]!
     }
   })

@@ -2,6 +2,7 @@
 import type { Constraint, PlacePolicy, PodAffinity } from '../../../../scheduler/index.ts'
 import { invalid } from '../../../errors.ts'
 import { omitEmpty } from '../../manifests/json.ts'
+import { assertAtMost, UNIT_LIMITS } from './limits.ts'
 import { machineOf, nodeOf, parseUnitName, type UnitName } from './names.ts'
 import type { Section } from './section.ts'
 
@@ -17,6 +18,12 @@ const OLD = {
 const valuesOf = (fleet: Section, name: keyof typeof OLD): readonly string[] => [
   ...fleet.list(name),
   ...fleet.list(OLD[name]),
+]
+
+/** As in fleet, a line may name several units. */
+const unitsOf = (fleet: Section, name: keyof typeof OLD): readonly string[] => [
+  ...fleet.words(name),
+  ...fleet.words(OLD[name]),
 ]
 
 /** `web@*.service`, as a pattern for the names of workloads. */
@@ -50,14 +57,16 @@ export const readPlace = (
   unit: UnitName,
 ): Pick<PlacePolicy, 'constraints' | 'podAffinity'> => {
   const metadata = new Map<string, string[]>()
-  for (const pair of valuesOf(fleet, 'MachineMetadata').flatMap(line => line.match(/"[^"]*"|\S+/g) ?? [])) {
+  const pairs = valuesOf(fleet, 'MachineMetadata').flatMap(line => line.match(/"[^"]*"|\S+/g) ?? [])
+  assertAtMost(pairs.length, UNIT_LIMITS.lines, 'items in MachineMetadata')
+  for (const pair of pairs) {
     const [, key = '', value] = /^([^=]+)=(.*)$/.exec(pair.replaceAll('"', '')) ?? []
     if (value === undefined) throw invalid(`MachineMetadata must be pairs such as "zone=east", got ${pair}`)
     metadata.set(key, [...(metadata.get(key) ?? []), value])
   }
   const ids = [...valuesOf(fleet, 'MachineID'), ...fleet.list('MachineBootID')]
   // A service is always where its own socket is.
-  const targets = valuesOf(fleet, 'MachineOf')
+  const targets = unitsOf(fleet, 'MachineOf')
     .map(target => parseUnitName(target).workload)
     .filter(target => target !== unit.workload)
   if (isGlobal(fleet) && (ids.length > 0 || targets.length > 0))
@@ -75,7 +84,7 @@ export const readPlace = (
   ]
   const podAffinity = [
     ...targets.map(target => near('==', target, { atLeast: 1 })),
-    ...valuesOf(fleet, 'Conflicts').map(glob => near('regex', patternOf(glob), { atMost: 0 })),
+    ...unitsOf(fleet, 'Conflicts').map(glob => near('regex', patternOf(glob), { atMost: 0 })),
   ]
   return { constraints, ...(podAffinity.length === 0 ? {} : { podAffinity }) }
 }

@@ -1,7 +1,9 @@
 /** The lines of one section of a unit. As with systemd, a line without a value removes those before it. Pure. */
 import { invalid } from '../../../errors.ts'
 import type { DocumentReader } from '../../manifests/document-reader.ts'
+import { assertAtMost, UNIT_LIMITS } from './limits.ts'
 import { type UnitName, withSpecifiers } from './names.ts'
+import { splitLine } from './split-line.ts'
 
 const SPANS: readonly (readonly [ms: number, ...names: string[]])[] = [
   [0.001, 'us', 'usec'],
@@ -14,10 +16,12 @@ const SPANS: readonly (readonly [ms: number, ...names: string[]])[] = [
   [2_629_800_000, 'M', 'month', 'months'],
   [31_557_600_000, 'y', 'year', 'years'],
 ]
+const SPAN_LENGTH_MAX = 100
 const MS = new Map(SPANS.flatMap(([ms, ...names]) => names.map(name => [name, ms] as const)))
 
 /** `5min 20s`, `90`, `1.5h`; null: it is none. `M` is a month, and `m` a minute. */
 export const readSpan = (text: string): number | null => {
+  if (text.length > SPAN_LENGTH_MAX) return null
   const parts = [...text.matchAll(/(\d+(?:\.\d+)?)\s*([a-z]*)\s*/gi)]
   if (text === '' || parts.map(([part]) => part).join('') !== text) return null
   const lengths = parts.map(([, count, word]) => {
@@ -49,6 +53,17 @@ export class Section {
     return this.commands(name).map(text => (unit === null ? text : withSpecifiers(text, unit)))
   }
 
+  /** Of a list whose lines may have several items. */
+  words(name: string): readonly string[] {
+    const words = this.list(name).flatMap(line => {
+      const split = splitLine(line)
+      if (split.ok) return split.words
+      throw invalid(`${name} ${split.message}`)
+    })
+    assertAtMost(words.length, UNIT_LIMITS.items, `items in ${name}`)
+    return words
+  }
+
   /** The last one counts. */
   text(name: string): string | null {
     return this.list(name).at(-1) ?? null
@@ -56,8 +71,8 @@ export class Section {
 
   flag(name: string): boolean {
     const text = this.text(name)?.toLowerCase() ?? 'no'
-    if (/^(?:1|yes|true|on)$/.test(text)) return true
-    if (/^(?:0|no|false|off)$/.test(text)) return false
+    if (/^(?:1|yes|y|true|t|on)$/.test(text)) return true
+    if (/^(?:0|no|n|false|f|off)$/.test(text)) return false
     throw invalid(`${name} must be yes or no, got "${text}"`)
   }
 

@@ -59,7 +59,7 @@ export const startsTemplate = (lines: Section): boolean =>
 export const linesOfSockets = (
   units: readonly { readonly name: UnitName; readonly document: JsonMap }[],
 ): JsonMap => {
-  const lines: Record<string, readonly string[]> = {}
+  const lines = new Map<string, readonly string[]>()
   const addresses: Address[] = []
   const settings = new Map<string, string>()
   for (const { name, document } of units) {
@@ -69,7 +69,7 @@ export const linesOfSockets = (
     if (found.length === 0) throw withoutAddress(section)
     addresses.push(...found)
     for (const field of own.names())
-      if (!isListenField(field)) lines[field] = [...(lines[field] ?? []), ...section.list(field)]
+      if (!isListenField(field)) lines.set(field, [...(lines.get(field) ?? []), ...section.list(field)])
     for (const field of ['Accept', ...(found.some(isFile) ? FILE_FIELDS : [])]) {
       const text = section.text(field) ?? ''
       if ((settings.get(field) ?? text) !== text)
@@ -80,9 +80,9 @@ export const linesOfSockets = (
       settings.set(field, text)
     }
   }
-  for (const { field, text } of addresses) lines[field] = [...(lines[field] ?? []), text]
+  for (const { field, text } of addresses) lines.set(field, [...(lines.get(field) ?? []), text])
   const order = addresses.map(({ field }) => field)
-  return { ...lines, ...(new Set(order).size > 1 ? { order } : {}) }
+  return { ...Object.fromEntries(lines), ...(new Set(order).size > 1 ? { order } : {}) }
 }
 
 /** Without an address, a socket would start its service at once. */

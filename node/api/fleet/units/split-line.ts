@@ -19,6 +19,7 @@ const SIGNS: Readonly<Record<string, string>> = {
 const BYTES = /(?:\\x[\da-f]{2}|\\[0-3][0-7]{2})+/iy
 const CODE_POINT = /\\(?:u([\da-f]{4})|U([\da-f]{8}))/y
 const LAST_CODE_POINT = 0x10ffff
+const UTF8 = new TextDecoder()
 
 /** What stands at a backslash. An escape that systemd does not know stays as it is. */
 const readEscape = (text: string, at: number): { readonly value: string; readonly length: number } => {
@@ -29,7 +30,7 @@ const readEscape = (text: string, at: number): { readonly value: string; readonl
     const codes = bytes
       .match(/\\x..|\\.../g)!
       .map(code => (code[1] === 'x' ? Number.parseInt(code.slice(2), 16) : Number.parseInt(code.slice(1), 8)))
-    return { value: new TextDecoder().decode(new Uint8Array(codes)), length: bytes.length }
+    return { value: UTF8.decode(new Uint8Array(codes)), length: bytes.length }
   }
   CODE_POINT.lastIndex = at
   const [found = '', short, long] = CODE_POINT.exec(text) ?? []

@@ -3,6 +3,7 @@ import type { Delays, Schedule } from '../../../../scheduler/index.ts'
 import { invalid } from '../../../errors.ts'
 import { type Json, omitEmpty, omitUndefined } from '../../manifests/json.ts'
 import { type Calendar, joinCalendars, readCalendar, writeCalendar } from './calendar.ts'
+import { assertAtMost, UNIT_LIMITS } from './limits.ts'
 import { readSpan, type Section } from './section.ts'
 
 /** Without `Persistent`, a time of the calendar that comes later than this is missed. */
@@ -60,6 +61,7 @@ const firstMs = (timer: Section): number | undefined => {
 }
 
 const readCalendars = (timer: Section): Calendar | null => {
+  assertAtMost(timer.list('OnCalendar').length, UNIT_LIMITS.items, 'lines of OnCalendar')
   const [first, ...others] = timer.list('OnCalendar').map(readCalendar)
   if (first === undefined) return null
   const calendar = joinCalendars([first, ...others])

@@ -1,15 +1,20 @@
 /** Command lines of systemd: words with variables of the unit and of its node. Pure. */
 import { invalid } from '../../../errors.ts'
 import { splitWords } from '../../manifests/shell-words.ts'
+import type { ExpansionBudget } from './limits.ts'
 import { type UnitName, withSpecifiers } from './names.ts'
 import { quoteWord, splitLine } from './split-line.ts'
 
 /** A text, or a variable that only the node knows. `isSplit`: each of its words is one of the command. */
-type Part = string | { readonly variable: string; readonly isSplit?: true }
+export type Part = string | { readonly variable: string; readonly isSplit?: true }
 export type Word = readonly Part[]
 
 /** What containers always have, by the specifier that means the same. */
 const OF_NODE = { H: 'TUTTI_NODE', m: 'MACHINE_ID' } as const
+/** Specifiers that the script of a unit computes, and the variables that hold them. */
+export const SCRIPT_SPECIFIERS = { l: 'tutti__host', b: 'tutti__boot', v: 'tutti__kernel' } as const
+const SPECIFIERS: Readonly<Record<string, string>> = { ...OF_NODE, ...SCRIPT_SPECIFIERS }
+
 /** `fromFile`: a file on the node may have further ones. */
 export type Variables = {
   readonly unit: UnitName
@@ -17,31 +22,34 @@ export type Variables = {
   readonly fromFile: boolean
   /** Those that have the name or the id of the node. */
   readonly ofNode?: Readonly<Record<string, 'H' | 'm'>>
+  /** A file on the node may replace the known ones, so none is replaced before the command runs. */
+  readonly filesOverride?: boolean
+  /** Further ones that are set when the command runs. */
+  readonly atRuntime?: ReadonlySet<string>
+  readonly budget: ExpansionBudget
 }
 
 const NODE_VARIABLES = new Set(['COREOS_PRIVATE_IPV4', 'COREOS_PUBLIC_IPV4', ...Object.values(OF_NODE)])
-const REFERENCE = /\$\$|\$\{(\w+)\}|%([%Hm])/g
-const SPECIFIER = /%()([%Hm])/g
+const REFERENCE = /\$\$|\$\{(\w+)\}|%([%Hmlbv])/g
+const SPECIFIER = /%()([%Hmlbv])/g
 
 /** `isLiteral`: dollar signs are no variables. Throws E_INVALID. */
 export const readWords = (line: string, variables: Variables, isLiteral = false): readonly Word[] => {
   const split = splitLine(withSpecifiers(line, variables.unit, '%%'))
   if (!split.ok) throw invalid(`the command "${line}" ${split.message}`)
+  const { budget } = variables
+  budget.spendWords(split.words.length)
   if (isLiteral) return split.words.map(word => partsOf(word, variables, SPECIFIER))
   return split.words.flatMap((word): readonly Word[] => {
     const [, alone] = /^\$(\w+)$/.exec(word) ?? []
     if (alone === undefined) return [partsOf(word, variables)]
-    const value = textOf(alone, variables)
+    const value = lookUp(alone, variables)
     // By itself, a variable may have several words, or none.
-    return typeof value === 'string'
-      ? splitValue(value).map(part => [part])
-      : [
-          [
-            NODE_VARIABLES.has(alone) || Object.hasOwn(variables.ofNode ?? {}, alone)
-              ? value
-              : { variable: alone, isSplit: true },
-          ],
-        ]
+    if (typeof value !== 'string')
+      return [[NODE_VARIABLES.has(value.variable) ? value : { ...value, isSplit: true }]]
+    const words = splitValue(value)
+    budget.spendWords(words.length)
+    return words.map(part => [part])
   })
 }
 
@@ -51,14 +59,21 @@ const splitValue = (value: string): readonly string[] => {
   return split.ok ? split.words : value.split(/\s+/).filter(Boolean)
 }
 
-const textOf = (name: string, { known, fromFile, ofNode = {} }: Variables): Part =>
-  Object.hasOwn(ofNode, name)
-    ? { variable: OF_NODE[ofNode[name]!] }
-    : Object.hasOwn(known, name)
-      ? known[name]!
-      : NODE_VARIABLES.has(name) || fromFile
-        ? { variable: name }
-        : ''
+/** What a reference to a variable costs in a script, beside its name. */
+const REFERENCE_LENGTH = 16
+
+const lookUp = (name: string, variables: Variables): Part => {
+  const { known, fromFile, ofNode = {}, filesOverride, atRuntime, budget } = variables
+  budget.spendCharacters(REFERENCE_LENGTH)
+  // A shell would take these for its own arguments.
+  if (/^\d/.test(name)) return ''
+  if (filesOverride) return { variable: name }
+  if (Object.hasOwn(ofNode, name)) return { variable: OF_NODE[ofNode[name]!] }
+  if (!Object.hasOwn(known, name))
+    return NODE_VARIABLES.has(name) || fromFile || atRuntime?.has(name) ? { variable: name } : ''
+  budget.spendCharacters(known[name]!.length)
+  return known[name]!
+}
 
 const partsOf = (word: string, variables: Variables, references = REFERENCE): Word => {
   const parts: Part[] = []
@@ -67,8 +82,8 @@ const partsOf = (word: string, variables: Variables, references = REFERENCE): Wo
     const [whole, name, specifier] = match
     parts.push(word.slice(end, match.index))
     end = match.index + whole.length
-    if (name) parts.push(textOf(name, variables))
-    else if (specifier === 'H' || specifier === 'm') parts.push({ variable: OF_NODE[specifier] })
+    if (name) parts.push(lookUp(name, variables))
+    else if (specifier !== undefined && specifier !== '%') parts.push({ variable: SPECIFIERS[specifier]! })
     else parts.push(whole.slice(1))
   }
   parts.push(word.slice(end))
@@ -89,18 +104,6 @@ export const plainText = (word: Word): string => word.join('')
 /** `$(NAME)`, which the node replaces where `expandVariables` is set. */
 export const expandedText = (word: Word): string =>
   word.map(part => (typeof part === 'string' ? part.replaceAll('$', '$$$$') : `$(${part.variable})`)).join('')
-
-const quoted = (text: string): string =>
-  /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`
-
-const shellPart = (part: Part): string => {
-  if (typeof part === 'string') return quoted(part)
-  return part.isSplit ? `$${part.variable}` : `"\${${part.variable}}"`
-}
-
-/** As a shell reads it. */
-export const shellText = (words: readonly Word[]): string =>
-  words.map(word => (word.length === 0 ? "''" : word.map(shellPart).join(''))).join(' ')
 
 /** The line of a unit that `readWords` reads as these words. `isExpanded`: they are as `expandedText` makes them. */
 export const writeWords = (words: readonly string[], isExpanded = false): string =>

@@ -5,10 +5,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { triggered, type Unit, unitOf } from '../../../../node/api/fleet/units/files.ts'
+import { translateUnits, type Unit, unitOf } from '../../../../node/api/fleet/units/files.ts'
 import { parseUnitName } from '../../../../node/api/fleet/units/names.ts'
 import { writeWords } from '../../../../node/api/fleet/units/words.ts'
 import { Failure } from '../../../../node/errors.ts'
+
+const triggered = (...units: Parameters<typeof translateUnits>) => translateUnits(...units).spec
 
 /** Its message and its way out. */
 const refusalOf = (read: () => unknown): string => {
@@ -184,10 +186,10 @@ test('a service without a limit for its end gets a day', () => {
   assert.is(graceOf('TimeoutSec=7\nTimeoutStopSec=8'), 8_000)
 })
 
-test('limits may have units, and a directory may be missing', () => {
+test('limits may have units, and a working directory is a path', () => {
   const [container] = readUnit(
     'sweep.service',
-    `${SERVICE}\nLimitFSIZE=2K:1M\nCPUQuota=7.5%\nWorkingDirectory=-/srv/sweep`,
+    `${SERVICE}\nLimitFSIZE=2K:1M\nCPUQuota=7.5%\nWorkingDirectory=/srv/sweep`,
   ).pod.containers
   assert.equal(container!.ulimits, { fsize: [2_048, 1_048_576] })
   assert.is(container!.limits?.cpuMillis, 75)

@@ -1,9 +1,11 @@
 /** What systemd.socket(5) and systemd.exec(5) say about the sockets of a service, with examples of our own. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { triggered, unitOf } from '../../../../node/api/fleet/units/files.ts'
+import { translateUnits, unitOf } from '../../../../node/api/fleet/units/files.ts'
 import { parseUnitName } from '../../../../node/api/fleet/units/names.ts'
 import type { ContainerSpec } from '../../../../scheduler/index.ts'
+
+const triggered = (...units: Parameters<typeof translateUnits>) => translateUnits(...units).spec
 
 const specOf = (socket: string, service: string, name = 'greet.service') =>
   triggered(unitOf(parseUnitName(name), `[Service]\n${service}`), [

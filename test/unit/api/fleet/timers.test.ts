@@ -2,11 +2,13 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { readCalendar, writeCalendar } from '../../../../node/api/fleet/units/calendar.ts'
-import { triggered, type Unit, unitOf } from '../../../../node/api/fleet/units/files.ts'
+import { translateUnits, type Unit, unitOf } from '../../../../node/api/fleet/units/files.ts'
 import { parseUnitName } from '../../../../node/api/fleet/units/names.ts'
 import { writeTimer } from '../../../../node/api/fleet/units/timers.ts'
 import { Failure } from '../../../../node/errors.ts'
 import { nextTime, whyWrong } from '../../../../node/schedules/cron.ts'
+
+const triggered = (...units: Parameters<typeof translateUnits>) => translateUnits(...units).spec
 
 /** Its message and its way out. */
 const refusalOf = (read: () => unknown): string => {

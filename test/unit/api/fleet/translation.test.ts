@@ -4,6 +4,8 @@ import * as assert from 'uvu/assert'
 import { readCalendar } from '../../../../node/api/fleet/units/calendar.ts'
 import { documentOf } from '../../../../node/api/fleet/units/document.ts'
 import { readUnitFile } from '../../../../node/api/fleet/units/file.ts'
+import { PATH_CONDITIONS } from '../../../../node/api/fleet/units/script/conditions.ts'
+import { DIRECTORY_KINDS } from '../../../../node/api/fleet/units/script/setup.ts'
 import { UNITS } from '../../../../node/api/fleet/units/translation.ts'
 import type { Json } from '../../../../node/api/manifests/json.ts'
 import { PROPERTIES } from '../../../contract/dialects/suite.ts'
@@ -65,6 +67,26 @@ X-ConditionMachineOf=db.service
 X-Conflicts=other.service
 MachineID=b
 MachineBootID=c
+`,
+  'guarded.service': `
+[Unit]
+Requisite=db.service
+After=db.service
+${PATH_CONDITIONS.map(name => `${name}=/srv`).join('\n')}
+
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecCondition=/bin/check
+ExecStart=/bin/register
+ExecStop=/bin/unregister
+SuccessExitStatus=TEMPFAIL
+TimeoutStartSec=5s
+SupplementaryGroups=adm
+UMask=0077
+NoNewPrivileges=yes
+RuntimeDirectoryPreserve=yes
+${DIRECTORY_KINDS.map(kind => `${kind}Directory=a\n${kind}DirectoryMode=0700`).join('\n')}
 `,
   'everywhere.service': `
 [Service]
@@ -159,10 +181,76 @@ const containerOf = (text: string) =>
 test('docker run becomes a container, and with other commands beside it runs as it is written', () => {
   const around = 'ExecStartPre=-/usr/bin/docker rm a\nExecStart=/usr/bin/docker run --name a busybox ls\n'
   assert.is(containerOf(around).image, 'busybox')
-  const { image, command, hooks } = containerOf(`${around}ExecStartPost=/usr/bin/announce a`)
+  const { image, command } = containerOf(`${around}ExecStartPost=/usr/bin/announce a`)
   assert.is(image, null)
-  assert.match(command[2]!, /docker rm a \|\| :\nexec \/usr\/bin\/docker run --name a busybox ls/)
-  assert.equal(hooks?.postStart, { command: ['/usr/bin/announce', 'a'] })
+  assert.match(
+    command[2]!,
+    /docker rm a \|\| :\n.*\/usr\/bin\/docker run --name a busybox ls.*\/usr\/bin\/announce a/s,
+  )
+})
+
+test('only docker pull, stop, kill and rm are left to Tutti, and only beside a container', () => {
+  const run = 'ExecStart=/usr/bin/docker run --name a busybox ls\n'
+  for (const step of ['pull busybox', 'image pull busybox', 'kill a', 'container rm -f a', 'stop a'])
+    assert.is(containerOf(`${run}ExecStartPre=/usr/bin/docker ${step}`).image, 'busybox', step)
+  for (const step of ['run --rm busybox /bin/false', 'network create a', 'exec db migrate'])
+    assert.match(
+      containerOf(`${run}ExecStartPre=/usr/bin/docker ${step}`).command[2]!,
+      `docker ${step} || exit`,
+    )
+  const inShell = 'ExecStart=/bin/sh -c "docker run --name a busybox"\nExecStartPre=-/usr/bin/docker rm a'
+  assert.match(
+    containerOf(`${inShell}\nExecStop=/usr/bin/docker stop a`).command[2]!,
+    /docker rm a.*docker stop a/s,
+  )
+})
+
+test('docker run -e NAME takes the value that the unit has', () => {
+  const envOf = (text: string) =>
+    containerOf(`ExecStart=/usr/bin/docker run -e A --env=B -eC busybox\n${text}`).env
+  assert.equal(envOf('Environment=A=1 B=$x'), { A: '1', B: '$x' })
+  assert.throws(() => envOf('Environment=A=1 B=2\nEnvironmentFile=/etc/a'), /variable C is not known/)
+})
+
+test('a long flag of docker run with a single dash is rejected', () => {
+  for (const flags of ['-link a:b', '-name=a', '-expose 80', '-privileged', '-volumes-from a', '-rm'])
+    assert.throws(() => containerOf(`ExecStart=/usr/bin/docker run ${flags} busybox`), /has no flag -\w\w/)
+})
+
+test('a signal that ExecStop sends to docker run stops the container', () => {
+  const { image, stopSignal } = containerOf(
+    'ExecStart=/usr/bin/docker run nginx\nExecStop=/bin/kill -s QUIT $MAINPID',
+  )
+  assert.equal([image, stopSignal], ['nginx', 'SIGQUIT'])
+})
+
+const specOf = (text: string) =>
+  UNITS.read(documentOf('a.service', 'launched', readUnitFile(`[Service]\nExecStart=/bin/a\n${text}`)), null)
+
+test('a unit stops with those of BindsTo, and does not need those of Wants', () => {
+  const { dependsOn, dependsOnOptional, stopsWith } = specOf(
+    '[Unit]\nWants=b.service c.service\nRequires=c.service\nBindsTo=d.service docker.service\nAfter=b.service c.service',
+  )
+  assert.equal([dependsOn, dependsOnOptional, stopsWith], [['b', 'c'], ['b'], ['d']])
+})
+
+test('a line of Conflicts or MachineOf may name several units', () => {
+  for (const name of ['Conflicts', 'MachineOf'])
+    assert.equal(
+      specOf(`[X-Fleet]\n${name}=one.service two.service`).place,
+      specOf(`[X-Fleet]\n${name}=one.service\n${name}=two.service`).place,
+    )
+})
+
+test('a unit is never moved for a more even load', () => {
+  assert.is(specOf('').place.rebalance, false)
+})
+
+test('a line that ends with an escaped backslash does not continue', () => {
+  assert.equal(
+    readUnitFile('[Service]\nA=x\\\\\nB=y').map(({ value }) => value),
+    ['x\\\\', 'y'],
+  )
 })
 
 test('a line that only ends the program adds nothing', () => {

@@ -1,0 +1,99 @@
+/**
+ * Variables that only the node knows: those of `EnvironmentFile` (systemd.exec(5)), and specifiers. Nothing in a file is expanded or run, so
+ * the shell must not source it: awk parses the file and prints quoted assignments. Pure.
+ */
+import type { Command } from '../commands.ts'
+import type { Section } from '../section.ts'
+import { SCRIPT_SPECIFIERS } from '../words.ts'
+import { hasSplitVariable, quoteGlob, shellFunction } from './shell.ts'
+
+const AWK_QUOTE = String.raw`BEGIN { Q = "\047" }
+function quote(text) { gsub(Q, Q "\"" Q "\"" Q, text); return Q text Q }`
+
+/** `state` is empty between assignments, `name`, `gap` before a value or after a closing quote, `value`, or the open quote. */
+const READ_FILE = String.raw`tutti__read() {
+  [ -e "$1" ] && [ ! -r "$1" ] && echo "EnvironmentFile: this user cannot read $1" >&2
+  [ -r "$1" ] && tutti__text=$(LC_ALL=C command -p awk '${AWK_QUOTE}
+function assign() {
+  sub(/[ \t]+$/, "", name)
+  if (name ~ /^[A-Za-z_][A-Za-z0-9_]*$/ && name !~ /^tutti__/) print "export " name "=" quote(value)
+  state = ""
+}
+{
+  text = $0 "\n"
+  for (at = 1; at <= length(text); at++) {
+    c = substr(text, at, 1); isEnd = c == "\n" || c == "\r"; isBlank = c == " " || c == "\t"
+    if (state == "") {
+      if (c == "#" || c == ";") break
+      if (!isEnd && !isBlank) { state = "name"; name = c; value = blanks = "" }
+    } else if (state == "name") {
+      if (isEnd) state = ""; else if (c == "=") state = "gap"; else name = name c
+    } else if (state == "\"" && c == "\\") {
+      c = substr(text, ++at, 1)
+      if (c != "\n") value = value (index("\"\\\140$", c) ? "" : "\\") c
+    } else if (state == Q || state == "\"") {
+      if (c == state) state = "gap"; else value = value c
+    } else if (isEnd) assign()
+    else if (isBlank) { if (state == "value") blanks = blanks c }
+    else if (state == "gap" && (c == Q || c == "\"")) state = c
+    else {
+      if (c == "\\") { c = substr(text, ++at, 1); if (c == "\n" || c == "\r") c = "" }
+      value = value blanks c; blanks = ""; state = "value"
+    }
+  }
+}
+END { if (state != "" && state != "name") assign() }' <"$1") && eval "$tutti__text"
+}`
+
+/** Prints the words of a value, each quoted. Quotes and backslashes in the value hold a word together. */
+const SPLIT_VALUE = String.raw`tutti__split() {
+  printf '%s\n' "$1" | LC_ALL=C command -p awk '${AWK_QUOTE}
+{ text = text (NR > 1 ? "\n" : "") $0 }
+END {
+  for (at = 1; at <= length(text); at++) {
+    c = substr(text, at, 1)
+    if (open == "" && index(" \t\r\n", c)) { if (isWord) printf "%s ", quote(word); word = ""; isWord = 0; continue }
+    isWord = 1
+    if (c == "\\") word = word substr(text, ++at, 1)
+    else if (c == open) open = ""
+    else if (open == "" && (c == Q || c == "\"")) open = c
+    else word = word c
+  }
+  if (isWord) printf "%s", quote(word)
+}'
+}`
+
+const NEEDS_AWK = `command -pv awk >/dev/null || { echo 'the variables of this unit need awk on the node' >&2; exit 127; }`
+
+const SPECIFIER_VALUES: Readonly<Record<keyof typeof SCRIPT_SPECIFIERS, string>> = {
+  l: `\${TUTTI_NODE%%.*}`,
+  b: '$(command -p tr -d - </proc/sys/kernel/random/boot_id)',
+  v: '$(command -p uname -r)',
+}
+
+/** Reads the files. As in systemd, each command reads them again: an earlier command may have written them. */
+export const LOAD_ENVIRONMENT = 'tutti__environment'
+
+/** The definitions that the commands need. */
+export const formatEnvironment = (service: Section, commands: readonly Command[]): readonly string[] => {
+  const reads = service.list('EnvironmentFile').map(file => {
+    const otherwise = file.startsWith('-')
+      ? ':'
+      : '{ echo "EnvironmentFile: cannot read $tutti__file" >&2; exit 1; }'
+    return `for tutti__file in ${quoteGlob(file.replace(/^-/, ''))}; do tutti__read "$tutti__file" || ${otherwise}; done`
+  })
+  const splits = commands.some(hasSplitVariable)
+  const used = new Set(
+    commands.flatMap(({ words }) => words.flat()).map(part => typeof part === 'object' && part.variable),
+  )
+  return [
+    ...(splits || reads.length > 0 ? [NEEDS_AWK] : []),
+    ...(splits ? [SPLIT_VALUE] : []),
+    ...(reads.length > 0 ? [READ_FILE, shellFunction(LOAD_ENVIRONMENT, reads)] : []),
+    ...Object.entries(SCRIPT_SPECIFIERS)
+      .filter(([, variable]) => used.has(variable))
+      .map(
+        ([letter, variable]) => `${variable}=${SPECIFIER_VALUES[letter as keyof typeof SCRIPT_SPECIFIERS]}`,
+      ),
+  ]
+}

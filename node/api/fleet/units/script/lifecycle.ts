@@ -1,0 +1,246 @@
+/**
+ * The commands of a service in the order of systemd.service(5), as a shell script. Where nothing follows the main program, the program
+ * replaces the shell. Otherwise the shell supervises it. The shell and the pod's hooks then talk through two files in the pod's working
+ * folder: `unit.pid` has the shell's process id, and the last line of `unit.state` is `started` or `stopped`. Pure.
+ */
+import type { ContainerSpec } from '../../../../../scheduler/index.ts'
+import type { Command, Commands } from '../commands.ts'
+import { LOAD_ENVIRONMENT } from './environment.ts'
+import { formatExec, formatPlain, quote, shellFunction } from './shell.ts'
+
+export type Lifecycle = {
+  readonly commands: Commands
+  readonly isOneshot: boolean
+  /** `RemainAfterExit`: the shell stays until the unit is stopped. */
+  readonly remains: boolean
+  readonly hasEnvironmentFiles: boolean
+  /** The first connection starts the script, or each connection does. */
+  readonly activation: 'first' | 'each' | null
+  /** Further exit codes of the main program that count as success. */
+  readonly successCodes: readonly number[]
+  /** For each command that must end before the unit has started; null: no limit. */
+  readonly startTimeoutMs: number | null
+  readonly stopTimeoutMs: number
+  /** Without `SIG`. */
+  readonly stopSignal: string
+  /** Removed at the end. `onlyAtStop`: not when the program ends by itself. */
+  readonly cleanup: { readonly paths: readonly string[]; readonly onlyAtStop: boolean }
+  /** A restart policy cannot tell a crash from an exit code, so the shell restarts the program after a crash. */
+  readonly crashRestart: {
+    readonly delayMs: number
+    readonly attemptsMax: number | null
+    readonly afterTimeout: boolean
+  } | null
+}
+
+export type Script = {
+  /** Run first, in the pod's working folder. */
+  readonly head: readonly string[]
+  readonly body: readonly string[]
+  readonly hooks: NonNullable<ContainerSpec['hooks']>
+}
+
+const READ_STATE =
+  'state() { last=; [ ! -f unit.state ] || while read -r line; do last=$line; done <unit.state; }'
+const AWAIT_START = `${READ_STATE}
+until state; [ -n "$last" ]; do command -p sleep 0.2; done`
+const REQUEST_STOP = `${READ_STATE}
+state; [ "$last" = started ] && read -r pid <unit.pid && kill -s ALRM "$pid" || exit 0
+while state; [ "$last" = started ] && kill -0 "$pid" 2>/dev/null; do command -p sleep 0.1; done`
+
+/** After `kill -SIGNAL $MAINPID`, the program has this many tenths of a second before SIGTERM follows. */
+const SIGNAL_TENTHS_MAX = 50
+
+/** A trap interrupts `wait`. 127 means that the exit status has been collected before. */
+const WAIT = `tutti__wait() {
+  wait "$tutti__pid"; tutti__status=$?
+  while [ -n "$tutti__woken" ]; do
+    tutti__woken=; wait "$tutti__pid"; tutti__code=$?
+    [ $tutti__code = 127 ] || tutti__status=$tutti__code
+  done
+  tutti__pid=; unset MAINPID
+}`
+
+/** A stop ends the sleep. */
+const SLEEP = `tutti__sleep() {
+  "$(command -pv sleep)" "$1" & tutti__sleeper=$!
+  [ -n "$tutti__stopping" ] || wait $tutti__sleeper 2>/dev/null
+  kill -s KILL $tutti__sleeper 2>/dev/null; tutti__sleeper=
+}`
+
+/** A shell lets its background jobs ignore SIGINT and SIGQUIT, and LISTEN_PID must be the id of the program. */
+const LAUNCHER = `\${tutti__env:+"$tutti__env" --default-signal=INT,QUIT} /bin/sh -c '[ -z "$LISTEN_PID" ] || LISTEN_PID=$$; exec "$@"' sh`
+const FIND_ENV =
+  'tutti__env=$(command -pv env) && "$tutti__env" --default-signal=INT /bin/sh -c : 2>/dev/null || tutti__env='
+
+/** What ExecStop and ExecStopPost learn about the end. A shell cannot tell a signal from an exit code above 128. */
+const REPORT_RESULT = `export SERVICE_RESULT=exit-code EXIT_CODE=exited EXIT_STATUS=$tutti__status
+  [ $tutti__status != 0 ] || SERVICE_RESULT=success
+  if [ $tutti__status -gt 128 ] && [ $tutti__status -le 192 ]; then
+    SERVICE_RESULT=signal EXIT_CODE=killed EXIT_STATUS=$(kill -l $tutti__status)
+    case $EXIT_STATUS in HUP|INT|PIPE|TERM) SERVICE_RESULT=success;; esac
+  fi`
+
+const seconds = (ms: number): string => (ms / 1_000).toFixed(3).replace(/\.?0{1,3}$/, '')
+
+/** A command that the shell waits for. */
+const formatStep = (unit: Lifecycle, command: Command, launcher = ''): string => {
+  if (command.mainSignal !== null) return `{ [ -z "$MAINPID" ] || kill -${command.mainSignal} "$MAINPID"; }`
+  const plain = unit.hasEnvironmentFiles || launcher !== '' ? null : formatPlain(command)
+  return plain ?? `(${formatLoad(unit)}${formatExec(command, launcher)})`
+}
+
+const formatLoad = (unit: Lifecycle): string => (unit.hasEnvironmentFiles ? `${LOAD_ENVIRONMENT}; ` : '')
+
+const formatTimeout = ({ startTimeoutMs, stopTimeoutMs }: Lifecycle): string =>
+  startTimeoutMs === null
+    ? ''
+    : `"$(command -pv timeout)" -k ${seconds(stopTimeoutMs)} ${seconds(startTimeoutMs)}`
+
+/** `failure`: what follows when a command without `-` fails. */
+const formatSteps = (unit: Lifecycle, commands: readonly Command[], failure: string, launcher = '') =>
+  commands.map(command => `${formatStep(unit, command, launcher)} || ${command.mayFail ? ':' : failure}`)
+
+const formatJudge = ({ successCodes }: Lifecycle): readonly string[] =>
+  successCodes.length === 0
+    ? []
+    : [`tutti__judge() { case $1 in ${successCodes.join('|')}) return 0;; esac; return "$1"; }`]
+
+/** All that must succeed before the main program. For a oneshot, its own commands and ExecStartPost as well. */
+const formatStart = (unit: Lifecycle, leave: 'exit' | 'return'): readonly string[] => {
+  const { ExecCondition, ExecStartPre, ExecStart, ExecStartPost } = unit.commands
+  const timeout = formatTimeout(unit)
+  const judged = unit.successCodes.length === 0 ? leave : `tutti__judge $? || ${leave}`
+  return [
+    ...formatSteps(unit, ExecCondition, `{ [ $? = 255 ] && ${leave} 255; ${leave} 0; }`, timeout),
+    ...formatSteps(unit, ExecStartPre, leave, timeout),
+    ...formatSteps(unit, unit.isOneshot ? ExecStart : ExecStart.slice(0, -1), judged, timeout),
+    ...formatSteps(unit, unit.isOneshot ? ExecStartPost : [], leave, timeout),
+  ]
+}
+
+const needsSupervisor = (unit: Lifecycle): boolean => {
+  const { ExecStart, ExecStartPost, ExecStop, ExecStopPost } = unit.commands
+  if (ExecStop.length + ExecStopPost.length + unit.cleanup.paths.length > 0) return true
+  if (unit.crashRestart !== null) return true
+  if (unit.isOneshot) return false
+  const mayFail = ExecStart.at(-1)?.mayFail === true
+  return ExecStartPost.length + unit.successCodes.length > 0 || (mayFail && unit.activation !== null)
+}
+
+const formatUnsupervised = (unit: Lifecycle): readonly string[] => {
+  const { ExecStart, ExecStartPost } = unit.commands
+  const last = ExecStart.at(-1)
+  const start = [...formatJudge(unit), ...formatStart(unit, 'exit')]
+  if (last === undefined) return [...start, ':']
+  const exec = formatLoad(unit) + formatExec(last)
+  if (!unit.isOneshot) return [...start, last.mayFail ? `${formatStep(unit, last)} || :` : exec]
+  const isFinal = ExecStartPost.length + unit.successCodes.length === 0 && unit.startTimeoutMs === null
+  return isFinal && !last.mayFail ? [...start.slice(0, -1), exec] : start
+}
+
+/** The node signals all processes of a pod. Signals that reach only the shell, as from `docker kill`, are forwarded. */
+const formatTraps = ({ stopSignal }: Lifecycle): readonly string[] =>
+  [...new Set(['HUP', 'INT', 'QUIT', 'USR1', 'USR2', 'TERM', stopSignal])].map(signal => {
+    const isStop = signal === 'TERM' || signal === stopSignal
+    const stop = 'tutti__stopping=yes; [ -z "$tutti__sleeper" ] || kill -s KILL $tutti__sleeper 2>/dev/null; '
+    const forward = `[ -z "$tutti__pid" ] || kill -${signal} $tutti__pid 2>/dev/null; `
+    return `trap '${isStop ? stop : ''}${isStop && signal !== 'TERM' ? '' : forward}tutti__woken=yes' ${signal}`
+  })
+
+const formatRun = (unit: Lifecycle, announce: readonly string[]): readonly string[] => {
+  const started = ['tutti__started=yes', ...announce]
+  const hold = unit.remains
+    ? ['while [ -z "$tutti__stopping" ]; do tutti__sleep 86400; done', 'return 0']
+    : []
+  const main = unit.commands.ExecStart.at(-1)
+  if (unit.isOneshot || main === undefined) return [...formatStart(unit, 'return'), ...started, ...hold]
+  const abort = `{ set -- $?; kill -${unit.stopSignal} $tutti__pid; tutti__wait; return "$1"; }`
+  const result = unit.successCodes.length === 0 ? '(exit $tutti__status)' : 'tutti__judge $tutti__status'
+  return [
+    ...formatStart(unit, 'return'),
+    '[ -z "$tutti__stopping" ] || return 0',
+    `(${formatLoad(unit)}${formatExec(main, LAUNCHER)}) <&9 8>&- 9<&- & tutti__pid=$!`,
+    'export MAINPID=$tutti__pid',
+    ...formatSteps(unit, unit.commands.ExecStartPost, abort, formatTimeout(unit)),
+    ...started,
+    'tutti__wait',
+    main.mayFail ? ':' : `${result} || return`,
+    ...hold,
+  ]
+}
+
+/** ExecStop runs once, and only after a successful start: before the stop signal, or after the program has ended by itself. */
+const formatStop = (unit: Lifecycle): readonly string[] => {
+  const { ExecStop } = unit.commands
+  const awaitExit = `tutti__count=0; while [ $((tutti__count += 1)) -le ${SIGNAL_TENTHS_MAX} ] && kill -0 "$MAINPID" 2>/dev/null; do command -p sleep 0.1; done`
+  return [
+    '[ -n "$tutti__started" ] || return 0',
+    'tutti__started=',
+    ...formatSteps(unit, ExecStop, 'return 0'),
+    ...(ExecStop.at(-1)?.mainSignal ? [awaitExit] : []),
+  ]
+}
+
+const formatLoop = ({ crashRestart }: Lifecycle): readonly string[] => {
+  if (crashRestart === null) return ['tutti__cycle']
+  const { delayMs, attemptsMax, afterTimeout } = crashRestart
+  return [
+    'tutti__restarts=0',
+    'while tutti__cycle; [ -z "$tutti__stopping" ]; do',
+    `  [ "$SERVICE_RESULT" = signal ]${afterTimeout ? ' || [ $tutti__status = 124 ]' : ''} || break`,
+    ...(attemptsMax === null ? [] : [`  [ $((tutti__restarts += 1)) -le ${attemptsMax} ] || break`]),
+    `  tutti__sleep ${seconds(delayMs)}`,
+    '  [ -z "$tutti__stopping" ] || break',
+    'done',
+  ]
+}
+
+const formatSupervised = (unit: Lifecycle): Script => {
+  const { ExecStartPost, ExecStop, ExecStopPost } = unit.commands
+  const { isOneshot, activation, cleanup } = unit
+  const awaitsStart = activation === null && (isOneshot ? unit.remains : ExecStartPost.length > 0)
+  const requestsStop = !isOneshot && activation !== 'each' && ExecStop.length > 0
+  const hasHooks = awaitsStart || requestsStop
+  const announce = (state: string): readonly string[] => (hasHooks ? [`echo ${state} >&8`] : [])
+  const after = formatSteps(unit, ExecStopPost, 'exit')
+  const remove = `command -p rm -rf ${cleanup.paths.map(quote).join(' ')} 2>/dev/null`
+  const body = [
+    'tutti__pid= tutti__sleeper= tutti__started= tutti__stopping= tutti__woken=',
+    ...(isOneshot ? [] : ['exec 9<&0', FIND_ENV, WAIT]),
+    ...(unit.remains || unit.crashRestart !== null ? [SLEEP] : []),
+    ...formatJudge(unit),
+    shellFunction('tutti__run', formatRun(unit, announce('started'))),
+    shellFunction('tutti__stop', formatStop(unit)),
+    shellFunction('tutti__cycle', [
+      'tutti__run; tutti__status=$?',
+      REPORT_RESULT,
+      'tutti__stop',
+      ...announce('stopped'),
+      // The stop signal may arrive only now, when ExecStop has ended the program.
+      ...(after.length === 0 ? [] : [`(trap '' ${unit.stopSignal}; ${after.join('; ')})`]),
+    ]),
+    ...formatTraps(unit),
+    ...(requestsStop
+      ? [`trap 'tutti__stopping=yes; tutti__stop; echo stopped >&8; tutti__woken=yes' ALRM`]
+      : []),
+    ...formatLoop(unit),
+    ...(cleanup.paths.length === 0
+      ? []
+      : [
+          `${cleanup.onlyAtStop ? '[ -z "$tutti__stopping" ] || ' : ''}(trap '' ${unit.stopSignal}; ${remove})`,
+        ]),
+    'exit $tutti__status',
+  ]
+  return {
+    head: hasHooks ? ['echo $$ >unit.pid && exec 8>unit.state || exit'] : [],
+    body,
+    hooks: {
+      ...(awaitsStart ? { postStart: { command: ['/bin/sh', '-c', AWAIT_START] } } : {}),
+      ...(requestsStop ? { preStop: { command: ['/bin/sh', '-c', REQUEST_STOP] } } : {}),
+    },
+  }
+}
+
+export const formatLifecycle = (unit: Lifecycle): Script =>
+  needsSupervisor(unit) ? formatSupervised(unit) : { head: [], body: formatUnsupervised(unit), hooks: {} }
