@@ -41,9 +41,9 @@ export const namespaceOf = (name: string): string => {
 /** Without the namespace. */
 export const bareName = (name: string): string => name.slice(name.indexOf('/') + 1)
 
-/** The one way to write the name of a workload in a namespace. */
+/** The one way to write the name of a workload in a namespace. A name with a slash stays inside too: `default/prod/db` names nothing. */
 export const inNamespace = (namespace: string, name: string): string =>
-  namespace === DEFAULT_NAMESPACE ? name : `${namespace}/${name}`
+  namespace === DEFAULT_NAMESPACE && !name.includes('/') ? name : `${namespace}/${name}`
 
 /** What a person names when asking for pods. */
 export type Target =

@@ -4,7 +4,7 @@ import { Failure, invalid, notFound } from '../../errors.ts'
 import type { DialectDeps } from '../dialect.ts'
 import { nearest } from '../manifests/nearest.ts'
 import { VIEWER } from '../operations/operation.ts'
-import { ownName } from '../requests/access.ts'
+import { ownTarget } from '../requests/access.ts'
 import { listed } from '../requests/names.ts'
 import { jsonLines, type Reply } from '../requests/reply.ts'
 import { type ApiRequest, flagOf, numberOf } from '../requests/request.ts'
@@ -46,7 +46,7 @@ export const streamRoutes = ({ gateway, clock, operations }: DialectDeps): reado
     ),
     route('GET', '/logs', operations.logs.read.access, request => {
       const named = request.parameters.target ?? []
-      const targets = named.map(name => ownName(name, request.caller, gateway.state()))
+      const targets = named.map(name => ownTarget(name, request.caller, gateway.state()))
       if (targets.length === 0) throw invalid('target is missing: it names a workload or a pod')
       return logs(request, targets, { isPrevious: flagOf(request, 'previous') })
     }),

@@ -71,16 +71,25 @@ export const checkCaller = (caller: Caller, action: string, { role, grant, scope
 export const withinNamespace = (params: Names, { caller }: ApiRequest, state: State): Names =>
   caller.namespace === null
     ? params
-    : Object.fromEntries(Object.entries(params).map(([key, text]) => [key, ownName(text, caller, state)]))
+    : Object.fromEntries(
+        Object.entries(params).map(([key, text]) => [
+          key,
+          key === 'target' ? ownTarget(text, caller, state) : ownName(text, caller),
+        ]),
+      )
 
 type Names = Readonly<Record<string, string>>
 
-/** The name of a workload, slot or pod with the namespace of a bound caller. Other callers write it themselves. */
-export const ownName = (text: string, caller: Caller, state: State): string => {
+/** `ownName` for what may also be the id of a pod. Never for a name to write: an id has no slash, so it would be in the default namespace. */
+export const ownTarget = (text: string, caller: Caller, state: State): string => {
+  const pod = state.pods.get(text as PodId)
+  return pod !== undefined && isOwn(pod.workload, caller) ? text : ownName(text, caller)
+}
+
+/** The name of a workload, slot or object with the namespace of a bound caller. Other callers write it themselves. */
+export const ownName = (text: string, caller: Caller, _state?: State): string => {
   const { namespace } = caller
   if (namespace === null) return text.startsWith('default/') ? text.slice('default/'.length) : text
-  const pod = state.pods.get(text as PodId)
-  if (pod !== undefined && namespaceOf(pod.workload) === namespace) return text
   const isBare = !text.includes('/')
   if (!isBare && namespaceOf(text) !== namespace) throw foreignNamespace(text, caller)
   return inNamespace(namespace, isBare ? text : text.slice(namespace.length + 1))

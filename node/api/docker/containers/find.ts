@@ -20,11 +20,14 @@ type Bound = Pick<Caller, 'namespace'>
 /** Throws E_NOT_FOUND, also for what is in another namespace than the caller's. */
 export const findContainer = (state: State, text: string, caller: Bound): Container => {
   const name = wholeName(resolveNameAlias(text.replace(/^\//, '')), caller)
-  const isOwn = ({ workload }: Pod): boolean =>
+  const isOwn = ({ workload }: Pick<Pod, 'workload'>): boolean =>
     caller.namespace === null || namespaceOf(workload) === caller.namespace
   const workload = state.workloads.get(name)
   const [unstarted] = workload === undefined ? [] : unstartedOf(state, workload)
-  const named = unstarted ?? plainNamed(state, name) ?? byWorkload(state, name) ?? byName(state, name)
+  // The error of `byWorkload` lists pods.
+  const named = isOwn({ workload: name })
+    ? (unstarted ?? plainNamed(state, name) ?? byWorkload(state, name) ?? byName(state, name))
+    : null
   if (named !== null && isOwn(named.pod)) return named
   const [found, ...others] = byId(state, text, isOwn)
   // Scripts look for these very words.

@@ -1,6 +1,7 @@
 /** Images of all nodes: `docker images`, `docker pull`, `docker build` and what belongs to them. */
 
-import { shownName } from '../../../images/names.ts'
+import { namedImages, shownName } from '../../../images/names.ts'
+import { repositoryOf } from '../../../runtime/images/name.ts'
 import type { ImageDocument } from '../../operations/images/documents.ts'
 import { engineHere, queryOf } from '../../operations/images/engines.ts'
 import { CLUSTER_OPERATOR, CLUSTER_VIEWER, OPERATOR, VIEWER } from '../../operations/operation.ts'
@@ -65,6 +66,7 @@ const createImage = (deps: DockerDeps, request: ApiRequest): ReturnType<Route['h
   const what = `docker ${isImport ? 'import' : 'pull'}`
   // It may give any name to anything.
   if (isImport) checkCaller(request.caller, 'import images', CLUSTER_OPERATOR)
+  else checkKeepsBuilt(deps, request)
   return answerOn(deps, request, anyEngineNode(deps, what), async () => {
     const path = `/images/create${queryOf(request.parameters)}`
     const answer = await askEngine(engineHere(deps, what), request, { path, hasBody: isImport })
@@ -84,6 +86,22 @@ const createImage = (deps: DockerDeps, request: ApiRequest): ReturnType<Route['h
       },
     )
   })
+}
+
+/** Names of images hold for all namespaces, and a pull would replace an image that was built here by that of a registry. Throws E_FORBIDDEN. */
+const checkKeepsBuilt = ({ gateway }: DockerDeps, { caller, query }: ApiRequest): void => {
+  if (caller.namespace === null) return
+  const repository = repositoryOf(query.fromImage ?? '')
+  if (
+    namedImages(gateway.state()).some(
+      ({ name, digest }) => digest === null && repositoryOf(name) === repository,
+    )
+  )
+    checkCaller(
+      caller,
+      `pull ${repository}, which has images that were built in the cluster`,
+      CLUSTER_OPERATOR,
+    )
 }
 
 /** The names that the client has asked for. Without a tag or digest, these are all of a repository. */

@@ -53,6 +53,7 @@ export const networkRoutes = (deps: DockerDeps): readonly Route[] => {
         inspectionOf(state, network, {
           self,
           dialogue: dialogueOf(request),
+          caller: request.caller,
           isVerbose: boolOf(request, 'verbose'),
         }),
       )

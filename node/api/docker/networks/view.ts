@@ -9,6 +9,8 @@ import {
   slotKey,
 } from '../../../../scheduler/index.ts'
 import { type JsonMap, omitEmpty } from '../../manifests/json.ts'
+import { isOwn } from '../../requests/access.ts'
+import type { Caller } from '../../requests/request.ts'
 import { allContainers, type Container } from '../containers/containers.ts'
 import type { Dialogue } from '../versions.ts'
 import { endpointId, isConnected, membershipsOf, prefixLengthOf } from './endpoints.ts'
@@ -58,20 +60,27 @@ const rangeOf = ({ cluster, nodes }: State, self: NodeId): readonly object[] => 
   return [{ Subnet: network.pods, ...(number === undefined ? {} : { Gateway: gatewayOf(network, number) }) }]
 }
 
-export const inspectionOf = (state: State, network: DockerNetwork, shown: Shown): object => ({
+/** `caller`: the predefined networks have the containers of all namespaces, and it sees those of its own. */
+export const inspectionOf = (
+  state: State,
+  network: DockerNetwork,
+  shown: Shown & { readonly caller: Pick<Caller, 'namespace'> },
+): object => ({
   ...summaryOf(state, network, shown),
   Containers: Object.fromEntries(
-    connectedTo(state, network).map(container => [
-      container.id,
-      {
-        Name: container.name,
-        EndpointID: endpointId(container.id, network.name),
-        MacAddress: '',
-        IPv4Address:
-          container.pod.address === undefined ? '' : `${container.pod.address}/${prefixLengthOf(state)}`,
-        IPv6Address: '',
-      },
-    ]),
+    connectedTo(state, network)
+      .filter(({ pod }) => isOwn(pod.workload, shown.caller))
+      .map(container => [
+        container.id,
+        {
+          Name: container.name,
+          EndpointID: endpointId(container.id, network.name),
+          MacAddress: '',
+          IPv4Address:
+            container.pod.address === undefined ? '' : `${container.pod.address}/${prefixLengthOf(state)}`,
+          IPv6Address: '',
+        },
+      ]),
   ),
   ...(shown.isVerbose && network.scope === 'swarm' ? { Services: tasksOf(state, network) } : {}),
   ...(shown.dialogue.isBelow('1.52') ? {} : { Status: { IPAM: { Subnets: addressesIn(state) } } }),

@@ -5,6 +5,7 @@ import { conflict, Failure, hasCode } from '../../../errors.ts'
 import { DocumentReader } from '../../manifests/document-reader.ts'
 import { checkFields, fieldTable } from '../../manifests/fields.ts'
 import type { Json } from '../../manifests/json.ts'
+import { ownName } from '../../requests/access.ts'
 import { empty, json, type Reply } from '../../requests/reply.ts'
 import type { ApiRequest } from '../../requests/request.ts'
 import type { Act, DockerDeps } from '../deps.ts'
@@ -24,7 +25,8 @@ export const create = async (deps: DockerDeps, request: ApiRequest): Promise<Rep
   const bare = (name: string): string => withoutNode(state, name).name.replace(/^.*\//, '')
   const { name: asked, ...wanted } = acceptVolume(body, bare)
   const name = asked || newName(randomId())
-  const place = withoutNode(state, name)
+  const found = withoutNode(state, name)
+  const place = { ...found, name: ownName(found.name, request.caller, state) }
   const isThere = (): boolean => gateway.state().objects.has(volumeKey(place.name))
   if (!isThere())
     await operations.volumes.create

@@ -3,7 +3,7 @@ import { hasHostCommands, isEnded, type Pod, type State, slotKey } from '../../.
 import type { DialectDeps } from '../../dialect.ts'
 import type { PodUse } from '../../operations/stats.ts'
 import { viewInputOf } from '../../operations/view-input.ts'
-import { ownName } from '../../requests/access.ts'
+import { ownTarget } from '../../requests/access.ts'
 import { nameOfNode } from '../../requests/names.ts'
 import { json } from '../../requests/reply.ts'
 import { type Route, route } from '../../requests/route.ts'
@@ -17,7 +17,7 @@ export const statsRoutes = (deps: DialectDeps): readonly Route[] => {
     route('GET', '/stats', operations.stats.pods.access, async request => {
       const { caller, parameters } = request
       const state = gateway.state()
-      const targets = parameters.target?.map(target => ownName(target, caller, state))
+      const targets = parameters.target?.map(target => ownTarget(target, caller, state))
       for (const target of targets ?? []) checkTarget(state, target, caller)
       const meant = targets && new Set(targets.flatMap(target => podTarget(state, target).pods(state)))
       const pods = await operations.stats.pods.run(request, pod => meant?.has(pod) ?? true)
