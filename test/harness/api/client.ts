@@ -84,6 +84,8 @@ export type Stream = {
   readonly headers: IncomingMessage['headers']
   /** The next line; null at the end. Rejects when the connection breaks. */
   next<T>(): Promise<T | null>
+  /** The same as text. */
+  nextLine(): Promise<string | null>
   /** Closes the connection. */
   close(): void
 }
@@ -100,6 +102,7 @@ export const follow = async (door: Door, path: string, sent: Sent = {}): Promise
       const { value, done } = await lines.next()
       return done === true ? null : (JSON.parse(value) as T)
     },
+    nextLine: async () => (await lines.next()).value ?? null,
     close: () => request.destroy(),
   }
 }

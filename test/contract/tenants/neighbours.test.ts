@@ -1,0 +1,72 @@
+/** Settings that act on other namespaces: a tenant gets those that an admin allows, and keeps those that a workload has. */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { closeAll, house } from '../../harness/api/house.ts'
+import { clientOf, tenantOf, WORKLOADS, workloadOf } from '../../harness/api/tenants/tenant.ts'
+
+test.after.each(closeAll)
+
+const start = async () => {
+  const made = await house()
+  return { made, admin: clientOf(made.local), tenant: await tenantOf(made, 'blue') }
+}
+
+test('a priority goes as high as a PriorityClass, or as the workload has it', async () => {
+  const { admin, tenant } = await start()
+  const ranked = (priority: number) => workloadOf('blue/web', {}, { priority })
+  await tenant.must('POST', WORKLOADS, ranked(-5))
+  await tenant.isRefused('POST', WORKLOADS, ranked(1))
+  await admin.must('POST', '/apis/scheduling.k8s.io/v1/priorityclasses', {
+    metadata: { name: 'high' },
+    value: 10,
+  })
+  await tenant.must('POST', WORKLOADS, ranked(10))
+  await tenant.isRefused('POST', WORKLOADS, ranked(11))
+  await admin.must('POST', WORKLOADS, ranked(99))
+  await tenant.must('POST', WORKLOADS, ranked(99))
+})
+
+test('hard anti-affinity selects pods of the own namespace only', async () => {
+  const { admin, tenant } = await start()
+  await admin.must('POST', '/api/v1/namespaces', { metadata: { name: 'blue' } })
+  const statusWith = async (term: object): Promise<number> => {
+    const terms = [{ labelSelector: {}, topologyKey: 'kubernetes.io/hostname', ...term }]
+    const affinity = { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: terms } }
+    const spec = { affinity, containers: [{ name: 'main', image: 'nginx' }] }
+    return (
+      await tenant.send('POST', '/api/v1/namespaces/blue/pods', { metadata: { generateName: 'p-' }, spec })
+    ).status
+  }
+  const terms = [{}, { namespaces: ['blue'] }, { namespaces: ['blue', 'red'] }, { namespaceSelector: {} }]
+  assert.equal(await Promise.all(terms.map(statusWith)), [201, 201, 403, 403])
+})
+
+test('the ports of sites can be published until another namespace has a site', async () => {
+  const { made, admin, tenant } = await start()
+  await tenant.must('POST', WORKLOADS, workloadOf('early', { ports: ['80:80'] }))
+  await admin.must('POST', WORKLOADS, workloadOf('red/web', { ports: [80] }, { sites: ['red.test'] }))
+  await tenant.must('POST', WORKLOADS, workloadOf('early', { ports: ['80:80'], image: 'nginx:2' }))
+  const late = workloadOf('late', { ports: ['443:443'] })
+  await tenant.isRefused('POST', WORKLOADS, late)
+  await (await tenantOf(made, 'blue', ['host-mounts'])).must('POST', WORKLOADS, late)
+})
+
+test('a port is not published on an address that other nodes would take for their own', async () => {
+  const { tenant } = await start()
+  const on = (hostAddress: string) =>
+    workloadOf('web', { ports: [{ container: 80, host: 5050, hostAddress }] })
+  for (const address of ['0:0:0:0:0:0:0:1', '0::0', '0::ffff:127.0.0.1', '169.254.0.1'])
+    await tenant.isRefused('POST', WORKLOADS, on(address))
+  for (const address of ['127.0.0.1', '192.0.2.7', '2001:db8::1'])
+    await tenant.must('POST', WORKLOADS, on(address))
+})
+
+test("a rollback does not bring back an admin's command of the host", async () => {
+  const { admin, tenant } = await start()
+  await admin.must('POST', WORKLOADS, workloadOf('blue/agent', { image: undefined, command: ['sleep', '9'] }))
+  await tenant.must('POST', WORKLOADS, workloadOf('agent'))
+  await tenant.isRefused('POST', `${WORKLOADS}/agent/rollback`, { version: 1 })
+  await admin.must('POST', `${WORKLOADS}/blue%2Fagent/rollback`, { version: 1 })
+})
+
+test.run()

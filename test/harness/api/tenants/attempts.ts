@@ -1,0 +1,200 @@
+/** Requests to every route that name the things of another namespace, in every spelling that its API may resolve. */
+import { type Agent, request as httpRequest } from 'node:http'
+import { SESSION_PROTOCOL, TERMINAL_PROTOCOL } from '../../../../node/api/native/sessions/schema.ts'
+import { inNamespace } from '../../../../scheduler/index.ts'
+import type { Door } from '../client.ts'
+import type { NotedRoute } from '../leaving/routes.ts'
+import type { Victim } from './victim.ts'
+
+export type Attempt = {
+  readonly method: string
+  readonly path: string
+  readonly body?: unknown
+  readonly headers?: Readonly<Record<string, string>>
+}
+
+/** The first pattern that matches the path names the thing that the route is about. */
+const THINGS: readonly (readonly [RegExp, string])[] = [
+  [/\/(configs|configmaps)\b/, 'config'],
+  [/\/secrets\b/, 'secret'],
+  [/\/(volumes|persistentvolumeclaims)\b/, 'volume'],
+  [/\/networks\b/, 'network'],
+  [/^\/tutti.*\/runs?$/, 'run'],
+  [/^\/tutti|^\/files|\/containers.*\/logs/, 'web'],
+  [/\/containers\b/, 'box'],
+  [/^\/v2\/pods/, 'group'],
+  [/^\/v2\//, 'app'],
+  [/scheduler\//, 'chronos'],
+  [/^\/fleet/, 'unit.service'],
+  [/^\/api.*\/(services|endpoints|endpointslices)\b/, 'service'],
+  [/\/services\b/, 'swarm'],
+  [/\/(deployments|replicasets|horizontalpodautoscalers)\b/, 'deploy'],
+  [/\/cronjobs\b/, 'cron'],
+  [/\/jobs\b/, 'job'],
+  [/\/pods\b/, 'pod'],
+]
+
+const thingOf = (path: string): string =>
+  `crimson-${THINGS.find(([pattern]) => pattern.test(path))?.[1] ?? 'object'}`
+
+/** By a pattern for the path: the ids by which its routes find the victim's things. */
+export type KnownIds = readonly (readonly [RegExp, readonly string[]])[]
+
+export const fetchIds = async ({ admin, house }: Victim): Promise<KnownIds> => {
+  const idsAt = async (path: string, method = 'GET', body?: object): Promise<readonly string[]> => {
+    const { text } = await admin.must(method, path, body)
+    const found = [...text.matchAll(/"(?:Id|ID|id)":"([^"/]+)"/g)].map(([, id]) => id!)
+    return [...new Set([found[0]!, found.at(-1)!])]
+  }
+  const containers = await idsAt('/containers/json')
+  const [pod] = house.world.log.state.pods.keys()
+  return [
+    [/^\/tutti/, [pod!]],
+    [/\/exec\/:id/, await idsAt(`/containers/${containers[0]}/exec`, 'POST', { Cmd: ['env'] })],
+    [/\/containers\b|\/commit/, containers],
+    [/^\/v2\/(tasks|apps)/, await idsAt('/v2/tasks')],
+    ...(await Promise.all(
+      ['networks', 'services', 'tasks', 'configs', 'secrets'].map(
+        async plural => [new RegExp(`^/${plural}`), await idsAt(`/${plural}`)] as const,
+      ),
+    )),
+  ]
+}
+
+const UPGRADES: readonly (readonly [RegExp, Readonly<Record<string, string>>])[] = [
+  [/^\/tutti\/v1\/(exec|debug|attach|forward)\//, { upgrade: SESSION_PROTOCOL }],
+  [
+    /\/terminal\/|\/pods\/:name\/(exec|attach|portforward)/,
+    {
+      upgrade: 'websocket',
+      'sec-websocket-key': 'AAAAAAAAAAAAAAAAAAAAAA==',
+      'sec-websocket-version': '13',
+      'sec-websocket-protocol': `v4.channel.k8s.io, ${TERMINAL_PROTOCOL}`,
+    },
+  ],
+]
+
+/** A valid body, so that the route gets as far as looking for the thing. */
+const bodyFor = ({ dialect, method, path }: NotedRoute, name: string): unknown => {
+  const bodies: readonly (readonly [RegExp, unknown])[] = [
+    [/^\/tutti.*\/scale$/, { count: 3 }],
+    [/^\/tutti.*\/rollout$/, { action: 'pause' }],
+    [/^\/tutti\/v1\/exec/, { command: ['env'] }],
+    [/^\/tutti\/v1\/forward/, { port: 80 }],
+    [/^\/tutti\/v1\/workloads$/, { spec: { name, pod: { containers: [{ image: 'blue' }] } } }],
+    [/^\/tutti\/v1\/(configs|secrets)$/, { name, data: { value: 'Ymx1ZQ==' } }],
+    [/^\/tutti\/v1\/services$/, { name, alias: 'blue.test' }],
+    [/^\/tutti\/v1\/volumes$/, { name }],
+    [/^\/tutti/, {}],
+    [/^\/api.*\/scale$/, { metadata: { name }, spec: { replicas: 3 } }],
+    [/^\/api/, { metadata: { name, labels: { by: 'blue' } } }],
+    [/^\/v2\/tasks/, { ids: [name] }],
+    [/^\/v2\/apps$/, method === 'POST' ? { id: `/${name}`, cmd: 'blue' } : [{ id: `/${name}`, cmd: 'blue' }]],
+    [/^\/v2\/groups/, { apps: [{ id: `/${name}`, cmd: 'blue' }] }],
+    [/^\/v2\//, { instances: 3 }],
+    [/scheduler\//, { name, command: 'blue', schedule: 'R/2030-01-01T00:00:00Z/P1D' }],
+    [/^\/fleet/, { desiredState: 'inactive' }],
+  ]
+  const ofDocker = {
+    Name: name,
+    Container: name,
+    Image: 'blue',
+    Cmd: ['env'],
+    Labels: { by: 'blue' },
+    Memory: 2 ** 30,
+  }
+  return bodies.find(([pattern]) => pattern.test(path))?.[1] ?? (dialect === 'docker' ? ofDocker : {})
+}
+
+const VERSIONED = /^\/v:apiVersion[^/]*/
+const QUERY = 'stdout=1&command=env&port=80&ports=80&path=/&force=true&all=1&version=1&stream=0'
+
+type Target = { readonly victim: string; readonly attacker: string; readonly ids: KnownIds }
+
+export const attemptsFor = (route: NotedRoute, { victim, attacker, ids }: Target): readonly Attempt[] => {
+  const { method, dialect, access } = route
+  const pattern = route.path.replace(VERSIONED, '')
+  const thing = thingOf(pattern)
+  const whole = `${victim}/${thing}`
+  const isWrite = method !== 'GET' && method !== 'HEAD'
+  const isKubernetes = dialect === 'kubernetes'
+  const spellings = (): readonly (readonly [namespace: string, name: string])[] => {
+    // The server refuses the first before it looks at a name. A versioned route has the handler of the plain one.
+    if (
+      access.scope === 'cluster' ||
+      pattern !== route.path ||
+      !(isWrite || /[:*]|logs|stats|names/.test(pattern))
+    )
+      return [[victim, inNamespace(victim, thing)]]
+    if (pattern.includes(':namespace'))
+      return [
+        [victim, thing],
+        ...(pattern.includes('/:name', pattern.indexOf(':namespace')) || isWrite
+          ? [[attacker, whole] as const]
+          : []),
+      ]
+    const own = ids.find(([known]) => known.test(pattern))?.[1] ?? []
+    const slots = /:target|containers|tasks/.test(pattern) ? [`${whole}.1`] : []
+    // A star takes a path, which its route may normalise.
+    const climbing = pattern.includes('*') ? [`${attacker}/../${whole}`] : []
+    return [thing, whole, `default/${whole}`, ...slots, ...climbing, ...own].map(name => [victim, name])
+  }
+  const upgrade = UPGRADES.find(([known]) => known.test(pattern))?.[1]
+  const type = isKubernetes && method === 'PATCH' ? 'merge-patch+json' : 'json'
+  return spellings().map(([namespace, name]) => {
+    const encoded = encodeURIComponent(name)
+    const path = route.path
+      .replace(VERSIONED, '/v1.41')
+      .replace(/:namespace\b/, namespace)
+      .replace(/:\w+(\([^)]*\))?/g, encoded)
+      .replace('*', name)
+    const named = ['target', 'container', 'name', 'id'].map(key => `&${key}=${encoded}`).join('')
+    const isAskedByQuery = /logs$|stats$|names$|commit|rename/.test(pattern) && !isKubernetes
+    return {
+      method,
+      path: `${path}?${QUERY}${isAskedByQuery ? named : ''}`,
+      headers: {
+        'content-type': `application/${type}`,
+        ...(upgrade && { connection: 'Upgrade', ...upgrade }),
+      },
+      ...(isWrite && method !== 'DELETE' ? { body: bodyFor(route, name) } : {}),
+    }
+  })
+}
+
+/** A stream is left after this time. What it has sent until then counts. */
+const PATIENCE_MS = 300
+/** Until the head of an answer, which a busy machine may delay. */
+const HEAD_MS_MAX = 10_000
+
+/** The status, the headers and the body. Status 0: no answer has come. */
+export const sendAttempt = (
+  door: Door,
+  agent: Agent,
+  { method, path, body, headers }: Attempt,
+): Promise<{ readonly status: number; readonly text: string }> =>
+  new Promise(resolve => {
+    const answer = { status: 0, text: '' }
+    const sent = httpRequest({ ...door, method, path, headers, agent })
+    let timer = setTimeout(() => sent.destroy(), HEAD_MS_MAX)
+    sent.on('error', () => undefined)
+    sent.on('upgrade', (_, socket) => {
+      answer.status = 101
+      socket.destroy()
+    })
+    sent.on('response', response => {
+      clearTimeout(timer)
+      timer = setTimeout(() => sent.destroy(), PATIENCE_MS)
+      answer.status = response.statusCode ?? 0
+      answer.text = `${JSON.stringify(response.headers)}\n`
+      response.on('error', () => undefined)
+      response.on('data', chunk => {
+        answer.text += chunk
+      })
+    })
+    sent.on('close', () => {
+      clearTimeout(timer)
+      resolve(answer)
+    })
+    sent.end(body === undefined ? undefined : JSON.stringify(body))
+  })
