@@ -32,9 +32,9 @@ export const sitesByHost = (sites: readonly SiteView[]): ReadonlyMap<string, rea
   return index
 }
 
-/** The namespaces with sites for exactly this hostname. The first is its owner. */
-export const findHostNamespaces = (state: State, host: string): readonly string[] => {
-  const sites = sitesByHost(sitesOf(state)).get(host) ?? []
+/** The namespaces with sites for exactly this hostname. The first is its owner. `all`: pass it in loops, because a draft of the state has no cache. */
+export const findHostNamespaces = (state: State, host: string, all = sitesOf(state)): readonly string[] => {
+  const sites = sitesByHost(all).get(host) ?? []
   const present = [...new Set(sites.map(({ service }) => namespaceOf(service)))]
   const claimed = present.filter(namespace => namespace === claimantOf(state, host))
   const unshared = present.filter(namespace => !isHostSharedWith(state, host, namespace))
@@ -45,16 +45,21 @@ export const findHostNamespaces = (state: State, host: string): readonly string[
  * The hostname of another namespace that keeps `namespace` from adding a site for `host`, or null. A wildcard conflicts with the names that it
  * matches. The catch-all conflicts only with itself, because it never gets requests for the hostnames of other namespaces.
  */
-export const findHostConflict = (state: State, host: string, namespace: string): string | null => {
+export const findHostConflict = (
+  state: State,
+  host: string,
+  namespace: string,
+  all: readonly SiteView[],
+): string | null => {
   if (isHostSharedWith(state, host, namespace)) return null
-  const [owner] = findHostNamespaces(state, host)
+  const [owner] = findHostNamespaces(state, host, all)
   if (owner !== undefined) return owner === namespace ? null : host
   if (host === '') return null
   const overlapping = host.startsWith('*.')
-    ? [...sitesByHost(sitesOf(state)).keys()].filter(other => other !== '' && wildcardOf(other) === host)
+    ? [...sitesByHost(all).keys()].filter(other => other !== '' && wildcardOf(other) === host)
     : [wildcardOf(host)]
   const isForeign = (other: string): boolean =>
-    (findHostNamespaces(state, other)[0] ?? namespace) !== namespace &&
+    (findHostNamespaces(state, other, all)[0] ?? namespace) !== namespace &&
     !isHostSharedWith(state, other, namespace)
   return overlapping.find(isForeign) ?? null
 }

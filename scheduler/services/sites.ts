@@ -48,7 +48,9 @@ export const sitesOf = (state: State): readonly SiteView[] => {
   const workloads = writtenSince(state.workloads, versions.workloads, () =>
     owners().flatMap(owner => (owner.startsWith(WORKLOAD) ? [owner.slice(WORKLOAD.length)] : [])),
   )
-  const objects = writtenSince(state.objects, versions.objects, owners)
+  const objects = writtenSince(state.objects, versions.objects, () =>
+    owners().filter(owner => !owner.startsWith(WORKLOAD)),
+  )
   let isOther = false
   const put = (owner: string, now: readonly SiteView[]): void => {
     const before = sites.get(owner) ?? []

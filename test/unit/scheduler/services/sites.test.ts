@@ -1,7 +1,7 @@
 /** Which sites the cluster answers, and which it refuses. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type ServedSite, type Site, sitesOf } from '../../../../scheduler/index.ts'
+import { forkOf, type ServedSite, type Site, sitesOf } from '../../../../scheduler/index.ts'
 import { spec, World } from '../fixtures.ts'
 
 const service = { ports: [{ name: 'http', port: 80, targetPort: 80, protocol: 'tcp' as const }] }
@@ -30,6 +30,14 @@ test('sites of workloads and objects lead to services of their namespace, the ol
   assert.is(sitesOf(world.state), before, 'a change elsewhere makes no new list')
   world.ok({ type: 'workload/Remove', name: 'prod/web' })
   assert.is(shownIn(world).length, 1)
+})
+
+test('a scan of all rows keeps the sites of workloads', () => {
+  const world = new World().init('ash')
+  world.apply({ name: 'web', service, sites: [site('a.example.org')] })
+  // A fork does not record its writes, like a table whose reader is far behind.
+  const state = forkOf(world.state).state()
+  assert.equal([sitesOf(state).length, sitesOf(state).length], [1, 1])
 })
 
 test('an ingress counts unless the cluster has a controller for its class', () => {
