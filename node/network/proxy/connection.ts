@@ -14,6 +14,12 @@ export type ConnectionParts = {
   readonly connections: Set<Connection>
 }
 
+/** What the pod gets first. The client's bytes follow only if the pod's first answer accepts it. */
+type Handshake = {
+  readonly request: Buffer
+  isAccepted(answer: Buffer): boolean
+}
+
 /** Beyond one lost packet, whose repetition comes after 1 s. */
 const DIAL_MS = 2_000
 /** Between two rounds through places that all refused. */
@@ -64,9 +70,13 @@ export class Connection {
   /** It has had its turn, and hasn't let the next one go yet that waits. */
   #hasTurn = false
   #cancelPass: (() => void) | null = null
+  /** Null: there is none, or it is answered. */
+  #handshake: Handshake | null
+  #isDeclined = false
 
   /** The client's socket is paused. */
-  constructor(client: Socket, route: Route, parts: ConnectionParts) {
+  constructor(client: Socket, route: Route, parts: ConnectionParts, handshake: Handshake | null = null) {
+    this.#handshake = handshake
     this.#client = client
     this.route = route
     this.#parts = parts
@@ -148,6 +158,8 @@ export class Connection {
         callback: length => {
           this.#isAsked = false
           if (this.#hasTurn) this.#passOn()
+          if (this.#handshake !== null)
+            this.#endHandshake(this.#handshake, server, buffer.subarray(0, length))
           const isFull = length === buffer.length
           this.#client.write(isFull ? buffer : buffer.subarray(0, length))
           if (isFull && length < BUFFER_BYTES_MAX) buffer = Buffer.allocUnsafeSlow(BUFFER_BYTES_MAX)
@@ -194,12 +206,21 @@ export class Connection {
     if (this.route.policy.sendsProxyHeader) server.write(proxyHeader(client))
     client.on('data', chunk => {
       this.#isAsked = true
-      if (!server.write(chunk)) client.pause()
+      if (!this.#isDeclined && !server.write(chunk)) client.pause()
     })
-    server.on('drain', () => client.resume())
+    server.on('drain', () => this.#handshake === null && client.resume())
     client.on('end', () => server.end())
     server.on('end', () => client.end())
-    client.resume()
+    if (this.#handshake === null) client.resume()
+    else server.write(this.#handshake.request)
+  }
+
+  /** After a refusal, the client's bytes are discarded, and the pod ends the connection after its answer. */
+  #endHandshake({ isAccepted }: Handshake, server: Socket, answer: Buffer): void {
+    this.#handshake = null
+    this.#isDeclined = !isAccepted(answer)
+    if (this.#isDeclined) server.end()
+    this.#client.resume()
   }
 
   readonly #passOn = (): void => {

@@ -96,7 +96,7 @@ export const createSiteServer = (
       .then(async () => {
         if (web === null || busy === null) return
         const { busyInput } = await import('./busy/sites.ts')
-        busy.update(await busyInput(web.sites(), certificates()))
+        busy.update(await busyInput(web.table(), certificates()))
       })
       .catch(thrown => log.error('HAProxy is not told of the sites', { error: messageOf(thrown) }))
   }

@@ -19,3 +19,7 @@ export const upgradeText = (
   const lines = Array.from({ length: all.length / 2 }, (_, at) => `${all[2 * at]}: ${all[2 * at + 1]}\r\n`)
   return Buffer.from(`${method} ${pathFor(site, url)} HTTP/1.1\r\n${lines.join('')}\r\n`, 'latin1')
 }
+
+/** Only the status 101 changes the protocol (RFC 9110, section 7.8). `answer`: the first bytes from the pod. */
+export const isSwitching = (answer: Buffer): boolean =>
+  /^HTTP\/1\.[01] 101/.test(answer.toString('latin1', 0, 12))

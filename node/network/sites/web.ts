@@ -13,8 +13,8 @@ import { Exchange, refuse, type WebRequest, type WebResponse } from './exchange.
 import { forwardCall, GrpcSessions, isGrpc } from './grpc.ts'
 import { type Origin, valueIn } from './headers.ts'
 import { Room } from './room.ts'
-import { hostOf, plainUrl, type SiteRoute, SiteTable } from './table.ts'
-import { upgradeText } from './upgrade.ts'
+import { hostOf, plainUrl, type SiteEntry, type SiteRoute, SiteTable } from './table.ts'
+import { isSwitching, upgradeText } from './upgrade.ts'
 import { Upstreams } from './upstreams.ts'
 
 export type WebParts = Omit<ConnectionParts, 'connections'> & {
@@ -32,8 +32,7 @@ export type Web = {
   serve(socket: Socket, scheme: Scheme): void
   /** Takes a connection of a proxy on this machine, which tells in its headers who asks. */
   serveProxy(socket: Socket): void
-  /** Those that lead somewhere. */
-  sites(): readonly SiteRoute[]
+  table(): SiteTable
   /** Requests that are under way have a moment to end. */
   stop(): Promise<void>
 }
@@ -41,6 +40,8 @@ export type Web = {
 type Scheme = Origin['scheme']
 
 const CHALLENGE = '/.well-known/acme-challenge/'
+/** The reason is for the site's owner, who finds it in `tutti sites`. */
+const DENIED = 'This site is closed, because the proxy cannot enforce its settings.'
 /** How long requests that are under way may take when this node's program ends. */
 const END_MS = 3_000
 const END_CHECK_MS = 50
@@ -62,7 +63,6 @@ export const createWeb = (parts: WebParts): Web => {
   const exchangeParts = { clock, usage, traffic, upstreams }
   let routes: ReadonlyMap<string, Route> = new Map()
   let table = new SiteTable([])
-  let found: readonly SiteRoute[] = []
   const room = new Room(connectionsMax)
   /** Of the proxy on this machine. Only its headers tell who asks: a visitor could write anything into them. */
   const ofProxy = new WeakSet<object>()
@@ -70,20 +70,20 @@ export const createWeb = (parts: WebParts): Web => {
   const schemeOf = ({ socket, rawHeaders }: IncomingMessage, own: Scheme): Scheme =>
     ofProxy.has(socket) && valueIn(rawHeaders, 'x-forwarded-proto') === 'https' ? 'https' : own
 
-  const findRoutes = (view: NetworkView): readonly SiteRoute[] => {
+  const findRoutes = (view: NetworkView): readonly SiteEntry[] => {
     const services = new Map(view.services.map(service => [service.name, service]))
     const addresses = new Map([view.self, ...view.others].map(({ id, address }) => [id, address]))
     const current = new Map<string, Route>()
-    const found = view.sites.flatMap((site): readonly SiteRoute[] => {
+    const found = view.sites.map((site): SiteEntry => {
       const service = services.get(site.service)
       const port = portOfSite(service, site, node => addresses.get(node))
-      if (service === undefined || port === null || site.problem !== undefined) return []
+      if (service === undefined || port === null || site.problem !== undefined) return { site, route: null }
       const policy = policyOf(view, service, port)
       const find = () => destinationsOf(view, service, port)
       const route = current.get(policy.name) ?? routes.get(policy.name) ?? new Route(traffic, policy, find)
       if (!current.has(policy.name)) route.update(policy, find)
       current.set(policy.name, route)
-      return [{ site, route }]
+      return { site, route }
     })
     for (const [name, route] of routes) if (!current.has(name)) route.close()
     routes = current
@@ -99,6 +99,9 @@ export const createWeb = (parts: WebParts): Web => {
     scheme,
     prefix: site.stripsPath ? (site.path ?? null) : null,
   })
+
+  const isRedirected = ({ site }: SiteRoute, host: string, scheme: Scheme): boolean =>
+    scheme === 'http' && site.https === undefined && certificates().has(host)
 
   const answer = (request: WebRequest, response: WebResponse, own: Scheme): void => {
     const scheme = schemeOf(request, own)
@@ -123,7 +126,8 @@ export const createWeb = (parts: WebParts): Web => {
     }
     const found = table.find(host, path)
     if (found === null) return refuse(response, 404, 'There is no site here.')
-    if (scheme === 'http' && found.site.https === undefined && certificates().has(host)) {
+    if (found.route === null) return refuse(response, 403, DENIED)
+    if (isRedirected(found, host, scheme)) {
       const port = securePort === 443 ? '' : `:${securePort}`
       response.writeHead(308, { location: `https://${host}${port}${url}`, 'content-length': 0 })
       return void response.end()
@@ -136,24 +140,49 @@ export const createWeb = (parts: WebParts): Web => {
     else new Exchange([request, response], found, origin, exchangeParts)
   }
 
+  /** Null: the request is answered like one without `Upgrade`. A tunnel of another protocol, such as h2c, could carry denied requests. */
+  const findTunnel = (request: IncomingMessage, own: Scheme): SiteRoute | null => {
+    const host = hostOf(hostIn(request))
+    const found = table.find(host, plainUrl(request.url ?? '/').split('?', 1)[0] ?? '/')
+    if (found === null || found.route === null || isRedirected(found, host, schemeOf(request, own)))
+      return null
+    const isWebSocket = request.headers.upgrade?.toLowerCase() === 'websocket'
+    return isWebSocket || !table.denials.isNear(found.site) ? found : null
+  }
+
+  /** Node's servers ask it before they hand a socket to `upgrade`. */
+  const upgradeOptions = (own: Scheme) => ({
+    shouldUpgradeCallback(request: IncomingMessage): boolean {
+      try {
+        return findTunnel(request, own) !== null
+      } catch {
+        return false
+      }
+    },
+  })
+
   const upgrade = (request: IncomingMessage, socket: Socket, head: Buffer, own: Scheme): void => {
     const scheme = schemeOf(request, own)
-    request.url = plainUrl(request.url ?? '/')
-    const found = table.find(hostOf(request.headers.host), request.url.split('?', 1)[0] ?? '/')
+    const found = findTunnel(request, own)
     if (found === null) return void socket.end('HTTP/1.1 404 Not Found\r\ncontent-length: 0\r\n\r\n')
+    request.url = plainUrl(request.url ?? '/')
     socket.setTimeout(0)
     // From now on it may be silent for long.
     room.find(socket).requests++
     socket.pause()
-    socket.unshift(Buffer.concat([upgradeText(request, originOf(request, scheme, found), found.site), head]))
+    const text = upgradeText(request, originOf(request, scheme, found), found.site)
+    // A pod that declines the upgrade would read further requests from the tunnel, which nobody has checked.
+    const handshake = table.denials.isNear(found.site) ? { request: text, isAccepted: isSwitching } : null
+    socket.unshift(handshake === null ? Buffer.concat([text, head]) : head)
     // Only plain sockets can be reset.
     if (own === 'https' || ofProxy.has(socket)) socket.resetAndDestroy = () => socket.destroy()
-    new Connection(socket, found.route, { clock, usage, traffic, connections })
+    new Connection(socket, found.route, { clock, usage, traffic, connections }, handshake)
   }
 
   const plain = createServer(LIMITS, (request, response) =>
     guarded(response, () => answer(request, response, 'http')),
   )
+  Object.assign(plain, upgradeOptions('http'))
   plain.on('upgrade', (request, socket, head) =>
     guarded(socket, () => upgrade(request, socket as Socket, head, 'http')),
   )
@@ -183,6 +212,7 @@ export const createWeb = (parts: WebParts): Web => {
         answer(request as unknown as WebRequest, response as unknown as WebResponse, 'https'),
       ),
   )
+  Object.assign(secure, upgradeOptions('https'))
   secure.on('upgrade', (request, socket, head) =>
     guarded(socket, () => upgrade(request, socket as Socket, head, 'https')),
   )
@@ -194,11 +224,10 @@ export const createWeb = (parts: WebParts): Web => {
 
   return {
     update(view) {
-      found = findRoutes(view)
-      table = new SiteTable(found)
+      table = new SiteTable(findRoutes(view))
       upstreams.keepOnly([...routes.values()].flatMap(route => route.targets))
     },
-    sites: () => found,
+    table: () => table,
     serveProxy(socket) {
       ofProxy.add(socket)
       socket.on('error', () => undefined)

@@ -1,8 +1,13 @@
-/** The configuration of HAProxy for the sites of a cluster. Pure. */
+/**
+ * The configuration of HAProxy for the sites of a cluster. Pure. Hosts, paths and addresses are users' text, and stored entries may never have
+ * been validated. Text enters the file only if it is in an alphabet without meaning to HAProxy. The node's own proxy answers all other sites.
+ */
+import { isIP } from 'node:net'
 import type { SiteView } from '../../../../scheduler/index.ts'
 import { textOf } from '../../../transport/host-port.ts'
 import type { Target } from '../../proxy/route.ts'
 import { markOf } from '../choice.ts'
+import { hostRankOf } from '../denials.ts'
 
 export type BusySite = {
   readonly site: SiteView
@@ -29,9 +34,9 @@ export const haproxyText = (
   sites: readonly BusySite[],
   { http, https, certificates, own, connectionsMax }: BusyText,
 ): string => {
-  const ordered = sites.toSorted(
-    (a, b) => rankOf(b.site) - rankOf(a.site) || lengthOf(b.site) - lengthOf(a.site),
-  )
+  const ordered = sites
+    .flatMap(sanitize)
+    .sort((a, b) => hostRankOf(b.site) - hostRankOf(a.site) || lengthOf(b.site) - lengthOf(a.site))
   const rules = ordered.flatMap(({ site, targets }, at) => {
     const condition = conditionOf(site)
     if (targets === null) return [`  use_backend own if ${condition}`]
@@ -42,11 +47,6 @@ export const haproxyText = (
   })
   const port = https.slice(https.lastIndexOf(':'))
   const secure = `https://%[var(txn.host)]${port === ':443' ? '' : port}`
-  const redirected = ordered.flatMap(({ site, isRedirected }) =>
-    isRedirected
-      ? [`  http-request redirect prefix ${secure} code 308 if !{ ssl_fc } !challenge ${conditionOf(site)}`]
-      : [],
-  )
   return `global
   expose-experimental-directives
   maxconn ${connectionsMax}
@@ -83,17 +83,37 @@ ${certificates === null ? '' : `  bind ${https} ssl crt ${certificates} strict-s
   acl challenge path_beg /.well-known/acme-challenge/
   acl is_grpc req.hdr(content-type) -m beg application/grpc
   use_backend own if challenge
-${[...redirected, ...rules].join('\n')}
+${rules.join('\n')}
   default_backend own
 backend own
   server own unix@${own}
-${ordered.map(backendText).join('')}`
+${ordered.map((site, at) => backendText(site, at, secure)).join('')}`
 }
 
-const rankOf = ({ host }: SiteView): number => (host === '' ? 0 : host.startsWith('*.') ? 1 : 2)
+const HOST = /^(?:(?:\*\.)?[a-z0-9_][a-z0-9_.-]{0,252})?$/
+const PATH = /^\/[A-Za-z0-9._~/*%@+=:,-]{0,1023}$/
+
+export const isPlainHost = (host: string): boolean => HOST.test(host)
+export const isPlainPath = (path: string | undefined): boolean => path === undefined || PATH.test(path)
+
+/** HAProxy fails to start for a name that does not resolve, and takes an unspecified address for the one that the client connected to. */
+const isPlainTarget = ({ address, port }: Target): boolean =>
+  isIP(address) !== 0 &&
+  /^[\da-f:.]+$/i.test(address) &&
+  /[1-9a-f]/i.test(address) &&
+  Number.isInteger(port) &&
+  port > 0 &&
+  port <= 65_535
+
+const sanitize = (busy: BusySite): readonly BusySite[] => {
+  const { path, isExact: _isExact, ...wholeHost } = busy.site
+  if (!isPlainHost(wholeHost.host)) return []
+  if (!isPlainPath(path)) return [{ ...busy, site: wholeHost, targets: null }]
+  return [busy.targets?.every(isPlainTarget) ? busy : { ...busy, targets: null }]
+}
+
 const lengthOf = ({ path = '', isExact }: SiteView): number => 2 * path.length + (isExact ? 1 : 0)
 
-/** Labels hold any text. Whatever could be more than one word never gets here. */
 const conditionOf = ({ host, path, isExact }: SiteView): string => {
   const isHost =
     host === ''
@@ -105,17 +125,19 @@ const conditionOf = ({ host, path, isExact }: SiteView): string => {
   return [isHost, isPath].filter(text => text !== '').join(' ') || 'TRUE'
 }
 
-const WORD = /^[A-Za-z0-9._~/*%@+=:,-]*$/
-
-/** Whether HAProxy's file can hold the site. */
-export const isPlain = ({ host, path = '' }: SiteView): boolean => WORD.test(host) && WORD.test(path)
-
-const backendText = ({ site, targets, isLeastBusyFirst }: BusySite, at: number): string => {
+const backendText = (
+  { site, targets, isLeastBusyFirst, isRedirected }: BusySite,
+  at: number,
+  secure: string,
+): string => {
   if (targets === null) return ''
   const { path, stripsPath, isSticky } = site
+  // In the frontend, the redirect of a wildcard would also catch the requests of more exact sites.
+  const redirect = isRedirected ? `  http-request redirect prefix ${secure} code 308 if !{ ssl_fc }\n` : ''
+  // A header's value is a log format, in which `%` begins a variable.
   const strip =
     stripsPath && path !== undefined
-      ? `  http-request set-header x-forwarded-prefix ${path}\n  http-request replace-path ^${escaped(path)}/?(.*)$ /\\1\n`
+      ? `  http-request set-header x-forwarded-prefix ${path.replaceAll('%', '%%')}\n  http-request replace-path ^${escaped(path)}/?(.*)$ /\\1\n`
       : ''
   const cookie = isSticky ? '  cookie tutti_pod insert indirect nocache httponly attr SameSite=Lax\n' : ''
   const serversFor = (more: string): string =>
@@ -125,7 +147,7 @@ const backendText = ({ site, targets, isLeastBusyFirst }: BusySite, at: number):
           `  server pod-${number} ${textOf({ host: target.address, port: target.port })}${isSticky ? ` cookie ${markOf(target)}` : ''}${more}\n`,
       )
       .join('')
-  const head = `  balance ${isLeastBusyFirst ? 'leastconn' : 'roundrobin'}\n${strip}${cookie}`
+  const head = `  balance ${isLeastBusyFirst ? 'leastconn' : 'roundrobin'}\n${redirect}${strip}${cookie}`
   return `backend site-${at}\n${head}${serversFor('')}backend site-${at}-grpc\n${head}${serversFor(' proto h2')}`
 }
 

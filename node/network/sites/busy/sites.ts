@@ -1,35 +1,59 @@
-/** What HAProxy is told of the sites. */
+/** What HAProxy is told of the sites. Every request that needs a decision beyond host and path goes to the node's own proxy. */
+import { wildcardOf } from '../../../../scheduler/index.ts'
 import type { Certificates } from '../certificates.ts'
-import type { SiteRoute } from '../table.ts'
+import type { SiteEntry, SiteTable } from '../table.ts'
 import type { BusyInput } from './haproxy.ts'
-import { isPlain } from './haproxy-text.ts'
+import { type BusySite, isPlainHost, isPlainPath } from './haproxy-text.ts'
+import { type CheckedPem, checkPem } from './pem.ts'
 
-export const busyInput = async (
-  found: readonly SiteRoute[],
-  certificates: Certificates,
-): Promise<BusyInput> => {
-  const certified = new Map<string, string>()
-  for (const host of new Set(found.map(({ site }) => site.host))) {
+export const busyInput = async (table: SiteTable, certificates: Certificates): Promise<BusyInput> => {
+  const { entries, denials } = table
+  const hosts = new Map(entries.map(({ site }) => [site.host, site]))
+  const certified = new Map<string, CheckedPem>()
+  for (const host of [...hosts.keys()].filter(isPlainHost)) {
     // One that can't be read concerns no other site.
     const text = await certificates.textFor(host).catch(() => null)
-    if (text !== null) certified.set(host, text)
+    const pem = text === null ? null : checkPem(text)
+    if (pem !== null) certified.set(host, pem)
   }
   // All sites of a host are answered by the same program, or a less exact one would win.
-  const odd = new Set(found.flatMap(({ site }) => (isPlain(site) ? [] : [site.host])))
-  const sites = found
-    .filter(({ site }) => isPlain({ ...site, path: '' }))
-    .map(({ site, route }) => {
-      const { policy, targets } = route
-      const isOwn = odd.has(site.host) || policy.sleeper !== null || targets.length === 0
-      return {
-        site: odd.has(site.host) ? withoutPath(site) : site,
+  const odd = new Set(
+    entries.flatMap(({ site, route }) => (route && isPlainPath(site.path) ? [] : [site.host])),
+  )
+  const describe = ({ site, route }: SiteEntry): readonly BusySite[] => {
+    if (route === null || odd.has(site.host)) return []
+    const { policy, targets } = route
+    const isOwn = policy.sleeper !== null || targets.length === 0 || denials.isNear(site)
+    return [
+      {
+        site,
         targets: isOwn ? null : targets,
         isLeastBusyFirst: policy.isLeastBusyFirst,
         isRedirected: site.https === undefined && certified.has(site.host),
-      }
-    })
-  return { sites, certificates: certified }
+      },
+    ]
+  }
+  // The node's own proxy decides whether the catch-all may have the remaining paths of a host.
+  const rests = [...hosts.values()]
+    .filter(({ host }) => odd.has(host) || (host !== '' && hosts.has('')))
+    .map(({ path: _path, isExact: _isExact, ...site }) => ({
+      site,
+      targets: null,
+      isLeastBusyFirst: false,
+      isRedirected: false,
+    }))
+  return { sites: [...entries.flatMap(describe), ...rests], certificates: byServerName(certified, hosts) }
 }
 
-const withoutPath = ({ path: _path, isExact: _isExact, ...site }: SiteRoute['site']): SiteRoute['site'] =>
-  site
+/** The certificate of the catch-all serves those of its own names that no site has. */
+const byServerName = (
+  certified: ReadonlyMap<string, CheckedPem>,
+  hosts: ReadonlyMap<string, unknown>,
+): ReadonlyMap<string, string> =>
+  new Map(
+    [...certified].flatMap(([host, { text, names }]) => {
+      const isFree = (name: string): boolean =>
+        isPlainHost(name) && !hosts.has(name) && !hosts.has(wildcardOf(name))
+      return (host === '' ? names.filter(isFree) : [host]).map(name => [name, text] as const)
+    }),
+  )

@@ -1,0 +1,81 @@
+/**
+ * Keeps requests from getting around a denied route through a neighbouring one. Applications disagree about which spellings name the same
+ * resource, so a denial covers all of them. Pure.
+ */
+import { namespaceOf, type SiteView, wildcardOf } from '../../../scheduler/index.ts'
+
+/** Stacked proxies and frameworks may each decode a path once. */
+const DECODINGS_MAX = 3
+const ESCAPE = /%([0-9a-f]{2})/gi
+
+const decode = (text: string): string =>
+  text.replace(ESCAPE, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)))
+
+/**
+ * Decoded, in lower case, and without empty segments and path parameters: `/admin` for `//%41dmin;x/`, and the empty text for the root.
+ * Null: the path could lead anywhere.
+ */
+const canonicalize = (path: string): string | null => {
+  let decoded = path
+  for (let count = 0; count < DECODINGS_MAX; count++) decoded = decode(decoded)
+  if (decoded !== decode(decoded)) return null
+  const segments = decoded
+    .toLowerCase()
+    .split(/[/\\]/)
+    .map(segment => segment.split(/[;#?\0]/, 1)[0]!.trim())
+    .filter(segment => segment !== '' && segment !== '.')
+  return segments.includes('..') ? null : segments.map(segment => `/${segment}`).join('')
+}
+
+/** Node reads the bytes of a request line as Latin-1. */
+const canonicalPathOf = ({ path = '' }: SiteView): string =>
+  canonicalize(Buffer.from(path).toString('latin1')) ?? ''
+
+type Denial = { readonly site: SiteView; readonly path: string }
+
+const specificityOf = ({ site, path }: Denial): number => 2 * path.length + (site.isExact ? 1 : 0)
+
+/** Higher for a more exact host. */
+export const hostRankOf = ({ host }: Pick<SiteView, 'host'>): number =>
+  host === '' ? 0 : host.startsWith('*.') ? 1 : 2
+
+export class Denials {
+  readonly #byHost = new Map<string, Denial[]>()
+  readonly #services = new Set<string>()
+
+  constructor(sites: readonly SiteView[]) {
+    for (const site of sites) {
+      if (site.problem === undefined || site.yields) continue
+      const same = this.#byHost.get(site.host) ?? []
+      this.#byHost.set(site.host, same)
+      same.push({ site, path: canonicalPathOf(site) })
+      this.#services.add(site.service)
+    }
+  }
+
+  /** Whether the requests of an open site could reach something that is denied. Each of them must then pass `find`. */
+  isNear({ host, service }: SiteView): boolean {
+    return this.#byHost.has(host) || this.#services.has(service)
+  }
+
+  /** The denied site that covers a request which the routing table gives to `open`, or null. */
+  find(host: string, path: string, open: SiteView): SiteView | null {
+    if (this.#byHost.size === 0) return null
+    const denials = [host, wildcardOf(host), '']
+      .flatMap(name => this.#byHost.get(name) ?? [])
+      .filter(({ site }) =>
+        hostRankOf(site) < hostRankOf(open)
+          ? site.service === open.service
+          : namespaceOf(site.service) === namespaceOf(open.service),
+      )
+    if (denials.length === 0) return null
+    const canonical = canonicalize(path)
+    if (canonical === null) return denials[0]!.site
+    const own = specificityOf({ site: open, path: canonicalPathOf(open) })
+    const covers = (denial: Denial): boolean =>
+      // The prefixes of Traefik and nginx are not limited to whole segments.
+      (denial.site.isExact ? canonical === denial.path : canonical.startsWith(denial.path)) &&
+      (specificityOf(denial) - own || hostRankOf(denial.site) - hostRankOf(open)) >= 0
+    return denials.find(covers)?.site ?? null
+  }
+}
