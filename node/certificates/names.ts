@@ -1,5 +1,16 @@
 /** Where the cluster keeps the certificates of its web sites, and what it knows of them. */
-import { type ClusterObject, type SiteView, type State, sitesOf } from '../../scheduler/index.ts'
+import {
+  type ClusterObject,
+  findHostNamespaces,
+  findShadowingSites,
+  isHostSharedWith,
+  namespaceOf,
+  type SiteView,
+  type State,
+  sitesByHost,
+  sitesOf,
+  wildcardOf,
+} from '../../scheduler/index.ts'
 
 /** A config of the user: `directory`, `email` and `ca.crt` of another authority. */
 export const AUTHORITY = 'site-authority'
@@ -47,7 +58,6 @@ export const hostsToCertify = (
   { isPublic }: { readonly isPublic: boolean },
 ): readonly string[] => {
   const sites = sitesOf(state)
-  const owned = new Set(sites.filter(site => hasOwn(state, site)).map(({ host }) => host))
   const wanted = sites
     .filter(({ https, problem }) => https !== 'off' && problem === undefined)
     .map(({ host }) => host)
@@ -60,11 +70,54 @@ export const hostsToCertify = (
         !HOST.test(host)
       )
         return false
-      return !owned.has(host) && !(isPublic && PRIVATE.test(host))
+      return findGivenCertificates(state, host).ofOwner === undefined && !(isPublic && PRIVATE.test(host))
     })
   return [...new Set(wanted)]
 }
 
-/** A name without its secret, as clients of other APIs may write it, is served all the same. */
-const hasOwn = ({ objects }: Pick<State, 'objects'>, { certificate }: SiteView): boolean =>
-  certificate !== null && objects.has(certificate)
+type GivenCertificates = {
+  /** Of a served site of the hostname's owner. */
+  readonly ofOwner: ClusterObject | undefined
+  /** Of a served site of another namespace, or of a denied site of the owner, which needs TLS to say so. */
+  readonly fallback: ClusterObject | undefined
+}
+
+/** The secrets that sites of exactly this host name. A site whose secret is missing, as clients of other APIs may write it, names none. */
+const findGivenCertificates = (state: State, host: string): GivenCertificates => {
+  const sites = sitesByHost(sitesOf(state)).get(host) ?? []
+  if (sites.every(({ certificate }) => certificate === null))
+    return { ofOwner: undefined, fallback: undefined }
+  const [owner] = findHostNamespaces(state, host)
+  const shadowed = findShadowingSites(sites)
+  const isServed = (site: SiteView): boolean => site.problem === undefined && !shadowed.has(site)
+  const isOwners = ({ service }: SiteView): boolean => namespaceOf(service) === owner
+  const first = (counts: (site: SiteView) => boolean): ClusterObject | undefined =>
+    sites
+      .filter(counts)
+      .map(({ certificate }) => state.objects.get(certificate ?? ''))
+      .find(row => row?.spec.type === 'config' && 'tls.crt' in row.spec.data && 'tls.key' in row.spec.data)
+  return {
+    ofOwner: first(site => isServed(site) && isOwners(site)),
+    fallback: first(site => isServed(site) || (isOwners(site) && site.problem !== undefined)),
+  }
+}
+
+/** The secret that a node presents for a server name. No namespace can replace the certificate of another one's hostname. */
+export const findCertificate = (state: State, host: string): ClusterObject | null => {
+  const own = findGivenCertificates(state, host)
+  const preferred = own.ofOwner ?? state.objects.get(`config/${secretNameOf(host)}`)
+  if (preferred !== undefined) return preferred
+  const wildcard = findGivenCertificates(state, wildcardOf(host))
+  return wildcard.ofOwner ?? findCatchAllCertificate(state, host) ?? own.fallback ?? wildcard.fallback ?? null
+}
+
+/** Any namespace may take the catch-all, so its certificate serves other namespaces only if an admin has shared `*` with them. */
+const findCatchAllCertificate = (state: State, host: string): ClusterObject | undefined => {
+  const { ofOwner, fallback } = findGivenCertificates(state, '')
+  const row = ofOwner ?? fallback
+  if (row === undefined) return undefined
+  const owner = findHostNamespaces(state, host)[0] ?? findHostNamespaces(state, wildcardOf(host))[0]
+  const isAllowed =
+    owner === undefined || owner === namespaceOf(row.spec.name) || isHostSharedWith(state, '', owner)
+  return isAllowed ? row : undefined
+}

@@ -1,12 +1,11 @@
 /** The certificates of sites, as servers of every node need them: decrypted at the first handshake that asks for one. */
 import { createSecureContext, type SecureContext } from 'node:tls'
-import { type ClusterObject, type SiteView, type State, sitesOf } from '../../scheduler/index.ts'
+import type { ClusterObject, State } from '../../scheduler/index.ts'
 import type { Log } from '../log.ts'
 import type { Certificates } from '../network/sites/certificates.ts'
-import { wildcardOf } from '../network/sites/table.ts'
 import type { NamedConfig, Vault } from '../secrets/vault.ts'
 import { answerFor } from './authority.ts'
-import { ACCOUNT, ACCOUNT_KEY, secretNameOf } from './names.ts'
+import { ACCOUNT, ACCOUNT_KEY, findCertificate } from './names.ts'
 import { readValue } from './read-value.ts'
 
 export type ServingParts = {
@@ -15,6 +14,8 @@ export type ServingParts = {
   readonly log: Log
 }
 
+/** Visitors choose the names. */
+const HOSTS_CACHED_MAX = 1_000
 const TOKEN = /^[\w-]{1,256}$/
 
 /** By row, which never changes. What has failed is tried again: the key of secrets may come later. */
@@ -35,25 +36,15 @@ const remembered = <Value>(
 }
 
 export const certificatesOf = ({ state, vault, log }: ServingParts): Certificates => {
-  let sites: readonly SiteView[] = []
-  /** The keys of secrets that users have given, by host. */
-  let owned: ReadonlyMap<string, string> = new Map()
+  /** Plain HTTP asks for each request. The state changes in place, so its index says when the answers are outdated. */
+  let known = { index: -1, rows: new Map<string, ClusterObject | null>() }
 
   const rowFor = (host: string): ClusterObject | null => {
-    const now = sitesOf(state())
-    if (now !== sites) {
-      sites = now
-      owned = new Map(
-        now.toReversed().flatMap(site => (site.certificate === null ? [] : [[site.host, site.certificate]])),
-      )
-    }
-    const { objects } = state()
-    const keys = [owned.get(host), `config/${secretNameOf(host)}`, owned.get(wildcardOf(host)), owned.get('')]
-    for (const key of keys) {
-      const row = key === undefined ? undefined : objects.get(key)
-      if (row !== undefined) return row
-    }
-    return null
+    const now = state()
+    if (known.index !== now.index || known.rows.size >= HOSTS_CACHED_MAX)
+      known = { index: now.index, rows: new Map() }
+    if (!known.rows.has(host)) known.rows.set(host, findCertificate(now, host))
+    return known.rows.get(host) ?? null
   }
 
   /** Null: it is none. */
