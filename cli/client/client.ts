@@ -47,7 +47,7 @@ import {
   SESSION_PROTOCOL,
 } from '../../node/api/native/sessions/schema.ts'
 import type { ShareRequest, ShareView } from '../../node/api/native/shares/schema.ts'
-import type { SiteView } from '../../node/api/native/sites/schema.ts'
+import type { SiteShareRequest, SiteView } from '../../node/api/native/sites/schema.ts'
 import type { ContainerStatsView, NodeStatsView } from '../../node/api/native/stats/schema.ts'
 import type { HistoryView, RolloutRequest } from '../../node/api/native/updates/schema.ts'
 import { Failure } from '../../node/errors.ts'
@@ -215,6 +215,8 @@ export class Client {
     this.#write('DELETE', at`nodes/${name}`, undefined, { force: options.force ? 1 : null })
   services = (): Promise<readonly ServiceView[]> => this.#list<ServiceView>('services')
   sites = (): Promise<readonly SiteView[]> => this.#list<SiteView>('sites')
+  shareSite = (request: SiteShareRequest): Promise<WriteResult> =>
+    this.#write('POST', 'sites/shares', request)
   /** What is behind a service, ready or not. */
   serviceTargets = (name: string): Promise<readonly ServiceTargetView[]> =>
     this.#list<ServiceTargetView>(at`services/${name}`)

@@ -95,6 +95,11 @@ export const CHANGES: Readonly<Record<string, Command>> = {
       return client.createVolume({ name, node: on && nodeName(on), shared: flags.is('shared') })
     },
   }),
+  'sites unshare': changeEach({
+    argument: { name: 'hostname', description: 'as it was shared' },
+    examples: ['tutti sites unshare example.com'],
+    make: (client, host) => client.shareSite({ host, namespaces: [] }),
+  }),
   'shares remove': changeEach({
     argument: { name: 'namespace', description: 'or a role of Mesos' },
     examples: ['tutti shares remove prod'],

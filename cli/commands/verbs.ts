@@ -86,6 +86,8 @@ const WORKLOADS: readonly Row[] = [
     'list the host names that the cluster answers, with their certificates',
     () => import('./services/sites.ts'),
   ],
+  ['sites share', 'let further namespaces use a hostname', () => import('./services/share-site.ts')],
+  ['sites unshare', 'leave a hostname to its owner alone'],
   ['dig', 'show what a name leads to, as pods see it', () => import('./services/dig.ts')],
   ['volume ls', 'list volumes with their node, size and pods', () => import('./volume/ls.ts')],
   ['volume create', 'create a volume on a node'],

@@ -5,6 +5,7 @@ import { classifyNetworkOptions } from '../../../node/api/manifests/network-opti
 import type { ImageBuild } from '../../images/build.ts'
 import type { SecretSource } from '../../images/secrets.ts'
 import { buildOf } from './build.ts'
+import { withExternalProxy } from './external-proxy.ts'
 import type { Named } from './mounts.ts'
 import { workloadOf } from './service.ts'
 import { isTree, type Notes, present, type Tree, TreeReader } from './values.ts'
@@ -82,7 +83,7 @@ export const projectOf = (
   const mounted = new Set(JSON.stringify(workloads).match(/"config":"[^"]*"/g))
   return {
     name,
-    workloads,
+    workloads: withExternalProxy(workloads),
     builds: new Map(builds),
     // As with compose, what no service uses is not made.
     configs: configs.flatMap(({ config }) =>

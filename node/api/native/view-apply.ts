@@ -3,12 +3,14 @@ import {
   attributeGuess,
   isSame,
   type PlanChange,
+  reviewSiteLabels,
   type State,
   slotKey,
   type WorkloadSpec,
 } from '../../../scheduler/index.ts'
 import { countReplaced, type PlannedApply } from '../operations/dry-run.ts'
 import { unguardedNote } from '../operations/networks/unguarded.ts'
+import { formatSiteWarnings } from '../operations/services/site-admission.ts'
 import type { Applied } from '../operations/workloads.ts'
 import { nameOfNode } from '../requests/names.ts'
 
@@ -47,6 +49,7 @@ export const plannedText = (
   const lines = [
     ...(before === null ? [] : changesOf(before.spec, spec)),
     ...guessesOf(spec, after),
+    ...formatSiteWarnings(reviewSiteLabels(spec)),
     ...(replaced === 0 ? [] : [`${replacementText(replaced, spec)}; first:`]),
     ...(plan?.changes ?? []).flatMap(change => lineOf(after, change, name)),
   ]

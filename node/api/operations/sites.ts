@@ -1,6 +1,12 @@
 /** The web sites of the cluster, with what keeps each of them from working. */
 import { X509Certificate } from 'node:crypto'
 import {
+  findHostOverlaps,
+  findShadowingSites,
+  HOST_SHARE,
+  hostObjectName,
+  isNamespace,
+  namespaceOf,
   portOfSite,
   type ServiceView,
   type SiteView,
@@ -11,8 +17,19 @@ import {
 import { secretNameOf, statusOf } from '../../certificates/names.ts'
 import { readValue } from '../../certificates/read-value.ts'
 import type { Clock } from '../../clock.ts'
+import { invalid } from '../../errors.ts'
+import { siteHost } from '../manifests/site-names.ts'
 import { isOwn } from '../requests/access.ts'
-import { type OperationDeps, operation, VIEWER } from './operation.ts'
+import { putStored, removeStored } from './objects.ts'
+import {
+  ADMIN,
+  type Call,
+  type OperationDeps,
+  operation,
+  stateToChange,
+  VIEWER,
+  type Written,
+} from './operation.ts'
 
 export type SiteState = {
   readonly site: SiteView
@@ -35,12 +52,10 @@ type Vault = Pick<OperationDeps['vault'], 'open'>
 
 export const siteStates = async (state: State, vault: Vault): Promise<readonly SiteState[]> => {
   const services = new Map(servicesOf(state).map(service => [service.name, service]))
-  const taken = new Map<string, SiteView>()
+  const shadowing = findShadowingSites(sitesOf(state))
   const states: SiteState[] = []
   for (const site of sitesOf(state)) {
-    const key = `${site.host} ${site.path ?? '/'} ${site.isExact === true}`
-    const older = taken.get(key)
-    if (older === undefined) taken.set(key, site)
+    const winner = shadowing.get(site)
     const service = services.get(site.service)
     const port = portOfSite(service, site, node => state.nodes.get(node)?.address)
     states.push({
@@ -48,11 +63,18 @@ export const siteStates = async (state: State, vault: Vault): Promise<readonly S
       ready: port?.endpoints.length ?? 0,
       certificate: await certificateOf(state, vault, site),
       problem:
-        site.problem ??
-        (older === undefined ? whyNoAnswer(service, port, site) : `${older.owner} had the same site before`),
+        site.problem ?? (winner === undefined ? whyNoAnswer(service, port, site) : whyShadowed(site, winner)),
     })
   }
   return states
+}
+
+const whyShadowed = (site: SiteView, winner: SiteView): string => {
+  if (namespaceOf(site.service) !== namespaceOf(winner.service))
+    return 'another namespace had the same site before'
+  return winner.problem === undefined
+    ? `${winner.owner} had the same site before`
+    : `${winner.owner} has the same site, and denies requests: ${winner.problem}`
 }
 
 const whyNoAnswer = (
@@ -111,7 +133,11 @@ export const siteProblemsOf = async (
 ): Promise<readonly string[] | null> => {
   const states = await siteStates(state, vault)
   if (states.length === 0) return null
-  return [...new Set(states.flatMap(each => problemOf(each, clock.wallMs()) ?? []))]
+  const overlaps = findHostOverlaps(state).map(
+    ({ host, namespaces }) =>
+      `${host || '*'} is used by the namespaces ${namespaces.join(', ')}, and no admin has shared it`,
+  )
+  return [...new Set([...overlaps, ...states.flatMap(each => problemOf(each, clock.wallMs()) ?? [])])]
 }
 
 /** Null: all is well. */
@@ -127,9 +153,45 @@ const problemOf = ({ site, certificate, problem }: SiteState, nowMs: number): st
   return `the certificate of ${host} ends on ${new Date(endsMs).toISOString().slice(0, 10)}${reason}`
 }
 
-export const siteOperations = ({ gateway, vault }: OperationDeps) => ({
+type HostShare = {
+  /** `*` is the catch-all. */
+  readonly host: string
+  /** All that may use it beside its owner. Empty: it is no longer shared. */
+  readonly namespaces: readonly string[]
+}
+
+const SHARED_NAMESPACES_MAX = 1_000
+
+const shareHost = async (
+  deps: OperationDeps,
+  call: Call,
+  { host: text, namespaces }: HostShare,
+): Promise<Written> => {
+  const host = text === '*' ? '' : siteHost(text)
+  if (host === null)
+    throw invalid({
+      message: `"${text.slice(0, 80)}" is no hostname`,
+      try: 'example.com, *.example.com or *',
+    })
+  if (namespaces.length > SHARED_NAMESPACES_MAX)
+    throw invalid(`a hostname is shared with at most ${SHARED_NAMESPACES_MAX} namespaces`)
+  const malformed = namespaces.find(namespace => !isNamespace(namespace))
+  if (malformed !== undefined) throw invalid(`"${malformed.slice(0, 80)}" is not the name of a namespace`)
+  const object = { kind: HOST_SHARE, name: hostObjectName(host) }
+  if (namespaces.length > 0) {
+    const labels = Object.fromEntries(namespaces.map(namespace => [namespace, '']))
+    return putStored(deps, call, { ...object, labels, lock: null })
+  }
+  const { objects, index } = await stateToChange(deps, call)
+  return objects.has(`${object.kind}/${object.name}`)
+    ? removeStored(deps, call, object)
+    : { index, changed: false }
+}
+
+export const siteOperations = (deps: OperationDeps) => ({
   /** Those that the caller may see. */
   list: operation('list sites', VIEWER, async ({ caller }) =>
-    (await siteStates(gateway.state(), vault)).filter(({ site }) => isOwn(site.service, caller)),
+    (await siteStates(deps.gateway.state(), deps.vault)).filter(({ site }) => isOwn(site.service, caller)),
   ),
+  share: operation('share hostnames', ADMIN, (call, input: HostShare) => shareHost(deps, call, input)),
 })

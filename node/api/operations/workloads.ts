@@ -1,7 +1,9 @@
 /** Workloads: what users ask for. Names are those that the caller uses; a bound caller's belong to its namespace. */
 import {
   type Autoscale,
+  namespaceOf,
   type RolloutAction,
+  reviewSiteLabels,
   type State,
   versionBefore,
   type Workload,
@@ -37,6 +39,12 @@ import {
   writeOf,
 } from './operation.ts'
 import { checkScheduleTimes } from './schedules/check-times.ts'
+import {
+  checkWorkloadSites,
+  findAddedWorkloadHosts,
+  formatSiteWarnings,
+  withHostClaims,
+} from './services/site-admission.ts'
 import { checkNeighbours } from './tenancy/neighbours.ts'
 
 export type WorkloadChange = Written & {
@@ -77,7 +85,7 @@ export type DocumentInput = Named & {
 
 export type Applied = WorkloadChange & {
   readonly spec: WorkloadSpec
-  /** For the client: images of which nodes may run different versions. */
+  /** For the client: images of which nodes may run different versions, and proxy labels without effect. */
   readonly notes: readonly string[]
 }
 
@@ -132,6 +140,7 @@ export const workloadOperations = (deps: OperationDeps) => {
       checkIsolation(call, row, apply.spec)
       const state = gateway.state()
       checkNeighbours(call.caller, state, row, apply.spec)
+      checkWorkloadSites(state, row, apply.spec)
       const spec = withReach(call, state, { row, spec: withinLimits(state, row, apply), hasCommands })
       return { apply: { ...apply, spec }, dependsOnRow }
     }
@@ -145,9 +154,16 @@ export const workloadOperations = (deps: OperationDeps) => {
       const { apply, dependsOnRow } = checked(row)
       return { apply: { ...apply, spec: withDigests(apply.spec, row?.spec ?? null, digests) }, dependsOnRow }
     }
-    const { index, apply } = await applyComputed(gateway, { ...input, compute }, writeOf(call))
+    const hosts = findAddedWorkloadHosts(before, spec)
+    const claim = { owner: `workload/${input.name}`, namespace: namespaceOf(input.name), hosts }
+    const { index, apply } = await withHostClaims(deps, call, claim, () =>
+      applyComputed(gateway, { ...input, compute }, writeOf(call)),
+    )
     const changed = (rowOf(input.name)?.modifiedIndex ?? index) >= index
-    const notes = unpinnedNotes(digests, gateway.state())
+    const notes = [
+      ...unpinnedNotes(digests, gateway.state()),
+      ...formatSiteWarnings(reviewSiteLabels(apply.spec)),
+    ]
     return { index, changed, name: input.name, before, spec: apply.spec, notes }
   }
 
@@ -209,6 +225,7 @@ export const workloadOperations = (deps: OperationDeps) => {
       checkIsolation(call, row, apply.spec)
       await checkScheduleTimes(row?.spec, apply.spec)
       checkNeighbours(call.caller, state, row, apply.spec)
+      checkWorkloadSites(state, row, apply.spec)
       const change = { row, spec: withinLimits(state, row, apply), hasCommands: true }
       const allowed = withReach(call, state, change)
       const spec = withDigests(allowed, row?.spec ?? null, NO_DIGESTS)
@@ -255,6 +272,7 @@ export const workloadOperations = (deps: OperationDeps) => {
           : row?.versions?.find(({ generation }) => generation === version)
       if (target) {
         checkRollback(call, gateway.state(), row, target.spec)
+        checkWorkloadSites(gateway.state(), row, { ...target.spec, name })
         withinLimits(gateway.state(), row, { spec: { ...target.spec, count: row?.spec.count ?? 0 } })
       }
       return change(call, { type: 'workload/Rollback', name, version })

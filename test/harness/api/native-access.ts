@@ -66,6 +66,7 @@ export const ACCESS = {
   'GET /stats/nodes': clusterViewer,
   'GET /shares': clusterViewer,
   'POST /shares': clusterOperator,
+  'POST /sites/shares': admin,
   'DELETE /shares/:tenant': clusterOperator,
   'GET /machines': clusterViewer,
   'GET /raft': clusterViewer,

@@ -1,14 +1,19 @@
 /** What an Ingress asks for, as sites. Pure. */
-import { compareText, type ServedSite, type State, type Stored } from '../../../../scheduler/index.ts'
+import {
+  compareText,
+  hasOwnController,
+  reviewIngress,
+  reviewSettings,
+  type ServedSite,
+  type SettingsReview,
+  type State,
+  type Stored,
+} from '../../../../scheduler/index.ts'
 import { type JsonMap, mapOf, omitUndefined } from '../../manifests/json.ts'
 import { siteHost, sitePath } from '../../manifests/site-names.ts'
 import { mapsOf } from '../checks/rules.ts'
 
 const NGINX = 'nginx.ingress.kubernetes.io/'
-/** Annotations of the controller that most documents are written for. */
-const KNOWN = new Set(
-  ['rewrite-target', 'ssl-redirect', 'force-ssl-redirect', 'affinity', 'use-regex'].map(name => NGINX + name),
-)
 /** The way to cut off a path that its manual gives: `/api(/|$)(.*)` with `/$2`. */
 const CUT = /^(\/[^()*?$\\[\]]*)\(\/\|\$\)\(\.\*\)$/
 const CUT_TARGET = '/$2'
@@ -72,14 +77,19 @@ const pathFields = (
   })
 }
 
-/** What has no effect, a sentence each. */
-export const warningsOfIngress = (document: JsonMap): readonly string[] => {
+/** Classifies the annotations, the class and the paths. */
+export const reviewIngressDocument = (document: JsonMap): SettingsReview => {
   const annotations = annotationsOf(document)
-  const isCut = annotations[`${NGINX}rewrite-target`] === CUT_TARGET
-  const names = Object.keys(annotations).filter(
-    name => name.startsWith(NGINX) && (!KNOWN.has(name) || (name.endsWith('rewrite-target') && !isCut)),
+  const { warnings, rejections } = reviewIngress(annotations, classOf(document))
+  const patterns = mapsOf(mapOf(document, 'spec'), 'rules')
+    .flatMap(rule => mapsOf(mapOf(rule, 'http'), 'paths'))
+    .flatMap(path => pathFields(path, annotations).path ?? [])
+    .filter(path => /[()[\]*^$|]/.test(path))
+  const literal = { warned: 'Tutti matches paths literally' }
+  const ofPaths = reviewSettings(
+    patterns.map(path => [`the pattern in the path ${path.slice(0, 80)}`, literal]),
   )
-  return names.map(name => `metadata.annotations[${name}]: Tutti does not know it, so it has no effect`)
+  return { warnings: [...warnings, ...ofPaths.warnings], rejections }
 }
 
 /** Every node answers. */
@@ -90,7 +100,7 @@ export const addressesOfNodes = ({ nodes }: Pick<State, 'nodes'>): readonly stri
 
 /** Until a controller of its class writes where it answers. */
 export const balancerOf = (document: JsonMap, state: State): JsonMap => {
-  const own = classOf(document)
-  const isElsewhere = own !== undefined && own !== 'tutti' && state.objects.has(`ingressclasses/${own}`)
-  return isElsewhere ? {} : { ingress: addressesOfNodes(state).map(ip => ({ ip })) }
+  return hasOwnController(state, classOf(document))
+    ? {}
+    : { ingress: addressesOfNodes(state).map(ip => ({ ip })) }
 }

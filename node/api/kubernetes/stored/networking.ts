@@ -5,7 +5,8 @@ import { mapsOf } from '../checks/rules.ts'
 import { labelsText } from '../columns.ts'
 import { kindNames } from '../kind.ts'
 import type { KubernetesObject } from '../object.ts'
-import { balancerOf, classOf, sitesOfIngress, warningsOfIngress } from './ingress.ts'
+import { balancerOf, classOf, sitesOfIngress } from './ingress.ts'
+import { admitIngress, warningsOfIngress } from './ingress-admission.ts'
 import { policyOfDocument, statusOfPolicy } from './network-policy.ts'
 import { policyProblems } from './network-policy-problems.ts'
 import type { StoredKind } from './stored-kind.ts'
@@ -44,6 +45,7 @@ export const NETWORKING_KINDS: readonly StoredKind[] = [
     ...kindNames(API, 'Ingress', { shortNames: ['ing'] }),
     hasStatus: true,
     meaningOf: sitesOfIngress,
+    admit: admitIngress,
     warningsOf: warningsOfIngress,
     statusOf: (object, state) => ({ loadBalancer: balancerOf(object as JsonMap, state) }),
     columns: [

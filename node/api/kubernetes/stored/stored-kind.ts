@@ -113,6 +113,12 @@ export type StoredKind = KindNames & {
   warningsOf?(document: JsonMap, state: State): readonly string[]
   /** Fields that the row has apart from the document. Absent: none. */
   fieldsOf?(row: ClusterObject): JsonMap
+  /** Rejects the document, or calls `write`, which is null in a dry run. Absent: every document is written. */
+  admit?(
+    deps: KubernetesDeps,
+    input: { readonly request: ApiRequest; readonly row: StoredRow; readonly document: JsonMap },
+    write: (() => Promise<unknown>) | null,
+  ): Promise<void>
   /** Absent: `objects.put`. */
   write?(request: ApiRequest, row: StoredRow, document: KubernetesObject): Promise<unknown>
 }
@@ -127,7 +133,7 @@ export const rowNameOf = (kind: KindNames, namespace: string, name: string): str
 export const storedKind = (deps: KubernetesDeps, stored: StoredKind): Kind => {
   const { gateway, operations } = deps
   const { warning, statusOf, fieldsOf, meaningOf, warningsOf, hasStatus, columns = [], ...others } = stored
-  const { write = operations.objects.put.run, ...names } = others
+  const { write = operations.objects.put.run, admit, ...names } = others
   const { plural, isNamespaced } = names
 
   const objectOf = (state: State, row: ClusterObject): KubernetesObject => {
@@ -169,7 +175,8 @@ export const storedKind = (deps: KubernetesDeps, stored: StoredKind): Kind => {
       const { status } = hasStatus ? writtenIn(gateway.state().objects.get(`${plural}/${rowName}`)) : {}
       const manifest = manifestOf({ ...document, ...omitUndefined({ status }) })
       const row = { kind: plural, name: rowName, labels, manifest, lock, ...meaningOf?.(document) }
-      if (!isDryRun) await write(request, row, document)
+      const save = isDryRun ? null : () => write(request, row, document)
+      await (admit === undefined ? save?.() : admit(deps, { request, row, document }, save))
       return [...(warning === undefined ? [] : [warning]), ...(warningsOf?.(document, gateway.state()) ?? [])]
     },
     async remove({ request, object: { metadata }, isDryRun }) {

@@ -1,12 +1,13 @@
-/** The route for sites. */
+/** The routes for sites. */
 import type { DialectDeps } from '../../dialect.ts'
 import type { SiteState } from '../../operations/sites.ts'
 import { viewInputOf } from '../../operations/view-input.ts'
 import { json } from '../../requests/reply.ts'
+import { fieldsOf } from '../../requests/request.ts'
 import { type Route, route } from '../../requests/route.ts'
 import { listOf } from '../list.ts'
-import { callOf } from '../write.ts'
-import type { SiteView } from './schema.ts'
+import { callOf, written } from '../write.ts'
+import type { SiteShareRequest, SiteView } from './schema.ts'
 
 export const siteRoutes = (deps: DialectDeps): readonly Route[] => {
   const { sites } = deps.operations
@@ -14,6 +15,14 @@ export const siteRoutes = (deps: DialectDeps): readonly Route[] => {
     route('GET', '/sites', sites.list.access, async request => {
       const states = await sites.list.run(callOf(request), {})
       return json(listOf(viewInputOf(deps), states.map(viewOf)))
+    }),
+    route('POST', '/sites/shares', sites.share.access, async request => {
+      const fields = await fieldsOf(request, ['host', 'namespaces'] satisfies (keyof SiteShareRequest)[])
+      const [host, namespaces] = [fields.text('host'), fields.texts('namespaces')]
+      const result = await sites.share.run(callOf(request), { host, namespaces })
+      const message =
+        namespaces.length === 0 ? `${host} is not shared` : `${host} is shared with ${namespaces.join(', ')}`
+      return written({ ...result, message })
     }),
   ]
 }

@@ -1,8 +1,16 @@
 /**
  * The native API's shape for web sites, which every node answers.
  *
- *   GET /tutti/v1/sites   SiteView
+ *   GET  /tutti/v1/sites          SiteView
+ *   POST /tutti/v1/sites/shares   SiteShareRequest
  */
+
+export type SiteShareRequest = {
+  /** `example.com`, `*.example.com`, or `*` for the catch-all. */
+  readonly host: string
+  /** All that may use it beside its owner. Empty: it is no longer shared. */
+  readonly namespaces: readonly string[]
+}
 
 export type SiteView = {
   /** `https://shop.example.com/api`; a site for all other names has `*` as its host. */

@@ -1,7 +1,7 @@
 // Ingresses, as people write them for other controllers, and the sites that they mean.
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { sitesOfIngress, warningsOfIngress } from '../../../../node/api/kubernetes/stored/ingress.ts'
+import { reviewIngressDocument, sitesOfIngress } from '../../../../node/api/kubernetes/stored/ingress.ts'
 
 const backend = (name: string, port: object = { number: 80 }) => ({ service: { name, port } })
 const ingress = (spec: object, annotations: object = {}) =>
@@ -69,9 +69,67 @@ test('certificates, and annotations of the controller that most documents are wr
       { host: 'b.org', ...common },
     ],
   })
-  assert.equal(warningsOfIngress(document), [
-    `metadata.annotations[${nginx}proxy-body-size]: Tutti does not know it, so it has no effect`,
-  ])
+  assert.equal(reviewIngressDocument(document), {
+    warnings: [
+      `metadata.annotations[${nginx}proxy-body-size] has no effect: Tutti does not implement this annotation`,
+    ],
+    rejections: [],
+  })
+})
+
+/** How many warnings and rejections each annotation gets. */
+const assertReviewed = (
+  expected: readonly [number, number],
+  annotations: Readonly<Record<string, string>>,
+): void => {
+  for (const [name, value] of Object.entries(annotations)) {
+    const { warnings, rejections } = reviewIngressDocument(ingress({}, { [name]: value }))
+    assert.equal([warnings.length, rejections.length], expected, name)
+  }
+}
+const prefixed = (prefix: string, names: string, value = 'x') =>
+  Object.fromEntries(names.split(/\s+/).map(name => [`${prefix}/${name}`, value]))
+const NGINX = 'nginx.ingress.kubernetes.io'
+const TRAEFIK = 'traefik.ingress.kubernetes.io'
+
+test('protective annotations of any controller are rejected', () => {
+  assertReviewed([0, 1], {
+    ...prefixed(
+      NGINX,
+      `auth-type auth-url auth-tls-secret auth-always-set-cookie whitelist-source-range denylist-source-range limit-rps limit-connections
+      global-rate-limit configuration-snippet server-snippet enable-modsecurity enable-owasp-core-rules ssl-passthrough permanent-redirect`,
+    ),
+    [`${NGINX}/rewrite-target`]: '/public/$1',
+    ...prefixed(TRAEFIK, 'router.middlewares router.entrypoints router.tls.options router.future'),
+    ...prefixed('haproxy.org', 'allow-list deny-list auth-type rate-limit-requests backend-config-snippet'),
+    ...prefixed('nginx.org', 'basic-auth-secret location-snippets'),
+    ...prefixed(
+      'alb.ingress.kubernetes.io',
+      'inbound-cidrs security-groups wafv2-acl-arn scheme',
+      'internal',
+    ),
+    'konghq.com/plugins': 'key-auth',
+    'zalando.org/skipper-filter': 'x',
+    'gateway.example.com/require-oauth': 'true',
+    'kubernetes.io/ingress.class': 'nginx-internal',
+  })
+})
+
+test("other annotations of controllers get a warning, and metadata and switched-off protections don't", () => {
+  assertReviewed([1, 0], {
+    ...prefixed(NGINX, 'proxy-read-timeout cors-allow-origin session-cookie-secure future'),
+    [`${NGINX}/rewrite-target`]: '/',
+    'haproxy.org/timeout-server': '5s',
+    'cert-manager.io/private-key-algorithm': 'RSA',
+  })
+  assertReviewed([0, 0], {
+    [`${NGINX}/enable-modsecurity`]: 'false',
+    [`${NGINX}/force-ssl-redirect`]: 'true',
+    [`${TRAEFIK}/router.entrypoints`]: 'web,websecure',
+    'kubectl.kubernetes.io/last-applied-configuration': '{}',
+    'meta.helm.sh/release-name': 'auth',
+    'example.com/author': 'ann',
+  })
 })
 
 test.run()

@@ -1,0 +1,15 @@
+/** `tutti sites share`: lets further namespaces have sites for a hostname. */
+import { argument, type Command } from '../../command.ts'
+import { report } from '../../output/report.ts'
+
+export const command: Command = {
+  arguments: [
+    argument('hostname', 'also a wildcard, or * for the catch-all', 'one'),
+    argument('namespace', 'all that may use it beside its owner', 'many'),
+  ],
+  examples: ['tutti sites share example.com blog shop', "tutti sites share '*.apps.example.com' red blue"],
+  async run({ args }, session) {
+    const [host = '', ...namespaces] = args
+    await report([{ name: host, result: await session.client.shareSite({ host, namespaces }) }], session)
+  },
+}

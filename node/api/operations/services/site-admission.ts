@@ -1,0 +1,122 @@
+/** Admission of sites, for every API: a write may add neither a protection that Tutti cannot enforce nor the hostname of another namespace. */
+import {
+  findAddedHosts,
+  findHostConflict,
+  findHostNamespaces,
+  HOST_CLAIM,
+  hostObjectName,
+  namespaceOf,
+  protocolLevel,
+  reviewSiteLabels,
+  type SettingsReview,
+  type State,
+  sitesOf,
+  sitesOfSpec,
+  type Workload,
+  type WorkloadSpec,
+} from '../../../../scheduler/index.ts'
+import { Failure, invalid } from '../../../errors.ts'
+import { type Call, type OperationDeps, submit, together } from '../operation.ts'
+
+/** Sentences travel in response headers and error messages. */
+const SENTENCES_MAX = 10
+/** One log entry holds a limited number of commands. Further hostnames belong to their oldest site. */
+const CLAIMS_MAX = 50
+
+const abridge = (sentences: readonly string[]): readonly string[] =>
+  sentences.length <= SENTENCES_MAX
+    ? sentences
+    : [...sentences.slice(0, SENTENCES_MAX), `and ${sentences.length - SENTENCES_MAX} more settings of sites`]
+
+/** Rejections that are already stored do not block a write, so that their object can still be scaled and updated. Throws E_INVALID. */
+export const assertNoNewRejections = (
+  before: SettingsReview | null,
+  after: SettingsReview,
+  hint: string,
+): void => {
+  const stored = new Set(before?.rejections)
+  const added = after.rejections.filter(rejection => !stored.has(rejection))
+  if (added.length === 0) return
+  throw invalid({
+    message: abridge(added).join('\n'),
+    why: 'the site would be served without this protection, so Tutti has changed nothing',
+    try: hint,
+  })
+}
+
+/** For a write that was accepted. */
+export const formatSiteWarnings = ({ warnings, rejections }: SettingsReview): readonly string[] =>
+  abridge([...rejections.map(rejection => `${rejection}; the site denies requests`), ...warnings])
+
+/** Throws E_FORBIDDEN, without naming the other namespace. */
+export const assertHostsAvailable = (state: State, namespace: string, hosts: readonly string[]): void => {
+  if (hosts.length === 0) return
+  const sites = sitesOf(state)
+  for (const host of hosts) {
+    const taken = findHostConflict(state, host, namespace, sites)
+    if (taken === null) continue
+    const [wanted = '', other = ''] = [host, taken].map(name => name.slice(0, 255) || '*')
+    throw new Failure('E_FORBIDDEN', {
+      message: `the hostname ${wanted} ${taken === host ? 'belongs to' : 'overlaps with one of'} another namespace`,
+      why: 'a hostname and its certificate belong to the first namespace that has a site for it',
+      // The names below a wildcard are not the caller's business.
+      try: `an admin can share it: tutti sites share '${host.startsWith('*.') ? wanted : other}' ${namespace}`,
+      facts: { host: wanted, namespace },
+    })
+  }
+}
+
+export const findAddedWorkloadHosts = (row: Workload | null, spec: WorkloadSpec): readonly string[] =>
+  findAddedHosts(row === null ? [] : sitesOfSpec(row.spec), sitesOfSpec(spec))
+
+/** `row`: the workload as it is. Throws E_INVALID or E_FORBIDDEN. */
+export const checkWorkloadSites = (state: State, row: Workload | null, spec: WorkloadSpec): void => {
+  assertNoNewRejections(
+    row && reviewSiteLabels(row.spec),
+    reviewSiteLabels(spec),
+    'remove the label; if your own Traefik or Caddy enforces it, add the label tutti.sites.proxy=external',
+  )
+  assertHostsAvailable(state, namespaceOf(spec.name), findAddedWorkloadHosts(row, spec))
+}
+
+type Claim = {
+  /** The key of the row that `write` stores. The claims are removed with it. */
+  readonly owner: string
+  readonly namespace: string
+  readonly hosts: readonly string[]
+}
+
+/**
+ * Optimistic locking for free hostnames: `write` and the claims become one log entry. Of two concurrent writes, the second conflicts on the
+ * claim and runs again, so `write` must check the hostnames itself.
+ */
+export const withHostClaims = async <Result extends { readonly index: number }>(
+  deps: Pick<OperationDeps, 'gateway'>,
+  call: Call,
+  { owner, namespace, hosts }: Claim,
+  write: () => Promise<Result>,
+): Promise<Result> => {
+  const { gateway } = deps
+  // Older members know no groups of commands.
+  if (hosts.length === 0 || protocolLevel(gateway.state()) < 4) return write()
+  const { index, result } = await together(deps, call, async () => {
+    const state = gateway.state()
+    const sites = sitesOf(state)
+    const free = hosts
+      .filter(host => findHostNamespaces(state, host, sites).length === 0)
+      .slice(0, CLAIMS_MAX)
+    const locks = [...new Set(free.map(hostObjectName))].map(name => ({
+      name,
+      checkIndex: state.objects.get(`${HOST_CLAIM}/${name}`)?.modifiedIndex ?? 0,
+    }))
+    const written = await write()
+    for (const { name, checkIndex } of locks) {
+      // The value differs from that of an outdated claim, so that the write always moves the lock.
+      const labels = { [namespace]: String(checkIndex) }
+      const spec = { type: 'stored', kind: HOST_CLAIM, name, labels } as const
+      await submit(deps, call, { type: 'object/Put', spec, checkIndex, owner })
+    }
+    return written
+  })
+  return { ...result, index }
+}
