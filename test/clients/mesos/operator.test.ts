@@ -51,7 +51,8 @@ test('mesos-cli lists agents, frameworks and tasks', async () => {
   const agents = await ask('agent', 'list')
   for (const { address } of cluster.nodes) assert.match(agents, address)
   assert.match(await ask('framework', 'list', '--all'), /ID +Active +Hostname +Name/)
-  assert.match(await ask('task', 'list', '--all'), /no tasks/)
+  // The teardown has killed the only task. Only the node that led then remembers it.
+  assert.match(await ask('task', 'list', '--all'), /t1 +TASK_KILLED|no tasks/)
 })
 
 test.run()

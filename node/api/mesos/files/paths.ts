@@ -55,8 +55,8 @@ const programOf = (state: State, framework: string, executorId: string, taskId: 
 
 /** Throws E_NOT_FOUND, also for a sandbox in a namespace that the caller may not see, and E_INVALID. */
 export const findFile = (state: State, path: string, caller: Caller): SandboxFile => {
-  if (path.length > PATH_LENGTH_MAX || path.split('/').includes('..'))
-    throw invalid(`a path has at most ${PATH_LENGTH_MAX} characters, and no ".."`)
+  if (path.length > PATH_LENGTH_MAX) throw invalid(`a path has at most ${PATH_LENGTH_MAX} characters`)
+  if (path.split('/').includes('..')) throw notFound(`${path} is outside of the sandbox`)
   const [, framework = '', executorId = '', run = '', taskId = executorId, rest = ''] = PATH.exec(path) ?? []
   const found = programOf(state, framework, executorId, taskId)
   const program = found !== null && isOwn(found.workload.spec.name, caller) ? found : null
