@@ -1,14 +1,16 @@
 /** No text of a tenant becomes HAProxy's syntax or affects the sites of another namespace. */
 import { spawnSync } from 'node:child_process'
 import { generateKeyPairSync } from 'node:crypto'
+import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { connect } from 'node:tls'
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Route } from '../../node/network/proxy/route.ts'
-import { haproxyText } from '../../node/network/sites/busy/haproxy-text.ts'
+import { certificateFiles, haproxyText } from '../../node/network/sites/busy/haproxy-text.ts'
 import { busyInput } from '../../node/network/sites/busy/sites.ts'
 import { NO_CERTIFICATES } from '../../node/network/sites/certificates.ts'
 import { type SiteEntry, SiteTable } from '../../node/network/sites/table.ts'
@@ -86,8 +88,8 @@ const generate = async (
   const folder = join(directory, 'certificates')
   rmSync(folder, { recursive: true, force: true })
   mkdirSync(folder)
-  for (const [number, pem] of [...certificates.values()].entries())
-    writeFileSync(join(folder, `${number}.pem`), pem)
+  for (const [name, content] of certificateFiles(folder, certificates))
+    writeFileSync(join(folder, name), content)
   const own = join(directory, 'own.sock')
   const text = haproxyText(sites, {
     http: ':80',
@@ -147,6 +149,35 @@ test('a certificate that HAProxy could not load is left out', async () => {
     'red.org': good,
     ...Object.fromEntries(bad.map((pem, at) => [`b${at}.org`, pem])),
   })
+})
+
+test("a certificate that names another namespace's host is not presented for it", async () => {
+  const forged = (await certificatesFor('blue.org', 'red.org', 'www.red.org').textFor('blue.org'))!
+  const pems = new Map([
+    ['blue.org', forged],
+    ['', forged],
+    ['red.org', await pemFor('red.org')],
+    ['*.red.org', await pemFor('*.red.org')],
+  ])
+  await world.start({ ...NO_CERTIFICATES, textFor: async host => pems.get(host) ?? null }, true)
+  const app = await world.app('app')
+  await world.serve(
+    [...pems.keys()].map(host => site(host)),
+    { web: [app.port] },
+  )
+  const namesFor = async (servername: string): Promise<string | undefined> => {
+    const socket = connect({
+      host: '127.0.0.1',
+      port: world.ports.https,
+      servername,
+      rejectUnauthorized: false,
+    })
+    await once(socket, 'secureConnect')
+    const { subjectaltname } = socket.getPeerCertificate()
+    socket.destroy()
+    return subjectaltname
+  }
+  assert.equal([await namesFor('red.org'), await namesFor('www.red.org')], ['DNS:red.org', 'DNS:*.red.org'])
 })
 
 test.run()

@@ -22,11 +22,26 @@ export type BusyText = {
   /** Addresses and ports: `10.0.0.1:80`. */
   readonly http: string
   readonly https: string
-  /** A directory of certificates. Null: there are none. */
+  /** The directory with `certificateFiles`. Null: there are none. */
   readonly certificates: string | null
   /** A unix socket of this program, for all that HAProxy can't do. */
   readonly own: string
   readonly connectionsMax: number
+}
+
+const LIST = 'list'
+
+/**
+ * The files of the certificate directory, by name. `pems`: by server name. A crt-list binds each certificate to that name alone. Otherwise
+ * HAProxy would choose by the names inside the certificates, which any tenant can write.
+ */
+export const certificateFiles = (
+  directory: string,
+  pems: ReadonlyMap<string, string>,
+): ReadonlyMap<string, string> => {
+  const named = [...pems].filter(([name]) => name !== '' && isPlainHost(name))
+  const list = named.map(([name], number) => `${directory}/${number}.pem ${name}\n`).join('')
+  return new Map([[LIST, list], ...named.map(([, pem], number) => [`${number}.pem`, pem] as const)])
 }
 
 /** The first site that fits answers, so they come in the order in which they fit: by host name, then by the length of the path. */
@@ -68,7 +83,7 @@ defaults
   option redispatch 1
 frontend sites
   bind ${http}
-${certificates === null ? '' : `  bind ${https} ssl crt ${certificates} strict-sni alpn h2,http/1.1\n`}  acl is_odd path_sub /. %
+${certificates === null ? '' : `  bind ${https} ssl crt-list ${certificates}/${LIST} strict-sni alpn h2,http/1.1\n`}  acl is_odd path_sub /. %
   http-request normalize-uri percent-decode-unreserved if is_odd
   http-request normalize-uri path-strip-dot if is_odd
   http-request normalize-uri path-strip-dotdot full if is_odd

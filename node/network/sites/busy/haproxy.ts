@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import type { Clock } from '../../../clock.ts'
 import { messageOf } from '../../../errors.ts'
 import type { Log } from '../../../log.ts'
-import { type BusySite, type BusyText, haproxyText } from './haproxy-text.ts'
+import { type BusySite, type BusyText, certificateFiles, haproxyText } from './haproxy-text.ts'
 import { hasLoaded, type Master, reload } from './master-socket.ts'
 
 export type BusyParts = Pick<BusyText, 'http' | 'https' | 'connectionsMax'> & {
@@ -109,8 +109,8 @@ export const startHaproxy = ({
     written = all
     rmSync(certificates, { recursive: true, force: true })
     mkdirSync(certificates)
-    for (const [number, pem] of [...pems.values()].entries())
-      writeFileSync(join(certificates, `${number}.pem`), pem, { mode: 0o600 })
+    for (const [name, content] of certificateFiles(certificates, pems))
+      writeFileSync(join(certificates, name), content, { mode: 0o600 })
     writeFileSync(file, text)
     return true
   }
