@@ -396,7 +396,4 @@ const run = async (wiring: Wiring): Promise<RunningNode> => {
   }
 }
 
-const pause = (ms: number): Promise<void> =>
-  new Promise(resolve => {
-    clock.after(ms, resolve)
-  })
+const pause = (ms: number): Promise<void> => new Promise(resolve => void clock.after(ms, resolve))

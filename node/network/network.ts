@@ -65,6 +65,8 @@ export type Network = {
 const SUBMIT_TIMEOUT_MS = 10_000
 /** Changes come in bursts. */
 const UPDATE_DELAY_MS = 10
+/** How long a restarted node waits for a leader to commit the end of its log. An election takes less. */
+const CATCH_UP_MS_MAX = 5_000
 
 export const openNetwork = async ({ config, detected, clock, log }: NetworkParts): Promise<Network> => {
   let submitUse = (_workload: string): void => undefined
@@ -108,6 +110,9 @@ export const openNetwork = async ({ config, detected, clock, log }: NetworkParts
   let unsubscribe = (): void => undefined
   let isUpdateDue = false
   let hasLeft = false
+  /** After a restart, the state may lack the newest policies, which the kernel still has. */
+  let isCatchingUp = kernel.hadPolicies
+  let cancelCatchUp = (): void => undefined
   let followed: Pick<Consensus, 'state'> | null = null
   let former: NetworkView | null = null
   /** What the parts were told of pods at last. Null: they are to be told again whatever the state says. */
@@ -138,8 +143,19 @@ export const openNetwork = async ({ config, detected, clock, log }: NetworkParts
       submitUse = name => send({ type: 'workload/Use', atMs: clock.wallMs(), name })
       const withApi = (view: NetworkView | null): NetworkView | null =>
         view === null || kernel.current().pods !== 'addresses' ? view : podApi.addTo(view)
+      let caughtUpIndex = consensus.status().lastIndex
+      if (isCatchingUp)
+        cancelCatchUp = clock.after(CATCH_UP_MS_MAX, () => {
+          caughtUpIndex = Math.min(caughtUpIndex, consensus.status().commitIndex)
+          updateSoon()
+        })
       const update = (): void => {
         isUpdateDue = false
+        if (isCatchingUp && consensus.status().appliedIndex >= caughtUpIndex) {
+          isCatchingUp = false
+          toldOfPods = null
+          cancelCatchUp()
+        }
         const state = consensus.state()
         const known = networkView(state, self)
         const { pods } = kernel.current()
@@ -151,7 +167,7 @@ export const openNetwork = async ({ config, detected, clock, log }: NetworkParts
           former = known
           // What the machine does now, whatever its row says. First, because rules only forward ports that the proxy has.
           proxy.update({ ...view, self: { ...view.self, network: kernel.current() } })
-          kernel.update(forRules(view, dns.ports()))
+          if (!isCatchingUp) kernel.update(forRules(view, dns.ports()))
           if (kernel.abilities.pods === 'addresses') dns.update(view)
           onFailures()
           return
@@ -215,7 +231,8 @@ export const openNetwork = async ({ config, detected, clock, log }: NetworkParts
       unsubscribe()
       updateNow = () => undefined
       podApi.stop()
-      if (former !== null && !hasLeft) {
+      cancelCatchUp()
+      if (former !== null && !hasLeft && !isCatchingUp) {
         // Pods ask other nodes until the program is back.
         kernel.update(forRules(former, new Map()))
         await kernel.settled()

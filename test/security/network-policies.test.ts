@@ -154,4 +154,13 @@ test('while nft fails, pods whose policy is not installed are closed, and the ot
   misses('tk-far', 'tk-new')
 })
 
+test('a restarted node keeps its policies until its state has caught up with its log', () => {
+  const program = join(import.meta.dirname, 'restarting-node.ts')
+  assert.equal(hosts.inside('tk-client', `${process.execPath} ${program} 10.99.2.1`).split('\n'), [
+    'true',
+    'true',
+    'false',
+  ])
+})
+
 test.run()

@@ -47,6 +47,8 @@ export type Kernel = {
   /** For the node's row. */
   readonly abilities: NodeNetwork
   readonly pods: PodNetwork
+  /** The former run of the program has left policies in the kernel. The first update replaces them. */
+  readonly hadPolicies: boolean
   /** Null: the cluster has no ranges yet. */
   update(view: NetworkView | null): void
   /** Resolves when the last update has been carried out, or has failed. */
@@ -68,11 +70,16 @@ export const openKernel = async (parts: KernelParts): Promise<Kernel> => {
   const found = await findMachine(parts.facts, runProgram)
   if (typeof found !== 'string') {
     const key = found.hasWireguard ? await loadWireguardKey(parts.directory) : null
-    return createKernel(parts, found, key)
+    const hadPolicies = await runProgram('nft', ['list', 'chain', 'ip', 'tutti', 'policies']).then(
+      () => true,
+      () => false,
+    )
+    return { ...createKernel(parts, found, key), hadPolicies }
   }
   const abilities: NodeNetwork = { pods: 'host-ports', services: 'proxy', reason: found }
   return {
     abilities,
+    hadPolicies: false,
     pods: {
       open: async () => null,
       attach: async () => undefined,
@@ -109,7 +116,7 @@ const createKernel = (
   { directory, ports, clock, log, onFailure }: KernelParts,
   machine: Machine,
   key: WireguardKey | null,
-): Kernel => {
+): Omit<Kernel, 'hadPolicies'> => {
   const { uplinkMtu, nftProblem, hasConntrack } = machine
   const abilities: NodeNetwork = {
     pods: 'addresses',
