@@ -62,7 +62,7 @@ export const CREATE: Group = {
       line: 'kubectl create poddisruptionbudget keep --selector=app=web --min-available=1',
     },
     { name: 'get-poddisruptionbudget', line: 'kubectl get pdb' },
-    { name: 'ingress', line: 'kubectl create ingress way --rule=web.example/*=inner:80' },
+    { name: 'ingress', line: 'kubectl create ingress way --rule=way.example/*=inner:80' },
     { name: 'get-ingress', line: 'kubectl get ingress', differs: ANSWERED },
     { name: 'ingress-made', line: made('ingress', 'way') },
     {
