@@ -132,6 +132,13 @@ test('a query for autoscaling names the loopback of the node only with host-moun
   await tenant.must('POST', WORKLOADS, scaled('http://localhost:9090'))
 })
 
+test('a volume of the type tmpfs that binds a directory of the node needs host-mounts', async () => {
+  const { tenant } = await start('blue')
+  const volume = (o: string) => ({ Name: 'data', DriverOpts: { type: 'tmpfs', device: '/srv', o } })
+  for (const o of ['bind', 'size=1m,rbind']) await tenant.isRefused('POST', '/volumes/create', volume(o))
+  await tenant.must('POST', '/volumes/create', volume('size=10%,uid=1000,noexec'))
+})
+
 const OF_THE_CLUSTER = [
   ['secret', 'site.red.test'],
   ['secret', 'site-account'],

@@ -161,7 +161,7 @@ export const volumeOperations = (deps: OperationDeps) => {
       })
     const node = on === null ? null : nodeNamed(state, on)
     // A mount of the kernel reaches directories and devices of the node, and what other machines have.
-    if (options !== undefined && options.type !== 'tmpfs')
+    if (options !== undefined && !isOnlyMemory(options))
       checkCaller(call.caller, `make volumes by a mount of ${options.device}`, {
         ...OPERATOR,
         grant: 'host-mounts',
@@ -258,6 +258,13 @@ export const volumeOperations = (deps: OperationDeps) => {
     move: operation('move volumes', CLUSTER_OPERATOR, move),
   }
 }
+
+const TMPFS_OPTION =
+  /^(?:(?:size|mode|uid|gid|nr_blocks|nr_inodes)=\w+%?|(?:no)?(?:exec|suid|dev|atime)|relatime|r[ow])?$/
+
+/** The type alone does not tell: with the option `bind`, the kernel ignores it and mounts the directory that `device` names. */
+const isOnlyMemory = ({ type, o = '' }: Readonly<Record<string, string>>): boolean =>
+  type === 'tmpfs' && o.split(',').every(option => TMPFS_OPTION.test(option))
 
 const volumesOf = ({ objects }: State): readonly VolumeSpec[] =>
   [...objects.values()]
