@@ -13,7 +13,14 @@ import type { NotedRoute } from '../../harness/api/leaving/routes.ts'
 import { type Attempt, attemptsFor, fetchIds, sendAttempt } from '../../harness/api/tenants/attempts.ts'
 import { documentsFor } from '../../harness/api/tenants/documents.ts'
 import { type Client, tenantOf, WORKLOADS, workloadOf } from '../../harness/api/tenants/tenant.ts'
-import { buildVictim, CANARY, HOST_PORT, NODE_PORT, type Victim } from '../../harness/api/tenants/victim.ts'
+import {
+  buildVictim,
+  CANARY,
+  HOST,
+  HOST_PORT,
+  NODE_PORT,
+  type Victim,
+} from '../../harness/api/tenants/victim.ts'
 
 const CONTENT = new RegExp(`.{0,80}(${CANARY}|${Buffer.from(CANARY).toString('base64')})`)
 const NAMES = /crimson[-.][a-z]+/g
@@ -67,7 +74,7 @@ const defineSuite = (namespace: string, attacker: string, isTried: (route: Noted
       )
       if (house.world.log.state.index === index) continue
       house.world.settle()
-      assert.fixture(snapshot(), before, `${what} changes nothing`)
+      assert.equal([...snapshot().symmetricDifference(before)], [], `${what} changes nothing`)
     }
     return statuses
   }
@@ -159,6 +166,7 @@ const defineSuite = (namespace: string, attacker: string, isTried: (route: Noted
     for (const { owner, host, service, certificate } of sitesOf(state)) {
       if (!isOwn(owner.replace(/^[^/]*\//, ''))) continue
       assertOwn([service, certificate?.slice('config/'.length) ?? service], `the site ${host}`)
+      assert.is.not(host, HOST)
     }
   })
 

@@ -2,6 +2,8 @@
 import { DIALECTS } from '../../../../node/api/dialects.ts'
 import { playedSession } from '../../../../node/runtime/sessions/played.ts'
 import {
+  type ClusterObject,
+  HOST_CLAIM,
   inNamespace,
   NETWORK_DEFAULT,
   namespaceOf,
@@ -30,8 +32,8 @@ export type Victim = {
   readonly owner: Client
   /** What was asked of pods and engines: `session p1;`, `GET /containers/c0ffeep1/json`. */
   readonly reached: string[]
-  /** Its rows, and where its services and sites lead. */
-  snapshot(): string
+  /** Its rows, and where its services and sites lead, each as JSON. */
+  snapshot(): ReadonlySet<string>
 }
 
 const env = { KEY: CANARY }
@@ -115,21 +117,21 @@ const populate = async (owner: Client, namespace: string): Promise<void> => {
   })
 }
 
-const snapshotOf = (state: State, namespace: string): string => {
+const snapshotOf = (state: State, namespace: string): ReadonlySet<string> => {
   const isOwn = (name: string): boolean => namespaceOf(name) === namespace
-  return JSON.stringify(
-    {
-      workloads: [...state.workloads.values()].filter(({ spec }) => isOwn(spec.name)),
-      pods: [...state.pods.values()].filter(({ workload }) => isOwn(workload)),
-      objects: [...state.objects.values()].filter(
-        ({ spec }) => isOwn(spec.name) || spec.name.includes('crimson-image'),
-      ),
-      services: servicesOf(state).filter(({ name }) => isOwn(name)),
-      sites: sitesOf(state).filter(({ service }) => isOwn(service)),
-    },
-    null,
-    1,
-  )
+  // Images and the claims of hostnames are in no namespace.
+  const isOwnObject = ({ spec }: ClusterObject): boolean =>
+    spec.type === 'stored' && ['image', HOST_CLAIM].includes(spec.kind)
+      ? spec.name.includes('crimson')
+      : isOwn(spec.name)
+  const rows = [
+    ...state.workloads.values().filter(({ spec }) => isOwn(spec.name)),
+    ...state.pods.values().filter(({ workload }) => isOwn(workload)),
+    ...state.objects.values().filter(isOwnObject),
+    ...servicesOf(state).filter(({ name }) => isOwn(name)),
+    ...sitesOf(state).filter(({ service }) => isOwn(service)),
+  ]
+  return new Set(rows.map(row => JSON.stringify(row)))
 }
 
 export const buildVictim = async (namespace: string): Promise<Victim> => {
@@ -185,6 +187,6 @@ export const buildVictim = async (namespace: string): Promise<Victim> => {
     world.lines.set(id, [{ container: name, atMs: AT_MS, stream: 'stdout', line: CANARY }])
   }
   world.settle()
-  const snapshot = (): string => snapshotOf(world.log.state, namespace)
+  const snapshot = () => snapshotOf(world.log.state, namespace)
   return { namespace, house: made, routes: await noted.all(), admin, owner, reached, snapshot }
 }
