@@ -70,8 +70,8 @@ export type PodTemplate = {
   /** The containers get variables with the addresses of the services in their namespace. */
   readonly serviceVariables?: true
   /**
-   * Its commands of the host may run on nodes with an engine: who wrote them has the permission `host-mounts`. Only the API sets it, once all
-   * members speak protocol 4. Absent: they run on nodes that run nothing else.
+   * Its commands of the host may run on nodes with an engine, and its downloads may reach the node's loopback: who wrote them has the
+   * permission `host-mounts`. Only the API sets it, once all members speak protocol 4. Absent: the commands run on nodes that run nothing else.
    */
   readonly mayReachNode?: true
 }
