@@ -135,6 +135,18 @@ ExecStop=/bin/rm ${registered}`,
   for (const name of ['discovery', 'hello']) await ask('DELETE', `units/${name}.service`)
 })
 
+test('a service that ends before its start is complete has its own result', async () => {
+  await start({ 'brief.service': '[Service]\nExecStart=/bin/true\nExecStartPost=/bin/sleep 1' })
+  const ended = await until('its end', SOON_MS, async () => {
+    const pods = await cluster.node(0).client(AbortSignal.timeout(SOON_MS)).pods()
+    return (
+      pods.find(({ workload, state }) => workload === 'brief' && /^(?:succeeded|failed)$/.test(state)) ?? null
+    )
+  })
+  assert.is(ended.state, 'succeeded')
+  await ask('DELETE', 'units/brief.service')
+})
+
 test('a unit with a user gets its directory, umask and output file, and keeps no privileges', async () => {
   needRoot()
   const name = `tutti-test-${process.pid}`

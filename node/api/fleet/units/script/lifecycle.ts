@@ -42,8 +42,18 @@ export type Script = {
 
 const READ_STATE =
   'state() { last=; [ ! -f unit.state ] || while read -r line; do last=$line; done <unit.state; }'
-const AWAIT_START = `${READ_STATE}
-until state; [ -n "$last" ]; do command -p sleep 0.2; done`
+/**
+ * When the script ends first, its exit code must decide, and the node then ignores the hook. So the hook holds its own failure back, and drops
+ * the variable by which the node finds and kills a pod's remaining processes.
+ */
+const AWAIT_START = [
+  ...['/usr/bin/env', '-u', 'TUTTI_RUN', '/bin/sh', '-c'],
+  `${READ_STATE}
+count=0; until [ -s unit.pid ] || [ $((count += 1)) -gt 300 ]; do command -p sleep 0.2; done
+read -r pid <unit.pid
+while kill -0 "$pid" 2>/dev/null; do state; [ "$last" != started ] || exit 0; command -p sleep 0.2; done
+command -p sleep 30; exit 1`,
+]
 const REQUEST_STOP = `${READ_STATE}
 state; [ "$last" = started ] && read -r pid <unit.pid && kill -s ALRM "$pid" || exit 0
 while state; [ "$last" = started ] && kill -0 "$pid" 2>/dev/null; do command -p sleep 0.1; done`
@@ -236,7 +246,7 @@ const formatSupervised = (unit: Lifecycle): Script => {
     head: hasHooks ? ['echo $$ >unit.pid && exec 8>unit.state || exit'] : [],
     body,
     hooks: {
-      ...(awaitsStart ? { postStart: { command: ['/bin/sh', '-c', AWAIT_START] } } : {}),
+      ...(awaitsStart ? { postStart: { command: AWAIT_START } } : {}),
       ...(requestsStop ? { preStop: { command: ['/bin/sh', '-c', REQUEST_STOP] } } : {}),
     },
   }
