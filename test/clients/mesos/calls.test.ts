@@ -218,6 +218,28 @@ test('a call sent twice launches its task once', async () => {
   assert.equal(states, ['TASK_STARTING', 'TASK_RUNNING', 'TASK_FINISHED'])
 })
 
+test('a task gets a secret that is sent by value, and no API shows it', async () => {
+  const framework = await connected(0)
+  const offer = await framework.offer()
+  const data = Buffer.from('hunter2').toString('base64')
+  const variables = [{ name: 'PASSWORD', type: 'SECRET', secret: { type: 'VALUE', value: { data } } }]
+  const command = { value: 'test "$PASSWORD" = hunter$((1 + 1))', environment: { variables } }
+  const operations = [
+    { type: 'LAUNCH', launch: { task_infos: [{ ...taskOf(offer, 'secret', ''), command }] } },
+  ]
+  await framework.call(node(0), 'ACCEPT', { offer_ids: [offer.id], operations })
+  for (const state of ['TASK_STARTING', 'TASK_RUNNING', 'TASK_FINISHED'])
+    assert.is((await framework.status(node(0), 'secret')).state, state)
+  for (const path of ['/tutti/v1/workloads', '/api/v1/pods', '/master/state']) {
+    const response = await fetch(`http://${node(0)}${path}`, {
+      headers: { authorization: `Bearer ${token}` },
+    })
+    const text = await response.text()
+    assert.match(text, framework.id, path)
+    for (const value of ['hunter2', data]) assert.not.match(text, value, path)
+  }
+})
+
 const reserved = (role: string, amounts: Readonly<Record<string, number>>): readonly object[] =>
   Object.entries(amounts).map(([name, value]) => ({
     name,
