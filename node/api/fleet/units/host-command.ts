@@ -109,7 +109,7 @@ const isPlain = ({ words, mayFail }: Command): boolean => !mayFail && !hasVariab
 const plainHook = ([only, ...others]: readonly Command[]): { readonly command: readonly string[] } | null =>
   only !== undefined && others.length === 0 && isPlain(only) ? { command: only.words.map(plainText) } : null
 
-export type HostCommand = {
+type HostCommand = {
   readonly container: Pick<ContainerSpec, 'command'> & Partial<ContainerSpec>
   /** The pod runs until it is stopped, although its commands have ended. */
   readonly remains: boolean

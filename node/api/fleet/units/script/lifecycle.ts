@@ -33,7 +33,7 @@ export type Lifecycle = {
   } | null
 }
 
-export type Script = {
+type Script = {
   /** Run first, in the pod's working folder. */
   readonly head: readonly string[]
   readonly body: readonly string[]

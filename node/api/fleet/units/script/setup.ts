@@ -129,7 +129,7 @@ tutti__setpriv=$(command -v setpriv) || { echo 'User= needs setpriv on the node'
 PATH=$tutti__path
 exec "$tutti__setpriv" --reuid="$tutti__uid" --regid="$tutti__gid" --groups="$tutti__groups" --no-new-privs -- /bin/sh -c "$1"`
 
-export type Setup = {
+type Setup = {
   readonly lines: readonly string[]
   /** The lines begin as the node's user, and end by running the script in `$1` as the unit's user. */
   readonly switchesUser: boolean
