@@ -3,7 +3,7 @@
  * every route in the routing tables. Names in `default` have no prefix, so that namespace takes part as the attacker and as the victim.
  */
 import { Agent } from 'node:http'
-import { suite } from 'uvu'
+import { suite, type Test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { configReferencesOf } from '../../../node/api/operations/tenancy/config-references.ts'
 import { configOfPod, namespaceOf, servicesOf, sitesOf } from '../../../scheduler/index.ts'
@@ -25,7 +25,7 @@ import {
 const CONTENT = new RegExp(`.{0,80}(${CANARY}|${Buffer.from(CANARY).toString('base64')})`)
 const NAMES = /crimson[-.][a-z]+/g
 
-const defineSuite = (namespace: string, attacker: string, isTried: (route: NotedRoute) => boolean): void => {
+const defineSuite = (namespace: string, attacker: string, isTried: (route: NotedRoute) => boolean): Test => {
   const test = suite(`a tenant of ${attacker} against ${namespace}`)
   const agent = new Agent({ keepAlive: true })
   let victim: Victim
@@ -182,14 +182,17 @@ const defineSuite = (namespace: string, attacker: string, isTried: (route: Noted
     assert.match((await owner.must('GET', '/tutti/v1/pods?workload=crimson-late')).text, '"running"')
   })
 
-  test.run()
+  return test
 }
 
-defineSuite('red', 'default', () => true)
+const fromDefault = defineSuite('red', 'default', () => true)
 // Only routes that resolve a bare name can tell this case from the one above.
-defineSuite(
+const intoDefault = defineSuite(
   'default',
   'blue',
   ({ access, dialect, path }) =>
     access.scope === 'namespace' && dialect !== 'kubernetes' && !/:apiVersion|:namespace/.test(path),
 )
+
+fromDefault.run()
+intoDefault.run()
