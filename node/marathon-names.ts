@@ -17,5 +17,11 @@ export const appOfWorkload = ({ spec: { name, pod } }: Pick<Workload, 'spec'>): 
 export const taskOf = (app: string, { id, containers }: Pick<Pod, 'id' | 'containers'>): string =>
   `${instanceOf(app, id)}._app.${1 + Math.max(0, ...containers.map(({ restarts = 0 }) => restarts))}`
 
+/** The port that an app gets for a health check with a `port` that it does not declare. Clients do not see it. */
+export const checkPortName = (port: number): string => `check-${port}`
+
+/** In a container with downloads, a mount of the `emptyDir` with this name shows the folder of the downloads. */
+export const SANDBOX_DIRECTORY = 'mesos.sandbox'
+
 export const instanceOf = (app: string, pod: string): string =>
   `${app.slice(1).replaceAll('/', '_')}.instance-${pod}`

@@ -57,10 +57,12 @@ export const weakenedBy = ({
 const ofContainer = ({
   image,
   mounts = [],
+  downloads = [],
   security = {},
   dockerOptions = {},
 }: ContainerSpec): readonly string[] => [
   ...mounts.flatMap(({ source }) => ('hostPath' in source ? [`hostPath ${source.hostPath}`] : [])),
+  ...downloads.flatMap(({ url }) => (url.startsWith('file:') ? [`download ${url}`] : [])),
   ...(security.privileged ? ['privileged'] : []),
   // In an image, programs gain no more than the rights of the container's root user.
   ...(security.allowPrivilegeEscalation && image === null ? ['allowPrivilegeEscalation'] : []),

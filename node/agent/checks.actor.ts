@@ -31,9 +31,11 @@ export type ChecksEvent = {
 }
 
 type Kind = 'startup' | 'health' | 'readiness'
+/** `name` is unique within the container, which may have several checks of the kind `health`. */
+type Probe = { readonly kind: Kind; readonly name: string; readonly check: HealthCheck }
 type ChecksMessage =
   | HookEvent
-  | { readonly type: 'checks/Told'; readonly kind: Kind; readonly event: ProbeEvent }
+  | { readonly type: 'checks/Told'; readonly probe: Probe; readonly event: ProbeEvent }
 
 export type ChecksDeps = {
   readonly spec: ContainerSpec
@@ -58,11 +60,18 @@ const PREFIXES: Readonly<Record<Kind, readonly [failing: string, failed: string]
   readiness: ['not ready', 'not ready'],
 }
 
-/** Whether there is anything to watch. */
-const isWatched = (spec: ContainerSpec): boolean => spec.health !== null || isAwaited(spec)
+const livenessProbes = ({ health, extraHealth = {} }: ContainerSpec): readonly Probe[] => [
+  ...(health === null ? [] : [{ kind: 'health', name: 'health', check: health } as const]),
+  ...Object.entries(extraHealth).map(
+    ([name, check]) => ({ kind: 'health', name: `health-${name}`, check }) as const,
+  ),
+]
 
-const delaysReadiness = ({ health }: ContainerSpec): boolean =>
-  health !== null && health.delaysReadiness !== false
+/** Whether there is anything to watch. */
+const isWatched = (spec: ContainerSpec): boolean => livenessProbes(spec).length > 0 || isAwaited(spec)
+
+const delaysReadiness = (spec: ContainerSpec): boolean =>
+  livenessProbes(spec).some(({ check }) => check.delaysReadiness !== false)
 
 const isChecked = (spec: ContainerSpec): boolean =>
   delaysReadiness(spec) || spec.readiness !== undefined || spec.startup !== undefined
@@ -85,66 +94,75 @@ export const healthBefore = (spec: ContainerSpec, before: RunBefore | null): Run
 
 export const checksActor = (deps: ChecksDeps): Behavior<ChecksMessage> => {
   const { spec, target, prober, owner, runtimeId } = deps
-  const { health: liveness, readiness, startup } = spec
+  const { readiness, startup } = spec
+  const liveness = livenessProbes(spec)
   const isHealthAwaited = delaysReadiness(spec)
   let now = healthBefore(spec, deps.before)
   let hasBeenReady = now.health === 'healthy'
-  const texts = new Map<Kind, string>()
-  const failing = new Map<Kind, string>()
+  /** Both by the name of the probe. */
+  const texts = new Map<string, string>()
+  const failing = new Map<string, Trouble>()
+  /** The liveness probes that have not passed yet, or whose last verdict was `unhealthy`. */
+  const unproven = new Set(now.health === 'healthy' ? [] : liveness.map(({ name }) => name))
   let startupProbe: ActorRef<never> | null = null
   /** On the monotonic clock. */
   let runSinceMs = 0
 
   const tell = (change: Partial<RunHealth>, mustEnd = false): void => {
     const text = texts.size === 0 ? null : [...texts.values()].join('; ')
-    const [trouble] = [...failing].map(([type, why]) => ({ type, text: why }))
+    const [trouble] = failing.values()
     now = { ...now, ...change, text, trouble }
     owner.send({ type: 'checks/Changed', runtimeId, now, mustEnd })
   }
 
-  const watch = (kind: Kind, check: HealthCheck, ctx: ActorContext<ChecksMessage>): ActorRef<never> => {
+  const watch = (probe: Probe, ctx: ActorContext<ChecksMessage>): ActorRef<never> => {
+    const { name, check } = probe
     const told = {
       path: ctx.self.path,
-      send: (event: ProbeEvent) => ctx.self.send({ type: 'checks/Told', kind, event }),
+      send: (event: ProbeEvent) => ctx.self.send({ type: 'checks/Told', probe, event }),
     }
     const ageMs = ctx.monotonicMs() - runSinceMs
-    return ctx.spawn(kind, () => probeActor({ check, target, runtimeId, ageMs, prober, owner: told }))
+    return ctx.spawn(name, () => probeActor({ check, target, runtimeId, ageMs, prober, owner: told }))
   }
 
   const begin = (ctx: ActorContext<ChecksMessage>): void => {
     if (startup === undefined || now.hasStarted) return started(ctx)
-    startupProbe = watch('startup', startup, ctx)
+    startupProbe = watch({ kind: 'startup', name: 'startup', check: startup }, ctx)
   }
 
   const started = (ctx: ActorContext<ChecksMessage>): void => {
-    if (liveness !== null) watch('health', liveness, ctx)
-    if (readiness !== undefined) watch('readiness', readiness, ctx)
+    for (const probe of liveness) watch(probe, ctx)
+    if (readiness !== undefined) watch({ kind: 'readiness', name: 'readiness', check: readiness }, ctx)
     if (now.hasStarted) return
     const isUnchecked = !isHealthAwaited && readiness === undefined
     tell({ hasStarted: true, ...(isUnchecked ? { health: startup === undefined ? 'none' : 'healthy' } : {}) })
   }
 
-  const passed = (kind: Kind, ctx: ActorContext<ChecksMessage>): void => {
-    texts.delete(kind)
-    failing.delete(kind)
+  const passed = ({ kind, name }: Probe, ctx: ActorContext<ChecksMessage>): void => {
+    texts.delete(name)
+    failing.delete(name)
+    unproven.delete(name)
     if (kind === 'startup') {
       if (startupProbe !== null) ctx.stop(startupProbe)
       startupProbe = null
       return started(ctx)
     }
-    if (kind === 'health') return tell({ health: 'healthy' })
+    if (kind === 'health') return tell(unproven.size === 0 ? { health: 'healthy' } : {})
     hasBeenReady = true
     tell({ isReady: true, ...(isHealthAwaited ? {} : { health: 'healthy' }) })
   }
 
-  const failed = (kind: Kind, event: ProbeEvent & { readonly text: string }): void => {
+  const failed = ({ kind, name, check }: Probe, event: ProbeEvent & { readonly text: string }): void => {
     const isOver = event.verdict === 'unhealthy'
-    failing.set(kind, event.text)
-    texts.set(kind, `${PREFIXES[kind][isOver ? 1 : 0]}: ${event.text}`)
+    failing.set(name, { type: kind, text: event.text })
+    texts.set(name, `${PREFIXES[kind][isOver ? 1 : 0]}: ${event.text}`)
     if (kind === 'readiness')
-      return tell({ isReady: false, ...(liveness === null && !hasBeenReady ? { health: 'starting' } : {}) })
-    const check = kind === 'health' ? liveness : startup
-    tell(isOver ? { health: 'unhealthy' } : {}, isOver && check?.onFailure !== 'report')
+      return tell({
+        isReady: false,
+        ...(liveness.length === 0 && !hasBeenReady ? { health: 'starting' } : {}),
+      })
+    if (kind === 'health' && isOver) unproven.add(name)
+    tell(isOver ? { health: 'unhealthy' } : {}, isOver && check.onFailure !== 'report')
   }
 
   return {
@@ -162,9 +180,9 @@ export const checksActor = (deps: ChecksDeps): Behavior<ChecksMessage> => {
         texts.set('startup', `postStart hook failed: ${message.result.text}`)
         return tell({ health: 'unhealthy' }, true)
       }
-      const { kind, event } = message
-      if (event.verdict === 'healthy') passed(kind, ctx)
-      else failed(kind, event)
+      const { probe, event } = message
+      if (event.verdict === 'healthy') passed(probe, ctx)
+      else failed(probe, event)
     },
   }
 }

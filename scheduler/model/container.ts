@@ -61,7 +61,7 @@ export type Resources = {
 
 /** A file from elsewhere. */
 export type Download = {
-  /** `https://files.example.com/app.tgz` */
+  /** `https://files.example.com/app.tgz`. `file:///srv/app.tgz` is a file of the node, and takes the permission `host-mounts`. */
   readonly url: string
   /** `bin/app`. Absent: the last part of the address. */
   readonly name?: string
@@ -105,6 +105,8 @@ export type ContainerSpec = {
   readonly resources: Resources
   /** Liveness: a failure restarts the container. */
   readonly health: HealthCheck | null
+  /** Further liveness checks by name, each with its own times. The container is healthy when all of them and `health` pass. */
+  readonly extraHealth?: Readonly<Record<string, HealthCheck>>
   /** A failure only takes the pod out of its services. Absent: `health` decides. */
   readonly readiness?: HealthCheck
   /** The other two checks wait until it passes. */

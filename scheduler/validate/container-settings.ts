@@ -16,6 +16,8 @@ const SLEEP_MS_MAX = 24 * 3_600_000
 const SIGNALS =
   'HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM STKFLT CHLD CONT STOP TSTP TTIN TTOU URG XCPU XFSZ VTALRM PROF WINCH IO PWR SYS'
 const DOWNLOADS_MAX = 100
+const EXTRA_CHECKS_MAX = 16
+const CHECK_NAME = /^[a-z][a-z0-9-]{0,62}$/
 const SIGNAL = new RegExp(
   `^SIG(?:${SIGNALS.replaceAll(' ', '|')}|RTMIN(?:\\+(?:\\d|1[0-5]))?|RTMAX(?:-(?:\\d|1[0-4]))?)$`,
 )
@@ -51,8 +53,11 @@ const checkDownloads = (report: Report, path: string, { downloads = [] }: Contai
     report(`${path}.downloads`, `a container has at most ${DOWNLOADS_MAX} downloads`)
   for (const [number, { url, name }] of downloads.entries()) {
     const at = `${path}.downloads[${number}]`
-    if (!/^https?:\/\/[^\s/]+/.test(url) || !URL.canParse(url))
-      report(`${at}.url`, `must be an address that begins with http:// or https://, got "${url}"`)
+    if (!/^(?:https?:\/\/|file:\/\/\/)[^\s/]/.test(url) || !URL.canParse(url))
+      report(
+        `${at}.url`,
+        `must be an address that begins with http:// or https://, or with file:///, got "${url}"`,
+      )
     if (name !== undefined) checkRelativePath(report, `${at}.name`, name)
   }
 }
@@ -96,15 +101,21 @@ const checkPortSettings = (report: Report, path: string, { ports }: ContainerSpe
 
 /** An init container ends before the pod runs, so nothing may wait for it to be healthy or stop it. */
 const checkChecks = (report: Report, path: string, container: ContainerSpec): void => {
-  const { health, readiness, startup, hooks, role } = container
+  const { health, readiness, startup, hooks, role, extraHealth } = container
+  const extra = Object.entries(extraHealth ?? {})
+  if (extra.length > EXTRA_CHECKS_MAX || extra.some(([name]) => !CHECK_NAME.test(name)))
+    report(`${path}.extraHealth`, `has at most ${EXTRA_CHECKS_MAX} checks, with names of a-z, 0-9 and -`)
   if (health) checkHealthSettings(report, `${path}.health`, health)
-  for (const [name, check] of Object.entries({ readiness, startup })) {
+  for (const [name, check] of [
+    ...Object.entries({ readiness, startup }),
+    ...extra.map(([key, each]) => [`extraHealth.${key}`, each] as const),
+  ]) {
     if (!check) continue
     checkHealth(report, `${path}.${name}`, check, container)
     checkHealthSettings(report, `${path}.${name}`, check)
   }
   if (role !== 'init') return
-  for (const [name, value] of Object.entries({ health, readiness, startup, hooks }))
+  for (const [name, value] of Object.entries({ health, extraHealth, readiness, startup, hooks }))
     if (value) report(`${path}.${name}`, 'an init container has neither health checks nor hooks')
 }
 

@@ -1,6 +1,6 @@
 /** What the containers of a Marathon app, and of a run of a Chronos job, learn about it. Pure. */
 import { type ContainerSpec, DOWNLOADS_FOLDER, type State, type Workload } from '../../../scheduler/index.ts'
-import { taskOf } from '../../marathon-names.ts'
+import { checkPortName, taskOf } from '../../marathon-names.ts'
 import type { RunSource } from './assignments.ts'
 
 const LENGTH_MAX = 512
@@ -32,12 +32,51 @@ const jobVariables = (
   }
 }
 
+type TaskPort = { readonly name: string; readonly container: number; readonly host: number | null }
+
+/** In the order of the document. `host` is null for a port that is only on the pod's own address. */
+const portsOf = ({ pod, template }: Pick<RunSource, 'pod' | 'template'>): readonly TaskPort[] =>
+  template.containers
+    .flatMap(({ ports }) => ports)
+    .filter(({ name, container }) => name !== checkPortName(container))
+    .map(({ name, container }) => ({
+      name,
+      container,
+      host: pod.ports.find(port => port.name === name)?.host ?? null,
+    }))
+
+/** As Marathon's TaskGroupBuilder sets them: each container learns the endpoints of all. */
+const podVariables = (
+  { pod, template }: Pick<RunSource, 'pod' | 'template'>,
+  { name, image, resources }: ContainerSpec,
+): Readonly<Record<string, string>> => {
+  const isOnNode = image === null && template.networks === undefined
+  return {
+    ...Object.fromEntries(
+      portsOf({ pod, template }).flatMap(({ name: endpoint, container, host }) => {
+        const word = wordOf(endpoint).toUpperCase()
+        return [
+          [`ENDPOINT_${word}`, String(isOnNode || container === 0 ? host : container)],
+          ...(host === null ? [] : [[`EP_HOST_${word}`, String(host)]]),
+          ...(container === 0 ? [] : [[`EP_CONTAINER_${word}`, String(container)]]),
+        ]
+      }),
+    ),
+    MARATHON_CONTAINER_ID: name,
+    MARATHON_CONTAINER_RESOURCE_CPUS: String(resources.cpuMillis / 1_000),
+    MARATHON_CONTAINER_RESOURCE_MEM: String(resources.memoryBytes / MEGABYTE),
+    MARATHON_CONTAINER_RESOURCE_DISK: '0',
+    MARATHON_CONTAINER_RESOURCE_GPUS: '0',
+  }
+}
+
 /** Ports are those of the node, which others reach. A container has chosen its own. */
 export const marathonVariables = (
   { node, pod, template }: RunSource,
-  { image, resources }: ContainerSpec,
+  spec: ContainerSpec,
   { workloads }: Pick<State, 'workloads'>,
 ): Readonly<Record<string, string>> => {
+  const { image, resources } = spec
   const { marathonId: id, labels } = template
   const row = workloads.get(pod.workload)
   if (id === undefined) {
@@ -46,17 +85,20 @@ export const marathonVariables = (
   }
   const versionMs = row?.origin?.atMs ?? row?.modifiedAtMs
   const kept = Object.entries(labels).filter(each => each.every(text => text.length <= LENGTH_MAX))
-  const ports = pod.ports.map(({ host }) => String(host))
+  const declared = portsOf({ pod, template })
+  const ports = declared.map(({ container, host }) => String(host ?? container))
+  const isPod = template.containers.length > 1 || row?.manifests?.['marathon-pod'] !== undefined
   return {
     HOST: node.address,
     ...(ports.length === 0 ? {} : { PORT: ports[0]!, PORTS: ports.join() }),
     ...Object.fromEntries(ports.map((port, at) => [`PORT${at}`, port])),
     ...Object.fromEntries(
-      pod.ports.flatMap(({ name, container, host }) => [
-        ...(container === 0 ? [] : [[`PORT_${container}`, String(host)]]),
-        [`PORT_${wordOf(name).toUpperCase()}`, String(host)],
+      declared.flatMap(({ name, container, host }) => [
+        ...(container === 0 ? [] : [[`PORT_${container}`, String(host ?? container)]]),
+        [`PORT_${wordOf(name).toUpperCase()}`, String(host ?? container)],
       ]),
     ),
+    ...(isPod ? podVariables({ pod, template }, spec) : {}),
     MARATHON_APP_ID: id,
     ...(versionMs === undefined ? {} : { MARATHON_APP_VERSION: new Date(versionMs).toISOString() }),
     ...(image === null ? {} : { MARATHON_APP_DOCKER_IMAGE: image, MESOS_SANDBOX: DOWNLOADS_FOLDER }),

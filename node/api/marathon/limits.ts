@@ -1,6 +1,6 @@
 /**
  * Size limits of the requests to Marathon and Chronos. Routes check them before they translate a document, so that no request keeps the
- * event loop busy. Translations do not check them, because they also read what earlier versions have stored. Pure.
+ * event loop busy. requests/body-limits.ts has limited the depth and the total of values before. Translations do not check them, because they also read what earlier versions have stored. Pure.
  */
 import { invalid } from '../../errors.ts'
 import type { Json, JsonMap } from '../manifests/json.ts'
@@ -8,8 +8,6 @@ import { childOf, type PathNode, pathTree } from '../manifests/paths.ts'
 
 /** Apps in one request, and groups in one request. An app takes about a millisecond. */
 export const APPS_MAX = 250
-/** JSON values of all apps in one request. An exported app has about 100. */
-const REQUEST_VALUES_MAX = 30_000
 /** Parts of an id within a group. */
 export const GROUP_DEPTH_MAX = 16
 /** As the scheduler allows. */
@@ -25,8 +23,6 @@ const TEXT_LENGTH_MAX = 128 * 1_024
 const PATH_LENGTH_MAX = 1_024
 const LABELS_MAX = 1_000
 const ARGUMENTS_MAX = 1_000
-/** Real documents have up to 8 levels. */
-const DEPTH_MAX = 32
 
 /** Fields of apps, pods and jobs. */
 const LIMITS = pathTree<number>({
@@ -60,20 +56,6 @@ export const assertAtMost = (what: string, size: number, unit: string, limit: nu
     throw invalid(`${what.slice(0, ID_LENGTH_MAX)} has ${size} ${unit}; the limit is ${limit}`)
 }
 
-/** Throws E_INVALID for too many apps, or too much in all of them together. */
-export const assertRequestSize = (documents: readonly JsonMap[]): void => {
-  assertAtMost('the request', documents.length, 'apps', APPS_MAX)
-  const values = documents.flatMap(document =>
-    Object.keys(document).flatMap(name => (OUTPUT.has(name) ? [] : [document[name] ?? null])),
-  )
-  for (let at = 0; at < values.length; at++) {
-    const value = values[at]
-    const inner = typeof value === 'object' && value !== null ? Object.values(value) : []
-    assertAtMost('the request', values.length + inner.length, 'or more values', REQUEST_VALUES_MAX)
-    for (const each of inner) values.push(each)
-  }
-}
-
 const sizeOf = (value: Json | undefined): number => {
   if (typeof value === 'string' || Array.isArray(value)) return value.length
   return typeof value === 'object' && value !== null ? Object.keys(value).length : 0
@@ -81,27 +63,19 @@ const sizeOf = (value: Json | undefined): number => {
 
 /** Throws E_INVALID. `stored`: the present document. A field that is beyond its limit there may keep its size. */
 export const assertDocumentSize = (document: JsonMap, stored: JsonMap | null): void => {
-  const visit = (
-    value: Json,
-    old: Json | undefined,
-    path: string,
-    node: PathNode<number> | undefined,
-    depth: number,
-  ) => {
+  const visit = (value: Json, old: Json | undefined, path: string, node: PathNode<number> | undefined) => {
     const isText = typeof value === 'string'
     const size = sizeOf(value)
     const limit = node?.value ?? (isText ? TEXT_LENGTH_MAX : ENTRIES_MAX)
     if (size > limit && size > sizeOf(old))
       assertAtMost(path || 'the document', size, isText ? 'characters' : 'entries', limit)
     if (typeof value !== 'object' || value === null) return
-    assertAtMost('the document', depth, 'or more levels', DEPTH_MAX)
     const isList = Array.isArray(value)
     for (const [name, inner] of Object.entries(value as JsonMap)) {
       if (path === '' && OUTPUT.has(name)) continue
       const place = isList ? `${path}[${name}]` : path === '' ? name : `${path}.${name}`
-      visit(inner, (old as JsonMap | null)?.[name], place, childOf(node, isList ? '[]' : name), depth + 1)
+      visit(inner, (old as JsonMap | null)?.[name], place, childOf(node, isList ? '[]' : name))
     }
   }
-  visit(document, stored, '', LIMITS, 1)
-  assertRequestSize([document])
+  visit(document, stored, '', LIMITS)
 }

@@ -52,6 +52,22 @@ const worldWith = (
 const withPort = (over: Partial<ContainerSpec>): ContainerSpec =>
   containerSpec({ ports: [httpPort], ...over })
 
+test('a container with several liveness checks is healthy when all pass, and is restarted when one fails', async () => {
+  let isWell = false
+  const second = check('/second', { startPeriodMs: 5_000 })
+  const spec = withPort({ health: check('/first'), extraHealth: { second } })
+  const { world } = worldWith([spec], path => path === '/first' || isWell)
+  const id = world.assign('web')
+  await world.run(2_000)
+  assert.is(world.pod(id).health, 'starting')
+  isWell = true
+  await world.run(1_500)
+  assert.equal([world.pod(id).health, world.pod(id).restarts], ['healthy', 0])
+  isWell = false
+  await world.run(5_000)
+  assert.is(world.pod(id).restarts, 1)
+})
+
 test('a pod that is not ready gets no traffic and is not restarted for it', async () => {
   let isWell = true
   const spec = withPort({ health: check('/live'), readiness: check('/ready') })

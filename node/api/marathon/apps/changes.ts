@@ -3,14 +3,17 @@ import type { Workload } from '../../../../scheduler/index.ts'
 import { conflict, Failure, invalid } from '../../../errors.ts'
 import { appOfWorkload, workloadOfApp } from '../../../marathon-names.ts'
 import type { DialectDeps } from '../../dialect.ts'
+import { assertEnforceable } from '../../manifests/fields.ts'
 import { isMap, type Json, type JsonMap, mapOf } from '../../manifests/json.ts'
 import { shownDocument } from '../../manifests/rule.ts'
 import { ownName } from '../../requests/access.ts'
 import type { ApiRequest } from '../../requests/request.ts'
 import type { Change } from '../deployments/change.ts'
 import type { SavedDocument } from '../deployments/view.ts'
+import { withHostNetwork } from '../host-network.ts'
 import { assertDocumentSize } from '../limits.ts'
 import { PODS } from '../pods/translation.ts'
+import { reviewApp, reviewPod } from '../review.ts'
 import { servicePortsOf, withDefaults } from './defaults.ts'
 import { receivedApp } from './received.ts'
 import { APPS, dependencyPath, pathOf } from './translation.ts'
@@ -58,6 +61,10 @@ export const findApp = (
   if (row === undefined || !isApp(row) || !hasId(row, id, request)) throw noApp(id)
   return row
 }
+
+/** An app that an earlier version stored with a setting that is rejected now can still be scaled. */
+const isScalingOnly = (sent: JsonMap): boolean =>
+  Object.keys(sent).every(name => name === 'id' || name === 'instances')
 
 /** Exactly one of each pair counts: an update that has one removes the other. */
 const RIVALS = [
@@ -121,15 +128,17 @@ export const changesOf = (deps: DialectDeps, request: ApiRequest) => {
     return completed
   }
 
-  /** `document`: without the defaults. */
-  const put = (document: JsonMap, { lock }: { readonly lock: number | null }): Change => {
+  /** `document`: without the defaults. `sent`: the fields that the client has sent; null for a document that was stored before. */
+  const put = (document: JsonMap, sent: JsonMap | null, lock: number | null = null): Change => {
     const name = whole(String(document.id ?? ''))
     const row = appAt(String(document.id ?? ''))
     const before = row === undefined ? null : (shownDocument(APPS, row) as JsonMap)
     assertDocumentSize(document, before)
+    const completed = complete(document, name, before)
+    if (sent !== null && !isScalingOnly(sent)) assertEnforceable(reviewApp(completed))
     const input = {
       name,
-      document: complete(document, name, before),
+      document: sent === null ? completed : withHostNetwork(completed, sent, before),
       translation: APPS,
       lock,
       hasCommands: true,
@@ -139,14 +148,16 @@ export const changesOf = (deps: DialectDeps, request: ApiRequest) => {
     return { name, action, act: call => operations.workloads.applyDocument.run(call, input) }
   }
 
-  const putPod = (document: JsonMap): Change => {
+  const putPod = (document: JsonMap, isRestored: boolean): Change => {
     const id = pathOf(String(document.id ?? ''))
     const name = whole(id)
     const row = gateway.state().workloads.get(name)
-    assertDocumentSize(document, row === undefined ? null : (shownDocument(PODS, row) as JsonMap))
+    const before = row === undefined ? null : (shownDocument(PODS, row) as JsonMap)
+    assertDocumentSize(document, before)
+    if (!isRestored) assertEnforceable(reviewPod(document))
     const input = {
       name,
-      document: { ...document, id },
+      document: { ...(isRestored ? document : withHostNetwork(document, document, before)), id },
       translation: PODS,
       lock: null,
       hasCommands: true,
@@ -160,28 +171,28 @@ export const changesOf = (deps: DialectDeps, request: ApiRequest) => {
   }
 
   return {
-    putPod,
+    putPod: (document: JsonMap): Change => putPod(document, false),
     restore: ({ dialect, document }: SavedDocument): Change =>
-      dialect === PODS.name ? putPod(document) : put(document, { lock: null }),
+      dialect === PODS.name ? putPod(document, true) : put(document, null),
     create(document: JsonMap): Change {
       const name = whole(String(document.id ?? ''))
       const row = gateway.state().workloads.get(name)
       if (row !== undefined) throw conflict(`An app with id [${appOfWorkload(row)}] already exists.`)
-      return put(document, { lock: 0 })
+      return put(document, document, 0)
     },
-    put: (document: JsonMap): Change => put(document, { lock: null }),
+    put: (document: JsonMap): Change => put(document, document),
     /** `isPartial`: what it lacks stays as it is. A `version` brings an earlier one back. */
     update(id: string, update: JsonMap, isPartial: boolean): Change {
       const { version, ...fields } = update
       const row = appAt(id)
-      if (row === undefined) return put({ ...fields, id }, { lock: 0 })
+      if (row === undefined) return put({ ...fields, id }, fields, 0)
       const shown = shownDocument(APPS, row) as JsonMap
       if (typeof version === 'string' && Object.keys(fields).every(name => name === 'id')) {
         const former = findVersion(row, version)
         if (former === null) throw new Failure('E_NOT_FOUND', `App '${id}' has no version ${version}`)
-        return put(shownDocument(APPS, former) as JsonMap, { lock: null })
+        return put(shownDocument(APPS, former) as JsonMap, null)
       }
-      return put({ ...(isPartial ? updated(shown, fields) : fields), id: shown.id ?? id }, { lock: null })
+      return put({ ...(isPartial ? updated(shown, fields) : fields), id: shown.id ?? id }, fields)
     },
     scale: ({ spec: { name } }: Workload, count: number): Change => ({
       name,

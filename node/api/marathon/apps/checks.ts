@@ -1,6 +1,7 @@
 /** Health and readiness checks of an app. Pure. */
-import type { HealthCheck, Port } from '../../../../scheduler/index.ts'
+import type { ContainerSpec, HealthCheck, Port } from '../../../../scheduler/index.ts'
 import { invalid } from '../../../errors.ts'
+import { checkPortName } from '../../../marathon-names.ts'
 import type { DocumentReader } from '../../manifests/document-reader.ts'
 import { type Json, type JsonMap, omitDefault, omitEmpty } from '../../manifests/json.ts'
 
@@ -8,24 +9,25 @@ const SECOND = 1_000
 const HEALTH = { grace: 300, interval: 60, timeout: 20, failures: 3 } as const
 const READINESS = { interval: 30, timeout: 10, port: 'http-api' } as const
 
-/** `at`: by its position in the document, in which two protocols of a port are one. */
-const portAt = (ports: readonly Port[], check: DocumentReader): string => {
-  if (check.has('port')) return String(check.number('port'))
-  const at = check.number('portIndex', 0)
-  const port = ports[at]
-  if (port !== undefined) return port.name
-  throw invalid(`a health check has the portIndex ${at}, and the app ${ports.length} ports`)
-}
+export const DELAY_SECONDS = 15
+
+/** Whether Marathon's default delay changes nothing, because failures do not count for longer anyway. */
+export const isUsualDelay = (delaySeconds: number, graceSeconds: number): boolean =>
+  delaySeconds === DELAY_SECONDS && graceSeconds >= DELAY_SECONDS
+
+/** Mesos runs these checks, and only these have a delay. */
+export const isMesosCheck = (protocol: string): boolean => /^(?:MESOS_|COMMAND$)/i.test(protocol)
 
 /** When a check runs, and how often it may fail. Apps and pods say it alike. */
 export const readTimes = (check: DocumentReader, hasDelay = true) => {
   const failures = check.number('maxConsecutiveFailures', HEALTH.failures)
+  const grace = check.number('gracePeriodSeconds', HEALTH.grace)
   return {
     intervalMs: check.number('intervalSeconds', HEALTH.interval) * SECOND,
     timeoutMs: check.number('timeoutSeconds', HEALTH.timeout) * SECOND,
-    startPeriodMs: check.number('gracePeriodSeconds', HEALTH.grace) * SECOND,
+    startPeriodMs: grace * SECOND,
     threshold: Math.max(1, failures),
-    ...(hasDelay && check.has('delaySeconds')
+    ...(hasDelay && check.has('delaySeconds') && !isUsualDelay(check.number('delaySeconds'), grace)
       ? { initialDelayMs: check.number('delaySeconds') * SECOND }
       : {}),
     ...(failures === 0 ? { onFailure: 'report' as const } : {}),
@@ -42,22 +44,52 @@ export const writeTimes = (health: HealthCheck): JsonMap => {
       health.onFailure === 'report' ? 0 : health.threshold,
       HEALTH.failures,
     ),
-    delaySeconds: health.initialDelayMs === undefined ? null : health.initialDelayMs / SECOND,
+    delaySeconds:
+      health.initialDelayMs === undefined ||
+      isUsualDelay(health.initialDelayMs / SECOND, health.startPeriodMs / SECOND)
+        ? null
+        : health.initialDelayMs / SECOND,
   })
 }
 
-export const readHealth = (app: DocumentReader, ports: readonly Port[]): HealthCheck | null => {
-  const [check, more] = app.maps('healthChecks')
-  if (more !== undefined)
-    throw invalid({
-      message: 'healthChecks may have one check',
-      why: 'a container has one that restarts it',
-      try: 'a COMMAND that tries both, or a readinessCheck for the other',
-    })
-  if (check === undefined) return null
+type Checks = Pick<ContainerSpec, 'health' | 'extraHealth' | 'ports'>
+
+/**
+ * `declared`: as `readPorts` returns them. A check may name a port by a number that the app does not declare, so the result has all ports.
+ * `isOnNode`: the app listens on the node's own address.
+ */
+export const readHealth = (
+  app: DocumentReader,
+  declared: readonly (readonly Port[])[],
+  isOnNode: boolean,
+): Checks => {
+  const ports = declared.flat()
+  const portOf = (check: DocumentReader): string => {
+    if (!check.has('port')) {
+      const at = check.number('portIndex', 0)
+      const port = declared[at]?.find(({ protocol }) => protocol === 'tcp') ?? declared[at]?.[0]
+      if (port !== undefined) return port.name
+      throw invalid(`a health check has the portIndex ${at}, and the app ${declared.length} ports`)
+    }
+    const number = check.number('port')
+    if (number < 1) throw invalid(`a health check has the port ${number}; ports start at 1`)
+    const tcp = ports.filter(({ protocol }) => protocol === 'tcp')
+    const known =
+      tcp.find(({ name, container }) => name === String(number) || container === number) ??
+      tcp.find(({ host }) => host === number)
+    if (known !== undefined) return known.name
+    const place = isOnNode ? { host: number } : { host: null, internal: true as const }
+    ports.push({ name: checkPortName(number), container: number, protocol: 'tcp', ...place })
+    return checkPortName(number)
+  }
+  const [health = null, ...others] = app.maps('healthChecks').map(check => readCheck(check, portOf))
+  const extraHealth = Object.fromEntries(others.map((check, at) => [`check-${at + 2}`, check]))
+  return { ports, health, ...(others.length === 0 ? {} : { extraHealth }) }
+}
+
+const readCheck = (check: DocumentReader, portOf: (check: DocumentReader) => string): HealthCheck => {
   const protocol = check.text('protocol', 'HTTP').toUpperCase()
-  const ofMesos = protocol.startsWith('MESOS_') || protocol === 'COMMAND'
-  const common = readTimes(check, ofMesos)
+  const common = readTimes(check, isMesosCheck(protocol))
   switch (protocol.replace('MESOS_', '')) {
     case 'HTTP':
     case 'HTTPS':
@@ -65,11 +97,11 @@ export const readHealth = (app: DocumentReader, ports: readonly Port[]): HealthC
         ...common,
         type: 'http',
         path: check.text('path', '/'),
-        port: portAt(ports, check),
+        port: portOf(check),
         ...(protocol.endsWith('S') ? { tls: true } : {}),
       }
     case 'TCP':
-      return { ...common, type: 'tcp', port: portAt(ports, check) }
+      return { ...common, type: 'tcp', port: portOf(check) }
     case 'COMMAND':
       return {
         ...common,
@@ -83,16 +115,34 @@ export const readHealth = (app: DocumentReader, ports: readonly Port[]): HealthC
   }
 }
 
-export const writeHealth = (health: HealthCheck | null, ports: readonly Port[]): readonly JsonMap[] => {
-  if (health === null || health.type === 'grpc') return []
+const checksOf = ({ health, extraHealth = {} }: Checks): readonly HealthCheck[] => [
+  ...(health === null ? [] : [health]),
+  ...Object.values(extraHealth),
+]
+
+/** Without the ports that only health checks have. */
+export const declaredPortsOf = (container: Checks): readonly Port[] =>
+  container.ports.filter(
+    ({ name, container: number }) =>
+      name !== checkPortName(number) ||
+      !checksOf(container).some(check => 'port' in check && check.port === name),
+  )
+
+export const writeHealth = (container: Checks): readonly JsonMap[] =>
+  checksOf(container).flatMap(check => writeCheck(check, container))
+
+const writeCheck = (health: HealthCheck, container: Checks): readonly JsonMap[] => {
+  if (health.type === 'grpc') return []
   const common = writeTimes(health)
   if (health.type === 'exec') {
     const [shell, flag, line] = health.command
     const value = shell === '/bin/sh' && flag === '-c' ? (line ?? '') : health.command.join(' ')
     return [omitEmpty({ protocol: 'COMMAND', command: { value }, ...common }) as JsonMap]
   }
-  const at = ports.findIndex(({ name }) => name === health.port)
-  const place = at < 0 ? { port: Number(health.port) || null } : { portIndex: omitDefault(at, 0) }
+  const isAsked = ({ name }: Port): boolean => name === health.port
+  const at = declaredPortsOf(container).findIndex(isAsked)
+  const place =
+    at < 0 ? { port: container.ports.find(isAsked)?.container ?? null } : { portIndex: omitDefault(at, 0) }
   const isHttp = health.type === 'http'
   const protocol = isHttp ? (health.tls ? 'HTTPS' : 'HTTP') : 'TCP'
   return [

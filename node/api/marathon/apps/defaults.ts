@@ -1,5 +1,6 @@
 /** What Marathon adds to an app that a client sends: clients expect it back. Pure. */
-import { isMap, type Json, type JsonMap, mapOf } from '../../manifests/json.ts'
+import { isMap, isUnset, type Json, type JsonMap, mapOf } from '../../manifests/json.ts'
+import { DELAY_SECONDS, isMesosCheck, isUsualDelay } from './checks.ts'
 
 const USUAL: JsonMap = {
   backoffFactor: 1.15,
@@ -10,18 +11,33 @@ const USUAL: JsonMap = {
   gpus: 0,
   instances: 1,
   killSelection: 'YOUNGEST_FIRST',
+  labels: {},
   maxLaunchDelaySeconds: 300,
   mem: 128,
   requirePorts: false,
+  role: '*',
 }
-const STRATEGY: JsonMap = { minimumHealthCapacity: 1, maximumOverCapacity: 1 }
-const UNREACHABLE: JsonMap = { inactiveAfterSeconds: 0, expungeAfterSeconds: 0 }
-const CHECK: JsonMap = {
+export const STRATEGY: JsonMap = { minimumHealthCapacity: 1, maximumOverCapacity: 1 }
+export const UNREACHABLE: JsonMap = { inactiveAfterSeconds: 0, expungeAfterSeconds: 0 }
+export const CHECK_TIMES: JsonMap = {
   gracePeriodSeconds: 300,
   intervalSeconds: 60,
   maxConsecutiveFailures: 3,
   timeoutSeconds: 20,
 }
+const READINESS: JsonMap = {
+  name: 'readinessCheck',
+  protocol: 'HTTP',
+  path: '/',
+  portName: 'http-api',
+  intervalSeconds: 30,
+  timeoutSeconds: 10,
+  httpStatusCodesForReady: [200],
+  preserveLastResponse: false,
+}
+const FETCH: JsonMap = { extract: true, executable: false, cache: false }
+const DOCKER: JsonMap = { forcePullImage: false, parameters: [], privileged: false }
+const PERSISTENT: JsonMap = { type: 'root', constraints: [] }
 /** Load balancers use them. Each app has its own, and nothing listens there by itself. */
 const SERVICE_PORTS = { first: 10_000, last: 20_000 } as const
 
@@ -45,15 +61,43 @@ export const withDefaults = (
     taken.add(next)
     return next
   }
-  const healthChecks = listOf(app.healthChecks).map(check => (isMap(check) ? { ...CHECK, ...check } : check))
   const unreachable = isMap(app.unreachableStrategy) ? { ...UNREACHABLE, ...app.unreachableStrategy } : null
   return {
-    ...USUAL,
-    ...withPorts(withNetworks(withContainer(app)), assign),
+    ...filled(USUAL, withPorts(withNetworks(withContainer(app)), assign)),
     upgradeStrategy: { ...STRATEGY, ...mapOf(app.upgradeStrategy) },
     unreachableStrategy: unreachable ?? app.unreachableStrategy ?? UNREACHABLE,
-    ...(healthChecks.length === 0 ? {} : { healthChecks }),
+    ...eachIn(app, 'healthChecks', withCheckDefaults),
+    ...eachIn(app, 'readinessChecks', check => filled(READINESS, check)),
+    ...eachIn(app, 'fetch', file => filled(FETCH, file)),
   }
+}
+
+/** Null counts as absent. */
+const filled = (defaults: JsonMap, fields: JsonMap): JsonMap => ({
+  ...fields,
+  ...Object.fromEntries(Object.entries(defaults).map(([name, value]) => [name, fields[name] ?? value])),
+})
+
+/** The list `name` with each of its maps changed. Values of another type are left for the translation to reject. */
+const eachIn = (fields: JsonMap, name: string, change: (item: JsonMap) => JsonMap): JsonMap =>
+  Array.isArray(fields[name])
+    ? { [name]: listOf(fields[name]).map(item => (isMap(item) ? change(item) : item)) }
+    : {}
+
+const withCheckDefaults = (sent: JsonMap): JsonMap => {
+  const check = filled({ ...CHECK_TIMES, protocol: 'HTTP' }, sent)
+  const protocol = String(check.protocol).toUpperCase()
+  // With a shorter grace period the default delay would change when a check starts, so the check has none.
+  const hasDelay = !isMesosCheck(protocol) || isUsualDelay(DELAY_SECONDS, Number(check.gracePeriodSeconds))
+  return filled(
+    {
+      ...(hasDelay ? { delaySeconds: DELAY_SECONDS } : {}),
+      ...(protocol === 'COMMAND' ? {} : { ipProtocol: 'IPv4' }),
+      ...(protocol === 'COMMAND' || check.port != null ? {} : { portIndex: 0 }),
+      ...(protocol.startsWith('HTTP') ? { ignoreHttp1xx: false } : {}),
+    },
+    check,
+  )
 }
 
 type Assign = (number: Json | undefined, at: number) => number
@@ -65,26 +109,39 @@ const withNetworks = (app: JsonMap): JsonMap => {
   const docker = mapOf(container.docker)
   if (docker.network) return app
   const hasMappings = listOf(container.portMappings ?? docker.portMappings).length > 0
-  const networks = app.networks ?? [{ mode: hasMappings ? 'container/bridge' : 'host' }]
-  return { ...app, networks: listOf(networks).map(each => ({ mode: 'container', ...mapOf(each) })) }
+  const networks = !isUnset(app.networks)
+    ? app.networks
+    : [{ mode: hasMappings ? 'container/bridge' : 'host' }]
+  const listed = { ...app, networks: networks ?? null }
+  return { ...listed, ...eachIn(listed, 'networks', network => filled({ mode: 'container' }, network)) }
 }
 
 const withContainer = (app: JsonMap): JsonMap => {
   const container = mapOf(app.container)
   if (Object.keys(container).length === 0) return app
-  const type = mapOf(container.docker).image ? 'DOCKER' : 'MESOS'
-  const volumes = listOf(container.volumes).map(volume =>
-    isMap(volume) && !volume.secret ? { mode: 'RW', ...volume } : volume,
-  )
-  return { ...app, container: { type, ...container, ...(volumes.length === 0 ? {} : { volumes }) } }
+  const docker = mapOf(container.docker)
+  const completeVolume = (volume: JsonMap): JsonMap => ({
+    ...(volume.secret ? volume : filled({ mode: 'RW' }, volume)),
+    ...(isMap(volume.persistent) ? { persistent: filled(PERSISTENT, volume.persistent) } : {}),
+  })
+  return {
+    ...app,
+    container: {
+      ...filled({ type: docker.image ? 'DOCKER' : 'MESOS', volumes: [] }, container),
+      ...(docker.image ? { docker: filled(DOCKER, docker) } : {}),
+      ...eachIn(container, 'volumes', completeVolume),
+    },
+  }
 }
 
 const withPorts = (app: JsonMap, assign: Assign): JsonMap => {
   const container = mapOf(app.container)
   const docker = mapOf(container.docker)
+  const isBridged = docker.network === 'BRIDGE' || mapOf(listOf(app.networks)[0]).mode === 'container/bridge'
+  const usual = { containerPort: 0, ...(isBridged ? { hostPort: 0 } : {}), labels: {}, protocol: 'tcp' }
   const mapped = (mappings: readonly Json[]): readonly Json[] =>
     mappings.map((mapping, at) =>
-      isMap(mapping) ? { ...mapping, servicePort: assign(mapping.servicePort, at) } : mapping,
+      isMap(mapping) ? { ...filled(usual, mapping), servicePort: assign(mapping.servicePort, at) } : mapping,
     )
   if (container.portMappings) {
     return { ...app, container: { ...container, portMappings: mapped(listOf(container.portMappings)) } }

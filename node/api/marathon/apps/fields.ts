@@ -1,8 +1,47 @@
 /** What each field of an app does, as a table. */
-import { fieldTable } from '../../manifests/fields.ts'
+import { type Field, fieldTable } from '../../manifests/fields.ts'
 
-const MESOS = { warned: 'there is no Mesos, and so no roles and reservations' } as const
+export const MESOS = {
+  warned: 'there is no Mesos, and so no roles and reservations',
+  // The default role.
+  unless: (value: unknown) => String(value) === '*',
+} as const
+export const KILL_SELECTION = {
+  warned: 'the instance in the highest slot stops first',
+  unless: 'YOUNGEST_FIRST',
+} as const
+export const EXPUNGE = { warned: 'a replaced instance is stopped as soon as its node returns' } as const
+export const RESIDENCY = { warned: 'an instance always stays with its persistent volume' } as const
+export const NO_CACHE = { warned: 'files are fetched before each start' } as const
+export const NETWORK_LABELS = { warned: 'there are no network plugins to read them' } as const
 
+const MOUNTS = 'pod.containers[].mounts'
+const ANY_DISK = { warned: "a volume is a directory on its node's disk, without a size limit" } as const
+const NO_DRIVER = {
+  warned: 'there are no volume drivers; the volume is on one node (tutti help volumes)',
+} as const
+
+/** The fields of a persistent volume at `path`. */
+export const persistentFields = (path: string): Readonly<Record<string, Field>> => ({
+  [`${path}.type`]: { ...ANY_DISK, unless: 'root' },
+  ...Object.fromEntries(
+    ['size', 'maxSize', 'profileName', 'constraints'].map(name => [`${path}.${name}`, ANY_DISK]),
+  ),
+})
+
+/** One row for each field, so that an unknown one, such as `readOnly` or `dvdi/encrypted`, is classified by its name. */
+export const VOLUME_FIELDS: Readonly<Record<string, Field>> = {
+  'container.volumes[].containerPath': MOUNTS,
+  'container.volumes[].hostPath': MOUNTS,
+  'container.volumes[].mode': MOUNTS,
+  ...persistentFields('container.volumes[].persistent'),
+  'container.volumes[].external.name': MOUNTS,
+  'container.volumes[].external.provider': NO_DRIVER,
+  'container.volumes[].external.size': ANY_DISK,
+  'container.volumes[].external.options.dvdi/driver': NO_DRIVER,
+}
+
+const ONE_NETWORK = { warned: 'an app joins only its first network' } as const
 const NETWORKS = { refused: 'use networks and container.portMappings' } as const
 
 export const APP_FIELDS = fieldTable({
@@ -25,13 +64,16 @@ export const APP_FIELDS = fieldTable({
   'container.docker.image': 'pod.containers[].image',
   'container.docker.forcePullImage': 'pod.containers[].pullPolicy',
   'container.docker.privileged': 'pod.containers[].security.privileged',
-  'container.docker.network': 'stored',
+  'container.docker.network': 'pod.containers[].ports',
+  hostNetwork: 'pod.hostNamespaces',
   'container.docker.portMappings': 'pod.containers[].ports',
   'container.docker.parameters': ['pod.containers[].dockerOptions', 'pod.containers[].mounts'],
   'container.docker.pullConfig': 'pod.containers[].registryCredentials',
   'container.docker.credential': { refused: 'use pullConfig with a secret, or docker login on the nodes' },
   'container.appc': { refused: 'use a Docker image' },
-  'container.volumes': 'pod.containers[].mounts',
+  ...VOLUME_FIELDS,
+  'container.volumes[].secret': MOUNTS,
+  'container.portMappings[].networkNames': ONE_NETWORK,
   'container.portMappings': 'pod.containers[].ports',
   'container.linuxInfo': {
     refused:
@@ -41,12 +83,15 @@ export const APP_FIELDS = fieldTable({
   portDefinitions: 'pod.containers[].ports',
   requirePorts: 'pod.containers[].ports',
   networks: ['networks', 'pod.containers[].ports'],
+  'networks[].labels': NETWORK_LABELS,
   'ipAddress.groups': { refused: 'give each group a network of its own, by networks' },
   'ipAddress.networkName': NETWORKS,
   'ipAddress.discovery': NETWORKS,
   'ipAddress.labels': NETWORKS,
   constraints: ['place.constraints', 'place.podAffinity'],
-  healthChecks: 'pod.containers[].health',
+  healthChecks: ['pod.containers[].health', 'pod.containers[].extraHealth'],
+  'healthChecks[].ignoreHttp1xx': { warned: 'a check waits for the final status of the response' },
+  'healthChecks[].ipProtocol': { warned: 'checks use IPv4', unless: 'IPv4' },
   readinessChecks: 'pod.containers[].readiness',
   'readinessChecks[].httpStatusCodesForReady': {
     warned: 'an app is ready with any status from 200 to 399',
@@ -61,15 +106,15 @@ export const APP_FIELDS = fieldTable({
   'upgradeStrategy.minimumHealthCapacity': ['update.parallelismPercent', 'update.order'],
   'upgradeStrategy.maximumOverCapacity': ['update.parallelismPercent', 'update.order'],
   'unreachableStrategy.inactiveAfterSeconds': 'unreachable.replaceAfterMs',
-  'unreachableStrategy.expungeAfterSeconds': 'stored',
+  'unreachableStrategy.expungeAfterSeconds': EXPUNGE,
   fetch: 'pod.containers[].downloads',
+  'fetch[].cache': NO_CACHE,
   uris: 'pod.containers[].downloads',
   storeUrls: { refused: 'use fetch' },
-  // The highest slot goes first.
-  killSelection: 'stored',
+  killSelection: KILL_SELECTION,
   role: MESOS,
   acceptedResourceRoles: MESOS,
-  residency: 'stored',
+  residency: RESIDENCY,
   executorResources: MESOS,
   executor: { refused: 'the command runs by itself', unless: '//cmd' },
   version: 'output',

@@ -1,7 +1,7 @@
 /** Ports of an app: those of its node for commands and host networks, mappings for others. Pure. */
 import type { Port } from '../../../../scheduler/index.ts'
 import { invalid } from '../../../errors.ts'
-import { DocumentReader } from '../../manifests/document-reader.ts'
+import type { DocumentReader } from '../../manifests/document-reader.ts'
 import { type Json, type JsonMap, omitDefault, omitEmpty } from '../../manifests/json.ts'
 
 const PROTOCOLS = ['tcp', 'udp'] as const
@@ -39,27 +39,25 @@ export const mappingsOf = (app: DocumentReader): readonly DocumentReader[] => {
     : container.map('docker').maps('portMappings')
 }
 
-/** Addresses of DC/OS, which its load balancer has. */
-export const warningsOfPorts = (document: Json): readonly string[] => {
-  const app = new DocumentReader(document)
-  const labels = [...app.maps('portDefinitions'), ...mappingsOf(app)].flatMap(port =>
-    port.map('labels').names(),
-  )
-  return [...new Set(labels.filter(label => /^vip/i.test(label)))].map(
-    label =>
-      `the label ${label} of a port has no effect: other pods reach the app by its name (tutti services)`,
-  )
-}
+/** Without a `hostPort`, a port of an image in a named network is only on the pod's own address. `document`: an app or a pod. */
+export const isInternalPort = (document: DocumentReader, port: DocumentReader, hasImage: boolean): boolean =>
+  hasImage &&
+  networkModeOf(document) === 'container' &&
+  Boolean(document.maps('networks')[0]?.text('name', '')) &&
+  !port.has('hostPort') &&
+  port.number('containerPort', 0) !== 0
 
-export const readPorts = (app: DocumentReader): readonly Port[] => {
+/** For each port of the document, one for each of its protocols. */
+export const readPorts = (app: DocumentReader, hasImage: boolean): readonly (readonly Port[])[] => {
   if (networkModeOf(app) !== 'host')
-    return mappingsOf(app).flatMap((mapping, at) => {
+    return mappingsOf(app).map((mapping, at) => {
       const host = mapping.number('hostPort', 0)
       return protocolsOf(mapping).map((protocol, further) => ({
         name: nameOf(mapping, at, further, protocol),
         container: mapping.number('containerPort', 0),
         host: host === 0 ? null : host,
         protocol,
+        ...(isInternalPort(app, mapping, hasImage) ? { internal: true as const } : {}),
       }))
     })
   // The number is only wished for, and stands for the load balancer in front of the app.
@@ -70,7 +68,7 @@ export const readPorts = (app: DocumentReader): readonly Port[] => {
   const numbers = app.has('portDefinitions')
     ? app.maps('portDefinitions').map(each => each.number('port', 0))
     : (numbersOf(app) ?? [0])
-  return definitions.flatMap((definition, at) => {
+  return definitions.map((definition, at) => {
     const number = isFixed ? (numbers[at] ?? 0) : 0
     const protocols = definition === null ? (['tcp'] as const) : protocolsOf(definition)
     return protocols.map((protocol, further) => ({

@@ -7,7 +7,13 @@ export const receivedApp = (app: JsonMap): JsonMap => {
   const present = isMap(ipAddress) ? withoutAddress(rest, ipAddress) : app
   const usual = usualStrategy(present)
   if (usual === null) return present
-  return { ...present, upgradeStrategy: { ...usual, ...mapOf(present.upgradeStrategy) } }
+  // Marathon never replaces an instance with a persistent volume while its node is unreachable.
+  const isResident = listOf(mapOf(present.container).volumes).some(volume => isMap(mapOf(volume).persistent))
+  return {
+    ...present,
+    upgradeStrategy: { ...usual, ...mapOf(present.upgradeStrategy) },
+    ...(isResident ? { unreachableStrategy: present.unreachableStrategy ?? 'disabled' } : {}),
+  }
 }
 
 export const isSingleInstance = (labels: Readonly<Record<string, Json>>): boolean =>

@@ -11,7 +11,8 @@ import { type Route, route } from '../../requests/route.ts'
 import { warningHeader } from '../../requests/warnings.ts'
 import type { Change } from '../deployments/change.ts'
 import { type Deployed, deploy, deployedReply } from '../deployments/deploy.ts'
-import { assertRequestSize } from '../limits.ts'
+import { withoutHostNetwork } from '../host-network.ts'
+import { APPS_MAX, assertAtMost } from '../limits.ts'
 import { killTasks, tasksReply } from '../tasks/routes.ts'
 import { appBody, changesOf, findApp, isApp } from './changes.ts'
 import { selectorOf } from './selector.ts'
@@ -72,7 +73,10 @@ export const appRoutes = (deps: DialectDeps): readonly Route[] => {
     const version = findVersion(workload, item)
     if (version === null)
       throw new Failure('E_NOT_FOUND', `App '${appOfWorkload(workload)}' has no version ${item}`)
-    return json({ ...(shownDocument(APPS, version) as JsonMap), version: new Date(item).toISOString() })
+    return json({
+      ...withoutHostNetwork(shownDocument(APPS, version) as JsonMap),
+      version: new Date(item).toISOString(),
+    })
   }
 
   const change = async (request: ApiRequest, { '*': path = '' }: Readonly<Record<string, string>>) => {
@@ -90,7 +94,7 @@ export const appRoutes = (deps: DialectDeps): readonly Route[] => {
   const changeAll = async (request: ApiRequest) => {
     const body = await request.body()
     if (!Array.isArray(body) || !body.every(isMap)) throw invalid('the body must be a list of apps')
-    assertRequestSize(body)
+    assertAtMost('the request', body.length, 'apps', APPS_MAX)
     const isPartial = request.method === 'PATCH' || !/^false$/i.test(request.query.partialUpdate ?? '')
     const deployed = await deploy(deps, request, () => {
       const changes = changesOf(deps, request)

@@ -41,6 +41,7 @@ export const viewTask = (state: State, workload: Workload, pod: Pod) => {
   const startedAtMs = Math.max(0, ...pod.containers.map(each => each.startedAtMs ?? 0))
   const id = taskOf(appId, pod)
   const hasCheck = pod.health !== 'none' && pod.state === 'running'
+  const checkCount = 1 + Object.keys(workload.spec.pod.containers[0]?.extraHealth ?? {}).length
   return {
     id,
     appId,
@@ -57,17 +58,16 @@ export const viewTask = (state: State, workload: Workload, pod: Pod) => {
     localVolumes: [],
     ...(hasCheck
       ? {
-          healthCheckResults: [
-            {
-              alive: pod.health === 'healthy',
-              consecutiveFailures: pod.health === 'unhealthy' ? 1 : 0,
-              firstSuccess: pod.readyAtMs === undefined ? null : iso(pod.readyAtMs),
-              lastFailure: null,
-              lastSuccess: pod.readyAtMs === undefined ? null : iso(pod.readyAtMs),
-              lastFailureCause: null,
-              instanceId: id.replace(/\._app\.\d+$/, ''),
-            },
-          ],
+          // Nodes report one verdict for all checks together.
+          healthCheckResults: Array.from({ length: checkCount }, () => ({
+            alive: pod.health === 'healthy',
+            consecutiveFailures: pod.health === 'unhealthy' ? 1 : 0,
+            firstSuccess: pod.readyAtMs === undefined ? null : iso(pod.readyAtMs),
+            lastFailure: null,
+            lastSuccess: pod.readyAtMs === undefined ? null : iso(pod.readyAtMs),
+            lastFailureCause: null,
+            instanceId: id.replace(/\._app\.\d+$/, ''),
+          })),
         }
       : {}),
   }

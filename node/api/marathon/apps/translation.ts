@@ -3,17 +3,20 @@ import type { ContainerSpec, WorkloadSpec } from '../../../../scheduler/index.ts
 import { bareName, inNamespace, namespaceOf } from '../../../../scheduler/index.ts'
 import { invalid } from '../../../errors.ts'
 import { appOfWorkload, workloadOfApp } from '../../../marathon-names.ts'
+import { readDockerSettings, writeDockerSettings } from '../../manifests/docker-settings.ts'
 import { DocumentReader } from '../../manifests/document-reader.ts'
 import { type Json, type JsonMap, omitDefault, omitEmpty, omitUnset } from '../../manifests/json.ts'
 import { byFields, byValue, mergeRules } from '../../manifests/merge.ts'
-import { isLine, readParameters, writeParameters } from '../../manifests/parameters.ts'
+import { isLine } from '../../manifests/parameters.ts'
 import type { Translation } from '../../manifests/rule.ts'
+import { warnOfOwnNetwork } from '../host-network.ts'
 import { assertAtMost, ID_LENGTH_MAX } from '../limits.ts'
-import { readHealth, readReadiness, writeHealth, writeReadiness } from './checks.ts'
+import { reviewApp } from '../review.ts'
+import { declaredPortsOf, readHealth, readReadiness, writeHealth, writeReadiness } from './checks.ts'
 import { readConstraints, writeConstraints } from './constraints.ts'
 import { readDownloads, writeDownloads } from './downloads.ts'
 import { APP_FIELDS } from './fields.ts'
-import { networkModeOf, readPorts, warningsOfPorts, writePorts } from './ports.ts'
+import { networkModeOf, readPorts, writePorts } from './ports.ts'
 import { MEGABYTE, plainEnv, readLimits, secretEnv, writeLimits, writeSecretEnv } from './program.ts'
 import { isSingleInstance } from './received.ts'
 import { readUnreachable, readUpdate, writeUnreachable, writeUpdate } from './strategies.ts'
@@ -37,8 +40,10 @@ const readApp = (document: Json, current: WorkloadSpec | null): WorkloadSpec => 
   const docker = app.map('container').map('docker')
   const image = docker.textOrNull('image')
   const hasImage = image !== null
-  const ports = readPorts(app)
-  const parameters = readParameters(docker, 'container.docker.parameters')
+  const parameters = readDockerSettings(docker, 'container.docker.parameters', {
+    isPrivileged: docker.flag('privileged'),
+    hasHostNetwork: app.flag('hostNetwork'),
+  })
   const count = app.number('instances', 1)
   const labels = app.textMap('labels')
   if (count > 1 && isSingleInstance(labels))
@@ -47,42 +52,34 @@ const readApp = (document: Json, current: WorkloadSpec | null): WorkloadSpec => 
       why: 'the app has the label MARATHON_SINGLE_INSTANCE_APP',
       try: 'remove the label, if several may run',
     })
-  const readiness = readReadiness(app, ports)
   const network = networkModeOf(app) === 'container' ? app.maps('networks')[0]?.text('name', '') : ''
-  const hosts = Object.keys(parameters.hosts).length === 0 ? undefined : parameters.hosts
+  const isOnNode = hasImage ? parameters.pod.hostNamespaces?.includes('network') === true : !network
+  const checks = readHealth(app, readPorts(app, hasImage), isOnNode)
+  const readiness = readReadiness(app, checks.ports)
+  const downloads = readDownloads(app, 'fetch')
   const container: ContainerSpec = {
     name: current?.pod.containers[0]?.name ?? USUAL.containerName,
     image,
     ...readCommand(app, hasImage, parameters.entrypoint),
     env: { ...plainEnv(app.map('env')), ...parameters.env },
-    ports,
     resources: {
       cpuMillis: Math.round(app.number('cpus', USUAL.cpus) * MILLIS),
       memoryBytes: Math.round(app.number('mem', USUAL.mem) * MEGABYTE),
     },
     limits: readLimits(app.map('resourceLimits')),
-    health: readHealth(app, ports),
+    ...checks,
+    ...parameters.container,
     ...(readiness === undefined ? {} : { readiness }),
     ...omitUnset({
-      downloads: readDownloads(app, 'fetch'),
+      downloads,
       envFrom: secretEnv(app.map('env'), app),
       user: app.text('user', '') || parameters.user,
-      workingDir: parameters.workingDir,
-      groups: parameters.groups,
-      ulimits: parameters.ulimits,
       tty: app.flag('tty') && (true as const),
       pullPolicy: docker.flag('forcePullImage') && ('always' as const),
-      mounts: [...readVolumes(app, hasImage), ...parameters.mounts],
+      mounts: [...readVolumes(app, hasImage, downloads.length > 0), ...parameters.mounts],
       registryCredentials: docker.has('pullConfig')
         ? [secretAt(sourceOfSecret(app, docker.map('pullConfig').text('secret'))).config]
         : [],
-      security: omitUnset({
-        privileged: docker.flag('privileged') && (true as const),
-        capAdd: parameters.capAdd,
-        capDrop: parameters.capDrop,
-        devices: parameters.devices,
-        profiles: parameters.profiles,
-      }),
     }),
   }
   const name = workloadOfApp(id)
@@ -97,7 +94,7 @@ const readApp = (document: Json, current: WorkloadSpec | null): WorkloadSpec => 
       labels,
       containers: [container],
       marathonId: id,
-      ...omitUnset({ hostname: parameters.hostname, hostAliases: hosts }),
+      ...parameters.pod,
       ...(app.has('taskKillGracePeriodSeconds')
         ? { stopGraceMs: app.number('taskKillGracePeriodSeconds') * SECOND }
         : {}),
@@ -172,7 +169,8 @@ const writeApp = (spec: WorkloadSpec): Json => {
   const [container] = pod.containers
   const id = appOfWorkload({ spec })
   if (container === undefined) return { id }
-  const { image, resources, ports, health, readiness, mounts, security } = container
+  const { image, resources, readiness, mounts, security } = container
+  const ports = declaredPortsOf(container)
   const seconds = (ms: number, usual: number) => omitDefault(ms / SECOND, usual)
   const isHost = image === null
   const [credentials] = container.registryCredentials ?? []
@@ -185,7 +183,7 @@ const writeApp = (spec: WorkloadSpec): Json => {
     forcePullImage: container.pullPolicy === 'always' ? true : null,
     privileged: security?.privileged ?? null,
     pullConfig: credentials === undefined ? null : { secret: nameOfSecret(credentials) },
-    parameters: writeParameters(container, pod),
+    parameters: writeDockerSettings(container, pod),
   })
   return {
     id,
@@ -206,10 +204,11 @@ const writeApp = (spec: WorkloadSpec): Json => {
         volumes: writeVolumes(mounts),
       }),
       networks: network ? [{ name: network.name }] : isHost || ports.length > 0 ? null : [{}],
+      hostNetwork: pod.hostNamespaces?.includes('network') || null,
       ...hostPorts,
       fetch: writeDownloads(container.downloads),
       constraints: writeConstraints(place),
-      healthChecks: writeHealth(health, ports),
+      healthChecks: writeHealth(container),
       readinessChecks: writeReadiness(readiness),
       backoffSeconds: seconds(restart.backoffMs, USUAL.backoff),
       maxLaunchDelaySeconds: seconds(restart.backoffMsMax, USUAL.backoffMax),
@@ -229,6 +228,7 @@ export const APPS: Translation = {
   fields: APP_FIELDS,
   rules: mergeRules({
     fetch: byFields('uri'),
+    'container.docker.parameters': byFields('key', 'value'),
     args: 'atomic',
     constraints: byValue,
     healthChecks: 'atomic',
@@ -236,6 +236,9 @@ export const APPS: Translation = {
   }),
   read: readApp,
   write: writeApp,
-  warningsOf: warningsOfPorts,
+  warningsOf: document => [
+    ...reviewApp(document).warnings,
+    ...warnOfOwnNetwork(document as JsonMap, readApp(document, null), 'set container.docker.network to HOST'),
+  ],
   mend: withNamed,
 }

@@ -3,6 +3,7 @@ import { isReady, type State, type Workload } from '../../../../scheduler/index.
 import type { JsonMap } from '../../manifests/json.ts'
 import { shownDocument } from '../../manifests/rule.ts'
 import { openDeployments } from '../deployments/view.ts'
+import { withoutHostNetwork } from '../host-network.ts'
 import { withDefaults } from './defaults.ts'
 import { lastFailureOf, livingPods, tasksOf } from './tasks.ts'
 import { APPS } from './translation.ts'
@@ -12,7 +13,10 @@ const NOTHING: ReadonlySet<number> = new Set()
 
 /** What it runs by, with its version. */
 export const appOf = (workload: Workload): JsonMap => ({
-  ...withDefaults(shownDocument(APPS, workload) as JsonMap, { used: NOTHING, before: null }),
+  ...withDefaults(withoutHostNetwork(shownDocument(APPS, workload) as JsonMap), {
+    used: NOTHING,
+    before: null,
+  }),
   version: versionOf(workload),
   versionInfo: { lastScalingAt: versionOf(workload), lastConfigChangeAt: configuredAt(workload) },
 })

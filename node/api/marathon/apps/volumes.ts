@@ -1,6 +1,7 @@
 /** Volumes of an app: paths of the node, volumes of the cluster, and secrets. Pure. */
 import { type ContainerSpec, DOWNLOADS_FOLDER, type Mount } from '../../../../scheduler/index.ts'
 import { invalid } from '../../../errors.ts'
+import { SANDBOX_DIRECTORY } from '../../../marathon-names.ts'
 import { CONTENT_KEY } from '../../manifests/docker-flags.ts'
 import type { DocumentReader } from '../../manifests/document-reader.ts'
 import { isMap, type Json, type JsonMap, mapOf } from '../../manifests/json.ts'
@@ -41,7 +42,11 @@ export const writeSecrets = (container: ContainerSpec): JsonMap =>
     ]),
   )
 
-export const readVolumes = (app: DocumentReader, hasImage: boolean): readonly Mount[] => {
+export const readVolumes = (
+  app: DocumentReader,
+  hasImage: boolean,
+  hasDownloads: boolean,
+): readonly Mount[] => {
   const volumes = app.map('container').maps('volumes')
   const persistent = volumes
     .filter(each => each.has('persistent'))
@@ -63,10 +68,22 @@ export const readVolumes = (app: DocumentReader, hasImage: boolean): readonly Mo
     if (hostPath.startsWith('/')) return { path, source: { hostPath, create: 'directory' }, ...access }
     if (persistent.includes(hostPath) && hostPath !== '')
       return { path, source: { volume: nameOf(hostPath), perSlot: true }, ...access }
+    if (hostPath !== '' && hasImage && hasDownloads) {
+      const subPath = hostPath
+        .split('/')
+        .filter(part => part !== '' && part !== '.')
+        .join('/')
+      return {
+        path,
+        source: { emptyDir: SANDBOX_DIRECTORY },
+        ...(subPath === '' ? {} : { subPath }),
+        ...access,
+      }
+    }
     if (hostPath !== '')
       throw invalid({
         message: `the hostPath "${hostPath}" of the volume ${relative} is neither a whole path nor that of a persistent volume`,
-        try: 'begin it with /; for files of fetch, let the command read them from $MESOS_SANDBOX',
+        try: 'begin it with /; only an app with an image and fetch mounts files of $MESOS_SANDBOX',
       })
     throw invalid(
       `the volume ${relative} needs one of hostPath (a path that begins with /), persistent, external and secret`,
@@ -102,6 +119,8 @@ export const writeVolumes = (mounts: readonly Mount[] = []): readonly JsonMap[] 
     const common = readOnly ? { containerPath, mode: 'RO' } : { containerPath }
     if ('hostPath' in source) return [{ ...common, hostPath: source.hostPath }]
     if ('config' in source) return [{ containerPath, secret: nameOfSecret(source.config, subPath) }]
+    if ('emptyDir' in source && source.emptyDir === SANDBOX_DIRECTORY)
+      return [{ ...common, hostPath: subPath ?? '.' }]
     if (!('volume' in source)) return []
     if (!source.perSlot) return [{ ...common, external: { name: source.volume } }]
     const hostPath = pathOfVolume(mount, mounts)

@@ -38,15 +38,12 @@ type Begun = {
   readonly warnings: readonly string[]
 }
 
-/** Clients limit the size of response headers, and each app of a request may have warnings. */
-const WARNINGS_MAX = 30
-
 export const deployedReply = ({ warnings, ...deployed }: Deployed, status = 200): Reply => {
   const reply = json(deployed, status)
   const headers = { ...reply.headers, 'marathon-deployment-id': deployed.deploymentId }
   return {
     ...reply,
-    headers: { ...headers, ...warningHeader([...new Set(warnings)].slice(0, WARNINGS_MAX)) },
+    headers: { ...headers, ...warningHeader(warnings) },
   }
 }
 

@@ -3,14 +3,7 @@ import { invalid } from '../../../errors.ts'
 import { checkFields, fieldTable } from '../../manifests/fields.ts'
 import { isMap, type Json, type JsonMap } from '../../manifests/json.ts'
 import { dependencyPath, pathOf } from '../apps/translation.ts'
-import {
-  APPS_MAX,
-  assertAtMost,
-  assertDocumentSize,
-  assertRequestSize,
-  DEPENDENCIES_MAX,
-  GROUP_DEPTH_MAX,
-} from '../limits.ts'
+import { APPS_MAX, assertAtMost, assertDocumentSize, DEPENDENCIES_MAX, GROUP_DEPTH_MAX } from '../limits.ts'
 
 /** Apps and subgroups are checked one by one. */
 const GROUP_FIELDS = fieldTable({
@@ -91,7 +84,6 @@ export const parseGroupUpdate = (document: JsonMap, rootId: string): GroupUpdate
     }
   }
   visit(document, rootId, [])
-  assertRequestSize(apps)
   return { apps, groups, warnings }
 }
 

@@ -1,5 +1,8 @@
 /** What each field of a job of Chronos does, as a table. */
 import { fieldTable } from '../../manifests/fields.ts'
+import { NO_CACHE, VOLUME_FIELDS } from '../apps/fields.ts'
+
+const NO_NETWORK = { warned: 'a job joins no named network' } as const
 
 export const JOB_FIELDS = fieldTable({
   name: 'name',
@@ -19,27 +22,28 @@ export const JOB_FIELDS = fieldTable({
   highPriority: 'priority',
   cpus: 'pod.containers[].resources.cpuMillis',
   mem: 'pod.containers[].resources.memoryBytes',
-  disk: 'stored',
+  disk: { warned: 'the disk of a node is shared', unless: 256 },
   constraints: 'place.constraints',
   'container.type': 'stored',
   'container.image': 'pod.containers[].image',
   'container.forcePullImage': 'pod.containers[].pullPolicy',
-  'container.volumes': 'pod.containers[].mounts',
+  ...VOLUME_FIELDS,
   'container.parameters': ['pod.containers[].dockerOptions', 'pod.containers[].mounts'],
-  // A job has no ports, so its network makes no difference.
-  'container.network': 'stored',
-  'container.networkName': 'stored',
-  'container.networkInfos': 'stored',
+  'container.network': 'pod.hostNamespaces',
+  'container.networkName': NO_NETWORK,
+  'container.networkInfos': NO_NETWORK,
   fetch: 'pod.containers[].downloads',
+  'fetch[].cache': NO_CACHE,
   uris: 'pod.containers[].downloads',
   executor: { refused: 'get the program by fetch, and start it as the command' },
   executorFlags: { refused: 'use arguments' },
   taskInfoData: { refused: 'use environmentVariables' },
-  owner: 'stored',
+  owner: { warned: 'Tutti sends no mail; alert on its metrics (tutti help metrics)' },
   ownerName: 'stored',
   description: 'stored',
   softError: { warned: 'jobs with this parent wait until it succeeds' },
   async: { warned: 'a run ends with its command, and fails with its status' },
+  // Every job may report its progress.
   dataJob: 'stored',
   dataProcessingJobType: 'stored',
   successCount: 'output',

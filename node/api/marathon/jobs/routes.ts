@@ -2,6 +2,7 @@
 import { inNamespace, namespaceOf, type Workload } from '../../../../scheduler/index.ts'
 import { conflict, Failure, invalid, notFound } from '../../../errors.ts'
 import type { DialectDeps } from '../../dialect.ts'
+import { assertEnforceable } from '../../manifests/fields.ts'
 import { isMap, type JsonMap } from '../../manifests/json.ts'
 import { shownDocument } from '../../manifests/rule.ts'
 import { together } from '../../operations/operation.ts'
@@ -12,6 +13,7 @@ import { fieldsOf } from '../../requests/request.ts'
 import { type Route, route } from '../../requests/route.ts'
 import { warningHeader } from '../../requests/warnings.ts'
 import { assertDocumentSize } from '../limits.ts'
+import { reviewJob } from '../review.ts'
 import { isFirstRunDue, withStart } from './first-run.ts'
 import { jobName } from './times.ts'
 import { JOBS } from './translation.ts'
@@ -56,6 +58,7 @@ export const jobRoutes = (deps: DialectDeps): readonly Route[] => {
     const name = jobName(String(body.name ?? ''))
     const row = rowAt(request, name)
     assertDocumentSize(body, row === undefined ? null : (shownDocument(JOBS, row) as JsonMap))
+    assertEnforceable(reviewJob(body))
     for (const parent of Array.isArray(body.parents) ? body.parents : []) {
       // A job may show its parents by their workload names.
       const row = rowAt(request, String(parent))

@@ -1,15 +1,17 @@
 /** Jobs of Chronos: batches that run at their times, or after others. */
 import type { ContainerSpec, WorkloadSpec } from '../../../../scheduler/index.ts'
 import { invalid } from '../../../errors.ts'
+import { readDockerSettings, writeDockerSettings } from '../../manifests/docker-settings.ts'
 import { DocumentReader } from '../../manifests/document-reader.ts'
 import { type Json, type JsonMap, omitDefault, omitEmpty, omitUnset } from '../../manifests/json.ts'
 import { byFields, byValue, mergeRules } from '../../manifests/merge.ts'
-import { isLine, readParameters, writeParameters } from '../../manifests/parameters.ts'
+import { isLine } from '../../manifests/parameters.ts'
 import type { Translation } from '../../manifests/rule.ts'
 import { readConstraints, writeConstraints } from '../apps/constraints.ts'
 import { readDownloads, writeDownloads } from '../apps/downloads.ts'
 import { MEGABYTE } from '../apps/program.ts'
 import { readVolumes, writeVolumes } from '../apps/volumes.ts'
+import { reviewJob } from '../review.ts'
 import { JOB_FIELDS } from './fields.ts'
 import { jobName, readSchedule, writeSchedule } from './times.ts'
 
@@ -26,7 +28,11 @@ const readJob = (document: Json, current: WorkloadSpec | null): WorkloadSpec => 
     throw invalid(`name must have letters, digits, spaces and the signs - _ # . only, got "${name}"`)
   const container = job.map('container')
   const image = container.textOrNull('image')
-  const parameters = readParameters(container, 'container.parameters')
+  const parameters = readDockerSettings(container, 'container.parameters', {
+    isPrivileged: false,
+    hasHostNetwork: image !== null && container.text('network', '').toUpperCase() === 'HOST',
+  })
+  const downloads = readDownloads(job, 'fetch')
   const retries = amountOf(job, 'retries', USUAL.retries)
   const schedule = readSchedule(job)
   const limit = amountOf(job, 'maxCompletionTime', 0)
@@ -53,24 +59,16 @@ const readJob = (document: Json, current: WorkloadSpec | null): WorkloadSpec => 
           },
           limits: { cpuMillis: 0 },
           health: null,
+          ...parameters.container,
           ...omitUnset({
             user: job.text('runAsUser', '') || parameters.user,
-            workingDir: parameters.workingDir,
-            groups: parameters.groups,
-            ulimits: parameters.ulimits,
-            downloads: readDownloads(job, 'fetch'),
+            downloads,
             pullPolicy: container.flag('forcePullImage') && ('always' as const),
-            mounts: [...readVolumes(job, image !== null), ...parameters.mounts],
-            security: omitUnset({
-              capAdd: parameters.capAdd,
-              capDrop: parameters.capDrop,
-              devices: parameters.devices,
-              profiles: parameters.profiles,
-            }),
+            mounts: [...readVolumes(job, image !== null, downloads.length > 0), ...parameters.mounts],
           }),
         },
       ],
-      ...omitUnset({ hostname: parameters.hostname, hostAliases: parameters.hosts }),
+      ...parameters.pod,
       ...(limit > 0 ? { activeDeadlineMs: limit * SECOND } : {}),
     },
     place: {
@@ -127,7 +125,7 @@ const writeJob = ({ name, pod, place, restart, priority, schedule }: WorkloadSpe
     : command.length === 0
       ? {}
       : { command: first, shell: false, ...(others.length === 0 ? {} : { arguments: others }) }
-  const parameters = writeParameters(container, pod)
+  const parameters = writeDockerSettings(container, pod)
   return {
     name,
     ...words,
@@ -150,6 +148,7 @@ const writeJob = ({ name, pod, place, restart, priority, schedule }: WorkloadSpe
       container: omitEmpty<Json>({
         image,
         forcePullImage: container.pullPolicy === 'always' ? true : null,
+        network: image !== null && pod.hostNamespaces?.includes('network') ? 'HOST' : null,
         volumes: writeVolumes(container.mounts),
         parameters,
       }),
@@ -161,6 +160,7 @@ export const JOBS: Translation = {
   name: 'chronos',
   fields: JOB_FIELDS,
   rules: mergeRules({
+    'container.parameters': byFields('key', 'value'),
     arguments: 'atomic',
     fetch: byFields('uri'),
     parents: byValue,
@@ -169,4 +169,5 @@ export const JOBS: Translation = {
   }),
   read: readJob,
   write: writeJob,
+  warningsOf: document => reviewJob(document).warnings,
 }

@@ -7,6 +7,7 @@ import { isLine } from '../../manifests/parameters.ts'
 import { wholePath } from '../../manifests/sandbox.ts'
 import { readTimes, writeTimes } from '../apps/checks.ts'
 import { readDownloads, writeDownloads } from '../apps/downloads.ts'
+import { isInternalPort } from '../apps/ports.ts'
 import { MEGABYTE, plainEnv, readLimits, secretEnv, writeLimits, writeSecretEnv } from '../apps/program.ts'
 import { nameOfSecret, secretAt, sourceOfSecret } from '../apps/volumes.ts'
 
@@ -17,7 +18,7 @@ const USUAL = { cpus: 0.1, mem: 32 } as const
 export const readPodContainer = (container: DocumentReader, pod: DocumentReader): ContainerSpec => {
   const image = container.map('image')
   const name = container.text('name')
-  const ports = readEndpoints(container)
+  const ports = readEndpoints(container, pod)
   const resources = container.map('resources')
   return {
     name,
@@ -75,16 +76,20 @@ const protocolsOf = (endpoint: DocumentReader): readonly Port['protocol'][] => {
   return protocols.length === 0 ? ['tcp'] : [...new Set(protocols)]
 }
 
-const readEndpoints = (container: DocumentReader): readonly Port[] =>
+const readEndpoints = (container: DocumentReader, pod: DocumentReader): readonly Port[] =>
   container.maps('endpoints').flatMap(endpoint => {
     const host = endpoint.number('hostPort', 0)
+    const own = endpoint.number('containerPort', 0)
+    const isInternal = isInternalPort(pod, endpoint, container.map('image').has('id'))
     return protocolsOf(endpoint).map((protocol, at) => {
       const name = endpoint.text('name')
       return {
         name: at === 0 ? name : `${name}-${protocol}`,
-        container: endpoint.number('containerPort', 0),
+        // On the node's network a container listens on the host port.
+        container: pod.flag('hostNetwork') && own !== host ? 0 : own,
         host: host === 0 ? null : host,
         protocol,
+        ...(isInternal ? { internal: true as const } : {}),
       }
     })
   })

@@ -1,7 +1,18 @@
 /** What each field of a pod does, as a table. */
 import { fieldTable } from '../../manifests/fields.ts'
+import {
+  EXPUNGE,
+  KILL_SELECTION,
+  MESOS,
+  NETWORK_LABELS,
+  NO_CACHE,
+  persistentFields,
+  RESIDENCY,
+} from '../apps/fields.ts'
+import { EXECUTOR_RESOURCES } from './defaults.ts'
 
-const MESOS = { warned: 'there is no Mesos, and so no roles and reservations' } as const
+const MOUNTS = 'pod.containers[].mounts'
+const LINUX_INFO = { refused: 'use a workload file (tutti help workload-file)' } as const
 
 export const POD_FIELDS = fieldTable({
   id: ['name', 'pod.marathonId'],
@@ -18,22 +29,35 @@ export const POD_FIELDS = fieldTable({
   'containers[].resources.gpus': { refused: 'choose nodes by a label, and mount their devices', unless: 0 },
   'containers[].resourceLimits': 'pod.containers[].limits',
   'containers[].endpoints': 'pod.containers[].ports',
-  'containers[].image.kind': { refused: 'use an image of the kind DOCKER', unless: 'DOCKER' },
+  'containers[].endpoints[].networkNames': { warned: 'a pod joins only its first network' },
+  'containers[].image.kind': {
+    refused: 'use an image of the kind DOCKER',
+    unless: kind => /^docker$/i.test(String(kind)),
+  },
   'containers[].image.id': 'pod.containers[].image',
   'containers[].image.forcePull': 'pod.containers[].pullPolicy',
-  'containers[].image.labels': 'stored',
+  'containers[].image.labels': { warned: 'they select among AppC images only' },
   'containers[].image.pullConfig': 'pod.containers[].registryCredentials',
   'containers[].environment': ['pod.containers[].env', 'pod.containers[].envFrom'],
   'containers[].user': 'pod.containers[].user',
   'containers[].healthCheck': 'pod.containers[].health',
-  'containers[].volumeMounts': 'pod.containers[].mounts',
+  'containers[].volumeMounts[].name': MOUNTS,
+  'containers[].volumeMounts[].mountPath': MOUNTS,
+  'containers[].volumeMounts[].readOnly': MOUNTS,
+  'containers[].artifacts[].cache': NO_CACHE,
   'containers[].artifacts': 'pod.containers[].downloads',
   'containers[].labels': 'stored',
   'containers[].lifecycle.killGracePeriodSeconds': 'pod.stopGraceMs',
   'containers[].tty': 'pod.containers[].tty',
-  'containers[].linuxInfo': { refused: 'use a workload file (tutti help workload-file)' },
-  volumes: 'pod.containers[].mounts',
+  'containers[].linuxInfo': LINUX_INFO,
+  linuxInfo: LINUX_INFO,
+  'volumes[].name': MOUNTS,
+  'volumes[].host': MOUNTS,
+  'volumes[].secret': MOUNTS,
+  ...persistentFields('volumes[].persistent'),
   networks: 'networks',
+  'networks[].labels': NETWORK_LABELS,
+  hostNetwork: 'pod.hostNamespaces',
   'scaling.kind': 'stored',
   'scaling.instances': 'count',
   'scaling.maxInstances': { warned: 'the number of instances is the one that is asked for' },
@@ -44,11 +68,12 @@ export const POD_FIELDS = fieldTable({
   'scheduling.backoff.backoffFactor': { warned: 'the delay doubles with each failure', unless: 1.15 },
   'scheduling.upgrade.minimumHealthCapacity': ['update.parallelismPercent', 'update.order'],
   'scheduling.upgrade.maximumOverCapacity': ['update.parallelismPercent', 'update.order'],
-  'scheduling.killSelection': 'stored',
+  'scheduling.killSelection': KILL_SELECTION,
+  'scheduling.residency': RESIDENCY,
   'scheduling.unreachableStrategy.inactiveAfterSeconds': 'unreachable.replaceAfterMs',
-  'scheduling.unreachableStrategy.expungeAfterSeconds': 'stored',
-  executorResources: MESOS,
+  'scheduling.unreachableStrategy.expungeAfterSeconds': EXPUNGE,
+  executorResources: { ...MESOS, unless: EXECUTOR_RESOURCES },
   role: MESOS,
-  legacySharedCgroups: 'stored',
+  legacySharedCgroups: { warned: 'each container has its own limits' },
   version: 'output',
 })

@@ -3,6 +3,7 @@ import type { PodId, Workload } from '../../../../scheduler/index.ts'
 import { conflict, Failure, invalid } from '../../../errors.ts'
 import { appOfWorkload, instanceOf, workloadOfApp } from '../../../marathon-names.ts'
 import type { DialectDeps } from '../../dialect.ts'
+import type { JsonMap } from '../../manifests/json.ts'
 import { shownDocument } from '../../manifests/rule.ts'
 import { together } from '../../operations/operation.ts'
 import { ownName } from '../../requests/access.ts'
@@ -15,6 +16,7 @@ import { livingPods } from '../apps/tasks.ts'
 import { pathOf } from '../apps/translation.ts'
 import { findVersion, versionsOf } from '../apps/versions.ts'
 import { type Deployed, deploy } from '../deployments/deploy.ts'
+import { withoutHostNetwork } from '../host-network.ts'
 import { PODS } from './translation.ts'
 import { podOf, viewInstance, viewPod } from './view.ts'
 
@@ -77,7 +79,7 @@ export const podRoutes = (deps: DialectDeps): readonly Route[] => {
       if (item === undefined) return json(versionsOf(workload))
       const version = findVersion(workload, item)
       if (version === null) throw new Failure('E_NOT_FOUND', `Pod '${id}' has no version ${item}`)
-      return json({ ...(shownDocument(PODS, version) as object), version: item })
+      return json({ ...withoutHostNetwork(shownDocument(PODS, version) as JsonMap), version: item })
     }),
     route('PUT', '/v2/pods/*', access, async (request, { '*': path = '' }) => {
       const body = appBody(await request.body())

@@ -9,6 +9,8 @@ import { readConstraints, writeConstraints } from '../apps/constraints.ts'
 import { readUnreachable, readUpdate, writeUnreachable, writeUpdate } from '../apps/strategies.ts'
 import { pathOf } from '../apps/translation.ts'
 import { withNamed, writeSecrets } from '../apps/volumes.ts'
+import { warnOfOwnNetwork } from '../host-network.ts'
+import { reviewPod } from '../review.ts'
 import { readPodContainer, writePodContainer, writePodVolumes } from './containers.ts'
 import { POD_FIELDS } from './fields.ts'
 
@@ -33,6 +35,7 @@ const readPod = (document: Json, current: WorkloadSpec | null): WorkloadSpec => 
       labels: pod.textMap('labels'),
       containers: pod.maps('containers').map(container => readPodContainer(container, pod)),
       marathonId: id,
+      ...(pod.flag('hostNetwork') ? { hostNamespaces: ['network' as const] } : {}),
       ...(Math.max(0, ...graces) > 0 ? { stopGraceMs: Math.max(...graces) } : {}),
     },
     place: {
@@ -78,6 +81,7 @@ const writePod = (spec: WorkloadSpec): Json => {
       volumes: writePodVolumes(pod.containers),
       secrets: Object.assign({}, ...pod.containers.map(writeSecrets)) as JsonMap,
       networks: network === undefined ? null : [{ name: network.name }],
+      hostNetwork: pod.hostNamespaces?.includes('network') || null,
       scaling: omitEmpty<Json>({ instances: kind === 'global' ? null : omitDefault(count, 1) }),
       scheduling: omitEmpty<Json>({
         placement: omitEmpty<Json>({
@@ -145,5 +149,13 @@ export const PODS: Translation = {
   }),
   read: readPod,
   write: writePod,
+  warningsOf: document => [
+    ...reviewPod(document).warnings,
+    ...warnOfOwnNetwork(
+      document as JsonMap,
+      readPod(document, null),
+      'create the pod with the mode host in networks',
+    ),
+  ],
   mend: (merged, written) => withNamed(withOwn(merged, written), written),
 }

@@ -1,22 +1,19 @@
 /** How the pods of a workload are, as Marathon tells it. Pure. */
 import { isReady, type Pod, type State, type Workload } from '../../../../scheduler/index.ts'
 import { appOfWorkload, instanceOf } from '../../../marathon-names.ts'
-import { type JsonMap, mapOf } from '../../manifests/json.ts'
+import type { JsonMap } from '../../manifests/json.ts'
 import { shownDocument } from '../../manifests/rule.ts'
 import { iso, livingPods, taskStatusOf } from '../apps/tasks.ts'
 import { versionOf } from '../apps/versions.ts'
+import { withoutHostNetwork } from '../host-network.ts'
+import { withPodDefaults } from './defaults.ts'
 import { PODS } from './translation.ts'
 
 /** With what Marathon adds. */
-export const podOf = (workload: Workload): JsonMap => {
-  const document = shownDocument(PODS, workload) as JsonMap
-  return {
-    ...document,
-    scaling: { kind: 'fixed', instances: 1, ...mapOf(document.scaling) },
-    networks: document.networks ?? [{ mode: 'host' }],
-    version: versionOf(workload),
-  }
-}
+export const podOf = (workload: Workload): JsonMap => ({
+  ...withPodDefaults(withoutHostNetwork(shownDocument(PODS, workload) as JsonMap)),
+  version: versionOf(workload),
+})
 
 const statusOf = (pod: Pod): string => {
   if (pod.state === 'stopping') return 'TERMINAL'

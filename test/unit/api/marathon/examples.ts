@@ -62,6 +62,7 @@ export const EXAMPLES: readonly Json[] = [
       volumes: [
         { containerPath: '/etc/api', hostPath: '/srv/api', mode: 'RO' },
         { containerPath: 'data', mode: 'RW', persistent: { type: 'root', size: 10 } },
+        { containerPath: '/shared', external: { name: 'shared' } },
         { containerPath: '/key', secret: 'tls' },
       ],
     },
@@ -94,6 +95,15 @@ export const EXAMPLES: readonly Json[] = [
     id: '/shop/back',
     container: { type: 'DOCKER', docker: { image: 'shop/back' }, portMappings: [{ containerPort: 80 }] },
     networks: [{ mode: 'container', name: 'back' }],
+  },
+  {
+    id: '/shop/edge',
+    container: { type: 'DOCKER', docker: { image: 'shop/edge', network: 'BRIDGE' } },
+    hostNetwork: true,
+    healthChecks: [
+      { protocol: 'TCP', port: 8099 },
+      { protocol: 'COMMAND', command: { value: 'true' } },
+    ],
   },
   {
     id: '/shop/inner',

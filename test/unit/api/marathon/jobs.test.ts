@@ -31,7 +31,11 @@ const EXAMPLES: readonly Json[] = [
       type: 'DOCKER',
       image: 'export:1',
       forcePullImage: true,
-      volumes: [{ containerPath: '/out', hostPath: '/srv/out', mode: 'RW' }],
+      network: 'HOST',
+      volumes: [
+        { containerPath: '/in', hostPath: '/srv/in', mode: 'RO' },
+        { containerPath: '/out', external: { name: 'out' } },
+      ],
       parameters: [{ key: 'cap-add', value: 'NET_ADMIN' }],
     },
   },

@@ -59,7 +59,9 @@ test('an app with the old field ipAddress is in that network', () => {
   const old = { container: IMAGE, ipAddress: { networkName: 'back', discovery: { ports } } }
   const accepted = appOf(old)
   assert.equal(specOf(accepted).networks, [{ name: 'back', aliases: [] }])
-  assert.equal(containerOf(accepted).ports, [{ name: 'http', container: 80, host: null, protocol: 'tcp' }])
+  assert.equal(containerOf(accepted).ports, [
+    { name: 'http', container: 80, host: null, protocol: 'tcp', internal: true },
+  ])
   const user = appOf({
     container: { docker: { image: 'web:1', network: 'USER', portMappings: [{ containerPort: 81 }] } },
     ipAddress: { networkName: 'back' },
@@ -103,6 +105,7 @@ test('an app with volumes of its own stops before its successor starts', () => {
   const volumes: Json = [{ containerPath: 'stock', persistent: { size: 10 } }]
   const { order, parallelismPercent } = specOf(appOf({ container: { ...IMAGE, volumes } })).update
   assert.equal([order, parallelismPercent], ['stop-first', 50])
+  assert.equal(specOf(appOf({ container: { ...IMAGE, volumes } })).unreachable, { replaceAfterMs: null })
 })
 
 test('an app that may have one instance only has one, and never two during an update', () => {
@@ -111,8 +114,82 @@ test('an app that may have one instance only has one, and never two during an up
   refuses(() => appOf({ cmd: 'a', labels, instances: 2 }), 'instances', 'MARATHON_SINGLE_INSTANCE_APP')
 })
 
-test('files come by HTTP', () => {
-  refuses(() => appOf({ cmd: 'a', fetch: [{ uri: 'file:///srv/a.tgz' }] }), 'file:///srv/a.tgz', 'hostPath')
+test('a relative path of the host is a fetched file', () => {
+  const volumes = [{ containerPath: '/etc/web.conf', hostPath: './conf/web.conf', mode: 'RO' }]
+  const accepted = appOf({ container: { ...IMAGE, volumes }, uris: ['https://files.example.com/conf.tgz'] })
+  assert.equal(containerOf(accepted).mounts, [
+    {
+      path: '/etc/web.conf',
+      source: { emptyDir: 'mesos.sandbox' },
+      subPath: 'conf/web.conf',
+      readOnly: true,
+    },
+  ])
+  isStable(APPS, accepted)
+})
+
+test('a health check may name any port by its number, and an app may have several checks', () => {
+  const checked = (fields: JsonMap, ...healthChecks: readonly JsonMap[]) => {
+    const accepted = appOf({ ...fields, healthChecks })
+    const { health, extraHealth = {}, ports } = containerOf(accepted)
+    return [health, ...Object.values(extraHealth)].map(check => {
+      const port = ports.find(({ name }) => check !== null && 'port' in check && name === check.port)
+      return `${port?.container} ${port?.internal ? 'internal' : port?.host} ${port?.protocol}`
+    })
+  }
+  const own = { container: IMAGE, networks: [{ mode: 'container', name: 'inner' }] }
+  assert.equal(checked(own, { port: 80 }, { protocol: 'TCP', port: 80 }), [
+    '80 internal tcp',
+    '80 internal tcp',
+  ])
+  isStable(APPS, appOf({ ...own, healthChecks: [{ port: 80 }, { protocol: 'TCP', port: 81 }] }))
+  assert.equal(checked({ cmd: 'a' }, { port: 8099 }), ['8099 8099 tcp'])
+  const portMappings = [
+    { containerPort: 53, protocol: 'udp,tcp' },
+    { containerPort: 80, hostPort: 8080 },
+  ]
+  assert.equal(checked({ container: { ...IMAGE, portMappings } }, {}, { portIndex: 1 }, { port: 8080 }), [
+    '53 null tcp',
+    '80 8080 tcp',
+    '80 8080 tcp',
+  ])
+})
+
+test('the common parameters of Docker have their effect, in apps and in jobs', () => {
+  const parameters = Object.entries({
+    dns: '192.0.2.53',
+    'dns-opt': 'ndots:2',
+    'shm-size': '64m',
+    init: 'true',
+    'memory-swap': '-1',
+    'read-only': 'true',
+    'stop-signal': 'quit',
+    sysctl: 'net.core.somaxconn=1024',
+    pid: 'host',
+  }).map(([key, value]) => ({ key, value }))
+  for (const [translation, accepted] of [
+    [APPS, appOf({ container: { docker: { image: 'web:1', parameters } } })],
+    [JOBS, jobOf({ container: { image: 'web:1', parameters } })],
+  ] as const) {
+    const { dns, sysctls, hostNamespaces } = specOf(accepted).pod
+    assert.equal(dns, { servers: ['192.0.2.53'], options: ['ndots:2'] })
+    assert.equal([sysctls, hostNamespaces], [{ 'net.core.somaxconn': '1024' }, ['pid']])
+    const { dockerOptions, security, stopSignal } = containerOf(accepted)
+    assert.equal(dockerOptions, { ShmSize: 64 * 2 ** 20, Init: true, MemorySwap: -1 })
+    assert.equal([security, stopSignal], [{ readOnlyRootFilesystem: true }, 'SIGQUIT'])
+    isStable(translation, accepted)
+  }
+  const one = (key: string, value: string) =>
+    appOf({ container: { docker: { image: 'web:1', parameters: [{ key, value }] } } })
+  assert.equal(containerOf(one('tmpfs', '/run:noexec,size=1m')).mounts, [
+    { path: '/run', source: { emptyDir: 'run', memoryBytes: 2 ** 20, options: ['noexec'] } },
+  ])
+  assert.match(one('log-driver', 'syslog').warnings.join(), 'log-driver has no effect')
+  refuses(() => one('shm-size', 'much'), 'shm-size', '64m')
+})
+
+test('files come by HTTP or from the node', () => {
+  refuses(() => appOf({ cmd: 'a', fetch: [{ uri: 'file://srv/a.tgz' }] }), 'file://srv/a.tgz', 'file:///')
   refuses(() => appOf({ cmd: 'a', uris: ['s3://files/a.tgz'] }), 's3://files/a.tgz', 'https://')
 })
 
@@ -125,8 +202,6 @@ test('fields of an app without an equal are refused with another way', () => {
   refuses(() => appOf({ cmd: 'a', gpus: 1 }), 'gpus', 'label')
   refuses(() => appOf({ cmd: 'a', storeUrls: ['http://a/b'] }), 'storeUrls', 'fetch')
   refuses(() => appOf({ cmd: 'a', args: ['b'] }), 'args', 'not both')
-  const healthChecks = [{ protocol: 'TCP' }, { protocol: 'HTTP' }]
-  refuses(() => appOf({ cmd: 'a', healthChecks }), 'healthChecks', 'COMMAND')
 })
 
 test('what has no effect on an app is told', () => {
@@ -136,6 +211,12 @@ test('what has no effect on an app is told', () => {
   }
   told({ acceptedResourceRoles: ['public'], check: { tcp: {} } }, 'acceptedResourceRoles', 'check has')
   told({ portDefinitions: [{ port: 0, labels: { VIP_0: '/web:80' } }] }, 'VIP_0', 'name')
+  told(
+    { killSelection: 'OLDEST_FIRST', residency: { taskLostBehavior: 'WAIT_FOREVER' } },
+    'killSelection',
+    'residency',
+  )
+  told({ container: { volumes: [{ containerPath: 'a', persistent: { size: 10 } }] } }, 'persistent.size')
   const portDefinitions = [{ port: 0, name: 'http-api' }]
   const check = { path: '/', httpStatusCodesForReady: [204] }
   told({ portDefinitions, readinessChecks: [check] }, 'httpStatusCodesForReady')
@@ -196,7 +277,7 @@ test('fields of a job without an equal are told, or refused with another way', (
   refuses(() => jobOf({ epsilon: 'P1M' }), 'epsilon', 'P1D')
   refuses(() => jobOf({ schedule: '0 3 * * *' }), 'schedule', 'R/2026')
   refuses(() => jobOf({ name: 'a/b/c' }), 'name', 'letters')
-  const container = { image: 'a', parameters: [{ key: 'ipc', value: 'host' }] }
+  const container = { image: 'a', parameters: [{ key: 'volumes-from', value: 'data' }] }
   refuses(() => jobOf({ container }), 'container.parameters', 'workload file')
 })
 

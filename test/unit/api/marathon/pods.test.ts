@@ -57,9 +57,28 @@ const SHARED: Json = {
   ],
 }
 
+const ON_NODE: Json = {
+  id: '/shop/edge',
+  hostNetwork: true,
+  secrets: { tls: { source: 'tls/key' } },
+  volumes: [
+    { name: 'logs', host: '/var/log' },
+    { name: 'key', secret: 'tls' },
+  ],
+  containers: [
+    {
+      name: 'one',
+      image: { id: 'one:1' },
+      volumeMounts: ['logs', 'key'].map(name => ({ name, mountPath: `/${name}` })),
+    },
+  ],
+}
+
 for (const { name, check } of PROPERTIES) {
   const isAboutFields = name.includes('the table') || name.includes('read understands')
-  test(name, () => check({ translation: PODS, examples: isAboutFields ? [...EXAMPLES, SHARED] : EXAMPLES }))
+  test(name, () =>
+    check({ translation: PODS, examples: isAboutFields ? [...EXAMPLES, SHARED, ON_NODE] : EXAMPLES }),
+  )
 }
 
 test('once another client has changed a shared variable for one container, each has its own', () => {
