@@ -3,10 +3,12 @@
  * let nothing out of the folder.
  */
 import { execFile } from 'node:child_process'
-import { createWriteStream } from 'node:fs'
-import { chmod, mkdir, readdir, readlink, realpath, rm } from 'node:fs/promises'
+import { createReadStream, createWriteStream } from 'node:fs'
+import { chmod, mkdir, readdir, readlink, realpath, rm, stat } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
+import type { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
+import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import type { Download } from '../../scheduler/index.ts'
 import { Failure, messageOf } from '../errors.ts'
@@ -30,6 +32,8 @@ export const downloadAll = async (
     try {
       // The node itself writes the files, with rights that the container may lack.
       if (at > 0) await assertNoWayOut(folder)
+      if (confinement !== undefined && download.url.startsWith('file:'))
+        throw new Error('a file of the node takes the permission host-mounts')
       await downloadOne(folder, download, guard)
     } catch (thrown) {
       throw new Failure(
@@ -51,12 +55,7 @@ const downloadOne = async (
 ): Promise<void> => {
   const path = join(folder, name ?? fileNameOf(url))
   await mkdir(dirname(path), { recursive: true })
-  const response = await guardedFetch(new URL(url), { guard, signal: AbortSignal.timeout(DOWNLOAD_MS_MAX) })
-  if (!isSuccess(response)) {
-    response.destroy()
-    throw new Error(`the server answers with ${response.statusCode}`)
-  }
-  await pipeline(response, createWriteStream(path))
+  await pipeline(await openSource(new URL(url), guard), createWriteStream(path))
   if (isExecutable) return chmod(path, 0o755)
   if (isKept) return
   const unpack = TAR.test(path)
@@ -67,6 +66,18 @@ const downloadOne = async (
   if (unpack === null) return
   await run(unpack[0], unpack[1], { timeout: UNPACK_MS_MAX })
   await rm(path)
+}
+
+const openSource = async (url: URL, guard: AddressGuard): Promise<Readable> => {
+  if (url.protocol === 'file:') {
+    // A device or a pipe may never end.
+    if (!(await stat(fileURLToPath(url))).isFile()) throw new Error('it is not a regular file')
+    return createReadStream(fileURLToPath(url))
+  }
+  const response = await guardedFetch(url, { guard, signal: AbortSignal.timeout(DOWNLOAD_MS_MAX) })
+  if (isSuccess(response)) return response
+  response.destroy()
+  throw new Error(`the server answers with ${response.statusCode}`)
 }
 
 const fileNameOf = (url: string): string => {

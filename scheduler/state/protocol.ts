@@ -69,6 +69,9 @@ const partOfProtocol5 = ({ spec, commands = [] }: Proposal): string | null => {
   if (spec === undefined) return null
   const containers = (spec as Partial<WorkloadSpec>).pod?.containers ?? []
   if (containers.some(({ security }) => security?.runAsNonRoot)) return 'runAsNonRoot'
+  if (containers.some(({ extraHealth }) => extraHealth)) return 'several health checks'
+  if (containers.some(({ downloads = [] }) => downloads.some(({ url }) => url.startsWith('file:'))))
+    return 'downloads from files of the node'
   if (containers.some(({ user }) => user?.startsWith(':'))) return 'a group without a user'
   if (containers.some(({ mounts = [] }) => mounts.some(({ source }) => 'options' in source)))
     return 'tmpfs options'

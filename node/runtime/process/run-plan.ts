@@ -25,7 +25,9 @@ export type Host = {
 }
 
 const variablesOf = (run: ContainerRun, work: string, user: FoundUser | null, host: Host) => {
-  const further = { ...user?.variables, ...mountVariables(run.mounts ?? [], work) }
+  // Tasks of Marathon and Chronos expect the path of their working folder, which only the runtime knows.
+  const sandbox = 'MESOS_TASK_ID' in run.env ? { MESOS_SANDBOX: work } : {}
+  const further = { ...user?.variables, ...sandbox, ...mountVariables(run.mounts ?? [], work) }
   return environmentOf(run, host.environment, further)
 }
 

@@ -9,6 +9,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { systemClock } from '../../../node/clock.ts'
 import { silentLog } from '../../../node/log.ts'
+import { SANDBOX_DIRECTORY } from '../../../node/marathon-names.ts'
 import { createDockerRuntime } from '../../../node/runtime/docker/docker.ts'
 import { createProcessRuntime } from '../../../node/runtime/process/process.ts'
 import type { Runtime } from '../../../node/runtime/runtime.ts'
@@ -83,6 +84,30 @@ test('an archive is unpacked, a program may be run, and a name may be another', 
     })
     assert.is(ended.exitCode, 0, image ?? 'a command')
     await runtime.remove(run.key)
+  }
+})
+
+test('a file of the node is unpacked like any other, a command finds it by MESOS_SANDBOX, and an image by a mount', async () => {
+  const downloads = [{ url: `file://${directory}/files/app.tgz` }]
+  const mount = {
+    path: '/text',
+    source: { type: 'empty', name: SANDBOX_DIRECTORY },
+    subPath: 'app/text',
+  } as const
+  for (const [image, runtime] of runtimes) {
+    const path = image === null ? '$MESOS_SANDBOX/app/text' : mount.path
+    const plain = runWith(image, `cd / && test "$(cat ${path})" = packed`, downloads)
+    const run = { ...plain, env: { MESOS_TASK_ID: 'web' }, mounts: image === null ? [] : [mount] }
+    await runtime.start(run)
+    const code = await until('its end', 30_000, async () => {
+      const found = (await runtime.list()).find(({ key }) => key.pod === run.key.pod)
+      return found?.exitCode ?? null
+    })
+    assert.is(code, 0, image ?? 'a command')
+    await runtime.remove(run.key)
+    const confined = { ...runWith(image, 'true', downloads), confinement: { clusterRanges: [] } }
+    assert.match((await failureFrom(runtime.start(confined))).why ?? '', 'host-mounts')
+    await runtime.remove(confined.key).catch(() => undefined)
   }
 })
 

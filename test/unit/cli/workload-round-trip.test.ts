@@ -54,6 +54,7 @@ pod:
       limits: { cpu: 2, memory: 0 }
       ulimits: { nofile: "1024:unlimited" }
       readiness: { http: { path: /ready, port: 9090, tls: true, headers: { Version: 1.10 } }, initialDelay: 2s, successThreshold: 2 }
+      extraHealth: { check-2: { tcp: 9090, interval: 5s }, disk: { exec: df } }
       startup: { grpc: { port: 9090, service: shop }, onFailure: report }
       hooks: { postStart: { exec: "echo 1.10" }, preStop: { sleep: 5s } }
       stopSignal: SIGINT

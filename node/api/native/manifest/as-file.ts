@@ -56,6 +56,10 @@ export const asFile = (value: unknown): unknown => formOf(value, '')
 
 const formOf = (value: unknown, pattern: string): unknown => {
   if (Array.isArray(value)) return value.map(item => formOf(item, `${pattern}.*`))
+  if (isMap(value) && pattern === 'pod.containers.*.extraHealth')
+    return Object.fromEntries(
+      Object.entries(value).map(([name, check]) => [name, formOf(check, `${pattern}.*`)]),
+    )
   if (!isMap(value) || !Object.hasOwn(FIELDS, pattern)) return value
   const own = Object.entries(value)
     .filter(([name]) => !name.startsWith('x-') && !GIVEN.has(name))
@@ -76,7 +80,7 @@ const amountOf = (name: string, value: number): string | number => {
   return value % 1000 === 0 ? `${value / 1000}s` : `${value}ms`
 }
 
-const CHECK = /^pod\.containers\.\*\.(?:health|readiness|startup)$/
+const CHECK = /^pod\.containers\.\*\.(?:health|extraHealth\.\*|readiness|startup)$/
 const CONDITION = /^place\.(?:constraints|anyOf\.\*|podAffinity\.\*\.selector)\.\*$/
 const HOOK = /^pod\.containers\.\*\.hooks\.\w+$/
 

@@ -133,6 +133,7 @@ export const containerFields = z.strictObject({
     .record(z.string().regex(/^[a-z]{2,20}$/, 'must be a limit such as nofile'), read(parseUlimit))
     .optional(),
   health: check.nullable().optional(),
+  extraHealth: z.record(name, check).optional(),
   readiness: check.nullable().optional(),
   startup: check.nullable().optional(),
   hooks: z.strictObject({ postStart: hook.optional(), preStop: hook.optional() }).optional(),
@@ -191,6 +192,14 @@ export const completeContainers = (
       },
       health: checkOf('health') ?? null,
       ...omitUndefined({
+        extraHealth: filled(
+          Object.fromEntries(
+            Object.entries(container.extraHealth ?? {}).flatMap(([key, fields]) => {
+              const extra = accept(`extraHealth.${key}`, completeCheck(fields, ports))
+              return extra === undefined ? [] : [[key, extra] as const]
+            }),
+          ),
+        ),
         readiness: checkOf('readiness'),
         startup: checkOf('startup'),
         role: container.role,

@@ -6,6 +6,7 @@ const NAMES_MAX = 3
 /** Fields that people know by another name. */
 const WORDS: Readonly<Record<string, string>> = {
   health: 'checks',
+  extraHealth: 'checks',
   readiness: 'checks',
   startup: 'checks',
   limits: 'resources',

@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path'
 import { extract } from 'tar-stream'
 import { DOWNLOADS_FOLDER } from '../../../../scheduler/index.ts'
 import { Failure } from '../../../errors.ts'
+import { SANDBOX_DIRECTORY } from '../../../marathon-names.ts'
 import { downloadAll } from '../../downloads.ts'
 import type { KnownEngine } from '../../engine/abilities.ts'
 import type { MountedFile, RunMount } from '../../pod-sandbox.ts'
@@ -143,20 +144,33 @@ export const createMounts = (parts: {
     }
   }
 
+  /** Returns the folder. Null: the container has no downloads. */
+  const provideDownloads = async (run: ContainerRun): Promise<string | null> => {
+    const { downloads, name } = run.spec
+    if (downloads === undefined) return null
+    assertLocal(run, 'downloads')
+    const folder = join(downloadsOf(run.key), safeName(name))
+    await rm(folder, { recursive: true, force: true })
+    await mkdir(folder, { recursive: true })
+    await downloadAll(folder, downloads, run.confinement)
+    return folder
+  }
+
   return {
     async provide(run) {
-      const mounts: EngineMount[] = []
-      for (const [position, mount] of (run.mounts ?? []).entries())
-        mounts.push(await provideOne(run, mount, position))
-      const { downloads, name } = run.spec
-      if (downloads === undefined) return mounts
-      assertLocal(run, 'downloads')
-      const folder = join(downloadsOf(run.key), safeName(name))
-      await rm(folder, { recursive: true, force: true })
-      await mkdir(folder, { recursive: true })
-      await downloadAll(folder, downloads, run.confinement)
+      const folder = await provideDownloads(run)
       // It comes first: a volume may be below it.
-      return [{ Type: 'bind', Source: folder, Target: DOWNLOADS_FOLDER, ReadOnly: false }, ...mounts]
+      const mounts: EngineMount[] =
+        folder === null ? [] : [{ Type: 'bind', Source: folder, Target: DOWNLOADS_FOLDER, ReadOnly: false }]
+      for (const [position, mount] of (run.mounts ?? []).entries()) {
+        const { source, path: Target, readOnly: ReadOnly = false } = mount
+        mounts.push(
+          folder !== null && source.type === 'empty' && source.name === SANDBOX_DIRECTORY
+            ? { Type: 'bind', Source: await within(await realpath(folder), mount), Target, ReadOnly }
+            : await provideOne(run, mount, position),
+        )
+      }
+      return mounts
     },
     async handOver(run, containerId) {
       for (const [position, mount] of (run.mounts ?? []).entries()) {
