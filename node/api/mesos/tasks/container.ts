@@ -1,9 +1,9 @@
 /** One `TaskInfo` as a container. Pure. */
 import type { ContainerSpec, PodTemplate, Port } from '../../../../scheduler/index.ts'
 import { isSame } from '../../../../scheduler/index.ts'
+import { readDockerSettings, writeDockerSettings } from '../../manifests/docker-settings.ts'
 import type { DocumentReader } from '../../manifests/document-reader.ts'
 import { type Json, type JsonMap, omitEmpty, omitUnset } from '../../manifests/json.ts'
-import { readParameters, writeParameters } from '../../manifests/parameters.ts'
 import { checkedPortsOf, readHealth, readReadiness, writeHealth, writeReadiness } from './checks.ts'
 import {
   readCommand,
@@ -46,7 +46,11 @@ export const readTask = (task: DocumentReader, owner: Owner, used: ReadonlySet<s
   const command = task.map('command')
   const image = imageOf(task)
   const hasImage = image !== null
-  const parameters = readParameters(docker, 'container.docker.parameters')
+  const parameters = readDockerSettings(docker, 'container.docker.parameters', {
+    isPrivileged: docker.flag('privileged'),
+    hasHostNetwork: false,
+  })
+  const { security = {}, ulimits } = parameters.container
   const ports = [...readPorts(task, used)]
   for (const number of checkedPortsOf(task))
     if (portNamed(ports, number) === undefined) ports.push(portOfCheck(number, hasImage))
@@ -60,14 +64,13 @@ export const readTask = (task: DocumentReader, owner: Owner, used: ReadonlySet<s
     resources: readResources(task),
     limits: readLimits(task),
     health: readHealth(task, ports),
+    ...parameters.container,
     ...omitUnset({
       readiness: readReadiness(task, ports),
       downloads: readUris(command),
       envFrom: readSecretVariables(command),
       user: command.text('user', '') || parameters.user || (docker.has('image') ? '' : owner.user),
-      workingDir: parameters.workingDir,
-      groups: parameters.groups,
-      ulimits: { ...readUlimits(container), ...parameters.ulimits },
+      ulimits: { ...readUlimits(container), ...ulimits },
       tty: container.has('tty_info') && (true as const),
       pullPolicy:
         (docker.flag('force_pull_image') || container.map('mesos').map('image').value('cached') === false) &&
@@ -78,11 +81,9 @@ export const readTask = (task: DocumentReader, owner: Owner, used: ReadonlySet<s
         ...parameters.mounts,
       ],
       security: omitUnset({
-        privileged: docker.flag('privileged') && (true as const),
-        capAdd: [...readCapabilities(container), ...parameters.capAdd],
-        capDrop: [...readDroppedCapabilities(container), ...parameters.capDrop],
-        devices: parameters.devices,
-        profiles: parameters.profiles,
+        ...security,
+        capAdd: [...readCapabilities(container), ...(security.capAdd ?? [])],
+        capDrop: [...readDroppedCapabilities(container), ...(security.capDrop ?? [])],
       }),
     }),
   }
@@ -137,7 +138,10 @@ export const writeTask = (container: ContainerSpec, owner: Owner, pod: PodTempla
     force_pull_image: container.pullPolicy === 'always' ? true : null,
     privileged: container.security?.privileged ?? null,
     port_mappings: writeMappings(listed),
-    parameters: writeParameters(hasImage ? container : withoutProgram, pod ?? { labels: {}, containers: [] }),
+    parameters: writeDockerSettings(
+      hasImage ? container : withoutProgram,
+      pod ?? { labels: {}, containers: [] },
+    ),
   })
   return {
     task_id: { value: id },

@@ -1,10 +1,10 @@
 /** Tasks of frameworks, and the workload that runs them: a batch with one pod, which is tried once. */
 import { LABEL_KEY, namespaceOf, type PodTemplate, type WorkloadSpec } from '../../../../scheduler/index.ts'
 import { invalid } from '../../../errors.ts'
+import { readDockerSettings } from '../../manifests/docker-settings.ts'
 import { DocumentReader } from '../../manifests/document-reader.ts'
 import { isMap, type Json, type JsonMap, mapOf, mapsOf, omitEmpty, omitUnset } from '../../manifests/json.ts'
 import { byFields, type KeyOf, mergeRules } from '../../manifests/merge.ts'
-import { readParameters } from '../../manifests/parameters.ts'
 import type { Translation } from '../../manifests/rule.ts'
 import { idOf, type Owner, readTask, writeTask } from './container.ts'
 import { TASK_FIELDS } from './fields.ts'
@@ -55,7 +55,10 @@ const readTasks = (document: Json): WorkloadSpec => {
     return container
   })
   const container = first.map('container')
-  const parameters = readParameters(container.map('docker'), 'container.docker.parameters')
+  const parameters = readDockerSettings(container.map('docker'), 'container.docker.parameters', {
+    isPrivileged: false,
+    hasHostNetwork: false,
+  })
   const networks = container
     .maps('network_infos')
     .flatMap(network =>
@@ -69,9 +72,9 @@ const readTasks = (document: Json): WorkloadSpec => {
     pod: {
       labels: readLabels(first),
       containers,
+      ...parameters.pod,
       ...omitUnset({
-        hostname: container.text('hostname', '') || parameters.hostname,
-        hostAliases: Object.keys(parameters.hosts).length > 0 && parameters.hosts,
+        hostname: container.text('hostname', ''),
         activeDeadlineMs: msOf(first.map('max_completion_time')),
       }),
       ...(tasks.some(task => task.map('container').map('docker').value('network') === 'NONE')

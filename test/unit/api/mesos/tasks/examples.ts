@@ -60,7 +60,10 @@ export const DOCKER: Json = {
           privileged: true,
           force_pull_image: true,
           port_mappings: [{ host_port: 31_005, container_port: 80, protocol: 'tcp' }],
-          parameters: [{ key: 'workdir', value: '/srv' }],
+          parameters: [
+            { key: 'workdir', value: '/srv' },
+            { key: 'memory-swap', value: '-1' },
+          ],
         },
         volumes: [{ mode: 'RO', container_path: '/etc/web', host_path: '/srv/web' }],
         network_infos: [{ name: 'front' }],
