@@ -14,7 +14,7 @@ import { createOperations } from '../../../node/api/operations/operations.ts'
 import type { Clock } from '../../../node/clock.ts'
 import { silentLog } from '../../../node/log.ts'
 import { createPeerApi } from '../../../node/peers/peer-api.ts'
-import { type Command, PROTOCOL } from '../../../scheduler/index.ts'
+import { type Command, PROTOCOL, type State } from '../../../scheduler/index.ts'
 import { commandsOf } from '../../../scheduler/state/apply/group.ts'
 import { CASES, type Case, type Sent } from '../../harness/api/whole-requests.ts'
 import { engineWithImage } from '../../unit/api/docker/house.ts'
@@ -29,13 +29,25 @@ const KILLS = 3
 const ANSWER_MS = 20_000
 const STEP_MS = 5
 
-const apiOf = (machine: Machine): { readonly router: Router; readonly dispatch: Dispatch } => {
+/** The state as it would be if all members spoke that protocol. A cluster no longer admits members of protocol 3. */
+const withProtocol = (state: State, protocol: number): State =>
+  protocol === PROTOCOL
+    ? state
+    : { ...state, nodes: new Map([...state.nodes].map(([id, node]) => [id, { ...node, protocol }])) }
+
+const apiOf = (
+  machine: Machine,
+  protocol: number,
+): { readonly router: Router; readonly dispatch: Dispatch } => {
   const { consensus, vault } = machine.node!
   // Long work pauses for the real event loop, which does not run here.
   const clock: Clock = Object.create(machine.clock, { monotonicMs: { value: () => 0 } })
   const { transport } = machine.program!
   const node = { id: machine.id, name: machine.name, version: 'simulated', runtime: 'fake' } as const
-  const gateway = createGateway({ consensus, clock: machine.clock })
+  const gateway = createGateway({
+    consensus: { ...consensus, state: () => withProtocol(consensus.state(), protocol) },
+    clock: machine.clock,
+  })
   let idCount = 0
   const deps = {
     node: { ...node, startedAtMs: 0, dataDirectory: '' },
@@ -105,7 +117,12 @@ class Watch {
 const CALLER = { role: 'admin', name: 'local', via: null, from: null, namespace: null, grants: [] } as const
 
 /** Resolves with what sends it. Modules and the schema load in real time, and the world would not wait for them. */
-const prepare = async (machine: Machine, requestId: string, sent: Sent): Promise<() => Promise<number>> => {
+const prepare = async (
+  machine: Machine,
+  requestId: string,
+  sent: Sent,
+  protocol: number,
+): Promise<() => Promise<number>> => {
   const [method, target, body, headers = {}] = sent
   const [path = '', query] = target.replace('/nodes/ash', '/nodes/n3').split('?')
   const parameters = Object.fromEntries(
@@ -129,7 +146,7 @@ const prepare = async (machine: Machine, requestId: string, sent: Sent): Promise
   )
   // A client has sent it to this very node.
   const request = { ...forwarded, isForwarded: false }
-  const { router, dispatch } = apiOf(machine)
+  const { router, dispatch } = apiOf(machine, protocol)
   await Promise.all([router.match(request), loadDefinitions()])
   return async () => (await dispatch(request)).status
 }
@@ -161,14 +178,14 @@ const clear = async (scenario: Scenario): Promise<void> => {
   await scenario.until('all pods have gone', () => state.pods.size === 0)
 }
 
-/** The changes of each request that were left in part, when it was killed. `protocol`: of the members. */
+/** The changes of each request that were left in part, when it was killed. `protocol`: of the members, as the API sees them. */
 const partsLeft = async (
   cases: Readonly<Record<string, Case>>,
   protocol: number,
 ): Promise<readonly string[]> => {
   const watch = new Watch()
   // Images are looked for on nodes with an engine only.
-  const facts = { runtime: 'docker', protocol } as const
+  const facts = { runtime: 'docker' } as const
   const scenario = await Scenario.start(MACHINES, [], { checks: [watch.check], facts })
   const { world } = scenario
   let runCount = 0
@@ -183,13 +200,13 @@ const partsLeft = async (
     }
     for (const [at, sent] of before.entries()) {
       status = null
-      void (await prepare(taker, `${id}-before-${at}`, sent))().then(answered)
+      void (await prepare(taker, `${id}-before-${at}`, sent, protocol))().then(answered)
       await until(scenario, () => status !== null)
       assert.ok(status !== null && status < 300, `${name}: ${sent[1]} answers ${status}`)
     }
     await scenario.pass(1_000)
     const victim = runCount % 2 === 0 ? scenario.leader()! : taker
-    const send = await prepare(taker, `${id}-it`, request)
+    const send = await prepare(taker, `${id}-it`, request, protocol)
     watch.begin(`${id}-it`, count => {
       if (count === killAt) world.timeline.plan(0, () => world.kill(victim))
     })
