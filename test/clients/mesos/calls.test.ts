@@ -5,6 +5,7 @@ import { LocalCluster } from '../../harness/local-cluster.ts'
 import { until } from '../../harness/run-command.ts'
 import { clientOf } from '../api-client.ts'
 import { CallingFramework, type Offer, taskOf } from './calling-framework.ts'
+import { cpusOf, offersOfTwoNodes, reserved, reservedIn, reservedOffer } from './offers.ts'
 
 const NEVER = { refuse_seconds: 3_600 }
 let cluster: LocalCluster
@@ -37,9 +38,6 @@ const askMaster = (path: string, body?: URLSearchParams): Promise<Response> =>
   })
 
 const masterState = async (): Promise<Offer> => (await askMaster('state')).json()
-
-const cpusOf = ({ resources }: Offer): number =>
-  resources.find(({ name }: Offer) => name === 'cpus').scalar.value
 
 const connected = async (
   position: number,
@@ -139,13 +137,6 @@ test('offers follow the constraints and roles of a framework, also after UPDATE_
   assert.equal(await nextPlaces('db'), [cluster.node(2).address])
 })
 
-const offersOfTwoNodes = async (framework: CallingFramework): Promise<readonly Offer[]> => {
-  const byNode = new Map<string, Offer>()
-  while (byNode.size < 2)
-    for (const offer of (await framework.next('OFFERS')).offers.offers) byNode.set(offer.hostname, offer)
-  return [...byNode.values()]
-}
-
 test('a task for an offer that is gone is lost, and one that needs too much is an error', async () => {
   const framework = await connected(2)
   const [offer, other] = await offersOfTwoNodes(framework)
@@ -239,26 +230,6 @@ test('a task gets a secret that is sent by value, and no API shows it', async ()
     for (const value of ['hunter2', data]) assert.not.match(text, value, path)
   }
 })
-
-const reserved = (role: string, amounts: Readonly<Record<string, number>>): readonly object[] =>
-  Object.entries(amounts).map(([name, value]) => ({
-    name,
-    type: 'SCALAR',
-    scalar: { value },
-    reservations: [
-      { type: 'DYNAMIC', role, principal: 'me', labels: { labels: [{ key: 'for', value: 'db' }] } },
-    ],
-  }))
-
-const reservedIn = ({ resources }: Offer): readonly Offer[] =>
-  resources.filter(({ reservations }: Offer) => reservations !== undefined)
-
-/** With what its role has reserved. */
-const reservedOffer = async (framework: CallingFramework): Promise<Offer> => {
-  const hasSome = (offer: Offer): boolean => reservedIn(offer).length > 0
-  const { offers } = await framework.next('OFFERS', event => event.offers.offers.some(hasSome))
-  return offers.offers.find(hasSome)
-}
 
 const REFINED = { capabilities: [{ type: 'RESERVATION_REFINEMENT' }] }
 
