@@ -99,6 +99,17 @@ const resolveNamespace = (
   })
 }
 
+/** For one pod, with the whole budget of its namespace. Null: no policy restricts this direction. */
+export const resolveAlone = (
+  policies: readonly KnownPolicy[],
+  context: RuleContext,
+): readonly Allowed[] | null => {
+  const own = policies.filter(
+    policy => policy[context.direction] !== null && policy.selects(context.pod.labels),
+  )
+  return own.length === 0 ? null : resolvePolicies(own, context, { ...NAMESPACE_BUDGET }).allowed
+}
+
 /** Policies only add to what is allowed, so leaving one out fails closed. */
 const resolvePolicies = (
   policies: readonly KnownPolicy[],

@@ -33,9 +33,11 @@ export type PodTraits = {
 /** The pods of one revision of a workload, so that each selector is evaluated once for all of them. */
 export type PeerGroup = PodTraits & { readonly namespaceLabels: Labels; readonly addresses: Interval[] }
 
-export const revisionKey = ({ workload, generation }: Pod): string => `${workload} ${generation}`
+export type PodRevision = Pick<Pod, 'workload' | 'generation'>
 
-export const traitsOf = ({ workloads }: State, { workload, generation }: Pod): PodTraits => {
+export const revisionKey = ({ workload, generation }: PodRevision): string => `${workload} ${generation}`
+
+export const traitsOf = ({ workloads }: State, { workload, generation }: PodRevision): PodTraits => {
   const template = revisionOf(workloads.get(workload), generation)?.pod
   return {
     namespace: namespaceOf(workload),
@@ -57,7 +59,7 @@ export const groupPeers = (state: State): readonly PeerGroup[] => {
   return [...groups.values()]
 }
 
-const emptyGroup = ({ objects }: State, traits: PodTraits): PeerGroup => ({
+export const emptyGroup = ({ objects }: State, traits: PodTraits): PeerGroup => ({
   ...traits,
   namespaceLabels: {
     ...objects.get(`namespaces/${traits.namespace}`)?.spec.labels,
