@@ -15,6 +15,7 @@ import {
 import { checkCaller, hasGrant } from '../requests/access.ts'
 import { type Call, OPERATOR } from './operation.ts'
 import { checkCertificates, checkClusterConfig, clusterConfigsOf } from './tenancy/cluster-configs.ts'
+import { checkMesosMounts } from './tenancy/mesos-volumes.ts'
 import { checkNeighbours } from './tenancy/neighbours.ts'
 import { checkPrivileges } from './tenancy/privileges.ts'
 
@@ -30,6 +31,7 @@ const runsTheSame = (row: Workload | null, { pod, parameters = {} }: WorkloadSpe
 export const checkIsolation = ({ caller }: Call, row: Workload | null, spec: WorkloadSpec): void => {
   const { name, pod } = spec
   checkCertificates(caller, name, spec.sites, row?.spec.sites)
+  checkMesosMounts(caller, spec)
   const url = spec.autoscale?.query?.url
   if (
     url !== undefined &&

@@ -24,6 +24,7 @@ import {
   VIEWER,
   type Written,
 } from '../operation.ts'
+import { checkMesosVolume, isVolumeHiddenFrom } from '../tenancy/mesos-volumes.ts'
 import { planMove, usersOf, type VolumeSpec } from './move.ts'
 
 /** Nodes that take longer leave the sizes and directories of their volumes open. */
@@ -60,6 +61,16 @@ type WrittenVolume = Named & {
 export type VolumeChange = Written & { readonly message: string }
 
 type Named = { readonly name: string }
+
+const isVisible = (name: string, caller: Call['caller']): boolean =>
+  isOwn(name, caller) && !isVolumeHiddenFrom(caller, name)
+
+/** With its namespace. Throws E_FORBIDDEN. */
+const writableName = (asked: string, { caller }: Call, state: State): string => {
+  const name = ownName(asked, caller, state)
+  checkMesosVolume(caller, 'change', name)
+  return name
+}
 
 export const volumeOperations = (deps: OperationDeps) => {
   const { gateway, peers, node: self } = deps
@@ -102,7 +113,7 @@ export const volumeOperations = (deps: OperationDeps) => {
   const list = async ({ caller }: Call): Promise<readonly VolumeRow[]> => {
     const state = gateway.state()
     const found = await askHomes(state, { action: 'list' })
-    const own = volumesOf(state).filter(({ name }) => isOwn(name, caller))
+    const own = volumesOf(state).filter(({ name }) => isVisible(name, caller))
     return own.map(spec => ({
       spec,
       bytes: (spec.node === null ? null : found.get(spec.node)?.get(spec.name)?.bytes) ?? null,
@@ -115,7 +126,7 @@ export const volumeOperations = (deps: OperationDeps) => {
     const found = await askHomes(state, { action: 'list', isQuick: true })
     return new Map(
       volumesOf(state).flatMap(({ name, node }) => {
-        const path = node === null || !isOwn(name, caller) ? undefined : found.get(node)?.get(name)?.path
+        const path = node === null || !isVisible(name, caller) ? undefined : found.get(node)?.get(name)?.path
         return path === undefined ? [] : [[name, path] as const]
       }),
     )
@@ -135,7 +146,7 @@ export const volumeOperations = (deps: OperationDeps) => {
     { name: asked, bytes, labels, manifest, lock: checkIndex }: WrittenVolume,
   ): Promise<Written> => {
     const state = await stateToChange(deps, call)
-    const name = ownName(asked, call.caller, state)
+    const name = writableName(asked, call, state)
     const before = state.objects.get(volumeKey(name))?.spec
     const { labels: _, ...present } =
       before?.type === 'volume' ? before : { type: 'volume' as const, name, node: null }
@@ -153,7 +164,7 @@ export const volumeOperations = (deps: OperationDeps) => {
     { name: asked, on, isShared, labels = {}, options }: NewVolume,
   ): Promise<VolumeChange> => {
     const state = await stateToChange(deps, call)
-    const name = ownName(asked, call.caller, state)
+    const name = writableName(asked, call, state)
     if (state.objects.has(volumeKey(name)))
       throw new Failure('E_NAME_TAKEN', {
         message: `there is a volume ${name} already`,
@@ -187,7 +198,7 @@ export const volumeOperations = (deps: OperationDeps) => {
     { name: asked, isForced }: Named & { readonly isForced: boolean },
   ): Promise<VolumeChange> => {
     const state = await stateToChange(deps, call)
-    const name = ownName(asked, call.caller, state)
+    const name = writableName(asked, call, state)
     const { spec, modifiedIndex } = objectNamed(state, name)
     const home = spec.node === null ? undefined : state.nodes.get(spec.node)
     const isAway = home !== undefined && home.state !== 'alive' && home.state !== 'left'
@@ -232,7 +243,7 @@ export const volumeOperations = (deps: OperationDeps) => {
     { name: asked, on }: Named & { readonly on: NodeId },
   ): Promise<Written> => {
     const state = await stateToChange(deps, call)
-    const name = ownName(asked, call.caller, state)
+    const name = writableName(asked, call, state)
     const row = state.objects.get(volumeKey(name))
     const present = row?.spec.type === 'volume' ? row.spec : ({ type: 'volume', name } as const)
     if ('node' in present && present.node !== null) {

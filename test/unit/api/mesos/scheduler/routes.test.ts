@@ -3,6 +3,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
 import { sandboxPath } from '../../../../../node/api/mesos/files/paths.ts'
+import { volumeOf } from '../../../../../node/api/mesos/reservations/entries.ts'
 import { workloadTasks } from '../../../../../node/api/mesos/tasks/workloads.ts'
 import { podsOfWorkload } from '../../../../../scheduler/index.ts'
 import { CallingFramework } from '../../../../clients/mesos/calling-framework.ts'
@@ -249,6 +250,23 @@ test('a token of another namespace reaches nothing of a framework', async () => 
     }
     assert.equal([...world.log.state.objects.keys(), ...world.log.state.workloads.keys()], before)
   }
+})
+
+test('a token of the namespace default cannot list, mount or remove the volume of a role', async () => {
+  const { send, tokenFor, remote } = await start()
+  const name = volumeOf('peer-ash', {
+    name: 'disk',
+    value: 1,
+    role: 'db',
+    disk: { persistence: { id: 'data#1' } },
+  })
+  assert.is((await send('/tutti/v1/volumes', { name, node: 'ash' })).status, 200)
+  const token = await tokenFor('operator', { namespace: 'default' })
+  assert.not.match((await send('/tutti/v1/volumes', undefined, token)).text, name)
+  const removal = await ask(remote, `/tutti/v1/volumes/${name}`, { method: 'DELETE', ...bearer(token) })
+  assert.is(removal.status, 403)
+  const spec = { name: 'thief', pod: { containers: [{ image: 'nginx', mounts: [`${name}:/data`] }] } }
+  assert.match((await send('/tutti/v1/workloads', { spec }, token)).text, 'may not mount')
 })
 
 test.run()
