@@ -8,6 +8,9 @@ type Finding = readonly [path: string, setting: UnsupportedSetting]
 
 const RESOURCES: ReadonlySet<Json | undefined> = new Set(['cpus', 'mem', 'disk', 'ports', 'gpus'])
 const IGNORED_PARAMETERS: ReadonlySet<Json | undefined> = new Set(['label', 'name', 'log-driver', 'log-opt'])
+const POD_PARAMETERS: ReadonlySet<string> = new Set(
+  'net network pid ipc uts userns dns dns-search dns-option dns-opt sysctl'.split(' '),
+)
 const NEEDS_IMAGE = { refused: 'a command without an image is not isolated from its node; give it an image' }
 
 export const hasOwnExecutor = ({ executor }: JsonMap): boolean => {
@@ -73,6 +76,18 @@ function* reviewProgram(program: JsonMap, isInGroup: boolean): Generator<Finding
     yield ['limits', { warned: 'a command without an image may use all CPU and memory of its node' }]
 }
 
+const parametersOf = ({ container }: JsonMap): readonly JsonMap[] =>
+  mapsOf(mapOf(container, 'docker').parameters)
+
+/** For a program whose parameters do not configure its pod. */
+function* reviewPodParameters(program: JsonMap, why: string): Generator<Finding> {
+  for (const { key } of parametersOf(program)) {
+    const path = `container.docker.parameters ${key}`
+    if (key === 'hostname' || key === 'add-host') yield [path, { warned: why }]
+    else if (POD_PARAMETERS.has(String(key))) yield [path, { refused: `${why}; remove it` }]
+  }
+}
+
 /** What only a task that is a container of its own can lack. */
 function* reviewTask(task: JsonMap, at: number, tasks: readonly JsonMap[]): Generator<Finding> {
   yield* reviewProgram(task, tasks.length > 1)
@@ -90,7 +105,15 @@ function* reviewTask(task: JsonMap, at: number, tasks: readonly JsonMap[]): Gene
       'container.docker.network = NONE',
       { refused: 'network_infos names a network; remove one of the two' },
     ]
+  const isOnHost = ({ key, value }: JsonMap): boolean =>
+    (key === 'net' || key === 'network') && value === 'host'
+  if (network === 'NONE' && parametersOf(tasks[0] ?? {}).some(isOnHost))
+    yield [
+      'container.docker.network = NONE',
+      { refused: 'a parameter asks for the network of the host; remove one of the two' },
+    ]
   if (at === 0) return
+  yield* reviewPodParameters(task, 'only the first task of a group configures the pod')
   const firstOnly = { warned: 'a group has that of its first task' }
   if ('max_completion_time' in task) yield ['max_completion_time', firstOnly]
   if ('hostname' in container) yield ['container.hostname', firstOnly]
@@ -117,12 +140,12 @@ const within = (path: string, findings: Iterable<Finding>): readonly Finding[] =
 
 function* reviewExecutor(executor: JsonMap, tasks: readonly JsonMap[]): Generator<Finding> {
   yield* within('executor', reviewProgram(executor, false))
-  for (const { key } of mapsOf(mapOf(executor.container, 'docker').parameters))
-    if (key === 'hostname' || key === 'add-host')
-      yield [
-        `executor.container.docker.parameters ${key}`,
-        { warned: 'an executor runs in the network of the host' },
-      ]
+  yield* within('executor', reviewPodParameters(executor, 'an executor runs in the network of the host'))
+  if (parametersOf(executor).some(({ key }) => key === 'stop-signal'))
+    yield [
+      'executor.container.docker.parameters stop-signal',
+      { warned: 'the event SHUTDOWN stops an executor' },
+    ]
   if (tasks.some(task => 'limits' in task))
     yield ['tasks[].limits', { warned: 'the tasks of an executor share the sum of their resources' }]
 }

@@ -81,6 +81,22 @@ test('a custom executor is held to the same rules as a task', () => {
   }
 })
 
+test('a Docker parameter for the whole pod is rejected where it would not apply', () => {
+  const withParameter = (key: string, value: string, more: JsonMap = {}) =>
+    inDocker({ parameters: [{ key, value }], ...more })
+  const executor = {
+    executor_id: { value: 'e' },
+    command: { value: 'run' },
+    ...withParameter('net', 'bridge'),
+  }
+  for (const [tasks, reason] of [
+    [[{ executor }], 'parameters net'],
+    [[inDocker({}), withParameter('sysctl', 'net.ipv4.ip_forward=0')], 'parameters sysctl'],
+    [[withParameter('net', 'host', { network: 'NONE' })], 'network = NONE'],
+  ] as const)
+    assert.match(reviewLaunch(tasks).rejections.join(), reason)
+})
+
 test('a task has only the capabilities that it lists', () => {
   const securityOf = (linux_info: JsonMap) => podOf(inImage({ linux_info })).containers[0]?.security
   assert.equal(securityOf({ effective_capabilities: {} }), { capDrop: ['ALL'] })
