@@ -8,6 +8,8 @@ import { childOf, type PathNode, pathTree } from '../manifests/paths.ts'
 
 /** Apps in one request, and groups in one request. An app takes about a millisecond. */
 export const APPS_MAX = 250
+/** Regular expressions in the constraints of one request. They match in linear time, but each may take a millisecond to compile. */
+const PATTERNS_MAX = 250
 /** Parts of an id within a group. */
 export const GROUP_DEPTH_MAX = 16
 /** As the scheduler allows. */
@@ -38,6 +40,10 @@ const LIMITS = pathTree<number>({
   arguments: ARGUMENTS_MAX,
   healthChecks: 8,
   containers: 20,
+  volumes: 100,
+  'containers[].volumeMounts': 100,
+  // Each use of a secret repeats its source.
+  'secrets.*.source': PATH_LENGTH_MAX,
   schedule: SCHEDULE_LENGTH_MAX,
   scheduleTimeZone: SCHEDULE_LENGTH_MAX,
   epsilon: DURATION_LENGTH_MAX,
@@ -54,6 +60,15 @@ const OUTPUT: ReadonlySet<string> = new Set(['tasks', 'readinessCheckResults', '
 export const assertAtMost = (what: string, size: number, unit: string, limit: number): void => {
   if (size > limit)
     throw invalid(`${what.slice(0, ID_LENGTH_MAX)} has ${size} ${unit}; the limit is ${limit}`)
+}
+
+/** Throws E_INVALID for too many apps in one request, or too many patterns in all of them together. */
+export const assertAppCount = (apps: readonly JsonMap[]): void => {
+  assertAtMost('the request', apps.length, 'apps', APPS_MAX)
+  const patterns = apps
+    .flatMap(({ constraints }): readonly Json[] => (Array.isArray(constraints) ? constraints : []))
+    .filter(constraint => Array.isArray(constraint) && /^(?:UN)?LIKE$/i.test(String(constraint[1])))
+  assertAtMost('the request', patterns.length, 'LIKE and UNLIKE constraints', PATTERNS_MAX)
 }
 
 const sizeOf = (value: Json | undefined): number => {

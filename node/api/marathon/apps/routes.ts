@@ -12,7 +12,7 @@ import { warningHeader } from '../../requests/warnings.ts'
 import type { Change } from '../deployments/change.ts'
 import { type Deployed, deploy, deployedReply } from '../deployments/deploy.ts'
 import { withoutHostNetwork } from '../host-network.ts'
-import { APPS_MAX, assertAtMost } from '../limits.ts'
+import { assertAppCount } from '../limits.ts'
 import { killTasks, tasksReply } from '../tasks/routes.ts'
 import { appBody, changesOf, findApp, isApp } from './changes.ts'
 import { selectorOf } from './selector.ts'
@@ -94,7 +94,7 @@ export const appRoutes = (deps: DialectDeps): readonly Route[] => {
   const changeAll = async (request: ApiRequest) => {
     const body = await request.body()
     if (!Array.isArray(body) || !body.every(isMap)) throw invalid('the body must be a list of apps')
-    assertAtMost('the request', body.length, 'apps', APPS_MAX)
+    assertAppCount(body)
     const isPartial = request.method === 'PATCH' || !/^false$/i.test(request.query.partialUpdate ?? '')
     const deployed = await deploy(deps, request, () => {
       const changes = changesOf(deps, request)

@@ -3,7 +3,14 @@ import { invalid } from '../../../errors.ts'
 import { checkFields, fieldTable } from '../../manifests/fields.ts'
 import { isMap, type Json, type JsonMap } from '../../manifests/json.ts'
 import { dependencyPath, pathOf } from '../apps/translation.ts'
-import { APPS_MAX, assertAtMost, assertDocumentSize, DEPENDENCIES_MAX, GROUP_DEPTH_MAX } from '../limits.ts'
+import {
+  APPS_MAX,
+  assertAppCount,
+  assertAtMost,
+  assertDocumentSize,
+  DEPENDENCIES_MAX,
+  GROUP_DEPTH_MAX,
+} from '../limits.ts'
 
 /** Apps and subgroups are checked one by one. */
 const GROUP_FIELDS = fieldTable({
@@ -84,6 +91,7 @@ export const parseGroupUpdate = (document: JsonMap, rootId: string): GroupUpdate
     }
   }
   visit(document, rootId, [])
+  assertAppCount(apps)
   return { apps, groups, warnings }
 }
 

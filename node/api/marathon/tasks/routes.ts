@@ -91,8 +91,8 @@ export const taskRoutes = (deps: DialectDeps): readonly Route[] => {
       return tasksReply(request, tasks)
     }),
     route('POST', '/v2/tasks/delete', containers.removePod.access, async request => {
-      const ids = (await fieldsOf(request, ['ids'])).texts('ids')
-      const tasks = (await all(request)).filter(({ id }) => ids.includes(id))
+      const ids = new Set((await fieldsOf(request, ['ids'])).texts('ids'))
+      const tasks = (await all(request)).filter(({ id }) => ids.has(id))
       const deployed = await killTasks(deps, request, tasks)
       return deployed === null ? json({ tasks }) : deployedReply(deployed)
     }),

@@ -33,6 +33,13 @@ test('a request beyond a limit is rejected quickly, with the limit in the error'
     ['POST', '/v2/apps', app({ container: { volumes } }), 'the limit is 1024'],
     ['POST', '/v2/apps', app({ id: '/a'.repeat(5_000) }), 'the limit is 512'],
     ['PUT', '/v2/apps', apps(2_000), 'the limit is 250'],
+    [
+      'PUT',
+      '/v2/apps',
+      apps(20, { constraints: many(50, () => ['rack', 'LIKE', '((a?){30}){30}']) }),
+      'LIKE',
+    ],
+    ['POST', '/v2/apps', app({ secrets: { db: { source: '/a'.repeat(50_000) } } }), 'the limit is 1024'],
     ['PUT', '/v2/groups/shop', { apps: apps(251) }, 'the limit is 250'],
     ['PUT', '/v2/groups/shop', { groups: many(251, at => ({ id: `g${at}` })) }, 'the limit is 250'],
     ['PUT', '/v2/groups/shop', { groups: [nested] }, 'the limit is 16'],
