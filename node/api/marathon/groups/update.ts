@@ -43,7 +43,7 @@ export const targetGroup = (urlPath: string, { id }: JsonMap): string => {
 
 type ListedGroup = { readonly hasApps: boolean; readonly hasGroups: boolean }
 
-export type GroupUpdate = {
+type GroupUpdate = {
   /** With absolute ids, and with the dependencies of their groups. */
   readonly apps: readonly JsonMap[]
   /** By absolute id: which lists the document has for the group. */
