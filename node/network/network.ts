@@ -5,6 +5,7 @@ import {
   type NodeId,
   type NodeNetwork,
   type Pod,
+  policyLookupOf,
 } from '../../scheduler/index.ts'
 import type { Clock } from '../clock.ts'
 import type { NodeConfig } from '../config.ts'
@@ -18,7 +19,7 @@ import { dnsServicesOf } from './dns/own-services.ts'
 import { openKernel } from './kernel/kernel.ts'
 import { endTrafficOf } from './leaving.ts'
 import { createPodApi, type ListenForPods } from './pod-api.ts'
-import { createProxy } from './proxy/proxy.ts'
+import { createProxy, type Proxy as ServiceProxy } from './proxy/proxy.ts'
 import { type Certificates, NO_CERTIFICATES } from './sites/certificates.ts'
 import { type NetworkView, networkView } from './view.ts'
 
@@ -74,9 +75,13 @@ export const openNetwork = async ({ config, detected, clock, log }: NetworkParts
   let updateNow = (): void => undefined
   let onFailures = (): void => undefined
   let certificates = NO_CERTIFICATES
-  const proxy = createProxy({
+  const proxy: ServiceProxy = createProxy({
     clock,
     log,
+    policies: {
+      cluster: () => (followed === null ? null : policyLookupOf(followed.state())),
+      local: () => kernel.policies(),
+    },
     use: workload => submitUse(workload),
     onPorts: () => updateSoon(),
     onSiteServer: () => onFailures(),
@@ -110,7 +115,7 @@ export const openNetwork = async ({ config, detected, clock, log }: NetworkParts
   let unsubscribe = (): void => undefined
   let isUpdateDue = false
   let hasLeft = false
-  /** After a restart, the state may lack the newest policies, which the kernel still has. */
+  /** After a restart, the state may lack the newest policies, which the kernel still has. The proxy would forward without them. */
   let isCatchingUp = kernel.hadPolicies
   let cancelCatchUp = (): void => undefined
   let followed: Pick<Consensus, 'state'> | null = null
@@ -166,8 +171,10 @@ export const openNetwork = async ({ config, detected, clock, log }: NetworkParts
         if (view !== null) {
           former = known
           // What the machine does now, whatever its row says. First, because rules only forward ports that the proxy has.
-          proxy.update({ ...view, self: { ...view.self, network: kernel.current() } })
-          if (!isCatchingUp) kernel.update(forRules(view, dns.ports()))
+          if (!isCatchingUp) {
+            proxy.update({ ...view, self: { ...view.self, network: kernel.current() } })
+            kernel.update(forRules(view, dns.ports()))
+          }
           if (kernel.abilities.pods === 'addresses') dns.update(view)
           onFailures()
           return

@@ -1,4 +1,6 @@
 /** Network policies with real packets: from a replicated state to the kernels of two machines, with an `nft` that can be made to fail. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -76,7 +78,11 @@ test.before(async () => {
   const real = hosts.inside('tk-h2', 'command -v nft')
   const script = `#!/bin/sh\nif [ "$1" = -f ] && [ -e ${BROKEN} ]; then echo 'out of order' >&2; exit 1; fi\nexec ${real} "$@"\n`
   writeFileSync(join(folder, 'nft'), script, { mode: 0o755 })
-  const [other, own] = await Promise.all([hosts.node(1), hosts.node(2, { first: folder })])
+  const [other, own] = await Promise.all([
+    hosts.node(1),
+    hosts.node(2, { first: folder }),
+    ...['tk-far', 'tk-blue', 'tk-green'].map(namespace => hosts.pod(namespace)),
+  ])
   node = own
   await other.call({ type: 'update', view: viewOf(1) })
   await connect(other, 'far', 'tk-far')
@@ -161,6 +167,33 @@ test('a restarted node keeps its policies until its state has caught up with its
     'true',
     'false',
   ])
+})
+
+test('the proxy of a node admits the same clients as its packet filter', async () => {
+  const pods = await Promise.all(['tk-db', 'tk-friend', 'tk-other'].map(namespace => hosts.pod(namespace)))
+  const program = join(import.meta.dirname, 'proxying-node.ts')
+  const child = spawn(
+    'nsenter',
+    ['--net=/run/netns/tk-client', process.execPath, program, '10.99.2.1', ...pods],
+    {
+      stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
+    },
+  )
+  try {
+    const [address] = await Promise.race([once(child, 'message'), once(child, 'exit')])
+    const [virtual, published] = [
+      { address, port: 80 },
+      { address: '10.99.2.1', port: 8_080 },
+    ]
+    await until('the proxy', 30_000, () => hosts.ask('tk-friend', virtual))
+    assert.is(hosts.ask('tk-friend', published), 'tk-db 10.80.1.1', 'the proxy forwards, not the kernel')
+    for (const place of [virtual, published]) assert.is(hosts.ask('tk-other', place), null)
+    assert.ok(hosts.ask('tk-h1', published), 'an outside client in the ipBlock')
+    assert.is(hosts.ask('tk-h2', published), null)
+    assert.ok(hosts.ask('tk-client', virtual), 'the node itself')
+  } finally {
+    child.kill('SIGKILL')
+  }
 })
 
 test.run()

@@ -1,5 +1,8 @@
 /** Hostile text in every string that reaches nftables: the real `nft -c` accepts the rules, and those of other namespaces stay the same. */
 import { spawnSync } from 'node:child_process'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -103,15 +106,27 @@ const rulesFor = (view: NetworkView): Rules =>
 
 const BEFORE = rulesFor(worldWith(null).view('ash'))
 
+/** Distinct scripts that `nft` has yet to check. Hostile entries are left out of a script, so many samples yield the same one. */
+const scripts = new Set<string>()
+
+/** In one network namespace, which costs more than a check. `-c` leaves the namespace empty. */
+const assertAccepted = (): void => {
+  const folder = mkdtempSync(join(tmpdir(), 'tutti-nft-'))
+  for (const [number, text] of [...scripts].entries()) writeFileSync(join(folder, `${number}.nft`), text)
+  scripts.clear()
+  const loop = 'for file in *.nft; do nft -c -f "$file" || { cat "$file" >&2; exit 1; }; done'
+  const { status, stderr } = spawnSync('unshare', ['--net', 'sh', '-c', loop], {
+    cwd: folder,
+    encoding: 'utf8',
+  })
+  rmSync(folder, { recursive: true })
+  assert.is(status, 0, stderr)
+}
+
 const assertHarmless = (rules: Rules): void => {
   const text = wholeText(rules)
   assert.not.match(text, MARK)
-  // A pipe, because `nft` cannot open the socket that Node gives a child as its input.
-  const { status, stderr } = spawnSync('unshare', ['--net', 'sh', '-c', 'cat | nft -c -f -'], {
-    input: text,
-    encoding: 'utf8',
-  })
-  assert.is(status, 0, stderr)
+  scripts.add(text)
   for (const [name, chain] of BEFORE.chains) assert.is(rules.chains.get(name), chain)
   for (const name of ['guarded', 'services', 'published'] as const)
     for (const [key, value] of BEFORE.elements[name]) assert.is(rules.elements[name].get(key), value)
@@ -131,6 +146,7 @@ test('a policy that the API accepts has no entry that nodes must leave out', () 
     }),
     { numRuns: 100 },
   )
+  assertAccepted()
   assert.ok(acceptedCount > 10, 'the API accepts valid policies')
 })
 
@@ -143,6 +159,7 @@ test('an unchecked policy of an earlier version is never syntax, and still isola
     }),
     { numRuns: 100 },
   )
+  assertAccepted()
 })
 
 test('names, addresses, ports and keys of services, pods and nodes are never syntax', () => {
@@ -195,6 +212,7 @@ test('names, addresses, ports and keys of services, pods and nodes are never syn
     }),
     { numRuns: 100 },
   )
+  assertAccepted()
 })
 
 test("one namespace's services cannot fill the packet filter", () => {

@@ -49,6 +49,8 @@ export type Kernel = {
   readonly pods: PodNetwork
   /** The former run of the program has left policies in the kernel. The first update replaces them. */
   readonly hadPolicies: boolean
+  /** Of this node's pods, with the addresses that they have now. */
+  policies(): readonly PodPolicy[]
   /** Null: the cluster has no ranges yet. */
   update(view: NetworkView | null): void
   /** Resolves when the last update has been carried out, or has failed. */
@@ -65,6 +67,8 @@ export type Kernel = {
   /** All that it has made stays, unless the node is no member any longer. */
   stop(options: { readonly hasLeft: boolean }): Promise<void>
 }
+
+const NO_POD_POLICIES: readonly PodPolicy[] = []
 
 export const openKernel = async (parts: KernelParts): Promise<Kernel> => {
   const found = await findMachine(parts.facts, runProgram)
@@ -86,6 +90,7 @@ export const openKernel = async (parts: KernelParts): Promise<Kernel> => {
       resume: () => undefined,
       close: async () => undefined,
     },
+    policies: () => NO_POD_POLICIES,
     update: () => undefined,
     settled: async () => undefined,
     current: () => abilities,
@@ -282,6 +287,7 @@ const createKernel = (
   return {
     abilities,
     pods,
+    policies: () => wanted?.policies ?? NO_POD_POLICIES,
     update(view) {
       if (view === null) return settle(null)
       latest = view

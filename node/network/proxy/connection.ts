@@ -122,7 +122,11 @@ export class Connection {
     const { patienceMs } = route.policy
     const leftMs = this.#beganMs + (isEmpty ? patienceMs : Math.min(patienceMs, REFUSED_MS)) - nowMs
     this.#tried = null
-    if (leftMs <= 0) this.reset()
+    if (route.denies(this.#client)) {
+      this.reset()
+      // It may have been released from the queue, and the next one must not wait for its turn.
+      if (!isEmpty) queueMicrotask(() => route.release(1))
+    } else if (leftMs <= 0) this.reset()
     else if (isEmpty) this.#wait(Math.min(leftMs, AGAIN_MS))
     else this.#cancelTimer = this.#parts.clock.after(Math.min(leftMs, RETRY_MS), this.#next)
   }
@@ -149,6 +153,7 @@ export class Connection {
     const server = connect({
       host: target.address,
       port: target.port,
+      lookup: this.route.policy.resolver?.lookup,
       allowHalfOpen: true,
       noDelay: true,
       ...KEEP_ALIVE,

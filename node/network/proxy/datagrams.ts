@@ -4,7 +4,7 @@ import { isIPv6 } from 'node:net'
 import type { Clock } from '../../clock.ts'
 import type { ListenAddress, Listening } from './opening.ts'
 import { proxyHeader } from './proxy-header.ts'
-import type { Route, Target } from './route.ts'
+import type { Client, Route, Target } from './route.ts'
 import type { Traffic } from './traffic.ts'
 import type { Sleeper, Usage } from './usage.ts'
 
@@ -38,16 +38,17 @@ export class Datagrams {
       if (route === null) return
       if (client === undefined || !client.isCurrent()) {
         client?.end()
-        this.#makeRoom()
         const ends = {
           remoteAddress: from.address,
           remotePort: from.port,
           localAddress: host,
           localPort: port,
         }
+        if (route.denies(ends)) return
+        this.#makeRoom()
         const header = route.policy.sendsProxyHeader ? proxyHeader(ends, 'udp') : null
         const forget = (): void => void this.#clients.delete(key)
-        client = new UdpClient({ ...this.#parts, route, from, socket, header, forget })
+        client = new UdpClient({ ...this.#parts, route, from, ends, socket, header, forget })
         this.#clients.set(key, client)
       } else if (client.isStale()) {
         this.#clients.delete(key)
@@ -89,6 +90,7 @@ const asItIs = (
 type ClientParts = DatagramsParts & {
   readonly route: Route
   readonly from: RemoteInfo
+  readonly ends: Client
   readonly socket: Socket
   /** Before each datagram. */
   readonly header: Buffer | null
@@ -139,6 +141,7 @@ class UdpClient {
   send(message: Buffer): void {
     this.#heardAtMs = this.#parts.clock.monotonicMs()
     if (this.#kept !== null) {
+      if (this.#target === null && this.route.denies(this.#parts.ends)) return this.end()
       this.#parts.usage.wake(this.#sleeper)
       if (this.#kept.length < KEPT_MAX) this.#kept.push(message)
       return
@@ -160,8 +163,12 @@ class UdpClient {
   }
 
   readonly #connect = (): void => {
-    const { clock, from, traffic, socket } = this.#parts
-    const target = this.route.pick({ remoteAddress: from.address }, clock.monotonicMs())
+    const { clock, from, ends, traffic, socket } = this.#parts
+    const target = this.route.pick(ends, clock.monotonicMs())
+    if (target === null && this.route.denies(ends)) {
+      queueMicrotask(() => this.route.release(1))
+      return this.end()
+    }
     if (target === null) return void this.route.waiting.add(this.#connect)
     this.#target = target
     traffic.begin(target.name)

@@ -11,6 +11,7 @@ import { createSiteServer, type SitePorts } from '../sites/site-server.ts'
 import type { NetworkView } from '../view.ts'
 import { Connection, endConnections } from './connection.ts'
 import { Datagrams } from './datagrams.ts'
+import { Firewall, NO_POLICIES, type PolicySources } from './firewall.ts'
 import { Listeners } from './listeners.ts'
 import { listenTcp } from './opening.ts'
 import { doCollide, type Entrance, type Machine, type PlannedListener } from './plan.ts'
@@ -24,6 +25,7 @@ export type ProxyParts = {
   readonly sites: SitePorts
   readonly clock: Clock
   readonly log: Log
+  readonly policies?: PolicySources
   /** Tells the cluster that this workload has connections, which wakes it. */
   use(workload: string): void
   /** The answers of `holds` have changed. */
@@ -60,7 +62,9 @@ const CONNECTIONS_MAX = 20_000
 /** The rest of the node needs some, too. A connection takes two. */
 const FILES_SHARE = 1 / 4
 
-export const createProxy = ({ clock, log, use, onPorts, onSiteServer, sites }: ProxyParts): Proxy => {
+export const createProxy = (parts: ProxyParts): Proxy => {
+  const { clock, log, use, onPorts, onSiteServer, sites, policies = NO_POLICIES } = parts
+  const firewall = new Firewall(policies)
   const traffic = { tcp: new Traffic(), udp: new Traffic() }
   const usage = new Usage(clock, use)
   const connections = new Set<Connection>()
@@ -76,6 +80,7 @@ export const createProxy = ({ clock, log, use, onPorts, onSiteServer, sites }: P
   const siteServer = createSiteServer(sites, {
     ...tcpParts,
     connectionsMax,
+    firewall,
     log,
     onLoaded() {
       arrange()
@@ -88,10 +93,11 @@ export const createProxy = ({ clock, log, use, onPorts, onSiteServer, sites }: P
   const accept = (socket: Socket, place: PlannedListener | undefined): void => {
     const route = place?.routeOf(socket) ?? null
     if (route !== null && 'serve' in route) return route.serve(socket)
-    if (route !== null && connections.size < connectionsMax)
-      return void new Connection(socket, route, tcpParts)
-    if (route !== null)
+    // Before the connection counts as use, which would wake a workload.
+    if (route !== null && !route.denies(socket)) {
+      if (connections.size < connectionsMax) return void new Connection(socket, route, tcpParts)
       warnings.note('too many connections', { peer: route.policy.name, nowMs: clock.monotonicMs() })
+    }
     socket.on('error', () => undefined)
     socket.resetAndDestroy()
   }
@@ -126,7 +132,7 @@ export const createProxy = ({ clock, log, use, onPorts, onSiteServer, sites }: P
         const { protocol, nodePort } = port
         const address = now.self.network?.pods === 'addresses' ? service.address : null
         if (nodePort === null && address === null) continue
-        const policy = policyOf(now, service, port)
+        const policy = { ...policyOf(now, service, port), ...firewall.forService(service, port) }
         const find = () => destinationsOf(now, service, port)
         const route = former.get(policy.name) ?? new Route(traffic[protocol], policy, find)
         route.update(policy, find)
@@ -150,6 +156,7 @@ export const createProxy = ({ clock, log, use, onPorts, onSiteServer, sites }: P
   return {
     update(now) {
       view = now
+      firewall.update(now)
       updateRoutes(now)
       siteServer.update(now)
       arrange()
@@ -158,7 +165,9 @@ export const createProxy = ({ clock, log, use, onPorts, onSiteServer, sites }: P
     holds: (port, protocol) => listeners.holds(port, protocol),
     tried: () => listeners.tried(),
     async openPod(pod, address, ports, hostAddress) {
-      const own = ports.map(port => podEntrance(traffic[port.protocol], { pod, address, port, hostAddress }))
+      const own = ports.map(port =>
+        podEntrance(traffic[port.protocol], firewall, { pod, address, port, hostAddress }),
+      )
       for (const entrance of own)
         if ([...pods.values()].flat().some(other => doCollide(entrance, other))) throw portInUse(entrance)
       pods.set(pod, own)
@@ -237,6 +246,7 @@ type PodPort = {
 /** A host port of a pod that has an address of its own. */
 const podEntrance = (
   traffic: Traffic,
+  firewall: Firewall,
   { pod, address, port, hostAddress }: PodPort,
 ): Entrance & { readonly host: string } => {
   // A container port of 0 means that the process takes the number of its host port.
@@ -249,6 +259,7 @@ const podEntrance = (
     // There is only this pod, and whoever asks for it wants to know whether it answers.
     patienceMs: 0,
     sleeper: null,
+    gate: firewall.forHostPort(port.protocol),
   }
   const route = new Route(traffic, policy, () => [target])
   return { protocol: port.protocol, host: port.hostAddress ?? hostAddress, port: port.host, route }

@@ -1,4 +1,5 @@
 /** Where the connections to one port of a service go: the places that answer now, and whose turn it is. */
+import type { LookupFunction } from 'node:net'
 import { hashText, type NodeId } from '../../../scheduler/index.ts'
 import type { Traffic } from './traffic.ts'
 import type { Sleeper } from './usage.ts'
@@ -26,10 +27,23 @@ export type Policy = {
   readonly patienceMs: number
   /** The workload that connections keep awake. */
   readonly sleeper: Sleeper | null
+  readonly gate?: Gate
+  /** Only for an alias: resolves its name to those addresses that the namespace may reach. */
+  readonly resolver?: Resolver
 }
 
-/** Sockets have it. Reading it costs a system call, so only affinity does. */
-export type Client = { readonly remoteAddress?: string | undefined }
+/** What network policies let a client do. Null: everything. */
+export type Gate = (
+  client: Client,
+) => { admits(destination: Destination): boolean; mayWake(): boolean } | null
+
+export type Resolver = { readonly namespace: string; readonly lookup: LookupFunction }
+
+/** Sockets have these. Reading one costs a system call, so only affinity and network policies do. */
+export type Client = {
+  readonly remoteAddress?: string | undefined
+  readonly localAddress?: string | undefined
+}
 
 /** Longer than a short restart, and short enough that the place gets its share soon. */
 const AVOID_MS = 1_000
@@ -82,8 +96,24 @@ export class Route {
     return this.#targets
   }
 
-  /** Null: there is none, or all were tried. */
-  pick(client: Client, nowMs: number, tried: ReadonlySet<Target> | null = null): Target | null {
+  /** Whether network policies leave the client no target. Without targets: whether they forbid it to wake the workload. */
+  denies(client: Client): boolean {
+    const verdict = this.policy.gate?.(client) ?? null
+    if (verdict === null) return false
+    return this.targets.length === 0 ? !verdict.mayWake() : !this.targets.some(verdict.admits)
+  }
+
+  admits(client: Client, target: Target): boolean {
+    return this.policy.gate?.(client)?.admits(target) !== false
+  }
+
+  /** Null: there is none that the client may reach, or all were tried. */
+  pick(client: Client, nowMs: number, failed: ReadonlySet<Target> | null = null): Target | null {
+    const verdict = this.policy.gate?.(client) ?? null
+    const tried =
+      verdict === null
+        ? failed
+        : new Set(this.targets.filter(one => failed?.has(one) || !verdict.admits(one)))
     if (this.policy.affinityMs > 0) return this.#pickFor(client.remoteAddress ?? '', nowMs, tried)
     const { targets } = this
     let best: Target | null = null

@@ -34,7 +34,9 @@ export const destinationsOf = (
   const { externalName, spec } = service
   if (externalName !== null) {
     const target = typeof port.targetPort === 'number' ? port.targetPort : port.port
-    return [{ name: `${externalName}:${target}`, node: null, address: externalName, port: target }]
+    // HTTP clients take `0xa500102` for an IPv4 address, and never look it up. The firewall must see that address.
+    const address = URL.parse(`http://${externalName}`)?.hostname ?? externalName
+    return [{ name: `${externalName}:${target}`, node: null, address, port: target }]
   }
   return port.endpoints.flatMap(endpoint => {
     const { pod, node } = endpoint

@@ -53,7 +53,8 @@ export class Choice {
         : this.#route.targets.find(
             target => markOf(target) === mark && target.avoidedUntilMs <= nowMs && !this.#tried?.has(target),
           )
-    return former ?? this.#route.pick(client, nowMs, this.#tried)
+    if (former !== undefined && this.#route.admits(client, former)) return former
+    return this.#route.pick(client, nowMs, this.#tried)
   }
 
   /** The pod has not answered. */

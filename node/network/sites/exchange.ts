@@ -93,7 +93,7 @@ export class Exchange {
     const { method = 'GET' } = request
     traffic.begin(target.name)
     let hasAnswered = false
-    upstreams.of(target).dispatch(
+    upstreams.of(target, this.#found.route.policy.resolver).dispatch(
       {
         method: method as Dispatcher.HttpMethod,
         path: pathFor(this.#found.site, request.url ?? '/'),

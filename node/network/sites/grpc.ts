@@ -7,11 +7,12 @@ import {
   type ServerOptions,
 } from 'node:http2'
 import { textOf } from '../../transport/host-port.ts'
-import type { Target } from '../proxy/route.ts'
+import type { Resolver, Target } from '../proxy/route.ts'
 import { Choice } from './choice.ts'
 import { type ExchangeParts, grouped, refuse, type WebRequest, type WebResponse } from './exchange.ts'
 import { type Origin, requestHeaders } from './headers.ts'
 import { pathFor, type SiteRoute } from './table.ts'
+import { sharingKeyOf } from './upstreams.ts'
 
 export const isGrpc = ({ httpVersionMajor, headers }: WebRequest): boolean =>
   httpVersionMajor === 2 && headers['content-type']?.startsWith('application/grpc') === true
@@ -26,11 +27,18 @@ export class GrpcSessions {
   readonly #sessions = new Map<string, ClientHttp2Session>()
 
   /** Rejects when the pod does not answer. */
-  async of({ address, port }: Pick<Target, 'address' | 'port'>): Promise<ClientHttp2Session> {
-    const key = textOf({ host: address, port })
+  async of(
+    { address, port }: Pick<Target, 'address' | 'port'>,
+    resolver?: Resolver,
+  ): Promise<ClientHttp2Session> {
+    const place = textOf({ host: address, port })
+    const key = sharingKeyOf(place, resolver)
     const known = this.#sessions.get(key)
     if (known !== undefined && !known.closed && !known.destroyed) return known
-    const session = connect(`http://${key}`, AS_THEY_ARE)
+    const session = connect(`http://${place}`, {
+      ...AS_THEY_ARE,
+      ...(resolver && { lookup: resolver.lookup }),
+    })
     await new Promise<void>((resolve, reject) => {
       session.once('connect', () => resolve())
       session.once('error', reject)
@@ -69,7 +77,7 @@ export const forwardCall = async (
     if (target === null) return refuse(response, 503, 'No pod answers at the moment.')
     let session: ClientHttp2Session
     try {
-      session = await sessions.of(target)
+      session = await sessions.of(target, route.policy.resolver)
     } catch {
       choice.failed(target)
       continue

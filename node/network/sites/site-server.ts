@@ -96,7 +96,9 @@ export const createSiteServer = (
       .then(async () => {
         if (web === null || busy === null) return
         const { busyInput } = await import('./busy/sites.ts')
-        busy.update(await busyInput(web.table(), certificates()))
+        busy.update(
+          await busyInput(web.table(), certificates(), address => parts.firewall.isInternal(address)),
+        )
       })
       .catch(thrown => log.error('HAProxy is not told of the sites', { error: messageOf(thrown) }))
   }

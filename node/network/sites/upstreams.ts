@@ -1,7 +1,7 @@
 /** Connections to pods that requests share one after the other. */
 import { Pool } from 'undici'
 import { textOf } from '../../transport/host-port.ts'
-import type { Target } from '../proxy/route.ts'
+import type { Resolver, Target } from '../proxy/route.ts'
 
 /** Beyond one lost packet, whose repetition comes after 1 s. */
 const DIAL_MS = 2_000
@@ -9,37 +9,42 @@ const DIAL_MS = 2_000
 const SILENT_MS = 4_000
 
 export class Upstreams {
-  readonly #pools = new Map<string, Pool>()
+  readonly #pools = new Map<string, { readonly place: string; readonly pool: Pool }>()
 
-  of({ address, port }: Pick<Target, 'address' | 'port'>): Pool {
-    const key = keyOf({ address, port })
+  of(target: Pick<Target, 'address' | 'port'>, resolver?: Resolver): Pool {
+    const place = keyOf(target)
+    const key = sharingKeyOf(place, resolver)
     const known = this.#pools.get(key)
-    if (known !== undefined) return known
-    const pool = new Pool(`http://${key}`, {
-      connect: { timeout: DIAL_MS },
+    if (known !== undefined) return known.pool
+    const pool = new Pool(`http://${place}`, {
+      connect: { timeout: DIAL_MS, ...(resolver && { lookup: resolver.lookup }) },
       keepAliveTimeout: SILENT_MS,
       // An answer may take as long as the application needs.
       headersTimeout: 0,
       bodyTimeout: 0,
     })
-    this.#pools.set(key, pool)
+    this.#pools.set(key, { place, pool })
     return pool
   }
 
   /** Ends the connections to all other places, when their requests are answered. */
   keepOnly(targets: Iterable<Pick<Target, 'address' | 'port'>>): void {
     const kept = new Set([...targets].map(keyOf))
-    for (const [key, pool] of this.#pools)
-      if (!kept.has(key)) {
+    for (const [key, { place, pool }] of this.#pools)
+      if (!kept.has(place)) {
         this.#pools.delete(key)
         pool.close().catch(() => undefined)
       }
   }
 
   stop(): void {
-    for (const pool of this.#pools.values()) pool.destroy().catch(() => undefined)
+    for (const { pool } of this.#pools.values()) pool.destroy().catch(() => undefined)
     this.#pools.clear()
   }
 }
+
+/** Namespaces share no connections to an alias, because the name may resolve to an address that only one of them may reach. */
+export const sharingKeyOf = (place: string, resolver: Resolver | undefined): string =>
+  resolver === undefined ? place : `${place} ${resolver.namespace}`
 
 const keyOf = ({ address, port }: Pick<Target, 'address' | 'port'>): string => textOf({ host: address, port })

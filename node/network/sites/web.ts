@@ -5,6 +5,7 @@ import type { Socket } from 'node:net'
 import { portOfSite } from '../../../scheduler/index.ts'
 import type { Clock } from '../../clock.ts'
 import { Connection, type ConnectionParts } from '../proxy/connection.ts'
+import type { Firewall } from '../proxy/firewall.ts'
 import { Route } from '../proxy/route.ts'
 import { destinationsOf, policyOf } from '../proxy/service-routes.ts'
 import type { NetworkView } from '../view.ts'
@@ -22,6 +23,7 @@ export type WebParts = Omit<ConnectionParts, 'connections'> & {
   readonly certificates: () => Certificates
   readonly connections: Set<Connection>
   readonly connectionsMax: number
+  readonly firewall: Firewall
   /** Of HTTPS, for those who came without it. */
   readonly securePort: number
 }
@@ -78,7 +80,7 @@ export const createWeb = (parts: WebParts): Web => {
       const service = services.get(site.service)
       const port = portOfSite(service, site, node => addresses.get(node))
       if (service === undefined || port === null || site.problem !== undefined) return { site, route: null }
-      const policy = policyOf(view, service, port)
+      const policy = { ...policyOf(view, service, port), ...parts.firewall.forSite(service, port) }
       const find = () => destinationsOf(view, service, port)
       const route = current.get(policy.name) ?? routes.get(policy.name) ?? new Route(traffic, policy, find)
       if (!current.has(policy.name)) route.update(policy, find)

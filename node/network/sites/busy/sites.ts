@@ -6,7 +6,12 @@ import type { BusyInput } from './haproxy.ts'
 import { type BusySite, isPlainHost, isPlainPath } from './haproxy-text.ts'
 import { type CheckedPem, checkPem } from './pem.ts'
 
-export const busyInput = async (table: SiteTable, certificates: Certificates): Promise<BusyInput> => {
+/** `isInternal`: whether the firewall has a say about an address. */
+export const busyInput = async (
+  table: SiteTable,
+  certificates: Certificates,
+  isInternal: (address: string) => boolean = () => true,
+): Promise<BusyInput> => {
   const { entries, denials } = table
   const hosts = new Map(entries.map(({ site }) => [site.host, site]))
   const certified = new Map<string, CheckedPem>()
@@ -23,7 +28,9 @@ export const busyInput = async (table: SiteTable, certificates: Certificates): P
   const describe = ({ site, route }: SiteEntry): readonly BusySite[] => {
     if (route === null || odd.has(site.host)) return []
     const { policy, targets } = route
-    const isOwn = policy.sleeper !== null || targets.length === 0 || denials.isNear(site)
+    // HAProxy does not follow network policies, which decide whether a hand-written endpoint may be used.
+    const isGuarded = targets.some(({ node, address }) => node === null && isInternal(address))
+    const isOwn = policy.sleeper !== null || targets.length === 0 || isGuarded || denials.isNear(site)
     return [
       {
         site,
