@@ -13,8 +13,17 @@ const packr = new Packr({
   int64AsType: 'number',
 })
 
+/** Results are slices of one buffer, which msgpackr grows to twelve times the longest text and never shrinks. Each result keeps it alive. */
+const BUFFER_BYTES_MAX = 2 * 1024 * 1024
+const BUFFER_BYTES_MIN = 8 * 1024
+
 /** Only for plain data: no Map, Set or class instance. */
-export const encode = (value: unknown): Uint8Array => packr.pack(value)
+export const encode = (value: unknown): Uint8Array => {
+  const bytes = packr.pack(value)
+  if (bytes.buffer.byteLength <= BUFFER_BYTES_MAX) return bytes
+  packr.useBuffer(Buffer.allocUnsafeSlow(BUFFER_BYTES_MIN))
+  return Buffer.from(bytes)
+}
 
 const ITEMS_PER_STEP = 100
 

@@ -63,4 +63,12 @@ test('nesting that is too deep is refused', () => {
   assert.ok(isRefused(Buffer.alloc(200_000, Buffer.of(0x81, 0xa0))), 'objects')
 })
 
+test('a long text leaves no large buffer behind', () => {
+  const text = 'x'.repeat(1_000_000)
+  const [large, small] = [encode(text), encode('small')]
+  assert.equal([decode(large), decode(small)], [text, 'small'])
+  for (const { buffer } of [large, small])
+    assert.ok(buffer.byteLength < 2_000_000, `${buffer.byteLength} bytes are kept`)
+})
+
 test.run()
