@@ -100,6 +100,7 @@ test('YAML may have anchors and merge keys, but no duplicate keys, cycles or exc
     [doubling(last => `{<<: [${last}, ${last}]}`), /aliases expanded/],
     [`a: &a ${'x'.repeat(100_000)}\nb: [${'*a, '.repeat(20)}]`, /aliases expanded/],
     [`${'- '.repeat(300)}a`, /max depth/],
+    [`a: "${'x'.repeat(300_000)}"`, /in double quotes/],
     ['#\n'.repeat(30_000), /30000 tokens/],
   ] as const)
     assertRefused(await send('POST', CONFIG_MAPS, text, 'yaml'), pattern)

@@ -20,7 +20,9 @@ const LENGTH_MAX = 1.5 * 1024 * 1024
 /** Words, signs and line ends. Each costs the parser several microseconds and an object. */
 const TOKENS_MAX = 30_000
 /** The lines of a block scalar are one token, but the parser makes objects for each. */
-const LINES_MAX = 100_000
+const LINES_MAX = 50_000
+/** Of all double-quoted scalars. The parser makes an object for each of their characters. */
+const QUOTED_LENGTH_MAX = 256 * 1024
 /** Anchors and aliases together. The parser searches all of them for each alias. */
 const REFERENCES_MAX = 1_000
 
@@ -101,10 +103,13 @@ function* tokenize(text: string): Generator<CST.Token> {
     if (token.type === 'error') throw new Malformed(token.message, token.offset)
     return token
   }
-  let count = 0
+  let [count, quotedLength] = [0, 0]
   for (const lexeme of new Lexer().lex(text)) {
     // The lexer announces each scalar with a marker.
     if (lexeme !== CST.SCALAR && ++count > TOKENS_MAX) throw new Error(tooMany(TOKENS_MAX, 'tokens'))
+    if (lexeme.startsWith('"')) quotedLength += lexeme.length
+    if (quotedLength > QUOTED_LENGTH_MAX)
+      throw new Error(tooMany(QUOTED_LENGTH_MAX, 'characters in double quotes'))
     for (const token of parser.next(lexeme)) yield checked(token)
     // The stack also holds the document and a scalar.
     if (parser.stack.length > DEPTH_MAX + 2) throw new Malformed('exceeded max depth', parser.offset)
