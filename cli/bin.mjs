@@ -33,7 +33,7 @@ function refuse(what, why, hint) {
 const isNode = process.argv.slice(2).find(word => !word.startsWith('-')) === 'start'
 // On a large machine V8 would let garbage grow to 190 MB of young objects, and to four times the live heap, so a burst of large requests
 // would triple the node's memory.
-const HEAP_FLAGS = ['--max-semi-space-size=16', '--heap-growing-percent=50']
+const HEAP_FLAGS = ['--max-semi-space-size=8', '--heap-growing-percent=50']
 const flags = isNode ? ['--expose-gc', '--v8-pool-size=2'].concat(HEAP_FLAGS) : []
 // By default glibc raises this threshold to the largest block freed so far, and then keeps such blocks instead of returning them.
 const MMAP_THRESHOLD_BYTES = String(512 * 1024)
