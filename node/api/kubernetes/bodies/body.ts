@@ -1,5 +1,6 @@
 /** Reads the body of a write: the bytes within a limit, and the document in them. */
 
+import { setImmediate } from 'node:timers/promises'
 import { isMap, type JsonMap } from '../../manifests/json.ts'
 import type { ApiRequest } from '../../requests/request.ts'
 import { badRequest, tooLarge, unsupportedMediaType } from '../errors.ts'
@@ -28,6 +29,14 @@ const collect = memoized(async (bytes: ApiRequest['bytes']): Promise<Buffer> => 
   }
   return Buffer.concat(pieces)
 })
+
+/** Decoding a larger body may take tens of milliseconds. */
+const LARGE_BODY_BYTES = 16 * 1024
+
+/** Call it after a pass over the body. For a large one, it lets heartbeats go out before the next pass. */
+export const pauseAfter = async ({ byteLength }: Buffer): Promise<void> => {
+  if (byteLength > LARGE_BODY_BYTES) await setImmediate()
+}
 
 /** `application/json` of `application/json; charset=utf-8`. */
 export const mediaTypeOf = ({ headers }: ApiRequest): string =>
@@ -88,6 +97,7 @@ export const mapIn = async (request: ApiRequest, bytes: Buffer, { kind }: KindNa
   } catch (thrown) {
     throw unrecognized((thrown as Error).message)
   }
+  await pauseAfter(bytes)
   if (isMap(value)) return value
   const type = Array.isArray(value) ? 'array' : typeof value
   throw unrecognized(`${PARSE_ERROR}: json: cannot unmarshal ${type} into Go value of type struct`)

@@ -5,7 +5,7 @@ import { findExcess, measureJson } from '../../requests/body-limits.ts'
 import type { ApiRequest } from '../../requests/request.ts'
 import { applied } from '../apply/apply.ts'
 import { duplicateIn } from '../apply/fields.ts'
-import { bytesOf, mediaTypeOf, parseYamlOrJson } from '../bodies/body.ts'
+import { bytesOf, mediaTypeOf, parseYamlOrJson, pauseAfter } from '../bodies/body.ts'
 import { DEPTH_MAX, decodeJson, parseJson } from '../bodies/json.ts'
 import { TypeMismatch, typed } from '../checks/typed.ts'
 import { badRequest, StatusFailure, unsupportedMediaType } from '../errors.ts'
@@ -72,7 +72,9 @@ export const patchOf = async (
 ): Promise<Patch> => {
   const form = FORMS[mediaTypeOf(request)]
   if (form === undefined) throw unsupportedMediaType(Object.keys(FORMS))
-  const patch = await form(await bytesOf(request), { ...context, kind, schema: await schemaOf(kind) })
+  const bytes = await bytesOf(request)
+  const patch = await form(bytes, { ...context, kind, schema: await schemaOf(kind) })
+  await pauseAfter(bytes)
   return object => checkGrowth(object, patch(object))
 }
 
