@@ -22,6 +22,7 @@ import type { ReadDocument } from './document.ts'
 import { factsOf } from './kind-facts.ts'
 import type { WriteOptions } from './options.ts'
 import { reviewObject } from './protections.ts'
+import { createYielder } from './reading/cooperative.ts'
 import { withOutputOf, withServerFields } from './server-fields.ts'
 
 const withSchemaDefaults = (value: Json, schema: Schema | null): Json => {
@@ -79,7 +80,10 @@ export const createSave = ({ gateway, clock }: KubernetesDeps, kind: Kind, kinds
     const before = present === null ? null : ((await kind.reveal?.(request, present)) ?? present)
     if (before === null && way === 'update') throw notFound(kind, input.name!)
     if (before === null) checkNamespace(gateway.state(), kinds, kind, namespace)
+    // Each pass over a large object takes long enough to delay a heartbeat.
+    const pause = createYielder(clock)
     const { object: wanted, warnings: earlier } = await input.revise(before)
+    await pause()
     const { name } = wanted.metadata
     if (way === 'create' && read(namespace, name) !== null) throw alreadyExists(kind, name)
     if (before !== null) checkVersion(kind, facts.isUpdatedWithVersion, wanted, before)
@@ -87,9 +91,11 @@ export const createSave = ({ gateway, clock }: KubernetesDeps, kind: Kind, kinds
     const filled = withSchemaDefaults(wanted as Json, schema) as KubernetesObject
     const whole = kind.withDefaults?.(filled, before) ?? filled
     const complete = withServerFields(whole, before, facts.hasGeneration)
+    await pause()
     const writer = { name: options.manager, time: timeOf(clock.wallMs()) }
     const final =
       schema === null || input.hasManagers ? complete : trackUpdate(before, complete, schema, writer)
+    await pause()
     const metadata = { ...final.metadata, ...omitUndefined({ uid: wanted.metadata.uid }) }
     const problems = [
       ...metadataProblems(kind, { ...final, metadata }, before),
