@@ -39,11 +39,16 @@ export class ObjectCluster {
   }
 
   async put(name: string, labels: Readonly<Record<string, string>> = {}, namespace = 'default') {
+    const backend = { service: { name, port: { number: 80 } } }
     const body = {
       apiVersion: 'networking.k8s.io/v1',
       kind: 'Ingress',
       metadata: { name, namespace, labels },
-      spec: { defaultBackend: { service: { name, port: { number: 80 } } } },
+      spec: {
+        rules: [
+          { host: `${namespace}.test`, http: { paths: [{ path: `/${name}`, pathType: 'Prefix', backend }] } },
+        ],
+      },
     }
     const path = ofNamespace(namespace)
     const changed = await ask(this.house.local, `${path}/${name}`, { method: 'PUT', body })
