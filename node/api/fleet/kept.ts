@@ -69,7 +69,7 @@ export const keptUnits = (deps: DialectDeps) => {
 
   const find = ({ whole }: UnitName, { caller }: ApiRequest): Kept | null => {
     const state = gateway.state()
-    const row = state.objects.get(`${KIND}/${ownName(whole, caller, state)}`)
+    const row = state.objects.get(`${KIND}/${ownName(whole, caller)}`)
     return row === undefined ? null : keptOf(row)
   }
 
@@ -97,7 +97,7 @@ export const keptUnits = (deps: DialectDeps) => {
     const own = { ...request, requestId: `${request.requestId}.service` }
     const state = gateway.state()
     if (!isOn) {
-      if (state.workloads.has(ownName(name.workload, request.caller, state)))
+      if (state.workloads.has(ownName(name.workload, request.caller)))
         await workloads.remove.run(own, { name: name.workload })
       return []
     }
@@ -129,7 +129,7 @@ export const keptUnits = (deps: DialectDeps) => {
     const service = parseUnitName(started)
     if (service.isTemplate) return triggerTemplate(request, service, { name, document: kept }, isOn)
     const state = gateway.state()
-    const workloadOf = (unit: string): string => ownName(parseUnitName(unit).workload, request.caller, state)
+    const workloadOf = (unit: string): string => ownName(parseUnitName(unit).workload, request.caller)
     const workload = state.workloads.get(workloadOf(started))
     if (workload === undefined) {
       if (!isOn) return []

@@ -51,7 +51,7 @@ export const fleetRoutes = (deps: DialectDeps): readonly Route[] => {
     (await workloads.list.run(request, undefined)).toSorted((a, b) => (a.spec.name < b.spec.name ? -1 : 1))
 
   const workloadOf = ({ workload }: UnitName, { caller }: ApiRequest): Workload | undefined =>
-    gateway.state().workloads.get(ownName(workload, caller, gateway.state()))
+    gateway.state().workloads.get(ownName(workload, caller))
 
   const kept = keptUnits(deps)
 
@@ -108,7 +108,7 @@ export const fleetRoutes = (deps: DialectDeps): readonly Route[] => {
 
   const workloadExists = ({ workload }: UnitName, other: string, { caller }: ApiRequest): boolean => {
     const state = gateway.state()
-    return state.workloads.has(inNamespace(namespaceOf(ownName(workload, caller, state)), other))
+    return state.workloads.has(inNamespace(namespaceOf(ownName(workload, caller)), other))
   }
 
   const put = async (request: ApiRequest, text: string): Promise<Reply> => {

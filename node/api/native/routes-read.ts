@@ -60,7 +60,7 @@ export const readRoutes = (deps: DialectDeps): readonly Route[] => {
     get('/pods', VIEWER, request => {
       const input = viewInputOf(deps)
       const { caller, query } = request
-      const workload = query.workload === undefined ? null : ownName(query.workload, caller, input.state)
+      const workload = query.workload === undefined ? null : ownName(query.workload, caller)
       const pods = podsView(input, { workload, isAll: flagOf(request, 'all') })
       return json(
         listOf(

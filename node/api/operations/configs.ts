@@ -87,8 +87,8 @@ const operationsFor = (deps: OperationDeps, kind: ConfigKind) => {
   const { gateway } = deps
   const writer = kind === 'secret' ? ({ ...OPERATOR, grant: 'secrets' } as const) : OPERATOR
 
-  const nameFor = ({ caller }: Call, action: string, asked: string, state: State): string => {
-    const name = ownName(asked, caller, state)
+  const nameFor = ({ caller }: Call, action: string, asked: string): string => {
+    const name = ownName(asked, caller)
     checkClusterConfig(caller, action, name)
     return name
   }
@@ -109,16 +109,16 @@ const operationsFor = (deps: OperationDeps, kind: ConfigKind) => {
     ),
     get: operation(`read ${kind}s`, VIEWER, (call, { name }: Named): ConfigRow => {
       const state = gateway.state()
-      return found(state, nameFor(call, 'read', name, state))
+      return found(state, nameFor(call, 'read', name))
     }),
     put: operation(`change ${kind}s`, writer, async (call, change: ConfigChange): Promise<ConfigWritten> => {
-      const first = await stateToChange(deps, call)
-      const name = nameFor(call, 'change', change.name, first)
+      await stateToChange(deps, call)
+      const name = nameFor(call, 'change', change.name)
       return write(deps, call, { ...change, name }, kind)
     }),
     remove: operation(`remove ${kind}s`, writer, async (call, input: Removal): Promise<Written & Named> => {
       const state = await stateToChange(deps, call)
-      const name = nameFor(call, 'remove', input.name, state)
+      const name = nameFor(call, 'remove', input.name)
       const { modifiedIndex } = found(state, name)
       checkConsumers(call.caller, state, name, kind)
       const intent = {

@@ -22,7 +22,7 @@ const graceOf = ({ graceMs }: Grace): { readonly stopGraceMs?: number } =>
 
 /** Each resolves with the log index of the write. */
 export const containerOperations = (deps: OperationDeps) => {
-  const named = (call: Call, { name }: Named): string => ownName(name, call.caller, deps.gateway.state())
+  const named = (call: Call, { name }: Named): string => ownName(name, call.caller)
   const write = (call: Call, intent: UntimedCommand): Promise<number> => submit(deps, call, intent)
   const hasRun = (name: string): boolean => deps.gateway.state().podsByWorkload.has(name)
   return {
@@ -67,7 +67,7 @@ export const containerOperations = (deps: OperationDeps) => {
       return (await applyComputed(deps.gateway, { name, lock: null, compute }, writeOf(call))).index
     }),
     rename: operation('rename containers', OPERATOR, (call, input: Named & { readonly to: string }) => {
-      const to = ownName(input.to, call.caller, deps.gateway.state())
+      const to = ownName(input.to, call.caller)
       return write(call, { type: 'workload/Rename', name: named(call, input), to })
     }),
     removePod: operation('remove pods', OPERATOR, (call, { pod, scalesDown, ...grace }: PodInput) => {

@@ -77,7 +77,7 @@ export const putStored = async (
       why: 'some nodes run an older version of Tutti, which cannot read them',
       try: 'tutti nodes -o wide',
     })
-  const name = ownName(asked, call.caller, state)
+  const name = ownName(asked, call.caller)
   const former = state.objects.get(`${kind}/${name}`)?.spec
   checkCertificates(call.caller, name, sites, former?.type === 'stored' ? former.sites : [])
   const labelled = Object.keys(labels).length > 0 ? { labels } : {}
@@ -111,7 +111,8 @@ export const removeStored = async (
   call: Call,
   { kind, name: asked }: KeptObject,
 ): Promise<Written> => {
-  const key = `${kind}/${ownName(asked, call.caller, await stateToChange(deps, call))}`
+  await stateToChange(deps, call)
+  const key = `${kind}/${ownName(asked, call.caller)}`
   return { index: await submit(deps, call, { type: 'object/Remove', key, checkIndex: null }), changed: true }
 }
 

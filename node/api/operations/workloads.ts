@@ -100,7 +100,7 @@ type Steering = Named & { readonly action: RolloutAction }
 export const workloadOperations = (deps: OperationDeps) => {
   const { gateway, clock } = deps
   const rowOf = (name: string): Workload | null => gateway.state().workloads.get(name) ?? null
-  const wholeName = (name: string, { caller }: Call): string => ownName(name, caller, gateway.state())
+  const wholeName = (name: string, { caller }: Call): string => ownName(name, caller)
 
   const change = async (call: Call, intent: WorkloadIntent): Promise<WorkloadChange> => {
     const before = rowOf(intent.name)

@@ -87,7 +87,7 @@ export const ownTarget = (text: string, caller: Caller, state: State): string =>
 }
 
 /** The name of a workload, slot or object with the namespace of a bound caller. Other callers write it themselves. */
-export const ownName = (text: string, caller: Caller, _state?: State): string => {
+export const ownName = (text: string, caller: Caller): string => {
   const { namespace } = caller
   if (namespace === null) return text.startsWith('default/') ? text.slice('default/'.length) : text
   const isBare = !text.includes('/')

@@ -26,7 +26,7 @@ export const create = async (deps: DockerDeps, request: ApiRequest): Promise<Rep
   const { name: asked, ...wanted } = acceptVolume(body, bare)
   const name = asked || newName(randomId())
   const found = withoutNode(state, name)
-  const place = { ...found, name: ownName(found.name, request.caller, state) }
+  const place = { ...found, name: ownName(found.name, request.caller) }
   const isThere = (): boolean => gateway.state().objects.has(volumeKey(place.name))
   if (!isThere())
     await operations.volumes.create

@@ -57,7 +57,7 @@ export const findApp = (
 ): Workload => {
   const id = `/${text.split('/').filter(Boolean).join('/')}`
   const state = gateway.state()
-  const row = state.workloads.get(ownName(workloadOfApp(id), request.caller, state))
+  const row = state.workloads.get(ownName(workloadOfApp(id), request.caller))
   if (row === undefined || !isApp(row) || !hasId(row, id, request)) throw noApp(id)
   return row
 }
@@ -85,7 +85,7 @@ const updated = (present: JsonMap, update: JsonMap): JsonMap => {
 
 export const changesOf = (deps: DialectDeps, request: ApiRequest) => {
   const { gateway, operations } = deps
-  const whole = (id: string): string => ownName(workloadOfApp(pathOf(id)), request.caller, gateway.state())
+  const whole = (id: string): string => ownName(workloadOfApp(pathOf(id)), request.caller)
 
   /** The app that a write to `id` replaces. Throws E_CONFLICT if something else has its workload's name. */
   const appAt = (id: string): Workload | undefined => {

@@ -43,7 +43,7 @@ export const jobRoutes = (deps: DialectDeps): readonly Route[] => {
   const all = async (request: ApiRequest): Promise<readonly Workload[]> =>
     (await workloads.list.run(request, undefined)).filter(isJob)
   const rowAt = ({ caller }: ApiRequest, text: string): Workload | undefined =>
-    gateway.state().workloads.get(ownName(jobName(text), caller, gateway.state()))
+    gateway.state().workloads.get(ownName(jobName(text), caller))
   const find = (request: ApiRequest, text: string): Workload => {
     const row = rowAt(request, text)
     if (row !== undefined && isJob(row) && hasJobName(row, text)) return row

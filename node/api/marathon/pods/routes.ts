@@ -29,7 +29,7 @@ export const podRoutes = (deps: DialectDeps): readonly Route[] => {
     (await workloads.list.run(request, undefined)).filter(isPod)
   const find = ({ caller }: ApiRequest, text: string): Workload => {
     const id = pathOf(text)
-    const row = gateway.state().workloads.get(ownName(workloadOfApp(id), caller, gateway.state()))
+    const row = gateway.state().workloads.get(ownName(workloadOfApp(id), caller))
     if (row === undefined || !isPod(row) || !hasId(row, id, { caller }))
       throw new Failure('E_NOT_FOUND', `Pod '${id}' does not exist`)
     return row
@@ -60,7 +60,7 @@ export const podRoutes = (deps: DialectDeps): readonly Route[] => {
     route('GET', '/v2/pods', workloads.list.access, async request => json((await all(request)).map(podOf))),
     route('POST', '/v2/pods', access, async request => {
       const body = appBody(await request.body())
-      const name = ownName(workloadOfApp(pathOf(String(body.id ?? ''))), request.caller, gateway.state())
+      const name = ownName(workloadOfApp(pathOf(String(body.id ?? ''))), request.caller)
       const done = await deploy(deps, request, () => {
         if (gateway.state().workloads.has(name))
           throw conflict(`An app or pod with id [${pathOf(String(body.id))}] already exists.`)

@@ -20,7 +20,7 @@ export const nameRoutes = (deps: DialectDeps): readonly Route[] => [
       if (!NAME.test(name)) throw invalidField('name', 'name must be a name such as web, or web.shop')
       if (!TYPES.includes(type)) throw invalidField('type', `type must be one of ${TYPES.join(', ')}`)
       const input = viewInputOf(deps)
-      const workload = from === undefined ? null : ownName(from, caller, input.state)
+      const workload = from === undefined ? null : ownName(from, caller)
       return json(
         listOf(input, answerView(input.state, input.self.id, { name, type, from: workload }, caller)),
       )

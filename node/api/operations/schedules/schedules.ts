@@ -13,7 +13,7 @@ export type RunInput = {
 export const scheduleOperations = (deps: OperationDeps) => ({
   run: operation('run workloads', OPERATOR, async (call, { name: asked, parameters }: RunInput) => {
     const { gateway } = deps
-    const name = ownName(asked, call.caller, gateway.state())
+    const name = ownName(asked, call.caller)
     const template = gateway.state().workloads.get(name)
     if (template) checkNames(template, parameters)
     const index = await submit(deps, call, { type: 'workload/Run', name, parameters })

@@ -53,7 +53,7 @@ export const serviceOperations = (deps: OperationDeps) => {
 
   const create = async (call: Call, { name: asked, ...outside }: OutsideService): Promise<ServiceChange> => {
     const state = await stateToChange(deps, call)
-    const name = ownName(asked, call.caller, state)
+    const name = ownName(asked, call.caller)
     if (state.workloads.has(name) || state.objects.has(keyOf(name)))
       throw new Failure('E_NAME_TAKEN', {
         message: `there is ${state.workloads.has(name) ? 'a workload' : 'a service'} ${name} already`,
@@ -73,7 +73,7 @@ export const serviceOperations = (deps: OperationDeps) => {
     { name: asked, service, labels, manifest, lock: checkIndex }: WrittenService,
   ): Promise<Written> => {
     const state = await stateToChange(deps, call)
-    const name = ownName(asked, call.caller, state)
+    const name = ownName(asked, call.caller)
     const former = state.objects.get(keyOf(name))?.spec
     checkNodePorts(call.caller, state, service, former?.type === 'service' ? former : {})
     const spec = { name, ...(Object.keys(labels).length > 0 ? { labels } : {}), ...service }
@@ -88,7 +88,7 @@ export const serviceOperations = (deps: OperationDeps) => {
 
   const remove = async (call: Call, { name: asked }: Named): Promise<ServiceChange> => {
     const state = await stateToChange(deps, call)
-    const name = ownName(asked, call.caller, state)
+    const name = ownName(asked, call.caller)
     const object = state.objects.get(keyOf(name))
     if (object === undefined && state.workloads.has(name))
       throw invalid({
@@ -108,7 +108,7 @@ export const serviceOperations = (deps: OperationDeps) => {
   return {
     get: operation('read services', VIEWER, ({ caller }, { name: asked }: Named): ServiceView => {
       const state = gateway.state()
-      const name = ownName(asked, caller, state)
+      const name = ownName(asked, caller)
       const found = servicesOf(state).find(service => service.name === name)
       if (found === undefined) throw unknownService(name, state)
       return found

@@ -66,8 +66,8 @@ const isVisible = (name: string, caller: Call['caller']): boolean =>
   isOwn(name, caller) && !isVolumeHiddenFrom(caller, name)
 
 /** With its namespace. Throws E_FORBIDDEN. */
-const writableName = (asked: string, { caller }: Call, state: State): string => {
-  const name = ownName(asked, caller, state)
+const writableName = (asked: string, { caller }: Call): string => {
+  const name = ownName(asked, caller)
   checkMesosVolume(caller, 'change', name)
   return name
 }
@@ -146,7 +146,7 @@ export const volumeOperations = (deps: OperationDeps) => {
     { name: asked, bytes, labels, manifest, lock: checkIndex }: WrittenVolume,
   ): Promise<Written> => {
     const state = await stateToChange(deps, call)
-    const name = writableName(asked, call, state)
+    const name = writableName(asked, call)
     const before = state.objects.get(volumeKey(name))?.spec
     const { labels: _, ...present } =
       before?.type === 'volume' ? before : { type: 'volume' as const, name, node: null }
@@ -164,7 +164,7 @@ export const volumeOperations = (deps: OperationDeps) => {
     { name: asked, on, isShared, labels = {}, options }: NewVolume,
   ): Promise<VolumeChange> => {
     const state = await stateToChange(deps, call)
-    const name = writableName(asked, call, state)
+    const name = writableName(asked, call)
     if (state.objects.has(volumeKey(name)))
       throw new Failure('E_NAME_TAKEN', {
         message: `there is a volume ${name} already`,
@@ -198,7 +198,7 @@ export const volumeOperations = (deps: OperationDeps) => {
     { name: asked, isForced }: Named & { readonly isForced: boolean },
   ): Promise<VolumeChange> => {
     const state = await stateToChange(deps, call)
-    const name = writableName(asked, call, state)
+    const name = writableName(asked, call)
     const { spec, modifiedIndex } = objectNamed(state, name)
     const home = spec.node === null ? undefined : state.nodes.get(spec.node)
     const isAway = home !== undefined && home.state !== 'alive' && home.state !== 'left'
@@ -243,7 +243,7 @@ export const volumeOperations = (deps: OperationDeps) => {
     { name: asked, on }: Named & { readonly on: NodeId },
   ): Promise<Written> => {
     const state = await stateToChange(deps, call)
-    const name = writableName(asked, call, state)
+    const name = writableName(asked, call)
     const row = state.objects.get(volumeKey(name))
     const present = row?.spec.type === 'volume' ? row.spec : ({ type: 'volume', name } as const)
     if ('node' in present && present.node !== null) {

@@ -16,7 +16,7 @@ const NAME = /^(?:[^/]+\/)?[a-zA-Z0-9][a-zA-Z0-9_.-]+$/
 export const checkFreeName = (state: State, text: string, caller: Caller): string => {
   if (!NAME.test(text))
     throw invalid(`Invalid container name (${text}), only [a-zA-Z0-9][a-zA-Z0-9_.-] are allowed`)
-  const name = ownName(text, caller, state)
+  const name = ownName(text, caller)
   const id = holderOf(state, name)
   if (id === null) return name
   throw conflict(

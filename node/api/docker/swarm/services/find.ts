@@ -13,7 +13,7 @@ export const ownServices = ({ workloads }: State, caller: Caller): readonly Work
 
 /** By name, id or the start of an id. */
 export const findService = (state: State, text: string, caller: Caller): Workload => {
-  const named = state.workloads.get(ownName(text, caller, state))
+  const named = state.workloads.get(ownName(text, caller))
   const [found, ...others] =
     named === undefined || isPlain(named)
       ? ownServices(state, caller).filter(workload => isPrefix(serviceId(state, workload), [text]))
