@@ -4,7 +4,7 @@
  */
 import { isMap } from '../manifests/json.ts'
 
-/** Scalars, lists and maps in one body. A large Deployment has some thousands. Translating one of this size takes about 0.3 s. */
+/** Scalars, lists and maps in one body. A large Deployment has some thousands. */
 export const BODY_VALUES_MAX = 30_000
 /** Entries of one list or map. */
 const ENTRIES_MAX = 10_000

@@ -70,11 +70,19 @@ test('a container has up to 1000 variables in every API', async () => {
     assert.is((await send('POST', '/v2/apps', { id: '/more', cmd: 'true', env: texts(count) })).status, 422)
 })
 
+test('a huge pod spec is refused before it is translated', async () => {
+  const containers = list(2_000, number => ({ name: `c${number}`, image: 'nginx', args: ['a', 'b'] }))
+  assertRefused(
+    await send('POST', PODS, { metadata: { name: 'crowd' }, spec: { containers } }),
+    /pod spec has 12002 values/,
+  )
+})
+
 test('a larger workload that an earlier version stored can still be scaled and deleted', async () => {
   const { pod: template, ...rest } = spec('old')
   site.world.apply({
     ...rest,
-    pod: { ...template, containers: [{ ...template.containers[0]!, env: texts(3_000) }] },
+    pod: { ...template, containers: [{ ...template.containers[0]!, env: texts(4_000) }] },
   })
   const path = '/apis/apps/v1/namespaces/default/deployments/old'
   const scaled = await send('PATCH', path, { spec: { replicas: 2 } }, 'merge-patch+json')
@@ -101,7 +109,7 @@ test('YAML may have anchors and merge keys, but no duplicate keys, cycles or exc
     [`a: &a ${'x'.repeat(100_000)}\nb: [${'*a, '.repeat(20)}]`, /aliases expanded/],
     [`${'- '.repeat(300)}a`, /max depth/],
     [`a: "${'x'.repeat(300_000)}"`, /in double quotes/],
-    ['#\n'.repeat(30_000), /30000 tokens/],
+    ['#\n'.repeat(30_000), /20000 tokens/],
   ] as const)
     assertRefused(await send('POST', CONFIG_MAPS, text, 'yaml'), pattern)
 })

@@ -18,7 +18,7 @@ import { assertWithinLimits, DEPTH_MAX } from './json.ts'
 /** Room for a Secret of 1 MiB in base64. It also bounds the text of all scalars with their aliases expanded. */
 const LENGTH_MAX = 1.5 * 1024 * 1024
 /** Words, signs and line ends. Each costs the parser several microseconds and an object. */
-const TOKENS_MAX = 30_000
+const TOKENS_MAX = 20_000
 /** The lines of a block scalar are one token, but the parser makes objects for each. */
 const LINES_MAX = 50_000
 /** Of all double-quoted scalars. The parser makes an object for each of their characters. */

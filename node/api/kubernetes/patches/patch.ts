@@ -7,6 +7,7 @@ import { applied } from '../apply/apply.ts'
 import { duplicateIn } from '../apply/fields.ts'
 import { bytesOf, mediaTypeOf, parseYamlOrJson, pauseAfter } from '../bodies/body.ts'
 import { DEPTH_MAX, decodeJson, parseJson } from '../bodies/json.ts'
+import { checkPodSize } from '../checks/pod-size.ts'
 import { TypeMismatch, typed } from '../checks/typed.ts'
 import { badRequest, StatusFailure, unsupportedMediaType } from '../errors.ts'
 import { apiVersionOf, type Kind } from '../kind.ts'
@@ -80,6 +81,7 @@ export const patchOf = async (
 
 /** A series of patches must not build what one body may not hold. An object that is over a limit already may still shrink. Throws 400. */
 const checkGrowth = (before: KubernetesObject | null, after: JsonMap): JsonMap => {
+  checkPodSize(after, before as JsonMap | null)
   const excess = findExcess(after, DEPTH_MAX)
   if (excess === null) return after
   const [old, patched] = [measure(before), measure(after)]

@@ -4,6 +4,7 @@ import type { JsonMap } from '../../manifests/json.ts'
 import type { ApiRequest } from '../../requests/request.ts'
 import { bytesOf, documentIn, mediaTypeOf } from '../bodies/body.ts'
 import { duplicatesIn } from '../bodies/json.ts'
+import { checkPodSize } from '../checks/pod-size.ts'
 import { FIELDS_NAMED_MAX, TypeMismatch, typed } from '../checks/typed.ts'
 import { badRequest, invalid } from '../errors.ts'
 import type { KindNames } from '../kind.ts'
@@ -27,6 +28,7 @@ export const readDocument = async (
 ): Promise<ReadDocument> => {
   const bytes = await bytesOf(request)
   const document = await documentIn(request, bytes, names)
+  checkPodSize(document)
   const isJson = ['', 'application/json'].includes(mediaTypeOf(request))
   const duplicates = validation === 'Ignore' || !isJson ? [] : duplicatesIn(bytes.toString())
   return checked(document, names, { validation, duplicates }, why =>
