@@ -1,0 +1,212 @@
+/**
+ * No request stalls a node or exhausts its memory. The leader of a real cluster, under a memory cap, gets oversized and deeply nested bodies
+ * on every write route in the routing tables, and real documents with one field grown to just below the limits.
+ */
+import { execFileSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { request } from 'node:http'
+import { dirname, join } from 'node:path'
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import type { DemoNode } from '../../cli/demo/demo-node.ts'
+import { DIALECTS } from '../../node/api/dialects.ts'
+import { socketPath } from '../../node/paths.ts'
+import { closeAll, house } from '../harness/api/house.ts'
+import { type NotedRoute, noteRoutes } from '../harness/api/leaving/routes.ts'
+import { LocalCluster } from '../harness/local-cluster.ts'
+import { LAUNCHER, NODE_LAUNCHER } from '../harness/program/launcher.ts'
+import { until } from '../harness/run-command.ts'
+import {
+  type Body,
+  EXCESSIVE,
+  grownBodies,
+  OTHER_ENCODINGS,
+  OVERSIZED,
+  PATCHES,
+  YAML_BODIES,
+} from './costs/bodies.ts'
+import { DEPLOYMENT, SAMPLES } from './costs/documents.ts'
+
+const NODES = 3
+const ANSWER_MS_MAX = 1_000
+const GROWTH_BYTES_MAX = 200 * 1000 * 1000
+/** A node that allocates this much more is killed, so that a failing test cannot exhaust the machine. */
+const CAP_BYTES = 3 * GROWTH_BYTES_MAX
+const GIVE_UP_MS = 30_000
+const MS_PER_TICK = 10
+
+/** This route reads no body, and its purpose is a new term. With the query, it refuses. */
+const QUERIES: Readonly<Record<string, string>> = { '/v2/leader': '?backup=none' }
+
+/** Routes for protobuf and forms. */
+const READS_OTHER_ENCODINGS = /\/api\/v1(\/\w+)?$|\/configmaps$|\/reserve$/
+
+let cluster: LocalCluster
+let leader: DemoNode
+let termBefore: number
+let residentBefore: readonly number[]
+const slow: string[] = []
+
+const memoryOf = ({ pid }: DemoNode, figure: 'VmRSS' | 'VmHWM' | 'VmData'): number =>
+  1024 * Number(new RegExp(`${figure}:\\s+(\\d+)`).exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1])
+
+/** Of the main thread, in user and system mode. */
+const cpuMsOf = ({ pid }: DemoNode): number => {
+  const fields = readFileSync(`/proc/${pid}/task/${pid}/stat`, 'utf8').split(') ')[1]!.split(' ')
+  return (Number(fields[11]) + Number(fields[12])) * MS_PER_TICK
+}
+
+const raftOf = async (node: DemoNode) => (await node.client(AbortSignal.timeout(GIVE_UP_MS)).raft())[0]!
+
+type Answer = { readonly status: number; readonly text: string }
+
+/** A node may close the connection while the client still writes a body that it has refused. */
+const CLOSED: Answer = { status: 413, text: '' }
+
+/** As curl sends large bodies: after `100 Continue`. */
+const exchange = (method: string, path: string, body?: Body): Promise<Answer> =>
+  new Promise((resolve, reject) => {
+    const type =
+      body?.type ??
+      (method === 'PATCH' && path.startsWith('/api') ? 'application/merge-patch+json' : 'application/json')
+    const headers = body && {
+      'content-type': type,
+      'content-length': body.content.length,
+      expect: '100-continue',
+    }
+    const signal = AbortSignal.timeout(GIVE_UP_MS)
+    const sent = request(
+      { socketPath: socketPath(leader.directory), method, path, headers, signal, agent: false },
+      response => {
+        const pieces: Buffer[] = []
+        response.on('data', piece => pieces.push(piece))
+        response.on('close', () => {
+          resolve({ status: response.statusCode ?? 0, text: Buffer.concat(pieces).toString('utf8', 0, 300) })
+          sent.destroy()
+        })
+      },
+    )
+    sent.on('error', thrown =>
+      body === OVERSIZED && !signal.aborted
+        ? resolve(CLOSED)
+        : reject(new Error(`${method} ${path}, ${body?.name}: ${thrown}`)),
+    )
+    if (body === undefined) sent.end()
+    else sent.on('continue', () => sent.end(body.content))
+  })
+
+const send = async (method: string, path: string, body?: Body): Promise<Answer> => {
+  const [startMs, startCpuMs] = [performance.now(), cpuMsOf(leader)]
+  const answer = await exchange(method, path, body)
+  const [tookMs, cpuMs] = [Math.round(performance.now() - startMs), cpuMsOf(leader) - startCpuMs]
+  const what = `${method} ${path}, ${body?.name ?? 'no body'}: ${answer.status}`
+  if (tookMs > ANSWER_MS_MAX) slow.push(`${what} after ${tookMs} ms, ${cpuMs} ms of CPU time`)
+  assert.is.not(answer.status, 500, `${what} ${answer.text}`)
+  return answer
+}
+
+const asBody = (document: unknown): Body => ({
+  name: 'as it is',
+  content: Buffer.from(JSON.stringify(document)),
+})
+
+const assertUnharmed = async (): Promise<void> => {
+  assert.equal(slow.splice(0), [], `each answer comes within ${ANSWER_MS_MAX} ms`)
+  for (const [position, node] of cluster.nodes.entries()) {
+    const growth = memoryOf(node, 'VmHWM') - residentBefore[position]!
+    assert.ok(growth <= GROWTH_BYTES_MAX, `${node.name} has grown by ${Math.round(growth / 1e6)} MB`)
+    assert.is((await raftOf(node)).term, termBefore, `the term of ${node.name}`)
+  }
+}
+
+const writeRoutes = async (): Promise<readonly NotedRoute[]> => {
+  const noted = noteRoutes(DIALECTS)
+  await house(['ash'], {}, noted.factories)
+  const routes = await noted.all()
+  await closeAll()
+  // Deletions come last, so that the other routes find their objects.
+  return routes
+    .filter(({ method }) => method !== 'GET' && method !== 'HEAD')
+    .toSorted((a, b) => Number(a.method === 'DELETE') - Number(b.method === 'DELETE'))
+}
+
+const pathOf = ({ path }: NotedRoute): string =>
+  path
+    .replace(/v:apiVersion[^/]*/, 'v1.41')
+    .replace('/:namespace/', '/default/')
+    .replace(/:[^/]+|\*/g, 'big') + (QUERIES[path] ?? '')
+
+/** Through `bin.mjs`, as installed: it gives V8 the flags for the heap, which the launcher of other system tests leaves out. */
+const startCluster = async (): Promise<void> => {
+  const launcher = NODE_LAUNCHER === LAUNCHER ? LAUNCHER : join(dirname(NODE_LAUNCHER), 'cli', 'bin.mjs')
+  cluster = LocalCluster.create()
+  for (let position = 0; position < NODES; position++) {
+    const node = cluster.prepare()
+    const [peer, token] =
+      position === 0 ? [null, null] : [cluster.node(0).peerAddress, await cluster.createToken(1)]
+    node.start({ runtime: 'process', join: peer, token, launcher })
+    await node.ready(AbortSignal.timeout(GIVE_UP_MS))
+  }
+  await until('all nodes to vote', GIVE_UP_MS, async () =>
+    (await raftOf(cluster.node(0))).voters.length === NODES ? true : null,
+  )
+}
+
+test.before(async () => {
+  await startCluster()
+  const views = await Promise.all(cluster.nodes.map(raftOf))
+  leader = cluster.node(views.findIndex(({ role }) => role === 'leader'))
+  // The first request of each API loads its code.
+  for (const { method, path, document, created } of SAMPLES) {
+    const { status, text } = await exchange(method, path, asBody(document))
+    // Nodes without an engine translate a container, and then refuse it.
+    assert.ok(status < 300 || path.includes('/containers/'), `${path} takes its sample: ${text}`)
+    await exchange('DELETE', created)
+  }
+  termBefore = (await raftOf(leader)).term
+  residentBefore = cluster.nodes.map(node => memoryOf(node, 'VmRSS'))
+  for (const node of cluster.nodes)
+    execFileSync('prlimit', [`--pid=${node.pid}`, `--data=${memoryOf(node, 'VmData') + CAP_BYTES}`])
+})
+
+test.after(() => cluster?.stop())
+
+test('costly YAML and patches are answered quickly by the Kubernetes API', async () => {
+  assert.is((await send('POST', DEPLOYMENT.path, asBody(DEPLOYMENT.document))).status, 201)
+  for (const body of PATCHES) await send('PATCH', DEPLOYMENT.created, body)
+  const configMaps = '/api/v1/namespaces/default/configmaps'
+  // The first YAML body loads the parser.
+  await exchange('POST', configMaps, { name: 'YAML', content: Buffer.from('a: b'), type: 'application/yaml' })
+  for (const body of YAML_BODIES) {
+    await send('POST', configMaps, { ...body, type: 'application/yaml' })
+    await send('PATCH', `${configMaps}/yaml?fieldManager=test&force=true`, {
+      ...body,
+      type: 'application/apply-patch+yaml',
+    })
+    await send('DELETE', `${configMaps}/yaml`)
+  }
+  await assertUnharmed()
+})
+
+test('oversized and deeply nested bodies are answered quickly by every write route of every API', async () => {
+  const routes = await writeRoutes()
+  assert.ok(new Set(routes.map(({ dialect }) => dialect)).size >= DIALECTS.length - 1, 'all APIs but metrics')
+  for (const route of routes) {
+    const isEncoded = route.method === 'POST' && READS_OTHER_ENCODINGS.test(route.path)
+    for (const body of [...EXCESSIVE, ...(isEncoded ? OTHER_ENCODINGS : [])])
+      await send(route.method, pathOf(route), body)
+  }
+  await assertUnharmed()
+})
+
+test('a document with one huge text, list or map is answered quickly by every API', async () => {
+  for (const { method, path, document, created, dryRun } of SAMPLES)
+    for (const body of grownBodies(document)) {
+      const { status } = await send(method, `${path}${dryRun ?? ''}`, body)
+      assert.is.not(status, 409, `${path}, ${body.name}: no earlier object is in the way`)
+      if (status < 300 && dryRun === undefined) await send('DELETE', created)
+    }
+  await assertUnharmed()
+})
+
+test.run()
