@@ -28,6 +28,7 @@ const NEEDS: PathTable<Need> = {
   'test/compat/docker/commands': 'all cores',
   'test/compat/kubernetes/': 'all cores',
   'test/contract/transport/idle.test.ts': 'whole machine',
+  'test/security/request-costs.test.ts': 'whole machine',
   'test/unit/': 'machine network',
   'test/upgrade/': 'machine network',
 }
