@@ -32,7 +32,7 @@ const IGNORED_PARAMETERS = new Map([
 const REGISTRY_LOGIN = /\/(?:docker\.tar\.gz|\.dockercfg)$/
 /** Labels with which marathon-lb restricts who reaches an app. */
 const PROXY_GUARD =
-  /^HAPROXY_\d+_(?:AUTH|USERLIST_HEAD|\w*_WITH_AUTH\w*|(?:HTTP_|TCP_)?BACKEND_(?:NETWORK_ALLOWED_ACL|ACL_ALLOW_DENY))$/
+  /^HAPROXY_\d+_(?:AUTH|USERLIST_HEAD|\w{0,64}_WITH_AUTH\w*|(?:HTTP_|TCP_)?BACKEND_(?:NETWORK_ALLOWED_ACL|ACL_ALLOW_DENY))$/
 
 const reviewNetworks = (document: DocumentReader): readonly Setting[] => {
   const networks = document.maps('networks')
