@@ -31,13 +31,8 @@ function refuse(what, why, hint) {
 // A node lives for long and is at rest for most of it: it gives back what only its start needed (node/memory-use.ts),
 // and does not let the C library keep a heap for each of a dozen threads. Neither can be said to a process that runs.
 const isNode = process.argv.slice(2).find(word => !word.startsWith('-')) === 'start'
-// On a large machine V8 would let garbage grow to 190 MB of young objects, and to four times the live heap, so a burst of large requests
-// would triple the node's memory.
-const HEAP_FLAGS = ['--max-semi-space-size=8', '--heap-growing-percent=50']
-const flags = isNode ? ['--expose-gc', '--v8-pool-size=2'].concat(HEAP_FLAGS) : []
-// By default glibc raises this threshold to the largest block freed so far, and then keeps such blocks instead of returning them.
-const MMAP_THRESHOLD_BYTES = String(512 * 1024)
-const settings = isNode ? { MALLOC_ARENA_MAX: '2', MALLOC_MMAP_THRESHOLD_: MMAP_THRESHOLD_BYTES } : {}
+const flags = isNode ? ['--expose-gc', '--v8-pool-size=2'] : []
+const settings = isNode ? { MALLOC_ARENA_MAX: '2' } : {}
 
 // The launcher's end is the program's end: signals are passed on, and the channel tells the program when the launcher
 // was killed without a chance to pass anything on.
@@ -76,8 +71,6 @@ if (isClone && findInPackages('commander') === undefined) {
   // V8 looks for garbage eight seconds after a process came to rest, and again; one that never quite rests pays a sixth of
   // its time for that. A V8 that does not know the flag says so and goes on.
   if (isNode) v8.setFlagsFromString('--gc-memory-reducer-start-delay-ms=60000')
-  // The main thread has read this flag. It would override the smaller limits of worker threads.
-  if (isNode) v8.setFlagsFromString('--max-semi-space-size=0')
   // Halves the time to the first line; without the right to write there, nothing is cached. What V8 has compiled is of
   // no use to it under other flags.
   const cache = isClone ? join(root, 'node_modules', '.cache') : join(root, '.build', 'cache')

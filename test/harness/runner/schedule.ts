@@ -25,6 +25,8 @@ const NEEDS: PathTable<Need> = {
   'test/chaos/verdicts/region-loss.test.ts': 'whole machine',
   'test/cli/install/': 'machine network',
   'test/cli/launcher.test.ts': 'whole machine',
+  // Shares are not preempted, so a framework that misses an offer's two seconds loses its share for good.
+  'test/clients/mesos/fair-shares.test.ts': 'quiet machine',
   'test/compat/docker/commands': 'all cores',
   'test/compat/kubernetes/': 'all cores',
   'test/contract/transport/idle.test.ts': 'whole machine',
