@@ -24,6 +24,7 @@ const EDGES = [
   'node/row-id.ts',
   'node/session.ts',
   'node/marathon-names.ts',
+  'node/measures/heap-growth.ts',
   'node/measures/sliding-max.ts',
   'node/unix-socket.ts',
   'node/actor',

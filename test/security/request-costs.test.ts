@@ -136,7 +136,7 @@ const pathOf = ({ path }: NotedRoute): string =>
     .replace('/:namespace/', '/default/')
     .replace(/:[^/]+|\*/g, 'big') + (QUERIES[path] ?? '')
 
-/** Through `bin.mjs`, as installed: it gives V8 the flags for the heap, which the launcher of other system tests leaves out. */
+/** Through `bin.mjs`, as installed: it configures the C library's allocator, which the launcher of other system tests leaves out. */
 const startCluster = async (): Promise<void> => {
   const launcher = NODE_LAUNCHER === LAUNCHER ? LAUNCHER : join(dirname(NODE_LAUNCHER), 'cli', 'bin.mjs')
   cluster = LocalCluster.create()

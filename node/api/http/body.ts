@@ -1,6 +1,7 @@
 /** Reads a request's body inside limits of size and time, and parses it as JSON. */
 import type { Clock } from '../../clock.ts'
 import { Failure, invalid } from '../../errors.ts'
+import { limitHeapGrowth } from '../../measures/heap-growth.ts'
 import { withDeadline } from '../../stream.ts'
 import { findExcess, findJsonExcess } from '../requests/body-limits.ts'
 import type { ApiRequest } from '../requests/request.ts'
@@ -22,7 +23,10 @@ export type RequestBody = {
 /** The pieces as they come. Throws E_REQUEST_TIMEOUT when the client stops sending, E_INVALID when it goes away. */
 export async function* readBytes({ bytes }: RequestBody, clock: Clock): AsyncGenerator<Uint8Array> {
   try {
-    yield* withDeadline(bytes, BODY_TIMEOUT_MS, clock, tooSlow)
+    for await (const piece of withDeadline(bytes, BODY_TIMEOUT_MS, clock, tooSlow)) {
+      limitHeapGrowth(piece.byteLength)
+      yield piece
+    }
   } catch (thrown) {
     throw bodyFailure(thrown)
   }
@@ -66,6 +70,7 @@ const collect = async ({ lengthBytes, bytes }: RequestBody): Promise<Uint8Array>
   const pieces: Uint8Array[] = []
   let count = 0
   for await (const piece of bytes) {
+    limitHeapGrowth(piece.byteLength)
     count += piece.byteLength
     if (count > BODY_BYTES_MAX) throw tooLarge()
     pieces.push(piece)
