@@ -12,9 +12,9 @@ const TEXT_LENGTH_MAX = 1.5 * 1024 * 1024
 
 /** Throws E_INVALID. What an earlier version stored may keep its size. `present`: the stored spec, if any. */
 export const checkSpecSize = (spec: WorkloadSpec, present: WorkloadSpec | null): void => {
-  checkEntries(spec, present, '', '')
-  const length = measureText(spec)
-  if (length > TEXT_LENGTH_MAX && length > measureText(present))
+  const { entries, length } = measure(spec)
+  if (entries > ENTRIES_MAX) checkEntries(spec, present, '', '')
+  if (length > TEXT_LENGTH_MAX && length > measure(present).length)
     throw invalid({
       message: `the workload has ${length} characters of text, and at most ${TEXT_LENGTH_MAX} are allowed`,
       ...ADVICE,
@@ -26,10 +26,17 @@ const ADVICE = {
   try: 'move the data into a config; tutti help limits',
 } as const
 
-const measureText = (value: unknown): number => {
-  if (typeof value === 'string') return value.length
-  if (typeof value !== 'object' || value === null) return 0
-  return Object.values(value).reduce<number>((sum, inner) => sum + measureText(inner), 0)
+type Size = { entries: number; length: number }
+
+/** The entries of all lists and maps, and the characters of all texts. Every write pays for this pass, so it allocates little. */
+const measure = (value: unknown, size: Size = { entries: 0, length: 0 }): Size => {
+  if (typeof value === 'string') size.length += value.length
+  else if (typeof value === 'object' && value !== null)
+    for (const key in value) {
+      size.entries++
+      measure(Reflect.get(value, key), size)
+    }
+  return size
 }
 
 const checkEntries = (value: object, present: unknown, path: string, name: string): void => {
