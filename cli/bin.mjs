@@ -32,10 +32,7 @@ function refuse(what, why, hint) {
 // and does not let the C library keep a heap for each of a dozen threads. Neither can be said to a process that runs.
 const isNode = process.argv.slice(2).find(word => !word.startsWith('-')) === 'start'
 const flags = isNode ? ['--expose-gc', '--v8-pool-size=2'] : []
-// By default glibc raises the mmap threshold to the largest block freed so far, and then keeps such blocks instead of returning them.
-// A fixed threshold also fixes the trim threshold, whose default of 128 KiB would make a busy heap shrink and grow all the time.
-const MALLOC = { MALLOC_ARENA_MAX: '2', MALLOC_MMAP_THRESHOLD_: '524288', MALLOC_TRIM_THRESHOLD_: '4194304' }
-const settings = isNode ? MALLOC : {}
+const settings = isNode ? { MALLOC_ARENA_MAX: '2' } : {}
 
 // The launcher's end is the program's end: signals are passed on, and the channel tells the program when the launcher
 // was killed without a chance to pass anything on.
