@@ -44,7 +44,7 @@ const PROTECTIVE_WORDS: ReadonlySet<string> = new Set(
 const NAME_LENGTH_MAX = 256
 
 /** Whether the name of an unknown setting suggests a protection, such as `auth-url`, `ProtectClock` or `security_context`. */
-export const soundsProtective = (name: string): boolean => {
+const soundsProtective = (name: string): boolean => {
   const words = name
     .slice(0, NAME_LENGTH_MAX)
     .replace(/([a-z\d])([A-Z])/g, '$1 $2')

@@ -1,14 +1,9 @@
 /** Protective settings of Kubernetes objects that no field table covers: labels, annotations, and fields of kinds that are no workloads. Pure. */
 import { reviewSettings, type SettingsReview, type UnsupportedSetting } from '../../../../scheduler/index.ts'
-import { isMap, type Json, type JsonMap } from '../../manifests/json.ts'
+import { type Json, type JsonMap, mapOf } from '../../manifests/json.ts'
 import type { KubernetesObject } from '../object.ts'
 
 type Setting = readonly [name: string, setting: UnsupportedSetting | null]
-
-const mapAt = (value: Json | undefined, ...steps: readonly string[]): JsonMap => {
-  const found = steps.reduce((outer, step) => (isMap(outer) ? outer[step] : undefined), value)
-  return isMap(found) ? found : {}
-}
 
 const listOf = (value: Json | undefined): readonly Json[] => (Array.isArray(value) ? value : [])
 
@@ -30,17 +25,17 @@ const restrictsBalancer = (name: string, value: string): boolean => {
 
 /** Kubernetes applies these to the type LoadBalancer only. */
 function* serviceSettings(service: JsonMap): Generator<Setting> {
-  const { type, loadBalancerSourceRanges } = mapAt(service, 'spec')
+  const { type, loadBalancerSourceRanges } = mapOf(service, 'spec')
   if (type !== 'LoadBalancer') return
   if (isRestricted(listOf(loadBalancerSourceRanges))) yield ['spec.loadBalancerSourceRanges', PUBLIC_PORT]
-  for (const [name, value] of Object.entries(mapAt(service, 'metadata', 'annotations')))
+  for (const [name, value] of Object.entries(mapOf(service, 'metadata', 'annotations')))
     if (restrictsBalancer(name, String(value))) yield [`metadata.annotations[${name}]`, PUBLIC_PORT]
 }
 
 const NO_POD_SECURITY = 'Tutti has no Pod Security Admission'
 
 function* namespaceSettings(namespace: JsonMap): Generator<Setting> {
-  const labels = mapAt(namespace, 'metadata', 'labels')
+  const labels = mapOf(namespace, 'metadata', 'labels')
   for (const mode of ['enforce', 'audit', 'warn']) {
     const name = `pod-security.kubernetes.io/${mode}`
     if ((labels[name] ?? 'privileged') === 'privileged') continue
@@ -54,7 +49,7 @@ function* namespaceSettings(namespace: JsonMap): Generator<Setting> {
 }
 
 function* claimSettings(claim: JsonMap, path: string): Generator<Setting> {
-  if (listOf(mapAt(claim, 'spec').accessModes).includes('ReadWriteOncePod'))
+  if (listOf(mapOf(claim, 'spec').accessModes).includes('ReadWriteOncePod'))
     yield [
       `${path}spec.accessModes: ReadWriteOncePod`,
       { refused: 'all pods on the node of a volume can mount it; use ReadWriteOnce' },
@@ -64,18 +59,18 @@ function* claimSettings(claim: JsonMap, path: string): Generator<Setting> {
 const APPARMOR = 'container.apparmor.security.beta.kubernetes.io/'
 
 const hasSeveralModes = ({ items, defaultMode }: JsonMap): boolean =>
-  new Set(listOf(items).map(item => mapAt(item).mode ?? defaultMode)).size > 1
+  new Set(listOf(items).map(item => mapOf(item).mode ?? defaultMode)).size > 1
 
 function* podSettings(pod: JsonMap, path: string): Generator<Setting> {
-  for (const [name, value] of Object.entries(mapAt(pod, 'metadata', 'annotations')))
+  for (const [name, value] of Object.entries(mapOf(pod, 'metadata', 'annotations')))
     if (name.startsWith(APPARMOR) && String(value).startsWith('localhost/'))
       yield [`${path}metadata.annotations[${name}]`, { refused: 'use securityContext.appArmorProfile' }]
-  for (const [at, volume] of listOf(mapAt(pod, 'spec').volumes).entries()) {
-    const projected = mapAt(volume, 'projected')
+  for (const [at, volume] of listOf(mapOf(pod, 'spec').volumes).entries()) {
+    const projected = mapOf(volume, 'projected')
     const sources = [volume, ...listOf(projected.sources)]
     if (
       sources.some(source =>
-        ['configMap', 'secret'].some(kind => hasSeveralModes({ ...projected, ...mapAt(source, kind) })),
+        ['configMap', 'secret'].some(kind => hasSeveralModes({ ...projected, ...mapOf(source, kind) })),
       )
     )
       yield [
@@ -92,13 +87,13 @@ function* settingsOf(kind: string, object: JsonMap): Generator<Setting> {
   else if (kind === 'Pod') yield* podSettings(object, '')
   else if (kind === 'CronJob')
     yield* podSettings(
-      mapAt(object, 'spec', 'jobTemplate', 'spec', 'template'),
+      mapOf(object, 'spec', 'jobTemplate', 'spec', 'template'),
       'spec.jobTemplate.spec.template.',
     )
   else {
-    yield* podSettings(mapAt(object, 'spec', 'template'), 'spec.template.')
-    for (const [at, claim] of listOf(mapAt(object, 'spec').volumeClaimTemplates).entries())
-      yield* claimSettings(mapAt(claim), `spec.volumeClaimTemplates[${at}].`)
+    yield* podSettings(mapOf(object, 'spec', 'template'), 'spec.template.')
+    for (const [at, claim] of listOf(mapOf(object, 'spec').volumeClaimTemplates).entries())
+      yield* claimSettings(mapOf(claim), `spec.volumeClaimTemplates[${at}].`)
   }
 }
 
