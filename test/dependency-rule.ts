@@ -214,7 +214,7 @@ export const RULES: readonly Rule[] = [
     from: 'node/network/sites/',
     may: [...CORES, ...EDGES, 'node/config.ts', 'node/network/', 'node/transport/host-port.ts'],
     node: 'all',
-    npm: ['undici'],
+    npm: ['undici', 're2js', 'bcryptjs', 'apache-md5', 'ipaddr.js'],
     why: 'requests for web sites pass through here only',
   },
   {

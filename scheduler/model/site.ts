@@ -7,6 +7,10 @@ export type Site = {
   readonly path?: string
   /** Nothing below the path. */
   readonly isExact?: true
+  /** `path` is a prefix of characters, not of segments: `/products` also matches `/products-for-sale`, as in Traefik. */
+  readonly isStringPrefix?: true
+  /** An RE2 expression that the path must also match. It is not anchored unless it says so. Among equal `path`s, sites with a pattern come first. */
+  readonly pathPattern?: string
   /** The name of the service's port. */
   readonly port: string
   /** The pods get `/users` for `/api/users`. */
@@ -20,6 +24,73 @@ export type Site = {
   readonly https?: 'optional' | 'off'
   /** A secret of the same namespace with `tls.crt` and `tls.key`. Absent: the cluster orders a certificate. */
   readonly certificate?: string
+  /**
+   * IP addresses or CIDR ranges of proxies in front of the cluster. Their `X-Forwarded-For` and `X-Forwarded-Proto` decide the client's
+   * address and scheme. Absent: those that the node trusts for all sites.
+   */
+  readonly trustedProxies?: readonly string[]
+  /** Applied to a request in this order, and to its response in reverse. Absent: none. */
+  readonly rules?: readonly SiteRule[]
+}
+
+/**
+ * A step between the client and the pods. A site whose rule cannot be evaluated denies requests. Patterns have RE2 syntax. Replacements refer
+ * to groups as Go's `regexp.Expand` does: `$1`, `${1}`, `${name}`, and `$$` for a dollar sign.
+ */
+export type SiteRule =
+  | BasicAuth
+  | ForwardAuth
+  /** IP addresses or CIDR ranges. `deny` takes precedence. Without `allow`, all other clients are admitted. */
+  | { readonly type: 'ip-filter'; readonly allow?: readonly string[]; readonly deny?: readonly string[] }
+  /** `pattern` is matched against the whole URL, and the match is replaced by `to`. Without `pattern`, `to` is the literal location. */
+  | { readonly type: 'redirect'; readonly pattern?: string; readonly to: string; readonly status: number }
+  /** Replaces the match in the path that pods get. The query stays. */
+  | { readonly type: 'rewrite'; readonly pattern: string; readonly to: string }
+  /** Sets headers by name. An empty value removes the header. */
+  | { readonly type: 'headers'; readonly request?: HeaderValues; readonly response?: HeaderValues }
+  /** `Strict-Transport-Security` on responses over HTTPS (RFC 6797). */
+  | {
+      readonly type: 'hsts'
+      readonly maxAgeSeconds: number
+      readonly includesSubdomains?: true
+      readonly isPreloaded?: true
+    }
+  | { readonly type: 'compress' }
+  /** A token bucket for each client address, on each node: `requests` tokens in `periodMs`, and at most `burst` at once. */
+  | {
+      readonly type: 'rate-limit'
+      readonly requests: number
+      readonly periodMs: number
+      readonly burst: number
+    }
+  | { readonly type: 'body-limit'; readonly bytesMax: number }
+
+export type HeaderValues = Readonly<Record<string, string>>
+
+export type BasicAuth = {
+  readonly type: 'basic-auth'
+  /** Lines of an htpasswd file: `name:hash`. */
+  readonly users?: readonly string[]
+  /** A secret of the site's namespace whose `key` has further lines. Without `key`, each key is a user name and its value the hash. */
+  readonly secret?: { readonly name: string; readonly key?: string }
+  readonly realm?: string
+  /** A request header that gets the user's name. */
+  readonly userHeader?: string
+  /** Pods do not get the `Authorization` header. */
+  readonly removesHeader?: true
+}
+
+/** Sends each request's headers to `url`. A 2xx status admits the request; any other response goes to the client. */
+export type ForwardAuth = {
+  readonly type: 'forward-auth'
+  /** Its host is resolved as the pods of the site's namespace resolve it, so it may name a service. */
+  readonly url: string
+  /** The client's headers that `url` gets. Absent: all. */
+  readonly requestHeaders?: readonly string[]
+  /** Headers of an admitting response that pods get. The client's own are removed. */
+  readonly responseHeaders?: readonly string[]
+  /** After a 401, redirects the client here, with the original URL in the query parameter `rd`. */
+  readonly signInUrl?: string
 }
 
 /** Of an object of its own, which names the service. */
