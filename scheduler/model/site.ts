@@ -9,7 +9,7 @@ export type Site = {
   readonly isExact?: true
   /** `path` is a prefix of characters, not of segments: `/products` also matches `/products-for-sale`, as in Traefik. */
   readonly isStringPrefix?: true
-  /** An RE2 expression that the path must also match. It is not anchored unless it says so. Among equal `path`s, sites with a pattern come first. */
+  /** An RE2 expression that the path must also match. It is not anchored unless it says so. Among equal `path`s, sites with a pattern come first, in their order. */
   readonly pathPattern?: string
   /** The name of the service's port. */
   readonly port: string
@@ -42,10 +42,27 @@ export type SiteRule =
   | ForwardAuth
   /** IP addresses or CIDR ranges. `deny` takes precedence. Without `allow`, all other clients are admitted. */
   | { readonly type: 'ip-filter'; readonly allow?: readonly string[]; readonly deny?: readonly string[] }
-  /** `pattern` is matched against the whole URL, and the match is replaced by `to`. Without `pattern`, `to` is the literal location. */
-  | { readonly type: 'redirect'; readonly pattern?: string; readonly to: string; readonly status: number }
-  /** Replaces the match in the path that pods get. The query stays. */
-  | { readonly type: 'rewrite'; readonly pattern: string; readonly to: string }
+  /**
+   * `pattern` is matched against the whole URL, and each match is replaced by `to`. A request whose URL stays the same is not redirected.
+   * Without `pattern`, `to` is the literal location.
+   */
+  | {
+      readonly type: 'redirect'
+      readonly pattern?: string
+      readonly to: string
+      readonly status: number
+      /** Methods other than GET get 308 for 301 and 307 for 302, as in Traefik. */
+      readonly keepsMethod?: true
+    }
+  /** Replaces each match in the path that pods get. A result without a leading slash gets one. The query stays. */
+  | {
+      readonly type: 'rewrite'
+      readonly pattern: string
+      readonly to: string
+      /** The match is a prefix, which pods get in `X-Forwarded-Prefix`. */
+      readonly forwardsPrefix?: true
+    }
+  | Cors
   /** Sets headers by name. An empty value removes the header. */
   | { readonly type: 'headers'; readonly request?: HeaderValues; readonly response?: HeaderValues }
   /** `Strict-Transport-Security` on responses over HTTPS (RFC 6797). */
@@ -91,6 +108,21 @@ export type ForwardAuth = {
   readonly responseHeaders?: readonly string[]
   /** After a 401, redirects the client here, with the original URL in the query parameter `rd`. */
   readonly signInUrl?: string
+}
+
+/**
+ * Cross-origin resource sharing (Fetch standard, §3.2). The proxy answers preflight requests itself, with 200, and adds the headers for the
+ * origin, the credentials and `exposedHeaders` to all other responses.
+ */
+export type Cors = {
+  readonly type: 'cors'
+  /** `https://app.example.com`, or `*`. The first that matches `Origin` is the value of `Access-Control-Allow-Origin`. */
+  readonly origins: readonly string[]
+  readonly methods?: readonly string[]
+  readonly headers?: readonly string[]
+  readonly exposedHeaders?: readonly string[]
+  readonly allowsCredentials?: true
+  readonly maxAgeSeconds?: number
 }
 
 /** Of an object of its own, which names the service. */
