@@ -17,6 +17,10 @@ import { hasOwnNetwork } from '../runner/own-network.ts'
 export type WebAuthority = {
   /** Makes a cluster order its certificates here. */
   readonly command: readonly string[]
+  /** The URL of the ACME directory. */
+  readonly directory: string
+  /** A file: what ACME clients trust. */
+  readonly serverCertificate: string
   /** A file: what visitors of the sites trust. */
   readonly root: string
   /** All names lead to these addresses from now on. */
@@ -80,6 +84,8 @@ export const startWebAuthority = async (
       ...['config', 'create', 'site-authority'],
       ...['--from-literal', `directory=https://${address}:14000/dir`, '--from-file', ca],
     ],
+    directory: `https://${address}:14000/dir`,
+    serverCertificate: ca,
     root,
     async lead(host, addresses) {
       const answer = await fetch(`http://${address}:8055/add-a`, {
