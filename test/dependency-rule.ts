@@ -63,6 +63,10 @@ const API = [
   'node/authority/account-token.ts',
   'node/certificates/names.ts',
   'node/certificates/read-value.ts',
+  'node/certificates/report.ts',
+  'node/certificates/key-pair.ts',
+  'node/certificates/settings.ts',
+  'node/certificates/dns/providers.ts',
   'node/authority/authority.ts',
   'node/chaos/fault.ts',
   'node/authority/session-key.ts',
@@ -205,10 +209,10 @@ export const RULES: readonly Rule[] = [
   },
   {
     from: 'node/certificates/',
-    may: [...CORES, ...EDGES, ...INTERFACES, 'node/network/', 'node/secrets/'],
+    may: [...CORES, ...EDGES, ...INTERFACES, 'node/network/', 'node/secrets/', 'node/runtime/guarded-get.ts'],
     node: 'all',
     npm: ['acme-client'],
-    why: 'the authorities of web sites have one home',
+    why: 'ACME has one home',
   },
   {
     from: 'node/network/sites/',

@@ -28,6 +28,7 @@ export const PEBBLE = debianPackages('Pebble, an ACME server', {
   packages: ['pebble'],
   files: ['pebble', 'pebble-challtestsrv'],
 })
+export const KNOT = debianPackages('Knot DNS', { packages: ['knot'], files: ['knotd', 'knotc'] })
 
 // Tools
 
