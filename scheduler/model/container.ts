@@ -204,4 +204,6 @@ export type ContainerStatus = {
   readonly trouble?: Trouble
   /** A client has frozen its processes. */
   readonly isPaused?: true
+  /** The TCP ports of its image. Only in a pod that asks for the image's port (services/image-port.ts). */
+  readonly exposedPorts?: readonly number[]
 }

@@ -255,6 +255,8 @@ type SingleCommand = { readonly atMs: number } & (
       readonly type: 'object/Put'
       readonly spec: ObjectSpec
       readonly checkIndex: number | null
+      /** For a config, since protocol 5: it replaces no Kubernetes pods. Absent: it replaces the pods of all its users. */
+      readonly updatesInPlace?: true
       readonly manifest?: Manifest
       readonly owner?: string
     }

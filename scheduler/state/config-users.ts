@@ -17,6 +17,20 @@ type ConfigUse = {
   readonly isOptional: boolean
 }
 
+type Rows = Pick<State, 'workloads' | 'objects'>
+
+/**
+ * Whether a change of a config leaves the pods running, as in Kubernetes. Only references with a `kind` count, which is how that API writes
+ * them: a native workload that kubectl has labelled also has a manifest. The runs of a CronJob have only their owner's.
+ */
+export const hasKubernetesConfigs = (
+  { workloads }: Pick<State, 'workloads'>,
+  { spec, manifests, owner }: Workload,
+): boolean => {
+  const template = owner?.startsWith('workload/') ? workloads.get(owner.slice('workload/'.length)) : undefined
+  return spec.pod.marathonId === undefined && (manifests ?? template?.manifests)?.kubernetes !== undefined
+}
+
 const named = (config: string, kind?: ConfigKind): Pick<ConfigUse, 'config' | 'kind'> => ({
   config,
   ...(kind === undefined ? {} : { kind }),
@@ -54,12 +68,10 @@ type SpecsOf = (workload: Workload) => readonly WorkloadSpec[]
 const presentSpec: SpecsOf = ({ spec }) => [spec]
 export const pastSpecs: SpecsOf = ({ versions = [] }) => versions.map(({ spec }) => spec)
 
-type Rows = Pick<State, 'workloads' | 'objects'>
-
 const workloadsWhere = (
   { workloads }: Rows,
   name: string,
-  isUser: (container: ContainerSpec, workload: string) => boolean,
+  isUser: (container: ContainerSpec, name: string, workload: Workload) => boolean,
   specsOf = presentSpec,
 ): readonly Workload[] => {
   const namespace = namespaceOf(name)
@@ -67,7 +79,7 @@ const workloadsWhere = (
     workload =>
       namespaceOf(workload.spec.name) === namespace &&
       specsOf(workload).some(({ name: user, pod }) =>
-        pod.containers.some(container => isUser(container, user)),
+        pod.containers.some(container => isUser(container, user, workload)),
       ),
   )
 }
@@ -83,19 +95,28 @@ export const usersOfConfig = (state: Rows, name: string): readonly Workload[] =>
       ) || usesOf(container).some(use => configOfPod(state, user, use)?.spec.name === name),
   )
 
-/** Those whose pods have one of these keys. `isNew`: the config was missing, so only pods that started without it differ. */
+type ConfigChange = {
+  readonly keys: ReadonlySet<string>
+  /** The config was missing, so only pods that started without it differ. */
+  readonly isNew: boolean
+  /** Nodes update the files of Kubernetes pods, which are not replaced. */
+  readonly updatesInPlace: boolean
+}
+
+/** Those whose pods have one of these keys, and must be replaced to get the new value. */
 export const workloadsWithKeys = (
   state: Rows,
   name: string,
-  { keys, isNew }: { readonly keys: ReadonlySet<string>; readonly isNew: boolean },
+  { keys, isNew, updatesInPlace }: ConfigChange,
   specsOf = presentSpec,
 ): readonly Workload[] =>
   workloadsWhere(
     state,
     name,
-    (container, user) =>
+    (container, user, workload) =>
       usesOf(container).some(
         use =>
+          !(updatesInPlace && use.kind !== undefined && hasKubernetesConfigs(state, workload)) &&
           configOfPod(state, user, use)?.spec.name === name &&
           (use.isOptional || !isNew) &&
           (use.keys === null || use.keys.some(key => keys.has(key))),

@@ -38,7 +38,7 @@ export const putObject = (tables: Tables, command: Put, step: ApplyContext): Ref
     ? { ...unassigned(before), ...modifiedMeta(tables, before, step) }
     : createdMeta(tables, step)
   tables.objects.set(key, { ...meta, ...wanted, ...versionsAfter(before, spec, step), ...service })
-  if (spec.type === 'config') replaceUsers(tables, former, spec, step)
+  if (spec.type === 'config') replaceUsers(tables, { before: former, spec }, command, step)
   return null
 }
 
@@ -60,20 +60,25 @@ const checkSpec = (spec: ObjectSpec, before: ClusterObject | undefined): Refusal
   })
 }
 
+type ConfigWrite = {
+  readonly before: ClusterObject | undefined
+  readonly spec: Config & { readonly name: string }
+}
+
 /**
  * New pods for the workloads that use what has changed. A batch runs once, with what it started with. Pods that wait for a missing config
  * start with it.
  */
 const replaceUsers = (
   tables: Tables,
-  before: ClusterObject | undefined,
-  { name, data }: Config & { readonly name: string },
+  { before, spec: { name, data } }: ConfigWrite,
+  { updatesInPlace }: Put,
   step: ApplyContext,
 ): void => {
   const former = before?.spec.type === 'config' ? before.spec.data : {}
   const keys = new Set(Object.keys({ ...former, ...data }).filter(key => former[key] !== data[key]))
   if (keys.size === 0) return
-  const change = { keys, isNew: before === undefined }
+  const change = { keys, isNew: before === undefined, updatesInPlace: updatesInPlace === true }
   for (const workload of workloadsWithKeys(tables, name, change))
     if (workload.spec.kind !== 'batch' && !isResting(workload)) replacePods(tables, workload, step)
   // Pods of an earlier version may still run, and its template may return.
