@@ -123,6 +123,13 @@ export {
   sitesByHost,
   wildcardOf,
 } from './services/hostnames.ts'
+export {
+  asksForImagePort,
+  IMAGE_PORT_LABELS,
+  listeningPortsOf,
+  SITE_PORT_DEFAULT,
+  withImagePort,
+} from './services/image-port.ts'
 export { reviewSiteLabels, sitesInLabels } from './services/label-sites.ts'
 export { type NamedPod, namedPodsOf } from './services/named-pods.ts'
 export { NODE_PORTS } from './services/node-ports.ts'
@@ -174,7 +181,7 @@ export {
   versionOfRows,
 } from './state/changes.ts'
 export * from './state/commands.ts'
-export { usersOfConfig } from './state/config-users.ts'
+export { hasKubernetesConfigs, usersOfConfig } from './state/config-users.ts'
 export { departedOf } from './state/departed.ts'
 export { digestOf, digestSteps } from './state/digest.ts'
 export { eventsOf } from './state/events.ts'
@@ -200,6 +207,13 @@ export {
   takeChanges,
 } from './state/tables.ts'
 export { KEEP_PODS_MS, podsKeptMsOf, stoppedWords } from './stopped-node.ts'
+export {
+  type HealthTimes,
+  IMAGE_HEALTH_LABEL,
+  isHealthRequired,
+  readImageHealthLabels,
+  validateImageHealthLabels,
+} from './validate/image-health.ts'
 export { isTmpfsOption } from './validate/mounts.ts'
 export { LABEL_KEY } from './validate/names.ts'
 export type { Problem } from './validate/report.ts'
