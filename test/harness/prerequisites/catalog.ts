@@ -113,3 +113,11 @@ export const FLASK_ROOT = rootFileSystem('Debian with Flask and gunicorn', [
   'python3-psycopg2',
 ])
 export const POSTGRESQL_ROOT = rootFileSystem('Debian with PostgreSQL', ['postgresql-15'])
+export const PYTHON_ROOT = rootFileSystem('Debian with Flask, Django, gRPC, Redis and nginx', [
+  ...['gunicorn', 'python3-flask', 'python3-psycopg2', 'python3-django-rq', 'python3-websockets'],
+  ...['python3-grpcio', 'protobuf-compiler-grpc', 'redis-server', 'nginx'],
+])
+export const WORDPRESS_ROOT = rootFileSystem('Debian with WordPress and MariaDB', [
+  ...['apache2', 'libapache2-mod-php', 'wordpress', 'wordpress-theme-twentytwentythree'],
+  ...['mariadb-server-core', 'curl'],
+])
