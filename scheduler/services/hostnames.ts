@@ -6,6 +6,7 @@ import { namespaceOf } from '../namespace.ts'
 import type { State } from '../state/state.ts'
 import { claimantOf, isHostSharedWith } from './host-claims.ts'
 import { placeKeyOf } from './proxies/places.ts'
+import { restrictsAccess } from './proxies/site-rules.ts'
 import { type SiteView, sitesOf } from './sites.ts'
 
 /** `*.example.com` for `shop.example.com`. */
@@ -13,7 +14,7 @@ export const wildcardOf = (host: string): string => `*${host.slice(Math.max(0, h
 
 const indexes = new WeakMap<readonly SiteView[], ReadonlyMap<string, readonly SiteView[]>>()
 
-type Placed = Pick<SiteView, 'host' | 'path' | 'isExact' | 'yields' | 'isForeign'>
+type Placed = Pick<SiteView, 'host' | 'path' | 'isExact' | 'pathPattern' | 'yields' | 'isForeign'>
 
 /** A rule that Tutti cannot evaluate does not hold the catch-all. */
 const holdsHost = ({ host, yields, isForeign }: Placed): boolean => !isForeign && (host !== '' || !yields)
@@ -107,10 +108,12 @@ export const findShadowingSites = (sites: readonly SiteView[]): ReadonlyMap<Site
   )
 }
 
-/** The older site wins, but a protection closes the other sites of its own namespace. */
+const strictnessOf = (site: SiteView): number =>
+  site.problem !== undefined ? 2 : restrictsAccess(site) ? 1 : 0
+
+/** The older site wins, but a stricter one takes the place of the other sites of its own namespace. */
 const takesPrecedence = (younger: SiteView, older: SiteView): boolean =>
   younger.yields === undefined &&
   (older.yields === true ||
-    (younger.problem !== undefined &&
-      older.problem === undefined &&
+    (strictnessOf(younger) > strictnessOf(older) &&
       namespaceOf(younger.service) === namespaceOf(older.service)))

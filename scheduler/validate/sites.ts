@@ -37,7 +37,10 @@ export const checkServedSites = (report: Report, sites: readonly ServedSite[]): 
 const checkEach = (report: Report, sites: readonly Site[]): void => {
   if (sites.length > SITES_MAX) report('sites', `there are at most ${SITES_MAX} sites`)
   const seen = new Set<string>()
-  for (const [number, { host, path = '/', isExact = false, certificate }] of sites.entries()) {
+  for (const [
+    number,
+    { host, path = '/', isExact = false, pathPattern = '', certificate },
+  ] of sites.entries()) {
     const at = `sites[${number}]`
     if (host !== '' && !HOST.test(host))
       report(`${at}.host`, `"${host}" is no host name: write it in lower case, without a scheme or port`)
@@ -45,7 +48,7 @@ const checkEach = (report: Report, sites: readonly Site[]): void => {
       report(`${at}.path`, `"${path.slice(0, 80)}" is no path: it begins with / and has no spaces`)
     else if (/[?#]/.test(path)) report(`${at}.path`, 'a path ends before ? and #')
     if (certificate !== undefined) checkReference(report, `${at}.certificate`, certificate)
-    const key = `${host} ${path} ${isExact}`
+    const key = `${host} ${path} ${isExact} ${pathPattern}`
     if (seen.has(key)) report(at, `${host}${path} is there twice`)
     seen.add(key)
   }

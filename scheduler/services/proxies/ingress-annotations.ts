@@ -66,6 +66,23 @@ export const reviewIngress = (annotations: Labels, siteClass: string | undefined
     }),
   ])
 
+/** `translated`: the settings of the annotations of ingress-nginx that became rules, by their names without the prefix. */
+export const classifyIngress = (
+  annotations: Labels,
+  siteClass: string | undefined,
+  translated: ReadonlyMap<string, UnsupportedSetting | null>,
+): readonly (readonly [name: string, setting: UnsupportedSetting | null])[] => [
+  [`the ingress class ${siteClass}`, INTERNAL.test(siteClass ?? '') ? NOT_PUBLIC : null],
+  ...Object.entries(annotations).map(([name, value]) => {
+    const short = name.slice(0, NAME_LENGTH_MAX)
+    const setting = name.startsWith(NGINX) ? translated.get(name.slice(NGINX.length)) : undefined
+    return [
+      `metadata.annotations[${short}]`,
+      setting === undefined ? classifyAnnotation(short, String(value ?? '')) : setting,
+    ] as const
+  }),
+]
+
 /** Whether the annotations forbid plain HTTP, with or without a `tls` section. */
 export const requiresHttps = (annotations: Labels): boolean =>
   Object.entries(annotations).some(([name, value]) => forbidsHttp(name, String(value ?? '')))

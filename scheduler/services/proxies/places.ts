@@ -29,9 +29,14 @@ export const normalizeHost = (host: string): string => trimEnd(host.toLowerCase(
 
 export const splitList = (text = ''): readonly string[] => text.split(/[\s,]+/).filter(word => word !== '')
 
-/** The same for two sites that match the same requests. */
-export const placeKeyOf = ({ host, path = '/', isExact }: Pick<Site, 'host' | 'path' | 'isExact'>): string =>
-  `${host} ${path} ${isExact === true}`
+/** Of two sites with the same key, one shadows the other. A prefix of characters and one of segments count as the same. */
+export const placeKeyOf = ({
+  host,
+  path = '/',
+  isExact,
+  pathPattern = '',
+}: Pick<Site, 'host' | 'path' | 'isExact' | 'pathPattern'>): string =>
+  `${host} ${path} ${isExact === true} ${pathPattern}`
 
 /** The text with which every match of an anchored regular expression begins. */
 export const literalPrefixOf = (pattern: string): string => {

@@ -47,6 +47,9 @@ const HEADERS = tableOf([
 /** Tutti's proxy replaces or removes what visitors send under these names. */
 const PROXY_HEADER = /^(?:x-forwarded-(?:for|host|port|prefix|proto)|x-real-ip|forwarded|connection|upgrade)$/
 
+export const isProxyHeader = (name: string): boolean => PROXY_HEADER.test(name)
+export const OWN_HEADER = { warned: "Tutti's proxy sets this header itself" }
+
 /** A pod may trust a header that its proxy overwrites or removes. */
 export const classifyRequestHeader = (name: string): UnsupportedSetting =>
   PROXY_HEADER.test(name)

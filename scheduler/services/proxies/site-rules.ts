@@ -1,0 +1,41 @@
+/** Questions about the rules of a site, and the RE2 patterns that translations build. */
+import type { Site, SiteRule } from '../../model/site.ts'
+import { literalPrefixOf } from './places.ts'
+
+type Ruled = Pick<Site, 'rules'>
+
+/** Whether the site admits only some clients. */
+export const restrictsAccess = ({ rules = [] }: Ruled): boolean =>
+  rules.some(({ type }) => type === 'basic-auth' || type === 'forward-auth' || type === 'ip-filter')
+
+/** Matches the scheme, as group 1, and the authority of every URL. Replacing it keeps the path and the query. */
+export const ORIGIN_PATTERN = '^(https?)://[^/]*'
+/** Matches every URL. Groups: 1 scheme, 2 host, 3 path and query, 4 path. */
+export const URL_PATTERN = '^(https?)://([^/:]*)[^/]*(([^?]*).*)$'
+
+/** The target of a site that redirects every request, and therefore needs no pods. Null: requests may reach pods. */
+export const findRedirectTarget = ({ rules = [] }: Ruled): string | null => {
+  for (const rule of rules)
+    if (rule.type === 'redirect' && [undefined, ORIGIN_PATTERN, URL_PATTERN].includes(rule.pattern))
+      return rule.to
+  return null
+}
+
+export const escapePattern = (text: string): string => text.replace(/[.()[\]{}*+?|^$\\]/g, '\\$&')
+
+export const escapeReplacement = (text: string): string => text.replaceAll('$', '$$$$')
+
+/** A reference to a group, in braces so that a letter may follow it. */
+export const groupReference = (group: number | string): string => `\${${group}}`
+
+export const stringPrefixOf = (path: string): Pick<Site, 'path' | 'isStringPrefix'> =>
+  path === '' || path === '/' ? {} : { path, isStringPrefix: true }
+
+/** The place of a path that ingress-nginx reads as a regular expression: anchored at its start, in any case. */
+export const ingressPatternOf = (path: string): Pick<Site, 'path' | 'isStringPrefix' | 'pathPattern'> => ({
+  ...stringPrefixOf(literalPrefixOf(path)),
+  pathPattern: `(?i)^(?:${path})`,
+})
+
+/** Sites without rules have no such field. */
+export const withRules = (rules: readonly SiteRule[]): Ruled => (rules.length === 0 ? {} : { rules })
