@@ -137,6 +137,14 @@ export { NAMELESS_NETWORK, namedNetworks, podNetworks } from './services/pod-net
 export { type Allowed, findPolicyGaps, type PodPolicy, podPoliciesOf } from './services/policies.ts'
 export { isAllowed, type PolicyLookup, policyLookupOf } from './services/policy-lookup.ts'
 export { reviewIngress } from './services/proxies/ingress-annotations.ts'
+export * from './services/proxies/ingress-sites.ts'
+export {
+  escapeReplacement,
+  findRedirectTarget,
+  groupReference,
+  ingressPatternOf,
+  ORIGIN_PATTERN,
+} from './services/proxies/site-rules.ts'
 export {
   addressOfNumber,
   apiAddressOf,
@@ -224,6 +232,7 @@ export {
   type SettingsReview,
   type UnsupportedSetting,
 } from './validate/settings.ts'
+export { findSyntaxProblem, SITE_RULES_MAX } from './validate/site-rules.ts'
 export { sameTemplate, validateSpec } from './validate/spec.ts'
 export { isHostAddress } from './validate/texts.ts'
 export { hasVanished, VANISH_MS_MAX } from './vanishing.ts'

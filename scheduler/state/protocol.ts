@@ -67,6 +67,9 @@ const partOfProtocol5 = ({ spec, commands = [] }: Proposal): string | null => {
     if (what !== null) return what
   }
   if (spec === undefined) return null
+  const { sites = [] } = spec as Partial<WorkloadSpec>
+  if (sites.some(site => site.rules ?? site.trustedProxies)) return 'rules of sites'
+  if (sites.some(site => site.pathPattern ?? site.isStringPrefix)) return 'path patterns of sites'
   const containers = (spec as Partial<WorkloadSpec>).pod?.containers ?? []
   if (containers.some(({ security }) => security?.runAsNonRoot)) return 'runAsNonRoot'
   if (containers.some(({ extraHealth }) => extraHealth)) return 'several health checks'
