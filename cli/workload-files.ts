@@ -23,7 +23,7 @@ export const COMPOSE_OPTIONS: readonly OptionSpec[] = [
 
 export const FILE_OPTION: OptionSpec = option(
   '-f, --file <path>',
-  'the file, a folder of them, or - for standard input (needed)',
+  'the file, a folder of them, or - for standard input; default: compose.yaml',
   { completes: 'file', isRepeatable: true },
 )
 
@@ -64,6 +64,8 @@ const filesIn = async (paths: readonly string[]): Promise<readonly string[]> => 
       const names = path === '-' ? null : await readdir(path).catch(() => null)
       if (names === null) return [path]
       const known = names.filter(name => UNIT.test(name) || WORKLOAD_FILE.test(name)).sort()
+      // An override file changes the Compose file, so it comes after it.
+      known.sort((a, b) => Number(a.includes('.override.')) - Number(b.includes('.override.')))
       if (known.length > 0) return known.map(name => join(path, name))
       throw usage(`${path} has no file of a workload`, { why: 'their names end in .yaml, .json or .service' })
     }),
@@ -89,23 +91,44 @@ const refuseTwins = (workloads: readonly FileWorkload[]): void => {
 const composeOf = async (files: ReadonlyMap<string, string>, call: Call, session: CommandContext) =>
   (await import('./compose/apply-compose.ts')).prepareCompose(files, call, session)
 
+const readFoundProject = async (call: Call, session: CommandContext, verb: string): Promise<Files> => {
+  const { findProject } = await import('./compose/find-project.ts')
+  const { settings, terminal } = session
+  const { files, environment, notes } = findProject({
+    projectName: null,
+    envFiles: call.flags.list('envFile'),
+    environment: settings.environment,
+  })
+  if (files.size === 0)
+    throw usage(`${verb} needs a file`, {
+      why: 'there is no compose.yaml or docker-compose.yml in this folder or above it',
+      try: `tutti ${verb} -f web.yaml`,
+    })
+  for (const note of notes) terminal.note(`${escapeLine(note)}\n`)
+  const compose = await composeOf(files, call, { ...session, settings: { ...settings, environment } })
+  return { workloads: compose.workloads, compose }
+}
+
 /** Throws E_USAGE without a file, E_INVALID with all that is wrong in them. */
 export const readFiles = async (call: Call, session: CommandContext, verb: string): Promise<Files> => {
   const files = call.flags.list('file')
-  if (files.length === 0) throw usage(`${verb} needs a file`, { try: `tutti ${verb} -f web.yaml` })
+  if (files.length === 0) return readFoundProject(call, session, verb)
   const { isCompose, readWorkloads, WORKLOAD_BYTES_MAX } = await import('./workload-yaml.ts')
   const workloads: FileWorkload[] = []
   const composeFiles = new Map<string, string>()
   const units = new Map<string, string>()
-  for (const file of await filesIn(files)) {
+  const paths = await filesIn(files)
+  for (const file of paths) {
     const text = await readInput(withTemplate(file), WORKLOAD_BYTES_MAX, session)
     if (UNIT.test(file)) units.set(file, text)
     else if (isCompose(text)) composeFiles.set(file, text)
     else workloads.push(...readWorkloads(text, file === '-' ? 'stdin' : file))
   }
+  const warn = (text: string): void => session.terminal.note(`${escapeLine(text)}\n`)
+  if (composeFiles.size > 0)
+    (await import('./compose/find-project.ts')).describeOmittedOverrides(paths).forEach(warn)
   const compose = composeFiles.size === 0 ? null : await composeOf(composeFiles, call, session)
   workloads.push(...(compose?.workloads ?? []))
-  const warn = (text: string): void => session.terminal.note(`${escapeLine(text)}\n`)
   if (units.size > 0) workloads.push(...(await import('./units/read-units.ts')).readUnits(units, warn))
   refuseTwins(workloads)
   return { workloads, compose }

@@ -16,6 +16,7 @@ export const command: Command = {
     DETACH_OPTION,
   ],
   examples: [
+    'tutti apply',
     'tutti apply -f web.yaml',
     'cat web.yaml | tutti apply -f -',
     'tutti apply -f web.yaml --dry-run',

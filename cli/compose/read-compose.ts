@@ -1,7 +1,7 @@
 /** From compose files to workloads and configs, everything checked. `reader/` says what the fields mean. */
 import { readFileSync } from 'node:fs'
 import { homedir } from 'node:os'
-import { basename, dirname, relative, resolve } from 'node:path'
+import { dirname, relative, resolve } from 'node:path'
 import { CONTENT_KEY } from '../../node/api/manifests/docker-flags.ts'
 import { issueText, parseWorkload } from '../../node/api/native/workload-file.ts'
 import { Failure, messageOf } from '../../node/errors.ts'
@@ -9,21 +9,15 @@ import { IGNORED_FIELDS_LABEL, isNamespace, type Labels } from '../../scheduler/
 import { usage } from '../command.ts'
 import { openOnEveryNode } from '../run/publish.ts'
 import { refused } from '../yaml/refusal.ts'
-import { createComposeFiles, readText } from './compose-files.ts'
+import { createComposeFiles } from './compose-files.ts'
+import { type ProjectSources, readProjectName, readVariables } from './project-variables.ts'
 import { assemble } from './reader/assemble.ts'
-import { type Found, readDotEnv } from './reader/dot-env.ts'
-import { interpolate, type Variables } from './reader/interpolate.ts'
+import type { Variables } from './reader/interpolate.ts'
 import { placeInCompose } from './reader/places.ts'
-import { type Project, projectNameOf, projectOf } from './reader/project.ts'
+import { type Project, projectOf } from './reader/project.ts'
 import type { Notes, Path } from './reader/values.ts'
 
-export type ComposeOptions = {
-  readonly projectName: string | null
-  readonly profiles: readonly string[]
-  /** In place of `.env`. */
-  readonly envFiles: readonly string[]
-  readonly environment: Variables
-}
+export type ComposeOptions = ProjectSources & { readonly profiles: readonly string[] }
 
 export type ComposeConfig = {
   /** With the namespace of the project. */
@@ -49,7 +43,7 @@ export const readCompose = (files: ReadonlyMap<string, string>, options: Compose
   const first = [...files.keys()].find(file => file !== '-') ?? '-'
   const whole = (file: string): string => (file === '-' ? resolve('stdin') : resolve(file))
   const directory = dirname(whole(first))
-  const outside = variablesIn(directory, options)
+  const outside = readVariables(directory, options)
   const shown = (file: string): string => {
     const short = relative('', file)
     return file === whole('-') ? 'stdin' : short.startsWith('..') ? file : short
@@ -75,7 +69,7 @@ export const readCompose = (files: ReadonlyMap<string, string>, options: Compose
     const all = [...new Set([...sources.complaints, ...complaints])].sort(BY_LINE.compare)
     if (all.length > 0) throw refused([...files.keys()].join(', '), all)
   }
-  const name = nameOf(options, outside, [...texts.keys()].map(sources.nameIn), directory)
+  const name = readProjectName(options, outside, [...texts.keys()].map(sources.nameIn), directory)
   const variables: Variables = { ...outside, COMPOSE_PROJECT_NAME: name }
   const tree = assemble([...texts.keys()], { directory, variables }, sources, notes)
   refuse()
@@ -130,39 +124,6 @@ export const readCompose = (files: ReadonlyMap<string, string>, options: Compose
     warnings: [...warnings],
     directory,
   }
-}
-
-/** The environment takes precedence over the files. */
-const variablesIn = (directory: string, { envFiles, environment }: ComposeOptions): Variables => {
-  const named =
-    envFiles.length > 0 ? envFiles : (environment.COMPOSE_ENV_FILES ?? '').split(',').filter(Boolean)
-  const isOff = /^(?:1|t|true)$/i.test(environment.COMPOSE_DISABLE_ENV_FILE ?? '')
-  const files =
-    named.length > 0 ? named.map(file => resolve(file)) : isOff ? [] : [resolve(directory, '.env')]
-  let found: Found = {}
-  for (const file of files) {
-    const text = readText(file)
-    if (text === null && named.length > 0)
-      throw usage(`${file} cannot be read`, { why: 'there is no such file' })
-    try {
-      found = readDotEnv(text ?? '', environment, found)
-    } catch (thrown) {
-      throw new Failure('E_INVALID', `${file} was refused; nothing was changed\n${messageOf(thrown)}`)
-    }
-  }
-  return { ...found, ...environment }
-}
-
-/** Of several files, the last one with a name counts. */
-const nameOf = (
-  { projectName }: ComposeOptions,
-  variables: Variables,
-  written: readonly (string | null)[],
-  directory: string,
-): string => {
-  const given = projectName ?? variables.COMPOSE_PROJECT_NAME
-  const filled = interpolate(written.findLast(name => name !== null) ?? '', variables, () => {})
-  return given || (filled.ok && filled.value) || projectNameOf(basename(directory))
 }
 
 const bytesOf = (source: Project['configs'][number]['source'], refuse: (message: string) => void): Buffer => {
