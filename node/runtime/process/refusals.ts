@@ -29,7 +29,6 @@ const fieldsBeyond = ({ spec, key, pod, address, mounts = [] }: ContainerRun): r
   const { sandbox } = pod
   const asked: Readonly<Record<string, boolean>> = {
     tty: spec.tty === true,
-    'stdin: once': spec.stdin === 'once',
     'security.privileged': security.privileged === true,
     'security.readOnlyRootFilesystem': security.readOnlyRootFilesystem === true,
     'security.capAdd': isFilled(security.capAdd),

@@ -97,13 +97,13 @@ export const planRun = async (run: ContainerRun, folder: string, host: Host, own
       ...(isApart ? withMounts(places, supervisor, { abilities, hidden }) : supervisor),
     ],
     user,
-    takesInput: run.spec.stdin === 'open',
+    stdin: run.spec.stdin,
   }
   const furnish = async (): Promise<void> => {
     if (user !== null) await chown(work, user.uid, user.gid)
     if (!isApart) await linkPlaces(places)
     await downloadAll(work, run.spec.downloads, run.confinement)
-    if (start.takesInput) await makeInput(folder, abilities)
+    if (start.stdin !== undefined) await makeInput(folder, abilities)
   }
   return { record, start, furnish }
 }

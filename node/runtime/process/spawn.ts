@@ -7,7 +7,7 @@ import { portVariables } from '../port-variables.ts'
 import type { ContainerRun } from '../runtime.ts'
 import { DEFAULT_PATH } from './abilities.ts'
 import { identify, type ProcessIdentity } from './identity.ts'
-import { openForCommand } from './sessions/input.ts'
+import { openForCommand, releaseInput } from './sessions/input.ts'
 import { redirections, withSockets } from './sockets/hand-over.ts'
 import type { ListeningSocket } from './sockets/sockets.ts'
 
@@ -123,18 +123,18 @@ export type Start = {
   enclose(supervisor: readonly string[]): readonly string[]
   /** Who may open the output again, as by /dev/stdout. */
   readonly user: { readonly uid: number; readonly gid: number } | null
-  /** `makeInput` was called for it. */
-  readonly takesInput: boolean
+  /** Present: `makeInput` was called for it. */
+  readonly stdin: ContainerRun['spec']['stdin']
 }
 
 /** The supervisor of a new run, in `folder`, where the record is already. It never keeps the node alive. */
 export const spawnSupervised = (
   folder: string,
-  { command, environment, workingFolder, stopSignal, sockets, enclose, user, takesInput }: Start,
+  { command, environment, workingFolder, stopSignal, sockets, enclose, user, stdin }: Start,
 ): { readonly child: ChildProcess; readonly identity: ProcessIdentity } => {
   const out = openSync(join(folder, 'stdout.log'), 'a', 0o600)
   const err = openSync(join(folder, 'stderr.log'), 'a', 0o600)
-  const input = takesInput ? openForCommand(folder) : null
+  const input = stdin === undefined ? null : openForCommand(folder, stdin)
   const files = [out, err, ...(input === null ? [] : [input])]
   try {
     if (user !== null) for (const file of files) fchownSync(file, user.uid, user.gid)
@@ -154,11 +154,15 @@ export const spawnSupervised = (
       stdio: [input ?? 'ignore', out, 'ignore', err, ...sockets.map(({ fd }) => fd)],
     })
     child.on('error', () => undefined)
+    child.once('exit', () => releaseInput(folder))
     child.unref()
     const identity = child.pid === undefined ? null : identify(child.pid)
     if (identity === null)
       throw new Failure('E_RUNTIME_UNAVAILABLE', 'This machine cannot start a process now.')
     return { child, identity }
+  } catch (thrown) {
+    releaseInput(folder)
+    throw thrown
   } finally {
     for (const file of files) closeSync(file)
   }

@@ -1,9 +1,10 @@
 /**
  * The input of a command, for those who attach: a named pipe. The command itself holds it open at both ends, so that its input never
- * ends, whoever detaches and whatever becomes of the node program.
+ * ends, whoever detaches and whatever becomes of the node program. With `stdin: once` it has only the reading end, and the node holds
+ * the other for the first caller.
  */
 import { execFile } from 'node:child_process'
-import { constants, openSync } from 'node:fs'
+import { closeSync, constants, openSync } from 'node:fs'
 import { Socket } from 'node:net'
 import { join } from 'node:path'
 import type { Writable } from 'node:stream'
@@ -27,13 +28,30 @@ export const makeInput = (
     })
   })
 
+/** Writing ends that wait for their caller, by folder. */
+const held = new Map<string, number>()
+
 /** For the command. */
-export const openForCommand = (folder: string): number => openSync(pipeIn(folder), constants.O_RDWR)
+export const openForCommand = (folder: string, stdin: 'open' | 'once'): number => {
+  const both = openSync(pipeIn(folder), constants.O_RDWR)
+  if (stdin === 'open') return both
+  releaseInput(folder)
+  held.set(folder, both)
+  return openSync(pipeIn(folder), constants.O_RDONLY)
+}
+
+/** From now on, the input of a command with `stdin: once` ends with that of its caller. */
+export const releaseInput = (folder: string): void => {
+  const fd = held.get(folder)
+  held.delete(folder)
+  if (fd !== undefined) closeSync(fd)
+}
 
 /** For one who attaches. Null: the command takes no input, or has ended. */
 export const openForCaller = (folder: string): Writable | null => {
   try {
     const fd = openSync(pipeIn(folder), constants.O_WRONLY | constants.O_NONBLOCK)
+    releaseInput(folder)
     return new Socket({ fd, readable: false, writable: true }).on('error', () => undefined)
   } catch (thrown) {
     const { code } = thrown as NodeJS.ErrnoException
