@@ -3,6 +3,7 @@ import { isEnded } from '../lifecycle.ts'
 import type { Pod } from '../model/pod.ts'
 import { wantedSlots } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
+import { isOneOff } from '../one-off.ts'
 import type { State } from '../state/state.ts'
 import { ENDED_KEPT_PER_SLOT, podsOfWorkload } from '../state/tables.ts'
 
@@ -12,7 +13,7 @@ import { ENDED_KEPT_PER_SLOT, podsOfWorkload } from '../state/tables.ts'
  */
 export const resultOfSlot = (workload: Workload, tried: readonly Pod[]): 'succeeded' | 'failed' | null => {
   if (tried.some(pod => pod.state === 'succeeded')) return 'succeeded'
-  const failed = tried.filter(pod => pod.state === 'failed')
+  const failed = failuresIn(workload, tried)
   const { policy, attemptsMax } = workload.spec.restart
   if (failed.length === 0) return null
   if (policy === 'never') return 'failed'
@@ -25,6 +26,10 @@ export const hasResult = (workload: Workload, pods: readonly Pod[]): boolean => 
   const result = resultOfSlot(workload, pods)
   return result === 'succeeded' || (result === 'failed' && pods.every(pod => isEnded(pod.state)))
 }
+
+/** A one-off command has also failed when its pod was lost or stopped. */
+const failuresIn = ({ spec }: Workload, pods: readonly Pod[]): readonly Pod[] =>
+  pods.filter(({ state }) => state === 'failed' || (isEnded(state) && isOneOff(spec.pod)))
 
 const attemptsOf = (failed: readonly Pod[]): number => failed.reduce((sum, pod) => sum + pod.restarts + 1, 0)
 
@@ -40,7 +45,9 @@ export type BatchProgress = {
 
 export const progressOf = (state: State, workload: Workload): BatchProgress => {
   const { generation, spec } = workload
-  const own = podsOfWorkload(state, spec.name).filter(pod => pod.generation === generation)
+  const own = podsOfWorkload(state, spec.name).filter(
+    pod => pod.generation === generation || isOneOff(spec.pod),
+  )
   const bySlot = Map.groupBy(own, ({ slot }) => slot)
   let succeededCount = 0
   const failed: FailedSlot[] = []
@@ -52,7 +59,7 @@ export const progressOf = (state: State, workload: Workload): BatchProgress => {
     if (result === 'succeeded') succeededCount++
     else if (running) live ??= running
     else if (result === 'failed') {
-      const failures = pods.filter(pod => pod.state === 'failed')
+      const failures = failuresIn(workload, pods)
       failed.push({ slot, attempts: attemptsOf(failures), last: failures.at(-1)! })
     }
   }

@@ -6,6 +6,7 @@ import { resultOfSlot } from '../batch/progress.ts'
 import { blockedText, isBlocked } from '../blocked-ports.ts'
 import type { Pod } from '../model/pod.ts'
 import type { Workload } from '../model/workload.ts'
+import { isOneOff } from '../one-off.ts'
 import { isOutdated } from '../replacement.ts'
 import type { State } from '../state/state.ts'
 import { ENDED_KEPT_PER_SLOT } from '../state/tables.ts'
@@ -24,6 +25,7 @@ const FIRST: NextStart = { type: 'due', cause: 'scale' }
 
 export const nextStartOf = (state: State, workload: Workload, view: SlotView, nowMs: number): NextStart => {
   if (view.past.length === 0) return FIRST
+  if (isOneOff(workload.spec.pod)) return { type: 'done', as: resultOfSlot(workload, view.past) ?? 'failed' }
   // After a rollback, the earlier ends of that version do not count.
   const tried = view.past.filter(pod => pod.generation === workload.generation)
   const end = workload.spec.kind === 'batch' ? resultOfSlot(workload, tried) : endOfService(workload, tried)

@@ -6,6 +6,7 @@ import { isReady } from '../lifecycle.ts'
 import type { Node } from '../model/node.ts'
 import type { Pod } from '../model/pod.ts'
 import type { Workload } from '../model/workload.ts'
+import { isOneOff } from '../one-off.ts'
 import { canRunAlongside, isDrained, isMisplaced, isOutdated, targetOfMove } from '../replacement.ts'
 import type { State } from '../state/state.ts'
 import { lastStopMs } from '../vanishing.ts'
@@ -75,6 +76,8 @@ const needOfLeaving = (review: Review, workload: Workload, view: SlotView, leavi
     return { view, phase: 'moving', actions, dueMs: null }
   }
   if (isDrained(review.state.nodes.get(leaving.node)!)) return needOfDrained(review, workload, view, leaving)
+  // It would have no successor, so a restart or a new template does not stop it.
+  if (isOneOff(workload.spec.pod)) return { view, phase: 'settled', actions: [], dueMs: null }
   const target = targetOfMove(leaving, workload, review.state.nodes.get(leaving.node)!)
   if (target !== null) {
     const start = startActionOf(review.state, workload, { ...view, pin: target }, '')
@@ -147,10 +150,8 @@ const finishingOf = (
   const leftMs = endMs - nowMs
   // A longer time comes from a wrong clock.
   if (node.ailing === undefined && (leftMs <= 0 || leftMs > FINISH_MS_MAX)) return null
-  const limit =
-    node.ailing === undefined
-      ? `; after ${spanOf(FINISH_MS_MAX)} it is stopped, and does it again on another node`
-      : ''
+  const again = isOneOff(workload.spec.pod) ? '' : ', and does it again on another node'
+  const limit = node.ailing === undefined ? `; after ${spanOf(FINISH_MS_MAX)} it is stopped${again}` : ''
   const waitsFor = `it finishes its work on ${node.name}, which is drained${limit}`
   const start = { ...startActionOf(state, workload, view, ''), waitsFor }
   return {

@@ -1,7 +1,8 @@
 /** Resolves the selectors and named ports of a rule to addresses and port numbers. */
 import type { Labels } from '../../model/meta.ts'
 import type { Pod } from '../../model/pod.ts'
-import { bareName, namespaceOf } from '../../namespace.ts'
+import { bareName, inNamespace, namespaceOf } from '../../namespace.ts'
+import { ONE_OFF_LABEL } from '../../one-off.ts'
 import { revisionOf } from '../../replacement.ts'
 import type { State } from '../../state/state.ts'
 import { namedPodsOf } from '../named-pods.ts'
@@ -39,9 +40,13 @@ export const revisionKey = ({ workload, generation }: PodRevision): string => `$
 
 export const traitsOf = ({ workloads }: State, { workload, generation }: PodRevision): PodTraits => {
   const template = revisionOf(workloads.get(workload), generation)?.pod
+  const namespace = namespaceOf(workload)
+  // A one-off command lacks the labels of its model, so that no service selects it. Policies treat it as the model.
+  const like = template?.labels[ONE_OFF_LABEL]
+  const model = like ? workloads.get(inNamespace(namespace, like))?.spec : undefined
   return {
-    namespace: namespaceOf(workload),
-    labels: { [WORKLOAD_LABEL]: bareName(workload), ...template?.labels },
+    namespace,
+    labels: { [WORKLOAD_LABEL]: bareName(model?.name ?? workload), ...(model?.pod ?? template)?.labels },
     ports: template?.containers.flatMap(({ ports }) => ports) ?? [],
   }
 }
