@@ -57,8 +57,8 @@ export type Command = {
   readonly examples: readonly string[]
   /** Whether words after `--` belong to it (`run … -- CMD`). */
   readonly takesCommand?: boolean
-  /** Whether flags behind the first word belong to a command in its arguments: `exec web.2 ls -l`. */
-  readonly passesFlags?: boolean
+  /** Whether flags behind the first word belong to a command in its arguments: `exec web.2 ls -l`. A function decides by the words. */
+  readonly passesFlags?: boolean | ((words: readonly string[]) => boolean)
   /** Whether it is told to stop by Ctrl-C only: `--timeout` has no default then. */
   readonly isEndless?: (flags: Flags) => boolean
   /** Default for `--timeout`; 30 seconds when absent. */

@@ -45,6 +45,7 @@ export const COMMANDS = byForeign({
   'tutti rm PROJECT/SERVICE': ['compose down'],
   'tutti rollback NAME': ['rollout undo', 'service rollback'],
   'tutti rollback NAME VERSION': ['job revert'],
+  'tutti run --like PROJECT/SERVICE -- CMD': ['compose run'],
   'tutti scale NAME=COUNT': ['service scale'],
   'tutti services': ['get service', 'get services', 'get svc', 'service'],
   'tutti start': ['init', 'swarm'],
@@ -80,10 +81,6 @@ const WITHOUT_FLAG: Readonly<Record<string, Advice>> = {
   },
   '--namespace': { why: 'the namespace is part of the name', try: 'tutti run --name prod/web IMAGE' },
   '--replicas': { why: 'the number follows the name', try: 'tutti scale web=3' },
-  '--rm': {
-    why: 'ended containers are always removed',
-    try: 'tutti run --batch --name once --remove-after 1h IMAGE    runs to completion',
-  },
 }
 /** The commands for which the advice is true, where it isn't for all. */
 const ONLY_FOR: Readonly<Record<string, readonly string[]>> = {

@@ -82,15 +82,17 @@ export const readCall = (verb: Verb, command: Command, words: readonly string[])
   const rest = cut === -1 ? null : words.slice(cut + 1)
   const isHelp = (word: string | undefined): boolean => word === '--help' || word === '-h'
   // A command in the arguments has a help of its own.
-  if (command.passesFlags === true ? isHelp(own[0]) : own.some(isHelp)) throw new HelpAsked()
-  const parser = parserOf(verb, command).passThroughOptions(command.passesFlags === true)
+  const { passesFlags = false } = command
+  const isPassing = typeof passesFlags === 'boolean' ? passesFlags : passesFlags(words)
+  if (isPassing ? isHelp(own[0]) : own.some(isHelp)) throw new HelpAsked()
+  const parser = parserOf(verb, command).passThroughOptions(isPassing)
   try {
     parser.parse(rest !== null && command.takesCommand !== true ? [...own, '--', ...rest] : [...own], {
       from: 'user',
     })
   } catch (thrown) {
-    if (thrown instanceof CommanderError) throw usageOf(thrown, verb, parser)
-    throw thrown
+    if (!(thrown instanceof CommanderError)) throw thrown
+    throw thrown.code === 'commander.helpDisplayed' ? new HelpAsked() : usageOf(thrown, verb, parser)
   }
   return {
     args: parser.args,

@@ -89,6 +89,7 @@ export {
   unusedOn,
   unusedParts,
 } from './offers/reservations.ts'
+export { isOneOff, ONE_OFF_LABEL } from './one-off.ts'
 export { compilePattern } from './pattern.ts'
 export { attributeGuess } from './place/attributes.ts'
 export { CANDIDATES_KEPT_MAX } from './place/decision.ts'

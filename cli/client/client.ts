@@ -44,6 +44,7 @@ import {
   type FilePlace,
   type ForwardRequest,
   type ForwardView,
+  type OneOffRequest,
   SESSION_PROTOCOL,
 } from '../../node/api/native/sessions/schema.ts'
 import type { ShareRequest, ShareView } from '../../node/api/native/shares/schema.ts'
@@ -154,6 +155,9 @@ export class Client {
     this.#connect(at`debug/${target}`, request)
   attach = (target: string, request: AttachRequest): Promise<Duplex> =>
     this.#connect(at`attach/${target}`, request)
+  oneOff = (request: OneOffRequest): Promise<Duplex> => this.#connect('one-off', request)
+  sendSignal = (target: string, signal: string): Promise<WriteResult> =>
+    this.#write('POST', at`signal/${target}`, { signal })
   /** Carries one TCP connection to a port. */
   forward = (target: string, request: ForwardRequest): Promise<Duplex> =>
     this.#connect(at`forward/${target}`, request)

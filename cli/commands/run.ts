@@ -31,6 +31,11 @@ import { textOf } from '../yaml/encoding.ts'
 
 const options: readonly OptionSpec[] = [
   option('--name <name>', 'the name of the workload; needed, unless a folder is built'),
+  option('--rm', 'run once with the output here, then remove it; the exit code is the command’s'),
+  option('--like <workload>', 'the same, with the image, variables, volumes and networks of a workload', {
+    completes: 'workload',
+  }),
+  option('--container <name>', 'with --like: the container to copy; default: the first'),
   option('--count <number>', 'number of pods; default: as many as run, or 1'),
   option('--kind <kind>', 'keep pods running, run one on each node, or run to completion', {
     choices: ['service', 'global', 'batch'],
@@ -171,16 +176,31 @@ export const workloadOf = (
 }
 
 /** Everything else must be right before an image is built, which may take long. */
-const specOf = async (call: Call, session: CommandContext): Promise<ReturnType<typeof workloadOf>> => {
+const specOf = async (
+  call: Call,
+  session: CommandContext,
+  fallback: { readonly name?: string } = {},
+): Promise<ReturnType<typeof workloadOf>> => {
   const { environment } = session.settings
   const folder = folderOf(call)
-  if (folder === null) return workloadOf(call, environment)
+  if (folder === null) return workloadOf(call, environment, fallback)
   const { name, build } = folder
   workloadOf(call, environment, { name, image: build.name })
   const { imageOf } = await import('../images/build.ts')
   const isDryRun = call.flags.is('dryRun')
   const image = await imageOf(build, session, { what: escapeLine(name), isDryRun })
   return workloadOf(call, environment, { name, image })
+}
+
+const isOneOff = (flags: Flags): boolean => flags.is('rm') || flags.has('like')
+
+const runOnce = async (call: Call, session: CommandContext): Promise<number> => {
+  const { runOneOff } = await import('../run/one-off.ts')
+  return runOneOff(call, session, {
+    options,
+    readEnv: () => envOf(call.flags, session.settings.environment),
+    readSpec: (own, name) => specOf(own, session, { name }),
+  })
 }
 
 export const command: Command = {
@@ -190,21 +210,29 @@ export const command: Command = {
       'the image to run, or a folder to build it from; without one, the command after -- runs on the host',
       'optional',
     ),
+    argument('command', 'with --rm, the command may follow the image without --', 'any'),
   ],
   options,
   takesCommand: true,
   timeoutMs: DEPLOY_TIMEOUT_MS,
-  isEndless: awaitsEnd,
+  passesFlags: words => !words.includes('--') && words.some(word => /^--(?:rm$|like(?:=|$))/.test(word)),
+  isEndless: flags => isOneOff(flags) || awaitsEnd(flags),
   examples: [
     'tutti run --name web --count 3 -p 8080:80 --health-http / nginx:1.27',
     "tutti run --name hello --count 6 -- sh -c 'exec python3 -m http.server --bind $HOST $PORT'",
     "tutti run --name db --constraint 'disk==ssd' --memory 512M -e POSTGRES_PASSWORD=x postgres:17",
     'tutti run --name shop -p 8080:80 .',
+    'tutti run --like shop/web -- python manage.py migrate',
+    'tutti run --rm -it alpine sh',
     'tutti run --name resize --batch --count 10 --parallelism 3 IMAGE',
     'tutti run --name db -v data:/var/lib/mysql --env-file db.env mariadb:11',
     "tutti run --name backup --schedule '0 3 * * *' --time-zone Europe/Berlin backup:2",
   ],
   async run(call, session) {
+    if (isOneOff(call.flags)) return runOnce(call, session)
+    if (call.flags.has('container')) throw usage('--container needs --like')
+    if (call.args.length > 1)
+      throw usage(`tutti run: too many arguments: "${call.args[1]}"`, { why: 'a command comes after --' })
     const spec = await specOf(call, session)
     const checkIndex = call.flags.whole('checkIndex')
     const isDryRun = call.flags.is('dryRun')

@@ -45,7 +45,7 @@ export const DOCKER_OPTIONS: readonly OptionSpec[] = [
   option('--stop-signal <signal>', 'such as SIGINT'),
   option('--stop-timeout <duration>', 'between the stop signal and the kill'),
   option('--pull <policy>', 'when to pull', { choices: ['missing', 'always', 'never'] }),
-  option('-i, --interactive', 'keep its input open, for tutti attach'),
+  option('-i, --interactive', 'keep its input open; with --rm and --like, connect standard input'),
   option('-t, --tty', 'give it a terminal'),
 ]
 
@@ -105,7 +105,7 @@ export const podFieldsOf = (flags: Flags): Record<string, unknown> => {
   })
 }
 
-const wordsOf = (text: string): readonly string[] => {
+export const wordsOf = (text: string): readonly string[] => {
   const split = splitWords(text)
   if (split.ok) return split.words
   throw usage(`--entrypoint ${split.message}`)

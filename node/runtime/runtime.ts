@@ -59,6 +59,8 @@ export type ContainerRun = {
   readonly revision?: string
   /** Credentials of the workload for the registry of its image. Absent: none. */
   readonly registryConfigs?: readonly RegistryConfig[]
+  /** A one-off command: the first attach with `fromStart` must get all of its output, also after its end. */
+  readonly awaitsClient?: true
   /** Extra variables (PORT, TUTTI_POD, TUTTI_NODE, …) below those of the spec. */
   readonly env: Readonly<Record<string, string>>
   /** Variables that nobody may see outside the container: not in the engine's description, not in a list of processes. */

@@ -4,6 +4,7 @@ import {
   filledName,
   inNamespace,
   isHostAddress,
+  isOneOff,
   type Node,
   namespaceOf,
   type Pod,
@@ -61,6 +62,7 @@ export const runOf = (source: RunSource, spec: ContainerSpec): ContainerRun => {
       ...(lacksSandbox ? {} : { sandbox: sandboxOf(source) }),
       ...(template.keepContainers ? { keepsContainers: true } : {}),
     },
+    ...(isOneOff(template) && spec.role === undefined ? { awaitsClient: true } : {}),
     revision: `${pod.workload}/${workloadIndex}/${pod.generation}`,
     env: template.keepContainers ? {} : podVariables(source),
   }

@@ -21,6 +21,7 @@ import { serviceRoutes } from './services/routes.ts'
 import { sessionRoutes } from './sessions/routes.ts'
 import { fileRoutes } from './sessions/routes-files.ts'
 import { forwardRoutes } from './sessions/routes-forward.ts'
+import { oneOffRoutes } from './sessions/routes-one-off.ts'
 import { terminalRoutes } from './sessions/routes-terminal.ts'
 import { shareRoutes } from './shares/routes.ts'
 import { siteRoutes } from './sites/routes.ts'
@@ -56,6 +57,7 @@ export const nativeDialect = (deps: DialectDeps): Dialect => ({
       ...sessionRoutes(deps),
       ...fileRoutes(deps),
       ...forwardRoutes(deps),
+      ...oneOffRoutes(deps),
       ...terminalRoutes(deps),
       ...liveRoutes(deps),
       ...chaosRoutes(operations),

@@ -119,7 +119,8 @@ const applyInputOf = async (request: ApiRequest): Promise<ApplyInput & { readonl
   return { spec, keepsCount: mapOf(asked).count === undefined, checkIndex, isDryRun: fields.flag('dryRun') }
 }
 
-const specOf = async (value: unknown): Promise<WorkloadSpec> => {
+/** Throws E_INVALID. */
+export const specOf = async (value: unknown): Promise<WorkloadSpec> => {
   const { issueText, parseWorkload } = await workloadFile()
   const parsed = parseWorkload(value)
   if (parsed.ok) return parsed.spec

@@ -56,6 +56,7 @@ import { hasProgramFor } from './pod/program-image.ts'
 import { assertNoSandboxNeeded, canGoOn, hasLostSandbox, openPodsIn, type Sandbox } from './pod/sandbox.ts'
 import { forgetFormerEnd, linesOfRun, rememberFormerEnd, runsOf } from './runs.ts'
 import { createEarlyOutput, type EarlyOutput } from './sessions/early-output.ts'
+import { createHeldSessions, type HeldSessions } from './sessions/held-sessions.ts'
 import { openSession } from './sessions/session.ts'
 import { ContainerStates } from './states.ts'
 import { statsOf } from './stats.ts'
@@ -97,6 +98,7 @@ class DockerRuntime {
   readonly #pods: Pods
   readonly #abilities: () => Promise<KnownEngine>
   readonly #early: EarlyOutput
+  readonly #held: HeldSessions
   readonly #readers: Readers
   readonly #states: ContainerStates
   readonly #engineProxy: ReturnType<typeof createEngineProxy>
@@ -113,6 +115,7 @@ class DockerRuntime {
     })
     this.#commands = createCommandCheck(engine)
     this.#early = createEarlyOutput(engine, options.clock)
+    this.#held = createHeldSessions(engine, options.clock)
     this.#readers = createReaders(options.clock)
     this.#endings = createEndings(engine, options.clock)
     this.#abilities = rememberAbilities(engine)
@@ -163,7 +166,7 @@ class DockerRuntime {
       list: () => this.#list(),
       exec: (key, command, { timeoutMs }) => this.#exec(key, command, timeoutMs),
       open: (key, request, { signal }) => {
-        const open = () => this.#open(key, request, signal)
+        const open = () => this.#held.take(key, request, signal) ?? this.#open(key, request, signal)
         return request.type === 'attach' ? this.#readers.add(idOf(key), open) : open()
       },
       runs: async key => {
@@ -233,6 +236,7 @@ class DockerRuntime {
           host?.started,
           checked.then(() => this.#pods.handOver(run, made)),
           isInteractive ? this.#early.hold(made) : undefined,
+          run.awaitsClient ? this.#held.hold(run, made) : undefined,
         ])
         await this.#launcher.start(made, run.key.podName, { ready, isKept })
         this.#states.forget(made)

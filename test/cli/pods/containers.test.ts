@@ -1,11 +1,15 @@
 /** Pods of several containers on real runtimes: the same workload on a node with an engine and on one without. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../../cli/demo/demo-node.ts'
 import type { PodView } from '../../../node/api/native/schema.ts'
 import { type DockerEngine, startDockerEngine, TEST_IMAGE } from '../../harness/docker-engine.ts'
 import { LocalCluster } from '../../harness/local-cluster.ts'
+import { LAUNCHER } from '../../harness/program/launcher.ts'
 import { until } from '../../harness/run-command.ts'
+import { Tmux } from '../../harness/tmux.ts'
 
 const WITHIN_MS = 60_000
 const PASSWORD = 'correct-horse-battery'
@@ -158,6 +162,66 @@ both('a container that fails is restarted alone', async name => {
   })
   for (const other of ['first', 'second', 'proxy', 'web'])
     assert.is(containerOf(after, other)?.runtimeId, containerOf(before, other)?.runtimeId, other)
+})
+
+const likeWeb = (name: string): readonly string[] => ['run', '--like', name, '--container', 'web']
+
+const startClient = (args: readonly string[]) =>
+  spawn(process.execPath, [LAUNCHER, ...args], { env: { ...process.env, TUTTI_CONNECT: ash.connection } })
+
+both(
+  'a one-off command has the secrets and files of its model, and its own streams and exit code',
+  async name => {
+    const script = 'cat; echo "$PASSWORD $MODE" >&2; cat /media/key /mnt/page; exit 7'
+    const told = await cluster.tutti(
+      ash,
+      [...likeWeb(name), '-e', 'MODE=once', '--', 'sh', '-c', script],
+      'in ',
+    )
+    assert.is(told.code, 7, told.stderr)
+    assert.is(told.stdout, `in ${PASSWORD}prepared\n`)
+    assert.is(told.stderr.replace(/^tutti: .*\n/gm, ''), `${PASSWORD} once\n`)
+  },
+)
+
+test('a one-off command loses no byte of binary output that exceeds the log of the engine', async () => {
+  const script = 'head -c 25000000 /dev/zero | tr "\\0" "\\377"'
+  const client = startClient(['run', '--rm', '--tmpfs', '/mnt', TEST_IMAGE, 'sh', '-c', script])
+  const [output, [code]] = await Promise.all([client.stdout.toArray(), once(client, 'close')])
+  assert.is(code, 0)
+  assert.ok(Buffer.concat(output).equals(Buffer.alloc(25_000_000, 0xff)), 'the bytes arrive unchanged')
+})
+
+test('Ctrl-C reaches a one-off command, and a killed client takes its command along', async () => {
+  const script = 'trap "echo interrupted; exit 9" INT; echo begun; while :; do sleep 0.1; done'
+  const end = async (signal: NodeJS.Signals): Promise<unknown> => {
+    const client = startClient(['run', '--rm', TEST_IMAGE, 'sh', '-c', script])
+    let output = ''
+    client.stdout.on('data', chunk => (output += chunk)).once('data', () => client.kill(signal))
+    return [(await once(client, 'close'))[0], output]
+  }
+  assert.equal(await Promise.all([end('SIGINT'), end('SIGKILL')]), [
+    [9, 'begun\ninterrupted\n'],
+    [null, 'begun\n'],
+  ])
+  await until('only the services to be left', WITHIN_MS, async () => {
+    const pods = await ash.client(AbortSignal.timeout(WITHIN_MS)).pods({ all: true })
+    return pods.length === 2 || null
+  })
+})
+
+test('a one-off command has a terminal with -it, and a missing one ends with 127', async () => {
+  const line = `${process.execPath} ${LAUNCHER} run --rm -it ${TEST_IMAGE} sh; echo ended: $?`
+  const tmux = Tmux.start(['sh', '-c', line], { PATH: process.env.PATH ?? '', TUTTI_CONNECT: ash.connection })
+  try {
+    const missing = await cluster.tutti(ash, ['run', '--rm', TEST_IMAGE, 'no-such-command'])
+    assert.is(missing.code, 127, missing.stderr)
+    await tmux.see(/#/)
+    tmux.enter('test -t 0 && exit 5')
+    await tmux.see(/ended: 5/)
+  } finally {
+    tmux.stop()
+  }
 })
 
 test('nothing of a removed pod stays', async () => {

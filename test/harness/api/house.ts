@@ -148,6 +148,9 @@ const SAMPLES: { readonly [Route in keyof typeof ACCESS]: Sample } = {
   'POST /exec/:target': { path: '/exec/web', body: { command: ['true'] }, status: 400 },
   'POST /debug/:target': { path: '/debug/web', body: {}, status: 400 },
   'POST /attach/:target': { path: '/attach/web', body: {}, status: 400 },
+  'POST /one-off': { body: { like: 'web', name: 'once' }, status: 400 },
+  // The fake runtime takes no signals.
+  'POST /signal/:target': { path: '/signal/web', body: { signal: 'INT' }, status: 400 },
   // It needs a WebSocket.
   'GET /terminal/:target': { path: '/terminal/web', status: 400 },
   'GET /forward/:target': { path: '/forward/web?port=80' },

@@ -54,6 +54,9 @@ export const ACCESS = {
   'GET /terminal/:target': { ...operator, grant: 'exec' },
   'POST /debug/:target': { ...operator, grant: 'exec' },
   'POST /attach/:target': { ...operator, grant: 'exec' },
+  // Input and a terminal take `exec`, too.
+  'POST /one-off': operator,
+  'POST /signal/:target': operator,
   'GET /forward/:target': { ...operator, grant: 'exec' },
   'POST /forward/:target': { ...operator, grant: 'exec' },
   'POST /chaos': { ...clusterOperator, grant: 'chaos' },

@@ -68,7 +68,6 @@ test('habits from docker and kubectl get what does the same here', async () => {
   }
   assert.is((await refusalOf(['run', '--replicas', '3', 'nginx'])).why, 'did you mean --count?')
   assert.is((await refusalOf(['scale', 'web', '--replicas=3'])).hint, 'tutti scale web=3')
-  assert.match((await refusalOf(['run', '--rm', 'nginx'])).hint ?? '', /run --batch/)
   assert.match((await refusalOf(['service', 'create', '--name', 'web'])).hint ?? '', /^tutti run --name/)
   assert.is(readRequest(['-v']).verb?.name, 'version')
 })

@@ -90,7 +90,7 @@ const commandIn = (fields: DocumentReader, pod: Pod) => ({
 })
 
 /** Passes frames in both directions until the session ends or the client has gone. */
-const carry = async (session: Session, connection: Duplex): Promise<void> => {
+export const carry = async (session: Session, connection: Duplex): Promise<void> => {
   const input = async (): Promise<void> => {
     for await (const frame of decodeFrames(connection)) await session.write(frame)
   }

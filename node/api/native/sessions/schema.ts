@@ -4,6 +4,8 @@
  *   POST /tutti/v1/exec/:target     ExecRequest, with the header `upgrade: tutti-session`; then frames (frames.ts)
  *   POST /tutti/v1/attach/:target   AttachRequest, likewise
  *   POST /tutti/v1/debug/:target    DebugRequest, likewise
+ *   POST /tutti/v1/one-off          OneOffRequest, likewise. The command is stopped and removed when the connection ends
+ *   POST /tutti/v1/signal/:target   { signal, container? } to the container's main process → WriteResult
  *   GET  /tutti/v1/terminal/:target?container=C&command=sh   a WebSocket with the protocol `tutti-terminal`
  *   GET  /tutti/v1/forward/:target?port=80   where connections to a port go now → ForwardView
  *   POST /tutti/v1/forward/:target  ForwardRequest, likewise frames: one TCP connection to a port
@@ -41,6 +43,18 @@ export type DebugRequest = Pick<ExecRequest, 'container' | 'env' | 'tty'> & {
   /** Absent: that of the image. */
   readonly command?: readonly string[]
 }
+
+/** A command that runs once. Input and a terminal take the permission `exec`. */
+export type OneOffRequest = { readonly stdin?: boolean; readonly tty?: boolean } & (
+  | { /** As in a workload file. */ readonly spec: unknown }
+  | (Omit<ExecRequest, 'tty'> & {
+      /** The workload whose template it runs with, or the slot whose volumes it mounts. An empty command is the workload's own. */
+      readonly like: string
+      /** Of the temporary workload, in the same namespace. */
+      readonly name: string
+      readonly entrypoint?: readonly string[]
+    })
+)
 
 export type AttachRequest = {
   readonly container?: string | null

@@ -1,0 +1,84 @@
+/** Decides whether a caller may run a one-off command. The caller needs all that `tutti apply` of the same workload would need. */
+import {
+  findTarget,
+  hasHostCommands,
+  isWorkloadName,
+  namespaceOf,
+  olderMembers,
+  type State,
+  type WorkloadSpec,
+} from '../../../../scheduler/index.ts'
+import { conflict, Failure, invalidField } from '../../../errors.ts'
+import { checkCaller, ownName } from '../../requests/access.ts'
+import { listed } from '../../requests/names.ts'
+import type { Caller } from '../../requests/request.ts'
+import { type Call, OPERATOR, type OperationDeps, stateToChange } from '../operation.ts'
+import type { Operations } from '../operations.ts'
+import { checkPrivileges } from '../tenancy/privileges.ts'
+import { buildOneOff, copyModel, type Overrides, type Streams } from './spec.ts'
+
+export type OneOffDeps = OperationDeps & { readonly operations: Pick<Operations, 'workloads'> }
+
+type Like = Overrides & { readonly like: string; readonly name: string }
+
+export type OneOffInput = Streams & { readonly source: Like | { readonly spec: WorkloadSpec } }
+
+/** `call`: in whose name the workload is written. */
+export type Admitted = { readonly spec: WorkloadSpec; readonly call: Call }
+
+/** Leaders of earlier protocols would replace a lost pod. */
+const PROTOCOL_MIN = 5
+
+/** Writes nothing. Throws E_FORBIDDEN, E_NOT_FOUND, E_INVALID, E_CONFLICT, E_VERSION. */
+export const admitOneOff = async (deps: OneOffDeps, call: Call, input: OneOffInput): Promise<Admitted> => {
+  const { source } = input
+  checkCaller(call.caller, 'run one-off commands', OPERATOR)
+  // As for `tutti attach`. Without input, the caller gets what a batch and its logs would give.
+  if (input.hasInput || input.tty)
+    checkCaller(call.caller, 'give input or a terminal to a command', { ...OPERATOR, grant: 'exec' })
+  const state = await stateToChange(deps, call)
+  checkMembers(state)
+  const asked =
+    'spec' in source
+      ? { call, spec: { ...source.spec, name: ownName(source.spec.name, call.caller) } }
+      : await resolveModel(deps, call, state, source)
+  const spec = buildOneOff(asked.spec, input)
+  if (state.workloads.has(spec.name) || state.podsByWorkload.has(spec.name))
+    throw conflict({ message: `there is a workload ${spec.name} already`, try: 'another --name, or none' })
+  await deps.operations.workloads.planApply.run(asked.call, { spec, keepsCount: false, checkIndex: 0 })
+  return { spec, call: asked.call }
+}
+
+const resolveModel = async (deps: OneOffDeps, call: Call, state: State, source: Like): Promise<Admitted> => {
+  const { like, ...overrides } = source
+  const target = findTarget(state, ownName(like, call.caller))
+  const named = target?.type === 'workload' && target.node === null ? target : { workload: like, slot: null }
+  const { spec: model } = await deps.operations.workloads.get.run(call, { name: named.workload })
+  const name = ownName(source.name, call.caller)
+  if (!isWorkloadName(name) || namespaceOf(name) !== namespaceOf(model.name))
+    throw invalidField('name', `name must be a workload name in the namespace of ${model.name}`)
+  const { pod } = model
+  checkPrivileges(call.caller, { action: `run a command like ${model.name}`, workload: model.name, pod })
+  const couldReach = hasHostCommands(pod) || pod.containers.some(({ downloads = [] }) => downloads.length > 0)
+  return {
+    spec: copyModel(model, { ...overrides, name, slot: named.slot ?? 1 }),
+    call: couldReach && !pod.mayReachNode ? { ...call, caller: withoutHostMounts(call.caller) } : call,
+  }
+}
+
+/** An admin who borrows a tenant's template does not vouch for its variables and downloads. */
+const withoutHostMounts = (caller: Caller): Caller => ({
+  ...caller,
+  role: 'operator',
+  grants: caller.grants.filter(grant => grant !== 'host-mounts'),
+})
+
+const checkMembers = (state: State): void => {
+  const names = olderMembers(state, PROTOCOL_MIN).map(({ name }) => name)
+  if (names.length === 0) return
+  throw new Failure('E_VERSION', {
+    message: `one-off commands need a newer version of Tutti on ${listed(names)}`,
+    why: 'an older node could start the command a second time',
+    try: 'upgrade or remove these nodes: tutti nodes -o wide',
+  })
+}

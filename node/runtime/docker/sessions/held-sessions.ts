@@ -1,0 +1,76 @@
+/**
+ * Sessions with one-off commands, attached before the container starts and held for the first client. So the client gets every byte: the
+ * engine's log rotates and replaces what is not UTF-8, and a container is removed with its pod's volumes as soon as it ends.
+ */
+import type { Clock } from '../../../clock.ts'
+import type { Session, SessionRequest } from '../../../session.ts'
+import type { ContainerKey, ContainerRun } from '../../runtime.ts'
+import { inspectContainer } from '../calls.ts'
+import { type Engine, isStatus } from '../client.ts'
+import { attachStream } from './attach-stream.ts'
+import { connectionSession } from './connection.ts'
+
+/** The client attaches when the start is in the log. Until then, a command that has filled the buffers waits. */
+const HELD_MS = 120_000
+
+export type HeldSessions = {
+  /** Before the start. */
+  hold(run: ContainerRun, containerId: string): Promise<void>
+  /** Null: none is held for this request. */
+  take(key: ContainerKey, request: SessionRequest, signal: AbortSignal): Promise<Session> | null
+}
+
+const idOf = ({ pod, container }: ContainerKey): string => `${pod}/${container}`
+
+export const createHeldSessions = (engine: Engine, clock: Clock): HeldSessions => {
+  const held = new Map<string, { take(signal: AbortSignal): Session; drop(): void }>()
+
+  /** The code is null for a container that is gone. Its pod's row has it. */
+  const fetchExit = async (id: string) => {
+    try {
+      const { State } = await inspectContainer(engine, id)
+      return { code: State.ExitCode, isRunning: State.Running }
+    } catch (thrown) {
+      if (isStatus(thrown, 404)) return { code: null, isRunning: false }
+      throw thrown
+    }
+  }
+
+  return {
+    async hold({ key, spec }, id) {
+      const streams = spec.stdin === undefined ? 'output' : 'all'
+      const { input, output } = await attachStream(engine, id, { isFromStart: false, streams })
+      output.on('error', () => undefined)
+      const forget = (): void => {
+        cancel()
+        held.delete(idOf(key))
+      }
+      const drop = (): void => {
+        forget()
+        output.destroy()
+      }
+      const cancel = clock.after(HELD_MS, drop)
+      const take = (signal: AbortSignal): Session => {
+        forget()
+        return connectionSession({
+          input: spec.stdin === undefined ? null : input,
+          output,
+          tty: spec.tty === true,
+          clock,
+          signal,
+          resize: size =>
+            engine.call('resize a terminal', abortSignal =>
+              engine.docker.getContainer(id).resize({ ...size, abortSignal }),
+            ),
+          exit: () => fetchExit(id),
+        })
+      }
+      held.get(idOf(key))?.drop()
+      held.set(idOf(key), { take, drop })
+    },
+    take(key, request, signal) {
+      const found = request.type === 'attach' && request.fromStart ? held.get(idOf(key)) : undefined
+      return found === undefined ? null : Promise.resolve(found.take(signal))
+    },
+  }
+}
