@@ -3,10 +3,19 @@
  * firewall (published ports go through docker-proxy). It dies with this process, however that ends.
  */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmdirSync, rmSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmdirSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { request } from 'node:http'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { busyboxArchive } from './engine/busybox-image.ts'
 import { DOCKER_ENGINE, NETWORK_TOOLS } from './prerequisites/catalog.ts'
 import { need, needRoot } from './prerequisites/prerequisite.ts'
@@ -26,6 +35,8 @@ export type EngineOptions = {
   readonly dataBytes?: number
   /** It can make a swarm of its own. Its containers end with it then: Docker has either one or the other. */
   readonly swarm?: true
+  /** The path of a dockerd of version 24 or newer. It runs with containerd's image store, the default since Docker 29. */
+  readonly containerdStore?: string
 }
 
 export type DockerEngine = {
@@ -108,15 +119,22 @@ class PrivateEngine implements DockerEngine {
   /** PID 1 of its own namespaces is a shell that starts the engine whenever a file asks for it: killing it ends all. */
   #boot(): void {
     const log = join(this.#directory, 'dockerd.log')
+    const { containerdStore } = this.#options
+    const config = join(this.#directory, 'daemon.json')
+    writeFileSync(
+      config,
+      JSON.stringify(containerdStore ? { features: { 'containerd-snapshotter': true } } : {}),
+    )
+    const storage = containerdStore ? '' : `--storage-driver ${storageDriver(this.data)}`
     const init = `
 mount -t tmpfs tmpfs /run -o mode=755 && mkdir -p /run/exec
 while :; do
   if [ -e ${this.#directory}/off ]; then sleep 0.05; continue; fi
   rm -f ${this.socket} /run/dockerd.pid
-  dockerd --data-root ${this.data} --exec-root /run/exec --pidfile /run/dockerd.pid \\
+  ${containerdStore ?? 'dockerd'} --config-file ${config} --data-root ${this.data} --exec-root /run/exec --pidfile /run/dockerd.pid \\
     -H unix://${this.socket} --bridge ${this.#bridge} --iptables=false --ip6tables=false --ip-masq=false \\
     --ip-forward=false --userland-proxy=true ${this.#options.swarm ? '' : '--live-restore'} --cgroup-parent /${this.#cgroup} \\
-    --storage-driver ${storageDriver(this.data)} --log-level warn >> ${log} 2>&1 &
+    ${storage} --log-level warn >> ${log} 2>&1 &
   wait $!
 done`
     mkdirSync(this.data, { recursive: true })
@@ -190,7 +208,7 @@ done`
       .filter(name => /^\d+$/.test(name))
       .filter(name => {
         const [program, ...args] = commandLine(name)
-        return program === 'dockerd' && args.includes(`unix://${this.socket}`)
+        return basename(program ?? '') === 'dockerd' && args.includes(`unix://${this.socket}`)
       })
       .map(Number)
   }

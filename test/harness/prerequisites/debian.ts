@@ -1,6 +1,6 @@
 /** Prerequisites from Debian: installed packages, unpacked programs, and root file systems. */
 import { createHash } from 'node:crypto'
-import { existsSync, mkdirSync, readdirSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { cached } from './cached.ts'
 import { type Prerequisite, runStep } from './prerequisite.ts'
@@ -46,6 +46,39 @@ export const unpackedProgram = (name: string, packageName: string, program: stri
       mkdirSync(cwd)
       runStep('apt-get', ['download', '-qq', packageName], { cwd })
       for (const file of readdirSync(cwd)) runStep('dpkg-deb', ['-x', file, '.'], { cwd })
+    },
+  })
+
+const NEXT_SUITE = 'trixie'
+const KEYRING = '/usr/share/keyrings/debian-archive-keyring.gpg'
+
+/** A package of the next Debian, without its dependencies. Its package lists are private, so the machine's own sources stay as they are. */
+export const unpackedFromNextSuite = (
+  name: string,
+  packageName: string,
+  path: string,
+): Prerequisite<string> =>
+  cached({
+    name,
+    source: 'Debian, into the cache',
+    folder: `debian-${NEXT_SUITE}-${packageName}`,
+    path,
+    fill(folder) {
+      const cwd = join(folder, 'apt')
+      mkdirSync(join(cwd, 'lists', 'partial'), { recursive: true })
+      writeFileSync(join(cwd, 'sources.list'), `deb [signed-by=${KEYRING}] ${MIRROR} ${NEXT_SUITE} main\n`)
+      const options = Object.entries({
+        'Dir::Etc::SourceList': join(cwd, 'sources.list'),
+        'Dir::Etc::SourceParts': '-',
+        'Dir::State::Lists': join(cwd, 'lists'),
+        'Dir::Cache': cwd,
+        'Acquire::Languages': 'none',
+      }).flatMap(([key, value]) => ['-o', `${key}=${value}`])
+      runStep('apt-get', [...options, 'update', '-qq'], { cwd })
+      runStep('apt-get', [...options, 'download', '-qq', `${packageName}/${NEXT_SUITE}`], { cwd })
+      for (const file of readdirSync(cwd).filter(each => each.endsWith('.deb')))
+        runStep('dpkg-deb', ['-x', file, folder], { cwd })
+      rmSync(cwd, { recursive: true })
     },
   })
 
