@@ -1,6 +1,6 @@
 /** All prerequisites of system tests. `npm run test:setup` installs every export of this file. */
 import { dcosCommand } from './dcos.ts'
-import { debianPackages, rootFileSystem, unpackedProgram } from './debian.ts'
+import { debianPackages, rootFileSystem, unpackedFromNextSuite, unpackedProgram } from './debian.ts'
 import { mesosGoFramework } from './mesos-go.ts'
 import { condaPackage, npmPackages, PYTHON, pythonPackage } from './registries.ts'
 
@@ -17,6 +17,8 @@ export const DOCKER_ENGINE = debianPackages('Docker Engine', {
   packages: ['docker.io', 'tini', 'busybox-static'],
   files: ['dockerd', 'containerd', 'runc', 'docker-proxy', 'docker-init', 'busybox'],
 })
+/** For containerd's image store. It runs with the containerd and runc of `DOCKER_ENGINE`. */
+export const DOCKER_ENGINE_26 = unpackedFromNextSuite('Docker Engine 26', 'docker.io', 'usr/sbin/dockerd')
 export const ROOTLESS_ENGINES = debianPackages('Podman and rootless Docker', {
   packages: ['podman', 'conmon', 'netavark', 'uidmap', 'slirp4netns', 'catatonit', 'rootlesskit'],
   files: ['podman', 'conmon', 'newuidmap', 'slirp4netns', 'catatonit', 'rootlesskit'],
