@@ -26,6 +26,7 @@ import {
 } from '../run/batch-flags.ts'
 import { containerFieldsOf, DOCKER_OPTIONS, podFieldsOf } from '../run/docker-flags.ts'
 import { FOLDER_OPTIONS, folderOf } from '../run/folder.ts'
+import { NO_HEALTHCHECK_OPTION, withImageHealth } from '../run/image-health.ts'
 import { applyOpen } from '../run/publish.ts'
 import { textOf } from '../yaml/encoding.ts'
 
@@ -59,6 +60,7 @@ const options: readonly OptionSpec[] = [
   option('--health-start-period <duration>', 'time in which failures do not count'),
   option('--health-threshold <number>', 'failures in a row that make it unhealthy'),
   option('--health-retries <number>', 'the same, as docker run calls it'),
+  NO_HEALTHCHECK_OPTION,
   option('--cpu <cores>', 'reserve cores: 0.5, 500m'),
   option('-m, --memory <bytes>', 'reserve memory: 128M, 1G'),
   option('--constraint <condition>', "only nodes with 'zone==eu', 'disk in ssd,nvme', …", {
@@ -237,7 +239,7 @@ export const command: Command = {
     const checkIndex = call.flags.whole('checkIndex')
     const isDryRun = call.flags.is('dryRun')
     const request = {
-      spec,
+      spec: withImageHealth(spec, call.flags),
       ...(checkIndex === null ? {} : { checkIndex }),
       ...(isDryRun ? { dryRun: true } : {}),
     }

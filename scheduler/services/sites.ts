@@ -9,6 +9,7 @@ import { bareName, inNamespace, namespaceOf } from '../namespace.ts'
 import { versionOfRows, writtenSince } from '../state/changes.ts'
 import type { State } from '../state/state.ts'
 import { claimantOf, HOST_CLAIM, HOST_SHARE, isHostSharedWith } from './host-claims.ts'
+import { listeningPortOf } from './image-port.ts'
 import { hasSiteLabels, sitesInLabels } from './label-sites.ts'
 import { requiresHttps, reviewIngress } from './proxies/ingress-annotations.ts'
 import { type LabelSite, literalPrefixOf, trimSlashes } from './proxies/places.ts'
@@ -120,13 +121,15 @@ export const portOfSite = (
   )
   if (known !== undefined || service === undefined || !/^\d{1,5}$/.test(port)) return known ?? null
   const number = Number(port)
-  const endpoints = service.members.flatMap(({ pod, node, address, ports }): readonly Endpoint[] => {
-    const own = address === null ? null : { address, port: number }
-    const published = ports.find(({ container, protocol }) => container === number && protocol === 'tcp')
-    const machine = addressOf(node)
-    const host = published && machine ? { address: machine, port: published.host } : null
-    return own === null && host === null ? [] : [{ pod, node, own, host }]
-  })
+  const endpoints = service.members.flatMap(
+    ({ pod, node, address, ports, exposedPorts }): readonly Endpoint[] => {
+      const own = address === null ? null : { address, port: listeningPortOf(exposedPorts, number) }
+      const published = ports.find(({ container, protocol }) => container === number && protocol === 'tcp')
+      const machine = addressOf(node)
+      const host = published && machine ? { address: machine, port: published.host } : null
+      return own === null && host === null ? [] : [{ pod, node, own, host }]
+    },
+  )
   return { name: port, port: number, targetPort: number, protocol: 'tcp', nodePort: null, endpoints }
 }
 

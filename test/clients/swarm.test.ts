@@ -5,10 +5,11 @@ import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../cli/demo/demo-node.ts'
-import { startDockerEngine, TEST_IMAGE } from '../harness/docker-engine.ts'
+import { type DockerEngine, startDockerEngine, TEST_IMAGE } from '../harness/docker-engine.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
 import { needDockerClients } from '../harness/prerequisites/clients.ts'
 import { DockerClient } from './docker-client.ts'
+import { imageSettingStories } from './image-settings.ts'
 
 /** The client itself waits for tasks, and then 5 s more. */
 const UPDATED_WITHIN_MS = 120_000
@@ -18,6 +19,7 @@ const IMAGE = '127.0.0.1:5000/box:latest'
 const [program = ''] = needDockerClients()
 const client = new DockerClient(program)
 const folder = mkdtempSync(join(tmpdir(), 'tutti-stack-'))
+let engine: DockerEngine
 let cluster: LocalCluster
 let ash: DemoNode
 let birch: DemoNode
@@ -33,7 +35,7 @@ const inspected = (form: string, name: string): Promise<string> =>
   client.ok(birch, 'service', 'inspect', '--format', form, name)
 
 test.before(async () => {
-  const engine = await startDockerEngine()
+  engine = await startDockerEngine()
   engine.docker('tag', TEST_IMAGE, IMAGE)
   cluster = await LocalCluster.startOn(engine, 2)
   ;[ash, birch] = [cluster.node(0), cluster.node(1)]
@@ -150,6 +152,8 @@ test('a stack is deployed, changed, pruned and removed, and its services find ea
   assert.is(await client.ok(birch, 'stack', 'ls', '--quiet').catch(() => ''), '')
   assert.is(await client.ok(birch, 'secret', 'ls', '--quiet'), '')
 })
+
+imageSettingStories(test, () => ({ engine, cluster, client }))
 
 test('nodes take labels and an availability, and have no roles', async () => {
   const spec = (): Promise<string> =>

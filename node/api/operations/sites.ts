@@ -30,6 +30,7 @@ import {
   VIEWER,
   type Written,
 } from './operation.ts'
+import { withRefusedPorts } from './services/site-ports.ts'
 
 export type SiteState = {
   readonly site: SiteView
@@ -190,8 +191,10 @@ const shareHost = async (
 
 export const siteOperations = (deps: OperationDeps) => ({
   /** Those that the caller may see. */
-  list: operation('list sites', VIEWER, async ({ caller }) =>
-    (await siteStates(deps.gateway.state(), deps.vault)).filter(({ site }) => isOwn(site.service, caller)),
-  ),
+  list: operation('list sites', VIEWER, async ({ caller }) => {
+    const state = deps.gateway.state()
+    const own = (await siteStates(state, deps.vault)).filter(({ site }) => isOwn(site.service, caller))
+    return withRefusedPorts(own, state, deps)
+  }),
   share: operation('share hostnames', ADMIN, (call, input: HostShare) => shareHost(deps, call, input)),
 })
