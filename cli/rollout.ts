@@ -2,6 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import type { PodView, WorkloadView } from '../node/api/native/schema.ts'
 import { Failure } from '../node/errors.ts'
+import { findDeployWarnings } from './apply/deploy-warnings.ts'
 import { nextRunText } from './batch/runs-text.ts'
 import type { CommandContext } from './command.ts'
 import { escapeLine, escapeText } from './output/escape.ts'
@@ -65,6 +66,8 @@ export const waitForRollout = async (goal: Goal, session: CommandContext): Promi
         watch.refuseUpdate(look)
         if (watch.isDone(look, nowMs)) {
           progress.finish(summaryOf(look, session, nowMs - startedMs))
+          for (const warning of await findDeployWarnings(look, session))
+            session.terminal.note(`warning: ${escapeLine(warning)}\n`)
           return 0
         }
         const halt = watch.haltOf(look)

@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto'
 import type { NodeRegistration } from '../scheduler/index.ts'
 import { registryConfigsOf } from './agent/assignments/registry-configs.ts'
 import { createLogsOf } from './agent/logs.ts'
+import { isPortRefused } from './agent/prober.ts'
 import { createLocalSessions } from './agent/sessions.ts'
 import { createApi } from './api/api.ts'
 import type { ApiDeps, RuntimeHealth } from './api/deps.ts'
@@ -67,6 +68,7 @@ const depsOf = ({ dataDirectory }: NodeConfig, parts: ApiParts): ApiDeps => {
     answerVolume: parts.answerVolume ?? null,
     localLogs: createLogsOf({ runtime, clock, state }),
     stats: parts.stats,
+    isPortRefused,
     ...(runtime.engineProxy === undefined ? {} : { engine: runtime.engineProxy }),
     ...(runtime.images === undefined
       ? {}

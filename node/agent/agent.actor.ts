@@ -76,6 +76,8 @@ type Child = {
   /** Its row has not ended, so a stop may take its time. */
   isReported: boolean
   hasEnded: boolean
+  /** The last `modifiedIndex` of its workload that it was told of. */
+  seenIndex?: number | undefined
 }
 
 export const agentActor = (deps: AgentDeps): Behavior<AgentMessage> => {
@@ -165,11 +167,13 @@ export const agentActor = (deps: AgentDeps): Behavior<AgentMessage> => {
   const attend = (pod: Pod, ctx: ActorContext<AgentMessage>): void => {
     const isDue = pod.desired === 'stopped' || mayRun(pod)
     const child = children.get(pod.id) ?? (isDue ? startPodActor(pod, ctx) : null)
-    if (child !== null && pod.desired === 'stopped' && !child.isStopping)
-      stop(child, {
-        isReported: true,
-        ...(pod.stopGraceMs === undefined ? {} : { graceMs: pod.stopGraceMs }),
-      })
+    if (child === null || child.isStopping) return
+    const grace = pod.stopGraceMs === undefined ? {} : { graceMs: pod.stopGraceMs }
+    if (pod.desired === 'stopped') return stop(child, { isReported: true, ...grace })
+    const index = consensus.state().workloads.get(pod.workload)?.modifiedIndex
+    if (index !== (child.seenIndex ?? index) && !child.hasEnded)
+      child.ref.send({ type: 'pod/WorkloadChanged' })
+    child.seenIndex = index
   }
 
   const startPodActor = (pod: Pod, ctx: ActorContext<AgentMessage>): Child | null => {

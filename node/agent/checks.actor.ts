@@ -2,9 +2,16 @@
  * Watches one run of a container: first its postStart hook, then its startup check, then liveness and readiness side by side. It says
  * when the run must be replaced; its owner does that.
  */
-import type { ContainerSpec, Health, HealthCheck, Trouble } from '../../scheduler/index.ts'
+import {
+  type ContainerSpec,
+  type Health,
+  type HealthCheck,
+  isSame,
+  type Trouble,
+} from '../../scheduler/index.ts'
 import type { ActorContext, ActorRef, Behavior } from '../actor/actor.ts'
 import type { ContainerKey, ContainerState } from '../runtime/runtime.ts'
+import { buildImageCheck, type ImageCheckPolicy } from './assignments/image-check.ts'
 import { type HookEvent, hookActor } from './hook.actor.ts'
 import { type ProbeEvent, probeActor } from './probe.actor.ts'
 import type { Prober, ProbeTarget } from './prober.ts'
@@ -80,7 +87,7 @@ const isChecked = (spec: ContainerSpec): boolean =>
 const isAwaited = (spec: ContainerSpec): boolean => isChecked(spec) || spec.hooks?.postStart !== undefined
 
 /** Before the first answer. `before`: of a run that was taken over, so its hook has been. */
-export const healthBefore = (spec: ContainerSpec, before: RunBefore | null): RunHealth => {
+const healthBefore = (spec: ContainerSpec, before: RunBefore | null): RunHealth => {
   const { readiness, startup } = spec
   const wasHealthy = before?.health === 'healthy'
   const isStarting = before === null ? isAwaited(spec) : isChecked(spec)
@@ -190,13 +197,17 @@ export const checksActor = (deps: ChecksDeps): Behavior<ChecksMessage> => {
 type RunChecksDeps = Pick<ChecksDeps, 'prober'> & {
   readonly key: ContainerKey
   /** Null: nothing is checked. */
-  readonly spec: ContainerSpec | null
+  readonly template: { readonly spec: ContainerSpec; imagePolicy(): ImageCheckPolicy } | null
 }
+
+const UNCHECKED_TEXT = 'runs without a health check, so service_healthy waits only until it has started'
 
 /** The checks of the run that is current. They rest while its processes are frozen. */
 export class RunChecks {
   readonly #deps: RunChecksDeps
   #current: ActorRef<never> | null = null
+  /** What the present checks were built from. */
+  #policy: ImageCheckPolicy | null = null
   #count = 0
   #isProven = false
   /** A check had found the last run ready. */
@@ -206,13 +217,28 @@ export class RunChecks {
     this.#deps = deps
   }
 
-  begin(run: ContainerState, before: RunBefore | null, ctx: Parent): void {
-    const { key, spec, prober } = this.#deps
+  /** Returns what is known before the first answer. Null: the template is gone, so nothing is checked. */
+  begin(run: ContainerState, before: RunBefore | null, ctx: Parent): RunHealth | null {
+    const { key, template, prober } = this.#deps
     this.end(ctx)
-    if (spec === null || run.isPaused || !isWatched(spec)) return
+    if (template === null) return null
+    this.#policy = template.imagePolicy()
+    const spec = withImageCheck(template.spec, run, this.#policy, before)
+    if (!isWatched(spec)) {
+      const text = this.#policy.isRequired ? UNCHECKED_TEXT : null
+      return { ...healthBefore(spec, before), health: 'none', text }
+    }
     const { runtimeId, startedAtMs } = run
     const deps = { spec, target: { key, ...run.probe }, runtimeId, startedAtMs, prober, before }
-    this.#current = ctx.spawn(`checks-${++this.#count}`, () => checksActor({ ...deps, owner: ctx.self }))
+    if (!run.isPaused)
+      this.#current = ctx.spawn(`checks-${++this.#count}`, () => checksActor({ ...deps, owner: ctx.self }))
+    return healthBefore(spec, before)
+  }
+
+  /** Whether the workload has changed its settings for the image's check. Such a change replaces no pod. */
+  isOutdated(): boolean {
+    const { template } = this.#deps
+    return template?.spec.health === null && !isSame(this.#policy, template.imagePolicy())
   }
 
   /** What is known of the present run. */
@@ -228,5 +254,16 @@ export class RunChecks {
     this.#isProven = false
   }
 }
+
+/** A run that began without the image's check stays without it: no upgrade, and no unchanged file, takes a pod out of service. */
+const withImageCheck = (
+  spec: ContainerSpec,
+  { image }: ContainerState,
+  { check }: ImageCheckPolicy,
+  before: RunBefore | null,
+): ContainerSpec =>
+  spec.health !== null || check === null || image?.health === undefined || before?.health === 'none'
+    ? spec
+    : { ...spec, health: buildImageCheck(image.health, check) }
 
 type Parent = Pick<ActorContext<ChecksEvent>, 'self' | 'spawn' | 'stop'>

@@ -2,6 +2,7 @@
 import type { ContainerSpec, RestartPolicy } from '../../scheduler/index.ts'
 import type { ActorRef } from '../actor/actor.ts'
 import type { ContainerKey, ContainerState, Runtime } from '../runtime/runtime.ts'
+import type { ImageCheckPolicy } from './assignments/image-check.ts'
 import type { ChecksEvent } from './checks.actor.ts'
 import type { ContainerView } from './container-view.ts'
 import type { HaltEvent } from './halt.actor.ts'
@@ -19,6 +20,8 @@ export type ContainerDeps = {
     readonly spec: ContainerSpec
     /** It may change. */
     readonly restart: () => RestartPolicy
+    /** It may change, too. */
+    readonly imagePolicy: () => ImageCheckPolicy
     /** It outlives its pod, as it is: after a refused start only a client tries again. */
     readonly isKept: boolean
   } | null
@@ -45,6 +48,8 @@ export type ContainerMessage =
   | { readonly type: 'container/Recycle' }
   /** What it waits for may be there: the engine, or a config. */
   | { readonly type: 'container/TryNow' }
+  /** The settings for the image's health check may have changed. */
+  | { readonly type: 'container/Recheck' }
   | { readonly type: 'container/Stop'; readonly isRemoved: boolean; readonly graceMs: number }
   | ChecksEvent
   | HaltEvent

@@ -9,6 +9,7 @@ import {
   type PodState,
   type Trouble,
 } from '../../scheduler/index.ts'
+import type { ContainerState } from '../runtime/runtime.ts'
 
 /**
  * `waiting`: not begun, or the engine is away. `delayed`: ended or refused, and due again later. `done`, `failed`
@@ -55,7 +56,18 @@ export type ContainerView = {
   readonly isPaused?: boolean
   /** The pod's own, as the runtime says. Absent: it has none, or does not run. */
   readonly address?: string
+  /** As in the status. */
+  readonly exposedPorts?: readonly number[]
 }
+
+/** What the runtime says of the present run. */
+export const runFactsOf = (
+  run: ContainerState | null,
+): Pick<ContainerView, 'isPaused' | 'address' | 'exposedPorts'> => ({
+  isPaused: run?.isPaused === true,
+  ...(run?.address === undefined ? {} : { address: run.address }),
+  ...(run?.image?.exposedPorts === undefined ? {} : { exposedPorts: run.image.exposedPorts }),
+})
 
 /** What the replicated row says of a container from before this program started. */
 export const viewBefore = (
@@ -130,6 +142,7 @@ export const statusOf = (view: ContainerView, all: readonly ContainerView[] = [v
   ...(view.outOfMemory ? { outOfMemory: true } : {}),
   ...troubleOf(view),
   ...(view.isPaused && runStateOf(view) === 'running' ? { isPaused: true } : {}),
+  ...(view.exposedPorts === undefined ? {} : { exposedPorts: view.exposedPorts }),
 })
 
 /** What ended a run is no trouble of a container that has ended. */

@@ -6,14 +6,15 @@ import type { ActorContext, ActorRef, Behavior } from '../actor/actor.ts'
 import { failureOf, unreachable } from '../errors.ts'
 import type { ContainerRun, ContainerState, RunEnd } from '../runtime/runtime.ts'
 import { blockedPortsOf, REFUSALS_TOLD } from './blocked-ports.ts'
-import { type ChecksEvent, healthBefore, RunChecks, type RunHealth } from './checks.actor.ts'
+import { type ChecksEvent, type RunBefore, RunChecks, type RunHealth } from './checks.actor.ts'
 import type { ContainerDeps, ContainerExited, ContainerMessage } from './container-message.ts'
-import type { ContainerPhase, ContainerView } from './container-view.ts'
+import { type ContainerPhase, type ContainerView, runFactsOf } from './container-view.ts'
 import { type HaltMessage, haltActor } from './halt.actor.ts'
 import { type LaunchEvent, type LaunchMessage, launchActor } from './launch.actor.ts'
 import { exitText, lastRunText, refusalText, refusedRunOf, retryText, troubleOf } from './reasons.ts'
 import { engineDelayMs, exitActionOf, isFinalRefusal, restartDelayMs } from './restart.ts'
 
+type Context = ActorContext<ContainerMessage>
 type Exit = Pick<ContainerState, 'exitCode' | 'outOfMemory'>
 
 /** What it waits for is told when it changes; keys of secrets are not. */
@@ -46,7 +47,7 @@ export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> 
   /** Grows with each wait, so that a timer of a former one is ignored. */
   let turn = 0
   let launching: ActorRef<LaunchMessage> | null = null
-  const checks = new RunChecks({ key, prober, spec: template?.spec ?? null })
+  const checks = new RunChecks({ key, prober, template })
   let halting: { readonly ref: ActorRef<HaltMessage>; readonly then: 'restart' | 'stopped' } | null = null
   /** Names its children. */
   let childCount = 0
@@ -75,8 +76,7 @@ export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> 
         endedAtMs,
         outOfMemory,
         trouble: phase === 'running' ? now.trouble : trouble,
-        isPaused: current?.isPaused === true,
-        ...(current?.address === undefined ? {} : { address: current.address }),
+        ...runFactsOf(current),
       },
     })
 
@@ -86,11 +86,11 @@ export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> 
     show()
   }
 
-  const waitFor = (delayMs: number, ctx: ActorContext<ContainerMessage>): void => {
+  const waitFor = (delayMs: number, ctx: Context): void => {
     ctx.after(delayMs, { type: 'container/Due', turn: ++turn })
   }
 
-  const begin = (ctx: ActorContext<ContainerMessage>): void => {
+  const begin = (ctx: Context): void => {
     if (template === null) return enter('failed', 'its workload was removed before it was started')
     turn++
     isBusy = true
@@ -107,10 +107,7 @@ export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> 
   }
 
   /** A stop that was asked for meanwhile comes before anything else. */
-  const launched = (
-    { result, run }: LaunchEvent & { type: 'launch/Ended' },
-    ctx: ActorContext<ContainerMessage>,
-  ): void => {
+  const launched = ({ result, run }: LaunchEvent & { type: 'launch/Ended' }, ctx: Context): void => {
     isBusy = false
     launching = null
     if (isStopping || result.type === 'cancelled') return halt('stopped', ctx)
@@ -133,7 +130,7 @@ export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> 
     checks.note(now)
   }
 
-  const runs = (state: ContainerState, isAdopted: boolean, ctx: ActorContext<ContainerMessage>): void => {
+  const runs = (state: ContainerState, isAdopted: boolean, ctx: Context): void => {
     take(state)
     exitCode = null
     endedAtMs = null
@@ -143,15 +140,22 @@ export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> 
     blockedPorts = []
     refusal = null
     trouble = undefined
-    const before = isAdopted ? deps.before : null
-    // Nobody checks it any more, so what was found out last stands: an update may leave it here for long.
-    learn(template === null ? { ...deps.before, text: null } : healthBefore(template.spec, before))
-    enter('running', fault)
+    beginChecks(state, isAdopted ? deps.before : null, ctx)
     settleLater(state.runtimeId, ctx)
-    checks.begin(state, before, ctx)
   }
 
-  const paused = (isPaused: boolean, ctx: ActorContext<ContainerMessage>): void => {
+  const beginChecks = (run: ContainerState, before: RunBefore | null, ctx: Context): void => {
+    // Without a template nobody checks it, so what was found out last stands: an update may leave it here for long.
+    learn(checks.begin(run, before, ctx) ?? { ...deps.before, text: null })
+    enter('running', fault ?? now.text)
+  }
+
+  const recheck = (ctx: Context): void => {
+    if (phase === 'running' && !isBusy && current !== null && checks.isOutdated())
+      beginChecks(current, now, ctx)
+  }
+
+  const paused = (isPaused: boolean, ctx: Context): void => {
     if (phase !== 'running' || isBusy || current === null || isPaused === (current.isPaused === true)) return
     const { isPaused: _, ...run } = current
     current = isPaused ? { ...run, isPaused } : run
@@ -159,12 +163,12 @@ export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> 
     enter('running', reason)
   }
 
-  const settleLater = (runtimeId: string, ctx: ActorContext<ContainerMessage>): void => {
+  const settleLater = (runtimeId: string, ctx: Context): void => {
     const wellMs = template?.restart().backoffMsMax ?? 0
     if (wellMs > 0) ctx.after(wellMs, { type: 'container/Settled', runtimeId })
   }
 
-  const settled = (runtimeId: string, ctx: ActorContext<ContainerMessage>): void => {
+  const settled = (runtimeId: string, ctx: Context): void => {
     if (phase !== 'running' || current?.runtimeId !== runtimeId) return
     if (now.health !== 'healthy' && now.health !== 'none') return settleLater(runtimeId, ctx)
     restartsSinceWell = 0
@@ -172,18 +176,18 @@ export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> 
     enter('running', now.text)
   }
 
-  const endChecks = (ctx: ActorContext<ContainerMessage>): void => {
+  const endChecks = (ctx: Context): void => {
     checks.end(ctx)
     now = { ...now, text: null, isReady: template?.spec.readiness === undefined ? null : false }
   }
 
   /** It ended by itself. */
-  const exitedWith = (exit: Exit, ctx: ActorContext<ContainerMessage>): void => {
+  const exitedWith = (exit: Exit, ctx: Context): void => {
     ;({ outOfMemory } = exit)
     ended(exit.exitCode, exitText(exit.exitCode, exit.outOfMemory), ctx)
   }
 
-  const ended = (code: number | null, why: string, ctx: ActorContext<ContainerMessage>): void => {
+  const ended = (code: number | null, why: string, ctx: Context): void => {
     endChecks(ctx)
     exitCode = code
     endedAtMs ??= ctx.wallMs()
@@ -198,13 +202,13 @@ export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> 
   }
 
   /** Waits for the next try; returns what is said meanwhile. */
-  const again = (why: string, ctx: ActorContext<ContainerMessage>): string => {
+  const again = (why: string, ctx: Context): string => {
     const delayMs = template === null ? 0 : restartDelayMs(template.restart(), restartsSinceWell)
     restartsSinceWell++
     return delay(why, delayMs, ctx)
   }
 
-  const delay = (why: string, delayMs: number, ctx: ActorContext<ContainerMessage>): string => {
+  const delay = (why: string, delayMs: number, ctx: Context): string => {
     isRestart = isRestart || current !== null
     now = { ...now, health: current === null ? 'unknown' : 'unhealthy' }
     const said = retryText(why, delayMs)
@@ -213,7 +217,7 @@ export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> 
     return said
   }
 
-  const refused = (thrown: unknown, run: ContainerRun | null, ctx: ActorContext<ContainerMessage>): void => {
+  const refused = (thrown: unknown, run: ContainerRun | null, ctx: Context): void => {
     const failure = failureOf(thrown)
     const made = refusedRunOf(failure)
     const why = made?.words ?? refusalText(failure)
@@ -242,7 +246,7 @@ export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> 
     refusal = again(why, ctx)
   }
 
-  const halt = (then: 'restart' | 'stopped', ctx: ActorContext<ContainerMessage>): void => {
+  const halt = (then: 'restart' | 'stopped', ctx: Context): void => {
     const hook = template?.spec.hooks?.preStop
     const preStop =
       phase === 'running' && hook !== undefined && current !== null
@@ -259,17 +263,14 @@ export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> 
     halting = { ref, then }
   }
 
-  const checked = (
-    { runtimeId, now: next, mustEnd }: ChecksEvent,
-    ctx: ActorContext<ContainerMessage>,
-  ): void => {
+  const checked = ({ runtimeId, now: next, mustEnd }: ChecksEvent, ctx: Context): void => {
     if (phase !== 'running' || isBusy || runtimeId !== current?.runtimeId) return
     learn(next)
     enter('running', next.text ?? fault)
     if (mustEnd) halt('restart', ctx)
   }
 
-  const halted = (end: RunEnd | null, ctx: ActorContext<ContainerMessage>): void => {
+  const halted = (end: RunEnd | null, ctx: Context): void => {
     const then = halting?.then
     halting = null
     isBusy = false
@@ -284,7 +285,7 @@ export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> 
     ended(null, reason ?? 'health check failed', ctx)
   }
 
-  const exited = (message: ContainerExited, ctx: ActorContext<ContainerMessage>): void => {
+  const exited = (message: ContainerExited, ctx: Context): void => {
     if (phase === 'starting') earlyExit = message
     if (message.runtimeId === current?.runtimeId) halting?.ref.send({ type: 'halt/Exited' })
     const isCurrent = phase === 'running' && !isBusy && message.runtimeId === current?.runtimeId
@@ -292,11 +293,7 @@ export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> 
   }
 
   /** Compares with a listing: catches an exit whose event was lost while the engine or this program was away. */
-  const audit = (
-    asked: string | null,
-    found: ContainerState | null,
-    ctx: ActorContext<ContainerMessage>,
-  ): void => {
+  const audit = (asked: string | null, found: ContainerState | null, ctx: Context): void => {
     if (phase !== 'running' || isBusy || current === null || current.runtimeId !== asked) return
     if (found === null) return ended(null, 'the container is gone', ctx)
     if (found.state === 'exited') return exitedWith(found, ctx)
@@ -306,7 +303,7 @@ export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> 
     runs(found, true, ctx)
   }
 
-  const adopt = (found: ContainerState | null, ctx: ActorContext<ContainerMessage>): void => {
+  const adopt = (found: ContainerState | null, ctx: Context): void => {
     if (isStopping) return halt('stopped', ctx)
     if (found === null) return begin(ctx)
     isRestart = true
@@ -315,7 +312,7 @@ export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> 
     exitedWith(found, ctx)
   }
 
-  const started = (state: ContainerState, ctx: ActorContext<ContainerMessage>): void => {
+  const started = (state: ContainerState, ctx: Context): void => {
     if (isRestart) totalRestarts++
     isRestart = true
     runs(state, false, ctx)
@@ -325,30 +322,30 @@ export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> 
     else if (state.state === 'exited') exitedWith(state, ctx)
   }
 
-  const stopNow = (ctx: ActorContext<ContainerMessage>): void => {
+  const stopNow = (ctx: Context): void => {
     isStopping = true
     launching?.send({ type: 'launch/Cancel' })
     if (!isBusy) halt('stopped', ctx)
   }
 
-  const due = (ctx: ActorContext<ContainerMessage>): void => {
+  const due = (ctx: Context): void => {
     if (isStopping) return halt('stopped', ctx)
     if (phase === 'running') return halt('restart', ctx)
     begin(ctx)
   }
 
-  const tryNow = (ctx: ActorContext<ContainerMessage>): void => {
+  const tryNow = (ctx: Context): void => {
     const isWaiting = (phase === 'waiting' && turn > 0) || phase === 'stopping'
     if (isWaiting && !isBusy) due(ctx)
   }
 
-  const recycle = (ctx: ActorContext<ContainerMessage>): void => {
+  const recycle = (ctx: Context): void => {
     if (phase !== 'running' || isBusy) return
     reason = 'restarted with the first container of its pod'
     halt('restart', ctx)
   }
 
-  const haltFailed = (thrown: unknown, ctx: ActorContext<ContainerMessage>): void => {
+  const haltFailed = (thrown: unknown, ctx: Context): void => {
     halting = null
     isBusy = false
     enter(phase, failureOf(thrown).message)
@@ -370,6 +367,8 @@ export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> 
           return recycle(ctx)
         case 'container/TryNow':
           return tryNow(ctx)
+        case 'container/Recheck':
+          return recheck(ctx)
         case 'container/Stop':
           isRemoved = message.isRemoved
           stopGraceMs = message.graceMs

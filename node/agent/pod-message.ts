@@ -1,7 +1,31 @@
-/** What is said to the actor of a pod, and what it says to the agent. */
-import type { PodId, PodReport } from '../../scheduler/index.ts'
-import type { ContainerState, RuntimeEvent } from '../runtime/runtime.ts'
+/** What the actor of a pod is made with, what is said to it, and what it says to the agent. */
+import type { PodId, PodReport, Revision } from '../../scheduler/index.ts'
+import type { ActorRef } from '../actor/actor.ts'
+import type { ContainerState, Runtime, RuntimeEvent } from '../runtime/runtime.ts'
+import type { RunSource } from './assignments/assignments.ts'
+import type { Sources } from './assignments/resolve.ts'
 import type { ContainerEvent } from './container-message.ts'
+import type { Prober } from './prober.ts'
+
+export type PodDeps = Omit<RunSource, 'template' | 'lacksSandbox'> & {
+  /** `stopped`: it is to end. `gone`: it is to end, and nobody waits for a report. Changes come as `pod/Stop`. */
+  readonly wanted: 'running' | 'stopped' | 'gone'
+  /** What it was made from; null when its workload is gone: it is about to be stopped, and only watched until then. */
+  readonly revision: Revision | null
+  /** Limits and restart policy may have changed since. */
+  readonly latestRevision: () => Revision | null
+  readonly runtime: Runtime
+  /** All containers of this node; calls at the same time share one listing. */
+  readonly list: () => Promise<readonly ContainerState[]>
+  readonly prober: Prober
+  readonly sources: Sources
+  readonly owner: ActorRef<PodEvent>
+  /** Resolves when it gets no new connections and has served the old ones. */
+  readonly endTraffic: () => Promise<void>
+  readonly stopGraceMs: number
+  readonly keepsOutput: () => boolean
+  readonly isOwn: (container: ContainerState) => boolean
+}
 
 /** What the agent hears: each change worth a report, and the end (its containers may be forgotten with its row). */
 export type PodEvent =
@@ -27,6 +51,8 @@ export type PodMessage =
   | { readonly type: 'pod/EngineBack' }
   /** A config may be new. */
   | { readonly type: 'pod/ObjectsChanged' }
+  /** A client has changed its workload. */
+  | { readonly type: 'pod/WorkloadChanged' }
   /** Compare with what the runtime really has; now and then, and when events may have been lost. */
   | { readonly type: 'pod/Audit' }
   | ContainerEvent

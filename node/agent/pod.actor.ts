@@ -3,17 +3,18 @@
  * report, and ends when the main ones are done, one has failed, or it is told to.
  */
 import assert from 'node:assert'
-import { isEnded, type PodState, type Revision } from '../../scheduler/index.ts'
+import { isEnded, type PodState } from '../../scheduler/index.ts'
 import type { ActorContext, ActorRef, Behavior } from '../actor/actor.ts'
 import { messageOf, unreachable } from '../errors.ts'
-import type { ContainerState, Runtime } from '../runtime/runtime.ts'
-import { firstContainerOf, keyOf, podKeyOf, type RunSource } from './assignments/assignments.ts'
-import { resolveRun, type Sources } from './assignments/resolve.ts'
+import type { ContainerState } from '../runtime/runtime.ts'
+import { firstContainerOf, keyOf, podKeyOf } from './assignments/assignments.ts'
+import { findImageCheckPolicy } from './assignments/image-check.ts'
+import { resolveRun } from './assignments/resolve.ts'
 import { containerIn } from './assignments/template.ts'
 import { containerActor } from './container.actor.ts'
 import type { ContainerMessage } from './container-message.ts'
 import { type ContainerView, isFinal, laterState, reportOf, stateOf, viewBefore } from './container-view.ts'
-import type { PodEvent, PodMessage } from './pod-message.ts'
+import type { PodDeps, PodMessage } from './pod-message.ts'
 import {
   endingBefore,
   hasEndedWhole,
@@ -26,29 +27,8 @@ import {
   resumeInits,
   roleOf,
 } from './pod-order.ts'
-import type { Prober } from './prober.ts'
 import { durationText } from './reasons.ts'
 import { engineDelayMs } from './restart.ts'
-
-export type PodDeps = Omit<RunSource, 'template' | 'lacksSandbox'> & {
-  /** `stopped`: it is to end. `gone`: it is to end, and nobody waits for a report. Changes come as `pod/Stop`. */
-  readonly wanted: 'running' | 'stopped' | 'gone'
-  /** What it was made from; null when its workload is gone: it is about to be stopped, and only watched until then. */
-  readonly revision: Revision | null
-  /** Limits and restart policy may have changed since. */
-  readonly latestRevision: () => Revision | null
-  readonly runtime: Runtime
-  /** All containers of this node; calls at the same time share one listing. */
-  readonly list: () => Promise<readonly ContainerState[]>
-  readonly prober: Prober
-  readonly sources: Sources
-  readonly owner: ActorRef<PodEvent>
-  /** Resolves when it gets no new connections and has served the old ones. */
-  readonly endTraffic: () => Promise<void>
-  readonly stopGraceMs: number
-  readonly keepsOutput: () => boolean
-  readonly isOwn: (container: ContainerState) => boolean
-}
 
 const FIND_RETRY_MS = 1_000
 
@@ -133,6 +113,7 @@ export const podActor = (deps: PodDeps): Behavior<PodMessage> => {
                   assign: () => resolveRun(source, latest(name) ?? spec, deps.sources),
                   spec,
                   restart: () => restartPolicyOf(role, deps.latestRevision()?.restart ?? revision.restart),
+                  imagePolicy: () => findImageCheckPolicy(deps.sources.state(), pod),
                   isKept: template.keepContainers === true,
                 },
           runtime,
@@ -373,6 +354,9 @@ export const podActor = (deps: PodDeps): Behavior<PodMessage> => {
           return engineBack(ctx)
         case 'pod/ObjectsChanged':
           for (const { ref } of members.values()) ref.send({ type: 'container/TryNow' })
+          return
+        case 'pod/WorkloadChanged':
+          for (const { ref } of members.values()) ref.send({ type: 'container/Recheck' })
           return
         case 'pod/Audit':
           return audit(ctx)

@@ -1,6 +1,6 @@
 /** Watches the health of one run of one container: when to ask, and how often no must be heard before it counts. */
-import type { HealthCheck } from '../../scheduler/index.ts'
 import type { ActorContext, ActorRef, Behavior } from '../actor/actor.ts'
+import type { TimedCheck } from './assignments/image-check.ts'
 import type { ProbeResult, Prober, ProbeTarget } from './prober.ts'
 
 /** What the owner hears: the first success and each recovery; the verdict; and why it is not healthy so far. */
@@ -15,7 +15,7 @@ type ProbeMessage =
   | { readonly type: 'probe/Due' }
 
 export type ProbeDeps = {
-  readonly check: HealthCheck
+  readonly check: TimedCheck
   readonly target: ProbeTarget
   /** Names the run, so that a verdict about a former one is recognised. */
   readonly runtimeId: string
@@ -81,14 +81,18 @@ export const probeActor = (deps: ProbeDeps): Behavior<ProbeMessage> => {
   }
 
   const nextDelayMs = (nowMs: number): number => {
-    const isQuick = !hasSucceeded && nowMs - startedAtMs < Math.max(check.startPeriodMs, QUICK_PERIOD_MS)
-    return isQuick ? Math.min(check.intervalMs, QUICK_INTERVAL_MS) : check.intervalMs
+    const { intervalMs, startPeriodMs, startIntervalMs } = check
+    const quickMs = Math.max(startPeriodMs, startIntervalMs === undefined ? QUICK_PERIOD_MS : intervalMs)
+    const isQuick = !hasSucceeded && nowMs - startedAtMs < quickMs
+    return isQuick ? (startIntervalMs ?? Math.min(intervalMs, QUICK_INTERVAL_MS)) : intervalMs
   }
 
   return {
     start(ctx) {
       const delayMs = Math.max(0, (check.initialDelayMs ?? 0) - deps.ageMs)
       startedAtMs = ctx.monotonicMs() + delayMs
+      // Docker's first probe comes after one interval, so earlier failures must not count.
+      if (check.startIntervalMs !== undefined) countedAtMs = startedAtMs
       if (delayMs > 0) ctx.after(delayMs, { type: 'probe/Due' })
       else ask(ctx)
     },

@@ -165,6 +165,30 @@ const probeTcp = (
     socket.once('error', error => settle(false, error.message))
   })
 
+/** Long enough for an engine's proxy on a busy machine to find that nobody listens. */
+const REFUSAL_WAIT_MS = 300
+
+/** Whether a port definitely takes no connections. Silence proves nothing. `isProxied`: as in `ProbeTarget`. */
+export const isPortRefused = (target: {
+  readonly address: string
+  readonly port: number
+  readonly isProxied: boolean
+}): Promise<boolean> =>
+  new Promise(resolve => {
+    const socket = connect({ host: target.address, port: target.port })
+    const settle = (isRefused: boolean) => {
+      clearTimeout(deadline)
+      socket.destroy()
+      resolve(isRefused)
+    }
+    const deadline = setTimeout(() => settle(false), REFUSAL_WAIT_MS)
+    socket.once(target.isProxied ? 'data' : 'connect', () => settle(false))
+    socket.once('end', () => settle(true))
+    socket.on('error', ({ code }: NodeJS.ErrnoException) =>
+      settle(code === 'ECONNREFUSED' || code === 'ECONNRESET'),
+    )
+  })
+
 const runCommand = async (
   runtime: Pick<Runtime, 'exec'>,
   check: { readonly command: readonly string[]; readonly timeoutMs: number },

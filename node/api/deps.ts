@@ -54,6 +54,12 @@ export type ApiDeps = {
   readonly engine?: EngineProxy
   /** Absent: this node runs no images, and can't ask for them. */
   readonly findDigests?: FindDigests
+  /** Whether the port of a pod refuses connections now. Absent: nobody connects to find out. */
+  readonly isPortRefused?: (target: {
+    readonly address: string
+    readonly port: number
+    readonly isProxied: boolean
+  }) => Promise<boolean>
   /** Reads configs, and encrypts secrets. */
   readonly vault: Vault
   /** Absent or null: this node has no volumes. */

@@ -4,6 +4,7 @@ import {
   type ClusterNetwork,
   type Endpoint,
   gatewayOf,
+  listeningPortsOf,
   type NamedPod,
   type Node,
   type NodeId,
@@ -131,16 +132,14 @@ const nodesFor = (
 }
 
 /** Without those on an address of their own: the proxy serves them there. */
-const hostPortsOf = (
-  { workloads }: Pick<State, 'workloads'>,
-  { address, ports, workload, generation }: Pod,
-): readonly HostPort[] => {
+const hostPortsOf = ({ workloads }: Pick<State, 'workloads'>, pod: Pod): readonly HostPort[] => {
+  const { address, workload, generation } = pod
   if (address === undefined) return []
   const template = revisionOf(workloads.get(workload), generation)?.pod
   const declared = template?.containers.flatMap(container => container.ports) ?? []
   const isElsewhere = (name: string): boolean =>
     declared.some(port => port.name === name && port.hostAddress !== undefined)
-  return ports
+  return listeningPortsOf(pod)
     .filter(({ name }) => !isElsewhere(name))
     .map(({ protocol, host, container }) => ({
       protocol,

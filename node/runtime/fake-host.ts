@@ -3,7 +3,15 @@ import type { Clock } from '../clock.ts'
 import { type ErrorCode, Failure } from '../errors.ts'
 import { FakeImages, imageOf } from './fake-images.ts'
 import type { PodSandbox } from './pod-sandbox.ts'
-import type { ContainerKey, ContainerRun, ContainerState, LogLine, PodKey, RuntimeEvent } from './runtime.ts'
+import type {
+  ContainerKey,
+  ContainerRun,
+  ContainerState,
+  ImageFacts,
+  LogLine,
+  PodKey,
+  RuntimeEvent,
+} from './runtime.ts'
 
 /** Sees what happens to containers, for the checkers of simulations. */
 export type HostWatcher = {
@@ -21,6 +29,8 @@ export type FakeBehavior = {
   readonly prepareMs: number
   /** What preparing it has to tell of the coming run. */
   readonly remark?: string
+  /** Absent: its image has no health check and exposes no port. */
+  readonly image?: ImageFacts
   readonly startMs: number
   readonly failure: {
     readonly at: 'prepare' | 'start'
@@ -230,6 +240,7 @@ export class FakeHost {
       startedAtMs,
       ...(isOwner ? { ownsNetwork: true } : {}),
       ...(run.pod.keepsContainers ? { isKept: true } : {}),
+      ...(behavior.image === undefined ? {} : { image: behavior.image }),
       probe: { address: run.address, ports },
     }
     const former = this.#containers.get(id)

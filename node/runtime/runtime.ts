@@ -4,7 +4,7 @@
  * answer; try again later), E_IMAGE_MISSING, E_COMMAND_INVALID, E_PORT_IN_USE (a better try needs another spec). A kept container stays
  * when it cannot be started: the facts then name the `container` and its `exitCode`, and `why` has the engine's words.
  */
-import type { ContainerSpec, PodNetwork, PodPort } from '../../scheduler/index.ts'
+import type { ContainerSpec, HealthTimes, PodNetwork, PodPort } from '../../scheduler/index.ts'
 import type { Session, SessionRequest } from '../session.ts'
 import type { EngineProxy } from './engine-proxy.ts'
 import type { ImageStore, RegistryConfig } from './image-store.ts'
@@ -47,6 +47,8 @@ export type ContainerRun = {
      * each start makes a new one.
      */
     readonly keepsContainers?: true
+    /** The only TCP port that the image exposes replaces port 80. Absent: the ports are as declared. */
+    readonly takesImagePort?: true
   }
   /** With all that the node had to look up. Absent: none. */
   readonly mounts?: readonly RunMount[]
@@ -67,6 +69,16 @@ export type ContainerRun = {
   readonly secretEnv?: Readonly<Record<string, string>>
 }
 
+/** The HEALTHCHECK of an image. `command` includes the image's shell. */
+export type ImageHealth = HealthTimes & { readonly command: readonly string[] }
+
+export type ImageFacts = {
+  /** Absent: the image has none. */
+  readonly health?: ImageHealth
+  /** TCP only, in ascending order. Only with `takesImagePort`. */
+  readonly exposedPorts?: readonly number[]
+}
+
 export type ContainerState = {
   readonly key: ContainerKey
   /** Container id, or pid with start time; names this very run. That of a kept container begins with the engine's id of it. */
@@ -84,6 +96,8 @@ export type ContainerState = {
   readonly isPaused?: true
   /** The pod's own IP address. Absent: it has only ports of this node. */
   readonly address?: string
+  /** Only while it runs. Absent: there are none, or an earlier version has made the container. */
+  readonly image?: ImageFacts
   /** Where the container's own ports answer for probes: its address and, by port name, the port there. */
   readonly probe: {
     readonly address: string

@@ -6,6 +6,7 @@ import type { Pod, PodId, PodNetwork, PodPort } from '../model/pod.ts'
 import type { AssignedService, Service, ServicePort, ServiceSpec } from '../model/service.ts'
 import { revisionOf } from '../replacement.ts'
 import type { State } from '../state/state.ts'
+import { listeningPortOf } from './image-port.ts'
 import { nodePortOf } from './node-ports.ts'
 import { isLoopback } from './ranges.ts'
 
@@ -36,6 +37,8 @@ export type ServiceMember = {
   /** Null: it has only ports of its node. */
   readonly address: string | null
   readonly ports: readonly PodPort[]
+  /** For `listeningPortOf`. Absent: the pod listens on the ports of its template. */
+  readonly exposedPorts?: readonly number[]
 }
 
 export type ServiceView = {
@@ -90,13 +93,14 @@ export const viewOf = (state: State, name: string, source: Source): ServiceView 
           .map(({ address, port: number }) => outside(address, number)),
       ],
     })),
-    members: pods.map(({ id, workload, slot, node, address = null, ports }) => ({
+    members: pods.map(({ id, workload, slot, node, address = null, ports, containers: [first] }) => ({
       pod: id,
       workload,
       slot,
       node,
       address,
       ports,
+      ...(first?.exposedPorts === undefined ? {} : { exposedPorts: first.exposedPorts }),
     })),
     externalName: spec.externalName ?? null,
     networks,
@@ -138,10 +142,11 @@ const endpointOf = (
   // A container port of 0 means that the process takes the number of its host port.
   const own = declared?.container || published?.host || (typeof targetPort === 'number' ? targetPort : null)
   const host = published ? hostOf(state.nodes.get(node)!, published, declared) : null
+  const exposedPorts = protocol === 'tcp' ? pod.containers[0]?.exposedPorts : undefined
   const endpoint = {
     pod: id,
     node,
-    own: address === undefined || own === null ? null : { address, port: own },
+    own: address === undefined || own === null ? null : { address, port: listeningPortOf(exposedPorts, own) },
     host,
   }
   return endpoint.own === null && host === null ? [] : [endpoint]

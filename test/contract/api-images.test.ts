@@ -153,4 +153,54 @@ images('a node sends images that it has to other nodes, two at a time', async ()
   assert.not.ok((await ask(a1, false)).isBusy)
 })
 
+const SITE = { sites: ['shop.example.com'] }
+const isMarked = (built: House): boolean => rowOf(built).spec.pod.labels['tutti.port'] === 'image'
+
+images('only a site that names no port asks for the port of the image', async () => {
+  const built = await house()
+  const labelled = (labels: object) => ({
+    ...web('web:1'),
+    labels: { 'tutti.sites': 'a.example.com', ...labels },
+  })
+  const cases: readonly (readonly [object, boolean])[] = [
+    [{ ...web('web:1'), ...SITE }, true],
+    [labelled({}), true],
+    [{ ...web('web:1', { ports: [80] }), labels: { 'tutti.port': 'image' } }, true],
+    [{ ...web('web:1'), sites: [{ host: 'shop.example.com', port: 80 }] }, false],
+    [{ ...web('web:1', { ports: ['80'] }), ...SITE }, false],
+    [{ ...web('web:1'), ...SITE, service: { ports: 80 } }, false],
+    [labelled({ 'tutti.sites.port': '80' }), false],
+    [web('web:1'), false],
+  ]
+  for (const [position, [file, isExpected]] of cases.entries()) {
+    const { pod } = file as ReturnType<typeof web>
+    const spec = { ...file, pod: { ...pod, templateMark: String(position) } }
+    assert.is((await post(built.local, '/workloads', { spec })).status, 200)
+    assert.is(isMarked(built), isExpected, JSON.stringify(file))
+    const again = await post(built.local, '/workloads', { spec })
+    assert.is(again.json<WriteResult>().changed, false, JSON.stringify(file))
+  }
+})
+
+images('a site of an earlier version keeps its pods, until its template changes', async () => {
+  const built = await house()
+  const stored = { ...web('web:1'), sites: [{ host: 'shop.example.com', port: 80 }] }
+  await post(built.local, '/workloads', { spec: stored })
+  const again = await post(built.local, '/workloads', { spec: { ...web('web:1'), ...SITE } })
+  assert.is(again.json<WriteResult>().changed, false)
+  await post(built.local, '/workloads', { spec: { ...web('web:2'), ...SITE } })
+  assert.ok(isMarked(built), 'the next version asks for the port of its image')
+})
+
+images('a malformed time for the check of the image is rejected', async () => {
+  const built = await house()
+  const spec = {
+    ...web('web:1'),
+    labels: { 'tutti.healthcheck': 'image', 'tutti.healthcheck.interval': '5 s' },
+  }
+  const { status, text } = await post(built.local, '/workloads', { spec })
+  assert.is(status, 400)
+  assert.match(text, 'tutti.healthcheck.interval must be a duration')
+})
+
 images.run()

@@ -13,6 +13,7 @@ import { createProcessRuntime } from '../../node/runtime/process/process.ts'
 import { type DockerEngine, startDockerEngine, TEST_IMAGE } from '../harness/docker-engine.ts'
 import { makeProcessSandbox } from '../harness/process-sandbox.ts'
 import { debugging } from './runtime/debug.ts'
+import { imageConfigStories } from './runtime/image-config.ts'
 import { keptFileStories, keptStories } from './runtime/kept.ts'
 import { logStories } from './runtime/logs.ts'
 import { mountStories } from './runtime-mounts.ts'
@@ -136,6 +137,7 @@ publishing(docker)
 podStories(docker, theEngine)
 debugging(docker)
 mountStories(docker, theEngine)
+imageConfigStories(docker, theEngine)
 
 processes('the node’s own environment does not leak into a process', async ({ runtime, make }) => {
   process.env.TUTTI_CONTRACT_SECRET = 'secret'

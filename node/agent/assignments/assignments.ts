@@ -1,5 +1,6 @@
 /** From a pod's row and its workload's template to what a runtime is asked to run. Pure. */
 import {
+  asksForImagePort,
   type ContainerSpec,
   filledName,
   inNamespace,
@@ -61,12 +62,17 @@ export const runOf = (source: RunSource, spec: ContainerSpec): ContainerRun => {
       ...(needsOwnNetwork(template) ? { hasOwnNetwork: true } : {}),
       ...(lacksSandbox ? {} : { sandbox: sandboxOf(source) }),
       ...(template.keepContainers ? { keepsContainers: true } : {}),
+      ...(takesImagePort(template) ? { takesImagePort: true } : {}),
     },
     ...(isOneOff(template) && spec.role === undefined ? { awaitsClient: true } : {}),
     revision: `${pod.workload}/${workloadIndex}/${pod.generation}`,
     env: template.keepContainers ? {} : podVariables(source),
   }
 }
+
+/** The first container to start publishes the ports of all, and a kept container cannot change its own. */
+const takesImagePort = ({ labels, containers, keepContainers }: PodTemplate): boolean =>
+  asksForImagePort(labels) && containers.length === 1 && !keepContainers
 
 /** Containers that outlive their pod have none: the next one could not change them. */
 const podVariables = ({ node, pod, isBatch }: RunSource): Readonly<Record<string, string>> => ({

@@ -1,5 +1,5 @@
 /** Routes that change workloads. They parse bodies and describe results. */
-import type { WorkloadSpec } from '../../../scheduler/index.ts'
+import { protocolLevel, validateImageHealthLabels, type WorkloadSpec } from '../../../scheduler/index.ts'
 import { invalid, invalidField } from '../../errors.ts'
 import type { Gateway } from '../gateway/gateway.ts'
 import { mapOf } from '../manifests/json.ts'
@@ -7,6 +7,7 @@ import type { Operations } from '../operations/operations.ts'
 import type { ApplyInput, WorkloadChange } from '../operations/workloads.ts'
 import { type ApiRequest, fieldsOf } from '../requests/request.ts'
 import type { Handler, Method, Route } from '../requests/route.ts'
+import { markImagePort } from './manifest/image-port.ts'
 import type { ApplyRequest } from './schema.ts'
 import { appliedText, plannedText } from './view-apply.ts'
 import { callOf, written } from './write.ts'
@@ -29,9 +30,11 @@ export const workloadRoutes = (
   { state }: Pick<Gateway, 'state'>,
 ): readonly Route[] => {
   const apply: Handler = async request => {
-    const { isDryRun, ...described } = await applyInputOf(request)
+    const { isDryRun, file, ...described } = await applyInputOf(request)
     const { changesOf, IN_FULL, withOtherFields } = await workloadFile()
-    const input = { ...described, withOtherFields }
+    // Nodes of earlier versions would send requests to port 80.
+    const marked = protocolLevel(state()) >= 5 ? markImagePort(file, described.spec, withOtherFields) : {}
+    const input = { ...described, withOtherFields, ...marked }
     const call = callOf(request)
     if (isDryRun) {
       const planned = await workloads.planApply.run(call, input)
@@ -109,14 +112,24 @@ export const workloadRoutes = (
 const isTemplate = ({ before }: WorkloadChange): boolean =>
   before?.spec.schedule !== undefined || before?.spec.parameters !== undefined
 
-const applyInputOf = async (request: ApiRequest): Promise<ApplyInput & { readonly isDryRun: boolean }> => {
+const applyInputOf = async (
+  request: ApiRequest,
+): Promise<ApplyInput & { readonly isDryRun: boolean; readonly file: unknown }> => {
   const fields = await fieldsOf(request, ['spec', 'checkIndex', 'dryRun'] satisfies (keyof ApplyRequest)[])
   const checkIndex = fields.numberOrNull('checkIndex')
   if (checkIndex !== null && !(Number.isSafeInteger(checkIndex) && checkIndex >= 0))
     throw invalidField('checkIndex', 'checkIndex must be a whole number')
   const asked = fields.value('spec')
   const spec = await specOf(asked)
-  return { spec, keepsCount: mapOf(asked).count === undefined, checkIndex, isDryRun: fields.flag('dryRun') }
+  const problems = validateImageHealthLabels(spec.labels)
+  if (problems.length > 0) throw invalidField('labels', problems.join('\n'))
+  return {
+    spec,
+    file: asked,
+    keepsCount: mapOf(asked).count === undefined,
+    checkIndex,
+    isDryRun: fields.flag('dryRun'),
+  }
 }
 
 /** Throws E_INVALID. */

@@ -31,6 +31,8 @@ export const LABEL = {
   ports: 'tutti.ports',
   /** JSON: under which address and ports that is published. Podman lists adjacent ports as one. */
   published: 'tutti.published',
+  /** JSON: the `ImageFacts` of a container. */
+  image: 'tutti.image-facts',
 } as const
 
 const POD_ID_CHARACTERS = 8
@@ -133,8 +135,14 @@ export const runningState = (
   ...ownership(info.Labels),
   ...(info.State === 'paused' ? { isPaused: true } : {}),
   ...(info.Labels[LABEL.address] ? { address: info.Labels[LABEL.address] } : {}),
+  ...imageFactsOf(info.Labels),
   probe,
 })
+
+const imageFactsOf = (labels: Labels): Pick<ContainerState, 'image'> => {
+  const image = parsed(labels[LABEL.image])
+  return Object.keys(image).length === 0 ? {} : { image }
+}
 
 const ownership = (labels: Labels): Pick<ContainerState, 'ownsNetwork' | 'isKept'> => ({
   ...(labels[LABEL.network] ? {} : { ownsNetwork: true }),

@@ -46,6 +46,7 @@ import {
 import { createOptions, type Host, limitsOf } from './create-options.ts'
 import { createEngineProxy } from './engine-proxy.ts'
 import { type EngineNews, watchEngine } from './events.ts'
+import { fetchImageFacts, withExposedPort, withImageFacts } from './image-config.ts'
 import { createImages, type Images, wantedImage } from './images.ts'
 import { createLauncher, type Launcher, withInitIfThere } from './launch.ts'
 import { allFrom, execIn } from './output.ts'
@@ -222,10 +223,13 @@ class DockerRuntime {
     this.#beingStarted.add(idOf(run.key))
     try {
       const abilities = await this.#abilities()
+      const facts = await fetchImageFacts(this.#engine, Image, run, abilities)
+      run = withExposedPort(run, facts)
       const host = await this.#hostOf(run, listed, abilities)
       run = await withPodAddress(run, () => addressIn(this.#engine, host, run.address))
       const id = await withInitIfThere(abilities, async () => {
-        const wanted = await this.#pods.complete(run, { ...createOptions(run, abilities, host), Image })
+        const options = withImageFacts(createOptions(run, abilities, host), run, facts)
+        const wanted = await this.#pods.complete(run, { ...options, Image })
         const made = kept?.Id ?? (await this.#launcher.create(nameOf(run), wanted))
         const isKept = run.pod.keepsContainers === true
         // One after the other: the engine mounts all files of the pod to look for a command.

@@ -36,8 +36,12 @@ export const stateOf = (container: Container): ContainerState => {
 export const isShownByDefault = (state: ContainerState): boolean =>
   state === 'running' || state === 'restarting' || state === 'paused'
 
-export const healthOf = ({ pod, spec }: Container): HealthStatus => {
-  if (spec === null || spec.health === null || pod.health === 'none') return 'none'
+export const healthOf = ({ pod, spec, status }: Container): HealthStatus => {
+  if (spec === null || pod.health === 'none') return 'none'
+  // The check of an image is in no spec. A pod with one container and no other check shows that it has one by its health.
+  const mayHaveImageCheck = pod.containers.length === 1 && !spec.readiness && !spec.startup && !spec.hooks
+  const isVerdict = pod.health !== 'unknown' && status?.state === 'running'
+  if (spec.health === null && !(mayHaveImageCheck && isVerdict)) return 'none'
   return pod.health === 'unknown' ? 'starting' : pod.health
 }
 

@@ -1,5 +1,5 @@
 /** Containers as `docker ps` lists them. Pure. */
-import type { Port, State } from '../../../../scheduler/index.ts'
+import { listeningPortsOf, type Port, type State } from '../../../../scheduler/index.ts'
 import { nameOfNode } from '../../requests/names.ts'
 import { endpointsOf } from '../networks/endpoints.ts'
 import type { DockerNetwork } from '../networks/networks.ts'
@@ -89,7 +89,7 @@ export const imageOf = ({ spec, status }: Container): string => status?.image ??
 export const portsOf = (state: State, { pod, containerName, spec }: Container): readonly PortSummary[] => {
   const address = state.nodes.get(pod.node)?.address ?? ''
   const declared = new Map((spec?.ports ?? []).map(port => [port.name, port]))
-  const open = pod.ports
+  const open = listeningPortsOf(pod)
     .filter(port => port.owner === containerName)
     .map(({ name, container, host, protocol }) => ({
       IP: declared.get(name)?.hostAddress ?? address,

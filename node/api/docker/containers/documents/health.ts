@@ -8,20 +8,20 @@ const SHELL = ['/bin/sh', '-c'] as const
 /** Of an engine. */
 const USUAL = { intervalMs: 30_000, timeoutMs: 30_000, startPeriodMs: 0, threshold: 3 } as const
 
-/** Docker only reports them: an unhealthy container runs on. */
-export const readReported = (fields: DocumentReader): HealthCheck | null => {
-  const check = readHealth(fields)
+/** Docker only reports them: an unhealthy container runs on. `shell`: the container's `Shell`; empty: the default. */
+export const readReported = (fields: DocumentReader, shell: readonly string[]): HealthCheck | null => {
+  const check = readHealth(fields, shell.length > 0 ? shell : SHELL)
   return check && { ...check, onFailure: 'report' }
 }
 
 /** Null for `NONE`, and without a test: then there is only that of the image. A value of 0 stands for the default. */
-export const readHealth = (fields: DocumentReader): HealthCheck | null => {
+export const readHealth = (fields: DocumentReader, shell: readonly string[] = SHELL): HealthCheck | null => {
   const [type, ...words] = fields.texts('Test')
   if (type !== 'CMD' && type !== 'CMD-SHELL') return null
   const ms = (name: string): number => Math.ceil(fields.number(name, 0) / NANOS_PER_MS)
   return {
     type: 'exec',
-    command: type === 'CMD' ? words : [...SHELL, words.join(' ')],
+    command: type === 'CMD' ? words : [...shell, words.join(' ')],
     intervalMs: ms('Interval') || USUAL.intervalMs,
     timeoutMs: ms('Timeout') || USUAL.timeoutMs,
     startPeriodMs: ms('StartPeriod'),

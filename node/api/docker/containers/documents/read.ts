@@ -95,7 +95,7 @@ const readMain = (
     command: body.texts('Cmd'),
     env: variablesOf(body.texts('Env')),
     ports: readPorts(body, host, current?.ports ?? []),
-    health: readReported(body.map('Healthcheck')),
+    health: readReported(body.map('Healthcheck'), body.texts('Shell')),
     ...readAmounts(host),
     // An empty word stands for none.
     ...(body.has('Entrypoint') ? { entrypoint: entrypoint[0] === '' ? [] : entrypoint } : {}),

@@ -1,0 +1,48 @@
+/** What is wrong with a workload whose pods are all ready. Only its nodes know the image, so no warning can come before the pods run. */
+import { setTimeout as pause } from 'node:timers/promises'
+import { isHealthRequired, SITE_PORT_DEFAULT, sitesOfSpec } from '../../scheduler/index.ts'
+import type { CommandContext } from '../command.ts'
+import { isAsWanted } from '../output/pod-state.ts'
+import type { Look } from '../rollout-failures.ts'
+
+/** A program without a health check counts as ready before it listens. */
+const LISTEN_WAIT_MS = 5_000
+const POLL_MS = 250
+
+/** A sentence each. */
+export const findDeployWarnings = async (look: Look, session: CommandContext): Promise<readonly string[]> => {
+  const { name, spec } = look.workload
+  const pod = look.pods.find(each => each.state === 'running' && isAsWanted(each, look.workload))
+  if (pod === undefined) return []
+  const warnings: string[] = []
+  if (isHealthRequired(spec.labels) && pod.health === 'none')
+    warnings.push(
+      `${name} runs without a health check, so service_healthy waits only until it has started: add a healthcheck to the service`,
+    )
+  const exposed = pod.containers[0]?.exposedPorts
+  if (exposed !== undefined && exposed.length !== 1)
+    warnings.push(
+      `${name} has a site without a port, and its image exposes ${exposed.join(', ') || 'no TCP port'}, so the site uses port ${SITE_PORT_DEFAULT}. To choose one: -p PORT for tutti run, port in sites, or the port label`,
+    )
+  if (sitesOfSpec(spec).length > 0) warnings.push(...(await findSiteProblems(name, session)))
+  return warnings
+}
+
+const findSiteProblems = async (
+  name: string,
+  { client, signal }: CommandContext,
+): Promise<readonly string[]> => {
+  const untilMs = performance.now() + LISTEN_WAIT_MS
+  try {
+    for (;;) {
+      const sites = await client.sites()
+      const failing = sites.filter(({ owner, problem }) => owner === `workload/${name}` && problem !== null)
+      if (failing.length === 0 || performance.now() >= untilMs)
+        return failing.map(({ url, problem }) => `${url} does not answer: ${problem}`)
+      await pause(POLL_MS, undefined, { signal })
+    }
+  } catch {
+    // The deploy itself has succeeded, and `tutti sites` shows the same.
+    return []
+  }
+}
