@@ -137,7 +137,7 @@ export { NODE_PORTS } from './services/node-ports.ts'
 export { NAMELESS_NETWORK, namedNetworks, podNetworks } from './services/pod-networks.ts'
 export { type Allowed, findPolicyGaps, type PodPolicy, podPoliciesOf } from './services/policies.ts'
 export { isAllowed, type PolicyLookup, policyLookupOf } from './services/policy-lookup.ts'
-export { reviewIngress } from './services/proxies/ingress-annotations.ts'
+export * from './services/proxies/ingress-annotations.ts'
 export * from './services/proxies/ingress-sites.ts'
 export {
   escapeReplacement,
