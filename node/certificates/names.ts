@@ -12,18 +12,18 @@ import {
   wildcardOf,
 } from '../../scheduler/index.ts'
 
-/** A config of the user: `directory`, `email` and `ca.crt` of another authority. */
+/** A config of the user: `directory`, `email` and `ca.crt` of the ACME server. */
 export const AUTHORITY = 'site-authority'
-/** A secret: the cluster's key at the authority. */
+/** A secret: the cluster's ACME account key. */
 export const ACCOUNT = 'site-account'
 export const ACCOUNT_KEY = 'key.pem'
 
-/** Of the secret with `tls.crt` and `tls.key` that the cluster has ordered. */
-export const secretNameOf = (host: string): string => `site.${host}`
+/** The secret with `tls.crt` and `tls.key` that the cluster has ordered. Names cannot contain `*`, so a wildcard has `_`. */
+export const secretNameOf = (host: string): string => `site.${host.replace(/^\*/, '_')}`
 
 export const KIND = 'certificate'
-/** Of the object that says how it stands. Everybody may read it. */
-export const statusKeyOf = (host: string): string => `${KIND}/${host}`
+/** The stored object with the hostname's `CertificateStatus`. It is not encrypted. */
+export const statusNameOf = (host: string): string => host.replace(/^\*\./, 'wildcard:')
 
 export type CertificateStatus = {
   /** Null: there is none yet. */
@@ -35,24 +35,28 @@ export type CertificateStatus = {
   readonly failures: number
   /** When the cluster tries again, or renews it. */
   readonly nextMs: number
+  /** The version of the settings with which the last attempt failed. */
+  readonly settingsVersion?: number
+  /** The ACME server with this directory has asked for no request before that time. */
+  readonly retryAfter?: { readonly directory: string; readonly untilMs: number }
 }
 
 export const statusOf = ({ objects }: Pick<State, 'objects'>, host: string): CertificateStatus | null =>
-  statusIn(objects.get(statusKeyOf(host)))
+  statusIn(objects.get(`${KIND}/${statusNameOf(host)}`))
 
 const statusIn = (row: ClusterObject | undefined): CertificateStatus | null => {
   const text = row?.manifests?.[KIND]
   return text === undefined ? null : (JSON.parse(text) as CertificateStatus)
 }
 
-/** Names that no public authority knows (RFC 6761, RFC 6762, RFC 8375). */
+/** Names that no public CA certifies (RFC 6761, RFC 6762, RFC 8375). */
 const PRIVATE =
   /(?:^|\.)(?:localhost|local|internal|intranet|lan|home|corp|private|test|example|invalid|onion|home\.arpa)$/
 const ADDRESS = /^[\d.]+$/
-/** Labels hold any text. */
-const HOST = /^[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])$/
+/** Labels hold any text. The name of the secret, which is longer, must be valid too. */
+const HOST = /^(?:\*\.)?[a-z0-9][a-z0-9.-]{0,244}[a-z0-9]$/
 
-/** `isPublic`: the authority is for the whole Internet. */
+/** The hostnames and wildcards without an uploaded certificate. `isPublic`: the ACME server is a public CA. */
 export const hostsToCertify = (
   state: State,
   { isPublic }: { readonly isPublic: boolean },
@@ -62,15 +66,8 @@ export const hostsToCertify = (
     .filter(({ https, problem }) => https !== 'off' && problem === undefined)
     .map(({ host }) => host)
     .filter(host => {
-      if (
-        host === '' ||
-        host.startsWith('*') ||
-        ADDRESS.test(host) ||
-        !host.includes('.') ||
-        !HOST.test(host)
-      )
-        return false
-      return findGivenCertificates(state, host).ofOwner === undefined && !(isPublic && PRIVATE.test(host))
+      if (ADDRESS.test(host) || !host.includes('.') || !HOST.test(host)) return false
+      return findUploadedCertificate(state, host) === undefined && !(isPublic && PRIVATE.test(host))
     })
   return [...new Set(wanted)]
 }
@@ -95,20 +92,36 @@ const findGivenCertificates = (state: State, host: string): GivenCertificates =>
     sites
       .filter(counts)
       .map(({ certificate }) => state.objects.get(certificate ?? ''))
-      .find(row => row?.spec.type === 'config' && 'tls.crt' in row.spec.data && 'tls.key' in row.spec.data)
+      .find(hasKeyPair)
   return {
     ofOwner: first(site => isServed(site) && isOwners(site)),
     fallback: first(site => isServed(site) || (isOwners(site) && site.problem !== undefined)),
   }
 }
 
+const hasKeyPair = (row: ClusterObject | undefined): boolean =>
+  row?.spec.type === 'config' && 'tls.crt' in row.spec.data && 'tls.key' in row.spec.data
+
+/** The secret that the owner of a hostname has named for it. The cluster then orders none. */
+export const findUploadedCertificate = (state: State, host: string): ClusterObject | undefined =>
+  findGivenCertificates(state, host).ofOwner
+
+const findOrderedCertificate = (state: State, host: string): ClusterObject | undefined => {
+  const row = state.objects.get(`config/${secretNameOf(host)}`)
+  return hasKeyPair(row) ? row : undefined
+}
+
 /** The secret that a node presents for a server name. No namespace can replace the certificate of another one's hostname. */
 export const findCertificate = (state: State, host: string): ClusterObject | null => {
   const own = findGivenCertificates(state, host)
-  const preferred = own.ofOwner ?? state.objects.get(`config/${secretNameOf(host)}`)
+  const preferred = own.ofOwner ?? findOrderedCertificate(state, host)
   if (preferred !== undefined) return preferred
   const wildcard = findGivenCertificates(state, wildcardOf(host))
-  return wildcard.ofOwner ?? findCatchAllCertificate(state, host) ?? own.fallback ?? wildcard.fallback ?? null
+  // The secret outlasts its site, and is then no longer renewed.
+  const hasWildcardSite = sitesByHost(sitesOf(state)).has(wildcardOf(host))
+  const ofWildcard =
+    wildcard.ofOwner ?? (hasWildcardSite ? findOrderedCertificate(state, wildcardOf(host)) : undefined)
+  return ofWildcard ?? findCatchAllCertificate(state, host) ?? own.fallback ?? wildcard.fallback ?? null
 }
 
 /** Any namespace may take the catch-all, so its certificate serves other namespaces only if an admin has shared `*` with them. */

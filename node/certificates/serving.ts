@@ -1,87 +1,69 @@
-/** The certificates of sites, as servers of every node need them: decrypted at the first handshake that asks for one. */
+/** The certificates of sites, as the proxy of every node needs them: decrypted at the first handshake that asks for one. */
 import { createSecureContext, type SecureContext } from 'node:tls'
-import type { ClusterObject, State } from '../../scheduler/index.ts'
+import type { ClusterObject } from '../../scheduler/index.ts'
+import type { Consensus } from '../consensus/consensus.ts'
 import type { Log } from '../log.ts'
 import type { Certificates } from '../network/sites/certificates.ts'
-import type { NamedConfig, Vault } from '../secrets/vault.ts'
-import { answerFor } from './authority.ts'
+import type { Vault } from '../secrets/vault.ts'
+import { buildKeyAuthorization } from './account-key.ts'
+import { createTokenCheck } from './challenges.ts'
+import { type KeyPair, loadKeyPair } from './key-pair.ts'
 import { ACCOUNT, ACCOUNT_KEY, findCertificate } from './names.ts'
 import { readValue } from './read-value.ts'
 
 export type ServingParts = {
-  readonly state: () => State
+  readonly consensus: Pick<Consensus, 'state' | 'status' | 'barrier'>
   readonly vault: Pick<Vault, 'open'>
   readonly log: Log
 }
 
 /** Visitors choose the names. */
 const HOSTS_CACHED_MAX = 1_000
-const TOKEN = /^[\w-]{1,256}$/
 
-/** By row, which never changes. What has failed is tried again: the key of secrets may come later. */
-const remembered = <Value>(
-  open: (row: ClusterObject) => Promise<Value>,
-): ((row: ClusterObject) => Promise<Value>) => {
-  const known = new WeakMap<ClusterObject, Promise<Value>>()
-  return async row => {
-    const value = known.get(row) ?? open(row)
-    known.set(row, value)
-    try {
-      return await value
-    } catch (thrown) {
-      known.delete(row)
-      throw thrown
-    }
-  }
-}
-
-export const certificatesOf = ({ state, vault, log }: ServingParts): Certificates => {
+export const serveCertificates = ({ consensus, vault, log }: ServingParts): Certificates => {
   /** Plain HTTP asks for each request. The state changes in place, so its index says when the answers are outdated. */
   let known = { index: -1, rows: new Map<string, ClusterObject | null>() }
+  const contexts = new WeakMap<KeyPair, SecureContext>()
+  const reported = new WeakSet<ClusterObject>()
+  const isOwnToken = createTokenCheck(consensus)
 
-  const rowFor = (host: string): ClusterObject | null => {
-    const now = state()
-    if (known.index !== now.index || known.rows.size >= HOSTS_CACHED_MAX)
-      known = { index: now.index, rows: new Map() }
-    if (!known.rows.has(host)) known.rows.set(host, findCertificate(now, host))
+  const findRow = (host: string): ClusterObject | null => {
+    const state = consensus.state()
+    if (known.index !== state.index || known.rows.size >= HOSTS_CACHED_MAX)
+      known = { index: state.index, rows: new Map() }
+    if (!known.rows.has(host)) known.rows.set(host, findCertificate(state, host))
     return known.rows.get(host) ?? null
   }
 
-  /** Null: it is none. */
-  const read = async ({
-    spec,
-  }: ClusterObject): Promise<{ readonly cert: Buffer; readonly key: Buffer } | null> => {
-    if (spec.type !== 'config') return null
-    const values = await vault.open(spec as NamedConfig)
-    const [cert, key] = ['tls.crt', 'tls.key'].map(name => values.get(name))
-    if (cert !== undefined && key !== undefined) return { cert: Buffer.from(cert), key: Buffer.from(key) }
-    log.warn('a secret is no certificate', { name: spec.name, reason: 'it needs tls.crt and tls.key' })
-    return null
+  const findPair = async (host: string): Promise<KeyPair | null> => {
+    const row = findRow(host)
+    if (row === null) return null
+    const { pair, problem } = await loadKeyPair(row, vault)
+    if (problem !== null && !reported.has(row)) {
+      reported.add(row)
+      log.warn('a secret has no usable key pair', { name: row.spec.name, reason: problem })
+    }
+    return pair
   }
 
-  const contextOf = remembered(async (row): Promise<SecureContext | null> => {
-    const files = await read(row)
-    return files && createSecureContext({ ...files, minVersion: 'TLSv1.2' })
-  })
-  const textOf = remembered(async row => {
-    const files = await read(row)
-    return files && `${files.cert}\n${files.key}`
-  })
-
   return {
-    has: host => rowFor(host) !== null,
+    has: host => findRow(host) !== null,
     async contextFor(host) {
-      const row = rowFor(host)
-      return row && contextOf(row)
+      const pair = await findPair(host)
+      if (pair === null) return null
+      const { cert, key } = pair
+      const context = contexts.get(pair) ?? createSecureContext({ cert, key, minVersion: 'TLSv1.2' })
+      contexts.set(pair, context)
+      return context
     },
     async textFor(host) {
-      const row = rowFor(host)
-      return row && textOf(row)
+      const pair = await findPair(host)
+      return pair && `${pair.cert}\n${pair.key}`
     },
     async answerTo(token) {
-      if (!TOKEN.test(token)) return null
-      const key = await readValue(state(), ACCOUNT, ACCOUNT_KEY, vault)
-      return key === null ? null : answerFor(token, key)
+      if (!(await isOwnToken(token))) return null
+      const key = await readValue(consensus.state(), ACCOUNT, ACCOUNT_KEY, vault)
+      return key === null ? null : buildKeyAuthorization(token, key)
     },
   }
 }

@@ -1,13 +1,21 @@
-/** Connects certificates with the node: the leader orders them, and every node serves them. */
+/**
+ * The certificates of sites. The leader orders and renews them by ACME, and every node serves them.
+ *
+ * renewal.ts starts a job for each hostname that schedule.ts finds due. issuer.ts runs it: the preflight, then an order (client.ts, session.ts)
+ * with an HTTP-01 challenge, or a DNS-01 challenge through dns/. Certificates, statuses and pending challenges are objects in the log (store.ts),
+ * so a new leader continues where the last one stopped. serving.ts hands them to the proxy, and report.ts to the API.
+ */
 import type { Clock } from '../clock.ts'
 import type { Consensus } from '../consensus/consensus.ts'
 import type { Log } from '../log.ts'
 import type { Network } from '../network/network.ts'
 import type { Vault } from '../secrets/vault.ts'
-import { createAccountKey, orderCertificate } from './authority.ts'
-import { keepCertificates } from './keeper.ts'
-import { lookAt } from './look.ts'
-import { certificatesOf } from './serving.ts'
+import { createAcmeClient } from './client.ts'
+import { createDnsRecords } from './dns/records.ts'
+import { createPreflight } from './preflight.ts'
+import { startRenewal } from './renewal.ts'
+import { createRenewalInfoClient } from './renewal-info.ts'
+import { serveCertificates } from './serving.ts'
 
 export type CertificateParts = {
   readonly node: { readonly consensus: Consensus; readonly vault: Vault }
@@ -19,14 +27,15 @@ export type CertificateParts = {
 /** The returned function ends it. */
 export const startCertificates = ({ node, network, clock, log }: CertificateParts): (() => void) => {
   const { consensus, vault } = node
-  network.certify(certificatesOf({ state: consensus.state, vault, log }))
-  return keepCertificates({
+  network.certify(serveCertificates({ consensus, vault, log }))
+  return startRenewal({
     consensus,
     vault,
     clock,
     log,
-    order: orderCertificate,
-    createAccountKey,
-    look: lookAt,
+    order: createAcmeClient(clock),
+    fetchRenewalInfo: createRenewalInfoClient(clock),
+    preflight: createPreflight(clock),
+    dns: createDnsRecords(clock, log),
   })
 }

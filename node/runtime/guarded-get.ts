@@ -62,6 +62,8 @@ export type GuardedOptions = {
   /** Also ends the body. */
   readonly signal: AbortSignal
   readonly headers?: Readonly<Record<string, string>>
+  /** Accepts any TLS certificate. Absent: it is verified. */
+  readonly skipsTlsVerification?: true
   /** Absent: the system's resolver. */
   readonly resolve?: (host: string) => Promise<readonly LookupAddress[]>
 }
@@ -93,7 +95,12 @@ export const guardedGet = async (url: URL, options: GuardedOptions): Promise<Inc
   }
   return new Promise((settle, reject) => {
     // A pooled connection would have passed the guard of another request.
-    const how = { agent: false, lookup: checkedLookup, signal }
+    const how = {
+      agent: false,
+      lookup: checkedLookup,
+      signal,
+      ...(options.skipsTlsVerification && { rejectUnauthorized: false }),
+    }
     const all = { 'user-agent': 'tutti', accept: '*/*', ...headers }
     ;(url.protocol === 'https:' ? getTls : get)(url, { ...how, headers: all }, settle).on('error', reject)
   })

@@ -8,7 +8,7 @@ export type Certificates = {
   contextFor(host: string): Promise<SecureContext | null>
   /** The certificate and its key as text, for other programs. Null: there is none for this name. */
   textFor(host: string): Promise<string | null>
-  /** What an authority wants to read. Null: the cluster has no account. */
+  /** The response to one of the cluster's own HTTP-01 challenges. Null: the token is of somebody else, so the site gets the request. */
   answerTo(token: string): Promise<string | null>
 }
 

@@ -1,0 +1,82 @@
+/** When the cluster orders the certificate of a hostname. Each hostname has its own backoff and its own `Retry-After`. Pure. */
+import type { State } from '../../scheduler/index.ts'
+import { type CertificateStatus, secretNameOf, statusOf } from './names.ts'
+
+const MINUTE_MS = 60_000
+const HOUR_MS = 60 * MINUTE_MS
+/** Let's Encrypt allows five failed validations of a name in an hour. */
+const REFUSED_BACKOFF = { firstMs: 15 * MINUTE_MS, maxMs: 24 * HOUR_MS }
+const TRANSIENT_BACKOFF = { firstMs: MINUTE_MS, maxMs: HOUR_MS }
+/** A failed preflight has asked no ACME server, so repeating it costs nothing. */
+const PREFLIGHT_RETRY_MS = MINUTE_MS
+/** Shares of the lifetime. The rest is left for failures. */
+const RENEW_AFTER = 2 / 3
+const RENEW_AFTER_MAX = 3 / 4
+/** Prevents a loop of orders when a new certificate already looks old, as with a wrong clock. */
+const RENEWAL_GAP = 0.05
+
+/** What an attempt depends on. */
+export type SettingsVersion = {
+  readonly directory: string
+  /** Changes with the settings of the ACME server and the DNS providers. */
+  readonly version: number
+}
+
+export type Outcome =
+  | { readonly type: 'ordered'; readonly beganMs: number; readonly endsMs: number }
+  | { readonly type: 'preflight'; readonly problem: string }
+  | { readonly type: 'refused' | 'transient'; readonly problem: string; readonly retryAtMs?: number }
+
+/** The time of the next order. */
+export const computeDueMs = (state: State, host: string, { directory, version }: SettingsVersion): number => {
+  const status = statusOf(state, host)
+  if (status === null) return 0
+  // Whoever removes a certificate wants another one.
+  if (status.problem === null) return state.objects.has(`config/${secretNameOf(host)}`) ? status.nextMs : 0
+  if (status.settingsVersion === version) return status.nextMs
+  // Whoever changes the settings wants to see whether that helps. A rate limit outlasts them, unless the server changes.
+  return status.retryAfter?.directory === directory ? status.retryAfter.untilMs : 0
+}
+
+export const statusAfter = (
+  before: CertificateStatus | null,
+  outcome: Outcome,
+  nowMs: number,
+  { directory, version }: SettingsVersion,
+): CertificateStatus => {
+  if (outcome.type === 'ordered') {
+    const { beganMs, endsMs } = outcome
+    const lifetimeMs = endsMs - beganMs
+    const nextMs = Math.max(beganMs + lifetimeMs * RENEW_AFTER, nowMs + lifetimeMs * RENEWAL_GAP)
+    return { beganMs, endsMs, problem: null, failures: 0, nextMs }
+  }
+  const { beganMs = null, endsMs = null, failures = 0 } = before ?? {}
+  const failed = { beganMs, endsMs, problem: outcome.problem, settingsVersion: version }
+  if (outcome.type === 'preflight') return { ...failed, failures, nextMs: nowMs + PREFLIGHT_RETRY_MS }
+  const { firstMs, maxMs } = outcome.type === 'refused' ? REFUSED_BACKOFF : TRANSIENT_BACKOFF
+  const { retryAtMs } = outcome
+  return {
+    ...failed,
+    failures: failures + 1,
+    nextMs: Math.max(nowMs + Math.min(firstMs * 2 ** failures, maxMs), retryAtMs ?? 0),
+    ...(retryAtMs === undefined ? {} : { retryAfter: { directory, untilMs: retryAtMs } }),
+  }
+}
+
+type Window = { readonly startMs: number; readonly endMs: number }
+
+/** Moves the renewal into the window that the server suggests (RFC 9773 §4.2). `random`: from 0 to 1. The same object if it stays. */
+export const statusInWindow = (
+  status: CertificateStatus,
+  { startMs, endMs }: Window,
+  random: number,
+): CertificateStatus => {
+  const { beganMs, endsMs, problem } = status
+  if (problem !== null || beganMs === null || endsMs === null) return status
+  if (status.nextMs >= startMs && status.nextMs <= endMs) return status
+  const nextMs = Math.min(
+    startMs + random * (endMs - startMs),
+    beganMs + (endsMs - beganMs) * RENEW_AFTER_MAX,
+  )
+  return nextMs === status.nextMs ? status : { ...status, nextMs }
+}
