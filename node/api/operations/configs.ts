@@ -29,6 +29,11 @@ import {
   type Written,
   writeOf,
 } from './operation.ts'
+import {
+  admitCertificateSecret,
+  approveDnsProvider,
+  checkDnsProviderAccess,
+} from './services/certificate-admission.ts'
 import { checkClusterConfig, isConfigHiddenFrom } from './tenancy/cluster-configs.ts'
 import { checkConsumers } from './tenancy/privileges.ts'
 
@@ -114,11 +119,13 @@ const operationsFor = (deps: OperationDeps, kind: ConfigKind) => {
     put: operation(`change ${kind}s`, writer, async (call, change: ConfigChange): Promise<ConfigWritten> => {
       await stateToChange(deps, call)
       const name = nameFor(call, 'change', change.name)
+      checkDnsProviderAccess(call, name)
       return write(deps, call, { ...change, name }, kind)
     }),
     remove: operation(`remove ${kind}s`, writer, async (call, input: Removal): Promise<Written & Named> => {
       const state = await stateToChange(deps, call)
       const name = nameFor(call, 'remove', input.name)
+      checkDnsProviderAccess(call, name)
       const { modifiedIndex } = found(state, name)
       checkConsumers(call.caller, state, name, kind)
       const intent = {
@@ -148,11 +155,12 @@ const rowOf = ({ objects }: State, name: string): ConfigRow | null => {
 
 /** Values are compared before they are encrypted, so that an equal one replaces no pod. */
 const write = async (
-  { gateway, vault }: OperationDeps,
+  deps: OperationDeps,
   call: Call,
   change: ConfigChange,
   kind: ConfigKind,
 ): Promise<ConfigWritten> => {
+  const { gateway, vault } = deps
   const { name } = change
   const { requestId, ...how } = writeOf(call)
   for (let attempt = 1; ; attempt++) {
@@ -185,6 +193,15 @@ const write = async (
       (change.isImmutable && !row.spec.immutable)
     )
       checkConsumers(call.caller, gateway.state(), name, kind)
+    const unsent = [...known].filter(([key]) => Object.hasOwn(kept, key) && !Object.hasOwn(change.data, key))
+    await admitCertificateSecret(deps, state, {
+      name,
+      kind,
+      row,
+      values: new Map([...unsent, ...news]),
+      keepsValues: unsent.length > 0,
+      allowsPlaceholder: change.manifest?.dialect === 'kubernetes',
+    })
     const labels = change.labels ?? row?.spec.labels ?? {}
     const spec: NamedConfig = {
       type: 'config',
@@ -201,6 +218,7 @@ const write = async (
         // Each attempt is another write.
         { ...how, requestId: attempt === 1 ? requestId : `${requestId}.${attempt}` },
       )
+      await approveDnsProvider(deps, call, name, data)
       const now = gateway.state()
       const replaced = usersOfConfig(now, name).filter(
         ({ modifiedIndex, createdIndex }) => modifiedIndex === index && createdIndex !== index,
