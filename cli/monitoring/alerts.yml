@@ -80,3 +80,30 @@ groups:
         annotations:
           summary: The leader has changed often within the last hour.
           try: tutti raft
+      - alert: TuttiCertificateExpiring
+        # Less than 14 days and less than a fifth of the lifetime are left. The cluster renews before that, also short-lived certificates.
+        expr: >-
+          0 < max by (host) (tutti_certificate_expiry_timestamp_seconds) - time() < 14 * 86400
+          and max by (host) (tutti_certificate_expiry_timestamp_seconds) - time()
+          < max by (host) (tutti_certificate_expiry_timestamp_seconds - tutti_certificate_not_before_timestamp_seconds) / 5
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The certificate of {{ $labels.host }} expires in {{ $value | humanizeDuration }}.
+          try: tutti sites
+      - alert: TuttiCertificateExpired
+        expr: max by (host) (tutti_certificate_expiry_timestamp_seconds) <= time()
+        labels:
+          severity: critical
+        annotations:
+          summary: The certificate of {{ $labels.host }} has expired.
+          try: tutti sites
+      - alert: TuttiCertificateProblem
+        expr: max by (host) (tutti_certificate_problem) > 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: The certificate of {{ $labels.host }} cannot be ordered or renewed, or is invalid.
+          try: tutti sites

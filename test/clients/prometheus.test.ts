@@ -1,15 +1,18 @@
 /** A real Prometheus watches three nodes with the files of `tutti monitoring`, and its checker accepts all of them. */
 import { type ChildProcess, spawn } from 'node:child_process'
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { issue } from '../../node/authority/authority.ts'
+import { generateCluster } from '../../node/generate-cluster.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
 import { PROMETHEUS } from '../harness/prerequisites/catalog.ts'
 import { need } from '../harness/prerequisites/prerequisite.ts'
 import { run, until } from '../harness/run-command.ts'
 
 const ADDRESS = '127.0.77.99:9090'
+const HOST = 'shop.test'
 const WITHIN_MS = 90_000
 
 type Series = { readonly metric: Readonly<Record<string, string>>; readonly value: readonly [number, string] }
@@ -25,6 +28,18 @@ story.before(async () => {
   folder = join(cluster.directory, 'prometheus')
   const [ash] = cluster.nodes as [(typeof cluster.nodes)[number]]
   await cluster.tutti(ash, ['run', '--name', 'sleeper', '--count', '2', '--', 'sleep', '600'])
+  const { cert, key } = issue(generateCluster(Date.now()), { name: 'shop', hosts: [HOST], nowMs: Date.now() })
+  const pair = [`--from-literal=tls.crt=${cert}`, `--from-literal=tls.key=${key}`]
+  const shop = join(cluster.directory, 'shop.json')
+  const pod = { containers: [{ command: ['sleep', '600'] }] }
+  writeFileSync(shop, JSON.stringify({ name: 'shop', sites: [{ host: HOST, certificate: 'tls' }], pod }))
+  for (const args of [
+    ['secret', 'create', 'tls', ...pair],
+    ['apply', '--detach', '-f', shop],
+  ]) {
+    const { code, stderr } = await cluster.tutti(ash, args)
+    assert.is(code, 0, stderr)
+  }
   const written = await cluster.tutti(ash, ['monitoring', folder])
   assert.is(written.code, 0, written.stderr)
   const flags = [`--config.file=${folder}/prometheus.yml`, `--storage.tsdb.path=${folder}/data`]
@@ -86,5 +101,42 @@ story('its checker accepts the configuration, the rules and the metrics', async 
     await check(['metrics'], await told.text())
   }
 })
+
+story(
+  'certificates raise an alert late in their lifetime, also short-lived ones, and another at their end',
+  async () => {
+    const DAY = 86_400
+    /** The days since each became valid, and those that are left. */
+    const lives = {
+      fresh: [60, 30],
+      late: [80, 10],
+      short: [4, 2],
+      'short-late': [5, 1],
+      year: [335, 30],
+      over: [90, -1],
+    }
+    const series = Object.entries(lives).flatMap(([host, [past = 0, left = 0]]) => [
+      {
+        series: `tutti_certificate_not_before_timestamp_seconds{host="${host}"}`,
+        values: `${-past * DAY}x20`,
+      },
+      { series: `tutti_certificate_expiry_timestamp_seconds{host="${host}"}`, values: `${left * DAY}x20` },
+    ])
+    const firing = (alert: string, hosts: readonly string[]) => ({
+      expr: `count by (host) (ALERTS{alertname="${alert}",alertstate="firing"})`,
+      eval_time: '15m',
+      exp_samples: hosts.map(host => ({ labels: `{host="${host}"}`, value: 1 })),
+    })
+    const checks = [
+      firing('TuttiCertificateExpiring', ['late', 'short-late']),
+      firing('TuttiCertificateExpired', ['over']),
+    ]
+    const tests = [{ interval: '1m', input_series: series, promql_expr_test: checks }]
+    const file = join(folder, 'alerts.test.yml')
+    writeFileSync(file, JSON.stringify({ rule_files: ['alerts.yml'], tests }))
+    const { code, stdout, stderr } = await run('promtool', ['test', 'rules', file], { timeoutMs: 30_000 })
+    assert.is(code, 0, stdout + stderr)
+  },
+)
 
 story.run()

@@ -3,6 +3,7 @@ import type { Dialect, DialectDeps } from '../dialect.ts'
 import { CLUSTER_VIEWER } from '../operations/operation.ts'
 import { viewInputOf } from '../operations/view-input.ts'
 import { json, type Reply } from '../requests/reply.ts'
+import { certificateFamilies } from './certificates.ts'
 import { policyFamilies, reloadFamilies } from './enforcement.ts'
 import { actorFamilies, apiFamilies, gossipFamilies, programFamilies, raftFamilies } from './own.ts'
 import { CONTENT_TYPE, metricsText } from './text.ts'
@@ -33,6 +34,8 @@ const textReply = (body: string, status = 200): Reply => ({
 
 const measure = async (deps: DialectDeps): Promise<Reply> => {
   const use = await deps.stats()
+  const isLeading = deps.consensus.status().role === 'leader'
+  const certificates = isLeading ? await certificateFamilies(deps.gateway.state(), deps) : []
   const input = viewInputOf(deps)
   const isLeader = input.status.role === 'leader'
   return textReply(
@@ -47,6 +50,7 @@ const measure = async (deps: DialectDeps): Promise<Reply> => {
       ...containerFamilies(input, use),
       ...(isLeader ? policyFamilies(input.state) : []),
       ...(isLeader ? clusterFamilies(input, workloadCounts(input.state)) : []),
+      ...certificates,
     ]),
   )
 }
