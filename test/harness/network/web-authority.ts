@@ -2,13 +2,14 @@
  * A small Internet for web sites: a name server, and an authority that gives certificates to whoever answers under a name. Both see only this
  * machine. The test must have a mount namespace of its own, because the machine's list of name servers is replaced in it.
  */
-import { spawn } from 'node:child_process'
+import { type ChildProcess, spawn } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { request } from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { issue } from '../../../node/authority/authority.ts'
 import { generateCluster } from '../../../node/generate-cluster.ts'
+import { answers } from '../../contract/runtime-ports.ts'
 import { NETWORK_TOOLS, PEBBLE } from '../prerequisites/catalog.ts'
 import { need, needRoot } from '../prerequisites/prerequisite.ts'
 import { attempt, must, until } from '../run-command.ts'
@@ -28,11 +29,28 @@ export type WebAuthority = {
   stop(): void
 }
 
-/** Its certificates are valid for `validSeconds`. Both servers listen on `address`. */
-export const startWebAuthority = async (
-  validSeconds: number,
-  address = '127.0.78.1',
-): Promise<WebAuthority> => {
+export const startProgram = (args: readonly string[], settings: NodeJS.ProcessEnv = {}): ChildProcess =>
+  spawn('setpriv', ['--pdeathsig', 'KILL', '--', ...args], {
+    stdio: 'ignore',
+    env: { ...process.env, ...settings },
+  })
+
+type PebbleOptions = {
+  /** Of Pebble, and of the name server, which the caller starts. The whole test resolves names there. */
+  readonly address: string
+  /** Further fields of its configuration file. */
+  readonly config: object
+  /** The share of valid nonces that it rejects. */
+  readonly badNoncePercent?: number
+}
+
+export type Pebble = Pick<WebAuthority, 'directory' | 'serverCertificate' | 'root' | 'stop'>
+
+export const startPebble = async ({
+  address,
+  config,
+  badNoncePercent = 0,
+}: PebbleOptions): Promise<Pebble> => {
   needRoot()
   need(NETWORK_TOOLS)
   need(PEBBLE)
@@ -42,51 +60,61 @@ export const startWebAuthority = async (
     writeFileSync(join(folder, name), text)
     return join(folder, name)
   }
-  const resolver = file('resolv.conf', `nameserver ${address}\n`)
-  must('mount', ['--bind', resolver, '/etc/resolv.conf'])
+  must('mount', ['--bind', file('resolv.conf', `nameserver ${address}\n`), '/etc/resolv.conf'])
   const { key, cert } = issue(generateCluster(Date.now()), {
     name: 'authority',
     hosts: [address],
     nowMs: Date.now(),
   })
-  const ca = file('ca.crt', cert)
-  const config = {
-    pebble: {
-      listenAddress: `${address}:14000`,
-      managementListenAddress: `${address}:15000`,
-      certificate: ca,
-      privateKey: file('key.pem', key),
-      httpPort: 80,
-      tlsPort: 443,
-      certificateValidityPeriod: validSeconds,
+  const serverCertificate = file('ca.crt', cert)
+  const pebble = {
+    listenAddress: `${address}:14000`,
+    managementListenAddress: `${address}:15000`,
+    certificate: serverCertificate,
+    privateKey: file('key.pem', key),
+    httpPort: 80,
+    tlsPort: 443,
+    ...config,
+  }
+  const program = startProgram(
+    ['pebble', '-config', file('pebble.json', JSON.stringify({ pebble })), '-dnsserver', `${address}:53`],
+    { PEBBLE_VA_NOSLEEP: '1', PEBBLE_WFE_NONCEREJECT: String(badNoncePercent) },
+  )
+  const root = await until('the ACME server', 60_000, () => read(`https://${address}:15000/roots/0`))
+  return {
+    directory: `https://${address}:14000/dir`,
+    serverCertificate,
+    root: file('root.crt', root),
+    stop() {
+      program.kill()
+      attempt('umount', ['/etc/resolv.conf'])
+      rmSync(folder, { recursive: true, force: true })
     },
   }
+}
+
+/** Its certificates are valid for `validSeconds`. Both servers listen on `address`. */
+export const startWebAuthority = async (
+  validSeconds: number,
+  address = '127.0.78.1',
+): Promise<WebAuthority> => {
+  const pebble = await startPebble({ address, config: { certificateValidityPeriod: validSeconds } })
   const off = ['-http01', '', '-https01', '', '-tlsalpn01', '', '-defaultIPv4', '', '-defaultIPv6', '']
-  const start = (args: readonly string[], settings: NodeJS.ProcessEnv = {}) =>
-    spawn('setpriv', ['--pdeathsig', 'KILL', '--', ...args], {
-      stdio: 'ignore',
-      env: { ...process.env, ...settings },
-    })
-  const pebble = ['pebble', '-config', file('pebble.json', JSON.stringify(config))]
-  const programs = [
-    start(['pebble-challtestsrv', '-dns01', `${address}:53`, '-management', `${address}:8055`, ...off]),
-    start([...pebble, '-dnsserver', `${address}:53`], {
-      PEBBLE_VA_NOSLEEP: '1',
-      PEBBLE_WFE_NONCEREJECT: '0',
-    }),
-  ]
-  const root = file(
-    'root.crt',
-    await until('the authority', 20_000, () => read(`https://${address}:15000/roots/0`)),
-  )
+  const names = startProgram([
+    'pebble-challtestsrv',
+    '-dns01',
+    `${address}:53`,
+    '-management',
+    `${address}:8055`,
+    ...off,
+  ])
+  await until('the name server', 20_000, async () => (await answers(address, 8055)) || null)
   return {
+    ...pebble,
     command: [
       ...['config', 'create', 'site-authority'],
-      ...['--from-literal', `directory=https://${address}:14000/dir`, '--from-file', ca],
+      ...['--from-literal', `directory=${pebble.directory}`, '--from-file', pebble.serverCertificate],
     ],
-    directory: `https://${address}:14000/dir`,
-    serverCertificate: ca,
-    root,
     async lead(host, addresses) {
       const answer = await fetch(`http://${address}:8055/add-a`, {
         method: 'POST',
@@ -95,9 +123,8 @@ export const startWebAuthority = async (
       if (!answer.ok) throw new Error(`the name server refuses ${host}: ${await answer.text()}`)
     },
     stop() {
-      for (const program of programs) program.kill()
-      attempt('umount', ['/etc/resolv.conf'])
-      rmSync(folder, { recursive: true, force: true })
+      names.kill()
+      pebble.stop()
     },
   }
 }
