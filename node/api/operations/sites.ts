@@ -1,5 +1,4 @@
 /** The web sites of the cluster, with what keeps each of them from working. */
-import { X509Certificate } from 'node:crypto'
 import {
   findHostOverlaps,
   findShadowingSites,
@@ -14,8 +13,7 @@ import {
   servicesOf,
   sitesOf,
 } from '../../../scheduler/index.ts'
-import { secretNameOf, statusOf } from '../../certificates/names.ts'
-import { readValue } from '../../certificates/read-value.ts'
+import { type CertificateReport, createCertificateReporter } from '../../certificates/report.ts'
 import type { Clock } from '../../clock.ts'
 import { invalid } from '../../errors.ts'
 import { siteHost } from '../manifests/site-names.ts'
@@ -37,21 +35,21 @@ export type SiteState = {
   /** Pods that answer now. */
   readonly ready: number
   /** Null: the site has none, and needs none. */
-  readonly certificate: {
-    /** Null: there is none yet. */
-    readonly endsMs: number | null
-    /** The cluster orders it. */
-    readonly isOrdered: boolean
-    /** Why there is none, or no newer one. Null: nothing is wrong. */
-    readonly problem: string | null
-  } | null
+  readonly certificate: CertificateReport | null
   /** Why nobody gets an answer, as a sentence. Null: somebody does. */
   readonly problem: string | null
 }
 
-type Vault = Pick<OperationDeps['vault'], 'open'>
+type StateDeps = {
+  readonly vault: Pick<OperationDeps['vault'], 'open'>
+  readonly clock: Pick<Clock, 'wallMs'>
+}
 
-export const siteStates = async (state: State, vault: Vault): Promise<readonly SiteState[]> => {
+export const siteStates = async (
+  state: State,
+  { vault, clock }: StateDeps,
+): Promise<readonly SiteState[]> => {
+  const describeCertificate = createCertificateReporter(state, vault, clock.wallMs())
   const services = new Map(servicesOf(state).map(service => [service.name, service]))
   const shadowing = findShadowingSites(sitesOf(state))
   const states: SiteState[] = []
@@ -62,7 +60,7 @@ export const siteStates = async (state: State, vault: Vault): Promise<readonly S
     states.push({
       site,
       ready: port?.endpoints.length ?? 0,
-      certificate: await certificateOf(state, vault, site),
+      certificate: await describeCertificate(site),
       problem:
         site.problem ?? (winner === undefined ? whyNoAnswer(service, port, site) : whyShadowed(site, winner)),
     })
@@ -88,51 +86,15 @@ const whyNoAnswer = (
   return `port ${site.port} of the pods can't be reached: add it to the ports of the container`
 }
 
-const certificateOf = async (
-  state: State,
-  vault: Vault,
-  site: SiteView,
-): Promise<SiteState['certificate']> => {
-  const { host, certificate, https } = site
-  if (https === 'off') return null
-  const own = certificate !== null && state.objects.has(certificate)
-  if (host === '' && !own) return null
-  const name = own ? certificate.slice('config/'.length) : secretNameOf(host)
-  const endsMs = await endOf(state, vault, name)
-  if (own)
-    return {
-      endsMs,
-      isOrdered: false,
-      problem: endsMs === null ? `the secret ${name} has no certificate` : null,
-    }
-  if (host.startsWith('*.'))
-    return {
-      endsMs,
-      isOrdered: false,
-      problem: 'only a certificate of your own covers all names of a domain',
-    }
-  return { endsMs, isOrdered: true, problem: statusOf(state, host)?.problem ?? null }
-}
-
-/** Null: there is no certificate. */
-const endOf = async (state: State, vault: Vault, name: string): Promise<number | null> => {
-  try {
-    const text = await readValue(state, name, 'tls.crt', vault)
-    return text === null ? null : new X509Certificate(text).validToDate.getTime()
-  } catch {
-    return null
-  }
-}
-
 /** Of a certificate that a person must renew. */
 const ENDS_SOON_MS = 14 * 86_400_000
 
 /** A sentence each. Null: there are no sites. */
 export const siteProblemsOf = async (
   state: State,
-  { vault, clock }: { readonly vault: Vault; readonly clock: Pick<Clock, 'wallMs'> },
+  { vault, clock }: StateDeps,
 ): Promise<readonly string[] | null> => {
-  const states = await siteStates(state, vault)
+  const states = await siteStates(state, { vault, clock })
   if (states.length === 0) return null
   const overlaps = findHostOverlaps(state).map(
     ({ host, namespaces }) =>
@@ -150,7 +112,7 @@ const problemOf = ({ site, certificate, problem }: SiteState, nowMs: number): st
   const reason = why === null ? '' : `: ${why}`
   if (endsMs === null) return why === null ? null : `${host} has no certificate${reason}`
   if (endsMs < nowMs) return `the certificate of ${host} has ended${reason}`
-  if (isOrdered ? why === null : endsMs > nowMs + ENDS_SOON_MS) return null
+  if (why === null && (isOrdered || endsMs > nowMs + ENDS_SOON_MS)) return null
   return `the certificate of ${host} ends on ${new Date(endsMs).toISOString().slice(0, 10)}${reason}`
 }
 
@@ -193,7 +155,7 @@ export const siteOperations = (deps: OperationDeps) => ({
   /** Those that the caller may see. */
   list: operation('list sites', VIEWER, async ({ caller }) => {
     const state = deps.gateway.state()
-    const own = (await siteStates(state, deps.vault)).filter(({ site }) => isOwn(site.service, caller))
+    const own = (await siteStates(state, deps)).filter(({ site }) => isOwn(site.service, caller))
     return withRefusedPorts(own, state, deps)
   }),
   share: operation('share hostnames', ADMIN, (call, input: HostShare) => shareHost(deps, call, input)),
