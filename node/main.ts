@@ -20,6 +20,7 @@ import { type NodeConfig, resolveConfig, type StartOptions } from './config.ts'
 import { openSqliteLog } from './consensus/disk/sqlite-log.ts'
 import { openSnapshots } from './consensus/snapshots.ts'
 import type { LogStore } from './consensus/storage.ts'
+import { archivingLogs } from './data-directory/archived-logs.ts'
 import { checkAlone } from './data-directory/check-alone.ts'
 import { lockDirectory } from './data-directory/lock.ts'
 import {
@@ -106,10 +107,8 @@ const clock = coalescingClock(lag.clock)
 export const startNode = async (options: StartOptions, detect = detectRuntime): Promise<RunningNode> => {
   const config = await resolveConfig(options)
   makeDataDirectory(config.dataDirectory)
-  const log = createLog({
-    level: config.logLevel,
-    ...(config.logFile === null ? {} : { file: config.logFile }),
-  })
+  const file = config.logFile === null ? {} : { file: config.logFile }
+  const log = createLog({ level: config.logLevel, ...file })
   await untilWritable({ directory: config.dataDirectory, clock, log })
   // Taken before any other file is opened, and released last.
   const lock = await lockDirectory(config.dataDirectory)
@@ -234,7 +233,8 @@ type Wiring = OpenedTransport & {
 }
 
 const run = async (wiring: Wiring): Promise<RunningNode> => {
-  const { config, log, opened, transport, entry, runtime, facts, book, ended, end, chaos } = wiring
+  const { config, log, opened, transport, entry, facts, book, ended, end, chaos } = wiring
+  const runtime = archivingLogs(wiring.runtime, config.dataDirectory, log, () => node)
   const clocks = watchClocks({
     peers: createPeerApi(transport, clock),
     connected: () => transport.near(),

@@ -32,6 +32,16 @@ export type LogsOf = (
   options: PodLogOptions,
 ) => AsyncIterable<PodLogLine>
 
+/** Whether the pod belongs to a workload that exists. A later workload of the same name does not inherit its output. */
+export const hasReadableLogs = (
+  { pods, workloads }: Pick<State, 'pods' | 'workloads'>,
+  id: string,
+): boolean => {
+  const pod = pods.get(id as PodId)
+  const workload = pod && workloads.get(pod.workload)
+  return pod !== undefined && workload !== undefined && pod.createdIndex >= workload.createdIndex
+}
+
 /** How soon a follower sees the output of a container that was started anew. */
 const RESTART_POLL_MS = 500
 

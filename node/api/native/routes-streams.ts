@@ -9,7 +9,7 @@ import { listed } from '../requests/names.ts'
 import { jsonLines, type Reply } from '../requests/reply.ts'
 import { type ApiRequest, flagOf, numberOf } from '../requests/request.ts'
 import { type Route, route } from '../requests/route.ts'
-import { checkTarget, logTarget, type PodTarget, podTarget } from './target.ts'
+import { checkTarget, logTarget, type PodTarget, previousTarget } from './target.ts'
 import { eventsView } from './view-access.ts'
 
 const TAIL_MAX = 100_000
@@ -22,7 +22,7 @@ export const streamRoutes = ({ gateway, clock, operations }: DialectDeps): reado
   ): Promise<Reply> => {
     const state = gateway.state()
     for (const target of targets) checkTarget(state, target, request.caller)
-    const pods = anyOf(targets.map(target => (isPrevious ? podTarget : logTarget)(state, target)))
+    const pods = anyOf(targets.map(target => (isPrevious ? previousTarget : logTarget)(state, target)))
     const { container = null } = request.query
     if (container !== null) checkContainer(state, pods.pods(state), container)
     const follow = flagOf(request, 'follow')

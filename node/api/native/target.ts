@@ -41,7 +41,37 @@ export const podTarget = (state: State, text: string): PodTarget => {
 export const logTarget = (state: State, text: string): PodTarget => {
   const target = podTarget(state, text)
   if (target.isOnePod) return target
-  return { ...target, pods: now => [...new Set(target.pods(now).flatMap(pod => attemptsOf(now, pod)))] }
+  const isShown = (now: State, pod: Pod): boolean => pod.workload !== text || !isScaledAway(now, pod)
+  const current = (now: State): readonly Pod[] => target.pods(now).filter(pod => isShown(now, pod))
+  return { ...target, pods: now => [...new Set(current(now).flatMap(pod => attemptsOf(now, pod)))] }
+}
+
+/** Its last output is shown only to those who name its slot, or when no slot is left. */
+const isScaledAway = ({ workloads }: State, pod: Pod): boolean => {
+  const workload = workloads.get(pod.workload)
+  if (pod.state !== 'stopped' || workload === undefined || workload.spec.kind !== 'service') return false
+  return workload.spec.count > 0 && !isWantedSlot(workload, pod.slot)
+}
+
+/** The same for `--previous`: a pod without an ended run stands for its predecessor, which a deploy, a move or a failure has ended. */
+export const previousTarget = (state: State, text: string): PodTarget => {
+  const target = podTarget(state, text)
+  return {
+    ...target,
+    pods: now => [...new Set(target.pods(now).map(pod => findPredecessor(now, pod) ?? pod))],
+  }
+}
+
+const findPredecessor = (state: State, pod: Pod): Pod | undefined => {
+  if (isEnded(pod.state) || pod.restarts > 0 || pod.containers.some(({ exitCode }) => Boolean(exitCode)))
+    return undefined
+  const sinceIndex = state.workloads.get(pod.workload)?.createdIndex ?? 0
+  return [...(state.podsBySlot.get(slotKey(pod.workload, pod.slot)) ?? [])]
+    .map(id => state.pods.get(id)!)
+    .filter(other => isEnded(other.state) && other.createdIndex >= sinceIndex)
+    .findLast(other =>
+      other.containers.some(({ runtimeId, startedAtMs }) => runtimeId !== null || startedAtMs !== undefined),
+    )
 }
 
 /** A lost pod cannot be asked. */

@@ -33,11 +33,16 @@ export const logOperations = (deps: OperationDeps) => {
     /** Leaves out pods that the caller may not see. */
     read: operation('read logs', VIEWER, ({ caller, signal }, input: LogsInput) => {
       const { target } = input
-      const pods = (state: State) => target.pods(state).filter(pod => isOwn(pod.workload, caller))
+      const pods = (state: State) =>
+        target.pods(state).filter(pod => isOwn(pod.workload, caller) && !isOfEarlierWorkload(state, pod))
       return readLogs({ ...input, target: { ...target, pods }, signal })
     }),
   }
 }
+
+/** It was still stopping when a new workload took the name, perhaps for another tenant. */
+const isOfEarlierWorkload = ({ workloads }: State, pod: Pod): boolean =>
+  pod.createdIndex < (workloads.get(pod.workload)?.createdIndex ?? 0)
 
 /** `tail` counts per pod. Throws E_INVALID at once for a target of more than PODS_MAX pods. */
 export const createReadLogs =
@@ -61,7 +66,11 @@ const lastEnded = (state: State, pod: Pod): Pod => {
   const slot = [...(state.podsBySlot.get(slotKey(pod.workload, pod.slot)) ?? [])].map(id =>
     state.pods.get(id),
   )
-  return slot.findLast(other => other?.state === 'failed' || other?.state === 'succeeded') ?? pod
+  const hasExited = (other: Pod): boolean => other.state === 'failed' || other.state === 'succeeded'
+  return (
+    slot.findLast(other => other !== undefined && hasExited(other) && !isOfEarlierWorkload(state, other)) ??
+    pod
+  )
 }
 
 const compareTimes = ({ at: a }: PodLogLine, { at: b }: PodLogLine): number => (a < b ? -1 : a > b ? 1 : 0)

@@ -164,7 +164,11 @@ export const lostLines = (count: number, atMs: number): LogLine => ({
   lostCount: Math.max(1, count),
 })
 
-/** One file of the ring: a line of text for each line, behind its time and stream. */
+/** A line of text, behind its time and stream. */
+export const encodeLine = ({ atMs, stream, line, lostCount }: LogLine): Buffer =>
+  Buffer.from(`${atMs} ${CODES[stream]} ${lostCount ?? line}\n`)
+
+/** One file of the ring. */
 class PartWriter {
   readonly #file: FileHandle
   #waiting: Buffer[] = []
@@ -183,8 +187,8 @@ class PartWriter {
     return this.#bytes >= PART_BYTES
   }
 
-  async add({ atMs, stream, line, lostCount }: LogLine): Promise<void> {
-    const text = Buffer.from(`${atMs} ${CODES[stream]} ${lostCount ?? line}\n`)
+  async add(line: LogLine): Promise<void> {
+    const text = encodeLine(line)
     this.#waiting.push(text)
     this.#waitingBytes += text.length
     this.#bytes += text.length
@@ -206,7 +210,8 @@ class PartWriter {
 /** As text a line may be longer than its bytes were: what is no UTF-8 takes three bytes each. */
 const STORED_LINE_BYTES_MAX = 4 * LINE_BYTES_MAX
 
-async function* linesIn(path: string): AsyncGenerator<LogLine> {
+/** Reads a file that was written with `encodeLine`. */
+export async function* linesIn(path: string): AsyncGenerator<LogLine> {
   const file = await open(path, 'r').catch(() => null)
   // The ring has moved on meanwhile.
   if (file === null) return

@@ -1,6 +1,8 @@
 /** Pods of several containers on real runtimes: the same workload on a node with an engine and on one without. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { readdirSync } from 'node:fs'
+import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../../cli/demo/demo-node.ts'
@@ -21,6 +23,7 @@ const WORK = `${NOW}; while [ ! -e /mnt/fail ]; do sleep 0.1; done; rm /mnt/fail
 let cluster: LocalCluster
 let engine: DockerEngine
 let ash: DemoNode
+let birch: DemoNode
 
 const tutti = async (...args: readonly string[]): Promise<string> => {
   const { code, stdout, stderr } = await cluster.tutti(ash, args)
@@ -84,7 +87,7 @@ test.before(async () => {
   engine = await starting
   process.env.DOCKER_HOST = `unix://${engine.socket}`
   const token = await cluster.createToken(1)
-  const birch = cluster.prepare()
+  birch = cluster.prepare()
   birch.start({ runtime: 'docker', join: ash.peerAddress, token })
   await birch.ready(AbortSignal.timeout(WITHIN_MS))
   for (const [name, node, image] of [
@@ -224,10 +227,26 @@ test('a one-off command has a terminal with -it, and a missing one ends with 127
   }
 })
 
+test('the output of replaced pods stays readable from another node, also after a restart of theirs', async () => {
+  await tutti('restart', '--detach', 'commands', 'images')
+  for (const name of ['commands', 'images'])
+    await podWhen(name, 'the next pod runs', pod => pod.generation > 1 && pod.state === 'running')
+  birch.kill()
+  birch.start({ runtime: 'docker', join: null, token: null })
+  await birch.ready(AbortSignal.timeout(WITHIN_MS))
+  for (const name of ['commands', 'images'])
+    await until(`the previous output of ${name}`, WITHIN_MS, async () => {
+      const previous = await tutti('logs', name, '--previous', '-c', 'web')
+      return /prepared/.test(previous) || null
+    })
+})
+
 test('nothing of a removed pod stays', async () => {
   await tutti('rm', 'commands', 'images')
   const listed = () => engine.docker('ps', '-aq', '--filter', 'label=tutti.pod')
   await until('the engine has no container', WITHIN_MS, () => listed() === '' || null, listed)
+  const archived = () => [ash, birch].flatMap(node => readdirSync(join(node.directory, 'archive'))).join()
+  await until('no output to be left', WITHIN_MS, () => archived() === '' || null, archived)
 })
 
 test.run()
