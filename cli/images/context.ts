@@ -23,9 +23,11 @@ export type BuildContext = {
   readonly folder: string
   readonly entries: readonly Entry[]
   readonly bytes: number
+  /** The Dockerfile and `.dockerignore`, if they are ignored. They are among the entries, but `COPY` must not see them. */
+  readonly hidden: readonly string[]
 }
 
-const IGNORE_FILE = '.dockerignore'
+export const IGNORE_FILE = '.dockerignore'
 
 /** `dockerfile`: it belongs to the files whatever is left out. Throws what the system says of a file that can't be read. */
 export const contextOf = (folder: string, dockerfile: string): BuildContext => {
@@ -33,11 +35,14 @@ export const contextOf = (folder: string, dockerfile: string): BuildContext => {
   const matcher = ignored.default({ ignorecase: false }).add([...rules])
   const hasExceptions = rules.some(rule => rule.trim().startsWith('!'))
   const entries: Entry[] = []
+  const hidden: string[] = []
   const add = (below: string): void => {
     for (const name of readdirSync(join(folder, below)).sort()) {
       const path = below === '' ? name : `${below}/${name}`
       const stat = lstatSync(join(folder, path))
-      const isLeftOut = path !== dockerfile && path !== IGNORE_FILE && matcher.ignores(path)
+      const isIgnored = matcher.ignores(path)
+      const isLeftOut = isIgnored && path !== dockerfile && path !== IGNORE_FILE
+      if (isIgnored && !isLeftOut) hidden.push(path)
       const type = stat.isDirectory()
         ? 'directory'
         : stat.isSymbolicLink()
@@ -61,7 +66,7 @@ export const contextOf = (folder: string, dockerfile: string): BuildContext => {
     }
   }
   add('')
-  return { folder, entries, bytes: entries.reduce((sum, { size }) => sum + size, 0) }
+  return { folder, entries, hidden, bytes: entries.reduce((sum, { size }) => sum + size, 0) }
 }
 
 /** A file of its own for one Dockerfile comes first. */
@@ -85,7 +90,7 @@ export const digestOf = async ({ folder, entries }: BuildContext): Promise<strin
   return hash.digest('hex')
 }
 
-/** As a tar. Everything in it belongs to root, as with Docker's own client. */
+/** As a tar. Everything in it belongs to root, as with Docker's own client. `more`: texts by path, which replace such files. */
 export const packed = (
   { folder, entries }: BuildContext,
   more: ReadonlyMap<string, string> = new Map(),
@@ -95,6 +100,7 @@ export const packed = (
   const fill = async (): Promise<void> => {
     for (const [name, text] of more) archive.entry({ name }, text)
     for (const { path, type, mode, size, changedMs, target } of entries) {
+      if (more.has(path)) continue
       const head = { name: path, type, mode, uid: 0, gid: 0, mtime: new Date(changedMs) }
       if (type !== 'file') {
         archive.entry(type === 'symlink' ? { ...head, linkname: target } : head)

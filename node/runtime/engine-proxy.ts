@@ -22,7 +22,32 @@ export type EngineAnswer = {
 }
 
 /** Answers what BuildKit asks for while it builds. The engine finds it by `id`. */
-export type BuildSession = { readonly id: string; close(): void }
+export type BuildSession = {
+  readonly id: string
+  /** For a build with the parameter `remote=client-session`, before it starts. */
+  serve(files: BuildFiles): void
+  close(): void
+}
+
+export type BuildFile = {
+  /** Relative and normalized: `src/main.ts`. */
+  readonly path: string
+  readonly type: 'file' | 'directory' | 'symlink'
+  readonly mode: number
+  readonly modifiedMs: number
+  /** Of a symbolic link; else empty. */
+  readonly target: string
+  /** Where `BuildFiles.read` finds the content. */
+  readonly offset: number
+  readonly size: number
+}
+
+export type BuildFiles = {
+  readonly dockerfile: Buffer
+  /** What `COPY` sees, in any order, with all parent directories. */
+  readonly context: readonly BuildFile[]
+  read(offset: number, bytes: number): Promise<Uint8Array>
+}
 
 export type EngineProxy = {
   /** What the engine refuses is an answer, too. Throws E_RUNTIME_UNAVAILABLE when it gives none. */

@@ -1,5 +1,5 @@
 /** The part `build` of a service: how its image is made from a folder. */
-import type { ImageBuild } from '../../images/build.ts'
+import type { ImageBuild, NamedContext } from '../../images/build.ts'
 import type { SecretSource } from '../../images/secrets.ts'
 import { isTree, type Notes, type Tree, TreeReader } from './values.ts'
 
@@ -10,7 +10,6 @@ export const isRemote = (context: string): boolean => /^(\w+:\/\/|git@|github\.c
 const STORED = ['cache_from', 'cache_to', 'provenance', 'sbom', 'isolation', 'ulimits']
 const REFUSED: Readonly<Record<string, string>> = {
   ssh: 'is not supported: give the build a secret, such as a token',
-  additional_contexts: 'is not supported: name images by FROM, and copy files from the context',
   entitlements: 'is not supported',
   privileged: 'is not supported',
 }
@@ -61,9 +60,24 @@ export const buildOf = (
     isFresh: reader.flag('no_cache') === true,
     pulls: reader.flag('pull') === true,
     pushes: false,
+    contexts: readContexts(reader, project),
   }
   reader.end()
   return read
+}
+
+const readContexts = (reader: TreeReader, project: string): ReadonlyMap<string, NamedContext> => {
+  const contexts = new Map<string, NamedContext>()
+  for (const [name, value] of Object.entries(reader.pairs('additional_contexts'))) {
+    const [, scheme, rest = ''] = /^(service:|docker-image:\/\/)(\S+)$/.exec(value ?? '') ?? []
+    if (scheme === undefined)
+      reader.refuse(
+        'additional_contexts',
+        `takes service:NAME and docker-image://IMAGE, but no folder or URL as for "${name}": move the files into the context`,
+      )
+    else contexts.set(name, scheme === 'service:' ? { build: `${project}/${rest}` } : { image: rest })
+  }
+  return contexts
 }
 
 /** `npm`, or `{source: npm, target: token}` where the Dockerfile has another name for it. */

@@ -1,7 +1,7 @@
 /**
  * Processors have two names: nodes tell that of `uname -m`, and clients and images of Docker and Kubernetes have that of Go's programs. Pure.
  */
-import type { Constraint } from '../../../scheduler/index.ts'
+import type { Constraint, Node } from '../../../scheduler/index.ts'
 
 /** By Go's name, where the other one differs. An engine without a machine of its own may tell Go's. */
 const MACHINES: Readonly<Record<string, readonly string[]>> = {
@@ -15,6 +15,12 @@ const GO_NAMES = new Map(Object.entries(MACHINES).flatMap(([name, all]) => all.m
 
 /** `x86_64` is `amd64`. */
 export const goArchOf = (machine: string): string => GO_NAMES.get(machine) ?? machine
+
+/** `linux/amd64`. Null: the node has not reported it. */
+export const platformOf = ({ attributes = {} }: Node): string | null => {
+  const { 'node.os': system, 'node.arch': machine } = attributes
+  return system === undefined || machine === undefined ? null : `${system}/${goArchOf(machine)}`
+}
 
 const machinesOf = (name: string): readonly string[] =>
   Object.hasOwn(MACHINES, name) ? MACHINES[name]! : [name]

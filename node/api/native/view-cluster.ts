@@ -14,7 +14,7 @@ import { healthOfAll } from '../../control/health/health-of-all.ts'
 import { skewMsOf } from '../../membership/metadata/clock-skew.ts'
 import { diskMsOf, diskProblemOf } from '../../membership/metadata/disk-latency.ts'
 import { stateDigest } from '../../peers/state-digest.ts'
-import { goArchOf } from '../manifests/processors.ts'
+import { platformOf } from '../manifests/processors.ts'
 import { criticalRegionOf, failureTolerance, livingVoters } from '../operations/quorum.ts'
 import { roundOrNull, writesOf } from '../operations/raft-view.ts'
 import type { ViewInput } from '../operations/view-input.ts'
@@ -76,11 +76,6 @@ const nodeView = (picture: ViewInput, node: Node, health: NodeHealth | undefined
     skewMs: skewMsOf(member),
     network: node.network ?? null,
   }
-}
-
-const platformOf = ({ attributes = {} }: Node): string | null => {
-  const { 'node.os': system, 'node.arch': machine } = attributes
-  return system === undefined || machine === undefined ? null : `${system}/${goArchOf(machine)}`
 }
 
 export const statusView = (picture: ViewInput): StatusView => {

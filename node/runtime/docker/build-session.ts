@@ -1,17 +1,23 @@
 /**
- * What BuildKit asks the client of a build for: secrets, and who a registry shall take it for. It asks over gRPC, on a connection that the
+ * What BuildKit asks the client of a build for: files, secrets, and who a registry shall take it for. It asks over gRPC, on a connection that the
  * client opens (moby/buildkit, session/session.go).
  */
 import { randomUUID } from 'node:crypto'
 import { request as requestPlain } from 'node:http'
-import { performServerHandshake, type ServerHttp2Session, type ServerHttp2Stream } from 'node:http2'
+import {
+  type IncomingHttpHeaders,
+  performServerHandshake,
+  type ServerHttp2Session,
+  type ServerHttp2Stream,
+} from 'node:http2'
 import { request as requestSecure } from 'node:https'
 import type { Duplex } from 'node:stream'
 import { messageOf as reasonOf } from '../../errors.ts'
 import { bytesAt, messageOf, partsOf } from '../../protobuf.ts'
 import { type EngineAddress, requestOptionsOf } from '../engine/address.ts'
-import type { BuildSession } from '../engine-proxy.ts'
+import type { BuildFiles, BuildSession } from '../engine-proxy.ts'
 import { findAuth } from '../images/credentials.ts'
+import { DIFF_COPY, PREFIX_BYTES, sendFiles, withPrefix } from '../images/file-sync.ts'
 import { unavailable } from './client.ts'
 
 const HEALTH = '/grpc.health.v1.Health/Check'
@@ -23,8 +29,7 @@ const STATUS = { ok: '0', notFound: '5', notImplemented: '12', internal: '13' } 
 
 /** The name under which BuildKit asks for the credentials of Docker Hub. */
 const HUB = 'registry-1.docker.io'
-/** Before each message: whether it is compressed, and its length. */
-const PREFIX_BYTES = 5
+const HEAD = { ':status': 200, 'content-type': 'application/grpc' } as const
 
 type Reply = { readonly status: string; readonly message?: Uint8Array; readonly why?: string }
 
@@ -41,16 +46,28 @@ export const openBuildSession = async (
   const session = performServerHandshake(socket)
   // The build tells what it lacks.
   session.on('error', () => session.destroy())
+  let files: BuildFiles | null = null
   session.on('stream', (stream, headers) => {
     stream.on('error', () => undefined)
-    answer(stream, String(headers[':path']), secrets).catch(() => stream.destroy())
+    const path = String(headers[':path'])
+    const answered =
+      path === DIFF_COPY && files !== null
+        ? answerWithFiles(stream, headers, files)
+        : answer(stream, path, secrets)
+    answered.catch(() => stream.destroy())
   })
   const close = (): void => {
     signal.removeEventListener('abort', close)
     end(session, socket)
   }
   signal.addEventListener('abort', close)
-  return { id, close }
+  return {
+    id,
+    close,
+    serve(given) {
+      files = given
+    },
+  }
 }
 
 const end = (session: ServerHttp2Session, socket: Duplex): void => {
@@ -72,7 +89,9 @@ const upgraded = (address: EngineAddress, id: string, signal: AbortSignal): Prom
         upgrade: 'h2c',
         'x-docker-expose-session-uuid': id,
         'x-docker-expose-session-name': 'tutti',
-        'x-docker-expose-session-grpc-method': [HEALTH, SECRET, CREDENTIALS],
+        'x-docker-expose-session-grpc-method': [HEALTH, SECRET, CREDENTIALS, DIFF_COPY],
+        // With a shared key, BuildKit would reuse the files of an earlier build if their sizes and times match.
+        'x-docker-expose-session-sharedkey': id,
       },
     })
     outgoing.once('upgrade', (_answer, socket, first: Buffer) => {
@@ -86,6 +105,17 @@ const upgraded = (address: EngineAddress, id: string, signal: AbortSignal): Prom
     outgoing.on('error', thrown => failed(unavailable(address.text, reasonOf(thrown), thrown)))
     outgoing.end()
   })
+
+const answerWithFiles = async (
+  stream: ServerHttp2Stream,
+  headers: IncomingHttpHeaders,
+  files: BuildFiles,
+): Promise<void> => {
+  stream.respond(HEAD, { waitForTrailers: true })
+  stream.once('wantTrailers', () => stream.sendTrailers({ 'grpc-status': STATUS.ok }))
+  await sendFiles(stream, headers, files)
+  stream.resume().end()
+}
 
 const answer = async (
   stream: ServerHttp2Stream,
@@ -101,13 +131,10 @@ const answer = async (
   )
   if (stream.destroyed) return
   const end = { 'grpc-status': status, 'grpc-message': encodeURIComponent(why) }
-  const head = { ':status': 200, 'content-type': 'application/grpc' }
-  if (message === undefined) return stream.respond({ ...head, ...end }, { endStream: true })
-  stream.respond(head, { waitForTrailers: true })
+  if (message === undefined) return stream.respond({ ...HEAD, ...end }, { endStream: true })
+  stream.respond(HEAD, { waitForTrailers: true })
   stream.once('wantTrailers', () => stream.sendTrailers(end))
-  const prefix = Buffer.alloc(PREFIX_BYTES)
-  prefix.writeUInt32BE(message.length, 1)
-  stream.end(Buffer.concat([prefix, message]))
+  stream.end(withPrefix(message))
 }
 
 const replyTo = async (

@@ -71,3 +71,20 @@ export const digestFor = (image: string, repoDigests: readonly string[]): string
   const found = repoDigests.find(each => repositoryOf(each) === repository)
   return found === undefined ? null : digestIn(found)
 }
+
+/** The host in the names that the cluster gives to images. No registry has them: ICANN keeps `.internal` out of the public DNS. */
+const CLUSTER_HOST = 'tutti.internal'
+/** What a component of a repository path may be (distribution/reference), of the characters that a namespace has. */
+const PATH_COMPONENT = /^[a-z0-9]+((__?|-+)[a-z0-9]+)*$/
+
+const isClusterName = (image: string): boolean => hostIn(image) === CLUSTER_HOST
+
+/** `tutti.internal/shop/`. A namespace that is no valid component is encoded behind a dot, which no namespace has. */
+export const namespacePrefixOf = (namespace: string): string =>
+  `${CLUSTER_HOST}/${PATH_COMPONENT.test(namespace) ? namespace : `x.${Buffer.from(namespace).toString('hex')}`}/`
+
+export const isOfNamespace = (image: string, namespace: string): boolean =>
+  image.startsWith(namespacePrefixOf(namespace))
+
+export const isOfOtherNamespace = (image: string, namespace: string): boolean =>
+  isClusterName(image) && !isOfNamespace(image, namespace)

@@ -2,7 +2,7 @@
 import type { Node } from '../../../../scheduler/index.ts'
 import { Failure, invalid, notFound } from '../../../errors.ts'
 import { imageNamed, type NamedImage } from '../../../images/names.ts'
-import { tagOf } from '../../../runtime/images/name.ts'
+import { isOfOtherNamespace, tagOf } from '../../../runtime/images/name.ts'
 import { type ImageDocument, inspectedImage, isOwnImage, pinOf } from '../../operations/images/documents.ts'
 import { engineNodes, type NodeAnswer, refusalOf } from '../../operations/images/engines.ts'
 import type { ApiRequest } from '../../requests/request.ts'
@@ -46,6 +46,8 @@ export const findImage = async (
   { isAnywhere = !request.isForwarded }: { readonly isAnywhere?: boolean } = {},
 ): Promise<FoundImage | null> => {
   const name = checkReference(asked)
+  const { namespace } = request.caller
+  if (namespace !== null && isOfOtherNamespace(name, namespace)) return null
   const state = deps.gateway.state()
   const nodes = engineNodes(deps)
   const isHere = ({ id }: Node): boolean => id === deps.node.id

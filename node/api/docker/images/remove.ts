@@ -4,6 +4,7 @@ import { conflict, Failure } from '../../../errors.ts'
 import { shownName } from '../../../images/names.ts'
 import { type ImageDocument, mergedImages, namesIn } from '../../operations/images/documents.ts'
 import { engineHere, imagesIn, type NodeAnswer, queryOf, refusalOf } from '../../operations/images/engines.ts'
+import { checkOwnNames } from '../../operations/images/ownership.ts'
 import { json, type Reply } from '../../requests/reply.ts'
 import type { ApiRequest } from '../../requests/request.ts'
 import { isShownByDefault, stateOf } from '../containers/state.ts'
@@ -25,6 +26,7 @@ const shortId = ({ Id }: ImageDocument): string => Id.replace('sha256:', '').sli
 
 export const removeImage = async (deps: DockerDeps, request: ApiRequest, name: string): Promise<Reply> => {
   checkReference(name)
+  checkOwnNames(request.caller, [name])
   // Another node removes it everywhere, and this one from its own engine.
   if (request.isForwarded) {
     const path = `/images/${name}${queryOf(request.parameters)}`
@@ -37,6 +39,8 @@ export const removeImage = async (deps: DockerDeps, request: ApiRequest, name: s
   const known = mergedImages(state, answers.map(imagesIn)).find(({ Id }) => Id === image.Id) ?? image
   const tags = namesIn(known)
   const tag = tags.find(each => each === shownName(name)) ?? null
+  // A tenant must not remove an image by its ID, with the names that others have given it.
+  if (tag === null) checkOwnNames(request.caller, [known.Id])
   const isLast = tag === null || tags.length === 1
   if (isLast) checkUnused(deps, request, known, tag)
   const removed = await removeFrom(deps, request, answers, { image: known, name: isLast ? null : tag })

@@ -134,7 +134,7 @@ export const oneImageRoutes = (deps: DockerDeps): readonly Route[] => {
     {
       method: 'DELETE',
       path: '/images/*',
-      access: CLUSTER_OPERATOR,
+      access: OPERATOR,
       handler: request => removeImage(deps, request, textIn(request)),
     },
   ]

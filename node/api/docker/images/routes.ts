@@ -12,7 +12,7 @@ import type { Method, Route } from '../../requests/route.ts'
 import type { DockerDeps } from '../deps.ts'
 import { askEngine, replyOf } from '../engine.ts'
 import { answerOn } from '../other-node.ts'
-import { buildImage } from './build/build.ts'
+import { buildImage, listBuilders } from './build/build.ts'
 import { commitContainer } from './commit.ts'
 import { diskUse } from './disk-use.ts'
 import { anyEngineNode, askNode, thisNode } from './engines.ts'
@@ -40,7 +40,7 @@ export const imageRoutes = (deps: DockerDeps): readonly Route[] => {
     handler: (deps: DockerDeps, request: ApiRequest) => ReturnType<Route['handler']>,
   ): Route => ({ method, path, access, handler: request => handler(deps, request) })
   return [
-    route('GET', '/images/json', CLUSTER_VIEWER, listImages),
+    route('GET', '/images/json', VIEWER, listImages),
     route('GET', '/images/get', CLUSTER_OPERATOR, (_deps, request) =>
       saveImages(deps, request, request.parameters.names ?? []),
     ),
@@ -53,7 +53,8 @@ export const imageRoutes = (deps: DockerDeps): readonly Route[] => {
     ),
     route('POST', '/auth', VIEWER, (_deps, request) => askRegistry(deps, request, 'docker login')),
     route('GET', '/system/df', CLUSTER_VIEWER, diskUse),
-    route('POST', '/build', CLUSTER_OPERATOR, buildImage),
+    route('POST', '/build', OPERATOR, buildImage),
+    route('GET', '/build/nodes', OPERATOR, listBuilders),
     route('POST', '/commit', SESSION_ACCESS.archive, commitContainer),
     route('POST', '/images/create', OPERATOR, createImage),
     ...oneImageRoutes(deps),

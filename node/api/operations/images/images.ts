@@ -3,17 +3,17 @@ import { hashText } from '../../../../scheduler/index.ts'
 import { imageNamed, keyOfName, type NamedImage, specOfName } from '../../../images/names.ts'
 import {
   type Call,
-  CLUSTER_OPERATOR,
-  CLUSTER_VIEWER,
   OPERATOR,
   type OperationDeps,
   operation,
   recordAuditEvent,
   submit,
   together,
+  VIEWER,
 } from '../operation.ts'
 import { mergedImages } from './documents.ts'
 import { askEngines, type EngineQuestion, engineNodes, imagesIn } from './engines.ts'
+import { checkOwnNames, visibleImages } from './ownership.ts'
 
 type ImageQuery = Pick<EngineQuestion, 'parameters' | 'version' | 'headers'> & {
   /** Another node has passed the question on. */
@@ -32,15 +32,15 @@ export const imageOperations = (deps: OperationDeps) => {
 
   return {
     /**
-     * Those of all nodes that answer, each once, the newest first. `parameters`: as an engine takes them. Throws E_INVALID when no node has an
+     * Those of all nodes that answer, each once, the newest first. A tenant gets its own. `parameters`: as an engine takes them. Throws E_INVALID when no node has an
      * engine.
      */
-    list: operation('list images', CLUSTER_VIEWER, async (call, { isOfThisNode, ...asked }: ImageQuery) => {
+    list: operation('list images', VIEWER, async (call, { isOfThisNode, ...asked }: ImageQuery) => {
       const all = engineNodes(deps)
       const nodes = isOfThisNode ? all.filter(({ id }) => id === deps.node.id) : all
       const question = { method: 'GET', path: '/images/json', ...asked }
       const answers = await askEngines(deps, call, question, nodes)
-      return mergedImages(gateway.state(), answers.map(imagesIn))
+      return visibleImages(call.caller, mergedImages(gateway.state(), answers.map(imagesIn)))
     }),
     /** Each name means this image from now on, on all nodes. */
     name: operation('name images', OPERATOR, async (call, images: readonly NamedImage[]): Promise<void> => {
@@ -59,7 +59,8 @@ export const imageOperations = (deps: OperationDeps) => {
       recordAuditEvent(deps, call, { action, target: `image/${name}`, detail: id }),
     ),
     /** Names that nobody has given are left out. */
-    forget: operation('remove names of images', CLUSTER_OPERATOR, async (call, names: readonly string[]) => {
+    forget: operation('remove names of images', OPERATOR, async (call, names: readonly string[]) => {
+      checkOwnNames(call.caller, names)
       const own = callFor(call, names.join())
       await together(deps, own, async () => {
         for (const name of names)

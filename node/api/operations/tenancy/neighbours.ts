@@ -1,5 +1,5 @@
 /**
- * Settings of a workload or service that act on other namespaces: preemption, anti-affinity, and ports or addresses of the nodes. Only what a
+ * Settings of a workload or service that act on other namespaces: their images, preemption, anti-affinity, and ports or addresses of the nodes. Only what a
  * write adds is checked, so a workload that an admin or an earlier version has accepted can still be changed and scaled.
  */
 import { isIPv6 } from 'node:net'
@@ -16,6 +16,7 @@ import {
   type WorkloadSpec,
 } from '../../../../scheduler/index.ts'
 import { Failure } from '../../../errors.ts'
+import { isOfOtherNamespace } from '../../../runtime/images/name.ts'
 import { checkCaller, hasGrant } from '../../requests/access.ts'
 import type { Caller } from '../../requests/request.ts'
 import { CLUSTER_OPERATOR, OPERATOR } from '../operation.ts'
@@ -31,6 +32,9 @@ export const checkNeighbours = (
 ): void => {
   if (caller.namespace === null) return
   const before = row?.spec
+  for (const image of added(imagesOf(spec), before && imagesOf(before)))
+    if (isOfOtherNamespace(image, caller.namespace))
+      checkCaller(caller, `run ${image}, an image of another namespace`, CLUSTER_OPERATOR)
   checkPriority(caller, state, spec.priority ?? 0, before?.priority ?? 0)
   for (const affinity of added(spec.place.podAffinity, before?.place.podAffinity))
     if (repelsOthers(affinity, caller.namespace))
@@ -79,6 +83,9 @@ const repelsOthers = ({ selector, atMost, hard }: PodAffinity, namespace: string
   )
   return namespaces.length > 0 && !isOwnOnly
 }
+
+const imagesOf = ({ pod }: WorkloadSpec): readonly string[] =>
+  pod.containers.flatMap(({ image }) => image ?? [])
 
 const hostAddressesOf = ({ pod }: WorkloadSpec): readonly string[] =>
   pod.containers.flatMap(({ ports }) => ports.flatMap(({ hostAddress }) => hostAddress ?? []))

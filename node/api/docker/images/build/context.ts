@@ -4,7 +4,7 @@ import { createGunzip } from 'node:zlib'
 import { extract } from 'tar-stream'
 
 /** Engines take longer Dockerfiles, but they are rare. */
-const DOCKERFILE_BYTES_MAX = 1_000_000
+export const DOCKERFILE_BYTES_MAX = 1_000_000
 const GZIP = [0x1f, 0x8b] as const
 
 const pathOf = (name: string): string => name.replace(/^(\.?\/)+/, '')
@@ -94,72 +94,4 @@ const textOf = async (stream: AsyncIterable<unknown>): Promise<string> => {
     if (length <= DOCKERFILE_BYTES_MAX) pieces.push(piece as Uint8Array)
   }
   return Buffer.concat(pieces).toString()
-}
-
-/** Escaped ends of lines, which a directive in the first lines may change: `# escape=\``. */
-const ESCAPE = /^#\s*escape\s*=\s*([\\`])/im
-
-const linesOf = (text: string): readonly string[] => {
-  const escaped = ESCAPE.exec(text)?.[1] === '`' ? '`' : '\\\\'
-  return text
-    .split(/\r?\n/)
-    .filter(line => !/^\s*#/.test(line))
-    .join('\n')
-    .replace(new RegExp(`${escaped}[ \\t]*\\n`, 'g'), ' ')
-    .split('\n')
-    .map(line => line.trim())
-}
-
-/** Of a word, and of what its arguments insert. A longer one is no image name. Without a limit, each `ARG` could double the last. */
-const WORD_LENGTH_MAX = 1_024
-/** Each is looked up on the other nodes. The engine pulls further ones itself. */
-const IMAGES_MAX = 100
-
-/** `$NAME`, `${NAME}`, `${NAME:-other}` and `${NAME:+other}`. Empty if the result is too long. */
-const withArguments = (text: string, values: ReadonlyMap<string, string>): string => {
-  if (text.length > WORD_LENGTH_MAX) return ''
-  let inserted = 0
-  const result = text.replace(
-    /\$(?:(\w+)|\{(\w+)(?::([-+])([^}]*))?\})/g,
-    (_whole, plain, braced, sign, other = '') => {
-      const value = values.get(plain ?? braced) ?? ''
-      if (sign === '+') return value === '' ? '' : other
-      inserted += value.length
-      if (inserted > WORD_LENGTH_MAX) return ''
-      return value === '' && sign === '-' ? other : value
-    },
-  )
-  return inserted > WORD_LENGTH_MAX ? '' : result
-}
-
-const unquoted = (text: string): string => text.replace(/^(["'])(.*)\1$/, '$2')
-
-/** `given`: those of the client, which come before the defaults of `ARG`. */
-export const imagesIn = (text: string, given: Readonly<Record<string, string | null>>): readonly string[] => {
-  const values = new Map<string, string>()
-  const stages = new Set<string>()
-  const images = new Set<string>()
-  const add = (name: string): void => {
-    const isStage = stages.has(name.toLowerCase()) || /^\d+$/.test(name)
-    if (name !== '' && name !== 'scratch' && !isStage) images.add(name)
-  }
-  for (const line of linesOf(text)) {
-    const [instruction = '', ...words] = line.split(/\s+/)
-    const flags = words.filter(word => word.startsWith('--'))
-    const [first = '', as = '', stage = ''] = words.filter(word => !word.startsWith('--'))
-    if (/^arg$/i.test(instruction) && stages.size + images.size === 0)
-      for (const word of words) {
-        const [, name = '', value = ''] = /^(\w+)(?:=(.*))?$/.exec(word) ?? []
-        values.set(name, given[name] ?? withArguments(unquoted(value), values))
-      }
-    if (/^from$/i.test(instruction)) {
-      add(withArguments(unquoted(first), values))
-      if (/^as$/i.test(as)) stages.add(stage.toLowerCase())
-    }
-    if (/^copy$/i.test(instruction))
-      for (const flag of flags) if (flag.startsWith('--from=')) add(flag.slice('--from='.length))
-    if (/^run$/i.test(instruction))
-      for (const flag of flags) add(/^--mount=(?:.*,)?from=([^,]+)/.exec(flag)?.[1] ?? '')
-  }
-  return [...images].slice(0, IMAGES_MAX)
 }

@@ -1,6 +1,6 @@
 /** Builds with BuildKit, which asks for secrets and for credentials of registries while it builds. */
 import { Failure, invalid } from '../../../../errors.ts'
-import type { BuildSession, EngineAnswer, EngineProxy } from '../../../../runtime/engine-proxy.ts'
+import type { BuildSession, EngineProxy } from '../../../../runtime/engine-proxy.ts'
 import { isMap } from '../../../manifests/json.ts'
 import type { ApiRequest } from '../../../requests/request.ts'
 
@@ -39,17 +39,4 @@ const secretsIn = ({ headers }: Request): ReadonlyMap<string, Buffer> => {
     // The reason would quote them.
   }
   throw invalid(`the header ${SECRETS_HEADER} must be the base64 of a JSON map of base64 texts`)
-}
-
-/** Ends the session after the last line, or when nobody reads on. */
-export const endingWith = (answer: EngineAnswer, session: BuildSession | null): EngineAnswer => {
-  if (session === null) return answer
-  const body = async function* (): AsyncGenerator<Uint8Array> {
-    try {
-      yield* answer.body
-    } finally {
-      session.close()
-    }
-  }
-  return { ...answer, body: body() }
 }

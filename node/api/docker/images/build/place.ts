@@ -24,7 +24,7 @@ const CONSTRAINT = /^([\w.-]+)(==|!=)(~?)(.*)$/
 
 /** Throws E_INVALID. */
 export const argumentsIn = ({ query: { buildargs = '' } }: Pick<ApiRequest, 'query'>): BuildArguments => {
-  const all = Object.entries(parsed(buildargs))
+  const all = Object.entries(parseTextMap('buildargs', buildargs))
   const isConstraint = ([name]: readonly [string, unknown]): boolean => name.startsWith(PREFIX)
   return {
     values: Object.fromEntries(all.filter(each => !isConstraint(each))),
@@ -35,7 +35,8 @@ export const argumentsIn = ({ query: { buildargs = '' } }: Pick<ApiRequest, 'que
   }
 }
 
-const parsed = (text: string): Readonly<Record<string, string | null>> => {
+/** `parameter`: its name, for the error. Throws E_INVALID. */
+export const parseTextMap = (parameter: string, text: string): Readonly<Record<string, string | null>> => {
   if (text === '') return {}
   try {
     const value: unknown = JSON.parse(text)
@@ -45,7 +46,7 @@ const parsed = (text: string): Readonly<Record<string, string | null>> => {
   } catch {
     // The error below says it.
   }
-  throw invalid(`buildargs must be JSON such as {"VERSION":"1"}, got "${text.slice(0, 100)}"`)
+  throw invalid(`${parameter} must be JSON such as {"VERSION":"1"}, got "${text.slice(0, 100)}"`)
 }
 
 /** Throws E_PLACEMENT when no node with an engine satisfies the constraints. */

@@ -1,6 +1,6 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { imagesIn } from '../../../../../node/api/docker/images/build/context.ts'
+import { imagesIn, replaceImages } from '../../../../../node/api/docker/images/build/dockerfile.ts'
 
 const lines = (...text: readonly string[]): string => text.join('\n')
 
@@ -27,6 +27,30 @@ test('arguments before the first FROM may name the image, and the client has the
 test('an instruction may go over several lines', () => {
   assert.equal(imagesIn(lines('FROM \\', '  # why', '  web:1'), {}), ['web:1'])
   assert.equal(imagesIn(lines('# escape=`', 'FROM `', '  web:2'), {}), ['web:2'])
+})
+
+test('images are replaced in place, and stages and line numbers stay', () => {
+  const text = lines(
+    'ARG B=base',
+    'FROM \\',
+    '  $B AS base',
+    'RUN --mount=from=tools,target=/t echo tools',
+    'FROM base',
+  )
+  const replacements = new Map([
+    ['base', 'base:1'],
+    ['tools', 'tools:2'],
+  ])
+  assert.is(
+    replaceImages(text, {}, replacements),
+    lines(
+      'ARG B=base',
+      '',
+      'FROM   base:1 AS base',
+      'RUN --mount=from=tools:2,target=/t echo tools',
+      'FROM base',
+    ),
+  )
 })
 
 test.run()

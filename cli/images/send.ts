@@ -1,0 +1,82 @@
+/** Sends one build to the cluster and shows its progress. A build that finds the disk full is repeated, first on the same node, then on others. */
+import type { Readable } from 'node:stream'
+import type { BuildersView, FullDisk } from '../../node/api/docker/images/build/schema.ts'
+import { Failure } from '../../node/errors.ts'
+import { readLines } from '../client/http.ts'
+import type { CommandContext } from '../command.ts'
+import { escapeLine } from '../output/escape.ts'
+import { BuildProgress } from './progress.ts'
+
+type Session = Pick<CommandContext, 'client' | 'terminal'> & { readonly builders: BuildersView }
+
+type BuildRequest = {
+  /** For people. */
+  readonly what: string
+  /** The nodes to choose from. Null: any. */
+  readonly nodes: readonly string[] | null
+  readonly args: Readonly<Record<string, string>>
+  readonly query: Readonly<Record<string, string | number | readonly string[] | null>>
+  readonly headers: Readonly<Record<string, string>>
+  /** Called for each attempt. */
+  pack(): Readable
+}
+
+type Failed = { readonly error: string; readonly fullDisk?: FullDisk }
+
+/** A build that fills the disks of this many nodes is too large. */
+const NODES_MAX = 3
+/** Bounds the regular expression of the constraint. */
+const CHOICES_MAX = 8
+
+/** Throws E_INVALID with the engine's reason, or E_DISK_FULL. */
+export const sendBuild = async (session: Session, request: BuildRequest): Promise<void> => {
+  const { what, args } = request
+  const isPinned = Object.keys(args).some(name => name.startsWith('constraint:'))
+  const all = request.nodes ?? session.builders.nodes.map(({ name }) => name)
+  const full = new Set<string>()
+  for (let nodes = request.nodes; ; ) {
+    const failed = await attempt(session, request, nodes)
+    if (failed === null) return
+    const why = escapeLine(failed.error)
+    if (failed.fullDisk === undefined)
+      throw new Failure('E_INVALID', { message: `${what} cannot be built`, why })
+    const { node, hasEvicted } = failed.fullDisk
+    const isRepeated = hasEvicted && !full.has(node)
+    full.add(node)
+    nodes = isRepeated
+      ? [node]
+      : isPinned || full.size >= NODES_MAX
+        ? []
+        : all.filter(name => !full.has(name))
+    if (nodes.length === 0)
+      throw new Failure('E_DISK_FULL', {
+        message: `${what} cannot be built: the disk for images is full on ${escapeLine([...full].join(' and '))}`,
+        why,
+        try: 'tutti images · tutti doctor',
+      })
+    const next = isRepeated ? 'again after the eviction of caches and old builds' : 'on another node'
+    session.terminal.note(`the disk of ${escapeLine(node)} is full: building ${next}\n`)
+  }
+}
+
+/** Null: the image is built. */
+const attempt = async (
+  { client, terminal }: Session,
+  { args, query, headers, pack }: BuildRequest,
+  nodes: readonly string[] | null,
+): Promise<Failed | null> => {
+  const constraint =
+    nodes === null ? {} : { 'constraint:node': `=/^(${nodes.slice(0, CHOICES_MAX).join('|')})$/` }
+  const buildargs = JSON.stringify({ ...args, ...constraint })
+  const answer = await client.engine('POST', 'build', {
+    query: { ...query, buildargs },
+    bytes: pack(),
+    headers,
+  })
+  const progress = new BuildProgress()
+  for await (const line of readLines(answer)) {
+    if ((line as Partial<Failed>).error !== undefined) return line as Failed
+    for (const text of progress.read(line as object)) terminal.note(`  ${escapeLine(text)}\n`)
+  }
+  return null
+}
