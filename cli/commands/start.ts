@@ -7,6 +7,7 @@ import type { Client } from '../client/client.ts'
 import { clientFor } from '../client/client-for.ts'
 import { type Call, type Command, type CommandContext, option, usage } from '../command.ts'
 import { joinTokenOf } from '../join-token.ts'
+import { writeBanner } from '../output/banner.ts'
 import { escapeLine } from '../output/escape.ts'
 import type { Style } from '../output/style.ts'
 
@@ -168,13 +169,14 @@ export const command: Command = {
     const settings = { ...session.settings, connect: [`unix:${node.socketPath}`] }
     const signal = AbortSignal.any([session.signal, AbortSignal.timeout(ADVICE_MS)])
     const client = clientFor(settings, { node: null, signal })
-    await session.terminal.write(`${introduction(node, session.style).join('\n')}\n`)
-    // The node runs; a cluster that cannot answer yet (no quorum) is no reason to end it.
     const name = session.ownName
-    const lines = await advice(node, client, name).catch(() => [`${LEADERLESS} ${name} doctor`])
     const unit = node.runtime === 'process' ? await unitThatEndsPods() : null
     const last = unit === null ? ' Ctrl-C stops the node; its containers run on' : unitWarning(unit)
-    await session.terminal.write(`${[...lines, last].join('\n')}\n`)
+    await writeBanner(session.terminal, introduction(node, session.style), async () => [
+      // The node runs; a cluster that cannot answer yet (no quorum) is no reason to end it.
+      ...(await advice(node, client, name).catch(() => [`${LEADERLESS} ${name} doctor`])),
+      last,
+    ])
     // By now all is loaded that a node needs from day to day.
     keepCompiled()
     const end = await Promise.race([interrupted, node.ended])

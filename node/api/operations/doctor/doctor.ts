@@ -256,7 +256,7 @@ const judgeEngines: Judge = ({ openEngines }) =>
       )
     : ok('engine port', 'no container engine is open to the network')
 
-const judgeClocks: Judge = ({ clocks }) => {
+const judgeClocks: Judge = ({ clocks, members }) => {
   const worst = clocks.reduce((max, { aheadMs }) => Math.max(max, Math.abs(aheadMs)), 0)
   const late = clocks.filter(({ aheadMs }) => Math.abs(aheadMs) > CLOCK_WARNING_MS)
   const text = late
@@ -267,11 +267,11 @@ const judgeClocks: Judge = ({ clocks }) => {
     .join(', ')
   if (worst > CLOCK_FAILURE_MS) return failure('clock', text, 'set the clocks: timedatectl set-ntp true')
   if (late.length > 0) return warning('clock', text, 'set the clocks: timedatectl set-ntp true')
+  if (clocks.length > 0)
+    return ok('clock', `agrees with ${clocks.length === 1 ? 'one other node' : `${clocks.length} nodes`}`)
   return ok(
     'clock',
-    clocks.length === 0
-      ? 'no other node to compare with'
-      : `agrees with ${clocks.length === 1 ? 'one other node' : `${clocks.length} nodes`}`,
+    members > 1 ? 'not compared: no other node answered in time' : 'no other node to compare with',
   )
 }
 

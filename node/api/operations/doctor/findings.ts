@@ -56,7 +56,8 @@ export const collectFindings = async (
         ...(own === undefined ? [] : [{ what: 'peers', address: own.peerAddress }]),
         ...(own?.apiAddress == null ? [] : [{ what: 'the API', address: own.apiAddress }]),
       ]),
-      clocksOf(deps, asked, signal),
+      // Just after a join, no persistent connection may be open yet. A call opens one.
+      clocksOf(deps, asked.length > 0 ? asked : others.slice(0, PEERS_ASKED_MAX), signal),
       replicasOf(deps, state, asked, signal),
       viewsOf(deps, asked, signal),
       siteProblemsOf(state, deps),

@@ -112,6 +112,15 @@ test('each fault is found, and no other check fails with it', () => {
   for (const [changes, expected] of CASES) assert.equal(unwell(changes), expected, JSON.stringify(changes))
 })
 
+test('the clock check tells nodes that do not answer from a cluster of one', () => {
+  const textOf = (members: number): string | undefined =>
+    diagnose({ ...WELL, members, clocks: [] }).find(({ check }) => check === 'clock')?.text
+  assert.equal(
+    [textOf(1), textOf(3)],
+    ['no other node to compare with', 'not compared: no other node answered in time'],
+  )
+})
+
 test('each warning and failure has a command to try', () => {
   for (const [changes] of CASES)
     for (const { state, text, try: hint } of diagnose({ ...WELL, ...changes })) {
