@@ -10,6 +10,7 @@ import { parseDuration } from './output/time.ts'
 /** What a place on the command line can be completed with: names of the live cluster, or files of this machine. */
 export type LiveKind =
   | 'workload'
+  | 'project'
   | 'scaling'
   | 'pod'
   | 'node'
@@ -41,13 +42,15 @@ export type ArgumentSpec = {
   readonly count: 'one' | 'optional' | 'many' | 'any'
   readonly choices?: readonly string[]
   readonly completes?: LiveKind
+  /** `shop/` stands for all workloads of a project. */
+  readonly takesProject?: true
 }
 
 export const argument = (
   name: string,
   description: string,
   count: ArgumentSpec['count'],
-  more: Pick<ArgumentSpec, 'choices' | 'completes'> = {},
+  more: Pick<ArgumentSpec, 'choices' | 'completes' | 'takesProject'> = {},
 ): ArgumentSpec => ({ name, description, count, ...more })
 
 export type Command = {

@@ -24,13 +24,14 @@ export const COMMANDS = byForeign({
   'tutti apply -f docker-compose.yml': ['compose', 'compose up', 'stack deploy'],
   'tutti context rm NAME': ['logout'],
   'tutti diff -f FILE': ['job plan'],
+  'tutti down': ['compose down'],
   'tutti drain NODE': ['cordon', 'node update'],
   'tutti events': ['get events'],
   'tutti explain NAME': ['describe'],
   'tutti history NAME': ['job history', 'rollout history'],
   'tutti leave': ['swarm leave'],
   'tutti logs NAME': ['service logs'],
-  'tutti logs PROJECT/SERVICE': ['compose logs'],
+  'tutti logs PROJECT': ['compose logs'],
   'tutti nodes': ['get no', 'get node', 'get nodes', 'node ls'],
   'tutti nodes NODE -o yaml': ['node inspect'],
   'tutti pause NAME': ['rollout pause'],
@@ -41,8 +42,8 @@ export const COMMANDS = byForeign({
   'tutti ps node/NODE': ['node ps'],
   'tutti restart NAME': ['rollout'],
   'tutti resume NAME': ['rollout resume'],
-  'tutti rm NAME': ['delete', 'down', 'remove', 'stack rm'],
-  'tutti rm PROJECT/SERVICE': ['compose down'],
+  'tutti rm NAME': ['delete', 'remove'],
+  'tutti rm PROJECT/': ['stack rm'],
   'tutti rollback NAME': ['rollout undo', 'service rollback'],
   'tutti rollback NAME VERSION': ['job revert'],
   'tutti run --like PROJECT/SERVICE -- CMD': ['compose run'],
@@ -81,16 +82,19 @@ const WITHOUT_FLAG: Readonly<Record<string, Advice>> = {
   },
   '--namespace': { why: 'the namespace is part of the name', try: 'tutti run --name prod/web IMAGE' },
   '--replicas': { why: 'the number follows the name', try: 'tutti scale web=3' },
+  '--volumes': { why: 'volumes stay, and tutti down names them', try: 'tutti volume rm PROJECT/VOLUME' },
 }
 /** The commands for which the advice is true, where it isn't for all. */
 const ONLY_FOR: Readonly<Record<string, readonly string[]>> = {
   '--file': ['run', 'scale', 'restart'],
   '--force': ['rm'],
   '--name': ['service create'],
+  '--volumes': ['down'],
 }
 const SHORT: Readonly<Record<string, readonly string[]>> = {
   '-f': ['--force', '--file'],
   '-n': ['--namespace'],
+  '-v': ['--volumes'],
 }
 
 /** The command line that does the same; null for a word that isn't known from elsewhere. */

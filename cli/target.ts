@@ -1,8 +1,14 @@
-/** How things are named on the command line: `web`, `web.2`, `web@ash`, `web.2@ash`, `node/ash`, a pod's id. */
+/** How things are named on the command line: `web`, `web.2`, `web@ash`, `web.2@ash`, `node/ash`, a pod's id, the project `shop/`. */
 import { nearest } from '../node/api/manifests/nearest.ts'
 import type { PodView } from '../node/api/native/schema.ts'
 import { Failure } from '../node/errors.ts'
-import { parseTarget } from '../scheduler/namespace.ts'
+import {
+  DEFAULT_NAMESPACE,
+  inNamespace,
+  isNamespace,
+  namespaceOf,
+  parseTarget,
+} from '../scheduler/namespace.ts'
 import { type ArgumentSpec, argument, type CommandContext } from './command.ts'
 
 /** For commands that connect to one container. */
@@ -12,6 +18,60 @@ export const ONE_POD: ArgumentSpec = argument(
   'one',
   { completes: 'target' },
 )
+
+/** The namespace of `shop/` and `shop/*`; null for any other target. */
+export const parseProject = (text: string): string | null => {
+  const name = /^([^/]+)\/\*?$/.exec(text)?.[1]
+  return name !== undefined && isNamespace(name) ? name : null
+}
+
+export const workloadsOfProject = <Item extends { readonly name: string }>(
+  project: string,
+  workloads: readonly Item[],
+): readonly Item[] => workloads.filter(({ name }) => namespaceOf(name) === project)
+
+export const unknownProject = (project: string): Failure =>
+  new Failure('E_NOT_FOUND', {
+    message: `there is no project ${project}`,
+    why: 'no workload that you may see is in this namespace',
+    try: LISTS.workload,
+  })
+
+/**
+ * Targets as the node's lists name them. A bare name is a workload where there is one, in the namespace of the token if it has one.
+ * Otherwise it may be a project, and becomes `shop/`.
+ */
+export const resolveTargets = async (
+  targets: readonly string[],
+  { client }: Pick<CommandContext, 'client'>,
+): Promise<readonly string[]> => {
+  if (targets.every(text => text.includes('/'))) return targets
+  const [workloads, { namespace }] = await Promise.all([client.workloads(), client.whoami()])
+  const names = new Set(workloads.map(({ name }) => name))
+  return targets.map(text => {
+    if (text.includes('/')) return text
+    const whole = inNamespace(namespace ?? DEFAULT_NAMESPACE, text)
+    if (parseTarget(whole, { hasPod: () => false, hasWorkload: name => names.has(name) }) !== null)
+      return whole
+    return text !== DEFAULT_NAMESPACE && workloadsOfProject(text, workloads).length > 0 ? `${text}/` : text
+  })
+}
+
+/** For routes that know no projects: each is replaced by its workloads. Throws E_NOT_FOUND for a project without any. */
+export const expandProjects = async (
+  targets: readonly string[],
+  { client }: Pick<CommandContext, 'client'>,
+): Promise<readonly string[]> => {
+  if (targets.every(text => parseProject(text) === null)) return targets
+  const workloads = await client.workloads()
+  return targets.flatMap(text => {
+    const project = parseProject(text)
+    if (project === null) return [text]
+    const names = workloadsOfProject(project, workloads).map(({ name }) => name)
+    if (names.length === 0) throw unknownProject(project)
+    return names
+  })
+}
 
 type Test = (pod: PodView) => boolean
 
@@ -23,6 +83,8 @@ export const podFilter = (targets: readonly string[], pods: readonly PodView[]):
   const tests = targets.map((text): Test => {
     const node = nodeIn(text)
     if (node !== null) return pod => pod.node === node
+    const project = parseProject(text)
+    if (project !== null) return pod => namespaceOf(pod.workload) === project
     const target = parseTarget(text, known)
     if (target === null) return () => false
     if (target.type === 'pod') return pod => pod.id === target.id
@@ -48,12 +110,15 @@ export const checkTargets = async (
 ): Promise<void> => {
   const idle = targets.filter(target => !pods.some(podFilter([target], pods)))
   if (idle.length === 0) return
-  const [workloads, nodes] = await Promise.all([session.client.workloads(), session.client.nodes()])
+  const workloads = await session.client.workloads()
   const names = new Set(workloads.map(workload => workload.name))
   for (const text of idle) {
+    const project = parseProject(text)
+    if (project !== null && workloadsOfProject(project, workloads).length === 0) throw unknownProject(project)
+    if (project !== null) continue
     const target = parseTarget(text, { hasPod: () => false, hasWorkload: name => names.has(name) })
     const node = target?.type === 'workload' ? target.node : nodeIn(text)
-    if (node !== null) checkNames([node], nodes, 'node')
+    if (node !== null) checkNames([node], await session.client.nodes(), 'node')
     else if (target === null) checkNames([workloadIn(text)], workloads, 'workload')
   }
 }

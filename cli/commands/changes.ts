@@ -1,10 +1,11 @@
-/** Commands that change each thing they name, one after the other, such as `tutti stop web db`. Their names are those of the verbs. */
+/** Commands that change each thing they name, one after the other, such as `tutti pause web db`. Their names are those of the verbs. */
 import type { WriteResult } from '../../node/api/native/schema.ts'
 import type { RolloutAction } from '../../scheduler/index.ts'
 import type { Client } from '../client/client.ts'
 import { type ArgumentSpec, type Command, type Flags, type OptionSpec, option } from '../command.ts'
 import { DEPLOY_TIMEOUT_MS, DETACH_OPTION, report, reportAndWait, type Written } from '../output/report.ts'
 import { nodeName } from '../target.ts'
+import { PROJECT_COMMANDS } from './project/commands.ts'
 
 type Change = {
   readonly argument: Omit<ArgumentSpec, 'count'>
@@ -57,27 +58,11 @@ const removeConfigs = (kind: 'config' | 'secret'): Command =>
   })
 
 export const CHANGES: Readonly<Record<string, Command>> = {
-  stop: changeEach({
-    argument: WORKLOAD,
-    examples: ['tutti stop web', 'tutti restart web     (starts it again)'],
-    make: (client, name) => client.stop(name),
-  }),
-  restart: changeEach({
-    argument: WORKLOAD,
-    examples: ['tutti restart web'],
-    awaitsPods: true,
-    make: (client, name) => client.restart(name),
-  }),
+  ...PROJECT_COMMANDS,
   pause: steer('pause'),
   resume: steer('resume'),
   abort: steer('abort'),
   promote: steer('promote'),
-  rm: changeEach({
-    argument: { name: 'target', description: 'a workload, or node/NAME', completes: 'workload' },
-    examples: ['tutti rm web', 'tutti rm node/ash'],
-    make: (client, name) =>
-      name.startsWith('node/') ? client.removeNode(nodeName(name), { force: false }) : client.remove(name),
-  }),
   'service rm': changeEach({
     argument: { name: 'service', description: 'which', completes: 'service' },
     examples: ['tutti service rm db'],

@@ -1,13 +1,19 @@
 /** `tutti explain`: why a pod, workload or node is as it is, or what an error code means. */
 import { nearest } from '../../node/api/manifests/nearest.ts'
-import type { ExplainView } from '../../node/api/native/schema.ts'
+import type { ExplainView, PodView } from '../../node/api/native/schema.ts'
 import { ERRORS, type ErrorCode } from '../../node/errors.ts'
 import { argument, type Command, type CommandContext, usage } from '../command.ts'
 import { errorCodes, meaningOf } from '../output/codes.ts'
-import { escapeText } from '../output/escape.ts'
+import { escapeLine, escapeLog, escapeText } from '../output/escape.ts'
 import { type Column, printOne } from '../output/list.ts'
+import { podState } from '../output/pod-state.ts'
 import { table } from '../output/table.ts'
 import { clock } from '../output/time.ts'
+import { podFilter } from '../target.ts'
+
+const OUTPUT_LINES = 10
+/** The explanation must not wait for a slow node. */
+const OUTPUT_MS_MAX = 5_000
 
 type Candidate = ExplainView['decisions'][number]['candidates'][number]
 
@@ -35,14 +41,57 @@ const explainCode = async (code: ErrorCode, session: CommandContext): Promise<vo
   await printOne({ code, means, try: advice, exit, status }, code, () => lines, session)
 }
 
-const linesOf = (view: ExplainView, { style, terminal }: CommandContext): readonly string[] => {
+/** The pods that the explanation is about. */
+const fetchPods = async (
+  { target, decisions }: ExplainView,
+  { client }: CommandContext,
+): Promise<readonly PodView[]> => {
+  const pods = await client.pods({ all: decisions[0]?.podId === target })
+  const meant = pods.filter(podFilter([target], pods))
+  return meant.length > 0 ? meant : pods.filter(({ node }) => node === target)
+}
+
+const isCrashing = (pod: PodView): boolean =>
+  !pod.isNodeDead && (['restarting', 'failed'].includes(podState(pod)) || (pod.failures ?? 0) > 0)
+
+/** What the first crashing pod printed before its last end. Empty: there is none, or its node does not answer. */
+const fetchLastOutput = async (
+  pods: readonly PodView[],
+  session: CommandContext,
+): Promise<readonly string[]> => {
+  const pod = pods.find(isCrashing)
+  if (!pod?.id) return []
+  const crashed =
+    pod.containers.find(({ exitCode }) => (exitCode ?? 0) !== 0) ??
+    pod.containers.find(({ restarts = 0 }) => restarts > 0)
+  const client = session.client.with({
+    signal: AbortSignal.any([session.signal, AbortSignal.timeout(OUTPUT_MS_MAX)]),
+  })
+  const options = { follow: false, tail: OUTPUT_LINES, container: crashed?.name ?? null, isPrevious: true }
+  const logs = await Array.fromAsync(client.logs([pod.id], options)).catch(() => [])
+  const { style } = session
+  const lines = logs.filter(({ stream }) => stream !== 'gap').slice(-OUTPUT_LINES)
+  if (lines.length === 0) return []
+  return [
+    style.paint('bold', `The last output of ${escapeLine(pod.name)}:`),
+    ...lines.map(({ line }) => `  ${style.gutter} ${escapeLog(line, false)}`),
+    '',
+  ]
+}
+
+const linesOf = (
+  view: ExplainView,
+  pods: readonly PodView[],
+  { style, terminal }: CommandContext,
+): readonly string[] => {
+  const unknown = new Set(pods.filter(pod => pod.isNodeDead).map(pod => pod.id))
   const lines = view.sentences.map(escapeText)
   for (const decision of view.decisions) {
     const head = `${decision.pod} → ${decision.node} at ${clock(decision.at)}, index ${decision.index}: ${decision.cause}`
     lines.push('', style.paint('bold', escapeText(head)))
     lines.push(
       escapeText(
-        `strategy ${decision.strategy}, ${decision.consideredCount} ${decision.consideredCount === 1 ? 'node' : 'nodes'} considered, now ${decision.state}`,
+        `strategy ${decision.strategy}, ${decision.consideredCount} ${decision.consideredCount === 1 ? 'node' : 'nodes'} considered, now ${unknown.has(decision.podId) ? 'unknown' : decision.state}`,
       ),
     )
     lines.push(...table(columns, decision.candidates, { style, widthMax: terminal.columns() }))
@@ -64,7 +113,13 @@ export const command: Command = {
       )
     } else {
       const view = await session.client.explain(target.replace(/^node\//, ''))
-      await printOne(view, view.target, () => linesOf(view, session), session)
+      const isForPeople = session.format === 'table' || session.format === 'wide'
+      const pods = isForPeople ? await fetchPods(view, session) : []
+      const output = await fetchLastOutput(
+        pods.filter(({ node }) => node !== view.target),
+        session,
+      )
+      await printOne(view, view.target, () => [...output, ...linesOf(view, pods, session)], session)
     }
   },
 }

@@ -6,7 +6,7 @@ import { escapeJson, escapeLine, escapeLog } from '../output/escape.ts'
 import type { Style, Tint } from '../output/style.ts'
 import { padEnd, widthOf } from '../output/table.ts'
 import { clock, parseInstant } from '../output/time.ts'
-import { podFilter } from '../target.ts'
+import { expandProjects, podFilter, resolveTargets } from '../target.ts'
 
 const PALETTE: readonly Tint[] = ['cyan', 'yellow', 'magenta', 'green', 'blue', 'red']
 
@@ -80,35 +80,43 @@ const tailIn = (flags: Flags): number | null =>
   ['all', '-1'].includes(flags.text('tail') ?? '') ? null : flags.whole('tail')
 
 export const command: Command = {
-  arguments: [argument('target', 'web, web.2 or a pod id', 'many', { completes: 'target' })],
+  arguments: [
+    argument('target', 'web, web.2, a pod id, or a project', 'many', {
+      completes: 'target',
+      takesProject: true,
+    }),
+  ],
   options: [
     option('-f, --follow', 'keep running and add new output'),
     option('-n, --tail <lines>', 'number of lines from the end of each pod'),
     option('--since <time>', 'only what is newer: 10m, 1h30m, or 2026-01-31T12:00:00Z'),
-    option('-p, --previous', 'only the output of the last run that has ended'),
+    option('-p, --previous', 'only the last run that has ended: before a crash, or before a deploy'),
     option('-c, --container <name>', 'only this container'),
     option('-t, --timestamps', 'the time before each line'),
     option('--raw', 'print the bytes unchanged, control characters included'),
   ],
   examples: [
     'tutti logs -f web',
+    'tutti logs -f shop',
     'tutti logs web api.1 --since 10m',
     'tutti logs web.2 -n 20',
     'tutti logs web.2 --previous',
   ],
   isEndless: flags => flags.is('follow'),
-  async run({ args: targets, flags }, session) {
+  async run({ args, flags }, session) {
     const { terminal, style } = session
     const isRaw = flags.is('raw')
     const hasTime = flags.is('timestamps')
     const container = flags.text('container')
-    const logs = session.client.logs(targets, {
+    const options = {
       isPrevious: flags.is('previous'),
       follow: flags.is('follow'),
       tail: tailIn(flags),
       since: sinceIn(flags),
       container,
-    })
+    }
+    const targets = await expandProjects(await resolveTargets(args, session), session)
+    const logs = session.client.logs(targets, options)
     if (session.format === 'json' || session.format === 'jsonl' || session.format === 'yaml') {
       for await (const log of logs) await terminal.write(`${escapeJson(JSON.stringify(log))}\n`)
       return

@@ -8,7 +8,7 @@ import { escapeLine } from '../output/escape.ts'
 import { type Column, showList, WATCH_OPTION } from '../output/list.ts'
 import { podHealth, podState } from '../output/pod-state.ts'
 import { age } from '../output/time.ts'
-import { checkTargets, podFilter } from '../target.ts'
+import { checkTargets, podFilter, resolveTargets } from '../target.ts'
 
 const portText = (address: string | null, port: PodPort): string => {
   const inner = port.container === 0 ? '' : `->${port.container}`
@@ -36,12 +36,18 @@ const columns: readonly Column<PodView>[] = [
 ]
 
 export const command: Command = {
-  arguments: [argument('target', 'web, web.2, web@ash or node/ash', 'any', { completes: 'target' })],
+  arguments: [
+    argument('target', 'web, web.2, web@ash, node/ash, or a project', 'any', {
+      completes: 'target',
+      takesProject: true,
+    }),
+  ],
   options: [option('-a, --all', 'also pods that ended and are still remembered'), WATCH_OPTION],
-  examples: ['tutti ps', 'tutti ps web@ash -o json', 'tutti ps -w web'],
+  examples: ['tutti ps', 'tutti ps shop', 'tutti ps web@ash -o json', 'tutti ps -w web'],
   isEndless: flags => flags.is('watch'),
   async run(call, session) {
-    const { args, flags } = call
+    const { flags } = call
+    const args = await resolveTargets(call.args, session)
     let isEmpty = false
     const code = await showList(
       {

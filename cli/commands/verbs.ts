@@ -52,7 +52,7 @@ const WORKLOADS: readonly Row[] = [
     'reach ports of a pod on any node from this machine',
     () => import('./session/port-forward.ts'),
   ],
-  ['stop', 'stop workloads and keep their definition'],
+  ['stop', 'stop workloads or projects, and keep their definition'],
   ['restart', 'start stopped workloads, or replace all pods one by one'],
   [
     'dispatch',
@@ -68,7 +68,8 @@ const WORKLOADS: readonly Row[] = [
   ['resume', 'let a paused update go on'],
   ['abort', 'end an update and go back to the version before'],
   ['promote', 'let an update go on after its first pods, or switch over to the new ones'],
-  ['rm', 'remove workloads, or a dead node'],
+  ['rm', 'remove workloads, projects, or a dead node'],
+  ['down', 'remove a Compose project, and keep its volumes and secrets', () => import('./project/down.ts')],
   [
     'services',
     'list services with their addresses and ports, or what is behind one',

@@ -11,7 +11,8 @@ export const isAsWanted = (pod: PodView, { generation }: Pick<WorkloadView, 'gen
 const FAILURES_SHOWN = 2
 
 /** The pod's state; `restarting` while nothing of it runs between two runs, and until one that failed again and again has run well. */
-export const podState = ({ state, containers, failures = 0 }: PodView): string => {
+export const podState = ({ state, containers, failures = 0, isNodeDead }: PodView): string => {
+  if (isNodeDead) return 'unknown'
   const isPausing = containers.length > 0 && containers.every(each => each.state !== 'running')
   return state === 'running' && (isPausing || failures >= FAILURES_SHOWN) ? 'restarting' : state
 }

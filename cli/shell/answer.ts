@@ -27,9 +27,9 @@ export const answerCompletion = async (argv: readonly string[], host: Host): Pro
     const found = await complete(words.slice(0, -1), words.at(-1) ?? '', {
       verbs: VERBS,
       // An outer shell lists files by itself, in its own manner of quoting.
-      live: async (kind, current) => {
+      live: async (kind, current, takesProject) => {
         wantsFiles ||= kind === 'file'
-        return kind === 'file' ? [] : names(kind, current)
+        return kind === 'file' ? [] : names(kind, current, takesProject)
       },
     })
     const lines = found.map(each => `${each.value}\t${each.description.replace(/[\t\n]/g, ' ')}\n`)

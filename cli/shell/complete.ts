@@ -18,7 +18,11 @@ export type Completion = {
 export type Sources = { readonly verbs: readonly Verb[]; readonly live: LiveNames }
 
 /** `current` is what stands there already. */
-export type LiveNames = (kind: LiveKind, current: string) => Promise<readonly Completion[]>
+export type LiveNames = (
+  kind: LiveKind,
+  current: string,
+  takesProject?: boolean,
+) => Promise<readonly Completion[]>
 
 // A name that an outer shell would have to quote is not offered: completion must never be a way to inject words.
 const SAFE = /^[\w@./:=+-]+$/
@@ -107,12 +111,12 @@ const argumentAt = (specs: readonly ArgumentSpec[], position: number): ArgumentS
 }
 
 const valuesOf = async (
-  spec: { readonly choices?: readonly string[]; readonly completes?: LiveKind } | undefined,
+  spec: Pick<ArgumentSpec, 'choices' | 'completes' | 'takesProject'> | undefined,
   current: string,
   live: LiveNames,
 ): Promise<readonly Completion[]> => {
   if (spec?.choices !== undefined) return spec.choices.map(value => ({ value, description: '' }))
-  return spec?.completes === undefined ? [] : live(spec.completes, current)
+  return spec?.completes === undefined ? [] : live(spec.completes, current, spec.takesProject)
 }
 
 const namesOf = (option: OptionSpec): readonly string[] =>
@@ -132,7 +136,7 @@ const takesValue = (word: string | undefined, options: readonly OptionSpec[]): b
 /** Live names with what a person wants to know before choosing one. */
 export const liveNames =
   (client: Client): LiveNames =>
-  async (kind, current) => {
+  async (kind, current, takesProject = false) => {
     switch (kind) {
       case 'file':
         return (await fileNames(current)).map(value => ({
@@ -141,7 +145,9 @@ export const liveNames =
           isOpen: value.endsWith('/'),
         }))
       case 'workload':
-        return workloadNames(client)
+        return workloadNames(client, takesProject)
+      case 'project':
+        return projectNames(await client.workloads())
       case 'scaling':
         return (await workloadNames(client)).map(each => ({ ...each, value: `${each.value}=`, isOpen: true }))
       case 'pod':
@@ -166,19 +172,29 @@ export const liveNames =
         }))
       case 'target': {
         const [workloads, pods, nodes] = await Promise.all([
-          workloadNames(client),
+          workloadNames(client, takesProject),
           podNames(client),
-          nodeNames(client),
+          // A token for one namespace may not list them.
+          nodeNames(client).catch(() => []),
         ])
         return [...workloads, ...pods, ...nodes.map(node => ({ ...node, value: `node/${node.value}` }))]
       }
     }
   }
 
-const workloadNames = async (client: Client): Promise<readonly Completion[]> =>
-  (await client.workloads()).map(each => ({
-    value: each.name,
-    description: `${each.healthy}/${each.wanted} healthy`,
+const workloadNames = async (client: Client, takesProject = false): Promise<readonly Completion[]> => {
+  const workloads = await client.workloads()
+  const projects = takesProject ? projectNames(workloads) : []
+  return [
+    ...workloads.map(each => ({ value: each.name, description: `${each.healthy}/${each.wanted} healthy` })),
+    ...projects.map(project => ({ ...project, value: `${project.value}/` })),
+  ]
+}
+
+const projectNames = (workloads: readonly { readonly name: string }[]): readonly Completion[] =>
+  [...new Set(workloads.flatMap(({ name }) => /^(.+)\//.exec(name)?.[1] ?? []))].map(value => ({
+    value,
+    description: 'the whole project',
   }))
 
 const podNames = async (client: Client): Promise<readonly Completion[]> =>

@@ -72,7 +72,8 @@ const explainWorkload = ({ state, nowMs }: Moment, workload: Workload): Workload
       const pod = livePodOf(podsOfSlot(state, spec.name, slot))
       return { slot, pod, reason: pod ? null : whyVacant(state, workload, slot, checkOnce) }
     })
-  const readyCount = live.filter(isReady).length
+  const isUnknown = (pod: Pod): boolean => state.nodes.get(pod.node)!.state === 'dead'
+  const readyCount = live.filter(pod => isReady(pod) && !isUnknown(pod)).length
   const where = spec.kind === 'global' ? 'on every matching node' : `as a ${spec.kind}`
   const ended = spec.kind === 'batch' ? `, ${countSucceeded(workload, pods)} succeeded` : ''
   const ending = live.length === 0 ? '' : `; ${counted(live.length, 'pod')} still to end`
@@ -85,6 +86,7 @@ const explainWorkload = ({ state, nowMs }: Moment, workload: Workload): Workload
     ...standbySentences(state, workload, nowMs),
     ...slots.flatMap(({ slot, pod, reason }) => {
       if (reason) return [`${slotKey(spec.name, slot)} has no pod: ${reason}.`]
+      if (pod && isUnknown(pod)) return [podStanding(state, pod)]
       return pod && (!isReady(pod) || isRestarting(pod)) && pod.reason ? [podStanding(state, pod)] : []
     }),
   ]

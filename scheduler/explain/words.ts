@@ -1,6 +1,6 @@
 /** Phrases for explanations. */
 import { endText } from '../batch/words.ts'
-import { isRestarting } from '../lifecycle.ts'
+import { isEnded, isRestarting } from '../lifecycle.ts'
 import type { Node } from '../model/node.ts'
 import type { Pod, PodState } from '../model/pod.ts'
 import { isWantedSlot } from '../model/slots.ts'
@@ -30,9 +30,12 @@ const STANDINGS: Readonly<Record<PodState, string>> = {
 
 /** `web.2 is starting on ash: pulling busybox.` */
 export const podStanding = ({ nodes }: Pick<State, 'nodes'>, pod: Pod): string => {
+  const node = nodes.get(pod.node)!
+  if (node.state === 'dead' && !isEnded(pod.state))
+    return `The state of ${slotKey(pod.workload, pod.slot)} is unknown: its node ${node.name} is dead.`
   const standing = isRestarting(pod) ? 'waits to be restarted on' : STANDINGS[pod.state]
   const reason = pod.reason ? `: ${pod.reason.replace(/\.$/, '')}` : ''
-  return `${slotKey(pod.workload, pod.slot)} ${standing} ${nodes.get(pod.node)!.name}${reason}.`
+  return `${slotKey(pod.workload, pod.slot)} ${standing} ${node.name}${reason}.`
 }
 
 /** `ash is alive and drained: it gets no new pods`. */

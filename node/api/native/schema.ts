@@ -208,6 +208,8 @@ export type PodView = {
   readonly isAsWanted?: boolean
   /** Its own IP address, as all pods know it. Null: it has only ports of its node. Absent from a node one version back. */
   readonly ownAddress?: string | null
+  /** `state` is the last that its node reported. Absent: the node lives, or the pod has ended. */
+  readonly isNodeDead?: true
 }
 
 export type WorkloadView = {

@@ -169,6 +169,7 @@ const podView = ({ state, nowMs }: ViewInput, pod: Pod): PodView => {
     isGivenUp: workload !== undefined && isGivenUp(workload, pod, nowMs),
     isAsWanted: workload !== undefined && isAsWanted(state, workload, pod),
     ownAddress: pod.address ?? null,
+    ...(isUnknown ? { isNodeDead: true } : {}),
   }
 }
 
