@@ -132,9 +132,17 @@ export {
   withImagePort,
 } from './services/image-port.ts'
 export { reviewSiteLabels, sitesInLabels } from './services/label-sites.ts'
-export { type NamedPod, namedPodsOf } from './services/named-pods.ts'
+export { type NamedPod, namedPodOf, namedPodsOf } from './services/named-pods.ts'
 export { NODE_PORTS } from './services/node-ports.ts'
-export { NAMELESS_NETWORK, namedNetworks, podNetworks } from './services/pod-networks.ts'
+export {
+  enforcesPolicies,
+  hasSeparateNetworks,
+  isInternalOnly,
+  NAMELESS_NETWORK,
+  namedNetworks,
+  podNetworks,
+  SEPARATE_NETWORKS_LABEL,
+} from './services/pod-networks.ts'
 export { type Allowed, findPolicyGaps, type PodPolicy, podPoliciesOf } from './services/policies.ts'
 export { isAllowed, type PolicyLookup, policyLookupOf } from './services/policy-lookup.ts'
 export * from './services/proxies/ingress-annotations.ts'

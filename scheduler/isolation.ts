@@ -21,6 +21,7 @@ const REACHES_OUT: Readonly<Record<string, (value: unknown) => boolean>> = {
   CgroupnsMode: value => value === 'host',
   Runtime: value => value !== '',
   DeviceCgroupRules: isFilled,
+  DeviceRequests: isFilled,
   // Docker hides some files of the kernel, unless a list replaces its own.
   MaskedPaths: () => true,
   ReadonlyPaths: () => true,

@@ -16,6 +16,7 @@ import type { DetectedRuntime } from '../runtime/detect.ts'
 import type { PodNetwork } from '../runtime/pod-network.ts'
 import { createDns } from './dns/dns.ts'
 import { dnsServicesOf } from './dns/own-services.ts'
+import { createStartingPods } from './dns/starting-pods.ts'
 import { openKernel } from './kernel/kernel.ts'
 import { endTrafficOf } from './leaving.ts'
 import { createPodApi, type ListenForPods } from './pod-api.ts'
@@ -105,7 +106,9 @@ export const openNetwork = async ({ config, detected, clock, log }: NetworkParts
     log,
     onFailure: () => onFailures(),
   })
+  const starting = createStartingPods()
   const dns = createDns({
+    findStarting: starting.find,
     clock,
     log,
     hasRules: kernel.abilities.services === 'kernel',
@@ -127,7 +130,7 @@ export const openNetwork = async ({ config, detected, clock, log }: NetworkParts
 
   return {
     abilities: kernel.abilities,
-    pods: {
+    pods: starting.watch({
       ...kernel.pods,
       // The agent has seen the pod in the state. The kernel must know the pod's policy before the pod gets a network.
       open(...asked) {
@@ -138,9 +141,10 @@ export const openNetwork = async ({ config, detected, clock, log }: NetworkParts
         updateNow()
         return kernel.pods.attach(...asked)
       },
-    },
+    }),
     follow(self, consensus) {
       followed = consensus
+      starting.follow(self, () => consensus.state())
       const send = (command: Parameters<Consensus['submit']>[0]): void =>
         void consensus
           .submit(command, { timeoutMs: SUBMIT_TIMEOUT_MS })

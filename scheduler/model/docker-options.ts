@@ -19,6 +19,7 @@ export const DOCKER_OPTIONS = {
   Cgroup: 'text',
   CgroupnsMode: 'text',
   DeviceCgroupRules: 'list',
+  DeviceRequests: 'list',
   KernelMemory: 'number',
   KernelMemoryTCP: 'number',
   MemorySwap: 'number',

@@ -81,6 +81,8 @@ export type PodNetwork = {
   readonly name: string
   /** What the others call the pod. Several pods may have one name. */
   readonly aliases: readonly string[]
+  /** A pod with only such networks reaches only their pods, and runs only on nodes that enforce that. */
+  readonly internal?: true
 }
 
 export type Dns = {

@@ -4,6 +4,7 @@
  */
 import type { Node, Taint } from '../model/node.ts'
 import { standbyChecks } from '../regions/standby.ts'
+import { enforcesPolicies, isInternalOnly, podNetworks } from '../services/pod-networks.ts'
 import { affinityChecks } from './affinity.ts'
 import type { Check, Filter } from './check.ts'
 import type { NodeColumns } from './columns.ts'
@@ -93,6 +94,16 @@ const runtimeFilter: Filter = ({ workload }, columns) => {
   ]
 }
 
+const internalNetworkFilter: Filter = ({ workload }, columns) =>
+  isInternalOnly(podNetworks(workload.spec))
+    ? nodeCheck(
+        columns,
+        enforcesPolicies,
+        ['cannot enforce an internal network', 'cannot enforce an internal network'],
+        'start a node as root, with nft and addresses for pods',
+      )
+    : []
+
 const fixedPortsFilter: Filter = ({ declared }, columns) => {
   if (!declared.some(({ port }) => port.host !== null)) return []
   const checkOf = (held: 'taken' | 'blocked', by: string, remedy: string): Check => ({
@@ -160,6 +171,7 @@ export const FILTERS: readonly Filter[] = [
   taintFilter,
   diskFilter,
   runtimeFilter,
+  internalNetworkFilter,
   constraintChecks,
   alternativeChecks,
   regionChecks,

@@ -2,6 +2,7 @@
 import { isSame } from '../canonical.ts'
 import { isEnded } from '../lifecycle.ts'
 import type { Meta } from '../model/meta.ts'
+import type { NodeId } from '../model/node.ts'
 import type { Pod, PodId, PodNetwork, PodTemplate } from '../model/pod.ts'
 import type { Workload } from '../model/workload.ts'
 import { filledName } from '../pod-names.ts'
@@ -9,7 +10,7 @@ import { revisionOf } from '../replacement.ts'
 import { versionOfRows, writtenSince } from '../state/changes.ts'
 import type { State } from '../state/state.ts'
 import { isHostAddress } from '../validate/texts.ts'
-import { namedNetworks } from './pod-networks.ts'
+import { hasSeparateNetworks, namedNetworks } from './pod-networks.ts'
 
 export type NamedPod = {
   readonly pod: PodId
@@ -24,6 +25,13 @@ export type NamedPod = {
   readonly links?: Readonly<Record<string, string>>
   /** Only of one that keeps its container: what the container's id is made of. */
   readonly container?: Pick<Meta, 'createdIndex' | 'createdAtMs'>
+  // The fields below are only of pods in a network.
+  /** Its node, while the pod is to run on. */
+  readonly runsOn?: NodeId
+  /** A check decides whether it is ready. */
+  readonly isChecked?: true
+  /** See SEPARATE_NETWORKS_LABEL. */
+  readonly isSeparate?: true
 }
 
 type Known = {
@@ -53,8 +61,7 @@ export const namedPodsOf = (state: State): readonly NamedPod[] => {
       isOther = known.named.delete(id) || isOther
       continue
     }
-    const node = state.nodes.get(pod.node)?.name ?? ''
-    const next = namedPodOf(state.workloads.get(pod.workload), pod, pod.address, node)
+    const next = namedPodOf(state, pod, pod.address)
     if (former !== undefined && isSame(former, next)) continue
     known.named.set(id, next)
     isOther = true
@@ -78,20 +85,31 @@ const changedPods = (state: State, { versions, named, specs }: Known): ReadonlyS
   return ids
 }
 
-const namedPodOf = (row: Workload | undefined, pod: Pod, address: string, node: string): NamedPod => {
+/** `address`: the pod's node knows it before the state does. */
+export const namedPodOf = (state: State, pod: Pod, address: string): NamedPod => {
+  const row = state.workloads.get(pod.workload)
+  const node = state.nodes.get(pod.node)?.name ?? ''
   const { id, workload, slot, generation } = pod
   const template = revisionOf(row, generation)?.pod
+  const networks = row === undefined ? [] : namedNetworks(row.spec, template)
   return {
     pod: id,
     workload,
     slot,
     address,
     hostname: template?.hostname === undefined ? null : filledName(template.hostname, pod, node),
-    networks: row === undefined ? [] : namedNetworks(row.spec, template),
+    networks,
+    ...(row === undefined || networks.length === 0 ? {} : networkFactsOf(row, pod, template)),
     ...linksOf(template),
     ...(row?.spec.pod.keepContainers ? { container: identityOf(row) } : {}),
   }
 }
+
+const networkFactsOf = ({ spec }: Workload, pod: Pod, template?: PodTemplate): Partial<NamedPod> => ({
+  ...(pod.desired === 'running' ? { runsOn: pod.node } : {}),
+  ...(template?.containers.some(({ health, readiness }) => health || readiness) ? { isChecked: true } : {}),
+  ...(hasSeparateNetworks(spec) ? { isSeparate: true } : {}),
+})
 
 /** The other aliases are addresses, for /etc/hosts. */
 const linksOf = ({ hostAliases = {} }: Partial<PodTemplate> = {}): Pick<NamedPod, 'links'> => {

@@ -1,4 +1,5 @@
 /** The networks of the pods of a workload. */
+import type { NodeNetwork } from '../model/network.ts'
 import type { PodNetwork, PodTemplate } from '../model/pod.ts'
 import type { WorkloadSpec } from '../model/workload.ts'
 
@@ -22,3 +23,20 @@ export const namedNetworks = (spec: Networked, template?: PodTemplate): readonly
     ? networks.filter(({ name }) => name !== NAMELESS_NETWORK)
     : networks
 }
+
+/**
+ * With the value `separate`, the workload and others with this label reach each other only if they share a network. It is a label of the
+ * workload, so it replaces no pod, and nodes of earlier versions accept it.
+ */
+export const SEPARATE_NETWORKS_LABEL = 'tutti.networks'
+
+export const hasSeparateNetworks = ({ labels }: Pick<WorkloadSpec, 'labels'>): boolean =>
+  labels?.[SEPARATE_NETWORKS_LABEL] === 'separate'
+
+/** As in Docker, one network that is not internal gives a pod its way out. */
+export const isInternalOnly = (networks: readonly Pick<PodNetwork, 'internal'>[] = NONE): boolean =>
+  networks.length > 0 && networks.every(({ internal }) => internal === true)
+
+/** Whether the node's packet filter can guard its pods. */
+export const enforcesPolicies = ({ network }: { readonly network?: NodeNetwork | null }): boolean =>
+  network?.pods === 'addresses' && network.services === 'kernel'

@@ -6,6 +6,7 @@ import type { Pod, PodId } from '../model/pod.ts'
 import { namespaceOf } from '../namespace.ts'
 import type { State } from '../state/state.ts'
 import { podsOfNode } from '../state/tables.ts'
+import { enforcesPolicies } from './pod-networks.ts'
 import {
   type Allowed,
   groupPeers,
@@ -16,6 +17,7 @@ import {
   traitsOf,
 } from './policy/allowed.ts'
 import { type KnownPolicy, knownPolicies } from './policy/known.ts'
+import { isolatedWorkloads, isolateNetworks } from './policy/networks.ts'
 import type { ParsedRules } from './policy/parse.ts'
 
 export type { Allowed }
@@ -47,13 +49,16 @@ const lastOf = new WeakMap<State, readonly PodPolicy[]>()
 /** Oldest pod first. The same list as before when nothing has changed in it. */
 export const podPoliciesOf = (state: State, node: NodeId): readonly PodPolicy[] => {
   const policies = knownPolicies(state)
-  if (policies.size === 0) return NONE
+  const isolated = isolatedWorkloads(state)
+  if (policies.size === 0 && isolated.size === 0) return NONE
   const pods = podsOfNode(state, node)
-    .filter(pod => !isEnded(pod.state) && policies.has(namespaceOf(pod.workload)))
+    .filter(
+      pod => !isEnded(pod.state) && (policies.has(namespaceOf(pod.workload)) || isolated.has(pod.workload)),
+    )
     .sort((a, b) => a.createdIndex - b.createdIndex || compareText(a.id, b.id))
-  const groups = pods.length === 0 ? [] : groupPeers(state)
+  const groups = pods.length === 0 || policies.size === 0 ? [] : groupPeers(state)
   const now = [...Map.groupBy(pods, ({ workload }) => namespaceOf(workload))].flatMap(([namespace, own]) =>
-    resolveNamespace(state, own, policies.get(namespace)!, groups),
+    isolateNetworks(state, own, resolveNamespace(state, own, policies.get(namespace) ?? [], groups)),
   )
   const last = lastOf.get(state) ?? NONE
   if (isSame(last, now)) return last
@@ -158,7 +163,11 @@ export type PolicyGaps = {
 /** Where policies do not do what they say, in the whole cluster. */
 export const findPolicyGaps = (state: State): PolicyGaps => {
   const policies = knownPolicies(state)
+  const isolated = isolatedWorkloads(state)
   const isUnenforced = (pod: Pod): boolean => {
+    // An engine keeps its own networks apart.
+    if (isolated.has(pod.workload) && pod.address !== undefined && pod.state === 'running')
+      return !enforcesPolicies(state.nodes.get(pod.node) ?? {})
     const own = policies.get(namespaceOf(pod.workload))
     if (own === undefined || pod.state !== 'running') return false
     if (pod.address !== undefined && state.nodes.get(pod.node)?.network?.services === 'kernel') return false
@@ -167,6 +176,6 @@ export const findPolicyGaps = (state: State): PolicyGaps => {
   }
   return {
     invalid: [...policies.values()].flat().flatMap(policy => (policy.hasInvalidEntries ? policy.owner : [])),
-    unenforced: policies.size === 0 ? [] : [...state.pods.values()].filter(isUnenforced),
+    unenforced: policies.size + isolated.size === 0 ? [] : [...state.pods.values()].filter(isUnenforced),
   }
 }

@@ -78,6 +78,9 @@ const partOfProtocol5 = ({ spec, commands = [] }: Proposal): string | null => {
   if (containers.some(({ user }) => user?.startsWith(':'))) return 'a group without a user'
   if (containers.some(({ mounts = [] }) => mounts.some(({ source }) => 'options' in source)))
     return 'tmpfs options'
+  if (containers.some(({ dockerOptions }) => dockerOptions?.DeviceRequests)) return 'requests for GPUs'
+  const { networks = [], pod } = spec as Partial<WorkloadSpec>
+  if ([...networks, ...(pod?.networks ?? [])].some(({ internal }) => internal)) return 'internal networks'
   return null
 }
 

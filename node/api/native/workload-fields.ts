@@ -47,10 +47,10 @@ const dnsShape = {
   options: textOrList(loose).optional(),
 }
 
-const networkShape = { name: loose, aliases: textOrList(loose).optional() }
+const networkShape = { name: loose, aliases: textOrList(loose).optional(), internal: flag }
 const network = z
   .preprocess(value => (typeof value === 'string' ? { name: value } : value), z.strictObject(networkShape))
-  .transform(({ name, aliases = [] }) => ({ name, aliases }))
+  .transform(({ name, aliases = [], internal }) => ({ name, aliases, ...(internal ? { internal } : {}) }))
 
 const podShape = {
   labels,

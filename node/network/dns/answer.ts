@@ -2,7 +2,7 @@
  * What a name means for the pod that asks. Its namespace and its pod network make short names work without a search list, so a name
  * outside the cluster takes one question. Pure.
  */
-import { inNamespace, type ServiceView } from '../../../scheduler/index.ts'
+import { inNamespace, namespaceOf, type ServiceView } from '../../../scheduler/index.ts'
 import {
   type Asker,
   type Backend,
@@ -78,28 +78,46 @@ export const answer = (names: Names, { name, type }: DnsQuery, asker: Asker): An
 
 const find = (names: Names, name: string, asker: Asker): Resolved | 'unknown' | 'outside' => {
   const { namespace, networks } = asker
+  const findVisible = (domain: string, zone: string) =>
+    isInOtherNetworks(names, domain, asker) ? null : findIn(names, domain, zone)
   if (name.endsWith(REVERSE_ZONE)) return findAddress(names, name.slice(0, -REVERSE_ZONE.length))
   const zone = ZONES.find(each => name === each || name.endsWith(`.${each}`))
   if (zone === undefined) {
     const linked = linkedService(names, name, asker)
-    if (linked !== null) return resolvedInNetwork(names, { services: [linked], pods: [] })
+    if (linked !== null) return resolvedInNetwork(names, { services: [linked], pods: [] }, asker)
     for (const network of networks) {
       const namesakes = names.networks.get(inNamespace(namespace, network))?.get(name)
-      if (namesakes !== undefined) return resolvedInNetwork(names, namesakes)
+      if (namesakes !== undefined) return resolvedInNetwork(names, namesakes, asker)
     }
     const domain = `${name}.${namespace}`
     const [, workload, slot] = /^(.+)\.(\d+)$/.exec(name) ?? []
     // `web.2` is a pod. No other name server knows a domain that is a number.
-    if (slot !== undefined) return findIn(names, `${slot}.${workload}.${namespace}`, OWN_ZONE) ?? 'unknown'
+    if (slot !== undefined) return findVisible(`${slot}.${workload}.${namespace}`, OWN_ZONE) ?? 'unknown'
     // As in Docker: containers that share no network do not know each other's names.
     const isHidden = asker.isContainer === true && names.services.get(domain)?.isContainer === true
-    const own = isHidden ? null : findIn(names, domain, OWN_ZONE)
-    return own ?? findIn(names, name, OWN_ZONE) ?? 'outside'
+    const own = isHidden ? null : findVisible(domain, OWN_ZONE)
+    return own ?? findVisible(name, OWN_ZONE) ?? 'outside'
   }
   if (name === zone) return { type: 'records', ttl: POD_TTL, records: [] }
   if (zone === 'cluster.local') return 'unknown'
   const inside = name.slice(0, -zone.length - 1)
-  return findIn(names, inside, zone) ?? findIn(names, `${inside}.${namespace}`, zone) ?? 'unknown'
+  return findVisible(inside, zone) ?? findVisible(`${inside}.${namespace}`, zone) ?? 'unknown'
+}
+
+/** Whether the domain is that of a separate workload, or of a part of it, with which the asker shares no network. */
+const isInOtherNetworks = (
+  names: Names,
+  domain: string,
+  { isSeparate, namespace, networks }: Asker,
+): boolean => {
+  if (!isSeparate) return false
+  const labels = domain.split('.')
+  // A pod has one label before its service, and a port has two.
+  const service = [0, 1, 2].map(count => names.services.get(labels.slice(count).join('.'))).find(Boolean)
+  if (service === undefined || namespaceOf(service.name) !== namespace || service.networks.length === 0)
+    return false
+  const isShared = service.networks.some(({ name }) => networks.includes(name))
+  return !isShared && (names.running.get(service.name) ?? []).every(pod => pod.isSeparate)
 }
 
 /** A link also makes the workload known by its own name. */
@@ -145,14 +163,30 @@ const resolvedOf = (names: Names, service: ServiceView): Resolved | 'unknown' =>
  * Pods of one network reach all ports of each other, as in Docker. A virtual address has only those of the service, so the name leads to
  * the pods. One that sleeps has no pods, and its virtual address wakes it.
  */
-const resolvedInNetwork = (names: Names, { services, pods }: Namesakes): Resolved | 'unknown' => {
+const resolvedInNetwork = (
+  names: Names,
+  { services, pods }: Namesakes,
+  asker: Asker,
+): Resolved | 'unknown' => {
   const sleeping = services.find(({ sleeper, address }) => sleeper !== null && address !== null)
   return sleeping === undefined
     ? resolvedAddresses([
-        ...services.flatMap(service => backendsOf(names, service)).map(({ address }) => address),
+        ...services.flatMap(service => addressesInNetwork(names, service, asker)),
         ...pods.map(({ address }) => address),
       ])
     : resolvedOf(names, sleeping)
+}
+
+/**
+ * Ready pods, so that an update fails no request; without any, the running ones, as in Docker. A pod always finds itself. While it is checked
+ * and others are ready, it finds only itself: a check that asks for the service's name must not pass because another pod answers.
+ */
+const addressesInNetwork = (names: Names, service: ServiceView, { pod }: Asker): readonly string[] => {
+  const ready = backendsOf(names, service).map(({ address }) => address)
+  const own = pod?.workload === service.name ? [pod.address] : []
+  if (ready.length === 0)
+    return [...own, ...(names.running.get(service.name) ?? []).map(({ address }) => address)]
+  return pod?.isChecked && own.length > 0 && !ready.includes(pod.address) ? own : [...ready, ...own]
 }
 
 /** Without ready pods the name is unknown, as Kubernetes' specification of DNS has it (§2.4.1). */

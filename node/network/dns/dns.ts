@@ -6,6 +6,7 @@ import type { Log } from '../../log.ts'
 import type { NetworkView } from '../view.ts'
 import { createForward } from './forward.ts'
 import { hostNameServers, type NameServers } from './host-name-servers.ts'
+import type { FindStartingPod } from './names.ts'
 import { createResponder } from './respond.ts'
 import { openSockets, type Respond } from './sockets.ts'
 
@@ -26,6 +27,8 @@ export type DnsParts = {
   readonly hasRules: boolean
   /** `ports` has changed. */
   readonly onListening: () => void
+  /** Absent: a pod is known once the state has its address. */
+  readonly findStarting?: FindStartingPod
   /** Absent: those of the machine. */
   readonly nameServers?: NameServers
 }
@@ -36,12 +39,19 @@ export const DNS_PORT_ELSEWHERE = 7753
 /** The kernel gets the address a little after the first view. Later, another program may end that has the ports. */
 const [OPEN_AGAIN_MS_MIN, OPEN_AGAIN_MS_MAX] = [50, 5_000]
 
-export const createDns = ({ clock, log, hasRules, onListening, nameServers }: DnsParts): Dns => {
+export const createDns = ({
+  clock,
+  log,
+  hasRules,
+  onListening,
+  findStarting,
+  nameServers,
+}: DnsParts): Dns => {
   let view: NetworkView | null = null
   const isOwn = (address: string): boolean =>
     view !== null && (isInRange(address, view.ranges.pods) || isInRange(address, view.ranges.services))
   const forward = createForward(clock, nameServers ?? hostNameServers({ clock, isOwn }))
-  const { update, respond } = createResponder(forward)
+  const { update, respond } = createResponder(forward, findStarting)
   const listeners = new Map<string, Listener>()
 
   return {

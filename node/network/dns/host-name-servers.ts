@@ -10,9 +10,6 @@ export type NameServers = () => Promise<readonly NameServer[]>
 
 const DNS_PORT = 53
 const FILE = '/etc/resolv.conf'
-/** systemd-resolved writes its own address to the file above, and those that it asks to this one. */
-const RESOLVED_FILE = '/run/systemd/resolve/resolv.conf'
-const RESOLVED: ReadonlySet<string> = new Set(['127.0.0.53', '127.0.0.54'])
 /** As in the C library. */
 const SERVERS_MAX = 3
 /** Programs replace the file in several ways that no watch notices. It is small, and read only while there are questions. */
@@ -28,19 +25,16 @@ type Options = {
   readonly clock: Pick<Clock, 'monotonicMs'>
   /** `resolv.conf` may lead back to this DNS. */
   readonly isOwn: (address: string) => boolean
-  readonly files?: readonly [string, string]
+  readonly file?: string
 }
 
-export const hostNameServers = ({ clock, isOwn, files = [FILE, RESOLVED_FILE] }: Options): NameServers => {
-  const read = async (): Promise<readonly NameServer[]> => {
-    const [own, resolved] = await Promise.all(files.map(file => readFile(file, 'utf8').catch(() => '')))
-    const addresses = addressesIn(own ?? '').filter(address => !isOwn(address))
-    const asked = addressesIn(resolved ?? '').filter(address => !isOwn(address))
-    const isResolved = asked.length > 0 && addresses.some(address => RESOLVED.has(address))
-    return (isResolved ? asked : addresses)
+/** The stub of systemd-resolved is asked like any other server, as Docker does: only it knows which names go to a VPN. */
+export const hostNameServers = ({ clock, isOwn, file = FILE }: Options): NameServers => {
+  const read = async (): Promise<readonly NameServer[]> =>
+    addressesIn(await readFile(file, 'utf8').catch(() => ''))
+      .filter(address => !isOwn(address))
       .slice(0, SERVERS_MAX)
       .map(address => ({ address, port: DNS_PORT }))
-  }
   let known: Promise<readonly NameServer[]> | null = null
   let readAtMs = 0
   return () => {

@@ -4,13 +4,14 @@ import {
   DEFAULT_NAMESPACE,
   inNamespace,
   isInRange,
+  isInternalOnly,
   type NamedPod,
   namespaceOf,
   type ServiceMember,
   type ServiceView,
 } from '../../../scheduler/index.ts'
 import { rowId } from '../../row-id.ts'
-import type { NetworkView } from '../view.ts'
+import type { NetworkNode, NetworkView } from '../view.ts'
 
 export type Names = {
   /** By `web.shop`. */
@@ -23,6 +24,8 @@ export type Names = {
   readonly networks: ReadonlyMap<string, ReadonlyMap<string, Namesakes>>
   /** Of nodes, by id. */
   readonly nodes: ReadonlyMap<string, string>
+  /** The pods in networks that are to run on, ready or not, by workload. Without those of dead nodes. */
+  readonly running: ReadonlyMap<string, readonly NamedPod[]>
   /** No other name server knows them. */
   isOwn(address: string): boolean
 }
@@ -42,8 +45,17 @@ export const namesOf = ({ cluster, ranges, self, others, services, pods }: Netwo
   pods: new Map(pods.map(pod => [pod.address, pod])),
   networks: networksOf(services, pods, cluster),
   nodes: new Map([self, ...others].map(node => [node.id, node.address])),
+  running: findRunning(pods, [self, ...others]),
   isOwn: address => isInRange(address, ranges.pods) || isInRange(address, ranges.services),
 })
+
+const findRunning = (pods: readonly NamedPod[], nodes: readonly NetworkNode[]): Names['running'] => {
+  const alive = new Set(nodes.filter(({ isAlive }) => isAlive).map(({ id }) => id))
+  return Map.groupBy(
+    pods.filter(({ runsOn }) => runsOn !== undefined && alive.has(runsOn)),
+    ({ workload }) => workload,
+  )
+}
 
 /** `web.shop`. Names of workloads have upper case, too, and DNS knows no difference. */
 export const domainOf = (name: string): string => `${bareName(name)}.${namespaceOf(name)}`.toLowerCase()
@@ -56,17 +68,28 @@ export type Asker = {
   readonly links?: Readonly<Record<string, string>>
   /** It finds containers as itself only in its networks. */
   readonly isContainer?: true
+  /** It finds separate workloads only in its networks. */
+  readonly isSeparate?: true
+  /** All of its networks are internal, so its questions must not leave the cluster. */
+  readonly isInternal?: true
+  readonly pod?: NamedPod
 }
 
+/** A pod of this node that has not reported its address yet. */
+export type FindStartingPod = (address: string) => NamedPod | undefined
+
 /** Whoever is no pod is in the default namespace. */
-export const askerAt = ({ pods }: Names, address: string): Asker => {
-  const pod = pods.get(address)
+export const askerAt = ({ pods }: Names, address: string, findStarting?: FindStartingPod): Asker => {
+  const pod = pods.get(address) ?? findStarting?.(address)
   if (pod === undefined) return { namespace: DEFAULT_NAMESPACE, networks: [] }
   return {
     namespace: namespaceOf(pod.workload),
     networks: pod.networks.map(({ name }) => name),
     ...(pod.links === undefined ? {} : { links: pod.links }),
     ...(pod.container === undefined ? {} : { isContainer: true }),
+    ...(pod.isSeparate ? { isSeparate: true } : {}),
+    ...(isInternalOnly(pod.networks) ? { isInternal: true } : {}),
+    pod,
   }
 }
 

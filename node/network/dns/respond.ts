@@ -13,7 +13,7 @@ import {
   writeQuery,
   writeRefusal,
 } from './message.ts'
-import { askerAt, type Names, namesOf } from './names.ts'
+import { askerAt, type FindStartingPod, type Names, namesOf } from './names.ts'
 import type { Respond } from './sockets.ts'
 
 /** Each question that is passed on takes up to three sockets. */
@@ -25,7 +25,7 @@ export type Responder = {
   readonly respond: Respond
 }
 
-export const createResponder = (forward: Forward): Responder => {
+export const createResponder = (forward: Forward, findStarting?: FindStartingPod): Responder => {
   let view: NetworkView | null = null
   let names: Names | null = null
   let turn = 0
@@ -74,8 +74,11 @@ export const createResponder = (forward: Forward): Responder => {
       if (!names.isOwn(asker) && !isLoopback(asker)) return null
       const query = readQuery(message)
       if (query === null || Buffer.isBuffer(query)) return query
-      const found = answer(names, query.question, askerAt(names, asker))
+      const client = askerAt(names, asker, findStarting)
+      const found = answer(names, query.question, client)
       if (found.type === 'outside') {
+        // A forwarded name could carry data out of an internal network.
+        if (client.isInternal) return writeRefusal(query, RESULT.failed)
         if (found.aliases.length > 0) return follow(query, found, asker, way)
         return passOn(message, asker, way).then(reply => reply ?? writeRefusal(query, RESULT.failed))
       }

@@ -48,3 +48,13 @@ export const containsNumber = (merged: readonly Interval[], number: number): boo
   }
   return low < merged.length && merged[low]!.first <= number
 }
+
+/** Both lists are merged, and so is the result. */
+export const intersectIntervals = (a: readonly Interval[], b: readonly Interval[]): readonly Interval[] => {
+  const common: Interval[] = []
+  for (let [i, j] = [0, 0]; i < a.length && j < b.length; a[i]!.last < b[j]!.last ? i++ : j++) {
+    const [first, last] = [Math.max(a[i]!.first, b[j]!.first), Math.min(a[i]!.last, b[j]!.last)]
+    if (first <= last) common.push({ first, last })
+  }
+  return common
+}

@@ -1,6 +1,7 @@
 /** What DNS answers pods of a workload. Pure. */
 import {
   DEFAULT_NAMESPACE,
+  hasSeparateNetworks,
   type NodeId,
   namedNetworks,
   namespaceOf,
@@ -72,6 +73,7 @@ const askerOf = (state: State, from: string | null, caller: Pick<Caller, 'namesp
     namespace: namespaceOf(from),
     networks: namedNetworks(workload.spec).map(({ name }) => name),
     ...(workload.spec.pod.keepContainers ? { isContainer: true } : {}),
+    ...(hasSeparateNetworks(workload.spec) ? { isSeparate: true } : {}),
   }
 }
 

@@ -8,16 +8,14 @@ import { hostNameServers } from '../../../../node/network/dns/host-name-servers.
 import { virtualClock } from '../../../harness/virtual-clock.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'tutti-resolv-'))
-const files = [join(directory, 'own'), join(directory, 'resolved')] as const
+const file = join(directory, 'resolv.conf')
 const clock = virtualClock()
-const nameServers = hostNameServers({ clock, isOwn: address => address.startsWith('10.80.'), files })
+const nameServers = hostNameServers({ clock, isOwn: address => address.startsWith('10.80.'), file })
 
-/** What is asked a while after the files were written. Null: there is no such file. */
-const askedWith = async (own: string | null, resolved: string | null = null): Promise<readonly string[]> => {
-  for (const [index, text] of [own, resolved].entries()) {
-    rmSync(files[index]!, { force: true })
-    if (text !== null) writeFileSync(files[index]!, text)
-  }
+/** What is asked a while after the file was written. Null: there is no such file. */
+const askedWith = async (text: string | null): Promise<readonly string[]> => {
+  rmSync(file, { force: true })
+  if (text !== null) writeFileSync(file, text)
   clock.advance(2_000)
   return (await nameServers()).map(({ address, port }) => `${address} ${port}`)
 }
@@ -40,11 +38,8 @@ test('the file is read again, and may be missing', async () => {
   assert.equal(await askedWith(null), [])
 })
 
-test('of systemd-resolved, those that it asks itself are taken', async () => {
-  const own = 'nameserver 127.0.0.53'
-  assert.equal(await askedWith(own, 'nameserver 192.0.2.3'), ['192.0.2.3 53'])
-  assert.equal(await askedWith(own, 'nameserver 10.80.1.1'), ['127.0.0.53 53'], 'it has no other')
-  assert.equal(await askedWith('nameserver 192.0.2.1', 'nameserver 192.0.2.3'), ['192.0.2.1 53'])
+test('systemd-resolved is asked itself, because it routes names to the servers of VPNs', async () => {
+  assert.equal(await askedWith('nameserver 127.0.0.53'), ['127.0.0.53 53'])
 })
 
 test.after(() => rmSync(directory, { recursive: true }))
