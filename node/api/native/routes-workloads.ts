@@ -9,7 +9,7 @@ import { type ApiRequest, fieldsOf } from '../requests/request.ts'
 import type { Handler, Method, Route } from '../requests/route.ts'
 import { markImagePort } from './manifest/image-port.ts'
 import type { ApplyRequest } from './schema.ts'
-import { appliedText, plannedText } from './view-apply.ts'
+import { appliedText, plannedPlacement, plannedText } from './view-apply.ts'
 import { callOf, written } from './write.ts'
 
 const ISSUES_TOLD_MAX = 10
@@ -40,7 +40,12 @@ export const workloadRoutes = (
       const planned = await workloads.planApply.run(call, input)
       const { before, spec } = planned
       const differences = before === null ? [] : changesOf(before.spec, spec, IN_FULL)
-      return written({ ...planned, message: plannedText(planned, changesOf), differences })
+      return written({
+        ...planned,
+        message: plannedText(planned, changesOf),
+        differences,
+        placement: plannedPlacement(planned),
+      })
     }
     const applied = await workloads.apply.run(call, input)
     return written({ ...applied, message: appliedText(applied, state(), changesOf) })

@@ -343,6 +343,13 @@ export type WriteResult = {
   readonly message: string
   /** Of a dry run: each field that would change, with its values where they cannot be secret. Absent from a node one version back. */
   readonly differences?: readonly string[]
+  /** Of a dry run of a workload. Absent from a node one version back. */
+  readonly placement?: {
+    /** Where its first pods would start. */
+    readonly nodes: readonly string[]
+    /** Pods have addresses of their own on all nodes that run images, so they find each other by name. */
+    readonly hasPodAddresses: boolean
+  }
 }
 
 /** Lines of a backup, and what a member gets that lost its log. */

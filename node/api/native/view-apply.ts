@@ -13,6 +13,7 @@ import { unguardedNote } from '../operations/networks/unguarded.ts'
 import { formatSiteWarnings } from '../operations/services/site-admission.ts'
 import type { Applied } from '../operations/workloads.ts'
 import { nameOfNode } from '../requests/names.ts'
+import type { WriteResult } from './schema.ts'
 
 const LINES_MAX = 50
 
@@ -37,6 +38,24 @@ export const appliedText = (
     ...(spec.allowFrom === undefined ? [] : unguardedNote(state)),
     ...notes,
   ].join('\n')
+}
+
+/** What a client needs in order to pin a workload, even if it may not list nodes. */
+export const plannedPlacement = ({
+  spec,
+  after,
+  plan,
+}: PlannedApply): NonNullable<WriteResult['placement']> => {
+  const engines = [...after.nodes.values()].filter(
+    ({ state, runtime }) => state !== 'left' && runtime !== 'process',
+  )
+  const starts = (plan?.changes ?? []).flatMap(change =>
+    change.type === 'start' && change.pod.workload === spec.name ? [nameOfNode(after, change.pod.node)] : [],
+  )
+  return {
+    nodes: [...new Set(starts)],
+    hasPodAddresses: engines.length > 0 && engines.every(({ network }) => network?.pods === 'addresses'),
+  }
 }
 
 export const plannedText = (

@@ -13,7 +13,7 @@ import { completePlace } from './manifest/place-fields.ts'
 import { filled } from './manifest/readers.ts'
 import { type Complain, completeService, completeSleep, withServicePorts } from './manifest/service-fields.ts'
 import { completeSites, withSitePorts } from './manifest/site-fields.ts'
-import { completeChange, completeUpdate } from './manifest/update-fields.ts'
+import { completeChange, completeUpdate, withDefaultOrder } from './manifest/update-fields.ts'
 import { FIELDS, fieldKind, patternOf, type WorkloadFields, workloadFields } from './workload-fields.ts'
 
 export { asFile, changesOf, fieldKind, IN_FULL, withOtherFields }
@@ -63,7 +63,7 @@ export const parseWorkload = (value: unknown): ParsedWorkload => {
     return { ok: false, issues: issues.slice(0, ISSUES_MAX) }
   }
   const issues: Issue[] = []
-  const spec = complete(parsed.data, issues)
+  const spec = withDefaultOrder(complete(parsed.data, issues), parsed.data.update)
   if (issues.length === 0) issues.push(...validateSpec(spec).map(issueOfProblem))
   return issues.length === 0 ? { ok: true, spec } : { ok: false, issues: issues.slice(0, ISSUES_MAX) }
 }

@@ -17,11 +17,18 @@ export const callOf = (request: ApiRequest): Call => ({
   consistency: consistencyOf(request, 'linear'),
 })
 
-export const written = ({ index, changed, message, differences }: Omit<WriteResult, 'apiVersion'>): Reply =>
+export const written = ({
+  index,
+  changed,
+  message,
+  differences,
+  placement,
+}: Omit<WriteResult, 'apiVersion'>): Reply =>
   json({
     apiVersion: 'tutti/v1',
     index,
     changed,
     message,
     ...(differences === undefined ? {} : { differences }),
+    ...(placement === undefined ? {} : { placement }),
   } satisfies WriteResult)

@@ -1,6 +1,12 @@
 /** The fields of a workload file about updates, budgets, order and nodes without contact. */
 import { z } from 'zod'
-import type { Autoscale, UnreachablePolicy, UpdatePolicy, WorkloadSpec } from '../../../../scheduler/index.ts'
+import {
+  type Autoscale,
+  sitesInLabels,
+  type UnreachablePolicy,
+  type UpdatePolicy,
+  type WorkloadSpec,
+} from '../../../../scheduler/index.ts'
 import { omitUndefined } from '../../manifests/json.ts'
 import { type Parsed, parseDuration, parseInterval, shown } from '../../manifests/quantities.ts'
 import { flag, percent, read, whole } from './readers.ts'
@@ -111,6 +117,28 @@ export const completeUpdate = (fields: UpdateFields = {}): UpdatePolicy => {
       keepsRelabelled: fields.keepsRelabelled,
     }),
   }
+}
+
+/** Whether two pods of a slot cannot run side by side, or must not write to the same files. */
+const isExclusive = ({ pod, ordered, unreachable }: WorkloadSpec): boolean =>
+  ordered === true ||
+  unreachable?.stopAfterMs !== undefined ||
+  pod.keepContainers === true ||
+  pod.hostNamespaces?.includes('network') === true ||
+  pod.containers.some(
+    ({ ports, mounts = [], socketActivation }) =>
+      socketActivation !== undefined ||
+      ports.some(({ host }) => host !== null) ||
+      mounts.some(({ source, readOnly }) => 'volume' in source || ('hostPath' in source && !readOnly)),
+  )
+
+/** A site is updated start-first unless the file says otherwise, so that no request waits for the new pod. */
+export const withDefaultOrder = (spec: WorkloadSpec, fields: UpdateFields = {}): WorkloadSpec => {
+  const isChosen = fields.order !== undefined || fields.surge !== undefined || fields.blueGreen === true
+  if (isChosen || spec.kind !== 'service') return spec
+  const hasSites =
+    spec.sites !== undefined || sitesInLabels({ ...spec.pod.labels, ...spec.labels }, 0).length > 0
+  return hasSites && !isExclusive(spec) ? { ...spec, update: { ...spec.update, order: 'start-first' } } : spec
 }
 
 type Change = Pick<
