@@ -4,8 +4,11 @@ import type { Call, CommandContext } from '../command.ts'
 import { escapeLine } from '../output/escape.ts'
 import type { Written } from '../output/report.ts'
 import type { FileWorkload } from '../workload-yaml.ts'
+import { sendLocalFiles } from './binds/send.ts'
+import { removeUnusedFiles } from './binds/unused-files.ts'
 import { builtImages, withBuilt } from './builds.ts'
-import { placeProject } from './place.ts'
+import { fetchClusterFacts } from './cluster-facts.ts'
+import { checkInternalNetworks, placeProject } from './place.ts'
 import { type ComposeConfig, readCompose } from './read-compose.ts'
 
 export type ComposeApply = {
@@ -16,22 +19,33 @@ export type ComposeApply = {
   orphansOf(present: readonly WorkloadView[]): readonly WorkloadView[]
 }
 
+/** The file names it below `configs` or `secrets`. */
+const isDeclared = ({ labels, outlivesProject }: ComposeConfig): boolean =>
+  labels === undefined && !outlivesProject
+
 /** `files`: texts by path. Tells hints at once. Throws E_INVALID with everything that is wrong. */
 export const prepareCompose = async (
   files: ReadonlyMap<string, string>,
   { flags }: Call,
   session: CommandContext,
 ): Promise<ComposeApply> => {
-  const project = readCompose(files, {
+  const read = readCompose(files, {
     projectName: flags.text('projectName'),
     profiles: flags.list('profile'),
     envFiles: flags.list('envFile'),
     environment: session.settings.environment,
   })
-  const { workloads, notes } = await placeProject(project, session)
-  for (const note of [...project.warnings, ...notes]) session.terminal.note(`${escapeLine(note)}\n`)
-  const isDryRun = flags.is('dryRun')
   const { client } = session
+  const { role, grants, namespace } = await client.whoami()
+  const facts = await fetchClusterFacts(read.name, session, { isBound: namespace !== null })
+  checkInternalNetworks(read, facts)
+  const sent = sendLocalFiles(read, facts, {
+    mayWriteSecrets: role === 'admin' || grants.includes('secrets'),
+  })
+  const project = await placeProject(sent, facts, client)
+  const { workloads } = project
+  for (const note of project.warnings) session.terminal.note(`${escapeLine(note)}\n`)
+  const isDryRun = flags.is('dryRun')
   const images = await builtImages(project, session, { isDryRun, pushes: flags.is('push') })
   return {
     workloads: workloads.map(({ at, ...value }) => ({
@@ -42,24 +56,31 @@ export const prepareCompose = async (
       at,
     })),
     async putConfigs() {
-      if (project.configs.length === 0) return []
-      const present = new Set((await client.configs()).map(({ name }) => name))
+      const stored = await client.configs()
+      const present = new Set(stored.map(({ name }) => name))
       if (isDryRun) {
         // Only the cluster can compare the value of a secret.
-        for (const { name } of project.configs)
+        for (const { name } of project.configs.filter(isDeclared))
           if (!present.has(name)) session.terminal.note(`${name} would be created\n`)
         return []
       }
       const put = async (config: ComposeConfig): Promise<Written> => {
         const { name, isSecret, data } = config
+        const own = config.outlivesProject ? {} : { 'com.docker.compose.project': project.name }
+        const labels = { ...stored.find(other => other.name === name)?.labels, ...config.labels, ...own }
         const how = present.has(name) ? { replace: true as const } : { create: true as const }
         return {
           name,
-          result: await client.putConfig(isSecret ? 'secret' : 'config', { name, data, ...how }),
+          result: await client.putConfig(isSecret ? 'secret' : 'config', { name, data, labels, ...how }),
         }
       }
       const written: Written[] = []
-      for (const config of project.configs) written.push(await put(config))
+      for (const config of project.configs) {
+        const one = await put(config)
+        // A secret changes in place, which replaces pods.
+        if (isDeclared(config) || (config.isSecret && present.has(config.name))) written.push(one)
+      }
+      await removeUnusedFiles(project, { present: stored, workloads: [...facts.stored.keys()] }, client)
       return written.filter(({ result }) => result.changed)
     },
     orphansOf(present) {

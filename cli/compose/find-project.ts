@@ -39,7 +39,8 @@ export const findProject = (sources: ProjectSources, directory = process.cwd()):
   const named = (environment.COMPOSE_FILE ?? '')
     .split(environment.COMPOSE_PATH_SEPARATOR || delimiter)
     .filter(path => path !== '')
-  const candidates = named.length > 0 ? named.map(path => [resolve(directory, path)]) : searchUpwards(directory)
+  const candidates =
+    named.length > 0 ? named.map(path => [resolve(directory, path)]) : searchUpwards(directory)
   const show = (paths: readonly string[]): string => paths.map(path => relative(directory, path)).join(', ')
   const paths = candidates.flatMap(list => list.slice(0, 1))
   const ignored = candidates.flatMap(list => list.slice(1))
@@ -69,7 +70,9 @@ export const describeOmittedOverrides = (paths: readonly string[]): readonly str
 }
 
 /** Without reading the services. `files`: those of `-f`. Null: there is no Compose file. */
-export const findProjectName = (sources: ProjectSources & { readonly files: readonly string[] }): string | null => {
+export const findProjectName = (
+  sources: ProjectSources & { readonly files: readonly string[] },
+): string | null => {
   const found = sources.files.length > 0 ? null : findProject(sources)
   const paths = found === null ? sources.files.map(path => resolve(path)) : [...found.files.keys()]
   if (paths[0] === undefined) return null

@@ -1,123 +1,222 @@
 /**
- * On which node the services of a project run. Paths of this machine exist here only. Where pods have no addresses of their own, those that
- * call each other by name share a node.
+ * Pins services to nodes. A service that writes to a path of a node stays with its data, wherever the command is typed. Where pods have no
+ * addresses of their own, services that call each other by name share a node.
  */
-import type { NodeView, WorkloadView } from '../../node/api/native/schema.ts'
 import { Failure } from '../../node/errors.ts'
 import { MOUNTED_SOCKET } from '../../node/paths.ts'
-import { isLoopback } from '../../scheduler/index.ts'
-import { parseAddress } from '../client/http.ts'
-import type { CommandContext } from '../command.ts'
+import { enforcesPolicies, isInternalOnly, type WorkloadSpec } from '../../scheduler/index.ts'
+import type { Client } from '../client/client.ts'
+import type { ClusterFacts } from './cluster-facts.ts'
+import { fetchHostPaths, hostPathsConfig } from './host-paths.ts'
+import { chooseNode, doNamesReachAllNodes } from './probe.ts'
 import type { ComposeProject } from './read-compose.ts'
+import { doPathsOverlap, type FormWorkload, mountsIn } from './workload-form.ts'
 
-type Workload = ComposeProject['workloads'][number]
+type Nodes = readonly string[]
+type Placing = { readonly project: ComposeProject; readonly facts: ClusterFacts; readonly client: Client }
 
-export type PlacedProject = {
-  readonly workloads: readonly Workload[]
-  /** What a person should know of the choice. */
-  readonly notes: readonly string[]
-}
+/** Every machine has these, and they hold no data of a service, although files often mount them without `:ro`. */
+const SYSTEM_PATH =
+  /^\/(?:dev|proc|sys|run|var\/run|lib\/modules|etc\/(?:localtime|timezone|machine-id))(?:\/|$)|\.sock$/
+const GPU_LABEL = 'gpu'
 
-/** Of a workload in the form of a file. */
-type Placement = { readonly constraints?: readonly string[] }
-type Mounted = { readonly mounts?: readonly { readonly hostPath?: string }[] }
-type Pod = { readonly containers: readonly Mounted[]; readonly networks?: readonly unknown[] }
+const hostMountsOf = (workload: FormWorkload) =>
+  mountsIn(workload).flatMap(({ hostPath, readOnly }) =>
+    hostPath === undefined || hostPath === MOUNTED_SOCKET
+      ? []
+      : [{ path: hostPath, isReadOnly: readOnly === true }],
+  )
 
-const hostPathsOf = ({ pod }: Workload): readonly string[] =>
-  (pod as Pod).containers
-    .flatMap(({ mounts = [] }) => mounts.flatMap(({ hostPath }) => hostPath ?? []))
-    .filter(path => path !== MOUNTED_SOCKET)
+const dataPathsOf = (workload: FormWorkload): readonly string[] =>
+  hostMountsOf(workload).flatMap(({ path, isReadOnly }) => (isReadOnly || SYSTEM_PATH.test(path) ? [] : path))
 
-const isFree = (workload: Workload): boolean =>
-  ((workload.place as Placement | undefined)?.constraints ?? []).length === 0 && workload.kind !== 'global'
+const constraintsOf = ({ place }: FormWorkload): readonly string[] => place?.constraints ?? []
 
-const isOnThisMachine = (address: string): boolean => {
-  const parsed = parseAddress(address)
-  return parsed.type === 'unix' || isLoopback(parsed.host)
-}
+const isFree = (workload: FormWorkload): boolean =>
+  constraintsOf(workload).length === 0 && workload.kind !== 'global'
 
+const withConstraint = <Workload extends FormWorkload>(workload: Workload, constraint: string): Workload => ({
+  ...workload,
+  place: { ...workload.place, constraints: [...constraintsOf(workload), constraint] },
+})
+
+export const pinnedNodesOf = (spec: WorkloadSpec | undefined): Nodes =>
+  (spec?.place.constraints ?? []).flatMap(({ attribute, operator, values }) =>
+    attribute === 'node.name' && (operator === '==' || operator === 'in') ? values : [],
+  )
+
+/** Adds constraints, notes, and the config that remembers the nodes of host paths. Throws E_PLACEMENT. */
 export const placeProject = async (
   project: ComposeProject,
-  { client, settings }: Pick<CommandContext, 'client' | 'settings'>,
-): Promise<PlacedProject> => {
-  const { workloads, directory, name } = project
-  const paths = workloads.flatMap(hostPathsOf)
-  const isHere = settings.connect.every(isOnThisMachine)
-  const local = paths.find(path => path.startsWith(`${directory}/`) || path === directory)
-  if (local !== undefined && !isHere)
-    throw new Failure('E_INVALID', {
-      message: `${local} exists on this machine, and the cluster is elsewhere; nothing was changed`,
-      why: 'a bind mount needs its files on the node that runs the service',
-      try: 'run the command on a node, or use a volume, or configs',
-    })
-  const named = workloads.filter(workload => isFree(workload) && (workload.pod as Pod).networks !== undefined)
-  const together = named.length > 1 && !(await doNamesReachAll({ client })) ? named : []
-  const here = paths.length > 0 && isHere ? await nodeHere(local !== undefined, { client }) : null
-  const bound = here === null ? [] : workloads.filter(each => isFree(each) && hostPathsOf(each).length > 0)
-  const pinned = new Set([...together, ...bound])
-  if (pinned.size === 0) return { workloads, notes: [] }
-  const node = bound.length > 0 ? here : await sharedNode(name, { client })
-  if (node === null) return { workloads, notes: [] }
-  const why =
-    bound.length > 0
-      ? 'paths of this machine exist only here'
-      : 'services find each other by name on one node'
-  const others = workloads.filter(each => !isFree(each) && each.kind !== 'global')
+  facts: ClusterFacts,
+  client: Client,
+): Promise<ComposeProject> => {
+  const gpus = placeGpus(project, facts)
+  const placing = { project: { ...project, workloads: gpus.workloads }, facts, client }
+  const { pins, paths } = await pinToHostPaths(placing)
+  const notes = [...pins].map(([name, nodes]) => {
+    const own = project.workloads.filter(workload => workload.name === name).flatMap(hostMountsOf)
+    return `${name} runs on node ${nodes.join(' and ')}: it mounts ${own.map(({ path }) => path).join(', ')} there`
+  })
+  const named = project.workloads.filter(
+    workload => isFree(workload) && (workload.pod.networks as readonly unknown[] | undefined)?.length,
+  )
+  const mustShare = named.length > 1 && !(await doNamesReachAllNodes(project.name, facts, client))
+  const shared = mustShare ? await findSharedNode(named, pins, placing) : null
+  if (shared !== null) {
+    for (const { name } of named) if (!pins.has(name)) pins.set(name, [shared])
+    notes.push(`${project.name} runs on node ${shared}: services find each other by name on one node`)
+    const apart = project.workloads.filter(each =>
+      pins.has(each.name) ? !pins.get(each.name)?.includes(shared) : !isFree(each) && each.kind !== 'global',
+    )
+    if (apart.length > 0)
+      notes.push(
+        `${apart.map(({ name }) => name).join(', ')}: has constraints of its own, and is found by name only on ${shared}`,
+      )
+  }
   return {
-    workloads: workloads.map(workload =>
-      pinned.has(workload)
-        ? { ...workload, place: { ...(workload.place as object), constraints: [`node.name==${node}`] } }
-        : workload,
-    ),
-    notes: [
-      `${name} runs on node ${node}: ${why}`,
-      ...(others.length > 0 && together.length > 0
-        ? [
-            `${others.map(each => each.name).join(', ')}: has constraints of its own, and is found by name only on ${node}`,
-          ]
-        : []),
-    ],
+    ...project,
+    workloads: gpus.workloads.map(workload => {
+      const nodes = pins.get(workload.name)
+      if (nodes === undefined) return workload
+      return withConstraint(workload, `node.name${nodes.length === 1 ? '==' : ' in '}${nodes.join(',')}`)
+    }),
+    configs: [...project.configs, ...(paths.size === 0 ? [] : [hostPathsConfig(project.name, paths)])],
+    warnings: [...project.warnings, ...gpus.notes, ...notes],
   }
 }
 
-/** Pods of all nodes that run images have addresses of their own, so each finds the others by name. */
-const doNamesReachAll = async ({ client }: Pick<CommandContext, 'client'>): Promise<boolean> => {
-  const nodes = (await client.nodes()).filter(
-    ({ state, runtime }) => state !== 'left' && runtime !== 'process',
+/** Before anything is written: the scheduler would stop the pods of an internal network, and start them nowhere. Throws E_PLACEMENT. */
+export const checkInternalNetworks = ({ workloads }: ComposeProject, { nodes }: ClusterFacts): void => {
+  const names = workloads.flatMap(({ name, networks }) => (isInternalOnly(networks) ? name : []))
+  if (names.length === 0 || nodes === null || nodes.some(enforcesPolicies)) return
+  throw new Failure('E_PLACEMENT', {
+    message: `no node can keep ${names.join(', ')} in an internal network; nothing was changed`,
+    why: 'that takes a node that runs as root, with nft and addresses for pods',
+    try: 'tutti doctor    or remove internal: true to run without that isolation',
+  })
+}
+
+/** Nodes do not report their GPUs, so operators label them. */
+const placeGpus = ({ workloads }: ComposeProject, { nodes }: ClusterFacts) => {
+  const users = workloads.filter(
+    workload =>
+      constraintsOf(workload).length === 0 &&
+      workload.pod.containers.some(({ dockerOptions }) => dockerOptions?.DeviceRequests !== undefined),
   )
-  return nodes.length > 0 && nodes.every(({ network }) => network?.pods === 'addresses')
+  if (users.length === 0) return { workloads, notes: [] }
+  const isLabelled = nodes?.some(({ labels }) => Object.hasOwn(labels, GPU_LABEL)) === true
+  const constraint = `exists ${GPU_LABEL}${isLabelled ? '' : ' ~'}`
+  return {
+    workloads: workloads.map(workload =>
+      users.includes(workload) ? withConstraint(workload, constraint) : workload,
+    ),
+    notes: (isLabelled || nodes?.length === 1 ? [] : users).map(
+      ({ name }) =>
+        `${name} needs a GPU, and may get a node without one: give nodes with GPUs the label ${GPU_LABEL}`,
+    ),
+  }
 }
 
-/** Null: it runs no images, and the paths are those that other machines have too, such as the socket of an engine. */
-const nodeHere = async (
-  isNeeded: boolean,
-  { client }: Pick<CommandContext, 'client'>,
-): Promise<string | null> => {
-  const [{ node }, nodes] = await Promise.all([client.status(), client.nodes()])
-  return isNeeded || nodes.find(({ name }) => name === node)?.runtime !== 'process' ? node : null
+/** Where the service has mounted one of its host paths so far. Empty: nowhere. */
+const findPresentNodes = async (workload: FormWorkload, { facts, client }: Placing): Promise<Nodes> => {
+  const stored = facts.stored.get(workload.name)
+  const paths = new Set(hostMountsOf(workload).map(({ path }) => path))
+  const mounts = stored?.pod.containers.flatMap(({ mounts = [] }) => mounts) ?? []
+  if (!mounts.some(({ source }) => 'hostPath' in source && paths.has(source.hostPath))) return []
+  const pinned = pinnedNodesOf(stored)
+  if (pinned.length > 0) return pinned
+  // Earlier versions did not pin a service that was applied from another machine.
+  const live = await client.pods({ workload: workload.name })
+  const pods = live.some(({ node }) => node !== null)
+    ? live
+    : (await client.pods({ workload: workload.name, all: true })).toSorted((a, b) => a.ageMs - b.ageMs)
+  const bySlot = Map.groupBy(
+    pods.filter(({ node }) => node !== null),
+    ({ slot }) => slot,
+  )
+  return [...new Set([...bySlot.values()].flatMap(([pod]) => pod?.node ?? []))].sort()
 }
 
-/** The node that the project has already, or the one with the fewest pods. Null: none can run it now, and the scheduler says why. */
-const sharedNode = async (
-  project: string,
-  { client }: Pick<CommandContext, 'client'>,
+/** `pins`: by workload. `paths`: the nodes of all writable host paths that the project has or had. */
+const pinToHostPaths = async (placing: Placing) => {
+  const { project, facts, client } = placing
+  const pins = new Map<string, Nodes>()
+  const users = project.workloads.filter(each => each.kind !== 'global' && hostMountsOf(each).length > 0)
+  const written = users.flatMap(dataPathsOf)
+  const paths =
+    written.length === 0 ? new Map<string, Nodes>() : await fetchHostPaths(project.name, facts, client)
+  const settle = (workload: FormWorkload, nodes: Nodes): void => {
+    for (const path of dataPathsOf(workload)) paths.set(path, nodes)
+  }
+  const unplaced: FormWorkload[] = []
+  for (const workload of users) {
+    const own = constraintsOf(workload).flatMap(text => /^node\.(name|id)==(.*)/.exec(text) ?? [])
+    if (own[1] === 'name') settle(workload, own.slice(2, 3))
+    if (own.length > 0) continue
+    const usesData = hostMountsOf(workload).some(({ path }) =>
+      written.some(data => doPathsOverlap(data, path)),
+    )
+    if (!usesData) {
+      // Read-only paths may exist on every node. They bind a service only to a node on which somebody has seen them.
+      if (!isFree(workload)) continue
+      const wasPinned = pinnedNodesOf(facts.stored.get(workload.name)).length > 0
+      const present = wasPinned || facts.here !== null ? await findPresentNodes(workload, placing) : []
+      const nodes = present.length > 0 || facts.here === null ? present : [facts.here]
+      if (nodes.length > 0) pins.set(workload.name, nodes)
+      continue
+    }
+    const present = await findPresentNodes(workload, placing)
+    if (present.length === 0) unplaced.push(workload)
+    else {
+      pins.set(workload.name, present)
+      settle(workload, present)
+    }
+  }
+  for (const workload of unplaced) {
+    const mounts = hostMountsOf(workload)
+    const known = [...paths].find(([data]) => mounts.some(({ path }) => doPathsOverlap(data, path)))?.[1]
+    const nodes = known ?? [await chooseNodeForData(workload, pins, placing)]
+    pins.set(workload.name, nodes)
+    settle(workload, nodes)
+  }
+  return { pins, paths }
+}
+
+const chooseNodeForData = async (
+  workload: FormWorkload,
+  pins: ReadonlyMap<string, Nodes>,
+  { project, facts, client }: Placing,
+): Promise<string> => {
+  if (facts.here !== null && isFree(workload)) return facts.here
+  // Services of a project often share volumes, or must share a node.
+  const [preferred = null] = [
+    ...(facts.here === null ? [] : [facts.here]),
+    ...pinnedNodesOf(facts.stored.get(workload.name)),
+    ...[...pins.values()].flat(),
+    ...[...facts.stored.values()].flatMap(pinnedNodesOf),
+  ]
+  const node = await chooseNode([workload], { project: project.name, preferred, facts }, client)
+  if (node !== null) return node
+  throw new Failure('E_PLACEMENT', {
+    message: `no node can be chosen for the host paths of ${workload.name}; nothing was changed`,
+    why: 'a service stays on the node that has its data, and no node can run it now',
+    try: 'name the node in the file: deploy.placement.constraints: [node.hostname == NAME]',
+  })
+}
+
+/** Null: no node can run the services now, and the scheduler says why. */
+const findSharedNode = async (
+  named: readonly FormWorkload[],
+  pins: ReadonlyMap<string, Nodes>,
+  { project, facts, client }: Placing,
 ): Promise<string | null> => {
-  const [nodes, workloads] = await Promise.all([client.nodes(), client.workloads()])
-  const known = new Map(nodes.filter(node => node.state !== 'left').map(node => [node.name, node]))
-  const present = workloads
-    .filter(workload => workload.name.startsWith(`${project}/`))
-    .flatMap(nodesOf)
-    .find(node => known.has(node))
+  const isMember = (node: string): boolean => facts.nodes?.some(({ name }) => name === node) ?? true
+  const present =
+    named.flatMap(({ name }) => pins.get(name) ?? [])[0] ??
+    named.flatMap(({ name }) => pinnedNodesOf(facts.stored.get(name))).find(isMember) ??
+    [...facts.stored.values()].flatMap(pinnedNodesOf).find(isMember)
   if (present !== undefined) return present
-  const free = [...known.values()].filter(
-    node => node.state === 'alive' && node.schedulable && node.runtime !== 'process',
-  )
-  return free.sort((a, b) => a.pods - b.pods || compare(a, b))[0]?.name ?? null
+  const group = project.workloads.filter(({ name }) => named.some(other => other.name === name))
+  return chooseNode(group, { project: project.name, preferred: null, facts }, client)
 }
-
-const compare = (a: NodeView, b: NodeView): number => (a.name < b.name ? -1 : 1)
-
-const nodesOf = ({ spec }: WorkloadView): readonly string[] =>
-  spec.place.constraints.flatMap(({ attribute, operator, values }) =>
-    attribute === 'node.name' && operator === '==' ? values : [],
-  )

@@ -15,7 +15,9 @@ import { assemble } from './reader/assemble.ts'
 import type { Variables } from './reader/interpolate.ts'
 import { placeInCompose } from './reader/places.ts'
 import { type Project, projectOf } from './reader/project.ts'
-import type { Notes, Path } from './reader/values.ts'
+import { containerNameOf } from './reader/shared-pods.ts'
+import type { Notes, Path, Tree } from './reader/values.ts'
+import type { FormWorkload } from './workload-form.ts'
 
 export type ComposeOptions = ProjectSources & { readonly profiles: readonly string[] }
 
@@ -25,6 +27,9 @@ export type ComposeConfig = {
   readonly isSecret: boolean
   /** In base64, by key. */
   readonly data: Readonly<Record<string, string>>
+  readonly labels?: Labels
+  /** It stays when the project is removed. */
+  readonly outlivesProject?: true
 }
 
 export type ComposeProject = Pick<Project, 'name' | 'left' | 'builds'> & {
@@ -34,6 +39,8 @@ export type ComposeProject = Pick<Project, 'name' | 'left' | 'builds'> & {
   readonly warnings: readonly string[]
   /** The folder of the first file: paths in it exist on this machine only. */
   readonly directory: string
+  /** The sources of bind mounts that the files name by a relative path. */
+  readonly relativePaths: ReadonlySet<string>
 }
 
 const BY_LINE = new Intl.Collator('en', { numeric: true })
@@ -51,7 +58,8 @@ export const readCompose = (files: ReadonlyMap<string, string>, options: Compose
   const texts = new Map([...files].map(([file, text]) => [whole(file), text]))
   const sources = createComposeFiles(texts, shown)
   const complaints: string[] = []
-  const warnings = new Set<string>()
+  /** The same warning for a field of several services is given once. */
+  const warnings = new Map<string, { readonly text: string; readonly services: Set<string> }>()
   /** Fields with a warning, by service. */
   const ignored = new Map<string, Set<string>>()
   const say = (path: Path, message: string): string =>
@@ -59,8 +67,11 @@ export const readCompose = (files: ReadonlyMap<string, string>, options: Compose
   const notes: Notes = {
     refuse: (path, message) => void complaints.push(say(path, message)),
     warn(path, message) {
-      warnings.add(say(path, message))
       const [section, service = '', ...field] = path.map(String)
+      const key = `${(section === 'services' ? field : path).join('.')} ${message}`
+      const warning = warnings.get(key) ?? { text: say(path, message), services: new Set() }
+      warnings.set(key, warning)
+      warning.services.add(service)
       if (section === 'services')
         ignored.set(service, (ignored.get(service) ?? new Set()).add(field.join('.')))
     },
@@ -71,7 +82,9 @@ export const readCompose = (files: ReadonlyMap<string, string>, options: Compose
   }
   const name = readProjectName(options, outside, [...texts.keys()].map(sources.nameIn), directory)
   const variables: Variables = { ...outside, COMPOSE_PROJECT_NAME: name }
-  const tree = assemble([...texts.keys()], { directory, variables }, sources, notes)
+  const relativePaths = new Set<string>()
+  const noteRelative = (path: string): void => void relativePaths.add(path)
+  const tree = assemble([...texts.keys()], { directory, variables }, { ...sources, noteRelative }, notes)
   refuse()
   if (!isNamespace(name) || name === 'default')
     throw usage(`"${name}" cannot be the name of a project`, {
@@ -88,12 +101,12 @@ export const readCompose = (files: ReadonlyMap<string, string>, options: Compose
     // With its ports open on every node, as it is applied: several of them may lead to one of the container.
     const parsed = parseWorkload(openOnEveryNode(workload))
     for (const issue of parsed.ok ? [] : parsed.issues) {
-      const path = ['services', service, ...placeInCompose(issue.path)]
+      const path = locate(issue.path, service, workload, Object.keys(tree.services as Tree))
       complaints.push(`${sources.placeOf(path)}  ${issueText({ ...issue, path })}`)
     }
     const fields = [...(ignored.get(service) ?? [])].join(' ')
     const labels = {
-      ...(workload.labels as Labels),
+      ...workload.labels,
       ...(fields === '' ? {} : { [IGNORED_FIELDS_LABEL]: fields }),
     }
     return { ...workload, labels, at: sources.placeOf(['services', service]).replace(/:\d+$/, '') }
@@ -113,17 +126,39 @@ export const readCompose = (files: ReadonlyMap<string, string>, options: Compose
       message: `${[...files.keys()].join(', ')} holds no service${project.left.length > 0 ? ' without a profile' : ''}`,
       try: project.left.length > 0 ? 'tutti apply -f compose.yaml --profile NAME' : 'services with an image',
     })
-  for (const variable of sources.missing)
-    warnings.add(`the variable ${variable} is not set and counts as empty`)
   return {
     name,
     left: project.left,
     builds: project.builds,
     workloads,
     configs,
-    warnings: [...warnings],
+    warnings: [
+      ...[...warnings.values()].map(
+        ({ text, services }) => `${text}${describeOthers([...services].slice(1))}`,
+      ),
+      ...[...sources.missing].map(variable => `the variable ${variable} is not set and counts as empty`),
+    ],
     directory,
+    relativePaths,
   }
+}
+
+const SERVICES_NAMED_MAX = 3
+
+const describeOthers = (services: readonly string[]): string => {
+  if (services.length === 0) return ''
+  return ` (also in ${services.length > SERVICES_NAMED_MAX ? `${services.length} other services` : services.join(', ')})`
+}
+
+/** Where a field of a workload stands in the file. Containers after the first are services that share its network. */
+const locate = (path: Path, service: string, workload: FormWorkload, services: readonly string[]): Path => {
+  const [pod, containers, position, ...rest] = path
+  const name =
+    containers === 'containers' && position !== 0 ? workload.pod.containers[Number(position)]?.name : null
+  const guest = services.find(each => containerNameOf(each) === name)
+  return guest === undefined
+    ? ['services', service, ...placeInCompose(path)]
+    : ['services', guest, ...placeInCompose([String(pod), 'containers', 0, ...rest])]
 }
 
 const bytesOf = (source: Project['configs'][number]['source'], refuse: (message: string) => void): Buffer => {

@@ -13,6 +13,8 @@ export type Sources = {
   tree(file: string, variables: Variables): Tree
   /** Null: there is no such file. */
   text(file: string): string | null
+  /** Called with the absolute form of each bind mount's source that is written relative to its file. */
+  noteRelative(path: string): void
 }
 
 const INCLUDES_MAX = 100
@@ -102,7 +104,7 @@ const serviceOf = (place: ServiceSource, reading: Reading, below: ReadonlySet<st
   if (service === undefined) return included[name] ?? null
   if (!isTree(service)) return service
   const { extends: parent, ...rest } = service
-  const own = withScope(rest, scope)
+  const own = withScope(rest, scope, sources)
   if (parent === undefined || parent === null) return own
   const path = ['services', name, 'extends']
   const parentName = isTree(parent) ? parent.service : parent
@@ -153,7 +155,12 @@ const withFiles = (tree: Tree, { directory, variables }: Scope): Tree => {
 }
 
 /** A service with absolute paths and the values of the variables that it only names. */
-const withScope = (service: Tree, { directory, variables }: Scope): Tree => {
+const withScope = (service: Tree, { directory, variables }: Scope, sources: Sources): Tree => {
+  const sourceOf = (path: string): string => {
+    const whole = absolute(path, directory)
+    if (!path.startsWith('~')) sources.noteRelative(whole)
+    return whole
+  }
   const fileOf = (item: unknown): unknown => {
     if (typeof item === 'string') return absolute(item, directory)
     return isTree(item) && typeof item.path === 'string'
@@ -171,7 +178,7 @@ const withScope = (service: Tree, { directory, variables }: Scope): Tree => {
     ...(isTree(build) ? { build: buildIn(build, directory, filled) } : {}),
     ...(env_file === undefined ? {} : { env_file: filesOf(env_file) }),
     ...(label_file === undefined ? {} : { label_file: filesOf(label_file) }),
-    ...(Array.isArray(volumes) ? { volumes: volumes.map(volume => volumeOf(volume, directory)) } : {}),
+    ...(Array.isArray(volumes) ? { volumes: volumes.map(volume => volumeOf(volume, sourceOf)) } : {}),
     ...(environment === undefined
       ? {}
       : { environment: isTree(environment) ? filled(environment) : environment }),
@@ -188,11 +195,11 @@ const buildIn = (build: Tree, directory: string, filled: (pairs: Tree) => Tree):
   }
 }
 
-const volumeOf = (volume: unknown, directory: string): unknown => {
+const volumeOf = (volume: unknown, sourceOf: (path: string) => string): unknown => {
   if (typeof volume === 'string') {
     const [source = '', ...rest] = volume.split(':')
-    return rest.length > 0 && /^[.~]/.test(source) ? [absolute(source, directory), ...rest].join(':') : volume
+    return rest.length > 0 && /^[.~]/.test(source) ? [sourceOf(source), ...rest].join(':') : volume
   }
   if (!isTree(volume) || volume.type !== 'bind' || typeof volume.source !== 'string') return volume
-  return { ...volume, source: isAbsolute(volume.source) ? volume.source : absolute(volume.source, directory) }
+  return { ...volume, source: isAbsolute(volume.source) ? volume.source : sourceOf(volume.source) }
 }

@@ -1,13 +1,15 @@
 /** What a compose file asks for: one workload for each service, and the volumes, configs and secrets that they use. Pure. */
 
 import { nearest } from '../../../node/api/manifests/nearest.ts'
-import { classifyNetworkOptions } from '../../../node/api/manifests/network-options.ts'
 import type { ImageBuild } from '../../images/build.ts'
 import type { SecretSource } from '../../images/secrets.ts'
+import type { FormWorkload } from '../workload-form.ts'
 import { buildOf } from './build.ts'
 import { withExternalProxy } from './external-proxy.ts'
 import type { Named } from './mounts.ts'
+import { readNetworks } from './networks.ts'
 import { workloadOf } from './service.ts'
+import { joinSharedPods } from './shared-pods.ts'
 import { isTree, type Notes, present, type Tree, TreeReader } from './values.ts'
 
 export type ProjectConfig = {
@@ -21,7 +23,7 @@ export type ProjectConfig = {
 export type Project = {
   readonly name: string
   /** In the form of a workload file, in the order of the file. */
-  readonly workloads: readonly (Readonly<Record<string, unknown>> & { readonly name: string })[]
+  readonly workloads: readonly FormWorkload[]
   readonly configs: readonly ProjectConfig[]
   /** By workload: what their images are built from. */
   readonly builds: ReadonlyMap<string, ImageBuild>
@@ -63,19 +65,33 @@ export const projectOf = (
     configs: namesIn(configs, 'configs'),
     secrets: namesIn(configs, 'secrets'),
   }
-  checkNetworks(tree, notes)
+  const networks = readNetworks(
+    readersOf(tree, 'networks', notes),
+    active.map(([, service]) => service),
+  )
   const services = new Set(active.map(([service]) => service))
   const sources = new Map(
     configs.flatMap(({ section, key, config }) =>
       section === 'secrets' ? [[key, config?.source ?? null] as const] : [],
     ),
   )
-  const context = { project: name, named, services, aliases: linkedNames(active, notes) }
-  const workloads = active.flatMap(([service, value]) => {
-    if (isTree(value)) return [workloadOf(service, value, context, notes) as Project['workloads'][number]]
-    notes.refuse(['services', service], 'must be a map with an image')
-    return []
-  })
+  const trees = new Map<string, Tree>()
+  for (const [service, value] of active)
+    if (isTree(value)) trees.set(service, value)
+    else notes.refuse(['services', service], 'must be a map with an image')
+  const awaitedHealthy = findAwaitedHealthy(trees.values())
+  const context = {
+    project: name,
+    named,
+    services,
+    aliases: linkedNames(active, notes),
+    networks,
+    awaitedHealthy,
+  }
+  const separate = new Map(
+    [...trees].map(([service, value]) => [service, workloadOf(service, value, context, notes)]),
+  )
+  const workloads = joinSharedPods(separate, trees, notes)
   const builds = active.flatMap(([service, value]) => {
     const build = isTree(value) ? buildOf(service, value, { project: name, sources }, notes) : null
     return build === null ? [] : [[`${name}/${service}`, build] as const]
@@ -92,6 +108,15 @@ export const projectOf = (
     left: all.filter(entry => !isOn(entry)).map(([service]) => service),
   }
 }
+
+const findAwaitedHealthy = (services: Iterable<Tree>): ReadonlySet<string> =>
+  new Set(
+    [...services]
+      .flatMap(({ depends_on: all }) => Object.entries(isTree(all) ? all : {}))
+      .flatMap(([name, settings]) =>
+        isTree(settings) && settings.condition === 'service_healthy' ? [name] : [],
+      ),
+  )
 
 /** `db:database` lets the service find db as database. Here all services of the project do. */
 const linkedNames = (
@@ -198,23 +223,3 @@ const volumesOf = (tree: Tree, notes: Notes): ReadonlyMap<string, string> =>
       return [key, name]
     }),
   )
-
-const checkNetworks = (tree: Tree, notes: Notes): void => {
-  const networks = readersOf(tree, 'networks', notes)
-  for (const [, reader] of networks) {
-    for (const field of ['name', 'driver', 'labels', 'attachable', 'ipam', 'enable_ipv4', 'enable_ipv6'])
-      reader.value(field)
-    if (isExternal(reader))
-      reader.warn('external', 'has no effect: services of other projects are not reached by name')
-    if (reader.flag('internal') === true)
-      reader.refuse(
-        'internal',
-        'is not supported: its services would reach other networks; remove it to run without that isolation',
-      )
-    const { refused } = { refused: null, ...classifyNetworkOptions(reader.pairs('driver_opts')) }
-    if (refused !== null) reader.refuse('driver_opts', `is not supported: ${refused}`)
-    reader.end()
-  }
-  if (networks.length > 1)
-    notes.warn(['networks'], 'are one network: all services of the project reach each other')
-}

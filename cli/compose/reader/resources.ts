@@ -1,5 +1,6 @@
 /** What a service may use of its node: `deploy.resources`, and the older fields with the same meaning. */
 import { parseMemory } from '../../../node/api/manifests/quantities.ts'
+import { deviceRequestsOf } from './device-requests.ts'
 import { present, some, type Tree, type TreeReader } from './values.ts'
 
 export type Amounts = {
@@ -26,18 +27,19 @@ export const amountsOf = (service: TreeReader, resources: TreeReader | null): Am
     cpu: reservations?.text('cpus'),
     memory: eitherOf(reservations, 'memory', service, 'mem_reservation'),
   })
-  for (const name of ['devices', 'generic_resources'])
-    if ((reservations?.items(name).length ?? 0) > 0)
-      reservations?.refuse(
-        name,
-        'is not supported yet: choose nodes by a label, and give the service their devices',
-      )
+  const deviceRequests = deviceRequestsOf(service, reservations)
+  if ((reservations?.items('generic_resources').length ?? 0) > 0)
+    reservations?.refuse(
+      'generic_resources',
+      'is not supported: reserve devices, and choose nodes by a label',
+    )
   for (const each of [limits, reservations, resources]) each?.end()
   return {
     // A reservation alone would be the limit, too. In Docker it limits nothing.
     limits: some({ ...unlimited(least), ...present({ cpu, memory }) }),
     resources: some(least),
     options: present({
+      DeviceRequests: deviceRequests,
       MemorySwap: swapOf(service, memory),
       PidsLimit: pids === null ? null : Number(pids),
     }),

@@ -1,12 +1,17 @@
 /** A service of a compose file as a workload, in the form of a workload file. */
-import { shown } from '../../../node/api/manifests/quantities.ts'
+import { SEPARATE_NETWORKS_LABEL } from '../../../scheduler/index.ts'
+import type { FormContainer, FormWorkload } from '../workload-form.ts'
 import { builtName } from './build.ts'
-import { type Deployment, deploymentOf } from './deploy.ts'
+import { deploymentOf } from './deploy.ts'
+import { isCdiName } from './device-requests.ts'
 import { dockerOptionsOf } from './docker-options.ts'
+import { healthOf } from './health.ts'
 import { mountsOf, type Named } from './mounts.ts'
+import { networksOf, type ProjectNetworks, type ServiceNetworks } from './networks.ts'
 import { portsOf } from './ports.ts'
 import type { Amounts } from './resources.ts'
-import { withSitePorts } from './site-ports.ts'
+import { sharedServiceOf } from './shared-pods.ts'
+import { usesImagePort, withSitePorts } from './site-ports.ts'
 import { isTree, type Notes, present, type Tree, TreeReader } from './values.ts'
 
 type Fields = Readonly<Record<string, unknown>>
@@ -18,6 +23,9 @@ export type ServiceContext = {
   readonly services: ReadonlySet<string>
   /** What others call a service, by `links`. */
   readonly aliases: ReadonlyMap<string, readonly string[]>
+  readonly networks: ProjectNetworks
+  /** Those that another service awaits with `service_healthy`. */
+  readonly awaitedHealthy: ReadonlySet<string>
 }
 
 /** They mean something to other tools only. */
@@ -35,10 +43,9 @@ const REFUSED: Readonly<Record<string, string>> = {
   models: 'is not supported: run the model as a service',
   volumes_from: 'is not supported: name the volumes of the other service here too',
   external_links: 'is not supported: write the address below extra_hosts',
-  gpus: 'is not supported yet: choose nodes by a label, and give the service their devices',
 }
 
-export const workloadOf = (name: string, tree: Tree, context: ServiceContext, notes: Notes): Fields => {
+export const workloadOf = (name: string, tree: Tree, context: ServiceContext, notes: Notes): FormWorkload => {
   const service = new TreeReader(tree, ['services', name], notes)
   for (const [field, why] of Object.entries(REFUSED))
     if (service.value(field) !== null) service.refuse(field, why)
@@ -46,30 +53,33 @@ export const workloadOf = (name: string, tree: Tree, context: ServiceContext, no
     if (service.value(field) !== null) service.warn(field, why)
   for (const field of [...STORED, 'links']) service.value(field)
   const [deployment, amounts] = deploymentOf(service)
-  const container = containerOf(service, name, context, amounts)
-  const pod = podOf(service, name, context) as Fields & { readonly labels?: Readonly<Record<string, string>> }
+  const health = healthOf(service, context.awaitedHealthy.has(name))
+  const container = { ...containerOf(service, name, context, amounts), ...present({ health: health.check }) }
+  const networks = networksOf(service, context.networks, context.aliases.get(name) ?? [])
+  const pod = podOf(service, networks) as Fields & { readonly labels?: Readonly<Record<string, string>> }
+  const siteLabels = { ...pod.labels, ...(deployment.labels as typeof pod.labels) }
+  const isOnHost = tree.network_mode === 'host'
+  const isSeparated =
+    context.networks.isSeparated && pod.networks === networks.merged && !sharedServiceOf(tree.network_mode)
   const workload = {
     name: `${context.project}/${name}`,
-    ...withLabels(deployment, name, context),
-    ...present(dependenciesOf(service, context)),
-    pod: {
-      ...pod,
-      containers: [withSitePorts(container, { ...pod.labels, ...(deployment.labels as typeof pod.labels) })],
+    ...deployment,
+    labels: {
+      ...health.labels,
+      ...(!isOnHost && usesImagePort(container, siteLabels) ? { 'tutti.port': 'image' } : {}),
+      ...deployment.labels,
+      ...(isSeparated ? { [SEPARATE_NETWORKS_LABEL]: 'separate' } : {}),
+      // By these, other clients of Docker recognise what belongs to a project.
+      'com.docker.compose.project': context.project,
+      'com.docker.compose.service': name,
     },
+    ...(isSeparated ? { networks: networks.separate } : {}),
+    ...present(dependenciesOf(service, context)),
+    pod: { ...pod, containers: [withSitePorts(container, siteLabels, isOnHost) as FormContainer] },
   }
   service.end()
   return workload
 }
-
-/** By these, other clients of Docker recognise what belongs to a project. */
-const withLabels = (deployment: Deployment, name: string, { project }: ServiceContext): Deployment => ({
-  ...deployment,
-  labels: {
-    ...deployment.labels,
-    'com.docker.compose.project': project,
-    'com.docker.compose.service': name,
-  },
-})
 
 const containerOf = (
   service: TreeReader,
@@ -94,7 +104,6 @@ const containerOf = (
     groups: service.texts('group_add'),
     ports: portsOf(service),
     mounts: mountsOf(service, name, named),
-    health: healthOf(service),
     hooks,
     stopSignal: service.text('stop_signal'),
     tty: service.flag('tty'),
@@ -106,7 +115,7 @@ const containerOf = (
       readOnlyRootFilesystem: service.flag('read_only'),
       capAdd: service.texts('cap_add'),
       capDrop: service.texts('cap_drop'),
-      devices: service.texts('devices'),
+      devices: service.texts('devices').filter(device => !isCdiName(device)),
       profiles: service.texts('security_opt'),
     }),
     dockerOptions: { ...dockerOptionsOf(service), ...options },
@@ -129,30 +138,6 @@ const pullPolicyOf = (service: TreeReader, isBuilt: boolean): string | null => {
   if (policy === null || (isBuilt && policy === 'build')) return null
   const known = PULL_POLICIES[policy.replace(/^every_.*/, 'always')]
   return known ?? service.refuse('pull_policy', `must be always, missing or never, got "${policy}"`)
-}
-
-/** Docker only reports a failed check; its defaults are longer than those of a workload file. */
-const healthOf = (service: TreeReader): Fields | null => {
-  const check = service.map('healthcheck')
-  if (check === null) return null
-  const isOff = check.flag('disable') === true
-  const test = check.value('test')
-  const [first, ...rest] = typeof test === 'string' ? ['CMD-SHELL', test] : check.texts('test')
-  const timing = {
-    interval: check.text('interval') ?? '30s',
-    timeout: check.text('timeout') ?? '30s',
-    startPeriod: check.text('start_period') ?? 0,
-    threshold: check.text('retries') ?? 3,
-    onFailure: 'report',
-  }
-  check.text('start_interval')
-  check.end()
-  if (isOff || first === 'NONE') return null
-  if (first === 'CMD') return { ...timing, exec: rest }
-  if (first === 'CMD-SHELL') return { ...timing, exec: ['/bin/sh', '-c', rest.join(' ')] }
-  if (first === undefined) check.warn('test', 'is missing: checks that stand in images are not run')
-  else check.refuse('test', `must begin with CMD, CMD-SHELL or NONE, got ${shown(first)}`)
-  return null
 }
 
 const hookOf = (service: TreeReader, field: string): readonly string[] | null => {
@@ -214,12 +199,16 @@ const NAMESPACES: Readonly<Record<string, string>> = {
 /** What these fields have without being written. */
 const OWN_NAMESPACE = new Set(['bridge', 'default', 'private', 'shareable', ''])
 
-const podOf = (service: TreeReader, name: string, context: ServiceContext): Fields => {
+const podOf = (service: TreeReader, { merged }: ServiceNetworks): Fields => {
+  const networkMode = service.text('network_mode')
   const shared = Object.entries(NAMESPACES).flatMap(([field, namespace]) => {
     const mode = service.text(field)
     if (mode === 'host') return [namespace]
-    if (mode !== null && !OWN_NAMESPACE.has(mode))
+    if (mode === null || OWN_NAMESPACE.has(mode)) return []
+    if (field !== 'network_mode')
       service.refuse(field, `must be host, got "${mode}": pods share nothing else`)
+    else if (mode !== 'none' && sharedServiceOf(mode) === null)
+      service.refuse(field, `must be host, none or service:NAME, got "${mode}"`)
     return []
   })
   const [hostname, domain] = [service.text('hostname'), service.text('domainname')]
@@ -230,40 +219,16 @@ const podOf = (service: TreeReader, name: string, context: ServiceContext): Fiel
     options: nonEmpty(service.texts('dns_opt')),
   })
   const labels = Object.entries(service.pairs('labels'))
-  const networks = networksOf(service, name, context)
   return present({
     labels: Object.fromEntries(labels.map(([key, value]) => [key, value ?? ''])),
     hostname: hostname === null ? null : [hostname, ...(domain === null ? [] : [domain])].join('.'),
     hostAliases: Object.fromEntries(hosts.map(([host, address]) => [host, address ?? ''])),
     dns,
     hostNamespaces: shared,
-    networks: shared.includes('network') ? null : networks,
+    networks: shared.includes('network') ? null : networkMode === 'none' ? [] : merged,
     stopGrace: service.text('stop_grace_period') ?? '10s',
     sysctls: service.pairs('sysctls'),
   })
 }
 
 const nonEmpty = <Item>(list: readonly Item[]): readonly Item[] | null => (list.length === 0 ? null : list)
-
-/** One network for the whole project, in which a service has its own name and those that the file gives it. */
-const networksOf = (service: TreeReader, name: string, context: ServiceContext): readonly Fields[] => {
-  const container = service.text('container_name')
-  const networks = service.map('networks')
-  const aliases = Object.keys((service.value('networks') as Tree | null) ?? {}).flatMap(network => {
-    const settings = networks?.map(network)
-    const found = settings?.texts('aliases') ?? []
-    for (const field of ['priority', 'gw_priority', 'interface_name', 'driver_opts']) settings?.value(field)
-    for (const field of ['ipv4_address', 'ipv6_address', 'link_local_ips', 'mac_address'])
-      if (settings != null && settings.value(field) !== null)
-        settings.warn(field, 'has no effect: pods have no fixed addresses')
-    settings?.end()
-    return found
-  })
-  const linked = context.aliases.get(name) ?? []
-  return [
-    {
-      name: 'default',
-      aliases: [...new Set([...(container === null ? [] : [container]), ...aliases, ...linked])],
-    },
-  ]
-}

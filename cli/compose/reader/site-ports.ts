@@ -6,8 +6,8 @@ type Labels = Readonly<Record<string, string>>
 
 const PORT_DEFAULT = 80
 
-/** The ports of a container, with those of its sites. */
-export const withSitePorts = (container: Fields, labels: Labels): Fields => {
+/** The ports of a container, with those of its sites. `isOnHost`: it uses the network of its node. */
+export const withSitePorts = (container: Fields, labels: Labels, isOnHost: boolean): Fields => {
   const { ports = [] } = container as { readonly ports?: readonly Fields[] }
   const first = ports.find(({ protocol }) => protocol !== 'udp')?.container ?? PORT_DEFAULT
   const asked = new Set(sitesInLabels(labels, Number(first)).map(({ port }) => Number(port)))
@@ -17,5 +17,15 @@ export const withSitePorts = (container: Fields, labels: Labels): Fields => {
   )
   if (missing.length === 0) return container
   const others = ports.filter(({ container: own }) => !missing.includes(Number(own)))
-  return { ...container, ports: [...others, ...missing.map(number => ({ container: number }))] }
+  const added = missing.map(number => ({ container: number, ...(isOnHost ? { host: number } : {}) }))
+  return { ...container, ports: [...others, ...added] }
+}
+
+/** Whether a site gets port 80 only because the file names none. The image's only exposed port then takes its place. */
+export const usesImagePort = (container: Fields, labels: Labels): boolean => {
+  const { ports = [] } = container as { readonly ports?: readonly Fields[] }
+  const asked = sitesInLabels(labels, 0).map(({ port }) => Number(port))
+  return (
+    ports.every(({ protocol }) => protocol === 'udp') && asked.includes(0) && !asked.includes(PORT_DEFAULT)
+  )
 }

@@ -1,9 +1,11 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { sendLocalFiles } from '../../../../cli/compose/binds/send.ts'
+import { fetchClusterFacts } from '../../../../cli/compose/cluster-facts.ts'
 import { placeProject } from '../../../../cli/compose/place.ts'
 import { type ComposeProject, readCompose } from '../../../../cli/compose/read-compose.ts'
 
-type Session = Parameters<typeof placeProject>[1]
+type Session = Parameters<typeof fetchClusterFacts>[1]
 
 const NODES = [
   { name: 'ash', state: 'alive', schedulable: true, runtime: 'process', pods: 0 },
@@ -23,7 +25,10 @@ const session = (
   const client = {
     status: async () => ({ node: here }),
     nodes: async () => nodes,
-    workloads: async () => [{ name: 'shop/db', spec: { place: { constraints } } }],
+    workloads: async () => [{ name: 'shop/db', spec: { place: { constraints }, pod: { containers: [] } } }],
+    config: async () => ({}),
+    // As a node of the former version, which does not tell where pods would start.
+    apply: async () => ({}),
   }
   return { client, settings: { connect: [connect] } } as unknown as Session
 }
@@ -39,8 +44,13 @@ const project = (services: string): ComposeProject =>
     environment: {},
   })
 
+const placed = async (services: string, at: Session): Promise<ComposeProject> => {
+  const facts = await fetchClusterFacts('shop', at, { isBound: false })
+  return placeProject(sendLocalFiles(project(services), facts, { mayWriteSecrets: true }), facts, at.client)
+}
+
 const nodesOf = async (services: string, at: Session): Promise<readonly unknown[]> =>
-  (await placeProject(project(services), at)).workloads.map(
+  (await placed(services, at)).workloads.map(
     ({ place }) =>
       (place as { readonly constraints?: readonly string[] } | undefined)?.constraints?.[0] ?? null,
   )
@@ -70,20 +80,15 @@ gpu: { image: c, deploy: { placement: { constraints: [node.labels.gpu == yes] } 
 agent: { image: d, deploy: { mode: global } }`
   const expected = ['node.name==cedar', 'node.name==cedar', 'gpu==yes', null]
   assert.equal(await nodesOf(more, session(REMOTE)), expected)
-  const { notes } = await placeProject(project(more), session(REMOTE))
+  const { warnings: notes } = await placed(more, session(REMOTE))
   assert.match(notes.join('\n'), /shop\/gpu: has constraints of its own/)
 })
 
-test('files of this machine bind a service to the node here, and are refused elsewhere', async () => {
+test('files of this machine bind a service to the node here, and to none from elsewhere', async () => {
   const mounted = 'web: { image: a, volumes: ["./www:/www"] }'
   assert.equal(await nodesOf(mounted, session(LOCAL)), ['node.name==birch'])
   assert.equal(await nodesOf(mounted, session('http://127.0.0.1:7700')), ['node.name==birch'])
-  try {
-    await nodesOf(mounted, session(REMOTE))
-    assert.unreachable('it is refused')
-  } catch (thrown) {
-    assert.match((thrown as Error).message, /www exists on this machine, and the cluster is elsewhere/)
-  }
+  assert.equal(await nodesOf(mounted, session(REMOTE)), [null])
   const socket = 'web: { image: a, volumes: ["/run/docker.sock:/sock"] }'
   assert.equal(await nodesOf(socket, session(REMOTE)), [null])
   assert.equal(await nodesOf(socket, session(LOCAL, null, 'birch')), ['node.name==birch'])

@@ -16,7 +16,6 @@ const fileOf = (service: string, rest = '') => ({
 
 test('isolation that Tutti cannot enforce is rejected', () => {
   const cases = [
-    ['internal', fileOf('networks: [back]', 'networks: { back: { internal: true } }')],
     ['driver_opts', fileOf('networks: [back]', 'networks: { back: { driver_opts: { encrypted: "true" } } }')],
     [
       'recursive',

@@ -58,6 +58,7 @@ secrets:
     tier: 'front',
     'com.docker.compose.project': 'shop',
     'com.docker.compose.service': 'web',
+    'tutti.healthcheck': 'image',
   })
   assert.is(web.pod.containers[0]?.image, 'wordpress:5')
   assert.equal(web.pod.containers[0]?.env, { DB: 'db', VERSION: '1.10', TZ: 'Europe/Berlin' })
@@ -248,7 +249,7 @@ services:
     volumes: ["dta:/data"]
     depends_on: [cache]
     mem_limit: lots
-    network_mode: service:db
+    network_mode: container:db
   db:
     build: { context: ., secrets: [token] }
 `,
@@ -293,7 +294,7 @@ services:
     { environment: { VERSION: '7' } },
   )
   assert.equal(
-    workloads.map(({ pod }) => (pod as { containers: { image: string }[] }).containers[0]!.image),
+    workloads.map(({ pod }) => pod.containers[0]!.image),
     ['shop-web', 'ghcr.io/team/worker:2'],
   )
   const [web, worker] = [...builds.values()]

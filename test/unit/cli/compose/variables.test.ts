@@ -47,7 +47,7 @@ type Container = {
 const containerOf = ({ name, workloads }: ComposeProject, service = 'web'): Container => {
   const found = workloads.find(workload => workload.name === `${name}/${service}`)
   assert.ok(found, `${service} is a workload`)
-  return (found.pod as { readonly containers: readonly [Container] }).containers[0]
+  return (found.pod as unknown as { readonly containers: readonly [Container] }).containers[0]
 }
 
 const refusalOf = (act: () => unknown): string => {

@@ -1,0 +1,49 @@
+/** A config that remembers which node has each writable host path of a project. It outlives the services, as the data does. */
+import { CONTENT_KEY } from '../../node/api/manifests/docker-flags.ts'
+import { hasCode, invalid } from '../../node/errors.ts'
+import type { Client } from '../client/client.ts'
+import type { ClusterFacts } from './cluster-facts.ts'
+import type { ComposeConfig } from './read-compose.ts'
+
+type HostPaths = Map<string, readonly string[]>
+
+const nameIn = (project: string): string => `${project}/compose.host-paths`
+
+/** A line for each path: `ash,birch /srv/notes`. */
+const LINE = /^([\w.,-]+) (\/.*)$/
+
+export const hostPathsConfig = (project: string, paths: HostPaths): ComposeConfig => {
+  const lines = [...paths].map(([path, nodes]) => `${nodes.join(',')} ${path}\n`)
+  return {
+    name: nameIn(project),
+    isSecret: false,
+    data: { [CONTENT_KEY]: Buffer.from(lines.sort().join('')).toString('base64') },
+    outlivesProject: true,
+  }
+}
+
+/** Without the paths of nodes that have left. Throws E_INVALID when the config has another form. */
+export const fetchHostPaths = async (
+  project: string,
+  { nodes }: ClusterFacts,
+  client: Client,
+): Promise<HostPaths> => {
+  const name = nameIn(project)
+  const config = await client.config('config', name).catch(thrown => {
+    if (hasCode(thrown, 'E_NOT_FOUND')) return null
+    throw thrown
+  })
+  const text = Buffer.from(config?.data?.[CONTENT_KEY] ?? '', 'base64').toString()
+  const paths: HostPaths = new Map()
+  for (const line of text.split('\n').filter(Boolean)) {
+    const [, names, path] = LINE.exec(line) ?? []
+    if (names === undefined || path === undefined)
+      throw invalid({
+        message: `the config ${name} has a line that is not "NODE PATH"`,
+        try: `tutti config show ${name}`,
+      })
+    const members = names.split(',').filter(node => nodes?.some(other => other.name === node) ?? true)
+    if (members.length > 0) paths.set(path, members)
+  }
+  return paths
+}

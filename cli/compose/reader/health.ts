@@ -1,0 +1,54 @@
+/** `healthcheck` of a service: a check of its own, or labels that ask for the HEALTHCHECK of its image. Pure. */
+import { shown } from '../../../node/api/manifests/quantities.ts'
+import { present, type Tree, type TreeReader } from './values.ts'
+
+const LABEL = 'tutti.healthcheck'
+
+type Health = {
+  /** As in a workload file. Null: the file has no test. */
+  readonly check: Tree | null
+  /** Of the workload, so that they replace no pod. */
+  readonly labels: Tree
+}
+
+/** Docker only reports a failed check; its defaults are longer than those of a workload file. `isAwaited`: by `service_healthy`. */
+export const healthOf = (service: TreeReader, isAwaited: boolean): Health => {
+  const required = isAwaited ? { [`${LABEL}.required`]: 'true' } : {}
+  const section = service.map('healthcheck')
+  if (section === null) return { check: null, labels: { [LABEL]: 'image', ...required } }
+  const isOff = section.flag('disable') === true
+  const test = section.value('test')
+  const [first, ...rest] = typeof test === 'string' ? ['CMD-SHELL', test] : section.texts('test')
+  const [interval, timeout, startPeriod, startInterval, retries] = [
+    'interval',
+    'timeout',
+    'start_period',
+    'start_interval',
+    'retries',
+  ].map(field => section.text(field))
+  section.end()
+  if (isOff || first === 'NONE') return { check: null, labels: required }
+  if (first === undefined) {
+    const times = present({
+      [`${LABEL}.interval`]: interval,
+      [`${LABEL}.timeout`]: timeout,
+      [`${LABEL}.start-period`]: startPeriod,
+      [`${LABEL}.start-interval`]: startInterval,
+      [`${LABEL}.retries`]: retries,
+    })
+    return { check: null, labels: { [LABEL]: 'image', ...times, ...required } }
+  }
+  if (first !== 'CMD' && first !== 'CMD-SHELL') {
+    section.refuse('test', `must begin with CMD, CMD-SHELL or NONE, got ${shown(first)}`)
+    return { check: null, labels: {} }
+  }
+  const check = {
+    interval: interval ?? '30s',
+    timeout: timeout ?? '30s',
+    startPeriod: startPeriod ?? 0,
+    threshold: retries ?? 3,
+    onFailure: 'report',
+    exec: first === 'CMD' ? rest : ['/bin/sh', '-c', rest.join(' ')],
+  }
+  return { check, labels: {} }
+}

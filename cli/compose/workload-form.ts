@@ -1,0 +1,38 @@
+/** The parts of a workload, in the form of a workload file, that are changed after a Compose file is read. */
+import { isAbsolute, relative, sep } from 'node:path'
+
+type Fields = Readonly<Record<string, unknown>>
+
+export type FormMount = Fields & {
+  readonly path: string
+  readonly hostPath?: string
+  readonly volume?: string
+  readonly subPath?: string
+  readonly readOnly?: true
+}
+
+export type FormContainer = Fields & {
+  readonly name: string
+  readonly image: string
+  readonly mounts?: readonly FormMount[]
+  readonly dockerOptions?: Fields
+}
+
+export type FormWorkload = Fields & {
+  readonly name: string
+  readonly labels: Readonly<Record<string, string>>
+  readonly place?: Fields & { readonly constraints?: readonly string[] }
+  readonly networks?: readonly { readonly name: string; readonly internal?: true }[]
+  readonly pod: Fields & { readonly containers: readonly FormContainer[] }
+}
+
+export const mountsIn = ({ pod }: FormWorkload): readonly FormMount[] =>
+  pod.containers.flatMap(({ mounts = [] }) => mounts)
+
+/** Whether `path` is `folder` or lies below it. */
+export const isWithin = (path: string, folder: string): boolean => {
+  const below = relative(folder, path)
+  return below.split(sep)[0] !== '..' && !isAbsolute(below)
+}
+
+export const doPathsOverlap = (a: string, b: string): boolean => isWithin(a, b) || isWithin(b, a)

@@ -1,0 +1,119 @@
+/** `tutti apply` of Compose projects against the real API, typed on a node or on another machine. */
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import * as assert from 'uvu/assert'
+import { Client } from '../../../cli/client/client.ts'
+import { type CommandContext, Flags } from '../../../cli/command.ts'
+import { command } from '../../../cli/commands/apply.ts'
+import { makeStyle } from '../../../cli/output/style.ts'
+import { Failure } from '../../../node/errors.ts'
+import { configOfPod, type Grant, isEnded, type NodeNetwork } from '../../../scheduler/index.ts'
+import { house } from '../../harness/api/house.ts'
+import { AT_MS, nodeFacts } from '../../harness/api/world.ts'
+
+/** A laptop, the machine of a node, or a token for the namespace `shop` with these permissions. */
+export type Place = 'laptop' | 'ash' | 'birch' | readonly Grant[]
+
+const NAMES = ['ash', 'birch']
+const WITH_ADDRESSES: NodeNetwork = { pods: 'addresses', services: 'kernel' }
+
+export const startShop = async (network: NodeNetwork | null = WITH_ADDRESSES) => {
+  const made = await house(NAMES)
+  const { world } = made
+  const { state } = world.log
+  for (const [at, name] of NAMES.entries()) {
+    const node = { ...nodeFacts(name, `127.0.0.${at + 1}`), ...(network === null ? {} : { network }) }
+    world.log.commit({ type: 'node/Update', atMs: AT_MS, node })
+  }
+  const directory = join(made.directory, 'shop')
+  const signal = new AbortController().signal
+
+  const sessionAt = async (place: Place, note: (text: string) => void): Promise<CommandContext> => {
+    const target =
+      typeof place === 'string'
+        ? {
+            addresses: [`unix:${join(made.directory, place === 'birch' ? 'birch.sock' : 'ash.sock')}`],
+            token: null,
+          }
+        : {
+            addresses: [`http://127.0.0.1:${made.remote.port}`],
+            token: await made.tokenFor('operator', { namespace: 'shop', grants: place }),
+          }
+    const style = makeStyle({ isAscii: true, hasColour: false })
+    return {
+      client: new Client({ target: { ...target, authority: null }, node: null, signal }),
+      // The command only reads this address, to learn whether the cluster is on this machine.
+      settings: {
+        connect: place === 'laptop' ? ['https://cluster.invalid:7700'] : target.addresses,
+        environment: {},
+      },
+      terminal: { note, write: async (text: string) => note(text), columns: () => undefined },
+      style,
+      errorStyle: style,
+      format: 'table',
+      signal,
+    } as unknown as CommandContext
+  }
+
+  const write = (files: Readonly<Record<string, string | Buffer>>, mode = 0o644): void => {
+    for (const [name, content] of Object.entries(files)) {
+      mkdirSync(dirname(join(directory, name)), { recursive: true })
+      writeFileSync(join(directory, name), content, { mode })
+    }
+  }
+
+  /** `services`: the lines below `services:`, and after `---` other sections. Returns what the command printed. */
+  const apply = async (services: string, place: Place = 'laptop', folder = '.'): Promise<string> => {
+    const [own = '', rest = ''] = services.split('\n---\n')
+    write({ [`${folder}/compose.yaml`]: `name: shop\nservices:\n${own.replace(/^/gm, '  ')}\n${rest}\n` })
+    let said = ''
+    const flags = new Flags({ file: [join(directory, folder, 'compose.yaml')], detach: true })
+    await command.run({ args: [], rest: null, flags }, await sessionAt(place, text => (said += text)))
+    world.settle()
+    return said
+  }
+
+  const specOf = (service: string) => state.workloads.get(`shop/${service}`)!.spec
+  const podsOf = (service: string) =>
+    [...state.pods.values()].filter(pod => pod.workload === `shop/${service}` && !isEnded(pod.state))
+
+  return {
+    world,
+    directory,
+    write,
+    apply,
+    specOf,
+    client: (await sessionAt('ash', () => undefined)).client,
+    refusalOf: (services: string, place: Place = 'laptop'): Promise<string> =>
+      apply(services, place).then(
+        said => assert.unreachable(`it was applied: ${said}`) as never,
+        thrown => (thrown instanceof Failure ? `${thrown.message} ${thrown.hint}` : Promise.reject(thrown)),
+      ),
+    podIdsOf: (service: string) => podsOf(service).map(({ id }) => id),
+    nodesOf: (service: string) => podsOf(service).map(({ node }) => state.nodes.get(node)?.name),
+    /** What the first container finds at each path: `644 text`, `secret 600`, `volume NAME` or `host PATH`. */
+    mountsOf(service: string): Readonly<Record<string, string>> {
+      const entries = (specOf(service).pod.containers[0]?.mounts ?? []).flatMap(
+        ({ path, source, subPath }) => {
+          if ('volume' in source)
+            return [[path, `volume ${join(source.volume.replace(/-\w{6}$/, ''), subPath ?? '')}`]]
+          if ('hostPath' in source) return [[path, `host ${source.hostPath.replace(directory, '.')}`]]
+          return ('projected' in source ? source.projected : [source]).flatMap(part => {
+            if (!('config' in part)) return []
+            const { data, secret } = configOfPod(state, `shop/${service}`, part)!.spec
+            const mode = part.mode?.toString(8)
+            return Object.entries(part.keys ?? {}).map(([key, name]) => [
+              subPath === undefined ? `${path}/${name}` : path,
+              secret ? `secret ${mode}` : `${mode} ${Buffer.from(data[key]!, 'base64').toString('latin1')}`,
+            ])
+          })
+        },
+      )
+      return Object.fromEntries(entries)
+    },
+  }
+}
+
+/** The service `web` with these entries of `volumes`. */
+export const webWith = (...volumes: readonly string[]): string =>
+  `web: { image: nginx, volumes: ${JSON.stringify(volumes)} }`

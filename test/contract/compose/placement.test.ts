@@ -1,0 +1,102 @@
+/** Services stay with their host folders, and a token for one namespace deploys its project. */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import type { NodeId } from '../../../scheduler/index.ts'
+import { closeAll } from '../../harness/api/house.ts'
+import { AT_MS } from '../../harness/api/world.ts'
+import { startShop, webWith } from './deploys.ts'
+
+test.after.each(closeAll)
+
+const NOTES = webWith('/srv/notes:/data')
+const TWO = 'web: { image: a }\ndb: { image: b }'
+
+test('a writable host folder pins its service through drains, deaths, removals and deploys from anywhere', async () => {
+  const shop = await startShop()
+  const said = await shop.apply(`${NOTES}\nbackup: { image: a, volumes: ["/srv:/srv:ro"] }`, ['host-mounts'])
+  const [node = ''] = shop.nodesOf('web')
+  const other = node === 'ash' ? 'birch' : 'ash'
+  assert.match(said, `shop/web runs on node ${node}: it mounts /srv/notes there`)
+  assert.equal(shop.nodesOf('backup'), [node])
+  const before = shop.podIdsOf('web')
+  for (const place of ['laptop', other] as const) await shop.apply(NOTES, place)
+  assert.equal(shop.podIdsOf('web'), before)
+  const id = `peer-${node}` as NodeId
+  shop.world.log.commit({ type: 'node/Drain', id, atMs: AT_MS })
+  await shop.apply(NOTES)
+  assert.not.ok(shop.nodesOf('web').includes(other), 'it does not begin anew on the other node')
+  shop.world.log.commit({ type: 'node/Verdict', id, state: 'dead', reason: 'silent', atMs: AT_MS })
+  await shop.client.remove('shop/web')
+  await shop.client.remove('shop/backup')
+  await shop.apply(NOTES, other)
+  assert.equal(shop.nodesOf('web'), [])
+})
+
+test('a service that an earlier version left unpinned is pinned where it runs', async () => {
+  const shop = await startShop()
+  await shop.apply(NOTES, 'birch')
+  const spec = shop.specOf('web')
+  shop.world.apply({ ...spec, place: { ...spec.place, constraints: [] } })
+  await shop.client.removeConfig('config', 'shop/compose.host-paths')
+  const before = shop.podIdsOf('web')
+  await shop.apply(NOTES, 'ash')
+  assert.equal([shop.podIdsOf('web'), shop.specOf('web').place.constraints[0]?.values], [before, ['birch']])
+})
+
+test('constraints of the file choose the node of a host folder, and naming a node moves the service', async () => {
+  const shop = await startShop()
+  const placed = (constraint: string) =>
+    NOTES.replace(/ }$/, `, deploy: { placement: { constraints: [${constraint}] } } }`)
+  await shop.apply(placed('node.hostname != ash'), 'ash')
+  assert.equal(shop.specOf('web').place.constraints.at(-1)?.values, ['birch'])
+  await shop.apply(placed('node.hostname == ash'))
+  await shop.apply(NOTES)
+  assert.equal(shop.nodesOf('web'), ['ash'])
+})
+
+test('read-only and system paths pin nothing from a laptop', async () => {
+  const shop = await startShop()
+  await shop.apply(webWith('/etc/ssl:/etc/ssl:ro', '/etc/localtime:/etc/localtime', '/run/docker.sock:/sock'))
+  assert.equal(shop.specOf('web').place.constraints, [])
+})
+
+test('a token for one namespace deploys several services, on one node only where names need that', async () => {
+  const shop = await startShop()
+  await shop.apply(TWO, [])
+  assert.equal(shop.specOf('web').place.constraints, [])
+  const plain = await startShop(null)
+  assert.match(await plain.apply(TWO, []), 'services find each other by name on one node')
+  assert.equal(plain.nodesOf('web'), plain.nodesOf('db'))
+})
+
+test('an internal network is refused where no node enforces it, and its pods start nowhere else', async () => {
+  const shop = await startShop({ pods: 'addresses', services: 'proxy' })
+  const file = 'db: { image: a, networks: [back] }'
+  const networks = 'networks: { back: { internal: true } }'
+  assert.match(
+    await shop.refusalOf(`${file}\n---\n${networks}`),
+    'no node can keep shop/db in an internal network',
+  )
+  await shop.apply(`${file}\n---\n${networks}`, [])
+  assert.match(
+    (await shop.client.workload('shop/db')).pending[0]?.reason ?? '',
+    'cannot enforce an internal network',
+  )
+})
+
+test('a GPU takes the permission host-mounts, and a node with the label gpu', async () => {
+  const shop = await startShop()
+  const file = 'web: { image: a, gpus: all }'
+  assert.match(await shop.refusalOf(file, []), 'DeviceRequests')
+  assert.match(await shop.apply(file), 'give nodes with GPUs the label gpu')
+  shop.world.log.commit({
+    type: 'node/Set',
+    id: 'peer-birch' as NodeId,
+    labels: { gpu: 'a100' },
+    atMs: AT_MS,
+  })
+  await shop.apply(file)
+  assert.equal(shop.nodesOf('web'), ['birch'])
+})
+
+test.run()
