@@ -60,7 +60,7 @@ const fetchPodmanConfig = async (engine: Engine, image: string): Promise<ImageCo
   type Inspected = { readonly Config?: ImageConfig | null; readonly Healthcheck?: Healthcheck }
   const { Config, Healthcheck } = await engine.call('describe an image', abortSignal =>
     request<Inspected>(engine, {
-      path: `/v4.0.0/libpod/images/${image}/json`,
+      path: `/libpod/images/${image}/json`,
       statusCodes: { 200: true, 404: 'no such image' },
       abortSignal,
     }),

@@ -1,5 +1,9 @@
 /** Engines as an ordinary user runs them: a web workload starts, is healthy, ends and goes. */
+
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -13,6 +17,7 @@ import {
   type RootlessKind,
   startRootlessEngine,
 } from '../../harness/engine/rootless-engine.ts'
+import { must } from '../../harness/run-command.ts'
 import { besides, outputIn, withSandbox } from '../runtime-pods.ts'
 import { answers, eventually } from '../runtime-ports.ts'
 import { failureFrom, makeRun, prepared, until } from '../runtime-suite.ts'
@@ -106,6 +111,33 @@ const podman = rootless('podman')
 podman('a command that is not in the image is told before the start', async ({ engine, runtime }) => {
   const run = await prepared(runtime, makeRun(OWNER, engine.image, ['/no/such/command']))
   assert.is((await failureFrom(runtime.start(run))).code, 'E_COMMAND_INVALID')
+})
+
+podman('the health check and the ports of an image are known', async ({ engine, runtime }) => {
+  const folder = mkdtempSync(join(tmpdir(), 'tutti-image-'))
+  writeFileSync(
+    join(folder, 'Dockerfile'),
+    `FROM ${engine.image}\nEXPOSE 3000\nHEALTHCHECK --interval=2s CMD true\n`,
+  )
+  must('env', [
+    'DOCKER_BUILDKIT=0',
+    'docker',
+    '-H',
+    `unix://${engine.socket}`,
+    'build',
+    '--tag',
+    'team/checked',
+    folder,
+  ])
+  rmSync(folder, { recursive: true })
+  const plain = makeRun(OWNER, 'team/checked', ['sleep', '1000'])
+  const run = await prepared(runtime, { ...plain, pod: { ...plain.pod, takesImagePort: true } })
+  const { image } = await runtime.start(run)
+  assert.equal(
+    [image?.health?.command, image?.health?.intervalMs, image?.exposedPorts],
+    [['/bin/sh', '-c', 'true'], 2_000, [3000]],
+  )
+  await runtime.remove(run.key)
 })
 
 podman('containers of a pod share a network, start anew and end together', async ({ engine, runtime }) => {
