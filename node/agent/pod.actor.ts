@@ -14,6 +14,7 @@ import { containerIn } from './assignments/template.ts'
 import { containerActor } from './container.actor.ts'
 import type { ContainerMessage } from './container-message.ts'
 import { type ContainerView, isFinal, laterState, reportOf, stateOf, viewBefore } from './container-view.ts'
+import { type FilesMessage, filesActor, hasLiveMounts } from './files.actor.ts'
 import type { PodDeps, PodMessage } from './pod-message.ts'
 import {
   endingBefore,
@@ -68,6 +69,7 @@ export const podActor = (deps: PodDeps): Behavior<PodMessage> => {
   let closing: Ending | null = null
   let closeProblem: string | null = null
   let lastReport = ''
+  let files: ActorRef<FilesMessage> | null = null
 
   const views = (): ContainerView[] => [...members.values()].map(member => member.view)
 
@@ -128,6 +130,7 @@ export const podActor = (deps: PodDeps): Behavior<PodMessage> => {
       members.set(name, { ref, role, view, hasBegun: false, found: before, told: null })
     }
     if (revision === null) return
+    if (hasLiveMounts(source)) files = ctx.spawn('.files', () => filesActor({ ...deps, source, views }))
     for (const member of resumeInits([...members.values()], revision.restart))
       members.set(member.view.name, member)
   }
@@ -252,6 +255,7 @@ export const podActor = (deps: PodDeps): Behavior<PodMessage> => {
     const former = member.view
     member.view = view
     if (ending !== null) return endNext(ending, ctx)
+    files?.send({ type: 'files/Check' })
     if (isServing) return isAnyUp([...members.values()]) ? report() : trafficEnded(ctx)
     beginWhatMay()
     if (isFirstAlone && view.name === members.keys().next().value) followFirst(former, view)
@@ -354,7 +358,7 @@ export const podActor = (deps: PodDeps): Behavior<PodMessage> => {
           return engineBack(ctx)
         case 'pod/ObjectsChanged':
           for (const { ref } of members.values()) ref.send({ type: 'container/TryNow' })
-          return
+          return files?.send({ type: 'files/Check' })
         case 'pod/WorkloadChanged':
           for (const { ref } of members.values()) ref.send({ type: 'container/Recheck' })
           return

@@ -77,6 +77,7 @@ export const withHostCommands = async ({
     openPods: () => fromBoth(runtime => runtime.openPods()),
     connections: async (key, ports) => (await (await runtimeOf(key)).connections?.(key, ports)) ?? null,
     adjust: async (key, spec) => (await runtimeOf(key)).adjust?.(key, spec),
+    updateFiles: async (key, position, source) => (await runtimeOf(key)).updateFiles?.(key, position, source),
     joinNetworks: async (key, networks) => (await runtimeOf(key)).joinNetworks?.(key, networks),
     stats: () => fromBoth(async runtime => (await runtime.stats?.()) ?? []),
     async list() {

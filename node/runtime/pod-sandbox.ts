@@ -38,8 +38,17 @@ export type RunMount = {
         readonly options?: readonly string[]
       }
     | { readonly type: 'host'; readonly path: string; readonly create?: 'file' | 'directory' }
-    /** In memory, never on disk. `user`: `1000:1000`; absent: the container's. */
-    | { readonly type: 'files'; readonly files: readonly MountedFile[]; readonly user?: string }
+    | MountedFiles
+}
+
+/** In memory, never on disk. */
+export type MountedFiles = {
+  readonly type: 'files'
+  readonly files: readonly MountedFile[]
+  /** `1000:1000`. Absent: the container's. */
+  readonly user?: string
+  /** They may be updated while the container runs, so they have the layout of atomic-files.ts. Absent: they are plain files. */
+  readonly isLive?: true
 }
 
 export type VolumeHere = {

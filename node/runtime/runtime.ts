@@ -8,7 +8,7 @@ import type { ContainerSpec, HealthTimes, PodNetwork, PodPort } from '../../sche
 import type { Session, SessionRequest } from '../session.ts'
 import type { EngineProxy } from './engine-proxy.ts'
 import type { ImageStore, RegistryConfig } from './image-store.ts'
-import type { PodSandbox, RunMount, VolumeStore } from './pod-sandbox.ts'
+import type { MountedFiles, PodSandbox, RunMount, VolumeStore } from './pod-sandbox.ts'
 
 /** Which container of which pod. Written on the container as labels (or beside the process), so that a restarted node finds it. */
 export type ContainerKey = {
@@ -178,6 +178,11 @@ export type Runtime = {
   connections?(key: PodKey, ports: readonly PodPort[]): Promise<number | null>
   /** Changes what a container may use to what the spec says now. Fine when there is none. Absent: this runtime limits nothing. */
   adjust?(key: ContainerKey, spec: ContainerSpec): Promise<void>
+  /**
+   * Replaces the files of the mount at `position` atomically, also in a container that an earlier version has started. Fine when the container
+   * does not run. Absent: this runtime has no real files.
+   */
+  updateFiles?(key: ContainerKey, position: number, source: MountedFiles): Promise<void>
   /** Brings a running pod without an address of its own into these networks, and out of all others. Absent: this runtime has none. */
   joinNetworks?(key: PodKey, networks: readonly PodNetwork[]): Promise<void>
   readonly volumes?: VolumeStore

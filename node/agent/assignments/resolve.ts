@@ -18,6 +18,7 @@ import { portVariables } from '../../runtime/port-variables.ts'
 import type { ContainerRun } from '../../runtime/runtime.ts'
 import { type RunSource, runOf } from './assignments.ts'
 import { linkVariables } from './link-variables.ts'
+import { followsConfigs, liveConfigsOf } from './live-mounts.ts'
 import { marathonVariables } from './marathon-variables.ts'
 import { podInfoOf } from './pod-info.ts'
 import { registryConfigsOf } from './registry-configs.ts'
@@ -82,6 +83,19 @@ export const resolveRun = async (
       ...confinementOf(source, spec, sources.state()),
     },
   }
+}
+
+/** What one mount shows now, or a sentence about what it lacks. */
+export const resolveMount = async (
+  source: RunSource,
+  spec: ContainerSpec,
+  mount: Mount,
+  sources: Sources,
+): Promise<RunMount | { readonly missing: string }> => {
+  const lookUp = new LookUp(source, spec, sources)
+  const resolved = await mountOf(mount, lookUp)
+  const [missing] = lookUp.missing
+  return missing === undefined ? resolved : { missing: missing.text }
 }
 
 const confinementOf = (
@@ -159,6 +173,10 @@ class LookUp {
   volumeOptions(name: string): { readonly options?: VolumeOptions } {
     const spec = this.#sources.state().objects.get(volumeKey(name))?.spec
     return spec?.type === 'volume' && spec.options !== undefined ? { options: spec.options } : {}
+  }
+
+  isLive(mount: Mount): boolean {
+    return liveConfigsOf(mount).length > 0 && followsConfigs(this.#sources.state(), this.source.pod)
   }
 
   expanded(text: string): string {
@@ -285,15 +303,16 @@ const mountOf = async (mount: Mount, lookUp: LookUp): Promise<RunMount> => {
     const { hostPath: path, create } = source
     return { ...place, source: { type: 'host', path, ...(create === undefined ? {} : { create }) } }
   }
+  const live = lookUp.isLive(mount) ? ({ isLive: true } as const) : {}
   if ('projected' in source) {
     const files = new Map<string, MountedFile>()
     for (const one of source.projected)
       for (const file of await filesFrom(one, lookUp)) files.set(file.name, file)
-    return { ...place, source: { type: 'files', files: [...files.values()] } }
+    return { ...place, source: { type: 'files', files: [...files.values()], ...live } }
   }
   const user = 'config' in source ? source.user : undefined
   const files = await filesFrom(source, lookUp)
-  return { ...place, source: { type: 'files', files, ...(user === undefined ? {} : { user }) } }
+  return { ...place, source: { type: 'files', files, ...live, ...(user === undefined ? {} : { user }) } }
 }
 
 const filesFrom = async (source: FileSource, lookUp: LookUp): Promise<readonly MountedFile[]> =>

@@ -156,6 +156,8 @@ class DockerRuntime {
         return this.#turns.withLock(idOf(key), () => this.#removeAll(key))
       },
       adjust: (key, spec) => this.#turns.withLock(idOf(key), () => this.#adjust(key, spec)),
+      updateFiles: (key, ...change) =>
+        this.#turns.withLock(idOf(key), () => this.#pods.updateFiles(key, ...change)),
       images: this.#images,
       engineProxy: this.#engineProxy,
       closePod: key => this.#turns.withLock(key.pod, () => this.#pods.close(key)),

@@ -2,13 +2,13 @@
  * Where a command finds the volumes and files of its pod. As root the node mounts them at the paths that were asked for, where only
  * the command sees them. Without these rights only relative paths are possible: they become links in the pod's working folder.
  */
-import { lstat, mkdir, realpath, rm, stat, symlink, writeFile } from 'node:fs/promises'
+import { lstat, mkdir, readFile, realpath, rm, stat, symlink, writeFile } from 'node:fs/promises'
 import { dirname, isAbsolute, join, normalize, resolve, sep } from 'node:path'
 import { Failure } from '../../errors.ts'
-import type { RunMount } from '../pod-sandbox.ts'
+import type { MountedFiles, RunMount } from '../pod-sandbox.ts'
 import type { ContainerRun } from '../runtime.ts'
 import type { PodDirectories } from './pod-directories.ts'
-import type { MountPoint } from './record.ts'
+import type { FoundProcess, MountPoint } from './record.ts'
 import type { RunUser } from './user.ts'
 
 /** Absolute paths are those of the machine, relative ones begin in the pod's working folder. */
@@ -91,10 +91,8 @@ export const findPlaces = async (
         return directories.volume(source.name, user)
       case 'empty':
         return directories.empty(key, source.name, source.memoryBytes !== undefined)
-      case 'files': {
-        const owner = source.user === undefined ? user : idsOf(source.user)
-        return directories.files(key, position, { files: source.files, owner })
-      }
+      case 'files':
+        return directories.files(key, position, { ...source, owner: ownerOf(source, user) })
       case 'host':
         if ((await found(source.path)) === null && source.create !== undefined)
           await make(source.path, source.create)
@@ -110,6 +108,27 @@ export const findPlaces = async (
   }
   const depth = ({ target }: MountPoint): number => target.split(sep).length
   return places.sort((a, b) => depth(a) - depth(b))
+}
+
+const ownerOf = (source: MountedFiles, user: RunUser | null) =>
+  source.user === undefined ? user : idsOf(source.user)
+
+/** Replaces the files of one mount, if the command runs. */
+export const updatePlace = async (
+  found: FoundProcess | null,
+  directories: PodDirectories,
+  position: number,
+  source: MountedFiles,
+): Promise<void> => {
+  if (found?.state.state !== 'running') return
+  const { key, user = null } = found.record
+  await directories.update(key, position, { files: source.files, owner: ownerOf(source, user) })
+}
+
+/** The command never came to life, because its mounts could not be made. */
+export const readMountFailure = async (folder: string, { spec }: ContainerRun): Promise<Failure> => {
+  const why = (await readFile(join(folder, 'stderr.log'), 'utf8')).trim()
+  return new Failure('E_COMMAND_INVALID', { message: `The mounts of ${spec.name} cannot be made.`, why })
 }
 
 export const idsOf = (user: string) => {

@@ -6,12 +6,15 @@ import { createHash } from 'node:crypto'
 import { chmod, chown, lstat, mkdir, readdir, readFile, rm, rmdir, statfs, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { Failure } from '../../errors.ts'
+import { swapFiles } from '../atomic-files.ts'
 import type { MountedFile } from '../pod-sandbox.ts'
 import type { ContainerKey } from '../runtime.ts'
 import { safeName } from './record.ts'
 
 type Owner = { readonly uid: number; readonly gid: number }
 type PodKey = Omit<ContainerKey, 'container'>
+
+type Content = { readonly files: readonly MountedFile[]; readonly owner: Owner | null }
 
 const TMPFS_MAGIC = 0x01_02_19_94
 /** Every container of the pod may write there, whoever it runs as. The directories above let no other user in. */
@@ -25,12 +28,14 @@ export type PodDirectories = {
   volume(name: string, owner: Owner | null): Promise<string>
   /** Shared by the containers of the pod. */
   empty(key: PodKey, name: string, isInMemory: boolean): Promise<string>
-  /** The files of one mount of a container, in memory. Those of an earlier run are replaced. */
+  /** The files of one mount of a container, in memory. Those of an earlier run are replaced. `isLive`: as in `MountedFiles`. */
   files(
     key: ContainerKey,
     position: number,
-    content: { readonly files: readonly MountedFile[]; readonly owner: Owner | null },
+    content: Content & { readonly isLive?: true | undefined },
   ): Promise<string>
+  /** Replaces them atomically, inside the directory that the running container has mounted. */
+  update(key: ContainerKey, position: number, content: Content): Promise<void>
   /** The text of one of them. Throws when it is not there. */
   read(key: ContainerKey, position: number, name: string): Promise<string>
   /** Removes the files of a container. */
@@ -99,19 +104,20 @@ export const createPodDirectories = (
       if (made !== undefined) await chmod(folder, SHARED_MODE)
       return folder
     },
-    async files(key, position, { files, owner }) {
+    async files(key, position, content) {
       const folder = await filesOf(key, position)
       await removeAll(folder)
       await mkdir(folder, { recursive: true, mode: 0o700 })
-      for (const { name, bytes, mode } of files) {
-        const path = join(folder, safeFile(name))
-        await mkdir(dirname(path), { recursive: true, mode: 0o755 })
-        await writeFile(path, bytes, { mode: 0o600 })
-        await chmod(path, mode)
-        if (owner !== null) await chown(path, owner.uid, owner.gid)
-      }
+      await (content.isLive ? swapIn(folder, content) : writeFiles(folder, content))
       await chmod(folder, 0o555)
       return folder
+    },
+    async update(key, position, content) {
+      const folder = await filesOf(key, position)
+      // Only root writes to a directory without the permission.
+      if (process.getuid?.() === 0) return swapIn(folder, content)
+      await chmod(folder, 0o755)
+      await swapIn(folder, content).finally(() => chmod(folder, 0o555))
     },
     read: async (key, position, name) => readFile(join(await filesOf(key, position), safeFile(name)), 'utf8'),
     async forget(key) {
@@ -133,6 +139,19 @@ export const createPodDirectories = (
     },
   }
 }
+
+const writeFiles = async (folder: string, { files, owner }: Content): Promise<void> => {
+  for (const { name, bytes, mode } of files) {
+    const path = join(folder, safeFile(name))
+    await mkdir(dirname(path), { recursive: true, mode: 0o755 })
+    await writeFile(path, bytes, { mode: 0o600 })
+    await chmod(path, mode)
+    if (owner !== null) await chown(path, owner.uid, owner.gid)
+  }
+}
+
+const swapIn = (folder: string, content: Content): Promise<void> =>
+  swapFiles(folder, content.files, version => writeFiles(version, content))
 
 /** Best first. Another one may be chosen after a new login, so all are looked at when a pod is closed. */
 const usualMemoryBases = (): readonly string[] => {

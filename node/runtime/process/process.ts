@@ -4,7 +4,7 @@
  * its session, its environment, its working folder and its output.
  */
 import { existsSync, realpathSync } from 'node:fs'
-import { readFile, writeFile } from 'node:fs/promises'
+import { writeFile } from 'node:fs/promises'
 import { availableParallelism, totalmem } from 'node:os'
 import { join } from 'node:path'
 import type { Clock } from '../../clock.ts'
@@ -23,6 +23,7 @@ import { hasExecuted, isAlive, type ProcessIdentity, readBootId } from './identi
 import { joining } from './launch.ts'
 import { createLogLimit } from './log-limit.ts'
 import { pastOutput, readLogs } from './logs.ts'
+import { readMountFailure, updatePlace } from './mounts.ts'
 import { createOwnNetworks, within } from './own-network.ts'
 import { createPodDirectories } from './pod-directories.ts'
 import { assertPortsFree } from './ports.ts'
@@ -239,14 +240,6 @@ export const createProcessRuntime = (options: ProcessRuntimeOptions): Runtime =>
     }
   }
 
-  /** The command never came to life: what it should see could not be mounted. */
-  const failedMounts = async (folder: string, { spec }: ContainerRun): Promise<Failure> => {
-    const why = (await readFile(join(folder, 'stderr.log'), 'utf8')).trim()
-    watched.delete(folder)
-    await removeFolder(folder)
-    return new Failure('E_COMMAND_INVALID', { message: `The mounts of ${spec.name} cannot be made.`, why })
-  }
-
   const start = async (asked: ContainerRun, folder: string): Promise<ContainerState> => {
     const former = await readFound(folder, bootId)
     if (former?.state.state === 'running' && former.identity !== null) {
@@ -280,8 +273,12 @@ export const createProcessRuntime = (options: ProcessRuntimeOptions): Runtime =>
       if (entry?.identity.pid === identity.pid) void check(entry)
     })
     await settle(folder, identity)
-    if (record.isApart === true && !isAlive(identity) && !(await hasStarted(folder)))
-      throw await failedMounts(folder, run)
+    if (record.isApart === true && !isAlive(identity) && !(await hasStarted(folder))) {
+      const failure = await readMountFailure(folder, run)
+      watched.delete(folder)
+      await removeFolder(folder)
+      throw failure
+    }
     return {
       key: run.key,
       runtimeId: runtimeIdOf(identity),
@@ -334,6 +331,8 @@ export const createProcessRuntime = (options: ProcessRuntimeOptions): Runtime =>
         ports.map(({ host }) => host),
       )
     },
+    updateFiles: (key, ...change) =>
+      inTurn(key, async folder => updatePlace(await readFound(folder, bootId), directories, ...change)),
     volumes: createVolumeStore(directory),
     async list() {
       const folders = await listFolders(directory)

@@ -8,7 +8,7 @@ import { Failure } from '../../../errors.ts'
 import { SANDBOX_DIRECTORY } from '../../../marathon-names.ts'
 import { downloadAll } from '../../downloads.ts'
 import type { KnownEngine } from '../../engine/abilities.ts'
-import type { MountedFile, RunMount } from '../../pod-sandbox.ts'
+import type { MountedFile, MountedFiles, RunMount } from '../../pod-sandbox.ts'
 import { idsOf, make, within } from '../../process/mounts.ts'
 import { createPodDirectories } from '../../process/pod-directories.ts'
 import { safeName } from '../../process/record.ts'
@@ -42,6 +42,8 @@ export type Mounts = {
   provide(run: ContainerRun): Promise<readonly EngineMount[]>
   /** Once the container is made, and before it starts: only then its user is known. */
   handOver(run: ContainerRun, containerId: string): Promise<void>
+  /** Replaces the files of one mount of a running container. */
+  update(key: ContainerKey, containerId: string, position: number, source: MountedFiles): Promise<void>
   /** A file in memory that every user of the container may read. */
   file(run: ContainerRun, target: string, file: Omit<MountedFile, 'mode'>): Promise<EngineMount>
   /** What `file` has written there. */
@@ -87,19 +89,27 @@ export const createMounts = (parts: {
     })
   }
 
-  /** `user`: null until the container is made. */
-  const writeFiles = async (
-    run: ContainerRun,
-    position: number,
-    user: FileUser | null,
-  ): Promise<string | null> => {
-    const source = run.mounts?.[position]?.source
-    if (source?.type !== 'files') return null
+  /** `containerId`: null until the container is made, and its user is known. */
+  const buildContent = async (source: MountedFiles, containerId: string | null) => {
+    const findUser = (id: string) =>
+      source.user === undefined ? findFileUser(engine, id) : idsOf(source.user)
+    const user = containerId === null || isPublic(source) ? null : await findUser(containerId)
     const isOwned = user !== null && (await abilities()).sharesUsers && userInfo().uid === 0
     const files = isOwned
       ? source.files
       : source.files.map(file => ({ ...file, mode: file.mode | READ_BY_ALL }))
-    return directories.files(run.key, position, { files, owner: isOwned ? user : null })
+    return { files, owner: isOwned ? user : null, isLive: source.isLive }
+  }
+
+  const writeFiles = async (
+    run: ContainerRun,
+    position: number,
+    containerId: string | null,
+  ): Promise<string | null> => {
+    const source = run.mounts?.[position]?.source
+    return source?.type === 'files'
+      ? directories.files(run.key, position, await buildContent(source, containerId))
+      : null
   }
 
   const bindOf = async (run: ContainerRun, mount: RunMount, position: number): Promise<string> => {
@@ -176,12 +186,11 @@ export const createMounts = (parts: {
       for (const [position, mount] of (run.mounts ?? []).entries()) {
         const { source } = mount
         if (showsApiSocket(mount)) await linkSocket(engine, { run, mount, containerId })
-        if (source.type !== 'files' || source.files.every(({ mode }) => (mode & READ_BY_ALL) === READ_BY_ALL))
-          continue
-        const user = source.user === undefined ? await findFileUser(engine, containerId) : idsOf(source.user)
-        await writeFiles(run, position, user)
+        if (source.type === 'files' && !isPublic(source)) await writeFiles(run, position, containerId)
       }
     },
+    update: async (key, containerId, position, source) =>
+      directories.update(key, position, await buildContent(source, containerId)),
     async file(run, target, { name, bytes }) {
       assertLocal(run, 'variables from secrets')
       const files = [{ name, bytes, mode: READ_BY_ALL }]
@@ -197,6 +206,9 @@ export const createMounts = (parts: {
     },
   }
 }
+
+const isPublic = ({ files }: MountedFiles): boolean =>
+  files.every(({ mode }) => (mode & READ_BY_ALL) === READ_BY_ALL)
 
 /** Beside those of the mounts, which count from 0. */
 const FILE_POSITION = -1

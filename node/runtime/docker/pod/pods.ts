@@ -4,7 +4,9 @@ import type { KnownEngine } from '../../engine/abilities.ts'
 import type { Endings } from '../../engine/endings.ts'
 import type { PodNetwork } from '../../pod-network.ts'
 import type { ContainerRun, PodKey, Runtime } from '../../runtime.ts'
+import { listContainers } from '../calls.ts'
 import type { Engine } from '../client.ts'
+import { keyFilter } from '../containers.ts'
 import type { Launcher } from '../launch.ts'
 import { createMounts } from './mounts.ts'
 import { createOwnAddresses } from './own-address.ts'
@@ -21,6 +23,7 @@ export type Pods = {
   readonly sandboxes: Sandboxes
   /** What the runtime has of them. */
   readonly offers: Pick<Runtime, 'volumes' | 'joinNetworks'>
+  readonly updateFiles: NonNullable<Runtime['updateFiles']>
   readonly places: PresentPlaces
   /** Adds what the container mounts and its secret variables. */
   complete(run: ContainerRun, wanted: ContainerCreateOptions): Promise<ContainerCreateOptions>
@@ -53,6 +56,10 @@ export const createPods = (parts: {
   return {
     sandboxes,
     offers: { volumes: volumes.store, joinNetworks: sandboxes.joinNetworks },
+    async updateFiles(key, position, source) {
+      for (const { Id } of await listContainers(engine, { label: keyFilter(key) }, false))
+        await mounts.update(key, Id, position, source)
+    },
     places,
     share: secrets.share,
     async complete(run, requested) {

@@ -1,0 +1,27 @@
+/** Which mounts follow their configs while the container runs. As in Kubernetes, a mount with a `subPath` does not. Pure. */
+import {
+  type FileSource,
+  hasKubernetesConfigs,
+  type Mount,
+  type Pod,
+  type State,
+} from '../../../scheduler/index.ts'
+
+type ConfigFiles = Extract<FileSource, { readonly config: string }>
+
+/** The configs of the mount that are named as Kubernetes names them. Empty: it never changes. */
+export const liveConfigsOf = ({ source, subPath }: Mount): readonly ConfigFiles[] =>
+  subPath === undefined
+    ? ('projected' in source ? source.projected : [source]).filter(
+        (one): one is ConfigFiles => 'config' in one && one.kind !== undefined,
+      )
+    : []
+
+/** The pods of other workloads are replaced when a config changes. */
+export const followsConfigs = (
+  state: Pick<State, 'workloads'>,
+  { workload }: Pick<Pod, 'workload'>,
+): boolean => {
+  const row = state.workloads.get(workload)
+  return row !== undefined && hasKubernetesConfigs(state, row)
+}
