@@ -132,4 +132,78 @@ test('a changed secret replaces the pods that use it, and the old value is in no
   assert.equal(filesWith(cluster.directory, formsOf(next)), [])
 })
 
+test('mounts of Kubernetes pods change in place, also after a restart of the node', async () => {
+  const send = async (method: string, path: string, body: object): Promise<void> => {
+    const headers = {
+      'content-type': method === 'PATCH' ? 'application/merge-patch+json' : 'application/json',
+    }
+    const { status, text } = await ask({ socketPath: socketPath(ash.directory) }, path, {
+      method,
+      body,
+      headers,
+    })
+    assert.ok(status < 300, text)
+  }
+  const [core, apps] = ['/api/v1/namespaces/default', '/apis/apps/v1/namespaces/default']
+  await send('POST', `${core}/secrets`, { metadata: { name: 'live' }, stringData: { a: '1', gone: '1' } })
+  const command = ['sh', '-c', 'trap exit TERM; sleep 1000 & wait']
+  const container = {
+    name: 'main',
+    image: TEST_IMAGE,
+    command,
+    envFrom: [{ secretRef: { name: 'live' } }],
+    volumeMounts: [
+      { name: 'live', mountPath: '/all' },
+      { name: 'live', mountPath: '/one', subPath: 'a' },
+    ],
+  }
+  const spec = {
+    securityContext: { runAsUser: 1000 },
+    volumes: [{ name: 'live', secret: { secretName: 'live', defaultMode: 0o400 } }],
+    containers: [container],
+  }
+  const labels = { app: 'set' }
+  await send('POST', `${core}/pods`, { metadata: { name: 'bare' }, spec })
+  await send('POST', `${apps}/statefulsets`, {
+    metadata: { name: 'set' },
+    spec: {
+      updateStrategy: { type: 'OnDelete' },
+      selector: { matchLabels: labels },
+      template: { metadata: { labels }, spec },
+    },
+  })
+  // Kubernetes cannot create a command of the host, but it can take one over.
+  const mounts = [
+    { path: 'all', config: 'live', kind: 'secret' },
+    { path: 'one', config: 'live', kind: 'secret', subPath: 'a' },
+  ]
+  const host = {
+    name: 'host',
+    pod: { containers: [{ command, mounts, envFrom: [{ config: 'live', kind: 'secret' }] }] },
+  }
+  await tutti(['apply', '-f', '-'], JSON.stringify(host))
+  await send('PATCH', `${apps}/deployments/host`, { metadata: { annotations: { by: 'kubectl' } } })
+
+  const show = async (expected: string): Promise<void> => {
+    const script = 'echo $(ls all) $(cat all/a one) $a'
+    for (const name of ['bare', 'set', 'host']) {
+      let seen = ''
+      const look = async (): Promise<true | null> => {
+        const { stdout, stderr } = await cluster.tutti(ash, ['exec', `${name}.1`, '--', 'sh', '-c', script])
+        seen = (stdout + stderr).trim()
+        return seen === expected ? true : null
+      }
+      await until(`${name} to show ${expected}`, 60_000, look, () => seen)
+    }
+  }
+  await show('a gone 11 1')
+  await send('PATCH', `${core}/secrets/live`, { data: { gone: null }, stringData: { a: '2', more: '2' } })
+  await show('a more 21 1')
+  await birch.stop()
+  birch.start({ runtime: 'docker', join: null, token: null })
+  await birch.ready(AbortSignal.timeout(60_000))
+  await send('PATCH', `${core}/secrets/live`, { stringData: { a: '3' } })
+  await show('a more 31 1')
+})
+
 test.run()

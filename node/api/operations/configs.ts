@@ -10,6 +10,7 @@ import {
   isSame,
   type Manifest,
   namespaceOf,
+  protocolLevel,
   type State,
   usersOfConfig,
 } from '../../../scheduler/index.ts'
@@ -213,8 +214,16 @@ const write = async (
     }
     try {
       const checkIndex = row === null || row.isRemoved ? 0 : row.modifiedIndex
+      // Nodes of earlier versions neither know the field nor update files.
+      const inPlace = protocolLevel(gateway.state()) >= 5 ? ({ updatesInPlace: true } as const) : {}
       const index = await gateway.submit(
-        { type: 'object/Put', spec, checkIndex, ...(change.manifest ? { manifest: change.manifest } : {}) },
+        {
+          type: 'object/Put',
+          spec,
+          checkIndex,
+          ...inPlace,
+          ...(change.manifest ? { manifest: change.manifest } : {}),
+        },
         // Each attempt is another write.
         { ...how, requestId: attempt === 1 ? requestId : `${requestId}.${attempt}` },
       )
