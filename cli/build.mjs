@@ -12,6 +12,7 @@ const OUTPUT = join(ROOT, '.build')
 const ENTRIES = [
   'cli/main.ts',
   'node/consensus/disk/sqlite-worker.ts',
+  'node/network/sites/rules/password-worker.ts',
   'node/runtime/guard/guard-process.ts',
   'node/runtime/process/sockets/socket-worker.ts',
 ]

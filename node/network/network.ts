@@ -1,6 +1,7 @@
 /** The node's part in the network of pods and services: follows the replicated state, and keeps its parts in line with it. */
 import {
   type ClusterNetwork,
+  findConfig,
   NETWORK_DEFAULT,
   type NodeId,
   type NodeNetwork,
@@ -14,6 +15,7 @@ import { messageOf } from '../errors.ts'
 import type { Log } from '../log.ts'
 import type { DetectedRuntime } from '../runtime/detect.ts'
 import type { PodNetwork } from '../runtime/pod-network.ts'
+import type { Vault } from '../secrets/vault.ts'
 import { createDns } from './dns/dns.ts'
 import { dnsServicesOf } from './dns/own-services.ts'
 import { createStartingPods } from './dns/starting-pods.ts'
@@ -22,13 +24,14 @@ import { endTrafficOf } from './leaving.ts'
 import { createPodApi, type ListenForPods } from './pod-api.ts'
 import { createProxy, type Proxy as ServiceProxy } from './proxy/proxy.ts'
 import { type Certificates, NO_CERTIFICATES } from './sites/certificates.ts'
+import type { SiteSecrets } from './sites/secrets.ts'
 import { type NetworkView, networkView } from './view.ts'
 
 export type NetworkParts = {
   readonly config: Pick<
     NodeConfig,
     'address' | 'dataDirectory' | 'isOneMachine' | 'network' | 'sitePorts' | 'siteProxy'
-  >
+  > & { readonly trustedProxies?: readonly string[] }
   readonly detected: Pick<DetectedRuntime, 'kind' | 'isLocal'>
   readonly clock: Clock
   readonly log: Log
@@ -43,6 +46,8 @@ export type Network = {
   follow(self: NodeId, consensus: Pick<Consensus, 'state' | 'subscribe' | 'submit' | 'status'>): void
   /** From now on, sites are answered with TLS. Called once. */
   certify(certificates: Certificates): void
+  /** From now on, site rules can read their secrets. Called once. */
+  useVault(vault: Pick<Vault, 'open'>): void
   /**
    * Resolves when the pod gets no new connections and has served the old ones, or after a limit. Then it may be stopped.
    * `countConnections`: those that it has now; null: only the proxy knows.
@@ -76,6 +81,12 @@ export const openNetwork = async ({ config, detected, clock, log }: NetworkParts
   let updateNow = (): void => undefined
   let onFailures = (): void => undefined
   let certificates = NO_CERTIFICATES
+  let vault: Pick<Vault, 'open'> | null = null
+  const secrets: SiteSecrets = name => {
+    const [state, opener] = [followed?.state(), vault]
+    const row = state && (findConfig(state, name, 'secret') ?? findConfig(state, name))
+    return row && opener ? { version: row, open: () => opener.open(row.spec) } : null
+  }
   const proxy: ServiceProxy = createProxy({
     clock,
     log,
@@ -90,6 +101,8 @@ export const openNetwork = async ({ config, detected, clock, log }: NetworkParts
       ports: config.sitePorts,
       isBusy: config.siteProxy === 'haproxy',
       certificates: () => certificates,
+      secrets,
+      trustedProxies: config.trustedProxies ?? [],
     },
   })
   const kernel = await openKernel({
@@ -209,6 +222,9 @@ export const openNetwork = async ({ config, detected, clock, log }: NetworkParts
     },
     certify(now) {
       certificates = now
+    },
+    useVault(now) {
+      vault = now
     },
     async endTraffic(pod, countConnections) {
       const consensus = followed

@@ -45,7 +45,7 @@ test('a failed reload has a reason and frees the ports, until a good configurati
     assert.not.ok(problems.slice(count).includes(null), 'the node program keeps the ports meanwhile')
     update()
     await waitForPort(true)
-    assert.is(problems.at(-1), null)
+    await until('the end of the problem', 30_000, () => problems.at(-1) === null || null)
   } finally {
     busy.stop()
   }

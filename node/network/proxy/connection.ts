@@ -11,14 +11,11 @@ export type ConnectionParts = {
   readonly traffic: Traffic
   readonly usage: Usage
   /** Those that are open. */
-  readonly connections: Set<Connection>
+  readonly connections: Set<Relay>
 }
 
-/** What the pod gets first. The client's bytes follow only if the pod's first answer accepts it. */
-type Handshake = {
-  readonly request: Buffer
-  isAccepted(answer: Buffer): boolean
-}
+/** An open connection between a client and a pod: a `Connection`, or a WebSocket of a site. */
+export type Relay = Readonly<Pick<Connection, 'target' | 'reset' | 'isIdle' | 'end'>>
 
 /** Beyond one lost packet, whose repetition comes after 1 s. */
 const DIAL_MS = 2_000
@@ -43,7 +40,7 @@ const END_MS = 3_000
 const PIECE_MS = 100
 
 /** Lets requests be answered, and then ends connections, idle ones first. Resolves when none is left. */
-export const endConnections = async (connections: ReadonlySet<Connection>, clock: Clock): Promise<void> => {
+export const endConnections = async (connections: ReadonlySet<Relay>, clock: Clock): Promise<void> => {
   const untilMs = clock.monotonicMs() + END_MS
   while (connections.size > 0) {
     const isLate = clock.monotonicMs() >= untilMs
@@ -70,13 +67,9 @@ export class Connection {
   /** It has had its turn, and hasn't let the next one go yet that waits. */
   #hasTurn = false
   #cancelPass: (() => void) | null = null
-  /** Null: there is none, or it is answered. */
-  #handshake: Handshake | null
-  #isDeclined = false
 
   /** The client's socket is paused. */
-  constructor(client: Socket, route: Route, parts: ConnectionParts, handshake: Handshake | null = null) {
-    this.#handshake = handshake
+  constructor(client: Socket, route: Route, parts: ConnectionParts) {
     this.#client = client
     this.route = route
     this.#parts = parts
@@ -163,8 +156,6 @@ export class Connection {
         callback: length => {
           this.#isAsked = false
           if (this.#hasTurn) this.#passOn()
-          if (this.#handshake !== null)
-            this.#endHandshake(this.#handshake, server, buffer.subarray(0, length))
           const isFull = length === buffer.length
           this.#client.write(isFull ? buffer : buffer.subarray(0, length))
           if (isFull && length < BUFFER_BYTES_MAX) buffer = Buffer.allocUnsafeSlow(BUFFER_BYTES_MAX)
@@ -211,21 +202,12 @@ export class Connection {
     if (this.route.policy.sendsProxyHeader) server.write(proxyHeader(client))
     client.on('data', chunk => {
       this.#isAsked = true
-      if (!this.#isDeclined && !server.write(chunk)) client.pause()
+      if (!server.write(chunk)) client.pause()
     })
-    server.on('drain', () => this.#handshake === null && client.resume())
+    server.on('drain', () => client.resume())
     client.on('end', () => server.end())
     server.on('end', () => client.end())
-    if (this.#handshake === null) client.resume()
-    else server.write(this.#handshake.request)
-  }
-
-  /** After a refusal, the client's bytes are discarded, and the pod ends the connection after its answer. */
-  #endHandshake({ isAccepted }: Handshake, server: Socket, answer: Buffer): void {
-    this.#handshake = null
-    this.#isDeclined = !isAccepted(answer)
-    if (this.#isDeclined) server.end()
-    this.#client.resume()
+    client.resume()
   }
 
   readonly #passOn = (): void => {

@@ -27,7 +27,7 @@ export class Detours {
     const key = keyOf(place)
     if (this.#detours.has(key)) return
     this.#detours.set(key, null)
-    const listening = await bind({ ...place, host: gateway, port: 0 }).catch(() => null)
+    const listening = await bind({ ...place, host: gateway, port: 0, reusesPort: false }).catch(() => null)
     if (listening === null) return void this.#detours.delete(key)
     if (!this.#detours.has(key)) return listening.close()
     this.#detours.set(key, { place, ...listening })

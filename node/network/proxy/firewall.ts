@@ -3,7 +3,7 @@
  * proxy decides as the filter would have: by the client's source address, and by the destination behind the service.
  */
 import { lookup as lookupHost } from 'node:dns'
-import type { LookupFunction } from 'node:net'
+import { isIP, type LookupFunction } from 'node:net'
 import {
   DEFAULT_NAMESPACE,
   isAllowed,
@@ -14,6 +14,7 @@ import {
   type PolicyLookup,
   type ServiceView,
 } from '../../../scheduler/index.ts'
+import { denyNodeLocal } from '../../runtime/guarded-get.ts'
 import type { NetworkView } from '../view.ts'
 import type { Protocol } from './plan.ts'
 import type { Client, Destination, Gate, Policy } from './route.ts'
@@ -28,6 +29,15 @@ export type PolicySources = {
 export const NO_POLICIES: PolicySources = { cluster: () => null, local: () => [] }
 
 type ServedPort = ServiceView['ports'][number]
+
+/** A namespace that names a host for its site: by an alias, or as the server of forward authentication. */
+export type Referrer = {
+  readonly namespace: string
+  /** Addresses of the pods in whose name the node connects. */
+  readonly clients: readonly string[]
+  /** Aliases may, by the rule of `#mayPointAt`. */
+  readonly mayReachLoopback: boolean
+}
 
 export class Firewall {
   readonly #sources: PolicySources
@@ -53,6 +63,42 @@ export class Firewall {
   /** A site is public by intent, so the node connects in its own name. */
   forSite(service: ServiceView, port: ServedPort): Pick<Policy, 'gate' | 'resolver'> {
     return this.#guard(service, port, () => null)
+  }
+
+  /** For the service that a site's host name leads to. It may be of another namespace, or an alias of a host outside the cluster. */
+  forReference(
+    referrer: Referrer,
+    service: ServiceView,
+    port: ServedPort,
+  ): Pick<Policy, 'gate' | 'resolver'> {
+    const { namespace, clients, mayReachLoopback } = referrer
+    const mayReach = (address: string): boolean =>
+      (!this.#isNodeLocal(address) || (mayReachLoopback && isLocal(unmap(address)))) &&
+      this.#mayPointAt(namespace, address, null)
+    const owner = namespaceOf(service.name)
+    const isOpen = (): boolean => owner === namespace || this.#sources.cluster()?.hasPolicies(owner) !== true
+    const admitsPod = ({ name }: Destination): boolean => {
+      const own = port.endpoints.find(({ pod }) => pod === name)?.own
+      // An unknown address may belong to a protected pod that has not reported it yet.
+      if (!own || this.#sources.cluster()?.podAt(own.address) === undefined) return false
+      const rules = this.#ingressAt(own.address)
+      return (
+        rules === null || clients.some(peer => isAllowed(rules, { peer, protocol: 'tcp', port: own.port }))
+      )
+    }
+    const verdict = {
+      admits: (destination: Destination): boolean =>
+        destination.node === null ? mayReach(destination.address) : isOpen() || admitsPod(destination),
+      mayWake: isOpen,
+    }
+    return { gate: () => verdict, resolver: { namespace, lookup: restrictLookup(mayReach) } }
+  }
+
+  /** Loopback, link-local addresses and cloud metadata services. A name is judged after its lookup. */
+  #isNodeLocal(address: string): boolean {
+    const ranges = this.#view?.ranges
+    const isInCluster = !!ranges && (isInRange(address, ranges.pods) || isInRange(address, ranges.services))
+    return isIP(address) !== 0 && !isInCluster && whyNodeLocal(address) !== null
   }
 
   forHostPort(protocol: Protocol): Gate {
@@ -174,6 +220,8 @@ export class Firewall {
   }
 }
 
+const whyNodeLocal = denyNodeLocal()
+
 /** See `ownService`. */
 const isOwnService = ({ name }: ServiceView): boolean => name.includes(' ')
 
@@ -186,7 +234,15 @@ const isLocal = (address: string): boolean =>
 const isGateway = (podAddress: string): boolean => podAddress.endsWith('.1')
 
 /** Dual-stack sockets and AAAA records have IPv4 addresses in this form. */
-const unmap = (address: string): string => address.replace(/^::ffff:(?=.*\.)/i, '')
+const unmap = (address: string): string => {
+  // URLs write the same address in hexadecimal.
+  const [, high, low = ''] = /^::ffff:([\da-f]{1,4}):([\da-f]{1,4})$/i.exec(address) ?? []
+  if (high === undefined) return address.replace(/^::ffff:(?=.*\.)/i, '')
+  return [high, low]
+    .map(hex => Number.parseInt(hex, 16))
+    .map(pair => `${pair >> 8}.${pair & 0xff}`)
+    .join('.')
+}
 
 /** Checks the addresses that the socket then uses, so a changing DNS answer gains nothing. */
 const restrictLookup =

@@ -81,7 +81,7 @@ export class Listeners {
   /** Throws E_PORT_IN_USE when one of them can't be opened at the first try. */
   async opened(entrances: readonly Entrance[]): Promise<void> {
     for (const { place, tried } of [...this.#openings.values()])
-      if (entrances.some(entrance => doCollide(entrance, place))) {
+      if (!place.isIpv6Only && entrances.some(entrance => doCollide(entrance, place))) {
         const error = await tried
         if (error !== null) throw portInUse(place, error)
       }
@@ -143,7 +143,7 @@ export class Listeners {
     const isTaken = refusal?.code === 'EADDRINUSE'
     if (isVirtual && isTaken && gateway !== null) void this.detours.open(place, gateway, bind)
     else this.detours.close(place)
-    if (isWide(host) && isTaken) {
+    if (isWide(host) && isTaken && !place.isIpv6Only) {
       this.#sharedPorts.add(port)
       this.#arrange()
     }

@@ -11,6 +11,10 @@ export type ListenAddress = {
   readonly port: number
   /** Several nodes of the cluster on one machine want it, and one of them gets it: the name for their agreement. */
   readonly sharedAs: string | null
+  /** The listener is optional: a machine without IPv6 has none. */
+  readonly isIpv6Only?: boolean
+  /** SO_REUSEPORT. */
+  readonly reusesPort?: boolean
 }
 
 export type Listening = { readonly port: number; close(): void }
@@ -103,10 +107,11 @@ export const openListener = (
 
 /** The system has a limit of its own, which is lower on most machines. */
 const BACKLOG = 4_096
+const NO_IPV6: ReadonlySet<string | undefined> = new Set(['EAFNOSUPPORT', 'EPROTONOSUPPORT', 'EADDRNOTAVAIL'])
 
 /** `onConnection` gets the socket paused. The returned `close` leaves accepted connections alone. */
 export const listenTcp = (
-  { host, port }: Pick<ListenAddress, 'host' | 'port'>,
+  { host, port, isIpv6Only = false, reusesPort = false }: Omit<ListenAddress, 'protocol' | 'sharedAs'>,
   onConnection: (socket: Socket) => void,
 ): Promise<Listening> =>
   new Promise((resolve, reject) => {
@@ -117,8 +122,11 @@ export const listenTcp = (
       ...KEEP_ALIVE,
     }
     const server = createServer(options, onConnection)
-    server.on('error', reject)
-    server.listen({ host, port, backlog: BACKLOG, exclusive: true }, () =>
+    server.on('error', (error: NodeJS.ErrnoException) =>
+      isIpv6Only && NO_IPV6.has(error.code) ? resolve({ port, close: () => undefined }) : reject(error),
+    )
+    const sharing = { exclusive: true, ipv6Only: isIpv6Only, reusePort: reusesPort }
+    server.listen({ host, port, backlog: BACKLOG, ...sharing }, () =>
       resolve({ port: (server.address() as AddressInfo).port, close: () => void server.close() }),
     )
   })

@@ -17,6 +17,10 @@ export type Entrance = {
   readonly host: string | null
   readonly port: number
   readonly route: Way
+  /** With all IPv4 addresses, also all IPv6 addresses. */
+  readonly isDualStack?: boolean
+  /** HAProxy listens on the same port. Linux allows that only if both sockets have SO_REUSEPORT. */
+  readonly reusesPort?: boolean
 }
 
 export type PlannedListener = ListenAddress & {
@@ -67,30 +71,36 @@ export const planListeners = (
   }
   /** Ports that are open on all addresses. The system would refuse to open one of these as well. */
   const wide = new Set<string>()
-  for (const { protocol, host, port, route } of entrances) {
+  const published = new Set<string>()
+  for (const { protocol, host, port, route, isDualStack, reusesPort = false } of entrances) {
     if (!isWide(host)) continue
     const routeOf = (): Way => route
+    const place = { protocol, port, reusesPort, sharedAs: null, isPublished: true, isVirtual: false, routeOf }
+    const isFirst = !published.has(`${protocol} ${port}`)
+    published.add(`${protocol} ${port}`)
     if (isLoopback(machine.address)) {
       // Each node of a cluster on one machine has its own address, and one of them has the machine's common one.
       const sharedAs = `${machine.cluster}/${protocol}/${port}`
-      const place = { protocol, port, isPublished: true, isVirtual: false, routeOf }
-      if (machine.address !== LOOPBACK) add({ ...place, host: machine.address, sharedAs: null })
+      if (machine.address !== LOOPBACK) add({ ...place, host: machine.address })
       add({ ...place, host: LOOPBACK, sharedAs })
     } else if (protocol === 'udp' || machine.sharedPorts.has(port))
       // A UDP socket for all addresses would answer from another one than the client has asked.
-      for (const address of machine.addresses())
-        add({ protocol, host: address, port, sharedAs: null, isPublished: true, isVirtual: false, routeOf })
+      for (const address of machine.addresses()) add({ ...place, host: address })
     else {
       wide.add(`${port}`)
-      add(wideTcp(machine, { port, route }, entrances))
+      add({ ...wideTcp(machine, { port, route }, entrances), reusesPort })
     }
+    // A socket of its own, so that IPv4 works as before where IPv6 is missing or taken.
+    if (isDualStack && isFirst && !isLoopback(machine.address) && !machine.address.includes(':'))
+      add({ ...place, host: '::', isIpv6Only: true, isPublished: false })
   }
-  for (const { protocol, host, port, route } of entrances)
+  for (const { protocol, host, port, route, reusesPort = false } of entrances)
     if (host !== null && !isWide(host) && !(protocol === 'tcp' && wide.has(`${port}`)))
       add({
         protocol,
         host,
         port,
+        reusesPort,
         sharedAs: null,
         isPublished: false,
         isVirtual: isInRange(host, machine.ranges.services),

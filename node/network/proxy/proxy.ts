@@ -9,7 +9,7 @@ import type { HostPort } from '../../runtime/pod-network.ts'
 import { ThrottledWarnings } from '../../throttled-warnings.ts'
 import { createSiteServer, type SitePorts } from '../sites/site-server.ts'
 import type { NetworkView } from '../view.ts'
-import { Connection, endConnections } from './connection.ts'
+import { Connection, endConnections, type Relay } from './connection.ts'
 import { Datagrams } from './datagrams.ts'
 import { Firewall, NO_POLICIES, type PolicySources } from './firewall.ts'
 import { Listeners } from './listeners.ts'
@@ -67,7 +67,7 @@ export const createProxy = (parts: ProxyParts): Proxy => {
   const firewall = new Firewall(policies)
   const traffic = { tcp: new Traffic(), udp: new Traffic() }
   const usage = new Usage(clock, use)
-  const connections = new Set<Connection>()
+  const connections = new Set<Relay>()
   const tcpParts = { clock, traffic: traffic.tcp, usage, connections }
   const datagrams = new Datagrams({ clock, traffic: traffic.udp, usage })
   const warnings = new ThrottledWarnings(log)
@@ -138,7 +138,8 @@ export const createProxy = (parts: ProxyParts): Proxy => {
         route.update(policy, find)
         current.set(policy.name, route)
         if (nodePort !== null) entrances.push({ protocol, host: null, port: nodePort, route })
-        if (address !== null) entrances.push({ protocol, host: address, port: port.port, route })
+        const reusesPort = protocol === 'tcp' && siteServer.sharesPort(port.port)
+        if (address !== null) entrances.push({ protocol, host: address, port: port.port, route, reusesPort })
       }
     for (const [name, route] of former) if (!current.has(name)) route.close()
     routes = current

@@ -35,7 +35,7 @@ export const destinationsOf = (
   if (externalName !== null) {
     const target = typeof port.targetPort === 'number' ? port.targetPort : port.port
     // HTTP clients take `0xa500102` for an IPv4 address, and never look it up. The firewall must see that address.
-    const address = URL.parse(`http://${externalName}`)?.hostname ?? externalName
+    const address = URL.parse(`http://${externalName}`)?.hostname.replace(/^\[(.*)\]$/, '$1') ?? externalName
     return [{ name: `${externalName}:${target}`, node: null, address, port: target }]
   }
   return port.endpoints.flatMap(endpoint => {

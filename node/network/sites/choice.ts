@@ -75,7 +75,7 @@ export class Choice {
       const isEmpty = this.#route.targets.length === 0
       const leftMs =
         this.#beganMs + (isEmpty ? patienceMs : Math.min(patienceMs, REFUSED_MS)) - clock.monotonicMs()
-      if (leftMs <= 0 || !this.#asked.isWaiting()) return null
+      if (leftMs <= 0 || !this.#asked.isWaiting() || this.#route.denies(this.#asked.client)) return null
       if (isEmpty) usage.wake(sleeper)
       await this.#wait(Math.min(leftMs, isEmpty ? AGAIN_MS : RETRY_MS))
     }

@@ -11,13 +11,18 @@ const ESCAPE = /%([0-9a-f]{2})/gi
 const decode = (text: string): string =>
   text.replace(ESCAPE, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)))
 
+export const decodePath = (path: string): string => {
+  let decoded = path
+  for (let count = 0; count < DECODINGS_MAX; count++) decoded = decode(decoded)
+  return decoded
+}
+
 /**
  * Decoded, in lower case, and without empty segments and path parameters: `/admin` for `//%41dmin;x/`, and the empty text for the root.
  * Null: the path could lead anywhere.
  */
-const canonicalize = (path: string): string | null => {
-  let decoded = path
-  for (let count = 0; count < DECODINGS_MAX; count++) decoded = decode(decoded)
+export const canonicalize = (path: string): string | null => {
+  const decoded = decodePath(path)
   if (decoded !== decode(decoded)) return null
   const segments = decoded
     .toLowerCase()
@@ -28,7 +33,7 @@ const canonicalize = (path: string): string | null => {
 }
 
 /** Node reads the bytes of a request line as Latin-1. */
-const canonicalPathOf = ({ path = '' }: SiteView): string =>
+export const canonicalPathOf = ({ path = '' }: SiteView): string =>
   canonicalize(Buffer.from(path).toString('latin1')) ?? ''
 
 type Denial = { readonly site: SiteView; readonly path: string }
@@ -38,6 +43,12 @@ const specificityOf = ({ site, path }: Denial): number => 2 * path.length + (sit
 /** Higher for a more exact host. */
 export const hostRankOf = ({ host }: Pick<SiteView, 'host'>): number =>
   host === '' ? 0 : host.startsWith('*.') ? 1 : 2
+
+/** Whether `other` has a say about requests that the routing table gives to `open`. Sites of other namespaces have none. */
+export const isNeighbour = (other: SiteView, open: SiteView): boolean =>
+  hostRankOf(other) < hostRankOf(open)
+    ? other.service === open.service
+    : namespaceOf(other.service) === namespaceOf(open.service)
 
 export class Denials {
   readonly #byHost = new Map<string, Denial[]>()
@@ -63,11 +74,7 @@ export class Denials {
     if (this.#byHost.size === 0) return null
     const denials = [host, wildcardOf(host), '']
       .flatMap(name => this.#byHost.get(name) ?? [])
-      .filter(({ site }) =>
-        hostRankOf(site) < hostRankOf(open)
-          ? site.service === open.service
-          : namespaceOf(site.service) === namespaceOf(open.service),
-      )
+      .filter(({ site }) => isNeighbour(site, open))
     if (denials.length === 0) return null
     const canonical = canonicalize(path)
     if (canonical === null) return denials[0]!.site

@@ -1,32 +1,43 @@
 /** Calls of gRPC, which need HTTP/2 all the way to the pod: the outcome of a call stands behind its answer. */
 import {
   type ClientHttp2Session,
+  type ClientHttp2Stream,
   type ClientSessionOptions,
   connect,
+  constants,
   type IncomingHttpHeaders,
   type ServerOptions,
 } from 'node:http2'
 import { textOf } from '../../transport/host-port.ts'
 import type { Resolver, Target } from '../proxy/route.ts'
 import { Choice } from './choice.ts'
-import { type ExchangeParts, grouped, refuse, type WebRequest, type WebResponse } from './exchange.ts'
-import { type Origin, requestHeaders } from './headers.ts'
-import { pathFor, type SiteRoute } from './table.ts'
-import { sharingKeyOf } from './upstreams.ts'
+import type { ExchangeParts, Routed } from './exchange.ts'
+import { grouped, requestHeaders } from './headers.ts'
+import { failRequest, http2Of, isGone, refuse, type WebRequest } from './refusal.ts'
+import { pathFor } from './table.ts'
+import { DIAL_MS, sharingKeyOf } from './upstreams.ts'
 
-export const isGrpc = ({ httpVersionMajor, headers }: WebRequest): boolean =>
-  httpVersionMajor === 2 && headers['content-type']?.startsWith('application/grpc') === true
+/** gRPC-Web (`application/grpc-web`) works over any version of HTTP, so it is an ordinary request. */
+const GRPC_TYPE = /^application\/grpc(?:[+; ]|$)/i
+
+export const isGrpc = (request: WebRequest): boolean =>
+  request.httpVersionMajor === 2 && GRPC_TYPE.test(request.headers['content-type'] ?? '')
 
 /** Headers that clients say twice, which Node refuses to send otherwise. Its types lack the option. */
 const AS_THEY_ARE: ClientSessionOptions & Pick<ServerOptions, 'strictSingleValueFields'> = {
   strictSingleValueFields: false,
 }
 
+/** A silent session takes no new calls after this time, and closes with its last one. */
+const SILENT_MS = 60_000
+
+type Dialed = { readonly session: ClientHttp2Session; readonly connected: Promise<void> }
+
 /** One connection to each pod carries all of its calls. */
 export class GrpcSessions {
-  readonly #sessions = new Map<string, ClientHttp2Session>()
+  readonly #sessions = new Map<string, Dialed>()
 
-  /** Rejects when the pod does not answer. */
+  /** Single-flight by address. Rejects when the pod does not answer. */
   async of(
     { address, port }: Pick<Target, 'address' | 'port'>,
     resolver?: Resolver,
@@ -34,72 +45,157 @@ export class GrpcSessions {
     const place = textOf({ host: address, port })
     const key = sharingKeyOf(place, resolver)
     const known = this.#sessions.get(key)
-    if (known !== undefined && !known.closed && !known.destroyed) return known
+    const isUsable = known !== undefined && !known.session.closed && !known.session.destroyed
+    const { session, connected } = isUsable ? known : this.#dial(place, key, resolver)
+    await connected
+    return session
+  }
+
+  #dial(place: string, key: string, resolver: Resolver | undefined): Dialed {
     const session = connect(`http://${place}`, {
       ...AS_THEY_ARE,
       ...(resolver && { lookup: resolver.lookup }),
     })
-    await new Promise<void>((resolve, reject) => {
-      session.once('connect', () => resolve())
-      session.once('error', reject)
+    session.setTimeout(DIAL_MS)
+    session.on('timeout', () => (session.connecting ? session.destroy() : session.close()))
+    const connected = new Promise<void>((resolve, reject) => {
+      session.once('connect', () => {
+        session.setTimeout(SILENT_MS)
+        session.unref()
+        resolve()
+      })
+      session.on('error', reject)
+      session.once('close', () => {
+        if (this.#sessions.get(key)?.session === session) this.#sessions.delete(key)
+        reject(new Error('the connection has closed'))
+      })
     })
-    session.on('error', () => undefined)
-    session.unref()
-    this.#sessions.set(key, session)
-    session.once('close', () => {
-      if (this.#sessions.get(key) === session) this.#sessions.delete(key)
-    })
-    return session
+    this.#sessions.set(key, { session, connected })
+    return { session, connected }
   }
 
   stop(): void {
-    for (const session of this.#sessions.values()) session.destroy()
+    for (const { session } of this.#sessions.values()) session.destroy()
   }
 }
 
 export const forwardCall = async (
-  [request, response]: readonly [WebRequest, WebResponse],
-  { site, route }: SiteRoute,
-  origin: Origin,
+  routed: Routed,
   { sessions, ...parts }: ExchangeParts & { readonly sessions: GrpcSessions },
 ): Promise<void> => {
+  const { request, response, found, origin, passage } = routed
   const { traffic, usage } = parts
-  const asked = {
-    client: { remoteAddress: origin.address },
-    mark: null,
-    isWaiting: () => !response.destroyed,
-  }
-  const choice = new Choice(route, asked, parts)
-  usage.begin(route.policy.sleeper)
-  response.on('close', () => usage.end(route.policy.sleeper))
+  const { sleeper, resolver } = found.route.policy
+  const asked = { client: { remoteAddress: origin.address }, mark: null, isWaiting: () => !isGone(response) }
+  const choice = new Choice(found.route, asked, parts)
+  // Aborting resets the pod's stream with CANCEL. Closing would first end it, as if the client had sent everything.
+  const cancel = new AbortController()
+  usage.begin(sleeper)
+  response.on('close', () => {
+    usage.end(sleeper)
+    cancel.abort()
+  })
   for (;;) {
     const target = await choice.next()
     if (target === null) return refuse(response, 503, 'No pod answers at the moment.')
-    let session: ClientHttp2Session
-    try {
-      session = await sessions.of(target, route.policy.resolver)
-    } catch {
+    const session = await sessions.of(target, resolver).catch(() => null)
+    if (isGone(response)) return
+    if (session === null) {
       choice.failed(target)
       continue
     }
+    const { host, ...headers } = grouped(passage?.headers ?? requestHeaders(request.rawHeaders, origin))
+    const call = session.request(
+      {
+        ...headers,
+        ':method': request.method ?? 'POST',
+        ':path': passage?.url ?? pathFor(found.site, request.url ?? '/'),
+        ':scheme': 'http',
+        ':authority': `${host}`,
+        te: 'trailers',
+      },
+      { signal: cancel.signal, endStream: false },
+    )
     traffic.begin(target.name)
-    const call = session.request({
-      ...grouped(requestHeaders(request.rawHeaders, origin).slice(2)),
-      ':method': request.method ?? 'POST',
-      ':path': pathFor(site, request.url ?? '/'),
-      ':scheme': 'http',
-      ':authority': origin.host,
-      te: 'trailers',
-    })
-    call.on('response', headers => response.writeHead(headers[':status'] ?? 502, plain(headers)))
-    call.on('trailers', trailers => response.addTrailers(plain(trailers) as Record<string, string>))
-    call.on('error', () => response.destroy())
     call.on('close', () => traffic.end(target.name))
-    response.on('close', () => call.close())
-    request.pipe(call).pipe(response)
+    relayRequest(routed, call, cancel)
+    relayResponse(routed, call)
     return
   }
 }
 
-const plain = (headers: IncomingHttpHeaders): IncomingHttpHeaders =>
-  Object.fromEntries(Object.entries(headers).filter(([name]) => !name.startsWith(':')))
+const relayRequest = (routed: Routed, call: ClientHttp2Stream, cancel: AbortController): void => {
+  const { stream } = http2Of(routed.response)!
+  let bytesLeft = routed.passage?.bodyBytesMax ?? Number.POSITIVE_INFINITY
+  stream.on('data', (chunk: Buffer) => {
+    bytesLeft -= chunk.length
+    if (bytesLeft < 0) {
+      // Clients report this code as RESOURCE_EXHAUSTED.
+      stream.close(constants.NGHTTP2_ENHANCE_YOUR_CALM)
+      cancel.abort()
+    } else if (call.writable && !call.write(chunk)) stream.pause()
+  })
+  // Node also ends a stream that the client has reset.
+  stream.on('end', () => stream.aborted || !call.writable || call.end())
+  // A stream without a message ends although nobody reads it.
+  if (stream.readableEnded) call.end()
+  call.on('drain', () => stream.resume())
+  call.on('close', () => stream.resume())
+}
+
+const relayResponse = ({ response, passage }: Routed, call: ClientHttp2Stream): void => {
+  const { stream } = http2Of(response)!
+  let isComplete = false
+  /** An exception in a listener would stop the node. */
+  const guard = (act: () => void): void => {
+    try {
+      if (!stream.closed && !stream.destroyed) act()
+    } catch (thrown) {
+      failRequest(response, thrown)
+    }
+  }
+  call.on('response', (head, flags) =>
+    guard(() => {
+      const headers = flatten(head)
+      passage?.editResponse(headers)
+      // A call that fails at once has its status in one HEADERS frame that ends the stream ("Trailers-Only").
+      isComplete = (flags & constants.NGHTTP2_FLAG_END_STREAM) !== 0
+      stream.respond(
+        { ...grouped(headers), ':status': head[':status'] },
+        {
+          endStream: isComplete,
+          waitForTrailers: !isComplete,
+        },
+      )
+    }),
+  )
+  call.on('trailers', trailers =>
+    guard(() => {
+      response.addTrailers(grouped(flatten(trailers)))
+      isComplete = true
+    }),
+  )
+  call.on('data', chunk => guard(() => void (stream.write(chunk) || call.pause())))
+  stream.on('drain', () => call.resume())
+  call.on('end', () => {
+    isComplete ||= stream.headersSent && !call.rstCode
+    if (isComplete) guard(() => void (stream.writableEnded || stream.end()))
+  })
+  // The reset code tells the client of the error.
+  call.on('error', () => undefined)
+  call.on('close', () =>
+    guard(() => {
+      if (stream.writableEnded) return
+      if (!stream.headersSent)
+        return refuse(response, 502, 'The application ended the call without an answer.')
+      // A broken connection has the code CANCEL, which clients would report as their own cancellation.
+      const isOwnCode = call.rstCode !== 0 && call.rstCode !== constants.NGHTTP2_CANCEL
+      stream.close(isOwnCode ? call.rstCode : constants.NGHTTP2_INTERNAL_ERROR)
+    }),
+  )
+}
+
+const flatten = (headers: IncomingHttpHeaders): string[] =>
+  Object.entries(headers).flatMap(([name, values = []]) =>
+    name.startsWith(':') ? [] : [values].flat().flatMap(value => [name, value]),
+  )

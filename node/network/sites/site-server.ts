@@ -3,11 +3,11 @@
 import { isLoopback } from '../../../scheduler/index.ts'
 import type { SitePortNumbers } from '../../config.ts'
 import { messageOf } from '../../errors.ts'
-import type { Log } from '../../log.ts'
 import type { Entrance } from '../proxy/plan.ts'
 import type { NetworkView } from '../view.ts'
 import type { BusyProxy } from './busy/haproxy.ts'
 import type { Certificates } from './certificates.ts'
+import type { SiteSecrets } from './secrets.ts'
 import type { Web, WebParts } from './web.ts'
 
 export type SitePorts = {
@@ -16,11 +16,17 @@ export type SitePorts = {
   /** HAProxy answers, and this program does the rest. */
   readonly isBusy?: boolean
   readonly certificates: () => Certificates
+  /** Absent: there are none. */
+  readonly secrets?: SiteSecrets
+  /** Addresses and ranges of proxies in front of this node. */
+  readonly trustedProxies?: readonly string[]
 }
 
 export type SiteServer = {
   update(view: NetworkView): void
   entrances(): readonly Entrance[]
+  /** Whether HAProxy listens on this TCP port of all addresses, or will. Listeners of this program must then share the port. */
+  sharesPort(port: number): boolean
   /** Sentences. */
   problems(): readonly string[]
   /** Why HAProxy does not answer. Null: it does, or it is not wanted. */
@@ -28,8 +34,7 @@ export type SiteServer = {
   stop(): Promise<void>
 }
 
-type Parts = Omit<WebParts, 'certificates' | 'securePort'> & {
-  readonly log: Log
+type Parts = Omit<WebParts, 'certificates' | 'secrets' | 'trustedProxies' | 'securePort' | 'onTable'> & {
   /** `entrances` has another answer now. */
   onLoaded(): void
 }
@@ -38,7 +43,7 @@ type Parts = Omit<WebParts, 'certificates' | 'securePort'> & {
 const CERTIFICATES_EVERY_MS = 5_000
 
 export const createSiteServer = (
-  { ports, isBusy = false, certificates }: SitePorts,
+  { ports, isBusy = false, certificates, secrets = () => null, trustedProxies = [] }: SitePorts,
   { log, onLoaded, ...parts }: Parts,
 ): SiteServer => {
   let web: Web | null = null
@@ -52,30 +57,48 @@ export const createSiteServer = (
   let telling = Promise.resolve()
   let entrances: readonly Entrance[] = []
 
+  const sharesPort = (port: number): boolean =>
+    isBusy && process.platform === 'linux' && (port === ports?.http || port === ports?.https)
+
   const load = async ({ http, https }: SitePortNumbers): Promise<void> => {
     const { createWeb } = await import('./web.ts')
-    const loaded = createWeb({ ...parts, certificates, securePort: https })
+    const loaded = createWeb({
+      ...parts,
+      log,
+      certificates,
+      secrets,
+      trustedProxies,
+      securePort: https,
+      onTable: tell,
+    })
     web = loaded
-    entrances = [
-      { protocol: 'tcp', host: null, port: http, route: { serve: socket => loaded.serve(socket, 'http') } },
-      { protocol: 'tcp', host: null, port: https, route: { serve: socket => loaded.serve(socket, 'https') } },
-    ]
     if (isBusy) await loadBusy(loaded, { http, https })
+    entrances = (['http', 'https'] as const).map(scheme => ({
+      protocol: 'tcp',
+      host: null,
+      port: scheme === 'http' ? http : https,
+      isDualStack: true,
+      reusesPort: sharesPort(http),
+      route: { serve: socket => loaded.serve(socket, scheme) },
+    }))
     if (latest !== null) follow(latest)
     onLoaded()
   }
 
   const loadBusy = async (loaded: Web, { http, https }: SitePortNumbers): Promise<void> => {
-    const { startHaproxy } = await import('./busy/haproxy.ts')
+    const { hasIpv6, startHaproxy } = await import('./busy/haproxy.ts')
     const address = latest?.self.address ?? ''
     const host = isLoopback(address) ? address : ''
     busy = startHaproxy({
       http: `${host}:${http}`,
       https: `${host}:${https}`,
+      hasIpv6: host === '' && hasIpv6(),
+      ...(latest?.self.network?.pods === 'addresses' && { services: latest.ranges.services }),
+      trustedProxies,
       connectionsMax: parts.connectionsMax,
       clock: parts.clock,
       log,
-      serve: loaded.serveProxy,
+      serve: loaded.serve,
       onProblem(next) {
         if (next === problem) return
         problem = next
@@ -117,6 +140,7 @@ export const createSiteServer = (
       load(ports).catch(thrown => log.error('sites are not answered', { error: messageOf(thrown) }))
     },
     entrances: () => (latest?.sites.length === 0 || (busy !== null && problem === null) ? [] : entrances),
+    sharesPort,
     problems: () =>
       problem === null ? [] : [`HAProxy does not answer web sites, so this program does: ${problem}`],
     haproxyFailure: () => problem,

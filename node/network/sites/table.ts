@@ -2,20 +2,24 @@
 import {
   findShadowingSites,
   namespaceOf,
+  type SiteRule,
   type SiteView,
   sitesByHost,
   wildcardOf,
 } from '../../../scheduler/index.ts'
 import type { Route } from '../proxy/route.ts'
+import { Budget } from './budget.ts'
 import { Denials } from './denials.ts'
 
 export type SiteRoute = { readonly site: SiteView; readonly route: Route }
 /** Without a route, the site denies requests if it has a problem. Otherwise its service is missing, and it only holds its hostname. */
 export type SiteEntry = SiteRoute | { readonly site: SiteView; readonly route: null }
 
+export type PathPattern = { test(path: string, budget: Budget): boolean }
+
 type Paths = {
   readonly exact: Map<string, SiteEntry>
-  /** The longest first. */
+  /** All others, the most specific first. */
   readonly prefixes: SiteEntry[]
   /** With a site for this host. */
   readonly namespaces: Set<string>
@@ -25,10 +29,18 @@ export class SiteTable {
   /** Without those that another site with the same host and path shadows. */
   readonly entries: readonly SiteEntry[]
   readonly denials: Denials
+  /** Also those that are shadowed. */
+  readonly protectedSites: readonly SiteView[]
   readonly #hosts = new Map<string, Paths>()
+  readonly #patternOf: (site: SiteView) => PathPattern | undefined
+  readonly #budget = new Budget()
 
-  /** `all`: the oldest first. */
-  constructor(all: readonly SiteEntry[]) {
+  /** `all`: the oldest first. A site whose `pathPattern` is not compiled denies requests, and matches by its path alone. */
+  constructor(
+    all: readonly SiteEntry[],
+    patternOf: (site: SiteView) => PathPattern | undefined = () => undefined,
+  ) {
+    this.#patternOf = patternOf
     const sites = all.map(({ site }) => site)
     const byHost = sitesByHost(sites)
     const holders = new Set([...byHost.values()].flat())
@@ -39,17 +51,19 @@ export class SiteTable {
     }
     this.entries = all.filter(({ site }) => holders.has(site) && !shadowed.has(site))
     this.denials = new Denials(sites)
+    this.protectedSites = sites.filter(isProtected)
     for (const entry of this.entries.filter(isAnswering)) {
-      const { host, path = '/', isExact } = entry.site
+      const { host, path = '/', isExact, pathPattern } = entry.site
       const paths = this.#hosts.get(host)!
-      if (isExact) paths.exact.set(path, entry)
+      if (isExact && pathPattern === undefined) paths.exact.set(path, entry)
       else paths.prefixes.push(entry)
     }
-    for (const { prefixes } of this.#hosts.values()) prefixes.sort((a, b) => lengthOf(b) - lengthOf(a))
+    for (const { prefixes } of this.#hosts.values()) prefixes.sort((a, b) => rankOf(b.site) - rankOf(a.site))
   }
 
-  /** The site with the most exact host name that has the path. Without a route, the request is denied. */
+  /** The site with the most exact host name that has the path. Without a route, the request is denied. Throws a `Refusal` if patterns take too long. */
   find(host: string, path: string): SiteEntry | null {
+    this.#budget.reset()
     const found =
       this.#match(host, path) ?? this.#match(wildcardOf(host), path) ?? this.#matchRest(host, path)
     if (found === null || found.route === null) return found
@@ -59,7 +73,21 @@ export class SiteTable {
 
   #match(name: string, path: string): SiteEntry | null {
     const paths = this.#hosts.get(name)
-    return paths?.exact.get(path) ?? paths?.prefixes.find(({ site }) => isBelow(path, site.path)) ?? null
+    if (paths === undefined) return null
+    const exact = paths.exact.get(path)
+    if (exact !== undefined) return exact
+    for (const entry of paths.prefixes) {
+      const { site } = entry
+      if (!hasPath(site, path)) continue
+      if (site.pathPattern === undefined || this.#patternOf(site)?.test(path, this.#budget) !== false)
+        return entry
+    }
+    return null
+  }
+
+  /** False: the site only matches `host` as a wildcard, and the hostname belongs to other namespaces. */
+  holds({ service }: SiteView, host: string): boolean {
+    return this.#hosts.get(host)?.namespaces.has(namespaceOf(service)) !== false
   }
 
   /** Any namespace may take the catch-all, so it gets no requests for the hostnames of other namespaces. */
@@ -70,13 +98,30 @@ export class SiteTable {
   }
 }
 
+/** Whether the rule also applies to other spellings of its site's path. */
+export const isProtection = ({ type }: SiteRule): boolean =>
+  ['basic-auth', 'forward-auth', 'ip-filter', 'rate-limit', 'body-limit'].includes(type)
+
+export const isProtected = ({ problem, rules }: SiteView): boolean =>
+  problem === undefined && rules?.some(isProtection) === true
+
 const isAnswering = ({ site, route }: SiteEntry): boolean => route !== null || site.problem !== undefined
 
-const lengthOf = ({ site }: SiteEntry): number => site.path?.length ?? 0
+/** Higher for a more specific site: by the length of the path, then an exact one, then one with a pattern. */
+export const rankOf = ({ path, isExact, pathPattern }: SiteView, length = path?.length ?? 0): number =>
+  4 * length + (isExact ? 2 : 0) + (pathPattern === undefined ? 0 : 1)
 
-const isBelow = (path: string, prefix: string | undefined): boolean =>
-  prefix === undefined ||
-  (path.startsWith(prefix) && (path.length === prefix.length || path[prefix.length] === '/'))
+const hasPath = ({ path: own, isExact, isStringPrefix }: SiteView, path: string): boolean => {
+  if (isExact) return path === (own ?? '/')
+  if (own === undefined) return true
+  return path.startsWith(own) && (isStringPrefix || path.length === own.length || path[own.length] === '/')
+}
+
+/** A request target without its query. */
+export const pathOf = (url: string): string => {
+  const end = url.indexOf('?')
+  return end < 0 ? url : url.slice(0, end)
+}
 
 const DETOUR = /\/(?:\.|%2e)/i
 
@@ -92,15 +137,17 @@ export const plainUrl = (url: string): string => {
 
 /** What the pod is asked for. */
 export const pathFor = ({ stripsPath, path }: SiteView, url: string): string => {
-  if (!stripsPath || path === undefined) return url
+  if (!stripsPath || path === undefined || !url.startsWith(path)) return url
   const rest = url.slice(path.length)
-  return rest.startsWith('/') ? rest : `/${rest}`
+  // Without the string prefix `/files`, the path `/files../key` begins with a dot segment.
+  return rest.startsWith('/') ? rest : plainUrl(`/${rest}`)
 }
 
-/** As the table has it: in lower case, without the port and trailing dots. No site has an IPv6 address as its host. */
-export const hostOf = (header: string | undefined): string => {
-  const host = (header ?? '').toLowerCase().split(':', 1)[0]!
-  let end = host.length
+/** As the table has it: in lower case, without the port and trailing dots. */
+export const hostOf = (authority: string): string => {
+  const host = authority.toLowerCase()
+  const colon = host.indexOf(':', host.indexOf(']') + 1)
+  let end = colon < 0 ? host.length : colon
   while (host[end - 1] === '.') end--
   return host.slice(0, end)
 }

@@ -1,25 +1,73 @@
-/** The head of a request that becomes a conversation of its own kind, such as a WebSocket, as the pod gets it. Pure. */
-import type { IncomingMessage } from 'node:http'
-import type { SiteView } from '../../../scheduler/index.ts'
-import { type Origin, requestHeaders } from './headers.ts'
-import { pathFor } from './table.ts'
+/** Requests that ask for another protocol, such as WebSocket. They are ordinary requests until the pod answers 101 (RFC 9110, section 7.8). */
+import { ServerResponse } from 'node:http'
+import type { Socket } from 'node:net'
+import type { Relay } from '../proxy/connection.ts'
+import type { Target } from '../proxy/route.ts'
+import { hasBody } from './body.ts'
+import { listIn } from './headers.ts'
+import type { WebRequest, WebResponse } from './refusal.ts'
 
-export const upgradeText = (
-  { method = 'GET', url = '/', headers, rawHeaders }: IncomingMessage,
-  origin: Origin,
-  site: SiteView,
-): Buffer => {
-  const all = [
-    ...requestHeaders(rawHeaders, origin),
-    'connection',
-    'upgrade',
-    'upgrade',
-    headers.upgrade ?? '',
-  ]
-  const lines = Array.from({ length: all.length / 2 }, (_, at) => `${all[2 * at]}: ${all[2 * at + 1]}\r\n`)
-  return Buffer.from(`${method} ${pathFor(site, url)} HTTP/1.1\r\n${lines.join('')}\r\n`, 'latin1')
+/** A tunnel of these protocols would carry requests that the proxy neither routes nor checks. */
+const CARRIES_HTTP = /^(?:h2c?|http|tls)(?:\/|$)/
+
+/** False: the `Upgrade` header is ignored, which any server may do. */
+export const isUpgradable = (request: WebRequest): boolean =>
+  request.httpVersion === '1.1' &&
+  !hasBody(request) &&
+  !listIn(request.rawHeaders, 'upgrade').some(protocol => CARRIES_HTTP.test(protocol))
+
+/** The protocols that the client asks for. Null: the server has not handed over its socket. */
+export const upgradeOf = (request: WebRequest): string | null =>
+  (request as { upgrade?: boolean }).upgrade === true ? (request.headers.upgrade ?? null) : null
+
+/** The server's parser has left the socket, so the connection closes after any response but 101. */
+export const createUpgradeResponse = (request: WebRequest, socket: Socket, head: Buffer): WebResponse => {
+  const response = new ServerResponse(request)
+  response.shouldKeepAlive = false
+  socket.on('error', () => undefined)
+  socket.setTimeout(0)
+  socket.unshift(head)
+  response.assignSocket(socket)
+  socket.on('drain', () => response.emit('drain'))
+  socket.once('end', () => response.headersSent || socket.destroy())
+  response.once('finish', () => socket.resume().destroySoon())
+  return response
 }
 
-/** Only the status 101 changes the protocol (RFC 9110, section 7.8). `answer`: the first bytes from the pod. */
-export const isSwitching = (answer: Buffer): boolean =>
-  /^HTTP\/1\.[01] 101/.test(answer.toString('latin1', 0, 12))
+/** Copies bytes in both directions after a 101. */
+export class Tunnel implements Relay {
+  readonly target: Target
+  readonly #client: Socket
+  readonly #pod: Socket
+  #bytesRead = 0
+
+  constructor(target: Target, client: Socket, pod: Socket, tunnels: Set<Relay>) {
+    this.target = target
+    this.#client = client
+    this.#pod = pod
+    tunnels.add(this)
+    pod.allowHalfOpen = true
+    client.pipe(pod).pipe(client)
+    client.once('close', () => {
+      tunnels.delete(this)
+      if (client.readableEnded) pod.destroySoon()
+      else pod.destroy()
+    })
+    pod.once('close', () => (pod.readableEnded ? client.destroySoon() : client.destroy()))
+  }
+
+  isIdle(): boolean {
+    const before = this.#bytesRead
+    this.#bytesRead = this.#pod.bytesRead + this.#client.bytesRead
+    return this.#bytesRead === before
+  }
+
+  reset(): void {
+    this.end()
+  }
+
+  end(): void {
+    this.#client.destroy()
+    this.#pod.destroy()
+  }
+}

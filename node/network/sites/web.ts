@@ -1,244 +1,199 @@
-/** Answers requests to sites, on two ports of every node, and hands them to pods. Loaded with the first site. */
-import { createServer, type IncomingMessage, type ServerOptions } from 'node:http'
-import { createSecureServer } from 'node:http2'
+/**
+ * The reverse proxy for sites, loaded with the first one. A request passes these steps: validation, the cluster's own ACME challenges, the
+ * routing table, the redirect to HTTPS, the rules of its site, and an exchange with a pod. A site without rules is answered without a promise.
+ */
 import type { Socket } from 'node:net'
-import { portOfSite } from '../../../scheduler/index.ts'
-import type { Clock } from '../../clock.ts'
-import { Connection, type ConnectionParts } from '../proxy/connection.ts'
+import type { SiteView } from '../../../scheduler/index.ts'
+import { messageOf } from '../../errors.ts'
+import type { Log } from '../../log.ts'
+import type { ConnectionParts } from '../proxy/connection.ts'
 import type { Firewall } from '../proxy/firewall.ts'
-import { Route } from '../proxy/route.ts'
-import { destinationsOf, policyOf } from '../proxy/service-routes.ts'
 import type { NetworkView } from '../view.ts'
 import type { Certificates } from './certificates.ts'
-import { Exchange, refuse, type WebRequest, type WebResponse } from './exchange.ts'
+import { Exchange, type Routed } from './exchange.ts'
 import { forwardCall, GrpcSessions, isGrpc } from './grpc.ts'
-import { type Origin, valueIn } from './headers.ts'
+import { findAuthority, listIn, type Origin, PEER_HEADER, SCHEME_HEADER, valueIn } from './headers.ts'
+import {
+  failRequest,
+  isGone,
+  redirectReply,
+  refuse,
+  send,
+  type WebRequest,
+  type WebResponse,
+} from './refusal.ts'
 import { Room } from './room.ts'
-import { hostOf, plainUrl, type SiteEntry, type SiteRoute, SiteTable } from './table.ts'
-import { isSwitching, upgradeText } from './upgrade.ts'
+import { SiteRoutes } from './routes.ts'
+import type { Rules } from './rules/rules.ts'
+import type { SiteSecrets } from './secrets.ts'
+import { createServers, type Listener } from './servers.ts'
+import { hostOf, pathOf, plainUrl, type SiteRoute, SiteTable } from './table.ts'
+import { upgradeOf } from './upgrade.ts'
 import { Upstreams } from './upstreams.ts'
 
-export type WebParts = Omit<ConnectionParts, 'connections'> & {
-  readonly clock: Clock
+export type WebParts = ConnectionParts & {
+  readonly log: Log
   readonly certificates: () => Certificates
-  readonly connections: Set<Connection>
+  readonly secrets: SiteSecrets
+  /** For sites that name none of their own. */
+  readonly trustedProxies: readonly string[]
   readonly connectionsMax: number
   readonly firewall: Firewall
   /** Of HTTPS, for those who came without it. */
   readonly securePort: number
+  /** `table` has another answer, although the view is the same. */
+  onTable(): void
 }
 
 export type Web = {
   update(view: NetworkView): void
-  /** Takes a connection to one of the ports. */
-  serve(socket: Socket, scheme: Scheme): void
-  /** Takes a connection of a proxy on this machine, which tells in its headers who asks. */
-  serveProxy(socket: Socket): void
+  serve(socket: Socket, listener: Listener): void
   table(): SiteTable
   /** Requests that are under way have a moment to end. */
   stop(): Promise<void>
 }
 
-type Scheme = Origin['scheme']
-
 const CHALLENGE = '/.well-known/acme-challenge/'
 /** The reason is for the site's owner, who finds it in `tutti sites`. */
 const DENIED = 'This site is closed, because the proxy cannot enforce its settings.'
+const NO_SITE = 'There is no site here.'
 /** How long requests that are under way may take when this node's program ends. */
 const END_MS = 3_000
 const END_CHECK_MS = 50
 
-const LIMITS: ServerOptions = {
-  maxHeaderSize: 32 * 1024,
-  headersTimeout: 10_000,
-  // Uploads have no fixed duration.
-  requestTimeout: 0,
-  keepAliveTimeout: 60_000,
-  connectionsCheckingInterval: 5_000,
-}
-const STREAMS_MAX = 250
+const needsRules = ({ rules, pathPattern, trustedProxies }: SiteView): boolean =>
+  rules !== undefined || pathPattern !== undefined || trustedProxies !== undefined
+
+const denyRules = (site: SiteView): SiteView =>
+  needsRules(site) ? { problem: 'its rules are not loaded', ...site } : site
 
 export const createWeb = (parts: WebParts): Web => {
   const { clock, certificates, usage, traffic, connections, connectionsMax, securePort } = parts
   const upstreams = new Upstreams()
   const sessions = new GrpcSessions()
-  const exchangeParts = { clock, usage, traffic, upstreams }
-  let routes: ReadonlyMap<string, Route> = new Map()
-  let table = new SiteTable([])
+  const exchangeParts = { clock, usage, traffic, upstreams, connections, sessions }
+  const routes = new SiteRoutes(traffic, parts.firewall)
   const room = new Room(connectionsMax)
-  /** Of the proxy on this machine. Only its headers tell who asks: a visitor could write anything into them. */
-  const ofProxy = new WeakSet<object>()
+  let table = new SiteTable([])
+  let latest: NetworkView | null = null
+  /** Null: no site has needed them, or they have failed to load. */
+  let rules: Rules | null = null
+  /** Requests wait for it. Null: nothing is being loaded. */
+  let loading: Promise<void> | null = null
 
-  const schemeOf = ({ socket, rawHeaders }: IncomingMessage, own: Scheme): Scheme =>
-    ofProxy.has(socket) && valueIn(rawHeaders, 'x-forwarded-proto') === 'https' ? 'https' : own
-
-  const findRoutes = (view: NetworkView): readonly SiteEntry[] => {
-    const services = new Map(view.services.map(service => [service.name, service]))
-    const addresses = new Map([view.self, ...view.others].map(({ id, address }) => [id, address]))
-    const current = new Map<string, Route>()
-    const found = view.sites.map((site): SiteEntry => {
-      const service = services.get(site.service)
-      const port = portOfSite(service, site, node => addresses.get(node))
-      if (service === undefined || port === null || site.problem !== undefined) return { site, route: null }
-      const policy = { ...policyOf(view, service, port), ...parts.firewall.forSite(service, port) }
-      const find = () => destinationsOf(view, service, port)
-      const route = current.get(policy.name) ?? routes.get(policy.name) ?? new Route(traffic, policy, find)
-      if (!current.has(policy.name)) route.update(policy, find)
-      current.set(policy.name, route)
-      return { site, route }
-    })
-    for (const [name, route] of routes) if (!current.has(name)) route.close()
-    routes = current
-    return found
+  const buildTable = (view: NetworkView): void => {
+    const sites = rules?.update(view.sites) ?? view.sites.map(denyRules)
+    table = new SiteTable(routes.update(view, sites), rules?.patternOf)
+    const targets = routes.targets()
+    upstreams.keepOnly(targets)
+    rules?.keepOnly(targets)
   }
 
-  const addressOf = ({ socket, rawHeaders }: WebRequest): string =>
-    (ofProxy.has(socket) ? valueIn(rawHeaders, 'x-real-ip') : socket.remoteAddress) ?? ''
+  const loadRules = async (): Promise<void> => {
+    try {
+      const { createRules } = await import('./rules/rules.ts')
+      rules = createRules({ ...parts, findAuthRoute: (site, url) => routes.findAuthRoute(site, url) })
+      if (latest !== null) buildTable(latest)
+      parts.onTable()
+    } catch (thrown) {
+      parts.log.error('sites with rules deny requests', { error: messageOf(thrown) })
+    }
+    loading = null
+  }
 
-  const originOf = (request: WebRequest, scheme: Scheme, { site }: SiteRoute): Origin => ({
-    address: addressOf(request).replace(/^::ffff:/, ''),
-    host: hostIn(request) ?? '',
-    scheme,
-    prefix: site.stripsPath ? (site.path ?? null) : null,
-  })
-
-  const isRedirected = ({ site }: SiteRoute, host: string, scheme: Scheme): boolean =>
-    scheme === 'http' && site.https === undefined && certificates().has(host)
-
-  const answer = (request: WebRequest, response: WebResponse, own: Scheme): void => {
-    const scheme = schemeOf(request, own)
+  const answer = (request: WebRequest, response: WebResponse, listener: Listener): void => {
     const visitor = room.find(request.socket)
     visitor.requests++
     response.on('close', () => {
       visitor.requests--
     })
-    const host = hostOf(hostIn(request))
-    const url = plainUrl(request.url ?? '/')
-    request.url = url
-    const [path = '/'] = url.split('?', 1)
-    if (scheme === 'http' && path.startsWith(CHALLENGE)) {
-      const token = path.slice(CHALLENGE.length)
-      return void certificates()
-        .answerTo(token)
-        .then(
-          text =>
-            text === null ? refuse(response, 404, 'Nobody has asked for this.') : sendText(response, text),
-          () => refuse(response, 503, 'This node cannot answer yet.'),
-        )
+    const { rawHeaders, url: target = '/' } = request
+    const authority = findAuthority(rawHeaders, target)
+    if (authority === null) return refuse(response, 400, 'The request needs exactly one valid host.')
+    // `OPTIONS *` asks about the server, not about a site (RFC 9110, section 9.3.7).
+    if (target === '*')
+      return send(response, { status: request.method === 'OPTIONS' ? 200 : 400, headers: [], body: '' })
+    // The pod would get the body without the name of its coding (RFC 9112, section 6.1).
+    if (valueIn(rawHeaders, 'transfer-encoding') && listIn(rawHeaders, 'transfer-encoding').length > 1)
+      return refuse(response, 501, 'The only supported transfer coding is chunked.')
+    request.url = plainUrl(target)
+    if (loading === null && !request.url.startsWith(CHALLENGE)) route(request, response, listener, authority)
+    else routeLater(request, response, listener, authority).catch(thrown => failRequest(response, thrown))
+  }
+
+  /** Pods get the ACME challenges that are not the cluster's own, because they may order certificates themselves. */
+  const routeLater: (...asked: Parameters<typeof route>) => Promise<void> = async (...asked) => {
+    const [request, response] = asked
+    const path = pathOf(request.url ?? '/')
+    try {
+      const body = path.startsWith(CHALLENGE)
+        ? await certificates().answerTo(path.slice(CHALLENGE.length))
+        : null
+      if (body !== null)
+        return send(response, { status: 200, headers: ['content-type', 'application/octet-stream'], body })
+    } catch {
+      return refuse(response, 503, 'This node cannot answer yet.')
     }
-    const found = table.find(host, path)
-    if (found === null) return refuse(response, 404, 'There is no site here.')
+    await loading
+    if (isGone(response)) response.end()
+    else route(...asked)
+  }
+
+  const route = (request: WebRequest, response: WebResponse, listener: Listener, authority: string): void => {
+    const { url = '/' } = request
+    const host = hostOf(authority)
+    const found = table.find(host, pathOf(url))
+    if (found === null) return refuse(response, 404, NO_SITE)
     if (found.route === null) return refuse(response, 403, DENIED)
-    if (isRedirected(found, host, scheme)) {
-      const port = securePort === 443 ? '' : `:${securePort}`
-      response.writeHead(308, { location: `https://${host}${port}${url}`, 'content-length': 0 })
-      return void response.end()
+    const { site } = found
+    // The wildcard of another namespace could get a certificate for this hostname.
+    if (url.startsWith(CHALLENGE) && !table.holds(site, host)) return refuse(response, 404, NO_SITE)
+    const peer = originOf(request, listener, authority, site)
+    const origin = rules?.findClient(site, peer, request.rawHeaders) ?? peer
+    if (origin.scheme === 'http' && site.https === undefined && certificates().has(host)) {
+      // The ports of a proxy in front are not those of this node.
+      const port = securePort === 443 || origin.isRelayed ? '' : `:${securePort}`
+      return send(response, redirectReply(308, `https://${host}${port}${url}`))
     }
-    const origin = originOf(request, scheme, found)
-    if (isGrpc(request))
-      forwardCall([request, response], found, origin, { ...exchangeParts, sessions }).catch(() =>
-        response.destroy(),
-      )
-    else new Exchange([request, response], found, origin, exchangeParts)
+    const routed = { request, response, found, origin, passage: null, upgrade: findUpgrade(request, found) }
+    if (rules === null || !rules.concerns(site)) return forward(routed)
+    rules
+      .apply({ request, site, peer, origin })
+      .then(verdict => {
+        if ('status' in verdict) send(response, verdict)
+        else if (isGone(response)) response.end()
+        else forward({ ...routed, passage: verdict })
+      })
+      .catch(thrown => failRequest(response, thrown))
   }
 
-  /** Null: the request is answered like one without `Upgrade`. A tunnel of another protocol, such as h2c, could carry denied requests. */
-  const findTunnel = (request: IncomingMessage, own: Scheme): SiteRoute | null => {
-    const host = hostOf(hostIn(request))
-    const found = table.find(host, plainUrl(request.url ?? '/').split('?', 1)[0] ?? '/')
-    if (found === null || found.route === null || isRedirected(found, host, schemeOf(request, own)))
-      return null
-    const isWebSocket = request.headers.upgrade?.toLowerCase() === 'websocket'
-    return isWebSocket || !table.denials.isNear(found.site) ? found : null
+  /** A tunnel of an unknown protocol could carry requests for a neighbouring site that is denied or protected. */
+  const findUpgrade = (request: WebRequest, { site }: SiteRoute): string | null => {
+    const upgrade = upgradeOf(request)
+    if (upgrade === null || upgrade.toLowerCase() === 'websocket') return upgrade
+    return table.denials.isNear(site) || rules?.hasProtectedNeighbour(site) ? null : upgrade
   }
 
-  /** Node's servers ask it before they hand a socket to `upgrade`. */
-  const upgradeOptions = (own: Scheme) => ({
-    shouldUpgradeCallback(request: IncomingMessage): boolean {
-      try {
-        return findTunnel(request, own) !== null
-      } catch {
-        return false
-      }
-    },
-  })
-
-  const upgrade = (request: IncomingMessage, socket: Socket, head: Buffer, own: Scheme): void => {
-    const scheme = schemeOf(request, own)
-    const found = findTunnel(request, own)
-    if (found === null) return void socket.end('HTTP/1.1 404 Not Found\r\ncontent-length: 0\r\n\r\n')
-    request.url = plainUrl(request.url ?? '/')
-    socket.setTimeout(0)
-    // From now on it may be silent for long.
-    room.find(socket).requests++
-    socket.pause()
-    const text = upgradeText(request, originOf(request, scheme, found), found.site)
-    // A pod that declines the upgrade would read further requests from the tunnel, which nobody has checked.
-    const handshake = table.denials.isNear(found.site) ? { request: text, isAccepted: isSwitching } : null
-    socket.unshift(handshake === null ? Buffer.concat([text, head]) : head)
-    // Only plain sockets can be reset.
-    if (own === 'https' || ofProxy.has(socket)) socket.resetAndDestroy = () => socket.destroy()
-    new Connection(socket, found.route, { clock, usage, traffic, connections }, handshake)
+  const forward = (routed: Routed): void => {
+    if (!isGrpc(routed.request)) new Exchange(routed, exchangeParts)
+    else forwardCall(routed, exchangeParts).catch(thrown => failRequest(routed.response, thrown))
   }
 
-  const plain = createServer(LIMITS, (request, response) =>
-    guarded(response, () => answer(request, response, 'http')),
-  )
-  Object.assign(plain, upgradeOptions('http'))
-  plain.on('upgrade', (request, socket, head) =>
-    guarded(socket, () => upgrade(request, socket as Socket, head, 'http')),
-  )
-  const secure = createSecureServer(
-    {
-      ...LIMITS,
-      allowHTTP1: true,
-      // Pods may say what they like, as over HTTP/1.
-      strictSingleValueFields: false,
-      minVersion: 'TLSv1.2',
-      handshakeTimeout: 10_000,
-      settings: { maxConcurrentStreams: STREAMS_MAX },
-      SNICallback: (name, done) => {
-        certificates()
-          .contextFor(name.toLowerCase())
-          .then(
-            context =>
-              context === null
-                ? done(new Error('there is no certificate for this name'))
-                : done(null, context),
-            done,
-          )
-      },
-    },
-    (request, response) =>
-      guarded(response as unknown as WebResponse, () =>
-        answer(request as unknown as WebRequest, response as unknown as WebResponse, 'https'),
-      ),
-  )
-  Object.assign(secure, upgradeOptions('https'))
-  secure.on('upgrade', (request, socket, head) =>
-    guarded(socket, () => upgrade(request, socket as Socket, head, 'https')),
-  )
-  secure.on('tlsClientError', (_error, socket) => socket.destroy())
-  secure.on('session', session => session.setTimeout(LIMITS.keepAliveTimeout!, () => session.close()))
-  // They get their connections from here, and only watch for slow clients once they believe that they listen.
-  plain.emit('listening')
-  secure.emit('listening')
+  const servers = createServers(certificates, answer)
 
   return {
     update(view) {
-      table = new SiteTable(findRoutes(view))
-      upstreams.keepOnly([...routes.values()].flatMap(route => route.targets))
+      latest = view
+      if (rules === null && (parts.trustedProxies.length > 0 || view.sites.some(needsRules)))
+        loading ??= loadRules()
+      buildTable(view)
     },
     table: () => table,
-    serveProxy(socket) {
-      ofProxy.add(socket)
+    serve(socket, listener) {
       socket.on('error', () => undefined)
-      plain.emit('connection', socket)
-    },
-    serve(socket, scheme) {
-      socket.on('error', () => undefined)
+      if (isHaproxy(listener)) return servers.accept(socket, listener)
       if (!room.enter(socket)) return void socket.destroy()
-      ;(scheme === 'http' ? plain : secure).emit('connection', socket)
+      servers.accept(socket, listener)
       socket.resume()
     },
     async stop() {
@@ -248,30 +203,25 @@ export const createWeb = (parts: WebParts): Web => {
         await new Promise<void>(resolve => void clock.after(END_CHECK_MS, resolve))
       }
       room.close({ isAll: true })
-      plain.close(() => undefined)
-      secure.close(() => undefined)
+      servers.close()
       upstreams.stop()
       sessions.stop()
+      rules?.stop()
     },
   }
 }
 
-/** What is wrong with one request concerns no other one. An exception that nobody catches would stop the node. */
-const guarded = (answered: { destroy(): unknown }, act: () => void): void => {
-  try {
-    act()
-  } catch {
-    answered.destroy()
+const isHaproxy = (listener: Listener): boolean => listener === 'haproxy' || listener === 'haproxy-grpc'
+
+/** Who has connected to this node. Only HAProxy's headers are believed: a visitor could write anything into them. */
+const originOf = (request: WebRequest, listener: Listener, host: string, site: SiteView): Origin => {
+  const isBehind = isHaproxy(listener)
+  const address = isBehind ? valueIn(request.rawHeaders, PEER_HEADER) : request.socket.remoteAddress
+  const scheme = isBehind ? valueIn(request.rawHeaders, SCHEME_HEADER) : listener
+  return {
+    address: (address ?? '').replace(/^::ffff:/, ''),
+    host,
+    scheme: scheme === 'https' ? 'https' : 'http',
+    prefix: site.stripsPath ? (site.path ?? null) : null,
   }
-}
-
-const hostIn = ({ rawHeaders }: Pick<IncomingMessage, 'rawHeaders'>): string | undefined =>
-  valueIn(rawHeaders, 'host') ?? valueIn(rawHeaders, ':authority')
-
-const sendText = (response: WebResponse, text: string): void => {
-  response.writeHead(200, {
-    'content-type': 'application/octet-stream',
-    'content-length': Buffer.byteLength(text),
-  })
-  response.end(text)
 }

@@ -168,7 +168,11 @@ test('a WebSocket is a conversation with one pod', async () => {
   )
   await until('the answer', 5_000, () => heard.includes('first') || null)
   assert.match(heard, /^HTTP\/1\.1 101 /)
-  assert.match(heard, /\/chat k first$/)
+  assert.match(
+    heard,
+    /\/chat k heard first$/,
+    'early bytes wait for the 101, because they could be a request',
+  )
   client.write('second')
   await until('the second answer', 5_000, () => heard.endsWith('heard second') || null)
   assert.is(world.proxy.connectionsOf('web.1'), 1)

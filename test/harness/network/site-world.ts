@@ -14,6 +14,7 @@ import { issue } from '../../../node/authority/authority.ts'
 import { generateCluster } from '../../../node/generate-cluster.ts'
 import type { Proxy as ServiceProxy } from '../../../node/network/proxy/proxy.ts'
 import type { Certificates } from '../../../node/network/sites/certificates.ts'
+import type { SitePorts } from '../../../node/network/sites/site-server.ts'
 import type { SiteView } from '../../../scheduler/index.ts'
 import { answers, freePort } from '../../contract/runtime-ports.ts'
 import { until } from '../run-command.ts'
@@ -36,6 +37,9 @@ type Asked = {
 
 const cluster = generateCluster(Date.now())
 
+/** The token of the cluster's pending ACME challenge. */
+export const OWN_TOKEN = 'abc'
+
 /** For these names only. */
 export const certificatesFor = (...hosts: readonly string[]): Certificates => {
   const { key, cert } = issue(cluster, { name: 'sites', hosts, nowMs: Date.now() })
@@ -44,7 +48,7 @@ export const certificatesFor = (...hosts: readonly string[]): Certificates => {
     has: host => hosts.includes(host),
     contextFor: async host => (hosts.includes(host) ? context : null),
     textFor: async host => (hosts.includes(host) ? `${cert}\n${key}` : null),
-    answerTo: async token => `${token}.account`,
+    answerTo: async token => (token === OWN_TOKEN ? `${token}.account` : null),
   }
 }
 
@@ -69,11 +73,15 @@ export class SiteWorld {
   #isBusy = false
 
   /** `isBusy`: HAProxy answers. */
-  async start(certificates: Certificates = certificatesFor(), isBusy = false): Promise<void> {
+  async start(
+    certificates: Certificates = certificatesFor(),
+    isBusy = false,
+    options: Pick<SitePorts, 'secrets' | 'trustedProxies'> = {},
+  ): Promise<void> {
     this.#isBusy = isBusy
     this.ports = { http: await freePort(), https: await freePort() }
     this.proxy = this.#proxies.proxy({
-      sites: { ports: this.ports, isBusy, certificates: () => certificates },
+      sites: { ports: this.ports, isBusy, certificates: () => certificates, ...options },
     })
   }
 

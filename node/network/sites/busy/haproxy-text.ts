@@ -8,6 +8,7 @@ import { textOf } from '../../../transport/host-port.ts'
 import type { Target } from '../../proxy/route.ts'
 import { markOf } from '../choice.ts'
 import { hostRankOf } from '../denials.ts'
+import { PEER_HEADER, SCHEME_HEADER } from '../headers.ts'
 
 export type BusySite = {
   readonly site: SiteView
@@ -27,9 +28,42 @@ export type BusyText = {
   /** A unix socket of this program, for all that HAProxy can't do. */
   readonly own: string
   readonly connectionsMax: number
+  /** It also listens on all IPv6 addresses. */
+  readonly hasIpv6?: boolean
+  /** The range of virtual addresses. Connections to them are for services, not for sites. */
+  readonly services?: string
+  /** The node's own proxy reads the headers of these addresses and ranges. */
+  readonly trustedProxies?: readonly string[]
 }
 
+/** The second socket of this program, for HTTP/2. */
+export const grpcSocketOf = (own: string): string => `${own}.grpc`
+
 const LIST = 'list'
+const RANGE = /^[\da-f:.]+(?:\/\d{1,3})?$/i
+
+/** gRPC-Web is an ordinary request. */
+const GRPC_ACL = '  acl is_grpc req.hdr(content-type) -m reg -i ^application/grpc([+;[:space:]]|$)\n'
+
+/**
+ * Requests that HAProxy would forward although RFC 9110 and 9112 demand a change or a rejection: without a valid host, with an absolute
+ * target, with hop-by-hop headers that `Connection` names, or with an upgrade that could carry further requests.
+ */
+const UNUSUAL_RULES = `  use_backend own if !{ req.fhdr(host) -m reg -i ^[a-z0-9_.-]+(:[0-9]+)?$ }
+  use_backend own if { fc_http_major 1 } !{ url -m beg / }
+  use_backend own if { req.hdr_cnt(connection) gt 1 } !{ req.fhdr(connection) -m reg -i ^keep-alive,.?upgrade$ }
+  use_backend own if { req.hdr_cnt(connection) 1 } !{ req.hdr(connection) -i close keep-alive upgrade }
+  use_backend own if { req.hdr_cnt(upgrade) gt 1 }
+  use_backend own if { req.hdr_cnt(upgrade) 1 } !{ req.hdr(upgrade) -i websocket }
+`
+
+/** The proxy of this program needs the client's own headers, so only the backends of pods replace them. */
+const FORWARDING = `  http-request del-header ^(forwarded|x[-_]forwarded[-_].*|x[-_]real[-_]ip|x-tutti-(peer|scheme)|keep-alive|proxy-connection)$ -m reg
+  http-request set-header x-forwarded-for %[src]
+  http-request set-header x-real-ip %[src]
+  http-request set-header x-forwarded-host %[req.hdr(host)]
+  http-request set-header x-forwarded-proto %[ssl_fc,iif(https,http)]
+`
 
 /**
  * The files of the certificate directory, by name. `pems`: by server name. A crt-list binds each certificate to that name alone. Otherwise
@@ -45,10 +79,8 @@ export const certificateFiles = (
 }
 
 /** The first site that fits answers, so they come in the order in which they fit: by host name, then by the length of the path. */
-export const haproxyText = (
-  sites: readonly BusySite[],
-  { http, https, certificates, own, connectionsMax }: BusyText,
-): string => {
+export const haproxyText = (sites: readonly BusySite[], settings: BusyText): string => {
+  const { http, https, certificates, own, connectionsMax, hasIpv6, services, trustedProxies = [] } = settings
   const ordered = sites
     .flatMap(sanitize)
     .sort((a, b) => hostRankOf(b.site) - hostRankOf(a.site) || lengthOf(b.site) - lengthOf(a.site))
@@ -56,11 +88,18 @@ export const haproxyText = (
     const condition = conditionOf(site)
     if (targets === null) return [`  use_backend own if ${condition}`]
     return [
-      `  use_backend site-${at}-grpc if is_grpc ${condition}`,
+      `  use_backend site-${at}-grpc if is_grpc { fc_http_major 2 } ${condition}`,
       `  use_backend site-${at} if ${condition}`,
     ]
   })
-  const port = https.slice(https.lastIndexOf(':'))
+  const port = portOf(https)
+  const bind = (address: string, options: string): string =>
+    `  bind ${address}${options}\n${hasIpv6 ? `  bind ::${portOf(address)} v6only${options}\n` : ''}`
+  const tls = ` ssl crt-list ${certificates}/${LIST} strict-sni alpn h2,http/1.1`
+  const virtual = RANGE.test(services ?? '') ? `  tcp-request connection reject if { dst ${services} }\n` : ''
+  const trusted = trustedProxies
+    .filter(range => RANGE.test(range))
+    .map(range => `  use_backend own if { src ${range} }\n`)
   const secure = `https://%[var(txn.host)]${port === ':443' ? '' : port}`
   return `global
   expose-experimental-directives
@@ -68,6 +107,7 @@ export const haproxyText = (
   hard-stop-after 60s
   tune.maxrewrite 2048
   tune.bufsize 36864
+  tune.http.maxhdr 1000
   ssl-default-bind-options ssl-min-ver TLSv1.2
 defaults
   mode http
@@ -81,29 +121,28 @@ defaults
   retries 3
   retry-on conn-failure
   option redispatch 1
+  option abortonclose
 frontend sites
-  bind ${http}
-${certificates === null ? '' : `  bind ${https} ssl crt-list ${certificates}/${LIST} strict-sni alpn h2,http/1.1\n`}  acl is_odd path_sub /. %
+${bind(http, '')}${certificates === null ? '' : bind(https, tls)}${virtual}  acl is_odd path_sub /. %
   http-request normalize-uri percent-decode-unreserved if is_odd
   http-request normalize-uri path-strip-dot if is_odd
   http-request normalize-uri path-strip-dotdot full if is_odd
   http-request set-var(txn.host) req.hdr(host),field(1,:),lower,rtrim(.)
-  http-request del-header forwarded
-  http-request del-header x-forwarded- -m beg
-  http-request set-header x-forwarded-for %[src]
-  http-request set-header x-real-ip %[src]
-  http-request set-header x-forwarded-host %[req.hdr(host)]
-  http-request set-header x-forwarded-proto http if !{ ssl_fc }
-  http-request set-header x-forwarded-proto https if { ssl_fc }
   acl challenge path_beg /.well-known/acme-challenge/
-  acl is_grpc req.hdr(content-type) -m beg application/grpc
-  use_backend own if challenge
-${rules.join('\n')}
+${GRPC_ACL}  use_backend own if challenge
+${UNUSUAL_RULES}${trusted.join('')}${rules.join('\n')}
   default_backend own
 backend own
+  http-request set-header ${PEER_HEADER} %[src]
+  http-request set-header ${SCHEME_HEADER} %[ssl_fc,iif(https,http)]
+${GRPC_ACL}  use-server grpc if is_grpc { fc_http_major 2 }
   server own unix@${own}
+  server grpc unix@${grpcSocketOf(own)} proto h2 weight 0
 ${ordered.map((site, at) => backendText(site, at, secure)).join('')}`
 }
+
+/** With its colon. */
+const portOf = (address: string): string => address.slice(address.lastIndexOf(':'))
 
 const HOST = /^(?:(?:\*\.)?[a-z0-9_][a-z0-9_.-]{0,252})?$/
 const PATH = /^\/[A-Za-z0-9._~/*%@+=:,-]{0,1023}$/
@@ -162,7 +201,7 @@ const backendText = (
           `  server pod-${number} ${textOf({ host: target.address, port: target.port })}${isSticky ? ` cookie ${markOf(target)}` : ''}${more}\n`,
       )
       .join('')
-  const head = `  balance ${isLeastBusyFirst ? 'leastconn' : 'roundrobin'}\n${redirect}${strip}${cookie}`
+  const head = `  balance ${isLeastBusyFirst ? 'leastconn' : 'roundrobin'}\n${redirect}${FORWARDING}${strip}${cookie}`
   return `backend site-${at}\n${head}${serversFor('')}backend site-${at}-grpc\n${head}${serversFor(' proto h2')}`
 }
 

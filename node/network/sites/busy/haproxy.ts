@@ -7,14 +7,14 @@ import { join } from 'node:path'
 import type { Clock } from '../../../clock.ts'
 import { messageOf } from '../../../errors.ts'
 import type { Log } from '../../../log.ts'
-import { type BusySite, type BusyText, certificateFiles, haproxyText } from './haproxy-text.ts'
+import { type BusySite, type BusyText, certificateFiles, grpcSocketOf, haproxyText } from './haproxy-text.ts'
 import { hasLoaded, type Master, reload } from './master-socket.ts'
 
-export type BusyParts = Pick<BusyText, 'http' | 'https' | 'connectionsMax'> & {
+export type BusyParts = Omit<BusyText, 'certificates' | 'own'> & {
   readonly clock: Clock
   readonly log: Log
   /** Takes what HAProxy can't do. */
-  serve(socket: Socket): void
+  serve(socket: Socket, listener: 'haproxy' | 'haproxy-grpc'): void
   /** HAProxy is not there, has ended, or has refused its configuration: this program must answer itself. Null: it answers. */
   onProblem(problem: string | null): void
 }
@@ -37,6 +37,9 @@ const CHECK_MS_MAX = 30_000
 const PATHS = '/usr/local/sbin:/usr/sbin:/sbin'
 /** In memory, because it holds the keys of certificates. */
 const MEMORY = '/dev/shm'
+
+/** Whether the kernel has IPv6. HAProxy does not start if one of its addresses is unsupported. */
+export const hasIpv6 = (): boolean => existsSync('/proc/net/if_inet6')
 
 const FOLDER = /^tutti-sites-(\d+)-/
 
@@ -68,23 +71,17 @@ const checkFile = (file: string): Promise<string | null> =>
     )
   })
 
-export const startHaproxy = ({
-  http,
-  https,
-  connectionsMax,
-  clock,
-  log,
-  serve,
-  onProblem,
-}: BusyParts): BusyProxy => {
+export const startHaproxy = ({ clock, log, serve, onProblem, ...settings }: BusyParts): BusyProxy => {
   const folder = newFolder()
   const [file, own, certificates] = ['haproxy.cfg', 'own.sock', 'certificates'].map(name =>
     join(folder, name),
   ) as [string, string, string]
   const master = join(folder, 'master.sock')
   mkdirSync(certificates)
-  const server = createServer({ allowHalfOpen: true, noDelay: true }, serve)
-  server.listen(own)
+  const servers = [
+    createServer({ allowHalfOpen: true }, socket => serve(socket, 'haproxy')).listen(own),
+    createServer(socket => serve(socket, 'haproxy-grpc')).listen(grpcSocketOf(own)),
+  ]
   let latest: BusyInput | null = null
   let written = ''
   let isDue = false
@@ -98,10 +95,8 @@ export const startHaproxy = ({
 
   const write = ({ sites, certificates: pems }: BusyInput): boolean => {
     const text = haproxyText(sites, {
-      http,
-      https,
+      ...settings,
       own,
-      connectionsMax,
       certificates: pems.size > 0 ? certificates : null,
     })
     const all = JSON.stringify([text, [...pems]])
@@ -137,7 +132,7 @@ export const startHaproxy = ({
   })
 
   const start = async (): Promise<void> => {
-    // This program gives up its ports for each start, so after a failure the file is checked first.
+    // HAProxy shares the ports with this program while it starts, so after a failure the file is checked first.
     const refusal = problem === null ? null : await checkFile(file)
     if (refusal !== null) return fail(refusal)
     if (isStopped) return
@@ -155,11 +150,11 @@ export const startHaproxy = ({
     }
     started.on('error', error => ended(messageOf(error)))
     started.on('exit', code => ended(findReason(said) ?? `it ended with ${code}`))
-    started.on('spawn', () => {
-      problem = null
-      onProblem(null)
-    })
-    if (!(await hasLoaded(masterOf(started)))) ended('it did not finish loading its configuration')
+    if (!(await hasLoaded(masterOf(started)))) return ended('it did not finish loading its configuration')
+    if (child !== started) return
+    // Only now does this program close its listeners, so a start that fails refuses no connection.
+    problem = null
+    onProblem(null)
   }
 
   const apply = async (): Promise<void> => {
@@ -199,7 +194,7 @@ export const startHaproxy = ({
       // It may take a minute to finish what it has begun. This program does not wait for that.
       child?.stderr?.destroy()
       child?.unref()
-      server.close()
+      for (const server of servers) server.close()
       rmSync(folder, { recursive: true, force: true })
     },
   }

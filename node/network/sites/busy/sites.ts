@@ -1,10 +1,13 @@
 /** What HAProxy is told of the sites. Every request that needs a decision beyond host and path goes to the node's own proxy. */
-import { wildcardOf } from '../../../../scheduler/index.ts'
+import { type SiteView, wildcardOf } from '../../../../scheduler/index.ts'
 import type { Certificates } from '../certificates.ts'
 import type { SiteEntry, SiteTable } from '../table.ts'
 import type { BusyInput } from './haproxy.ts'
 import { type BusySite, isPlainHost, isPlainPath } from './haproxy-text.ts'
 import { type CheckedPem, checkPem } from './pem.ts'
+
+const isPlainPlace = ({ path, pathPattern, isStringPrefix }: SiteView): boolean =>
+  isPlainPath(path) && pathPattern === undefined && !isStringPrefix
 
 /** `isInternal`: whether the firewall has a say about an address. */
 export const busyInput = async (
@@ -22,15 +25,25 @@ export const busyInput = async (
     if (pem !== null) certified.set(host, pem)
   }
   // All sites of a host are answered by the same program, or a less exact one would win.
-  const odd = new Set(
-    entries.flatMap(({ site, route }) => (route && isPlainPath(site.path) ? [] : [site.host])),
-  )
+  const odd = new Set(entries.flatMap(({ site, route }) => (route && isPlainPlace(site) ? [] : [site.host])))
+  // Other spellings of a protected path lead to its neighbours.
+  const protectedHosts = new Set(table.protectedSites.map(({ host }) => host))
+  const protectedServices = new Set(table.protectedSites.map(({ service }) => service))
   const describe = ({ site, route }: SiteEntry): readonly BusySite[] => {
     if (route === null || odd.has(site.host)) return []
     const { policy, targets } = route
     // HAProxy does not follow network policies, which decide whether a hand-written endpoint may be used.
     const isGuarded = targets.some(({ node, address }) => node === null && isInternal(address))
-    const isOwn = policy.sleeper !== null || targets.length === 0 || isGuarded || denials.isNear(site)
+    const isOwn =
+      policy.sleeper !== null ||
+      policy.resolver !== undefined ||
+      targets.length === 0 ||
+      isGuarded ||
+      site.rules !== undefined ||
+      site.trustedProxies !== undefined ||
+      denials.isNear(site) ||
+      protectedHosts.has(site.host) ||
+      protectedServices.has(site.service)
     return [
       {
         site,

@@ -1,0 +1,16 @@
+/** What the rules of a site have made of a request that they admit. Requests to sites without rules have no passage. */
+import type { Transform } from 'node:stream'
+
+export type Passage = {
+  /** The request target for the pod. */
+  readonly url: string
+  /** For the pod, as names and values in turn. */
+  readonly headers: string[]
+  readonly bodyBytesMax: number
+  /** Changes the headers of a response in place. */
+  editResponse(headers: string[]): void
+  /** The compressor for a response of the pod, whose headers it changes in place. Null: the body passes unchanged. */
+  createEncoder(status: number, headers: string[]): Transform | null
+}
+
+export const TOO_LARGE = 'The request body is larger than this site accepts.'

@@ -1,0 +1,176 @@
+/** The routes of sites: to their services, through aliases, and to the servers of forward authentication. */
+import { isIP } from 'node:net'
+import {
+  bareName,
+  type NodeId,
+  namespaceOf,
+  portOfSite,
+  type ServiceView,
+  type SiteView,
+} from '../../../scheduler/index.ts'
+import type { Firewall, Referrer } from '../proxy/firewall.ts'
+import { type Destination, type Policy, Route } from '../proxy/route.ts'
+import { destinationsOf, policyOf } from '../proxy/service-routes.ts'
+import type { Traffic } from '../proxy/traffic.ts'
+import { type NetworkView, ownService } from '../view.ts'
+import type { SiteEntry } from './table.ts'
+
+type ServedPort = ServiceView['ports'][number]
+type Backend = { readonly service: ServiceView; readonly port: ServedPort }
+type Plan = { readonly policy: Policy; readonly find: () => readonly Destination[] }
+
+/** Services may be aliases of each other, also in a circle. */
+const ALIASES_MAX = 8
+/** The DNS zones of the cluster. */
+const ZONE = /\.(?:svc\.cluster\.local|svc|tutti)$/
+
+/** Finds services by the names that pods use. The node's own resolver does not know them, and not every node reaches virtual addresses. */
+class Directory {
+  readonly #view: NetworkView
+  readonly #byName: ReadonlyMap<string, ServiceView>
+  readonly #addresses: ReadonlyMap<NodeId, string>
+  /** Built on first use. */
+  #byDomain: Map<string, ServiceView> | null = null
+
+  constructor(view: NetworkView) {
+    this.#view = view
+    this.#byName = new Map(view.services.map(service => [service.name, service]))
+    this.#addresses = new Map([view.self, ...view.others].map(({ id, address }) => [id, address]))
+  }
+
+  service(name: string): ServiceView | undefined {
+    return this.#byName.get(name)
+  }
+
+  backend(service: ServiceView | undefined, name: string): Backend | null {
+    const port = portOfSite(service, { port: name }, node => this.#addresses.get(node))
+    return service === undefined || port === null ? null : { service, port }
+  }
+
+  /** The service behind a host name, or an alias of a host outside the cluster. Null: the aliases have no end. */
+  resolve(host: string, port: number, namespace: string): Backend | null {
+    let name = host
+    for (let count = 0; count < ALIASES_MAX; count++) {
+      const service = this.#find(name, namespace)
+      if (service === undefined) {
+        const outside = ownService({ name: namespace, address: null, ports: [] })
+        return ZONE.test(name) ? null : this.backend({ ...outside, externalName: name }, `${port}`)
+      }
+      if (service.externalName === null) return this.backend(service, `${port}`)
+      name = service.externalName
+    }
+    return null
+  }
+
+  #find(host: string, namespace: string): ServiceView | undefined {
+    if (isIP(host) !== 0) return undefined
+    this.#byDomain ??= this.#index()
+    const name = host.toLowerCase().replace(/\.$/, '').replace(ZONE, '')
+    return (
+      this.#byDomain.get(`${name}.${namespace}`) ??
+      this.#byDomain.get(`${name} ${namespace}`) ??
+      this.#byDomain.get(name)
+    )
+  }
+
+  /** By `name.namespace`, and by `alias namespace`, which only that namespace finds. */
+  #index(): Map<string, ServiceView> {
+    const index = new Map<string, ServiceView>()
+    for (const service of this.#view.services) {
+      const namespace = namespaceOf(service.name)
+      index.set(`${bareName(service.name)}.${namespace}`.toLowerCase(), service)
+      for (const alias of service.networks.flatMap(({ aliases }) => aliases))
+        index.set(`${alias} ${namespace}`.toLowerCase(), service)
+    }
+    return index
+  }
+}
+
+const nowhere = (name: string): Plan => ({
+  policy: {
+    name,
+    isLeastBusyFirst: false,
+    affinityMs: 0,
+    sendsProxyHeader: false,
+    patienceMs: 0,
+    sleeper: null,
+  },
+  find: () => [],
+})
+
+const authKeyOf = ({ service }: SiteView, url: string): string => `${service} ${url}`
+
+export class SiteRoutes {
+  readonly #traffic: Traffic
+  readonly #firewall: Firewall
+  #routes: ReadonlyMap<string, Route> = new Map()
+
+  constructor(traffic: Traffic, firewall: Firewall) {
+    this.#traffic = traffic
+    this.#firewall = firewall
+  }
+
+  /** A route stays the same object, so that requests which wait for a pod see the change. */
+  update(view: NetworkView, sites: readonly SiteView[]): readonly SiteEntry[] {
+    const directory = new Directory(view)
+    const current = new Map<string, Route>()
+    const keep = (key: string, plan: () => Plan): Route => {
+      const known = current.get(key)
+      if (known !== undefined) return known
+      const { policy, find } = plan()
+      const route = this.#routes.get(key) ?? new Route(this.#traffic, policy, find)
+      route.update(policy, find)
+      current.set(key, route)
+      return route
+    }
+    const refer = (name: string, host: string, port: number, referrer: Referrer): Plan => {
+      const backend = directory.resolve(host, port, referrer.namespace)
+      if (backend === null) return nowhere(name)
+      const guard = this.#firewall.forReference(referrer, backend.service, backend.port)
+      return {
+        policy: { ...policyOf(view, backend.service, backend.port), ...guard, name },
+        find: () => destinationsOf(view, backend.service, backend.port),
+      }
+    }
+    const planBackend = (name: string, { service, port }: Backend): Plan => {
+      const number = typeof port.targetPort === 'number' ? port.targetPort : port.port
+      const referrer = { namespace: namespaceOf(service.name), clients: [], mayReachLoopback: true }
+      if (service.externalName !== null) return refer(name, service.externalName, number, referrer)
+      return {
+        policy: { ...policyOf(view, service, port), ...this.#firewall.forSite(service, port) },
+        find: () => destinationsOf(view, service, port),
+      }
+    }
+    const planAuth = (site: SiteView, url: string): Plan => {
+      const { hostname, port, protocol } = new URL(url)
+      const clients = directory.service(site.service)?.members.flatMap(({ address }) => address ?? []) ?? []
+      const referrer = { namespace: namespaceOf(site.service), clients, mayReachLoopback: false }
+      return refer(url, hostname, Number(port || (protocol === 'https:' ? 443 : 80)), referrer)
+    }
+    const entries = sites.map((site): SiteEntry => {
+      if (site.problem !== undefined) return { site, route: null }
+      for (const rule of site.rules ?? [])
+        if (rule.type === 'forward-auth') keep(authKeyOf(site, rule.url), () => planAuth(site, rule.url))
+      const backend = directory.backend(directory.service(site.service), site.port)
+      // Rules apply without a service too. A site that only redirects has none.
+      if (backend === null && site.rules === undefined) return { site, route: null }
+      const name = `${site.service}:${backend?.port.name ?? site.port}`
+      return {
+        site,
+        route: keep(name, () => (backend === null ? nowhere(name) : planBackend(name, backend))),
+      }
+    })
+    for (const [key, route] of this.#routes) if (!current.has(key)) route.close()
+    this.#routes = current
+    return entries
+  }
+
+  /** Where a forward-auth rule of the site sends its requests. Null: the site no longer has the rule. */
+  findAuthRoute(site: SiteView, url: string): Route | null {
+    return this.#routes.get(authKeyOf(site, url)) ?? null
+  }
+
+  targets(): readonly Destination[] {
+    return [...this.#routes.values()].flatMap(route => route.targets)
+  }
+}

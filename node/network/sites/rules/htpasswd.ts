@@ -1,0 +1,21 @@
+/** The lines and hashes of htpasswd files (httpd.apache.org/docs/2.4/misc/password_encryptions.html). Pure. */
+
+/** Caddy's default. It takes more than a second here, and each step doubles that. */
+export const BCRYPT_COST_MAX = 14
+const BCRYPT = /^\$2[abxy]\$(\d\d)\$[./A-Za-z0-9]{53}$/
+const MD5 = /^\$(?:apr1|1)\$[^$]{1,8}\$[./A-Za-z0-9]{22}$/
+const SHA1 = /^\{SHA\}[+/A-Za-z0-9]{27}=$/
+
+/** Null: the text is no supported hash. */
+export const schemeOf = (hash: string): 'bcrypt' | 'md5' | 'sha1' | null => {
+  const cost = Number(BCRYPT.exec(hash)?.[1])
+  if (cost >= 4 && cost <= BCRYPT_COST_MAX) return 'bcrypt'
+  return MD5.test(hash) ? 'md5' : SHA1.test(hash) ? 'sha1' : null
+}
+
+/** `name:hash`, and perhaps a comment after another colon. Null: the line has no user with a supported hash. */
+export const parseUser = (line: string): readonly [name: string, hash: string] | null => {
+  const [name = '', hash = ''] = line.trim().split(':', 2)
+  // The name may become the value of a header.
+  return /^[^#\p{Cc}]\P{Cc}*$/u.test(name) && schemeOf(hash) !== null ? [name, hash] : null
+}

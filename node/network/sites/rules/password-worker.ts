@@ -1,0 +1,23 @@
+/** The thread that verifies passwords. bcrypt takes up to seconds, for which the node's event loop must not stop. */
+import { timingSafeEqual } from 'node:crypto'
+import { parentPort } from 'node:worker_threads'
+import apacheMd5 from 'apache-md5'
+import { compareSync } from 'bcryptjs'
+import type { PasswordCheck } from './passwords.ts'
+
+/** The package's types declare a default export that its CommonJS module does not have. */
+const hashMd5 = apacheMd5 as unknown as (password: string, salt: string) => string
+
+const verify = ({ scheme, hash, password }: PasswordCheck): boolean => {
+  const bytes = Buffer.from(password)
+  // The revision `2x` differs only for passwords outside ASCII, and bcryptjs rejects its name.
+  if (scheme === 'bcrypt')
+    return compareSync(
+      bytes.toString(),
+      hash.replace(/^\$2x/, () => '$2a'),
+    )
+  const [computed, stored] = [Buffer.from(hashMd5(bytes.toString('latin1'), hash)), Buffer.from(hash)]
+  return computed.length === stored.length && timingSafeEqual(computed, stored)
+}
+
+parentPort?.on('message', (check: PasswordCheck) => parentPort?.postMessage(verify(check)))

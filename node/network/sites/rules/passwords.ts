@@ -1,0 +1,121 @@
+/**
+ * Verifies passwords against htpasswd hashes, one at a time in a worker thread. Browsers repeat the password with each request, so successes
+ * are cached. Namespaces take turns, and each has a bounded queue, so wrong passwords delay other namespaces by one hash at most.
+ */
+import { createHmac, hash as digest, randomBytes, timingSafeEqual } from 'node:crypto'
+import { Worker } from 'node:worker_threads'
+import type { Clock } from '../../../clock.ts'
+import { schemeOf } from './htpasswd.ts'
+
+export type PasswordCheck = {
+  readonly scheme: 'bcrypt' | 'md5'
+  readonly hash: string
+  readonly password: Uint8Array
+}
+
+/** `busy`: too many passwords wait, or the thread has failed. */
+export type PasswordVerdict = 'right' | 'wrong' | 'busy'
+
+type Asker = { readonly namespace: string; readonly client: string }
+type Job = Asker & { readonly check: PasswordCheck; resolve(verdict: PasswordVerdict): void }
+
+/** The limit of htpasswd. The time of apr1 grows with the length. */
+const PASSWORD_BYTES_MAX = 256
+const CACHED_MAX = 10_000
+const WAITING_PER_NAMESPACE_MAX = 64
+const WAITING_PER_CLIENT_MAX = 16
+/** The thread takes some megabytes. */
+const IDLE_MS = 60_000
+
+export class Passwords {
+  readonly #clock: Clock
+  /** The cache has only HMACs under this key, never a password. */
+  readonly #key = randomBytes(32)
+  readonly #verified = new Set<string>()
+  /** Single-flight: a page asks for many files with the same password. */
+  readonly #pending = new Map<string, Promise<PasswordVerdict>>()
+  /** By namespace, in the order of their turns. None is empty. */
+  readonly #queues = new Map<string, Job[]>()
+  #running: Job | null = null
+  #worker: Worker | null = null
+  #cancelIdle = (): void => undefined
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  async verify(hash: string, password: Buffer, asker: Asker): Promise<PasswordVerdict> {
+    const scheme = schemeOf(hash)
+    if (scheme === null || password.length > PASSWORD_BYTES_MAX) return 'wrong'
+    if (scheme === 'sha1') {
+      const stored = Buffer.from(hash.slice('{SHA}'.length), 'base64')
+      return timingSafeEqual(digest('sha1', password, 'buffer'), stored) ? 'right' : 'wrong'
+    }
+    const key = createHmac('sha256', this.#key).update(`${hash}\n`).update(password).digest('base64')
+    if (this.#verified.has(key)) return 'right'
+    const pending = this.#pending.get(key)
+    if (pending !== undefined) return pending
+    // A copy, because a Buffer would take its whole pool to the thread.
+    const queued = this.#enqueue({ scheme, hash, password: new Uint8Array(password) }, asker)
+    if (queued === null) return 'busy'
+    this.#pending.set(key, queued)
+    const verdict = await queued
+    this.#pending.delete(key)
+    if (verdict === 'right') this.#verified.add(key)
+    if (this.#verified.size > CACHED_MAX) this.#verified.delete(this.#verified.values().next().value!)
+    return verdict
+  }
+
+  stop(): void {
+    for (const job of [...this.#queues.values()].flat()) job.resolve('busy')
+    this.#queues.clear()
+    this.#running?.resolve('busy')
+    this.#running = null
+    this.#cancelIdle()
+    this.#endWorker()
+  }
+
+  /** Null: the queue is full. */
+  #enqueue(check: PasswordCheck, asker: Asker): Promise<PasswordVerdict> | null {
+    const queue = this.#queues.get(asker.namespace) ?? []
+    const ownCount = queue.filter(({ client }) => client === asker.client).length
+    if (queue.length >= WAITING_PER_NAMESPACE_MAX || ownCount >= WAITING_PER_CLIENT_MAX) return null
+    const { promise, resolve } = Promise.withResolvers<PasswordVerdict>()
+    this.#queues.set(asker.namespace, [...queue, { ...asker, check, resolve }])
+    if (this.#running === null) this.#runNext()
+    return promise
+  }
+
+  #runNext(): void {
+    this.#cancelIdle()
+    const [queue = []] = this.#queues.values()
+    const job = queue.shift() ?? null
+    this.#running = job
+    if (job === null) {
+      this.#cancelIdle = this.#clock.after(IDLE_MS, () => this.#endWorker())
+      return
+    }
+    this.#queues.delete(job.namespace)
+    if (queue.length > 0) this.#queues.set(job.namespace, queue)
+    this.#worker ??= this.#startWorker()
+    this.#worker.postMessage(job.check)
+  }
+
+  #startWorker(): Worker {
+    const worker = new Worker(new URL('./password-worker.ts', import.meta.url), { name: 'passwords' })
+    const finish = (verdict: PasswordVerdict): void => {
+      if (this.#worker !== worker) return
+      if (verdict === 'busy') this.#endWorker()
+      this.#running?.resolve(verdict)
+      this.#runNext()
+    }
+    worker.on('message', isRight => finish(isRight === true ? 'right' : 'wrong'))
+    worker.on('error', () => finish('busy'))
+    return worker
+  }
+
+  #endWorker(): void {
+    void this.#worker?.terminate()
+    this.#worker = null
+  }
+}
