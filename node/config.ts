@@ -1,4 +1,5 @@
 /** Checks the flags and creates the configuration. Only this file reads the environment and sets defaults. */
+import { isIP } from 'node:net'
 import { hostname } from 'node:os'
 import { type ClusterNetwork, isLoopback, NETWORK_DEFAULT, whyNoNetwork } from '../scheduler/index.ts'
 import { Failure } from './errors.ts'
@@ -40,6 +41,8 @@ export type StartOptions = {
   readonly sitePorts: string | null
   /** What answers them. */
   readonly siteProxy: 'own' | 'haproxy'
+  /** IP addresses and CIDR ranges of proxies in front of the sites. Each entry may be a comma-separated list. Absent: none. */
+  readonly trustedProxies?: readonly string[]
 }
 
 export type NodeConfig = {
@@ -70,6 +73,8 @@ export type NodeConfig = {
   /** Null: this node answers no web sites. */
   readonly sitePorts: SitePortNumbers | null
   readonly siteProxy: 'own' | 'haproxy'
+  /** IP addresses and CIDR ranges whose `X-Forwarded-For` and `X-Forwarded-Proto` count. */
+  readonly trustedProxies?: readonly string[]
 }
 
 /** Without and with TLS. */
@@ -122,6 +127,18 @@ export const resolveConfig = async (
     portRange: PORT_RANGE_DEFAULT,
     sitePorts: sitePortsOf(options.sitePorts),
     siteProxy: options.siteProxy,
+    trustedProxies: (options.trustedProxies ?? []).flatMap(list => list.split(',')).map(parseTrustedProxy),
+  })
+}
+
+const parseTrustedProxy = (text: string): string => {
+  const [, address = '', bits = '0'] = /^([\d.]+|[\da-f:]+)(?:\/(\d{1,3}))?$/i.exec(text.trim()) ?? []
+  const family = /^[0:]*:ffff:/i.test(address) ? 0 : isIP(address)
+  if (family !== 0 && Number(bits) <= (family === 4 ? 32 : 128)) return text.trim()
+  throw new Failure('E_INVALID', {
+    message: `--trusted-proxies ${text} is neither an IP address nor a CIDR range`,
+    why: 'a proxy is recognised by the source address of its connections',
+    try: '--trusted-proxies 10.0.0.5,173.245.48.0/20,2400:cb00::/32',
   })
 }
 

@@ -297,6 +297,7 @@ const run = async (wiring: Wiring): Promise<RunningNode> => {
     hasFailed = reason !== null
   })
   opened.push(() => node.stop({ hasFailed }))
+  wiring.network.useVault(node.vault)
   wiring.network.follow(facts.id, node.consensus)
   opened.push(startCertificates({ node, network: wiring.network, clock, log }))
   // From now on the log has the node, and this disk has the log.

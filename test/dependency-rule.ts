@@ -73,6 +73,7 @@ const API = [
   'node/network/view.ts',
   'node/network/dns/answer.ts',
   'node/network/dns/names.ts',
+  'node/network/sites/rules/validate.ts',
 ]
 
 /** Folders of `node/api/` that every dialect uses. The others are dialects. */

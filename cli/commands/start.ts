@@ -55,6 +55,7 @@ const optionsOf = async (call: Call, session: CommandContext): Promise<StartOpti
     encryptsPods: flags.is('encryptPods'),
     sitePorts: flags.text('sitePorts'),
     siteProxy: (flags.text('siteProxy') ?? 'own') as StartOptions['siteProxy'],
+    trustedProxies: flags.list('trustedProxies'),
   }
 }
 
@@ -146,6 +147,9 @@ export const command: Command = {
     option('--site-ports <ports>', 'where web sites are answered, or off; default: 80,443'),
     option('--site-proxy <program>', 'haproxy: answers web sites on busy nodes', {
       choices: ['own', 'haproxy'],
+    }),
+    option('--trusted-proxies <ranges>', 'CIDR,… of proxies in front of sites, whose headers count', {
+      isRepeatable: true,
     }),
     option('--log-level <level>', 'how much it logs', { choices: LOG_LEVELS }),
     option('--log-file <path>', 'log file; default: standard error', { completes: 'file' }),
