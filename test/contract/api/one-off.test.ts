@@ -37,6 +37,7 @@ const WEB = {
   count: 2,
   sites: ['shop.example.com'],
   dependsOn: ['missing'],
+  labels: { 'tutti.networks': 'separate', 'com.docker.compose.project': 'shop' },
   pod: {
     labels: { app: 'web', caddy: 'www.example.com' },
     hostname: 'web',
@@ -121,6 +122,7 @@ test('a command runs with the template of its model, without what brings traffic
     },
   ])
   assert.equal([spec.pod.networks, spec.pod.hostname], [[{ name: 'default', aliases: [] }], undefined])
+  assert.equal(spec.labels, { 'tutti.networks': 'separate' })
   assert.is(sitesOf(world.log.state).length, sites)
   assert.equal(await finish(), { code: 3, out: 'sql', err: 'failed' })
   assert.is(findSpec(), null)

@@ -6,6 +6,7 @@ import {
   ONE_OFF_LABEL,
   type PodNetwork,
   type Port,
+  SEPARATE_NETWORKS_LABEL,
   volumeNameOf,
   type WorkloadSpec,
 } from '../../../../scheduler/index.ts'
@@ -23,9 +24,6 @@ export type Streams = { readonly hasInput: boolean; readonly tty: boolean }
 
 /** The node that serves the client removes the workload at once. The leader does so when that node has died. */
 const TTL_AFTER_END_MS = 60_000
-
-/** Says which networks of a Compose project its pods may reach. */
-const NETWORKS_LABEL = 'tutti.networks'
 
 const isMain = ({ role }: ContainerSpec): boolean => role === undefined
 
@@ -87,7 +85,7 @@ export const copyModel = (
       ...container,
       ...omitUndefined({ mounts: container.mounts?.map(mount => pinToSlot(mount, model.name, slot)) }),
     }))
-  const networksLabel = model.labels?.[NETWORKS_LABEL]
+  const networksLabel = model.labels?.[SEPARATE_NETWORKS_LABEL]
   const { strategy, constraints, anyOf, tolerations, regions } = model.place
   const podAffinity = model.place.podAffinity?.filter(
     ({ selector, atLeast, atMost }) => selector !== 'self' && atLeast !== undefined && atMost === undefined,
@@ -112,7 +110,7 @@ export const copyModel = (
     restart: model.restart,
     update: { parallelism: 1, order: 'stop-first' },
     ...omitUndefined({ networks: model.networks?.map(withoutAliases) }),
-    ...(networksLabel === undefined ? {} : { labels: { [NETWORKS_LABEL]: networksLabel } }),
+    ...(networksLabel === undefined ? {} : { labels: { [SEPARATE_NETWORKS_LABEL]: networksLabel } }),
   }
 }
 
