@@ -128,6 +128,20 @@ test('a command runs with the template of its model, without what brings traffic
   assert.is(findSpec(), null)
 })
 
+test('a command prefers the node of its model, which has the image, and needs no such node', async () => {
+  const { world, admin, begin } = await start()
+  await admin.must('POST', WORKLOADS, workloadOf('shop/db'))
+  world.settle()
+  const { node } = podsOfWorkload(world.log.state, 'shop/db')[0] as Pod
+  const near = await begin(['--like', 'shop/db'])
+  assert.is(near.pod.node, node)
+  await near.finish()
+  await admin.must('POST', `/tutti/v1/nodes/${world.log.state.nodes.get(node)?.name}/drain`, {})
+  const far = await begin(['--like', 'shop/db'])
+  assert.is.not(far.pod.node, node)
+  await far.finish()
+})
+
 test('a policy that admits the model admits its one-off command', async () => {
   const { world, admin, begin } = await start()
   await admin.must('POST', WORKLOADS, workloadOf('shop/db', {}, { allowFrom: ['web'] }))

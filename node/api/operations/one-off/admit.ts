@@ -5,6 +5,7 @@ import {
   isWorkloadName,
   namespaceOf,
   olderMembers,
+  podsOfWorkload,
   type State,
   type WorkloadSpec,
 } from '../../../../scheduler/index.ts'
@@ -61,9 +62,24 @@ const resolveModel = async (deps: OneOffDeps, call: Call, state: State, source: 
   checkPrivileges(call.caller, { action: `run a command like ${model.name}`, workload: model.name, pod })
   const couldReach = hasHostCommands(pod) || pod.containers.some(({ downloads = [] }) => downloads.length > 0)
   return {
-    spec: copyModel(model, { ...overrides, name, slot: named.slot ?? 1 }),
+    spec: preferNodesOf(state, model.name, copyModel(model, { ...overrides, name, slot: named.slot ?? 1 })),
     call: couldReach && !pod.mayReachNode ? { ...call, caller: withoutHostMounts(call.caller) } : call,
   }
+}
+
+const PREFERRED_NODES_MAX = 10
+
+/** Where the model's newest pods run or ran, its image is present. Elsewhere the command could wait minutes for a copy. */
+const preferNodesOf = (state: State, model: string, spec: WorkloadSpec): WorkloadSpec => {
+  const started = podsOfWorkload(state, model).filter(
+    pod => pod.state === 'running' || pod.containers.some(({ runtimeId }) => runtimeId !== null),
+  )
+  const newest = started.reduce((most, { generation }) => Math.max(most, generation), 0)
+  const nodes = new Set(started.filter(({ generation }) => generation === newest).map(({ node }) => node))
+  if (nodes.size === 0) return spec
+  const values = [...nodes].slice(-PREFERRED_NODES_MAX)
+  const preference = { attribute: 'node.id', operator: 'in', values, hard: false, weight: 100 } as const
+  return { ...spec, place: { ...spec.place, constraints: [...spec.place.constraints, preference] } }
 }
 
 /** An admin who borrows a tenant's template does not vouch for its variables and downloads. */
