@@ -1,8 +1,10 @@
 /** Parses the rules of Traefik's routers, as people write them in labels: ``Host(`a.org`) && PathPrefix(`/api`)``. Linear in the rule's length. */
-import { literalPrefixOf, normalizeHost, trimSlashes } from './proxies/places.ts'
+import type { Site } from '../model/site.ts'
+import { literalPrefixOf, normalizeHost } from './proxies/places.ts'
+import { stringPrefixOf } from './proxies/site-rules.ts'
 
 /** Absent: any. */
-export type Place = { readonly host?: string; readonly path?: string; readonly isExact?: true }
+export type Place = Partial<Pick<Site, 'host' | 'path' | 'isExact' | 'isStringPrefix' | 'pathPattern'>>
 
 export type Rule = {
   /** A request matches the rule if it matches one place. With a `problem`, the places cover at least the requests that the rule matches. */
@@ -78,7 +80,7 @@ class RuleParser {
     let places = this.#parseTerm(depth)
     while (this.#take('&&')) {
       const others = this.#parseTerm(depth)
-      places = limited(places.flatMap(place => others.flatMap(other => intersect(place, other))))
+      places = limited(places.flatMap(place => others.flatMap(other => this.#intersect(place, other))))
       if (places.length === 0) throw new RuleError('two parts of the rule exclude each other')
     }
     return places
@@ -116,13 +118,28 @@ class RuleParser {
   #match(name: string, value: string): Place {
     const matcher = name.toLowerCase()
     if (matcher === 'host') return { host: normalizeHost(value) }
+    if (matcher === 'pathregexp')
+      return {
+        ...stringPrefixOf(value.startsWith('^/') ? literalPrefixOf(value.slice(1)) : ''),
+        ...(value === '' ? {} : { pathPattern: value }),
+      }
     const isPath = matcher === 'path' || matcher === 'pathprefix'
     // Traefik 2 has patterns in paths: `/users/{id:[0-9]+}`.
     if (isPath && !value.includes('{'))
-      return matcher === 'path' ? { path: value, isExact: true } : below(value)
+      return matcher === 'path' ? { path: value, isExact: true } : stringPrefixOf(value)
     this.#noteUnsupported(isPath ? `a pattern in ${name}` : name)
-    if (isPath) return below(value.slice(0, value.indexOf('{')))
-    return matcher === 'pathregexp' && value.startsWith('^/') ? below(literalPrefixOf(value.slice(1))) : {}
+    return isPath ? stringPrefixOf(value.slice(0, value.indexOf('{'))) : {}
+  }
+
+  /** Empty: no request matches both. */
+  #intersect(a: Place, b: Place): readonly Place[] {
+    if (a.host !== undefined && b.host !== undefined && a.host !== b.host) return []
+    if (a.pathPattern !== undefined && b.pathPattern !== undefined)
+      this.#noteUnsupported('two patterns for one path')
+    const narrow = contains(a, b) ? b : contains(b, a) ? a : null
+    if (narrow === null) return []
+    const { path: _path, isExact: _isExact, isStringPrefix: _isStringPrefix, ...wide } = narrow === a ? b : a
+    return [{ ...wide, ...narrow }]
   }
 
   #take(token: string): boolean {
@@ -140,19 +157,12 @@ class RuleParser {
   }
 }
 
-const below = (prefix: string): Place => {
-  const path = trimSlashes(prefix)
-  return path === '' ? {} : { path }
-}
-
 const limited = (places: readonly Place[]): readonly Place[] => {
   if (places.length > PLACES_MAX) throw new RuleError(`the rule has more than ${PLACES_MAX} places`)
   return places
 }
 
-/** Empty: no request matches both. */
-const intersect = (a: Place, b: Place): readonly Place[] => {
-  if (a.host !== undefined && b.host !== undefined && a.host !== b.host) return []
-  if (a.path !== undefined && b.path !== undefined && a.path !== b.path) return []
-  return [{ ...a, ...b }]
-}
+const contains = (outer: Place, inner: Place): boolean =>
+  outer.isExact
+    ? inner.isExact === true && outer.path === inner.path
+    : (inner.path ?? '').startsWith(outer.path ?? '')

@@ -1,6 +1,6 @@
 /** All sites of the cluster, for the nodes that answer them. Of two for the same requests, the older one counts. */
 import { compareText, isSame } from '../canonical.ts'
-import type { Labels, Meta } from '../model/meta.ts'
+import type { Meta } from '../model/meta.ts'
 import type { NodeId } from '../model/node.ts'
 import type { ClusterObject } from '../model/object.ts'
 import type { ServedSite } from '../model/site.ts'
@@ -11,8 +11,8 @@ import type { State } from '../state/state.ts'
 import { claimantOf, HOST_CLAIM, HOST_SHARE, isHostSharedWith } from './host-claims.ts'
 import { listeningPortOf } from './image-port.ts'
 import { hasSiteLabels, sitesInLabels } from './label-sites.ts'
-import { requiresHttps, reviewIngress } from './proxies/ingress-annotations.ts'
-import { type LabelSite, literalPrefixOf, trimSlashes } from './proxies/places.ts'
+import { type IngressSite, readIngress } from './proxies/ingress-sites.ts'
+import type { LabelSite } from './proxies/places.ts'
 import type { Endpoint, ServiceView } from './service-view.ts'
 
 export type SiteView = Omit<LabelSite, 'certificate'> & {
@@ -138,7 +138,7 @@ const PORT_DEFAULT = 80
 
 /** Rows are immutable, and each draft of a write is a new state, so what is parsed from a row is cached by the row. */
 const labelSites = new WeakMap<WorkloadSpec, readonly LabelSite[]>()
-const ingressSites = new WeakMap<ClusterObject, readonly (ServedSite & LabelSite)[]>()
+const ingressSites = new WeakMap<ClusterObject, readonly IngressSite[]>()
 
 /** The sites of a workload's `sites` field and of its labels. */
 export const sitesOfSpec = (spec: WorkloadSpec): readonly LabelSite[] => {
@@ -163,37 +163,18 @@ export const hasOwnController = ({ objects }: Pick<State, 'objects'>, siteClass 
 const sitesIn = (state: State, row: ClusterObject): readonly ServedSite[] => {
   const { spec } = row
   if (spec.type !== 'stored' || spec.sites === undefined || hasOwnController(state, spec.siteClass)) return []
-  const sites = ingressSites.get(row) ?? withAnnotations(spec.sites, readAnnotations(row), spec.siteClass)
+  const sites = ingressSites.get(row) ?? readIngress(spec, readManifest(row)).sites
   ingressSites.set(row, sites)
   return sites
 }
 
-/** Only the manifest has the annotations, also of an Ingress that an earlier version accepted without checking them. */
-const readAnnotations = ({ manifests }: ClusterObject): Labels => {
+const readManifest = ({ manifests }: ClusterObject): unknown => {
   try {
-    return JSON.parse(manifests?.kubernetes ?? '{}').metadata?.annotations ?? {}
+    return JSON.parse(manifests?.kubernetes ?? '{}')
   } catch {
     // The log does not check manifests. One malformed row must not stop the sites of all others.
     return {}
   }
-}
-
-const withAnnotations = (
-  sites: readonly ServedSite[],
-  annotations: Labels,
-  siteClass: string | undefined,
-): readonly (ServedSite & LabelSite)[] => {
-  const [problem] = reviewIngress(annotations, siteClass).rejections
-  const secured = requiresHttps(annotations) ? sites.map(({ https: _https, ...site }) => site) : sites
-  return problem === undefined ? secured : secured.map(site => ({ ...widenPattern(site), problem }))
-}
-
-/** Controllers may read a path as a regular expression. A denial then covers everything that the expression could match. */
-const widenPattern = (site: ServedSite): ServedSite => {
-  const { path = '', isExact: _isExact, ...rest } = site
-  if (!/[()[\]{}*+?|^$\\]/.test(path)) return site
-  const prefix = trimSlashes(literalPrefixOf(path))
-  return prefix === '' ? rest : { ...rest, path: prefix }
 }
 
 type Owner = {

@@ -4,6 +4,7 @@
  */
 import type { BasicAuth, Cors, ForwardAuth, HeaderValues, SiteRule } from '../model/site.ts'
 import { isWorkloadName } from '../namespace.ts'
+import { isLoopback } from '../services/ranges.ts'
 
 /** Of one site. Every request passes all of them. */
 export const SITE_RULES_MAX = 50
@@ -12,10 +13,11 @@ export const SITE_PATTERN_LENGTH_MAX = 1_024
 const USERS_MAX = 200
 const RANGES_MAX = 1_000
 /** Of headers, methods and origins. */
-const NAMES_MAX = 64
+const NAMES_MAX = 60
 const URL_LENGTH_MAX = 2_048
 /** Of all headers in one direction. Content security policies reach a few kilobytes. */
 const HEADERS_LENGTH_MAX = 16 * 1024
+const VALUE_LENGTH_MAX = 8 * 1024
 /** Caddy's default. Each step doubles the time of a login, which takes about a second at this cost. */
 const BCRYPT_COST_MAX = 14
 const RATE_MAX = 1_000_000_000
@@ -28,7 +30,7 @@ const HEADER_VALUE = /^[\t\x20-\x7e]*$/
 const VISIBLE = /^[\x21-\x7e]*$/
 const RANGE = /^[\da-f:.]{2,45}(?:\/\d{1,3})?$/i
 const USER_NAME = /^[^\p{Cc}:]{1,255}$/u
-const BCRYPT = /^\$2[aby]\$(\d\d)\$[./A-Za-z\d]{53}$/
+const BCRYPT = /^\$2[abxy]\$(\d\d)\$[./A-Za-z\d]{53}$/
 const OTHER_HASH = /^(?:\$(?:apr1|1)\$[^$\s]{1,8}\$[./A-Za-z\d]{22}|\{SHA\}[+/A-Za-z\d]{27}=)$/
 /** They frame the message, so a changed value could smuggle a request. */
 const RESERVED_HEADER =
@@ -125,6 +127,9 @@ const checkForwardAuth = ({
   responseHeaders = [],
 }: ForwardAuth): Problem =>
   checkUrl('the URL of forward auth', url) ??
+  (isLoopback(new URL(url).hostname)
+    ? "forward auth cannot ask a node's loopback address; name the service"
+    : null) ??
   (signInUrl === undefined ? null : checkUrl('the sign-in URL', signInUrl.replace(/^\//, 'http://site/'))) ??
   checkTokens('header', requestHeaders) ??
   checkSetHeaders(responseHeaders)
@@ -163,7 +168,9 @@ const checkHeaders = (headers: HeaderValues = {}): Problem => {
   return (
     checkSetHeaders(Object.keys(headers)) ??
     findFirst(entries, ([name, value]) =>
-      HEADER_VALUE.test(value) ? null : `the value of ${name} must be one line of ASCII characters`,
+      value.length <= VALUE_LENGTH_MAX && HEADER_VALUE.test(value)
+        ? null
+        : `the value of ${name} must be one line of up to ${VALUE_LENGTH_MAX} ASCII characters`,
     )
   )
 }
@@ -175,7 +182,8 @@ const checkCors = ({
   exposedHeaders = [],
   maxAgeSeconds = 0,
 }: Cors): Problem => {
-  if (origins.length === 0 || origins.length > NAMES_MAX) return `CORS needs 1 to ${NAMES_MAX} origins`
+  if (origins.length === 0 || origins.length > NAMES_MAX || origins.join().length > VALUE_LENGTH_MAX)
+    return `CORS needs 1 to ${NAMES_MAX} origins`
   return (
     findFirst(origins, origin =>
       /^(?:\*|[a-z][a-z\d+.-]{0,31}:\/\/[\w.:[\]-]{1,260})$/i.test(origin)

@@ -10,11 +10,18 @@ const certificateText = ({ certificate }: SiteView): string | null => {
   return problem === null && isOrdered ? 'ordered' : 'none'
 }
 
-const columns: readonly Column<SiteView>[] = [
+const rulesText = ({ pathPattern, rules = [] }: SiteView): string =>
+  [...(pathPattern == null ? [] : [`path ~ ${pathPattern}`]), ...new Set(rules)].join(', ')
+
+/** The column for rules appears only if a site has some. */
+const columns = (sites: readonly SiteView[]): readonly Column<SiteView>[] => [
   { title: 'SITE', cell: site => site.url },
-  { title: 'LEADS TO', cell: ({ service, port }) => `${service}:${port}` },
+  { title: 'LEADS TO', cell: ({ service, port, redirectsTo }) => redirectsTo ?? `${service}:${port}` },
   { title: 'PODS', cell: site => String(site.ready) },
   { title: 'CERTIFICATE', cell: certificateText },
+  ...(sites.some(site => rulesText(site) !== '')
+    ? [{ title: 'RULES', cell: (site: SiteView) => rulesText(site) || null }]
+    : []),
   { title: 'REASON', cell: ({ problem, certificate }) => problem ?? certificate?.problem ?? '', as: 'text' },
 ]
 

@@ -35,7 +35,7 @@ export const Sites = () => {
       <Table
         caption="Sites"
         rows={items ?? []}
-        keyOf={({ url, owner }) => `${url} ${owner}`}
+        keyOf={({ url, owner, pathPattern }) => `${url} ${owner} ${pathPattern}`}
         empty={
           <>
             No site yet. Make one: <code>tutti run --name shop --site shop.example.com IMAGE</code>

@@ -1,10 +1,13 @@
 /** The web sites of the cluster, with what keeps each of them from working. */
 import {
   findHostOverlaps,
+  findRedirectTarget,
   findShadowingSites,
   HOST_SHARE,
   hostObjectName,
   isNamespace,
+  LITERAL_PATH,
+  looksLikePattern,
   namespaceOf,
   portOfSite,
   type ServiceView,
@@ -29,6 +32,7 @@ import {
   type Written,
 } from './operation.ts'
 import { withRefusedPorts } from './services/site-ports.ts'
+import { findRulesProblem } from './services/site-rules.ts'
 
 export type SiteState = {
   readonly site: SiteView
@@ -62,7 +66,10 @@ export const siteStates = async (
       ready: port?.endpoints.length ?? 0,
       certificate: await describeCertificate(site),
       problem:
-        site.problem ?? (winner === undefined ? whyNoAnswer(service, port, site) : whyShadowed(site, winner)),
+        site.problem ??
+        (winner === undefined
+          ? ((await findRulesProblem(state, site)) ?? whyNoAnswer(service, port, site))
+          : whyShadowed(site, winner)),
     })
   }
   return states
@@ -71,9 +78,11 @@ export const siteStates = async (
 const whyShadowed = (site: SiteView, winner: SiteView): string => {
   if (namespaceOf(site.service) !== namespaceOf(winner.service))
     return 'another namespace had the same site before'
-  return winner.problem === undefined
-    ? `${winner.owner} had the same site before`
-    : `${winner.owner} has the same site, and denies requests: ${winner.problem}`
+  if (winner.problem !== undefined)
+    return `${winner.owner} has the same site, and denies requests: ${winner.problem}`
+  return winner.createdIndex > site.createdIndex
+    ? `${winner.owner} has the same site, and takes precedence`
+    : `${winner.owner} had the same site before`
 }
 
 const whyNoAnswer = (
@@ -81,6 +90,8 @@ const whyNoAnswer = (
   port: ReturnType<typeof portOfSite>,
   site: SiteView,
 ): string | null => {
+  if (site.owner.startsWith('ingresses/') && looksLikePattern(site.path ?? '')) return LITERAL_PATH
+  if (findRedirectTarget(site) !== null) return null
   if (port === null) return `there is no service ${site.service} with a port ${site.port}`
   if (port.endpoints.length > 0 || service?.members.length === 0) return null
   return `port ${site.port} of the pods can't be reached: add it to the ports of the container`

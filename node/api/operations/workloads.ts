@@ -40,6 +40,7 @@ import {
 } from './operation.ts'
 import { checkScheduleTimes } from './schedules/check-times.ts'
 import {
+  checkWorkloadRules,
   checkWorkloadSites,
   findAddedWorkloadHosts,
   formatSiteWarnings,
@@ -146,6 +147,7 @@ export const workloadOperations = (deps: OperationDeps) => {
     }
     const { spec } = checked(before).apply
     await checkScheduleTimes(before?.spec, spec)
+    await checkWorkloadRules(before, spec)
     const digests =
       imageDigests === undefined
         ? await digestsOfNew(deps, spec, before?.spec ?? null, gateway.state())
@@ -226,6 +228,7 @@ export const workloadOperations = (deps: OperationDeps) => {
       await checkScheduleTimes(row?.spec, apply.spec)
       checkNeighbours(call.caller, state, row, apply.spec)
       checkWorkloadSites(state, row, apply.spec)
+      await checkWorkloadRules(row, apply.spec)
       const change = { row, spec: withinLimits(state, row, apply), hasCommands: true }
       const allowed = withReach(call, state, change)
       const spec = withDigests(allowed, row?.spec ?? null, NO_DIGESTS)

@@ -1,64 +1,136 @@
 /** Translates the labels of caddy-docker-proxy into sites: `caddy: shop.example.com` with `caddy.reverse_proxy: {{upstreams 8080}}`. */
 import type { Labels } from '../../model/meta.ts'
 import { classifyUnknown, reviewSettings, type UnsupportedSetting } from '../../validate/settings.ts'
-import { type LabelReading, type LabelSite, normalizeHost, splitList, trimSlashes } from './places.ts'
-import { classifyRequestHeader, NO_BACKEND_TLS, NO_TLS_OPTIONS } from './traefik-settings.ts'
+import { SITE_RULES_MAX } from '../../validate/site-rules.ts'
+import { type Block, nameOf, type PathMatcher, type Step, translateBlock } from './caddy-directives.ts'
+import {
+  type LabelReading,
+  type LabelSite,
+  normalizeHost,
+  placeKeyOf,
+  splitList,
+  trimSlashes,
+} from './places.ts'
+import { findRedirectTarget, restrictsAccess, withRules } from './site-rules.ts'
+import { NO_BACKEND_TLS, NO_TLS_OPTIONS } from './traefik-settings.ts'
+import type { Unenforced } from './translation.ts'
 
 /** `caddy_1` begins another site block. */
 const LABEL = /^(caddy(?:_\d+)?)(?:\.(.+))?$/
 const UPSTREAMS = /^\{\{ ?upstreams(?: (https?))?(?: (\d{1,5}))? ?\}\}$/
 const ADDRESS = /^(https?:\/\/)?([^/:]*)(?::(\d+))?(\/.*)?$/
 const ADDRESSES_MAX = 500
-
-type Block = Map<string, string>
+/** Every node reads the labels, so their cost is limited. */
+const LABELS_MAX = 200
+/** Of a block that only redirects. It adds no port to the pods. */
+const NO_PORT = 'none'
 
 /** `port`: of the pod, for blocks that name none. */
-export const readCaddyLabels = (labels: Labels, port: number): LabelReading => {
-  const blocks = new Map<string, Block>()
+export const readCaddyLabels = (labels: Labels, port: number, unenforced: Unenforced): LabelReading => {
+  const blocks = new Map<string, Map<string, string>>()
   for (const [label, value] of Object.entries(labels)) {
     const [, name, directive = ''] = LABEL.exec(label) ?? []
     if (name !== undefined) blocks.set(name, (blocks.get(name) ?? new Map()).set(directive, value))
   }
-  const readings = [...blocks].map(([name, block]) => readBlock(name, block, port))
+  const count = [...blocks.values()].reduce((sum, { size }) => sum + size, 0)
+  const addresses = [...blocks.values()].flatMap(block => splitList(block.get('')))
+  if (count > LABELS_MAX || addresses.length > ADDRESSES_MAX) return overLimit(port)
+  const readings = [...blocks].map(([name, block]) =>
+    name === 'caddy' && block.has('reverse_proxy') && splitList(block.get('')).length > 0
+      ? readServed(block, port, unenforced)
+      : readUnserved(name, block, port),
+  )
   const sites = readings.flatMap(({ sites }) => sites)
-  if (sites.length > ADDRESSES_MAX) {
-    const problem = `a workload has at most ${ADDRESSES_MAX} addresses in Caddy labels`
-    return {
-      sites: [{ host: '', port: String(port), problem }],
-      warnings: [],
-      rejections: [problem],
-      problem,
-    }
-  }
+  if (sites.length > ADDRESSES_MAX) return overLimit(port)
+  // A block for `http://` often only redirects to the block for the same host.
+  const served = new Set(sites.filter(site => site.port !== NO_PORT).map(placeKeyOf))
   return {
-    sites,
+    sites: sites.filter(site => site.port !== NO_PORT || !served.has(placeKeyOf(site))),
     warnings: readings.flatMap(({ warnings }) => warnings),
     rejections: readings.flatMap(({ rejections }) => rejections),
   }
 }
 
-const readBlock = (name: string, block: Block, port: number): LabelReading => {
-  const addresses = splitList(block.get(''))
-  const proxy = block.get('reverse_proxy')
-  const isServed = name === 'caddy' && proxy !== undefined && addresses.length > 0
-  const directives = [...block].filter(([directive]) => directive !== '')
-  const places = addresses.map(parseAddress)
-  const settings = directives.map(([directive, value]) => {
-    const setting = isServed ? classifyDirective(directive, value) : classifyUnserved(directive)
-    return [`${name}.${directive}`, setting] as const
-  })
-  const otherPort = places.find(
-    ({ listenPort }) => !['80', '443', undefined].includes(listenPort),
-  )?.listenPort
-  const portSetting = { refused: 'Tutti serves routes publicly on the ports 80 and 443 of every node' }
+const overLimit = (port: number): LabelReading => {
+  const problem = `a workload has at most ${LABELS_MAX} Caddy labels, with ${ADDRESSES_MAX} addresses and paths`
+  return { sites: [{ host: '', port: String(port), problem }], warnings: [], rejections: [problem], problem }
+}
+
+const readServed = (block: Block, port: number, unenforced: Unenforced): LabelReading => {
+  const proxy = block.get('reverse_proxy')!.replace(/^\s*@\S+/, '')
+  return readBlock('caddy', block, parseUpstreams(proxy)?.port ?? String(port), unenforced)
+}
+
+const readBlock = (name: string, block: Block, port: string, unenforced: Unenforced): LabelReading => {
+  const places = splitList(block.get('')).map(parseAddress)
+  const { steps, settings } = translateBlock(block, unenforced)
+  const hasOtherPort = places.some(({ listenPort }) => !['80', '443', undefined].includes(listenPort))
+  const hasTwoPaths =
+    places.some(({ site }) => site.path !== undefined) &&
+    steps.some(({ matcher }) => matcher.path !== undefined)
+  const review = reviewSettings([
+    ...[...block]
+      .filter(([directive]) => directive !== '')
+      .map(([directive, value]) => {
+        const setting = settings.get(directive)
+        const isTranslated =
+          setting !== undefined && (setting !== null || nameOf(directive) !== 'reverse_proxy')
+        return [`${name}.${directive}`, isTranslated ? setting : classifyDirective(directive, value)] as const
+      }),
+    [
+      `the port in ${name}`,
+      hasOtherPort ? { refused: 'Tutti serves routes publicly on the ports 80 and 443 of every node' } : null,
+    ],
+    [
+      `the path in ${name}`,
+      hasTwoPaths ? { refused: 'directives have path matchers too; use only those' } : null,
+    ],
+    [
+      name,
+      steps.flatMap(({ rules }) => rules).length > SITE_RULES_MAX
+        ? { refused: `a site has at most ${SITE_RULES_MAX} rules` }
+        : null,
+    ],
+  ])
+  const [problem] = review.rejections
+  const paths = problem === undefined ? pathsOf(steps) : [{ problem }]
+  return { sites: places.flatMap(({ site }) => paths.map(path => ({ ...site, port, ...path }))), ...review }
+}
+
+const matches = (outer: PathMatcher, inner: PathMatcher): boolean =>
+  outer.isExact
+    ? inner.isExact === true && outer.path === inner.path
+    : (inner.path ?? '').startsWith(outer.path ?? '')
+
+/** The whole site and each path that a directive names, with the rules of all directives that match it. */
+const pathsOf = (steps: readonly Step[]): readonly (PathMatcher & Pick<LabelSite, 'rules'>)[] => {
+  const matchers = [{}, ...steps.map(({ matcher }) => matcher)]
+  const distinct = new Map(matchers.map(matcher => [placeKeyOf({ host: '', ...matcher }), matcher]))
+  return [...distinct.values()].map(path => ({
+    ...path,
+    ...withRules(steps.filter(({ matcher }) => matches(matcher, path)).flatMap(({ rules }) => rules)),
+  }))
+}
+
+/** Such a block is a site if it redirects every request. Older nodes ignore it, which exposes nothing. */
+const readUnserved = (name: string, block: Block, port: number): LabelReading => {
+  const directives = [...block.keys()].filter(directive => directive !== '')
+  if (!directives.some(directive => nameOf(directive) === 'reverse_proxy')) {
+    const reading = readBlock(name, block, NO_PORT, null)
+    if (
+      reading.sites.length > 0 &&
+      reading.sites.every(site => findRedirectTarget(site) !== null && !restrictsAccess(site))
+    )
+      return reading
+  }
   const review = reviewSettings(
-    isServed && otherPort !== undefined ? [...settings, [`the port in ${name}`, portSetting]] : settings,
+    directives.map(directive => [`${name}.${directive}`, classifyUnserved(directive)]),
   )
   const [problem] = review.rejections
-  if (!isServed && problem === undefined) return { sites: [], ...review }
-  const own = parseUpstreams(proxy ?? '')?.port ?? String(port)
+  if (problem === undefined) return { sites: [], ...review }
+  const own = parseUpstreams(block.get('reverse_proxy') ?? '')?.port ?? String(port)
   return {
-    sites: places.map(({ site }) => ({ ...site, port: own, ...(problem === undefined ? {} : { problem }) })),
+    sites: splitList(block.get('')).map(address => ({ ...parseAddress(address).site, port: own, problem })),
     ...review,
   }
 }
@@ -83,18 +155,18 @@ const parseUpstreams = (
   return found && { scheme: found[1], port: found[2] }
 }
 
-/** Any directive that is not listed may restrict access, as `respond`, `import` and `handle` do. */
+/** For a label that no rule stands for. Any directive that is not listed may restrict access, as `import` and `handle` do. */
 const classifyDirective = (directive: string, value: string): UnsupportedSetting | null => {
   const [head, option = ''] = directive.split('.', 2)
   if (directive === 'reverse_proxy') {
-    if (/^\s*[/@]/.test(value))
-      return { refused: "Tutti's proxy has no request matchers; put the path into the address" }
-    const upstreams = parseUpstreams(value)
+    if (/^\s*\//.test(value))
+      return { refused: "Tutti's proxy has no path matcher for it; put the path into the address" }
+    const upstreams = parseUpstreams(value.replace(/^\s*@\S+/, ''))
     if (upstreams === null) return { warned: "Tutti's proxy forwards to the pods of this workload" }
     return upstreams.scheme === 'https' ? NO_BACKEND_TLS : null
   }
   if (head === 'reverse_proxy' && option.includes('header_up'))
-    return classifyRequestHeader((splitList(value)[0] ?? '').toLowerCase())
+    return { refused: 'visitors could forge the header; write it as the value of header_up' }
   if (head === 'tls' && /client_auth|protocols|ciphers|curves/.test(option)) return NO_TLS_OPTIONS
   return ['reverse_proxy', 'encode', 'tls', 'log', 'header'].includes(head!)
     ? { warned: "Tutti's proxy does not have this directive" }
@@ -107,5 +179,8 @@ const classifyUnserved = (directive: string): UnsupportedSetting => {
   if ('refused' in setting) return setting
   return /(?:^|[._])(?:respond|abort|error|import|remote_ip|client_ip)(?:$|[._])/.test(directive)
     ? { refused: 'only Caddy has this directive, which may restrict access' }
-    : { warned: 'Tutti serves only the labels caddy and caddy.reverse_proxy together' }
+    : {
+        warned:
+          'Tutti serves only the labels caddy and caddy.reverse_proxy together, and blocks that only redirect',
+      }
 }

@@ -1,28 +1,18 @@
 /**
- * Classifies the annotations of an Ingress that Tutti serves. Controllers use similar names under their own prefixes, so the rules match words.
+ * Classifies the annotations of an Ingress that no rule stands for. Controllers use similar names under their own prefixes, so the rules match words.
  * Sources: the annotation references of ingress-nginx, Traefik and HAProxy's ingress controller.
  */
 import type { Labels } from '../../model/meta.ts'
-import {
-  classifyUnknown,
-  reviewSettings,
-  type SettingsReview,
-  type UnsupportedSetting,
-} from '../../validate/settings.ts'
+import { classifyUnknown, type UnsupportedSetting } from '../../validate/settings.ts'
+import { NGINX } from './ingress-rules.ts'
 import { isFalse, splitList } from './places.ts'
 import {
   classifyRouterOption,
   hasOnlySecureEntryPoints,
-  NO_ADDRESS_FILTER,
-  NO_AUTHENTICATION,
   NO_BACKEND_TLS,
-  NO_RATE_LIMIT,
-  NO_REDIRECT,
-  NO_REWRITE,
   NO_TLS_OPTIONS,
 } from './traefik-settings.ts'
 
-const NGINX = 'nginx.ingress.kubernetes.io/'
 const TRAEFIK_ROUTER = 'traefik.ingress.kubernetes.io/router.'
 const CLASS = 'kubernetes.io/ingress.class'
 const NAME_LENGTH_MAX = 320
@@ -35,6 +25,11 @@ const METADATA =
   /(?:^|\.)(?:kubectl\.kubernetes\.io|helm\.sh|argoproj\.io|fluxcd\.io|cattle\.io|gethomepage\.dev|stakater\.com|prometheus\.io)$/
 const NEEDS_OTHER_CONTROLLER = /(?:^|\.)(?:cert-manager\.io|external-dns\.alpha\.kubernetes\.io)$/
 
+const unsupported = (what: string): UnsupportedSetting => ({
+  refused: `Tutti has ${what} only through the annotations of ingress-nginx that "tutti help site-labels" lists`,
+})
+const NO_REWRITE = unsupported('rewrites')
+
 /** By the name after the prefix, with its words joined by hyphens. The first match counts. */
 const PROTECTIONS: readonly (readonly [RegExp, UnsupportedSetting])[] = [
   [
@@ -42,10 +37,10 @@ const PROTECTIONS: readonly (readonly [RegExp, UnsupportedSetting])[] = [
     NO_TLS_OPTIONS,
   ],
   [/proxy-ssl|server-(?:ssl|ca|crt)|secure-backends|ssl-services/, NO_BACKEND_TLS],
-  [/(?:^|-)(?:auth|oauth|oidc|jwt)(?:$|-)/, NO_AUTHENTICATION],
-  [/(?:^|-)limit-(?:r|conn|burst)|rate-?limit/, NO_RATE_LIMIT],
-  [/source-range|cidrs|(?:white|black|allow|deny|block)-?list/, NO_ADDRESS_FILTER],
-  [/(?:permanent|temporal|request)-redirect$|^redirect-(?:to|regex)$/, NO_REDIRECT],
+  [/(?:^|-)(?:auth|oauth|oidc|jwt)(?:$|-)/, unsupported('authentication')],
+  [/(?:^|-)limit-(?:r|conn|burst)|rate-?limit/, unsupported('rate limits')],
+  [/source-range|cidrs|(?:white|black|allow|deny|block)-?list/, unsupported('address filters')],
+  [/(?:permanent|temporal|request)-redirect$|^redirect-(?:to|regex)$/, unsupported('redirects')],
   [
     /snippet|plugin|polic(?:y|ies)|filter|predicate|owasp|protect|allowed|^(?:config|cr)-|^(?:actions|conditions)-|request-set-header|proxy-set-headers|route/,
     { refused: "only the annotation's own controller can evaluate it, and it may restrict access" },
@@ -55,16 +50,6 @@ const PROTECTIONS: readonly (readonly [RegExp, UnsupportedSetting])[] = [
 const INTERNAL = /(?:^|[^a-z])(?:internal|private|intranet|vpn|lan|tailscale)(?:$|[^a-z])/i
 const NOT_PUBLIC = { refused: 'Tutti serves routes publicly on every node' }
 const UNKNOWN = { warned: 'Tutti does not implement this annotation' }
-
-/** `siteClass`: of the Ingress. Undefined: it names none. */
-export const reviewIngress = (annotations: Labels, siteClass: string | undefined): SettingsReview =>
-  reviewSettings([
-    [`the ingress class ${siteClass}`, INTERNAL.test(siteClass ?? '') ? NOT_PUBLIC : null],
-    ...Object.entries(annotations).map(([name, value]) => {
-      const short = name.slice(0, NAME_LENGTH_MAX)
-      return [`metadata.annotations[${short}]`, classifyAnnotation(short, String(value ?? ''))] as const
-    }),
-  ])
 
 /** `translated`: the settings of the annotations of ingress-nginx that became rules, by their names without the prefix. */
 export const classifyIngress = (
@@ -116,8 +101,7 @@ const classifyControllerOption = (name: string, option: string, value: string): 
   if (isFalse(value) && /^enable-|ssl-redirect$|^ssl-passthrough$|^use-regex$/.test(option)) return null
   if (/^(?:white|allow)-?list(?:-source-range)?$/.test(option) && splitList(value).includes('0.0.0.0/0'))
     return null
-  // The API warns of patterns, because that depends on the paths.
-  if (name === `${NGINX}use-regex` || (name === `${NGINX}rewrite-target` && value === '/$2')) return null
+  if (name === `${NGINX}use-regex`) return null
   // A target with a prefix of its own confines visitors to a part of the application.
   if (option === 'rewrite-target') return /^\/?(?:\$\d)?$/.test(value) ? UNKNOWN : NO_REWRITE
   if (option === 'path-rewrite' || option === 'rewrites') return NO_REWRITE

@@ -15,7 +15,7 @@ import { ingressPatternOf, restrictsAccess, withRules } from './site-rules.ts'
 import { OLDER_NODES } from './translation.ts'
 
 export type IngressSite = ServedSite & LabelSite
-export type IngressReading = SettingsReview & { readonly sites: readonly IngressSite[] }
+type IngressReading = SettingsReview & { readonly sites: readonly IngressSite[] }
 
 type Manifest = {
   readonly metadata?: { readonly annotations?: Labels }

@@ -16,7 +16,10 @@ export const URL_PATTERN = '^(https?)://([^/:]*)[^/]*(([^?]*).*)$'
 /** The target of a site that redirects every request, and therefore needs no pods. Null: requests may reach pods. */
 export const findRedirectTarget = ({ rules = [] }: Ruled): string | null => {
   for (const rule of rules)
-    if (rule.type === 'redirect' && [undefined, ORIGIN_PATTERN, URL_PATTERN].includes(rule.pattern))
+    if (
+      rule.type === 'redirect' &&
+      [undefined, ORIGIN_PATTERN, `${ORIGIN_PATTERN}.*`, URL_PATTERN].includes(rule.pattern)
+    )
       return rule.to
   return null
 }

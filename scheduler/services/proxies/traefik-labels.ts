@@ -1,21 +1,27 @@
 /** Translates Traefik's labels into sites. A router with a protection that Tutti cannot enforce becomes a site that denies requests. */
 import type { Labels } from '../../model/meta.ts'
+import type { SiteRule } from '../../model/site.ts'
 import { reviewSettings, type UnsupportedSetting } from '../../validate/settings.ts'
+import { SITE_RULES_MAX } from '../../validate/site-rules.ts'
 import { type Place, parseRule } from '../label-rule.ts'
-import { isFalse, type LabelReading, type LabelSite, placeKeyOf, splitList, trimSlashes } from './places.ts'
+import { isFalse, type LabelReading, type LabelSite, splitList, trimSlashes } from './places.ts'
+import { restrictsAccess, withRules } from './site-rules.ts'
+import { translateMiddleware } from './traefik-middlewares.ts'
+import { mergeRoutes, ROUTES_MAX, type Route, redirectsAllHttp } from './traefik-routes.ts'
 import {
   classifyMiddleware,
   classifyOtherLabel,
   classifyRouterOption,
   classifyServiceOption,
   hasOnlySecureEntryPoints,
-  NO_REWRITE,
 } from './traefik-settings.ts'
+import type { Unenforced } from './translation.ts'
 
 /** Every node reads the labels, so their cost is limited. Large real files have about a hundred labels for one service. */
 const LABELS_MAX = 1_000
 const RULES_LENGTH_MAX = 32 * 1024
-const ROUTES_MAX = 500
+/** Of the site rules of all routes, as JSON. Each route has its own copy in a node's view. */
+const SITE_RULES_LENGTH_MAX = 1024 * 1024
 /** Of one router, with the members of its chains. */
 const MIDDLEWARES_MAX = 50
 
@@ -28,6 +34,8 @@ type Section = {
   /** By name in lower case: Traefik ignores the case of options. */
   readonly options: Map<string, string>
   readonly entries: Entry[]
+  /** Of a middleware. */
+  readonly rules: readonly SiteRule[]
 }
 
 type Sections = Record<'routers' | 'middlewares' | 'services', Map<string, Section>>
@@ -38,67 +46,81 @@ const CLASSIFIERS = {
   services: classifyServiceOption,
 }
 
-type Route = {
-  readonly site: LabelSite
-  /** Traefik's: the explicit one, or the length of the rule. */
-  readonly priority: number
-  readonly isSecure: boolean
-  readonly redirects: boolean
-}
-
 /** `port`: of the pod, for routers that name none. */
-export const readTraefikLabels = (labels: Labels, port: number): LabelReading => {
+export const readTraefikLabels = (labels: Labels, port: number, unenforced: Unenforced): LabelReading => {
   const own = Object.entries(labels).filter(([label]) => /^traefik\./i.test(label))
   if (own.some(([label, value]) => label.toLowerCase() === 'traefik.enable' && isFalse(value)))
     return { sites: [], warnings: [], rejections: [] }
   const rulesLength = own.reduce((sum, [label, { length }]) => sum + (/\.rule$/i.test(label) ? length : 0), 0)
   if (own.length > LABELS_MAX || rulesLength > RULES_LENGTH_MAX) return overLimit(port)
 
-  const { sections, others } = groupLabels(own)
-  const reader = new RouterReader(sections, port)
+  const { sections, others } = groupLabels(own, unenforced)
+  const reader = new RouterReader(sections, port, unenforced)
   const routes: Route[] = []
   for (const [name, router] of sections.routers) {
     routes.push(...reader.read(name, router))
     if (routes.length > ROUTES_MAX) return overLimit(port)
   }
+  const sites = mergeRoutes(routes)
+  if (sites === null || measureRules(sites) > SITE_RULES_LENGTH_MAX) return overLimit(port)
   const [problem] = reviewSettings(others).rejections
   return {
-    sites: mergeRoutes(routes),
+    sites,
     ...reviewSettings([...others, ...reader.entries()]),
     ...(problem === undefined ? {} : { problem }),
   }
 }
 
+const measureRules = (sites: readonly LabelSite[]): number => {
+  const all = sites.flatMap(({ rules = [] }) => rules)
+  const lengths = new Map([...new Set(all)].map(rule => [rule, JSON.stringify(rule).length]))
+  return all.reduce((sum, rule) => sum + lengths.get(rule)!, 0)
+}
+
 const overLimit = (port: number): LabelReading => {
-  const problem = `a workload has at most ${LABELS_MAX} Traefik labels, ${ROUTES_MAX} routes and ${RULES_LENGTH_MAX} characters of rules`
+  const problem = `a workload has at most ${LABELS_MAX} Traefik labels, ${ROUTES_MAX} routes, ${RULES_LENGTH_MAX} characters of rules, and ${SITE_RULES_LENGTH_MAX} of middlewares for all routes`
   return { sites: [{ host: '', port: String(port), problem }], warnings: [], rejections: [problem], problem }
 }
 
+type Label = { readonly label: string; readonly option: string; readonly value: string }
+
 const groupLabels = (
   labels: readonly (readonly [string, string])[],
+  unenforced: Unenforced,
 ): { readonly sections: Sections; readonly others: readonly Entry[] } => {
-  const sections: Sections = { routers: new Map(), middlewares: new Map(), services: new Map() }
+  const groups: Record<keyof Sections, Map<string, Label[]>> = {
+    routers: new Map(),
+    middlewares: new Map(),
+    services: new Map(),
+  }
   const others: Entry[] = []
   for (const [label, value] of labels) {
-    const [, kindText, name = '', optionText = ''] = SECTION.exec(label) ?? []
-    if (kindText === undefined) {
+    const [, kind, name = '', option = ''] = SECTION.exec(label) ?? []
+    if (kind === undefined) {
       others.push([label, classifyOtherLabel(label.slice('traefik.'.length).toLowerCase())])
       continue
     }
-    const kind = kindText.toLowerCase() as keyof Sections
-    const option = optionText.toLowerCase()
-    const section: Section = sections[kind].get(name) ?? { options: new Map(), entries: [] }
-    sections[kind].set(name, section)
-    const isAmbiguous = (section.options.get(option) ?? value) !== value
-    section.entries.push([
-      label,
-      isAmbiguous
-        ? { refused: 'another label differs from it only in case' }
-        : CLASSIFIERS[kind](option, value),
-    ])
-    section.options.set(option, value)
+    const group = groups[kind.toLowerCase() as keyof Sections]
+    group.set(name, [...(group.get(name) ?? []), { label, option: option.toLowerCase(), value }])
   }
-  return { sections, others }
+  const read = (kind: keyof Sections): Map<string, Section> =>
+    new Map([...groups[kind]].map(([name, group]) => [name, readSection(kind, group, unenforced)]))
+  return {
+    sections: { routers: read('routers'), middlewares: read('middlewares'), services: read('services') },
+    others,
+  }
+}
+
+const readSection = (kind: keyof Sections, labels: readonly Label[], unenforced: Unenforced): Section => {
+  const options = new Map(labels.map(({ option, value }) => [option, value]))
+  const translated = kind === 'middlewares' ? translateMiddleware(options, unenforced) : undefined
+  const entries = labels.map(({ label, option, value }): Entry => {
+    if (options.get(option) !== value)
+      return [label, { refused: 'another label differs from it only in case' }]
+    const setting = translated?.settings.get(option)
+    return [label, setting === undefined ? CLASSIFIERS[kind](option, value) : setting]
+  })
+  return { options, entries, rules: translated?.rules ?? [] }
 }
 
 const withoutProvider = (name: string): string => name.replace(/@(?:docker|swarm)$/, '')
@@ -108,11 +130,13 @@ const isRefused = ([, setting]: Entry): boolean => setting !== null && 'refused'
 class RouterReader {
   readonly #sections: Sections
   readonly #port: number
+  readonly #unenforced: Unenforced
   readonly #used = new Set<Section>()
   readonly #entries = new Map<string, Entry>()
   readonly #lists = new Map<string, readonly string[]>()
 
-  constructor(sections: Sections, port: number) {
+  constructor(sections: Sections, port: number, unenforced: Unenforced) {
+    this.#unenforced = unenforced
     this.#sections = sections
     this.#port = port
   }
@@ -138,7 +162,12 @@ class RouterReader {
     const service = this.#findService(serviceName)
     const used = [router, ...middlewares, ...(service === undefined ? [] : [service])]
     for (const section of used) this.#used.add(section)
-    const refusal = missing ?? used.map(({ entries }) => entries.find(isRefused)).find(Boolean)
+    const rules = middlewares.flatMap(middleware => middleware.rules)
+    const excess =
+      rules.length > SITE_RULES_MAX
+        ? this.#note(`${prefix}.middlewares`, { refused: `a route has at most ${SITE_RULES_MAX} site rules` })
+        : undefined
+    const refusal = missing ?? excess ?? used.map(({ entries }) => entries.find(isRefused)).find(Boolean)
 
     const text = options.get('rule')
     if (text === undefined) {
@@ -147,8 +176,16 @@ class RouterReader {
     }
     const redirects = middlewares.some(isRedirect)
     const isSecure = hasTls(options) || hasOnlySecureEntryPoints(options.get('entrypoints'))
-    const rule = parseRule(text)
-    if (rule.problem !== null && redirects && !isSecure && refusal === undefined) {
+    const { places, problem: unknown } = parseRule(text)
+    const hasPattern = places.some(({ pathPattern }) => pathPattern !== undefined)
+    const rule = { places, problem: unknown ?? (hasPattern ? (this.#unenforced?.refused ?? null) : null) }
+    if (
+      rule.problem !== null &&
+      (redirects || rules.some(redirectsAllHttp)) &&
+      !isSecure &&
+      refusal === undefined &&
+      !restrictsAccess({ rules })
+    ) {
       this.#note(`${prefix}.rule`, { warned: `${rule.problem}; sites with TLS redirect to HTTPS anyway` })
       return []
     }
@@ -165,19 +202,23 @@ class RouterReader {
       ...(service !== undefined && isSticky(service) ? { isSticky: true as const } : {}),
     }
     const priority = Number(options.get('priority')) || text.length
+    const isGuarded = restrictsAccess({ rules })
     const strips = middlewares.flatMap(({ options }) => options.get('stripprefix.prefixes') ?? [])
     return rule.places.map(({ host = '', ...place }) => {
       const stripEntry = this.#checkStrips(prefix, strips, place)
-      const protection = refusal ?? (place.path === undefined ? undefined : ruleEntry) ?? stripEntry
+      const protection =
+        refusal ??
+        (place.path === undefined && !isGuarded ? undefined : ruleEntry) ??
+        (isGuarded ? foreignService : undefined) ??
+        stripEntry
       const cause = protection ?? ruleEntry ?? foreignService
       const { warnings, rejections } = reviewSettings(cause === undefined ? [] : [cause])
       const problem = rejections[0] ?? warnings[0]
       const site: LabelSite = {
         host,
-        ...place,
+        ...(problem === undefined ? place : widen(place)),
         ...common,
-        ...(strips.length > 0 && stripEntry === undefined ? { stripsPath: true } : {}),
-        ...(problem === undefined ? {} : { problem }),
+        ...(problem === undefined ? withRules(rules) : { problem }),
         ...(problem !== undefined && protection === undefined ? { yields: true } : {}),
       }
       return { site, priority, isSecure, redirects }
@@ -206,15 +247,16 @@ class RouterReader {
       middlewares,
       missing: this.#note(`${prefix}.middlewares`, { refused }),
     })
-    // The loop also visits the names that chains add.
-    const names = new Set(this.#split(list))
-    for (const name of names) {
-      if (names.size > MIDDLEWARES_MAX) return refuse(`a router has at most ${MIDDLEWARES_MAX} middlewares`)
+    // Depth first, so that the members of a chain take its place. The limit also ends a chain that contains itself.
+    const pending = this.#split(list).toReversed()
+    for (let name = pending.pop(); name !== undefined; name = pending.pop()) {
+      if (middlewares.length + pending.length >= MIDDLEWARES_MAX)
+        return refuse(`a router has at most ${MIDDLEWARES_MAX} middlewares`)
       const middleware = this.#sections.middlewares.get(withoutProvider(name))
       if (middleware === undefined)
         return refuse(`it needs the middleware ${name.slice(0, 80)}, which no label describes`)
       middlewares.push(middleware)
-      for (const member of this.#split(middleware.options.get('chain.middlewares'))) names.add(member)
+      pending.push(...this.#split(middleware.options.get('chain.middlewares')).toReversed())
     }
     return { middlewares, missing: undefined }
   }
@@ -225,14 +267,23 @@ class RouterReader {
     return services.get(name) ?? all.find(({ options }) => options.has('loadbalancer.server.port')) ?? all[0]
   }
 
-  #checkStrips(prefix: string, strips: readonly string[], { path }: Place): Entry | undefined {
-    const stripsOwnPath = (list: string): boolean => this.#split(list).some(one => trimSlashes(one) === path)
-    return strips.every(stripsOwnPath) ? undefined : this.#note(`stripprefix of ${prefix}`, NO_REWRITE)
+  /** Older nodes strip only a route's own path. */
+  #checkStrips(prefix: string, strips: readonly string[], { path = '' }: Place): Entry | undefined {
+    if (this.#unenforced === null) return undefined
+    const stripsOwnPath = (list: string): boolean =>
+      this.#split(list).some(one => trimSlashes(one) === trimSlashes(path))
+    return strips.every(stripsOwnPath) ? undefined : this.#note(`stripprefix of ${prefix}`, this.#unenforced)
   }
 }
 
 const hasTls = (options: Section['options']): boolean =>
   [...options].some(([name, value]) => name.startsWith('tls') && !isFalse(value))
+
+/** A denial covers the whole prefix of a pattern, with or without its slash. */
+const widen = ({ path = '', isExact }: Place): Place => {
+  if (isExact) return { path, isExact }
+  return trimSlashes(path) === '' ? {} : { path: trimSlashes(path) }
+}
 
 const isRedirect = ({ options }: Section): boolean =>
   options.has('redirectscheme.scheme') || !isFalse(options.get('headers.sslredirect') ?? 'false')
@@ -240,40 +291,3 @@ const isRedirect = ({ options }: Section): boolean =>
 const isSticky = ({ options }: Section): boolean =>
   options.keys().some(name => name.startsWith('loadbalancer.sticky.cookie')) &&
   !isFalse(options.get('loadbalancer.sticky.cookie'))
-
-const isProtected = ({ site }: Route): boolean => site.problem !== undefined && site.yields === undefined
-const isRedirectOnly = ({ site, redirects, isSecure }: Route): boolean =>
-  redirects && !isSecure && site.problem === undefined
-
-/** Whether `outer` matches every request of `inner`. Traefik's prefixes are not limited to whole segments. */
-const covers = ({ site: outer }: Route, { site: inner }: Route): boolean =>
-  (outer.host === '' || outer.host === inner.host) &&
-  (outer.isExact ? placeKeyOf(outer) === placeKeyOf(inner) : (inner.path ?? '').startsWith(outer.path ?? ''))
-
-/** Traefik has a router for each scheme, and Tutti one site for both. The strictest router for a place decides. */
-const mergeRoutes = (routes: readonly Route[]): readonly LabelSite[] => {
-  const protectedRoutes = routes.filter(isProtected)
-  const redirecting = routes.filter(isRedirectOnly)
-  const secureHosts = new Set(routes.filter(({ isSecure }) => isSecure).map(({ site }) => site.host))
-  // Beside routers with TLS, a redirect must not expose further paths over HTTPS.
-  const serving = routes.filter(route => !isRedirectOnly(route) || !secureHosts.has(route.site.host))
-  const byPlace = new Map<string, Route[]>()
-  for (const route of serving) {
-    const key = placeKeyOf(route.site)
-    byPlace.set(key, [...(byPlace.get(key) ?? []), route])
-  }
-  return [...byPlace.values()].map(same => {
-    const open = same.filter(({ site }) => site.problem === undefined)
-    const route = same.find(isProtected) ?? open.find(one => !isRedirectOnly(one)) ?? open[0] ?? same[0]!
-    const outranking = protectedRoutes.find(other => other.priority >= route.priority && covers(other, route))
-    const { yields: _yields, ...unyielding } = route.site
-    const site =
-      outranking === undefined || isProtected(route)
-        ? route.site
-        : { ...unyielding, problem: outranking.site.problem! }
-    const allowsHttp =
-      (open.length > 0 ? open : same).some(({ isSecure, redirects }) => !isSecure && !redirects) &&
-      !redirecting.some(other => other.priority >= route.priority && covers(other, route))
-    return allowsHttp ? { ...site, https: 'optional' } : site
-  })
-}

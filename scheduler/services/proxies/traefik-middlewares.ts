@@ -239,6 +239,13 @@ export const translateMiddleware = (
   // Older nodes strip a route's own path, so the router decides about `stripprefix`.
   const isOnlyStrip = types.size === 1 && types.has('stripprefix')
   const { rules, settings } = translate(options, translators, isOnlyStrip ? null : unenforced)
+  const [first = ''] = options.keys()
+  const guards = ['forwardauth', 'ipallowlist'].some(type => types.has(type))
+  if (guards && settings.size === 0)
+    return {
+      rules,
+      settings: new Map([[first, { refused: 'the middleware needs its address or sourceRange' }]]),
+    }
   const compresses = types.has('compress') && !isFalse(options.get('compress'))
   return { rules: compresses ? [...rules, { type: 'compress' }] : rules, settings }
 }

@@ -22,7 +22,14 @@ export const ROUTES_MAX = 500
 const isDenied = ({ site }: Route): boolean => site.problem !== undefined && site.yields === undefined
 const isOpen = ({ site }: Route): boolean => site.problem === undefined
 const redirectsHttp = (route: Route): boolean => route.redirects && !route.isSecure && isOpen(route)
-const isRedirectOnly = (route: Route): boolean => redirectsHttp(route) && !restrictsAccess(route.site)
+const isRedirectOnly = (route: Route): boolean =>
+  !restrictsAccess(route.site) &&
+  (redirectsHttp(route) || (!route.isSecure && route.site.rules?.some(redirectsAllHttp) === true))
+
+/** Such as `^http://(.*)` and `^http://example.com/(.*)`, which would let requests over HTTPS pass. */
+export const redirectsAllHttp = (rule: SiteRule): boolean =>
+  rule.type === 'redirect' &&
+  /^\^?http:(?:\\?\/){2}(?:\[\^\/\]|[^/])*\/?\(\.[*+]\)\$?$/.test(rule.pattern ?? '')
 
 /** Whether the rule changes which requests reach the pods, or what they ask for. */
 const isProtective = (rule: SiteRule): boolean =>

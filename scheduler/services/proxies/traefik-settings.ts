@@ -1,6 +1,6 @@
 /** Classifies Traefik's settings (doc.traefik.io/traefik/reference/dynamic-configuration/docker). Names are in lower case. Null: implemented. */
 import { classifyUnknown, type UnsupportedSetting } from '../../validate/settings.ts'
-import { splitList } from './places.ts'
+import { isFalse, splitList } from './places.ts'
 
 type Setting = UnsupportedSetting | null
 type Table = ReadonlyMap<string, Setting>
@@ -8,39 +8,39 @@ type Table = ReadonlyMap<string, Setting>
 const tableOf = (rows: readonly (readonly [names: string, setting: Setting])[]): Table =>
   new Map(rows.flatMap(([names, setting]) => splitList(names).map(name => [name, setting] as const)))
 
-export const NO_AUTHENTICATION = { refused: "Tutti's proxy does not authenticate visitors" }
-export const NO_ADDRESS_FILTER = { refused: "Tutti's proxy does not filter visitors by address" }
-export const NO_RATE_LIMIT = { refused: "Tutti's proxy does not limit the rate of requests" }
-export const NO_REWRITE = {
-  refused: "Tutti's proxy only strips a route's own path prefix, so other paths would be exposed",
-}
-export const NO_REDIRECT = { refused: "Tutti's proxy only redirects to HTTPS, so the page would be served" }
 export const NO_TLS_OPTIONS = { refused: "Tutti's proxy has fixed TLS options and no client certificates" }
 export const NO_BACKEND_TLS = { refused: "Tutti's proxy does not use TLS towards pods" }
+const NO_AUTHENTICATION = { refused: "Tutti's proxy has only basic auth and forward auth" }
 const UNKNOWN = { refused: 'Tutti does not know this setting, which may restrict access' }
 const OWN_BALANCING = { warned: "Tutti's proxy balances and retries by its own rules" }
 
+/** The options that no rule stands for, by their first one or two words. */
 const MIDDLEWARES = tableOf([
-  ['redirectscheme stripprefix chain', null],
-  ['basicauth digestauth forwardauth passtlsclientcert', NO_AUTHENTICATION],
-  ['ipallowlist ipwhitelist', NO_ADDRESS_FILTER],
-  ['ratelimit inflightreq', NO_RATE_LIMIT],
-  ['addprefix replacepath replacepathregex stripprefixregex', NO_REWRITE],
-  ['redirectregex', NO_REDIRECT],
-  ['retry circuitbreaker', OWN_BALANCING],
-  ['buffering compress contenttype errors grpcweb', { warned: "Tutti's proxy streams bodies unchanged" }],
-])
-
-const HEADERS = tableOf([
-  ['sslredirect', null],
-  ['allowedhosts', { refused: "Tutti's proxy checks the host only against the router's rule" }],
+  ['redirectscheme chain.middlewares headers.sslredirect', null],
+  ['digestauth passtlsclientcert', NO_AUTHENTICATION],
+  ['basicauth.usersfile', { refused: "Tutti's proxy reads no files; put the lines into basicauth.users" }],
   [
-    `accesscontrolallowcredentials accesscontrolallowheaders accesscontrolallowmethods accesscontrolalloworigin accesscontrolalloworiginlist
-    accesscontrolalloworiginlistregex accesscontrolexposeheaders accesscontrolmaxage addvaryheader browserxssfilter contentsecuritypolicy
-    contentsecuritypolicyreportonly contenttypenosniff custombrowserxssvalue customframeoptionsvalue customresponseheaders featurepolicy
-    forcestsheader framedeny hostsproxyheaders isdevelopment permissionspolicy publickey referrerpolicy sslforcehost sslhost sslproxyheaders
-    ssltemporaryredirect stsincludesubdomains stspreload stsseconds`,
-    { warned: "Tutti's proxy does not change response headers; set them in the application" },
+    'ipallowlist.ipstrategy ipwhitelist.ipstrategy ratelimit.sourcecriterion',
+    {
+      refused:
+        "Tutti's proxy tells clients apart by their address, which trusted proxies may supply (tutti help site-rules)",
+    },
+  ],
+  ['inflightreq', { refused: "Tutti's proxy does not limit concurrent requests; use ratelimit" }],
+  [
+    'forwardauth.authresponseheadersregex',
+    { refused: 'visitors could forge these headers; name them in authResponseHeaders' },
+  ],
+  ['headers.allowedhosts', { refused: "Tutti's proxy checks the host only against the router's rule" }],
+  ['retry circuitbreaker', OWN_BALANCING],
+  ['buffering contenttype errors grpcweb', { warned: "Tutti's proxy streams bodies unchanged" }],
+  ['compress', { warned: "Tutti's proxy chooses the encodings, types and sizes that it compresses" }],
+  ['ratelimit.redis', { warned: 'each node counts requests by itself' }],
+  [
+    `ipallowlist.rejectstatuscode stripprefix.forceslash forwardauth.addauthcookiestoresponse forwardauth.headerfield forwardauth.maxbodysize
+    forwardauth.maxresponsebodysize forwardauth.preservelocationheader headers.accesscontrolalloworigin headers.accesscontrolalloworiginlistregex
+    headers.hostsproxyheaders headers.publickey headers.sslforcehost headers.sslhost headers.sslproxyheaders headers.ssltemporaryredirect`,
+    { warned: "Tutti's proxy does not have this option" },
   ],
 ])
 
@@ -50,27 +50,22 @@ const PROXY_HEADER = /^(?:x-forwarded-(?:for|host|port|prefix|proto)|x-real-ip|f
 export const isProxyHeader = (name: string): boolean => PROXY_HEADER.test(name)
 export const OWN_HEADER = { warned: "Tutti's proxy sets this header itself" }
 
-/** A pod may trust a header that its proxy overwrites or removes. */
-export const classifyRequestHeader = (name: string): UnsupportedSetting =>
-  PROXY_HEADER.test(name)
-    ? { warned: "Tutti's proxy sets this header itself" }
-    : { refused: "Tutti's proxy does not change this request header, so visitors could forge it" }
-
 const headOf = (option: string): string => option.split(/[.[]/, 1)[0]!
 const lookUp = (table: Table, name: string, otherwise: Setting): Setting =>
   table.has(name) ? (table.get(name) ?? null) : otherwise
 
-/** `option`: what follows the middleware's name, such as `basicauth.users`. Plugins and other unknown middlewares are protective. */
+/** `option`: what follows the middleware's name, if no rule stands for it. Plugins and other unknown options are protective. */
 export const classifyMiddleware = (option: string, value: string): Setting => {
-  const [type = '', field = '', header = ''] = option.split('.', 3)
-  if (option === 'redirectscheme.scheme' && value.toLowerCase() !== 'https') return NO_REDIRECT
+  const [type = '', field = ''] = option.split('.', 2)
+  if (option === 'compress') return null
+  if (option === 'redirectscheme.scheme' && value.toLowerCase() !== 'https')
+    return { refused: "Tutti's proxy redirects only to the scheme https, so the page would be served" }
   if (option === 'redirectscheme.port' && value !== '443')
     return { warned: "Tutti's proxy redirects to its own HTTPS port" }
-  if (type === 'chain' && field !== 'middlewares') return UNKNOWN
-  if (type !== 'headers') return lookUp(MIDDLEWARES, type, UNKNOWN)
-  return field === 'customrequestheaders'
-    ? classifyRequestHeader(header)
-    : lookUp(HEADERS, headOf(field), UNKNOWN)
+  if (option === 'forwardauth.tls.insecureskipverify')
+    return { warned: "Tutti's proxy always verifies the certificate" }
+  if (/^forwardauth\.(?:forwardbody|preserverequestmethod)$/.test(option) && isFalse(value)) return null
+  return lookUp(MIDDLEWARES, `${type}.${headOf(field)}`, lookUp(MIDDLEWARES, type, UNKNOWN))
 }
 
 const PLAIN_ENTRY_POINT = /^(?:web|http|(?:web[-_]?)?insecure|(?:web|http|port)?[-_]?80)$/
@@ -89,7 +84,13 @@ export const hasOnlySecureEntryPoints = (value: string | undefined): boolean => 
 
 const ROUTER_OPTIONS = tableOf([
   ['rule rulesyntax service middlewares tls tls.certresolver', null],
-  ['priority', { warned: 'the most exact host wins, then the longest path' }],
+  [
+    'priority',
+    {
+      warned:
+        'the most exact host wins, then the longest path; only protections and patterns of this workload keep their priority',
+    },
+  ],
 ])
 
 /** Entry points are defined in Traefik's static configuration, which Tutti cannot see. Only their usual names are taken as public. */

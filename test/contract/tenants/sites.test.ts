@@ -16,8 +16,8 @@ test.after.each(closeAll)
 const SHARES = '/tutti/v1/sites/shares'
 const ROUTER = { 'traefik.http.routers.a.rule': 'Host(`a.org`)', 'traefik.http.routers.a.middlewares': 'm' }
 const PASSWORD = { ...ROUTER, 'traefik.http.middlewares.m.basicauth.users': 'ann:x' }
-const HSTS = { ...ROUTER, 'traefik.http.middlewares.m.headers.stsSeconds': '60' }
-const ALLOW_LIST = { 'nginx.ingress.kubernetes.io/whitelist-source-range': '192.0.2.0/24' }
+const RETRY = { ...ROUTER, 'traefik.http.middlewares.m.retry.attempts': '3' }
+const ALLOW_LIST = { 'haproxy.org/whitelist-source-range': '192.0.2.0/24' }
 
 const start = async () => {
   const made = await dockerHouse()
@@ -64,9 +64,9 @@ test('every API rejects a protective label, and warns of a harmless one', async 
   for (const [path, body] of writes(PASSWORD))
     await assertInvalid(admin, path, body, 'basicauth.users is not supported')
   assert.equal(sites(), [])
-  for (const [path, body] of writes(HSTS)) {
+  for (const [path, body] of writes(RETRY)) {
     const { text, headers } = await admin.must('POST', path, body)
-    assert.match(`${text} ${headers.warning}`, 'stsSeconds has no effect', path)
+    assert.match(`${text} ${headers.warning}`, 'attempts has no effect', path)
   }
 })
 

@@ -1,15 +1,25 @@
 /** Checks an Ingress that Tutti is to serve. One whose class has its own controller is only stored. */
-import { findAddedHosts, hasOwnController, namespaceOf, type State } from '../../../../scheduler/index.ts'
-import type { JsonMap } from '../../manifests/json.ts'
+import {
+  DEFAULT_NAMESPACE,
+  findAddedHosts,
+  hasOwnController,
+  inNamespace,
+  namespaceOf,
+  type State,
+} from '../../../../scheduler/index.ts'
+import { type JsonMap, mapOf } from '../../manifests/json.ts'
 import { stateToChange } from '../../operations/operation.ts'
 import {
   assertHostsAvailable,
   assertNoNewRejections,
+  clusterAgeOf,
   formatSiteWarnings,
   withHostClaims,
 } from '../../operations/services/site-admission.ts'
+import { checkSiteRules } from '../../operations/services/site-rules.ts'
+import { checkSiteSecrets } from '../../operations/tenancy/cluster-configs.ts'
 import { writtenIn } from '../object.ts'
-import { classOf, reviewIngressDocument } from './ingress.ts'
+import { classOf, readIngressDocument } from './ingress.ts'
 import type { StoredKind } from './stored-kind.ts'
 
 const HINT =
@@ -28,13 +38,20 @@ export const admitIngress: NonNullable<StoredKind['admit']> = async (
     const stored = state.objects.get(owner)
     const served =
       stored?.spec.type === 'stored' && !hasOwnController(state, stored.spec.siteClass) ? stored.spec : null
-    const before = served && reviewIngressDocument(writtenIn(stored) as JsonMap)
-    assertNoNewRejections(before, reviewIngressDocument(document), HINT)
+    const before = served && readIngressDocument(row.name, writtenIn(stored) as JsonMap, clusterAgeOf(state))
+    assertNoNewRejections(before, readIngressDocument(row.name, document, clusterAgeOf(state)), HINT)
     const hosts = findAddedHosts(served?.sites ?? [], row.sites ?? [])
     assertHostsAvailable(state, namespace, hosts)
     return hosts
   }
-  const hosts = check(await stateToChange(deps, request))
+  const state = await stateToChange(deps, request)
+  const hosts = check(state)
+  const former = state.objects.has(owner)
+    ? readIngressDocument(row.name, writtenIn(state.objects.get(owner)) as JsonMap).sites
+    : []
+  const { sites } = readIngressDocument(row.name, document)
+  checkSiteSecrets(request.caller, row.name, sites, former)
+  if (!hasOwnController(state, classOf(document))) await checkSiteRules(former, sites)
   if (write === null) return
   await withHostClaims(deps, request, { owner, namespace, hosts }, async () => {
     check(deps.gateway.state())
@@ -43,5 +60,8 @@ export const admitIngress: NonNullable<StoredKind['admit']> = async (
   })
 }
 
-export const warningsOfIngress = (document: JsonMap, state: Pick<State, 'objects'>): readonly string[] =>
-  hasOwnController(state, classOf(document)) ? [] : formatSiteWarnings(reviewIngressDocument(document))
+export const warningsOfIngress = (document: JsonMap, state: Pick<State, 'objects'>): readonly string[] => {
+  if (hasOwnController(state, classOf(document))) return []
+  const { namespace = DEFAULT_NAMESPACE, name } = mapOf(document, 'metadata')
+  return formatSiteWarnings(readIngressDocument(inNamespace(String(namespace), String(name)), document))
+}

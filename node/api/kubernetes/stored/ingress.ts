@@ -2,12 +2,14 @@
 import {
   compareText,
   hasOwnController,
-  reviewIngress,
+  hasPathPatterns,
+  ingressPatternOf,
+  readIngress,
   reviewSettings,
   type ServedSite,
-  type SettingsReview,
   type State,
   type Stored,
+  wildcardOf,
 } from '../../../../scheduler/index.ts'
 import { type JsonMap, mapOf, omitUndefined } from '../../manifests/json.ts'
 import { siteHost, sitePath } from '../../manifests/site-names.ts'
@@ -28,16 +30,14 @@ export const classOf = (document: JsonMap): string | undefined =>
 export const sitesOfIngress = (document: JsonMap): Pick<Stored, 'sites' | 'siteClass'> => {
   const spec = mapOf(document, 'spec')
   const annotations = annotationsOf(document)
-  const secrets = new Map<string, string | undefined>()
-  for (const { hosts = [], secretName } of mapsOf(spec, 'tls'))
-    for (const host of hosts as readonly string[]) secrets.set(host, (secretName as string) || undefined)
+  const findTls = tlsFinderOf(spec)
   const common = (host: string): Pick<ServedSite, 'https' | 'certificate' | 'isSticky'> => ({
-    ...(secrets.has(host)
-      ? omitUndefined({
-          certificate: secrets.get(host),
+    ...(findTls(host) === undefined
+      ? { https: 'off' }
+      : omitUndefined({
+          certificate: (findTls(host)!.secretName as string) || undefined,
           https: annotations[`${NGINX}ssl-redirect`] === 'false' ? ('optional' as const) : undefined,
-        })
-      : { https: 'off' }),
+        })),
     ...(annotations[`${NGINX}affinity`] === 'cookie' ? { isSticky: true } : {}),
   })
   const sites = mapsOf(spec, 'rules').flatMap(rule => {
@@ -49,9 +49,22 @@ export const sitesOfIngress = (document: JsonMap): Pick<Stored, 'sites' | 'siteC
   })
   const rest = placeOf(spec.defaultBackend)
   const all = rest === null ? sites : [...sites, { host: '', ...rest, ...common('') }]
-  const unique = new Map(all.map(site => [`${site.host} ${site.path} ${site.isExact}`, site]))
+  const unique = new Map(
+    all.map(site => [`${site.host} ${site.path} ${site.isExact} ${site.pathPattern}`, site]),
+  )
   const siteClass = classOf(document)
   return unique.size === 0 ? {} : { sites: [...unique.values()], ...omitUndefined({ siteClass }) }
+}
+
+/** Finds the entry of `tls` for a host: by its name, by a wildcard, or the one without hosts. */
+const tlsFinderOf = (spec: JsonMap): ((host: string) => JsonMap | undefined) => {
+  const hostsOf = ({ hosts }: JsonMap): readonly string[] => (Array.isArray(hosts) ? hosts : [])
+  const entries = mapsOf(spec, 'tls')
+  const byHost = new Map(
+    entries.flatMap(entry => hostsOf(entry).map(host => [siteHost(String(host)), entry])),
+  )
+  const rest = entries.find(entry => hostsOf(entry).length === 0)
+  return host => byHost.get(host) ?? byHost.get(wildcardOf(host)) ?? rest
 }
 
 const hostIn = ({ host }: JsonMap): string => (typeof host === 'string' ? (siteHost(host) ?? '') : '')
@@ -66,10 +79,12 @@ const placeOf = (backend: unknown): Pick<ServedSite, 'service' | 'port'> | null 
 const pathFields = (
   { path = '/', pathType }: JsonMap,
   annotations: Readonly<Record<string, string>>,
-): Pick<ServedSite, 'path' | 'isExact' | 'stripsPath'> => {
+): Pick<ServedSite, 'path' | 'isExact' | 'isStringPrefix' | 'pathPattern' | 'stripsPath'> => {
   const text = String(path)
   const isExact = pathType === 'Exact'
   const cut = annotations[`${NGINX}rewrite-target`] === CUT_TARGET ? CUT.exec(text)?.[1] : undefined
+  // Other patterns are stored as paths, which older nodes accept, and read as patterns when the view is built.
+  if (!isExact && /[?#]/.test(text) && hasPathPatterns(annotations)) return ingressPatternOf(text)
   return omitUndefined({
     path: sitePath(cut ?? text, isExact),
     isExact: isExact ? (true as const) : undefined,
@@ -77,19 +92,24 @@ const pathFields = (
   })
 }
 
-/** Classifies the annotations, the class and the paths. */
-export const reviewIngressDocument = (document: JsonMap): SettingsReview => {
-  const annotations = annotationsOf(document)
-  const { warnings, rejections } = reviewIngress(annotations, classOf(document))
-  const patterns = mapsOf(mapOf(document, 'spec'), 'rules')
-    .flatMap(rule => mapsOf(mapOf(rule, 'http'), 'paths'))
-    .flatMap(path => pathFields(path, annotations).path ?? [])
-    .filter(path => /[()[\]*^$|]/.test(path))
-  const literal = { warned: 'Tutti matches paths literally' }
-  const ofPaths = reviewSettings(
-    patterns.map(path => [`the pattern in the path ${path.slice(0, 80)}`, literal]),
+/** The sites as nodes will serve them, and the review of the annotations, the class and the paths. `name`: with its namespace. */
+export const readIngressDocument = (
+  name: string,
+  document: JsonMap,
+  cluster?: Parameters<typeof readIngress>[2],
+): ReturnType<typeof readIngress> => {
+  const reading = readIngress(
+    { name, ...omitUndefined({ siteClass: classOf(document) }), ...sitesOfIngress(document) },
+    document,
+    cluster,
   )
-  return { warnings: [...warnings, ...ofPaths.warnings], rejections }
+  if (mapsOf(mapOf(document, 'spec'), 'tls').length === 0) return reading
+  const plain = new Set(
+    reading.sites.flatMap(({ host, https }) => (https === 'off' && host !== '' ? [host] : [])),
+  )
+  const unlisted = { warned: 'no entry names the host, so it has only plain HTTP' }
+  const { warnings } = reviewSettings([...plain].map(host => [`spec.tls for ${host}`, unlisted]))
+  return { ...reading, warnings: [...reading.warnings, ...warnings] }
 }
 
 /** Every node answers. */

@@ -1,5 +1,7 @@
 /** The routes for sites. */
+import { findRedirectTarget } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../dialect.ts'
+import { describeRule } from '../../operations/services/site-rules.ts'
 import type { SiteState } from '../../operations/sites.ts'
 import { viewInputOf } from '../../operations/view-input.ts'
 import { json } from '../../requests/reply.ts'
@@ -28,12 +30,15 @@ export const siteRoutes = (deps: DialectDeps): readonly Route[] => {
 }
 
 const viewOf = ({ site, ready, certificate, problem }: SiteState): SiteView => {
-  const { host, path = '/', service, port, owner } = site
+  const { host, path = '/', service, port, owner, pathPattern = null, rules = [] } = site
   const scheme = certificate?.endsMs == null ? 'http' : 'https'
   return {
     url: `${scheme}://${host === '' ? '*' : host}${path}`,
     host,
     path,
+    pathPattern,
+    rules: rules.map(describeRule),
+    redirectsTo: findRedirectTarget(site)?.replace(/^\$\{1\}:\/\/|\$\{[34]\}$/g, '') ?? null,
     service,
     port,
     owner,

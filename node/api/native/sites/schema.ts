@@ -17,6 +17,12 @@ export type SiteView = {
   readonly url: string
   readonly host: string
   readonly path: string
+  /** An RE2 expression that the path must also match. Null: none. Absent: the node is too old to tell. */
+  readonly pathPattern?: string | null
+  /** In their order, without passwords and header values: `basic-auth`, `rate-limit 100/1s`. Absent: the node is too old to tell. */
+  readonly rules?: readonly string[]
+  /** Where a site that redirects every request leads. Null: to its pods. Absent: the node is too old to tell. */
+  readonly redirectsTo?: string | null
   /** With its namespace. */
   readonly service: string
   /** Its name or number. */

@@ -17,6 +17,7 @@ import {
 } from '../../../../scheduler/index.ts'
 import { Failure, invalid } from '../../../errors.ts'
 import { type Call, type OperationDeps, submit, together } from '../operation.ts'
+import { checkSiteRules } from './site-rules.ts'
 
 /** Sentences travel in response headers and error messages. */
 const SENTENCES_MAX = 10
@@ -69,12 +70,21 @@ export const assertHostsAvailable = (state: State, namespace: string, hosts: rea
 export const findAddedWorkloadHosts = (row: Workload | null, spec: WorkloadSpec): readonly string[] =>
   findAddedHosts(row === null ? [] : sitesOfSpec(row.spec), sitesOfSpec(spec))
 
+/** Nodes of protocol 4 enforce no rules. The log keeps stored rules from them, but labels and annotations are only text to it. */
+export const clusterAgeOf = (state: State): { readonly hasOlderNodes: boolean } => ({
+  hasOlderNodes: protocolLevel(state) < 5,
+})
+
+/** Throws E_INVALID. */
+export const checkWorkloadRules = (row: Workload | null, spec: WorkloadSpec): Promise<void> =>
+  checkSiteRules(row === null ? [] : sitesOfSpec(row.spec), sitesOfSpec(spec))
+
 /** `row`: the workload as it is. Throws E_INVALID or E_FORBIDDEN. */
 export const checkWorkloadSites = (state: State, row: Workload | null, spec: WorkloadSpec): void => {
   assertNoNewRejections(
-    row && reviewSiteLabels(row.spec),
-    reviewSiteLabels(spec),
-    'remove the label; if your own Traefik or Caddy enforces it, add the label tutti.sites.proxy=external',
+    row && reviewSiteLabels(row.spec, clusterAgeOf(state)),
+    reviewSiteLabels(spec, clusterAgeOf(state)),
+    'correct or remove the label; if your own Traefik or Caddy enforces it, add the label tutti.sites.proxy=external',
   )
   assertHostsAvailable(state, namespaceOf(spec.name), findAddedWorkloadHosts(row, spec))
 }

@@ -35,17 +35,29 @@ export const clusterConfigsOf = (workload: string, pod: PodTemplate): readonly s
 
 type Sites = WorkloadSpec['sites']
 
-/** `owner`: the workload or Ingress. `before`: its present sites, which stay as they are. Throws E_FORBIDDEN. */
+/** Also checks the secrets of rules. `owner`: the workload or Ingress. `before`: its present sites, which stay as they are. Throws E_FORBIDDEN. */
 export const checkCertificates = (
   caller: Caller,
   owner: string,
   sites: Sites = [],
   before: Sites = [],
 ): void => {
+  checkSiteSecrets(caller, owner, sites, before)
   for (const { host, certificate } of sites)
     if (
       certificate !== undefined &&
       !before.some(site => site.host === host && site.certificate === certificate)
     )
       checkClusterConfig(caller, 'serve the certificate', inNamespace(namespaceOf(owner), certificate))
+}
+
+const secretsOf = (sites: Sites = []): readonly string[] =>
+  sites.flatMap(({ rules = [] }) =>
+    rules.flatMap(rule => (rule.type === 'basic-auth' ? (rule.secret?.name ?? []) : [])),
+  )
+
+/** A secret that a rule names takes the permission to mount it. `before`: as above. Throws E_FORBIDDEN. */
+export const checkSiteSecrets = (caller: Caller, owner: string, sites: Sites, before: Sites): void => {
+  for (const name of new Set(secretsOf(sites)).difference(new Set(secretsOf(before))))
+    checkClusterConfig(caller, 'check passwords against', inNamespace(namespaceOf(owner), name))
 }

@@ -1,7 +1,7 @@
 // Ingresses, as people write them for other controllers, and the sites that they mean.
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { reviewIngressDocument, sitesOfIngress } from '../../../../node/api/kubernetes/stored/ingress.ts'
+import { readIngressDocument, sitesOfIngress } from '../../../../node/api/kubernetes/stored/ingress.ts'
 
 const backend = (name: string, port: object = { number: 80 }) => ({ service: { name, port } })
 const ingress = (spec: object, annotations: object = {}) =>
@@ -69,12 +69,9 @@ test('certificates, and annotations of the controller that most documents are wr
       { host: 'b.org', ...common },
     ],
   })
-  assert.equal(reviewIngressDocument(document), {
-    warnings: [
-      `metadata.annotations[${nginx}proxy-body-size] has no effect: Tutti does not implement this annotation`,
-    ],
-    rejections: [],
-  })
+  const { sites, ...review } = readIngressDocument('front', document)
+  assert.equal(review, { warnings: [], rejections: [] })
+  assert.equal(sites[0]?.rules, [{ type: 'body-limit', bytesMax: 8 * 2 ** 20 }])
 })
 
 /** How many warnings and rejections each annotation gets. */
@@ -83,7 +80,7 @@ const assertReviewed = (
   annotations: Readonly<Record<string, string>>,
 ): void => {
   for (const [name, value] of Object.entries(annotations)) {
-    const { warnings, rejections } = reviewIngressDocument(ingress({}, { [name]: value }))
+    const { warnings, rejections } = readIngressDocument('front', ingress({}, { [name]: value }))
     assert.equal([warnings.length, rejections.length], expected, name)
   }
 }
@@ -92,14 +89,14 @@ const prefixed = (prefix: string, names: string, value = 'x') =>
 const NGINX = 'nginx.ingress.kubernetes.io'
 const TRAEFIK = 'traefik.ingress.kubernetes.io'
 
-test('protective annotations of any controller are rejected', () => {
+test('protective annotations that Tutti lacks or cannot read are rejected', () => {
   assertReviewed([0, 1], {
     ...prefixed(
       NGINX,
       `auth-type auth-url auth-tls-secret auth-always-set-cookie whitelist-source-range denylist-source-range limit-rps limit-connections
       global-rate-limit configuration-snippet server-snippet enable-modsecurity enable-owasp-core-rules ssl-passthrough permanent-redirect`,
     ),
-    [`${NGINX}/rewrite-target`]: '/public/$1',
+    [`${NGINX}/rewrite-target`]: '/public/$request_id',
     ...prefixed(TRAEFIK, 'router.middlewares router.entrypoints router.tls.options router.future'),
     ...prefixed('haproxy.org', 'allow-list deny-list auth-type rate-limit-requests backend-config-snippet'),
     ...prefixed('nginx.org', 'basic-auth-secret location-snippets'),
@@ -118,7 +115,7 @@ test('protective annotations of any controller are rejected', () => {
 test("other annotations of controllers get a warning, and metadata and switched-off protections don't", () => {
   assertReviewed([1, 0], {
     ...prefixed(NGINX, 'proxy-read-timeout cors-allow-origin session-cookie-secure future'),
-    [`${NGINX}/rewrite-target`]: '/',
+    'nginx.org/rewrite-target': '/',
     'haproxy.org/timeout-server': '5s',
     'cert-manager.io/private-key-algorithm': 'RSA',
   })
@@ -130,6 +127,95 @@ test("other annotations of controllers get a warning, and metadata and switched-
     'meta.helm.sh/release-name': 'auth',
     'example.com/author': 'ann',
   })
+})
+
+const annotated = (annotations: Readonly<Record<string, string>>, paths = ['/'], spec: object = {}) =>
+  ingress(
+    {
+      rules: [
+        { host: 'shop.a.org', http: { paths: paths.map(text => path(text, 'ImplementationSpecific')) } },
+      ],
+      ...spec,
+    },
+    Object.fromEntries(Object.entries(annotations).map(([name, value]) => [`${NGINX}/${name}`, value])),
+  )
+const served = (...asked: Parameters<typeof annotated>) => {
+  const { sites, rejections } = readIngressDocument('prod/front', annotated(...asked))
+  assert.equal(rejections, [])
+  return sites.map(({ host: _host, service: _service, port: _port, https: _https, ...rest }) => rest)
+}
+
+test('annotations of ingress-nginx become rules, in the order of nginx', () => {
+  const [site] = served({
+    'auth-type': 'basic',
+    'auth-secret': 'prod/users',
+    'auth-realm': 'Staging',
+    'auth-url': 'https://$host/oauth2/auth',
+    'auth-signin': 'https://$host/oauth2/start?rd=$escaped_request_uri',
+    'auth-response-headers': 'X-User, X-Email',
+    'whitelist-source-range': '10.0.0.0/8, ::1',
+    'denylist-source-range': '10.0.0.1',
+    'limit-rps': '10',
+    'proxy-body-size': '0',
+  })
+  assert.equal(site?.rules, [
+    { type: 'rate-limit', requests: 10, periodMs: 1_000, burst: 50 },
+    { type: 'ip-filter', deny: ['10.0.0.1'] },
+    { type: 'ip-filter', allow: ['10.0.0.0/8', '::1'] },
+    { type: 'basic-auth', secret: { name: 'users', key: 'auth' }, realm: 'Staging' },
+    {
+      type: 'forward-auth',
+      url: 'https://shop.a.org/oauth2/auth',
+      responseHeaders: ['X-User', 'X-Email'],
+      signInUrl: 'https://shop.a.org/oauth2/start',
+    },
+  ])
+  assert.equal(served({ 'permanent-redirect': 'https://b.org', 'permanent-redirect-code': '308' }), [
+    { rules: [{ type: 'redirect', to: 'https://b.org', status: 308 }] },
+  ])
+  assert.equal(served({ 'auth-type': 'basic', 'auth-secret': 'users', 'auth-secret-type': 'auth-map' }), [
+    { rules: [{ type: 'basic-auth', secret: { name: 'users' } }] },
+  ])
+})
+
+test('a secret of another namespace, an unknown variable and digest auth are rejected', () => {
+  for (const annotations of [
+    { 'auth-type': 'basic', 'auth-secret': 'other/users' },
+    { 'auth-type': 'digest', 'auth-secret': 'users' },
+    { 'auth-url': 'http://auth/$request_uri' },
+    { 'whitelist-source-range': '10.0.0.0/8', 'allowlist-source-range': '0.0.0.0/0' },
+  ]) {
+    const { sites, rejections } = readIngressDocument('prod/front', annotated(annotations))
+    assert.equal([rejections.length, sites[0]?.problem], [1, rejections[0]], JSON.stringify(annotations))
+  }
+})
+
+test('paths are patterns with use-regex, rewrite-target or a protection, and otherwise get a warning', () => {
+  const pathPattern = '(?i)^(?:/v1/(.*))'
+  const place = { path: '/v1/', isStringPrefix: true, pathPattern }
+  assert.equal(served({ 'use-regex': 'true' }, ['/v1/(.*)']), [place])
+  assert.equal(served({ 'rewrite-target': '/$1' }, ['/v1/(.*)']), [
+    { ...place, rules: [{ type: 'rewrite', pattern: `${pathPattern}.*`, to: `/\${1}` }] },
+  ])
+  assert.is(served({ 'allowlist-source-range': '::1' }, ['/v1/(.*)'])[0]?.pathPattern, pathPattern)
+  assert.equal(
+    served({ 'use-regex': 'true' }, ['/a/?', '/(a|b)/']).map(site => site.pathPattern),
+    ['(?i)^(?:/(a|b)/)', '(?i)^(?:/a/?)'],
+  )
+  assert.equal(served({ 'rewrite-target': '/' }), [{}], 'a path that equals the target is not rewritten')
+  assert.match(readIngressDocument('front', annotated({}, ['/v1/(.*)'])).warnings[0]!, 'matched literally')
+})
+
+test('a wildcard in tls, or an entry without hosts, gives its certificate to the rules', () => {
+  const read = (...tls: readonly object[]) => {
+    const { sites, warnings } = readIngressDocument('front', annotated({}, ['/'], { tls }))
+    return [sites[0]?.certificate, sites[0]?.https, warnings.length]
+  }
+  const wild = { hosts: ['*.a.org'], secretName: 'wild' }
+  assert.equal(read(wild), ['wild', undefined, 0])
+  assert.equal(read({ secretName: 'any' }), ['any', undefined, 0])
+  assert.equal(read({ hosts: ['Shop.a.org'], secretName: 'own' }, wild), ['own', undefined, 0])
+  assert.equal(read({ hosts: ['*.org'], secretName: 'far' }), [undefined, 'off', 1])
 })
 
 test.run()

@@ -4,7 +4,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { parseRule } from '../../../../scheduler/services/label-rule.ts'
 import { sitesInLabels } from '../../../../scheduler/services/label-sites.ts'
-import { reviewIngress } from '../../../../scheduler/services/proxies/ingress-annotations.ts'
+import { readIngress } from '../../../../scheduler/services/proxies/ingress-sites.ts'
 
 /** The slowest input takes a few dozen milliseconds. Quadratic work on these sizes takes many seconds. */
 const CPU_MS_MAX = 750
@@ -54,11 +54,21 @@ test('any value of a label or annotation is read in limited time', () => {
     'traefik.http.routers.a.middlewares': 'm',
     'traefik.http.middlewares.m.stripprefix.prefixes': '/a',
   }
-  const names = [...Object.keys(base), 'tutti.sites', 'traefik.http.routers.a.entrypoints']
-  const annotations = ['rewrite-target', 'whitelist-source-range', 'scheme'].map(name => `nginx.org/${name}`)
+  const names = [
+    ...Object.keys(base),
+    'tutti.sites',
+    'traefik.http.routers.a.entrypoints',
+    'caddy.header',
+    'caddy.redir',
+  ]
+  const annotations = ['rewrite-target', 'whitelist-source-range', 'scheme', 'auth-signin'].flatMap(name => [
+    `nginx.org/${name}`,
+    `nginx.ingress.kubernetes.io/${name}`,
+  ])
   const check = (value: string): void => {
     for (const name of names) withinBudget(() => sitesInLabels({ ...base, [name]: value }, 80))
-    withinBudget(() => reviewIngress(Object.fromEntries([value, ...annotations].map(n => [n, value])), 'a'))
+    const metadata = { annotations: Object.fromEntries([value, ...annotations].map(name => [name, value])) }
+    withinBudget(() => readIngress({ name: 'a' }, { metadata }))
   }
   fc.assert(fc.property(long, check), { numRuns: 10 })
   for (const unit of ['/', '.', ' ']) check(`a/{{upstreams${flood(unit, LABELS_LENGTH_MAX)}x`)
@@ -75,6 +85,16 @@ test('labels that multiply routes or middlewares are denied as a whole', () => {
   const chain = Array.from({ length: 30_000 }, (_, at) => `m${at}`).join()
   for (const labels of [
     routers(100, { rule: `Host(${hosts})` }),
+    {
+      ...routers(400, { rule: 'Host(`a`)', middlewares: 'm' }),
+      ...Object.fromEntries(
+        Array.from({ length: 400 }, (_, at) => [
+          `traefik.http.routers.r${at}.rule`,
+          `Host(\`a\`) && ${at % 2 ? 'PathRegexp' : 'PathPrefix'}(\`/${at}\`)`,
+        ]),
+      ),
+      'traefik.http.middlewares.m.ipallowlist.sourcerange': '10.0.0.0/8',
+    },
     routers(5_000, { rule: 'Host(`a`)' }),
     {
       ...routers(499, { rule: 'Host(`a`)', middlewares: 'm' }),

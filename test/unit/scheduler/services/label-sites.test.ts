@@ -13,7 +13,9 @@ const meant = (labels: Labels): readonly string[] =>
   sitesInLabels(labels, 80).map(({ host, path = '', port, problem, ...rest }) =>
     [
       `${host}${path} ${port}`,
-      ...Object.entries(rest).map(([name, value]) => `${name}=${value}`),
+      ...Object.entries(rest).map(
+        ([name, value]) => `${name}=${typeof value === 'object' ? JSON.stringify(value) : value}`,
+      ),
       problem ?? '',
     ]
       .join(' ')
@@ -26,7 +28,7 @@ test('rules become hosts and paths', () => {
   assert.equal(ruled('Host(`Example.com`)'), ['example.com 80'])
   assert.equal(ruled('Host("a.org") || Host(`b.org`, `c.org`)'), ['a.org 80', 'b.org 80', 'c.org 80'])
   assert.equal(ruled('Host(`a.org`) && (PathPrefix(`/api/`) || Path(`/one`))'), [
-    'a.org/api 80',
+    'a.org/api/ 80 isStringPrefix=true',
     'a.org/one 80 isExact=true',
   ])
   assert.equal(ruled('PathPrefix(`/`)'), [' 80'.trim()])
@@ -46,7 +48,9 @@ test('ports, certificates, sticky clients and middlewares', () => {
     'routers.app.rule': 'Host(`a.org`) && PathPrefix(`/app`)',
     'routers.app.tls.certresolver': 'le',
   }
-  assert.equal(meant(http({ ...app, 'services.app.loadbalancer.server.port': '3000' })), ['a.org/app 3000'])
+  assert.equal(meant(http({ ...app, 'services.app.loadbalancer.server.port': '3000' })), [
+    'a.org/app 3000 isStringPrefix=true',
+  ])
   assert.equal(meant(http({ 'routers.app.rule': 'Host(`a.org`)' })), ['a.org 80 https=optional'])
   assert.equal(meant({ ...http(app), 'traefik.enable': 'false' }), [])
   assert.equal(
@@ -59,20 +63,18 @@ test('ports, certificates, sticky clients and middlewares', () => {
         'services.app.loadbalancer.sticky.cookie.name': 'app',
       }),
     ),
-    ['a.org/app 80 isSticky=true stripsPath=true'],
+    ['a.org/app 80 isStringPrefix=true isSticky=true stripsPath=true'],
   )
 })
 
-test('nobody gets past a password that only the other program knows', () => {
+test('nobody gets past a password that Tutti cannot check', () => {
   const app = { 'routers.app.rule': 'Host(`a.org`)', 'routers.app.tls': 'true' }
   const basic = {
     ...app,
     'routers.app.middlewares': 'auth',
     'middlewares.auth.basicauth.users': 'ann:$apr1$x',
   }
-  assert.equal(meant(http(basic)), [
-    "a.org 80 traefik.http.middlewares.auth.basicauth.users is not supported: Tutti's proxy does not authenticate visitors",
-  ])
+  assert.match(meant(http(basic))[0]!, 'auth.basicauth.users is not supported: user 1 must be NAME:HASH')
   assert.match(
     meant(http({ ...app, 'routers.app.middlewares': 'auth@file' }))[0]!,
     'which no label describes',
@@ -96,8 +98,10 @@ const CADDY = { caddy: 'a.org', 'caddy.reverse_proxy': '{{upstreams}}' }
 test('a protective or unknown setting is a rejection, and its route is denied', () => {
   const middlewares =
     `basicauth.users digestauth.users forwardauth.address ipallowlist.sourcerange ipWhiteList.sourceRange ratelimit.average
-    inflightreq.amount plugin.geoblock.countries future.option addprefix.prefix stripprefix.prefixes redirectregex.regex chain.middlewares
-    headers.allowedhosts headers.customrequestheaders.X-User headers.future`.split(/\s+/)
+    inflightreq.amount plugin.geoblock.countries future.option basicauth.usersfile ipallowlist.ipstrategy.depth ipallowlist.rejectstatuscode redirectregex.regex chain.middlewares
+    headers.allowedhosts headers.customrequestheaders.Content-Length forwardauth.authresponseheadersregex headers.future`.split(
+      /\s+/,
+    )
   for (const labels of [
     ...middlewares.map(option => withMiddleware(option)),
     { ...withMiddleware('chain.middlewares', 'm,pw'), ...http({ 'middlewares.pw.basicauth.users': 'x' }) },
@@ -120,13 +124,14 @@ test('a protective or unknown setting is a rejection, and its route is denied', 
 
 test('a harmless setting is named in a warning, and its route is served', () => {
   for (const [labels, name] of [
-    [withMiddleware('headers.stsSeconds', '3600'), 'headers.stsSeconds'],
-    [withMiddleware('compress', 'true'), 'compress'],
+    [withMiddleware('headers.stsSeconds', 'long'), 'headers.stsSeconds'],
+    [withMiddleware('compress.encodings', 'zstd'), 'compress'],
+    [withMiddleware('headers.customresponseheaders.Connection'), 'Connection'],
     [withMiddleware('headers.customrequestheaders.X-Forwarded-Proto', 'https'), 'X-Forwarded-Proto'],
     [{ ...APP, ...http({ 'services.auth.loadbalancer.passhostheader': 'true' }) }, 'passhostheader'],
     [{ ...APP, ...http({ 'middlewares.unused.basicauth.users': 'x' }) }, 'unused.basicauth'],
     [{ ...APP, 'traefik.tcp.routers.db.rule': 'HostSNI(`*`)' }, 'traefik.tcp'],
-    [{ ...CADDY, 'caddy.encode': 'gzip' }, 'caddy.encode'],
+    [{ ...CADDY, 'caddy.header': '+Link x' }, 'caddy.header'],
   ] as const) {
     const { warnings, rejections } = review(labels)
     assert.equal([warnings.length, rejections, deniedIn(labels)], [1, [], []], name)
@@ -135,7 +140,10 @@ test('a harmless setting is named in a warning, and its route is served', () => 
 })
 
 test('labels for an external proxy are accepted, and Tutti still denies their routes', () => {
-  const labels = { ...withMiddleware('basicauth.users'), 'tutti.sites.proxy': 'external' }
+  const labels = {
+    ...withMiddleware('ipallowlist.sourcerange', '10.0.0.0/8'),
+    'tutti.sites.proxy': 'external',
+  }
   assert.equal([review(labels).rejections, deniedIn(labels)], [[], ['a.org']])
 })
 
@@ -153,7 +161,7 @@ test('a redirecting router beside an HTTPS router is one site, and the stricter 
   const guarded = { ...pair, ...withMiddleware('basicauth.users') }
   assert.equal([meant(guarded).length, deniedIn(guarded)], [1, ['a.org']])
   const narrow = { ...pair, ...http({ 'routers.app.rule': 'Host(`a.org`) && PathPrefix(`/app`)' }) }
-  assert.equal(meant(narrow), ['a.org/app 80'], 'the redirect exposes no further path')
+  assert.equal(meant(narrow), ['a.org/app 80 isStringPrefix=true'], 'the redirect exposes no further path')
   const { 'traefik.http.routers.plain.middlewares': _redirect, ...both } = pair
   assert.equal(meant(both), ['a.org 80 https=optional'])
 })
