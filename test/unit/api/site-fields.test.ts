@@ -1,7 +1,7 @@
 // What the short forms of sites in a workload file mean.
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { issueText, parseWorkload } from '../../../node/api/native/workload-file.ts'
+import { changesOf, issueText, parseWorkload } from '../../../node/api/native/workload-file.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 
@@ -49,6 +49,91 @@ test('host names are written as people write them', () => {
   )
   assert.match(meant('shop.example.com:8080'), /^sites\[0\]: must be a host name such as shop\.example\.com/)
   assert.match(meant([{ hots: 'a.org' }]), /hots: is not a known field — did you mean "host"\?/)
+})
+
+const USER = 'me:{SHA}qUqP5cyxm6YcTAhz05Hph5gvu9M='
+const specWith = (fields: Fields) => {
+  const parsed = parse([{ host: 'a.org', ...fields }])
+  if (!parsed.ok) throw new Error(parsed.issues.map(issueText).join('; '))
+  assert.equal(parseWorkload(parsed.spec), parsed)
+  return parsed.spec
+}
+const rulesWith = (fields: Fields) => specWith(fields).sites?.[0]?.rules
+
+test('the fields of rules have short forms, and a fixed order', () => {
+  assert.equal(
+    rulesWith({
+      compress: true,
+      basicAuth: `# staff\n${USER}\n`,
+      rateLimit: '5/10m',
+      allowIps: '::1',
+      hsts: true,
+    }),
+    [
+      { type: 'hsts', maxAgeSeconds: 31_536_000 },
+      { type: 'ip-filter', allow: ['::1'] },
+      { type: 'rate-limit', requests: 5, periodMs: 600_000, burst: 5 },
+      { type: 'basic-auth', users: [USER] },
+      { type: 'compress' },
+    ],
+  )
+  assert.is(rulesWith({ compress: false, hsts: 'false', denyIps: [], responseHeaders: {} }), undefined)
+})
+
+test('a redirect to a host keeps the path, and its site adds no port', () => {
+  const location = (redirect: string): string => {
+    const [rule] = rulesWith({ redirect }) ?? []
+    if (rule?.type !== 'redirect' || rule.pattern === undefined)
+      return `literally ${JSON.stringify(rule && 'to' in rule && rule.to)}`
+    return 'http://a.org/x?y'.replace(new RegExp(rule.pattern), rule.to.replace(/\$\{(\d)\}/g, '$$$1'))
+  }
+  assert.equal(['b.org', 'https://b.org:8443', 'b.org/new', 'https://b.org/', '/new'].map(location), [
+    'http://b.org/x?y',
+    'https://b.org:8443/x?y',
+    'http://b.org/new',
+    'literally "https://b.org/"',
+    'literally "/new"',
+  ])
+  assert.is(
+    meant([
+      { host: 'www.a.org', redirect: 'a.org' },
+      { host: 'a.org', port: 3000 },
+    ]),
+    'www.a.org 3000, a.org 3000',
+  )
+})
+
+test('a rule that would not protect is rejected, and a password is not repeated', () => {
+  for (const [fields, message] of [
+    [{ basicAuth: 'me:hunter2' }, 'basicAuth: user 1 must be NAME:HASH'],
+    [{ basicAuth: [] }, 'needs users or a secret'],
+    [{ basicAuth: null }, 'basicAuth'],
+    [{ basicAuth: { secret: 'other/users' } }, 'own namespace'],
+    [{ basicAuth: `me:$2y$31$${'a'.repeat(53)}` }, 'bcrypt cost'],
+    [{ allowIps: [] }, 'at least one'],
+    [{ forwardAuth: 'http://me:hunter2@auth/' }, 'credentials'],
+    [{ forwardAuth: 'http://localhost:9091/' }, 'loopback'],
+    [{ requestHeaders: { 'X-A': 'a\r\nX-B: hunter2' } }, 'one line'],
+    [{ responseHeaders: { 'Content-Length': '1' } }, 'only the proxy'],
+    [{ rateLimit: 100 }, 'must be a rate such as 100/s'],
+    [{ redirect: { to: 'b.org', stats: 301 } }, 'did you mean "status"'],
+    [{ rules: [{ type: 'compress' }, { type: 'basic-auth', users: [USER] }] }, 'write one of the fields'],
+    [{ rules: [{ type: 'future' }] }, 'write one of the fields'],
+  ] as const) {
+    const issues = meant([{ host: 'a.org', ...fields }])
+    assert.match(issues, message)
+    assert.not.match(issues, 'hunter2')
+  }
+})
+
+test('a diff names the fields of rules, without hashes', () => {
+  const before = specWith({ basicAuth: USER, rateLimit: '5/s' })
+  const after = specWith({ basicAuth: `you${USER}`, rateLimit: { rate: '9/s', burst: 5 }, compress: true })
+  assert.equal(changesOf(before, after), [
+    'sites[0].rateLimit.rate: 5/1s → 9/1s',
+    'sites[0].basicAuth.users: changed',
+    'sites[0].compress: none → true',
+  ])
 })
 
 test.run()

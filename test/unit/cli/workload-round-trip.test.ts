@@ -143,6 +143,24 @@ service:
 sites:
   - { host: shop.example.com, path: /a, exact: true, port: admin, stripPath: true, sticky: true, https: optional, certificate: tls }
   - example.com
+  - { host: www.example.com, redirect: example.com }
+  # The output has all that follows in rules:
+  - host: admin.example.com
+    pathPattern: ^/v[12]
+    trustedProxies: 10.0.0.0/8
+    hsts: { maxAge: 365d, includeSubdomains: true, preload: true }
+    responseHeaders: { x-version: 1.10, Server: "" }
+    requestHeaders: { x-mode: 010 }
+    denyIps: 10.0.0.1
+    allowIps: [10.0.0.0/8, "::1"]
+    rateLimit: { rate: 5/1500ms, burst: 2 }
+    redirect: [{ pattern: /old$, to: /new, status: 302 }, { pattern: /older$, to: /new }]
+    cors: { origins: "*", methods: PUT, headers: X-A, exposeHeaders: X-B, credentials: true, maxAge: 1h }
+    bodyLimit: 10M
+    basicAuth: { users: "me:{SHA}qUqP5cyxm6YcTAhz05Hph5gvu9M=", secret: users, key: auth, realm: 1.10, userHeader: X-User, removeHeader: true }
+    forwardAuth: { url: "http://auth/check", requestHeaders: Cookie, responseHeaders: X-Group, signIn: /login }
+    rewrite: { pattern: ^/v1, to: "" }
+    compress: true
 allowFrom: [web, shop/api]
 ---
 name: store

@@ -2,6 +2,7 @@
 import type { ConstraintOperator, PodTemplate } from '../../../../scheduler/index.ts'
 import { isMap, omitUndefined } from '../../manifests/json.ts'
 import { FIELDS } from '../workload-fields.ts'
+import { withRuleFields } from './site-rule-forms.ts'
 
 const MEBIBYTE = 2 ** 20
 
@@ -86,6 +87,7 @@ const HOOK = /^pod\.containers\.\*\.hooks\.\w+$/
 
 const mapOf = (map: Fields, pattern: string): Fields => {
   if ('type' in map && CHECK.test(pattern)) return checkOf(map)
+  if (pattern === 'sites.*') return withRuleFields(map)
   if (HOOK.test(pattern)) return hookOf(map)
   if ('source' in map && pattern === 'pod.containers.*.mounts.*') return mountOf(map)
   if ('attribute' in map && CONDITION.test(pattern)) return constraintOf(map)

@@ -7,8 +7,9 @@ const SUMMARY: Limits = { lines: 12, valueLength: 60 }
 /** For people who ask for all differences. */
 export const IN_FULL: Limits = { lines: 1_000, valueLength: 4_096 }
 const NONE = 'none'
-/** Values of variables are often secret, and what is told here ends up in the logs of build servers. */
-const SECRET = /^pod\.containers\[\d+\]\.(?:env|\w+\.http\.headers)\./
+/** Values of variables, request headers and password hashes are often secret, and what is told here ends up in the logs of build servers. */
+const SECRET =
+  /^pod\.containers\[\d+\]\.(?:env|\w+\.http\.headers)\.|^sites\[\d+\]\.(?:basicAuth\.users|requestHeaders\.)|labels\..*(?:basic_?auth|customrequestheaders|header_up|request_header)/i
 
 /** `pod.containers[0].image: nginx:1.26 → nginx:1.27`. */
 export const changesOf = (

@@ -1,12 +1,13 @@
 /** The web sites in a workload file, and what they make of its service. */
 import { z } from 'zod'
-import type { ServiceSpec, Site } from '../../../../scheduler/index.ts'
+import { findRedirectTarget, type ServiceSpec, type Site } from '../../../../scheduler/index.ts'
 import { omitUndefined } from '../../manifests/json.ts'
 import { type Parsed, shown } from '../../manifests/quantities.ts'
 import { siteHost, sitePath } from '../../manifests/site-names.ts'
 import type { ContainerFields } from './container-fields.ts'
-import { flag, loose, read, shorthand } from './readers.ts'
+import { filled, flag, loose, read, shorthand } from './readers.ts'
 import type { Complain, ServiceFields } from './service-fields.ts'
+import { RULE_FIELDS, ruleShape, rulesOf, texts } from './site-rule-fields.ts'
 
 const SITES_MAX = 250
 /** Where images of web servers listen. A command is told its port. */
@@ -40,6 +41,14 @@ const siteShape = {
   sticky: flag,
   https: z.enum(['required', 'optional', 'off']).optional(),
   certificate: loose.optional(),
+  pathPattern: loose.optional(),
+  trustedProxies: texts.optional(),
+  ...ruleShape,
+  // `asFile` turns the rules of a spec into the fields above, if they can stand for them.
+  rules: read<never>(() => ({
+    ok: false,
+    message: `must be as "tutti get" shows them; to add a rule, write one of the fields ${RULE_FIELDS.join(', ')} instead`,
+  })).optional(),
 }
 
 const site = z.preprocess(shorthand(parseSite), z.strictObject(siteShape))
@@ -66,7 +75,8 @@ export const withSitePorts = (
   if (sites.length === 0) return { service, positions: [] }
   const ports: PortFields[] = [...(service.ports ?? [])]
   const declared = containers.flatMap(container => container.ports ?? []).filter(isTcp)
-  const positions = sites.map(({ port }, at) => {
+  const findPosition = (at: number): number => {
+    const { port } = sites[at]!
     const wanted = typeof port === 'string' && /^\d+$/.test(port) ? Number(port) : port
     const known = ports.findIndex(
       one =>
@@ -82,7 +92,12 @@ export const withSitePorts = (
     }
     const number = typeof wanted === 'number' ? wanted : own?.container || PORT_DEFAULT
     return ports.push({ port: number, ...(typeof wanted === 'string' ? { target: wanted } : {}) }) - 1
-  })
+  }
+  // A site that only redirects takes the port of another site, so that it adds none to the pods.
+  const needsNoPort = (one: SiteFields): boolean =>
+    one.port === undefined && findRedirectTarget({ rules: rulesOf(one) }) !== null
+  const early = sites.map((one, at) => (needsNoPort(one) ? null : findPosition(at)))
+  const positions = early.map((position, at) => position ?? findPosition(at))
   return { service: { ...service, ports }, positions }
 }
 
@@ -94,15 +109,34 @@ export const completeSites = (
   positions: readonly number[],
   { ports = [] }: Pick<ServiceSpec, 'ports'> = {},
 ): readonly Site[] =>
-  sites.map(({ host = '', path, exact, stripPath, sticky, https, certificate }, at) => ({
-    host,
-    port: ports[positions[at] ?? -1]?.name ?? '',
-    ...omitUndefined({
-      path: sitePath(path, exact === true),
-      isExact: exact,
-      stripsPath: stripPath,
-      isSticky: sticky,
-      https: https === 'required' ? undefined : https,
-      certificate,
+  sites.map(
+    (
+      {
+        host = '',
+        path,
+        exact,
+        stripPath,
+        sticky,
+        https,
+        certificate,
+        pathPattern,
+        trustedProxies,
+        ...ruled
+      },
+      at,
+    ) => ({
+      host,
+      port: ports[positions[at] ?? -1]?.name ?? '',
+      ...omitUndefined({
+        path: sitePath(path, exact === true),
+        isExact: exact,
+        stripsPath: stripPath,
+        isSticky: sticky,
+        https: https === 'required' ? undefined : https,
+        certificate,
+        pathPattern,
+        trustedProxies,
+        rules: filled(rulesOf(ruled)),
+      }),
     }),
-  }))
+  )
