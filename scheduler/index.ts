@@ -135,7 +135,7 @@ export { reviewSiteLabels, sitesInLabels } from './services/label-sites.ts'
 export { type NamedPod, namedPodOf, namedPodsOf } from './services/named-pods.ts'
 export { NODE_PORTS } from './services/node-ports.ts'
 export {
-  enforcesPolicies,
+  enforcesInternal,
   hasSeparateNetworks,
   isInternalOnly,
   NAMELESS_NETWORK,

@@ -2,10 +2,12 @@
  * Pins services to nodes. A service that writes to a path of a node stays with its data, wherever the command is typed. Where pods have no
  * addresses of their own, services that call each other by name share a node.
  */
+import { parseWorkload } from '../../node/api/native/workload-file.ts'
 import { Failure } from '../../node/errors.ts'
 import { MOUNTED_SOCKET } from '../../node/paths.ts'
-import { enforcesPolicies, isInternalOnly, type WorkloadSpec } from '../../scheduler/index.ts'
+import { enforcesInternal, isInternalOnly, type WorkloadSpec } from '../../scheduler/index.ts'
 import type { Client } from '../client/client.ts'
+import { openOnEveryNode } from '../run/publish.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
 import { fetchHostPaths, hostPathsConfig } from './host-paths.ts'
 import { chooseNode, doNamesReachAllNodes } from './probe.ts'
@@ -88,11 +90,14 @@ export const placeProject = async (
 
 /** Before anything is written: the scheduler would stop the pods of an internal network, and start them nowhere. Throws E_PLACEMENT. */
 export const checkInternalNetworks = ({ workloads }: ComposeProject, { nodes }: ClusterFacts): void => {
-  const names = workloads.flatMap(({ name, networks }) => (isInternalOnly(networks) ? name : []))
-  if (names.length === 0 || nodes === null || nodes.some(enforcesPolicies)) return
+  const names = workloads.flatMap(({ at: _at, ...workload }) => {
+    const parsed = isInternalOnly(workload.networks) ? parseWorkload(openOnEveryNode(workload)) : null
+    return parsed?.ok && nodes?.every(node => !enforcesInternal(node, parsed.spec)) ? workload.name : []
+  })
+  if (names.length === 0) return
   throw new Failure('E_PLACEMENT', {
     message: `no node can keep ${names.join(', ')} in an internal network; nothing was changed`,
-    why: 'that takes a node that runs as root, with nft and addresses for pods',
+    why: 'that takes a node that runs as root, with nft and addresses for pods; or one without such addresses, for a service without ports',
     try: 'tutti doctor    or remove internal: true to run without that isolation',
   })
 }

@@ -4,7 +4,7 @@
  */
 import type { Node, Taint } from '../model/node.ts'
 import { standbyChecks } from '../regions/standby.ts'
-import { enforcesPolicies, isInternalOnly, podNetworks } from '../services/pod-networks.ts'
+import { enforcesInternal, isInternalOnly, podNetworks } from '../services/pod-networks.ts'
 import { affinityChecks } from './affinity.ts'
 import type { Check, Filter } from './check.ts'
 import type { NodeColumns } from './columns.ts'
@@ -98,7 +98,7 @@ const internalNetworkFilter: Filter = ({ workload }, columns) =>
   isInternalOnly(podNetworks(workload.spec))
     ? nodeCheck(
         columns,
-        enforcesPolicies,
+        node => enforcesInternal(node, workload.spec),
         ['cannot enforce an internal network', 'cannot enforce an internal network'],
         'start a node as root, with nft and addresses for pods',
       )

@@ -5,7 +5,7 @@ import type { PodTemplate } from '../model/pod.ts'
 import type { WorkloadSpec } from '../model/workload.ts'
 import { compilePattern } from '../pattern.ts'
 import { isInRegions } from '../regions/ranks.ts'
-import { enforcesPolicies, isInternalOnly, podNetworks } from '../services/pod-networks.ts'
+import { enforcesInternal, isInternalOnly, podNetworks } from '../services/pod-networks.ts'
 import { repellingTaint } from './taints.ts'
 
 /** The value for constraints; undefined when the node has no such label. */
@@ -124,7 +124,7 @@ const matcherOf = (spec: WorkloadSpec): ((node: Node) => boolean) => {
   const isInternal = isInternalOnly(podNetworks(spec))
   return node =>
     canRun(node, needs) &&
-    (!isInternal || enforcesPolicies(node)) &&
+    (!isInternal || enforcesInternal(node, spec)) &&
     isListed(node) &&
     isInRegions(spec.place, node) &&
     repellingTaint(node, spec.place, ['no-execute']) === undefined &&

@@ -10,7 +10,7 @@ import { revisionOf } from '../replacement.ts'
 import { versionOfRows, writtenSince } from '../state/changes.ts'
 import type { State } from '../state/state.ts'
 import { isHostAddress } from '../validate/texts.ts'
-import { hasSeparateNetworks, namedNetworks } from './pod-networks.ts'
+import { hasSeparateNetworks, isInternalOnly, namedNetworks, podNetworks } from './pod-networks.ts'
 
 export type NamedPod = {
   readonly pod: PodId
@@ -32,6 +32,8 @@ export type NamedPod = {
   readonly isChecked?: true
   /** See SEPARATE_NETWORKS_LABEL. */
   readonly isSeparate?: true
+  /** All of its networks are internal. */
+  readonly isInternal?: true
 }
 
 type Known = {
@@ -109,6 +111,7 @@ const networkFactsOf = ({ spec }: Workload, pod: Pod, template?: PodTemplate): P
   ...(pod.desired === 'running' ? { runsOn: pod.node } : {}),
   ...(template?.containers.some(({ health, readiness }) => health || readiness) ? { isChecked: true } : {}),
   ...(hasSeparateNetworks(spec) ? { isSeparate: true } : {}),
+  ...(isInternalOnly(podNetworks(spec)) ? { isInternal: true } : {}),
 })
 
 /** The other aliases are addresses, for /etc/hosts. */

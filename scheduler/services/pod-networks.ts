@@ -37,6 +37,15 @@ export const hasSeparateNetworks = ({ labels }: Pick<WorkloadSpec, 'labels'>): b
 export const isInternalOnly = (networks: readonly Pick<PodNetwork, 'internal'>[] = NONE): boolean =>
   networks.length > 0 && networks.every(({ internal }) => internal === true)
 
+type NodeFacts = { readonly runtime: string; readonly network?: NodeNetwork | null }
+
 /** Whether the node's packet filter can guard its pods. */
-export const enforcesPolicies = ({ network }: { readonly network?: NodeNetwork | null }): boolean =>
+export const enforcesPolicies = ({ network }: Pick<NodeFacts, 'network'>): boolean =>
   network?.pods === 'addresses' && network.services === 'kernel'
+
+/** Where pods have no addresses, the engine keeps a network internal, but then publishes no port of its containers. */
+export const enforcesInternal = (node: NodeFacts, { pod }: Pick<WorkloadSpec, 'pod'>): boolean =>
+  enforcesPolicies(node) ||
+  (node.runtime === 'docker' &&
+    node.network?.pods === 'host-ports' &&
+    pod.containers.every(({ image, ports }) => image !== null && ports.every(({ internal }) => internal)))

@@ -2,7 +2,7 @@
 import { compareText, isSame } from '../canonical.ts'
 import { isEnded } from '../lifecycle.ts'
 import type { NodeId } from '../model/node.ts'
-import type { Pod, PodId } from '../model/pod.ts'
+import type { Pod } from '../model/pod.ts'
 import { namespaceOf } from '../namespace.ts'
 import type { State } from '../state/state.ts'
 import { podsOfNode } from '../state/tables.ts'
@@ -19,21 +19,9 @@ import {
 import { type KnownPolicy, knownPolicies } from './policy/known.ts'
 import { isolatedWorkloads, isolateNetworks } from './policy/networks.ts'
 import type { ParsedRules } from './policy/parse.ts'
+import type { PodPolicy } from './policy/pod-policy.ts'
 
-export type { Allowed }
-
-export type PodPolicy = {
-  /** The id by which the runtime knows the pod: that of the pod which it resumes, or its own. */
-  readonly pod: PodId
-  /** Null: the pod has not reported one yet. Its node knows the address earlier, and installs the rules before the pod starts. */
-  readonly address: string | null
-  /** Who may connect to the pod. Null: everybody. */
-  readonly from: readonly Allowed[] | null
-  /** Where it may connect to. Null: everywhere. */
-  readonly to: readonly Allowed[] | null
-  /** Owners of policies that allow nothing here, because their namespace has exceeded `NAMESPACE_BUDGET`. Absent: none. */
-  readonly overLimit?: readonly string[]
-}
+export type { Allowed, PodPolicy }
 
 type Budget = { weight: number; rules: number; intervals: number }
 

@@ -1,6 +1,7 @@
 /** Projects of Docker Compose on three hosts with engines of their own, through a death of one of them. */
 import { suite } from 'uvu'
 import { LabCluster } from './cluster.ts'
+import { checkSeparateNetworks } from './docker/compose-networks.ts'
 import { composeClients } from './docker/docker.ts'
 import { composeUpToDown, PROJECTS } from './docker/projects.ts'
 
@@ -14,6 +15,10 @@ test.before(async context => {
 test.after(async ({ cluster }) => {
   await cluster?.close()
 })
+
+test('tutti apply keeps the networks of a project apart, and its names work from the first instant', ({
+  cluster,
+}) => checkSeparateNetworks(cluster))
 
 // Compose 1 runs all projects, and each later version one. `npm run chaos -- docker` runs all with all.
 for (const [position, project] of PROJECTS.entries())

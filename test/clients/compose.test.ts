@@ -349,6 +349,29 @@ services:
   assert.is(await answer(), 'new\n')
 })
 
+test('local files, a shared network and an internal network work in an engine', async () => {
+  const folder = join(directory, 'parts')
+  mkdirSync(join(folder, 'bin'), { recursive: true })
+  const serve = '#!/bin/sh\necho $1 > /tmp/index.html; exec httpd -f -p $2 -h /tmp\n'
+  writeFileSync(join(folder, 'bin', 'serve'), serve, { mode: 0o755 })
+  const base = `image: ${TEST_IMAGE}, user: "65534", tmpfs: /tmp, volumes: ["./bin:/opt:ro"]`
+  writeFileSync(
+    join(folder, 'compose.yaml'),
+    `
+services:
+  web: { ${base}, command: /opt/serve web 80, networks: [front, back], ports: ["8604:80"] }
+  helper: { ${base}, command: /opt/serve helper 81, network_mode: "service:web" }
+  db: { ${base}, command: /opt/serve db 80, networks: [back] }
+networks: { front: , back: { internal: true } }
+`,
+  )
+  await tutti('apply', '-f', join(folder, 'compose.yaml'))
+  const run = (pod: string, script: string) => tutti('exec', `parts/${pod}.1`, '--', 'sh', '-c', script)
+  assert.is(await run('web', 'wget -qO- http://127.0.0.1:81/ http://db/'), 'helper\ndb\n')
+  assert.is(await (await fetch(`http://${ash.address}:8604/`)).text(), 'web\n')
+  assert.match(engine.docker('network', 'ls', '--format', '{{.Name}} {{.Internal}}'), /parts-back true/)
+})
+
 test('a service that is no longer in the file runs on until it is to be removed', async () => {
   const cache = FILE.slice(FILE.indexOf('  cache:\n'), FILE.indexOf('volumes: { data: }'))
   const rest = FILE.replace(cache, '').replace('      cache: { condition: service_started }\n', '')

@@ -93,6 +93,10 @@ const joinGuest = (owner: FormWorkload, ownerName: string, guest: Guest, notes: 
   const added = workload.pod.containers.map(container => ({
     ...container,
     name: containerNameOf(name),
+    // The containers of a pod share directories of one name, and each service has its own tmpfs.
+    mounts: (container.mounts ?? []).map((mount, at) =>
+      mount.emptyDir === undefined ? mount : { ...mount, emptyDir: `tmpfs.${others.length + 1}.${at}` },
+    ),
     ports: portsOf(container).filter(port => !taken.has(port.container)),
   }))
   const merge = (field: string): Tree | null =>

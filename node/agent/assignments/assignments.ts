@@ -151,7 +151,8 @@ export const namedNetworks = (
   { workload }: Pick<Pod, 'workload'>,
   { networks = [] }: Pick<PodTemplate, 'networks'>,
 ): readonly PodNetwork[] =>
-  networks.map(({ name, aliases }) => ({
+  networks.map(({ name, aliases, internal }) => ({
+    ...(internal ? { internal } : {}),
     name: inNamespace(namespaceOf(workload), name),
     aliases: [...new Set([workload.replace(/^.*\//, ''), ...aliases])],
   }))

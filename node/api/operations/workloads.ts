@@ -27,6 +27,7 @@ import {
 } from './images/digests.ts'
 import { checkIsolation, checkRollback, withReach } from './isolation.ts'
 import { checkChange, withinLimits } from './limits/limits.ts'
+import { withInternalNetworks } from './networks/internal.ts'
 import {
   type Call,
   OPERATOR,
@@ -142,7 +143,8 @@ export const workloadOperations = (deps: OperationDeps) => {
       const state = gateway.state()
       checkNeighbours(call.caller, state, row, apply.spec)
       checkWorkloadSites(state, row, apply.spec)
-      const spec = withReach(call, state, { row, spec: withinLimits(state, row, apply), hasCommands })
+      const limited = withInternalNetworks(state, withinLimits(state, row, apply))
+      const spec = withReach(call, state, { row, spec: limited, hasCommands })
       return { apply: { ...apply, spec }, dependsOnRow }
     }
     const { spec } = checked(before).apply
@@ -229,7 +231,11 @@ export const workloadOperations = (deps: OperationDeps) => {
       checkNeighbours(call.caller, state, row, apply.spec)
       checkWorkloadSites(state, row, apply.spec)
       await checkWorkloadRules(row, apply.spec)
-      const change = { row, spec: withinLimits(state, row, apply), hasCommands: true }
+      const change = {
+        row,
+        spec: withInternalNetworks(state, withinLimits(state, row, apply)),
+        hasCommands: true,
+      }
       const allowed = withReach(call, state, change)
       const spec = withDigests(allowed, row?.spec ?? null, NO_DIGESTS)
       const { checkIndex } = input

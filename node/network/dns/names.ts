@@ -4,7 +4,6 @@ import {
   DEFAULT_NAMESPACE,
   inNamespace,
   isInRange,
-  isInternalOnly,
   type NamedPod,
   namespaceOf,
   type ServiceMember,
@@ -88,7 +87,7 @@ export const askerAt = ({ pods }: Names, address: string, findStarting?: FindSta
     ...(pod.links === undefined ? {} : { links: pod.links }),
     ...(pod.container === undefined ? {} : { isContainer: true }),
     ...(pod.isSeparate ? { isSeparate: true } : {}),
-    ...(isInternalOnly(pod.networks) ? { isInternal: true } : {}),
+    ...(pod.isInternal ? { isInternal: true } : {}),
     pod,
   }
 }

@@ -12,11 +12,11 @@ import { versionOfRows, writtenSince } from '../../state/changes.ts'
 import type { State } from '../../state/state.ts'
 import { podsOfNode, podsOfWorkload } from '../../state/tables.ts'
 import { hasSeparateNetworks, isInternalOnly, podNetworks } from '../pod-networks.ts'
-import type { PodPolicy } from '../policies.ts'
 import { gatewayOf, isLoopback, numberOfAddress } from '../ranges.ts'
 import type { Allowed } from './allowed.ts'
 import { type Interval, intersectIntervals, mergeIntervals, subtractIntervals } from './intervals.ts'
 import type { Ports } from './parse.ts'
+import type { PodPolicy } from './pod-policy.ts'
 
 const EVERYWHERE: Interval = { first: 0, last: 2 ** 32 - 1 }
 const DNS: Ports = { tcp: [{ first: 53, last: 53 }], udp: [{ first: 53, last: 53 }] }

@@ -4,8 +4,9 @@ import { inNamespace, namespaceOf, parseRange, podNetworks, type State } from '.
 import { Failure, hasCode, invalid, notFound } from '../../../errors.ts'
 import { DocumentReader } from '../../manifests/document-reader.ts'
 import { checkFields, fieldTable } from '../../manifests/fields.ts'
-import type { Json } from '../../manifests/json.ts'
+import { type Json, mapOf } from '../../manifests/json.ts'
 import { classifyNetworkOptions, ONE_NETWORK } from '../../manifests/network-options.ts'
+import { INTERNAL_MARK } from '../../operations/networks/internal.ts'
 import { empty, json, type Reply } from '../../requests/reply.ts'
 import type { ApiRequest } from '../../requests/request.ts'
 import { isPlain } from '../containers/plain.ts'
@@ -19,7 +20,8 @@ export const create = async ({ gateway, operations }: DockerDeps, request: ApiRe
   const body = ((await request.body()) ?? {}) as Json
   const { name: asked, labels, document, warnings } = acceptNetwork(body)
   const name = keptName(asked)
-  const manifest = { dialect: 'docker', text: JSON.stringify(document) }
+  const mark = new DocumentReader(document).flag('Internal') ? { [INTERNAL_MARK]: true } : {}
+  const manifest = { dialect: 'docker', text: JSON.stringify({ ...mapOf(document), ...mark }) }
   const whole = nameFor(name, request.caller)
   const isTaken = (): boolean =>
     allNetworks(gateway.state(), request.caller).some(network => network.name === whole)
@@ -92,9 +94,8 @@ const FIELDS = fieldTable({
   Scope: 'stored',
   Attachable: 'stored',
   Ingress: { refused: 'every port that a service publishes is open on all nodes already' },
-  Internal: {
-    refused: 'its containers would reach everything that others reach; use allowFrom or a NetworkPolicy',
-  },
+  // See `withInternalNetworks`.
+  Internal: 'stored',
   EnableIPv6: { warned: 'containers have IPv4 addresses only' },
   EnableIPv4: 'stored',
   ConfigOnly: 'stored',

@@ -12,6 +12,7 @@ import { notFound } from '../../../errors.ts'
 import { applyComputed } from '../apply-workload.ts'
 import { putStored, removeStored } from '../objects.ts'
 import { OPERATOR, type OperationDeps, operation, stateToChange, writeOf } from '../operation.ts'
+import { withInternalNetworks } from './internal.ts'
 
 export type NewNetwork = {
   readonly name: string
@@ -52,7 +53,10 @@ export const networkOperations = (deps: OperationDeps) => ({
       if (row === null) throw notFound(`there is no workload ${name}`)
       const { spec, stopped } = row
       const apply = {
-        spec: { ...spec, networks: change(podNetworks(spec), row) },
+        spec: withInternalNetworks(deps.gateway.state(), {
+          ...spec,
+          networks: change(podNetworks(spec), row),
+        }),
         ...(stopped ? { stopped: true as const } : {}),
         ...(manifestOf === undefined ? {} : { manifest: manifestOf(row) }),
       }

@@ -1,6 +1,6 @@
 /** Networks of the engine, in which its pods find each other by name. Each exists as long as a container is in it. */
 import type { ContainerCreateOptions, ContainerInfo } from 'dockerode'
-import { compareText, type PodNetwork } from '../../../../scheduler/index.ts'
+import { compareText, isInternalOnly, type PodNetwork } from '../../../../scheduler/index.ts'
 import type { PodSandbox } from '../../pod-sandbox.ts'
 import type { PodKey } from '../../runtime.ts'
 import { inspectContainer } from '../calls.ts'
@@ -25,8 +25,12 @@ export type Networks = {
   leave(container: ContainerInfo): Promise<void>
 }
 
-const engineName = (cluster: string, { name }: PodNetwork): string =>
-  `${PREFIX}${cluster.slice(0, CLUSTER_CHARACTERS)}-${name}`.replace(/[^a-zA-Z0-9_.-]/g, '-')
+/** An internal network has another name, so that it is never mistaken for an open one that exists already. */
+const engineName = (cluster: string, { name, internal }: PodNetwork): string =>
+  `${PREFIX}${internal ? 'internal-' : ''}${cluster.slice(0, CLUSTER_CHARACTERS)}-${name}`.replace(
+    /[^a-zA-Z0-9_.-]/g,
+    '-',
+  )
 
 /** It is to have no network at all, not even the one that an engine gives to containers that name none. */
 export const isWithoutNetwork = ({ networks, hostNamespaces = [] }: PodSandbox): boolean =>
@@ -57,12 +61,13 @@ export const createNetworks = (engine: Engine): Networks => {
   /** Of one name, while they are made. An engine that is asked twice at once makes two, and then starts no container in either. */
   const beingMade = new Map<string, Promise<void>>()
 
-  const make = async (name: string, cluster: string): Promise<void> => {
+  const make = async (name: string, cluster: string, { internal }: PodNetwork): Promise<void> => {
     try {
       await engine.call({ what: 'make a network', withinMs: DEADLINE_MS }, abortSignal =>
         engine.docker.createNetwork({
           Name: name,
           CheckDuplicate: true,
+          ...(internal ? { Internal: true } : {}),
           Labels: { [LABEL.cluster]: cluster },
           abortSignal,
         }),
@@ -80,10 +85,10 @@ export const createNetworks = (engine: Engine): Networks => {
     for (const { Id } of others) await remove(Id)
   }
 
-  const ensure = (name: string, cluster: string): Promise<void> => {
+  const ensure = (name: string, cluster: string, network: PodNetwork): Promise<void> => {
     const known = beingMade.get(name)
     if (known !== undefined) return known
-    const made = make(name, cluster).finally(() => beingMade.delete(name))
+    const made = make(name, cluster, network).finally(() => beingMade.delete(name))
     beingMade.set(name, made)
     return made
   }
@@ -98,7 +103,7 @@ export const createNetworks = (engine: Engine): Networks => {
 
   const connect = async ({ cluster }: PodKey, network: PodNetwork, container: string): Promise<void> => {
     const name = engineName(cluster, network)
-    await ensure(name, cluster)
+    await ensure(name, cluster, network)
     await join(name, container, network.aliases)
   }
 
@@ -115,7 +120,7 @@ export const createNetworks = (engine: Engine): Networks => {
       if (network === undefined)
         return isWithoutNetwork(settings) ? { HostConfig: { NetworkMode: 'none' } } : {}
       const name = engineName(cluster, network)
-      await ensure(name, cluster)
+      await ensure(name, cluster, network)
       return {
         HostConfig: { NetworkMode: name },
         NetworkingConfig: { EndpointsConfig: { [name]: { Aliases: [...network.aliases] } } },
@@ -134,6 +139,7 @@ export const createNetworks = (engine: Engine): Networks => {
       // It keeps its ports, and its way out, only while it is in some network.
       const isLast = present.size === former.length
       if (isLast && names.size === 0) await join(DEFAULT, Id, [])
+      if (present.has(DEFAULT) && isInternalOnly(wanted)) await disconnect(DEFAULT, Id)
       for (const name of former) {
         await disconnect(name, Id)
         if (!names.has(name) && !(await isUsed(name))) await remove(name)

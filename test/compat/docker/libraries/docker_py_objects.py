@@ -36,7 +36,7 @@ def volumes():
     note("volume, removed", data.remove)
     note("volume, again removed", data.remove)
     pool = types.IPAMPool(subnet="10.123.0.0/24", gateway="10.123.0.1")
-    lan = client.networks.create("inside", attachable=True, ipam=types.IPAMConfig(pool_configs=[pool]), options={"a": "b"})
+    lan = client.networks.create("inside", internal=True, attachable=True, ipam=types.IPAMConfig(pool_configs=[pool]), options={"a": "b"})
     note("network", lambda: {**lan.attrs, "Created": None, "Id": None})
     note("network again", lambda: client.networks.create("inside", check_duplicate=True))
     note("network, other driver", lambda: client.networks.create("other", driver="nosuch"))

@@ -91,7 +91,6 @@ const REJECTED: readonly (readonly [setting: string, path: string, body: object]
       { accessModes: ['ReadWriteOncePod'], resources: { requests: { storage: '1Gi' } } },
     ),
   ],
-  ['Internal', '/networks/create', { Name: 'x', Internal: true }],
   [
     'isolate',
     '/networks/create',

@@ -1,7 +1,7 @@
 /** A container asks for names before its node has reported the pod's address. The node remembers whom it gave the address. */
-import { isEnded, type NodeId, namedPodOf, podsOfNode, type State } from '../../../scheduler/index.ts'
-import type { PodNetwork } from '../../runtime/pod-network.ts'
-import type { FindStartingPod } from './names.ts'
+import { isEnded, type NodeId, namedPodOf, podsOfNode, type State } from '../../scheduler/index.ts'
+import type { PodNetwork } from '../runtime/pod-network.ts'
+import type { FindStartingPod } from './dns/names.ts'
 
 export type StartingPods = {
   /** The same network, which now notes the addresses that it gives. */
