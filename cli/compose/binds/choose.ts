@@ -22,7 +22,7 @@ export type BindFacts = {
   readonly isReadOnly: boolean
   /** Docker would create a missing source. */
   readonly mayCreate: boolean
-  /** Where the source lies in relation to the service's build context. */
+  /** Where the source lies in relation to the service's build context. `same`: it is the context, and the Dockerfile copies all of it. */
   readonly context: 'same' | 'inside' | null
   /** The form that the service runs with now, if that has a volume. */
   readonly stored: 'volume' | 'overlay' | null

@@ -1,7 +1,9 @@
 /** Decides for each bind mount of a local path whether it stays a path of a node, and what it becomes otherwise. */
-import { join, relative, sep } from 'node:path'
+import { join, relative, resolve, sep } from 'node:path'
 import type { Mount } from '../../../scheduler/index.ts'
+import type { ImageBuild } from '../../images/build.ts'
 import type { ClusterFacts } from '../cluster-facts.ts'
+import { readText } from '../compose-files.ts'
 import { pinnedNodesOf } from '../place.ts'
 import type { ComposeProject } from '../read-compose.ts'
 import { doPathsOverlap, type FormMount, isWithin } from '../workload-form.ts'
@@ -26,11 +28,21 @@ export type PlannedBind = LocalBind & {
   readonly form: BindForm | { readonly type: 'host'; readonly hostPath: string }
 }
 
+const COPIES_CONTEXT = /^[ \t]*(?:COPY|ADD)[ \t]+(?:--(?!from)\S+[ \t]+)*(?:\[[ \t]*)?"?\.\/?"?[ \t,]/im
+
+/** Some Dockerfiles copy nothing, and leave the files to the bind mount. */
+const locateInContext = (source: string, build: ImageBuild | undefined): BindFacts['context'] => {
+  if (build === undefined || !isWithin(source, build.folder)) return null
+  if (!isWithin(build.folder, source)) return 'inside'
+  const dockerfile = build.inline ?? readText(resolve(build.folder, build.dockerfile ?? 'Dockerfile'))
+  return COPIES_CONTEXT.test(dockerfile ?? '') ? 'same' : 'inside'
+}
+
 const findLocalBinds = (project: ComposeProject, { here, stored }: ClusterFacts): readonly LocalBind[] =>
   project.workloads.flatMap(({ name: workload, pod }) =>
     pod.containers.flatMap(({ name, image, mounts = [] }) => {
       const present = stored.get(workload)?.pod.containers.find(other => other.name === name)?.mounts ?? []
-      const folder = [...project.builds.values()].find(build => build.name === image)?.folder
+      const build = [...project.builds.values()].find(each => each.name === image)
       return mounts.flatMap((mount): readonly LocalBind[] => {
         const source = mount.hostPath
         if (source === undefined) return []
@@ -42,14 +54,13 @@ const findLocalBinds = (project: ComposeProject, { here, stored }: ClusterFacts)
           (here === null || (own !== undefined && !('hostPath' in own.source)))
         if (!project.relativePaths.has(source) && !isInProject) return []
         const shown = relative(project.directory, source).replaceAll(sep, '/')
-        const isInside = folder !== undefined && isWithin(source, folder)
         return [
           {
             workload,
             mount,
             source,
             shown: isWithin(source, project.directory) ? `./${shown}` : shown,
-            context: isInside ? (isWithin(folder, source) ? 'same' : 'inside') : null,
+            context: locateInContext(source, build),
             stored: own,
             hasStoredBelow: present.some(
               ({ path, source: from }) =>

@@ -1,9 +1,13 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { sendLocalFiles } from '../../../../cli/compose/binds/send.ts'
 import { fetchClusterFacts } from '../../../../cli/compose/cluster-facts.ts'
 import { placeProject } from '../../../../cli/compose/place.ts'
 import { type ComposeProject, readCompose } from '../../../../cli/compose/read-compose.ts'
+import { read } from './projects.ts'
 
 type Session = Parameters<typeof fetchClusterFacts>[1]
 
@@ -95,6 +99,30 @@ test('files of this machine bind a service to the node here, and to none from el
   assert.equal(await nodesOf(socket, session(LOCAL, null, 'ash')), [null], 'ash runs no images')
   const cluster = 'web: { image: a, volumes: ["/var/run/docker.sock:/sock"] }'
   assert.equal(await nodesOf(cluster, session(LOCAL, null, 'birch')), [null], 'each node has the API')
+})
+
+test('the mount of a build context is left out only if the image has its files', () => {
+  const directory = mkdtempSync(join(tmpdir(), 'compose-'))
+  const mountsWith = (Dockerfile: string) => {
+    const files = { 'compose.yml': 'services: { web: { build: ., volumes: [".:/app"] } }', Dockerfile }
+    const facts = { nodes: null, here: null, stored: new Map() }
+    const { workloads } = sendLocalFiles(read(directory, files), facts, { mayWriteSecrets: true })
+    return workloads[0]?.pod.containers[0]?.mounts?.length
+  }
+  try {
+    const copies = [
+      'COPY --chown=app . /app',
+      'ADD [".", "/app"]',
+      'COPY --from=other . /app',
+      'COPY .env /app',
+    ]
+    assert.equal(
+      copies.map(line => mountsWith(`FROM a\n${line}\n`)),
+      [0, 0, 1, 1],
+    )
+  } finally {
+    rmSync(directory, { recursive: true })
+  }
 })
 
 test.run()
