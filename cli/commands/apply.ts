@@ -1,5 +1,6 @@
 /** `tutti apply`: workloads from files, also from those of Docker Compose. Everything is checked before anything is written. */
 import type { ApplyRequest } from '../../node/api/native/schema.ts'
+import { precheck } from '../apply/precheck.ts'
 import { type Command, type CommandContext, option } from '../command.ts'
 import { DEPLOY_TIMEOUT_MS, DETACH_OPTION, report, reportAndWait, type Written } from '../output/report.ts'
 import { applyOpen } from '../run/publish.ts'
@@ -33,7 +34,7 @@ export const command: Command = {
     })
     const checkIndex = call.flags.whole('checkIndex')
     const isDryRun = call.flags.is('dryRun')
-    const others = [...((await compose?.putConfigs()) ?? [])]
+    const others: Written[] = []
     // Only the first write of a workload can expect it unchanged.
     const locked = new Set(checkIndex === null ? [] : ordered.map(({ name }) => name))
     const write = async (
@@ -65,8 +66,10 @@ export const command: Command = {
     const { passingPorts, wantedOf } = await import('../apply/passing-ports.ts')
     const wanted = wantedOf(present.length === 0 ? [] : ordered)
     const steps = passingPorts(wanted, present, new Set(leaving.map(({ name }) => name)))
+    const first = ordered.map(each => ({ ...each, value: steps.get(each.name)?.before ?? each.value }))
+    if (compose !== null && !isDryRun) await precheck(first, checkIndex, session)
+    others.push(...((await compose?.putConfigs()) ?? []))
     if (isDryRun) {
-      const first = ordered.map(each => ({ ...each, value: steps.get(each.name)?.before ?? each.value }))
       await report(await write(first, session), session)
       return 0
     }

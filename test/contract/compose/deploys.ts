@@ -9,6 +9,7 @@ import { makeStyle } from '../../../cli/output/style.ts'
 import { Failure } from '../../../node/errors.ts'
 import { configOfPod, type Grant, isEnded, type NodeNetwork } from '../../../scheduler/index.ts'
 import { house } from '../../harness/api/house.ts'
+import { clientOf } from '../../harness/api/tenants/tenant.ts'
 import { AT_MS, nodeFacts } from '../../harness/api/world.ts'
 
 /** A laptop, the machine of a node, or a token for the namespace `shop` with these permissions. */
@@ -79,6 +80,7 @@ export const startShop = async (network: NodeNetwork | null = WITH_ADDRESSES) =>
 
   return {
     world,
+    docker: clientOf(made.local),
     directory,
     write,
     apply,

@@ -84,6 +84,30 @@ test('an internal network is refused where no node enforces it, and its pods sta
   )
 })
 
+test('a network that a Docker client made internal is so for every workload in it', async () => {
+  const shop = await startShop()
+  await shop.docker.must('POST', '/networks/create', { Name: 'inside', Internal: true })
+  const TaskTemplate = { ContainerSpec: { Image: 'a' }, Networks: [{ Target: 'inside' }] }
+  await shop.docker.must('POST', '/services/create', { Name: 'task', TaskTemplate })
+  await shop.client.apply({
+    spec: { name: 'job', pod: { networks: ['inside'], containers: [{ image: 'a' }] } },
+  })
+  for (const name of ['task', 'job'])
+    assert.equal((await shop.client.workload(name)).spec.networks, [
+      { name: 'inside', aliases: [], internal: true },
+    ])
+})
+
+test('a service that the cluster rejects leaves the others and their configs unwritten', async () => {
+  const shop = await startShop()
+  shop.write({ 'a.conf': 'a' })
+  const file = `${webWith('./a.conf:/a.conf')}\nagent: { image: a, privileged: true, depends_on: [web] }`
+  assert.match(await shop.refusalOf(file, []), 'privileged')
+  assert.equal([await shop.client.workloads(), await shop.client.configs()], [[], []])
+  await shop.apply('web: { image: a, depends_on: [db] }\ndb: { image: b }')
+  await shop.apply('web: { image: a }\ndb: { image: b, depends_on: [web] }')
+})
+
 test('a GPU takes the permission host-mounts, and a node with the label gpu', async () => {
   const shop = await startShop()
   const file = 'web: { image: a, gpus: all }'
