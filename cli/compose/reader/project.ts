@@ -96,14 +96,14 @@ export const projectOf = (
     const build = isTree(value) ? buildOf(service, value, { project: name, sources }, notes) : null
     return build === null ? [] : [[`${name}/${service}`, build] as const]
   })
-  const mounted = new Set(JSON.stringify(workloads).match(/"config":"[^"]*"/g))
+  const mounted = new Set(JSON.stringify(workloads).match(/(?<="(?:config|secret)":)"[^"]*"/g))
   return {
     name,
     workloads: withExternalProxy(workloads),
     builds: new Map(builds),
     // As with compose, what no service uses is not made.
     configs: configs.flatMap(({ config }) =>
-      config !== null && mounted.has(`"config":${JSON.stringify(config.name)}`) ? [config] : [],
+      config !== null && mounted.has(JSON.stringify(config.name)) ? [config] : [],
     ),
     left: all.filter(entry => !isOn(entry)).map(([service]) => service),
   }

@@ -12,6 +12,7 @@ import { portsOf } from './ports.ts'
 import type { Amounts } from './resources.ts'
 import { sharedServiceOf } from './shared-pods.ts'
 import { usesImagePort, withSitePorts } from './site-ports.ts'
+import { readSites } from './sites.ts'
 import { isTree, type Notes, present, type Tree, TreeReader } from './values.ts'
 
 type Fields = Readonly<Record<string, unknown>>
@@ -59,6 +60,7 @@ export const workloadOf = (name: string, tree: Tree, context: ServiceContext, no
   const pod = podOf(service, networks) as Fields & { readonly labels?: Readonly<Record<string, string>> }
   const siteLabels = { ...pod.labels, ...(deployment.labels as typeof pod.labels) }
   const isOnHost = tree.network_mode === 'host'
+  const { sites, ports } = readSites(service, { container, secrets: context.named.secrets, isOnHost })
   const isSeparated =
     context.networks.isSeparated && pod.networks === networks.merged && !sharedServiceOf(tree.network_mode)
   const workload = {
@@ -75,7 +77,8 @@ export const workloadOf = (name: string, tree: Tree, context: ServiceContext, no
     },
     ...(isSeparated ? { networks: networks.separate } : {}),
     ...present(dependenciesOf(service, context)),
-    pod: { ...pod, containers: [withSitePorts(container, siteLabels, isOnHost) as FormContainer] },
+    ...(sites.length === 0 ? {} : { sites }),
+    pod: { ...pod, containers: [withSitePorts(container, siteLabels, isOnHost, ports) as FormContainer] },
   }
   service.end()
   return workload

@@ -104,6 +104,7 @@ const joinGuest = (owner: FormWorkload, ownerName: string, guest: Guest, notes: 
   return {
     ...owner,
     labels: { ...workload.labels, ...owner.labels },
+    ...(workload.sites === undefined ? {} : { sites: [owner.sites ?? [], workload.sites].flat() }),
     dependsOn: [...listOf(owner.dependsOn), ...listOf(workload.dependsOn)],
     dependsOnSuccess: [...listOf(owner.dependsOnSuccess), ...listOf(workload.dependsOnSuccess)],
     pod: {

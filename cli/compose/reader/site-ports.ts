@@ -6,11 +6,16 @@ type Labels = Readonly<Record<string, string>>
 
 const PORT_DEFAULT = 80
 
-/** The ports of a container, with those of its sites. `isOnHost`: it uses the network of its node. */
-export const withSitePorts = (container: Fields, labels: Labels, isOnHost: boolean): Fields => {
+/** The ports of a container, with those of its sites. `isOnHost`: it uses the network of its node. `named`: by `x-tutti-sites`. */
+export const withSitePorts = (
+  container: Fields,
+  labels: Labels,
+  isOnHost: boolean,
+  named: readonly number[],
+): Fields => {
   const { ports = [] } = container as { readonly ports?: readonly Fields[] }
   const first = ports.find(({ protocol }) => protocol !== 'udp')?.container ?? PORT_DEFAULT
-  const asked = new Set(sitesInLabels(labels, Number(first)).map(({ port }) => Number(port)))
+  const asked = new Set([...sitesInLabels(labels, Number(first)).map(({ port }) => Number(port)), ...named])
   const missing = [...asked].filter(
     number =>
       number > 0 && !ports.some(({ container: own, internal }) => own === number && internal !== true),

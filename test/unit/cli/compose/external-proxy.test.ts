@@ -13,16 +13,18 @@ test.after(() => rmSync(directory, { recursive: true }))
 const rejectionsBeside = (image: string): number => {
   const labels = {
     'traefik.http.routers.a.rule': 'Host(`a.org`)',
-    'traefik.http.routers.a.middlewares': 'auth@file',
+    'traefik.http.routers.a.middlewares': 'lan',
+    'traefik.http.middlewares.lan.ipallowlist.sourcerange': '10.0.0.0/8',
   }
   const file = JSON.stringify({
     name: 'shop',
     services: { other: { image }, web: { image: 'nginx', labels } },
   })
-  return reviewSiteLabels(specOf(read(directory, { 'compose.yml': file }), 'web')).rejections.length
+  return reviewSiteLabels(specOf(read(directory, { 'compose.yml': file }), 'web'), { hasOlderNodes: true })
+    .rejections.length
 }
 
-test('a password label is accepted beside Traefik itself, and beside nothing else', () => {
+test('among older nodes, a protective label is accepted beside Traefik itself, and beside nothing else', () => {
   assert.equal(
     ['traefik:v3', 'docker.io/library/traefik', 'traefik/whoami', 'redis'].map(rejectionsBeside),
     [0, 0, 1, 1],
