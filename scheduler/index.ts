@@ -145,8 +145,12 @@ export {
 } from './services/pod-networks.ts'
 export { type Allowed, findPolicyGaps, type PodPolicy, podPoliciesOf } from './services/policies.ts'
 export { isAllowed, type PolicyLookup, policyLookupOf } from './services/policy-lookup.ts'
-export * from './services/proxies/ingress-annotations.ts'
-export * from './services/proxies/ingress-sites.ts'
+export {
+  hasPathPatterns,
+  LITERAL_PATH,
+  looksLikePattern,
+  readIngress,
+} from './services/proxies/ingress-sites.ts'
 export {
   escapeReplacement,
   findRedirectTarget,
@@ -241,7 +245,7 @@ export {
   type SettingsReview,
   type UnsupportedSetting,
 } from './validate/settings.ts'
-export { findSyntaxProblem, SITE_RULES_MAX } from './validate/site-rules.ts'
+export { findSyntaxProblem } from './validate/site-rules.ts'
 export { sameTemplate, validateSpec } from './validate/spec.ts'
 export { isHostAddress } from './validate/texts.ts'
 export { hasVanished, VANISH_MS_MAX } from './vanishing.ts'

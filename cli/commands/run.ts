@@ -28,6 +28,7 @@ import { containerFieldsOf, DOCKER_OPTIONS, podFieldsOf } from '../run/docker-fl
 import { FOLDER_OPTIONS, folderOf } from '../run/folder.ts'
 import { NO_HEALTHCHECK_OPTION, withImageHealth } from '../run/image-health.ts'
 import { applyOpen } from '../run/publish.ts'
+import { SITE_OPTIONS, sitesOfFlags } from '../run/site-flags.ts'
 import { textOf } from '../yaml/encoding.ts'
 
 const options: readonly OptionSpec[] = [
@@ -46,9 +47,7 @@ const options: readonly OptionSpec[] = [
   option('-p, --publish <port>', '8080:80 opens 8080 on every node; 80 any port of its own node', {
     isRepeatable: true,
   }),
-  option('--site <host>', 'answer shop.example.com, or example.com/shop, on every node', {
-    isRepeatable: true,
-  }),
+  ...SITE_OPTIONS,
   option('-e, --env <pair>', 'KEY=VALUE, or KEY as it is set here', { isRepeatable: true }),
   option('--env-file <path>', 'a file of KEY=VALUE lines', { isRepeatable: true, completes: 'file' }),
   option('-l, --label <pair>', 'KEY=VALUE on its pods', { isRepeatable: true }),
@@ -170,7 +169,7 @@ export const workloadOf = (
       place,
       restart: restartOf(flags),
       sleepAfter: flags.text('sleepAfter'),
-      sites: flags.list('site'),
+      sites: sitesOfFlags(flags),
       ...scheduleFieldsOf(flags),
       ...batchFieldsOf(flags),
     }),

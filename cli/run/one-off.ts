@@ -11,6 +11,7 @@ import { runSession } from '../session/run-session.ts'
 import { BATCH_OPTIONS, SCHEDULE_OPTIONS } from './batch-flags.ts'
 import { wordsOf } from './docker-flags.ts'
 import { openOnEveryNode } from './publish.ts'
+import { SITE_OPTIONS } from './site-flags.ts'
 
 /** What `tutti run` reads for every workload. */
 export type RunReaders = {
@@ -33,8 +34,8 @@ const WITH_LIKE: ReadonlySet<string> = new Set(
   'like rm name container env env-file entrypoint user workdir interactive tty'.split(' '),
 )
 const WITHOUT_RM: ReadonlySet<string> = new Set([
-  ...'count kind site restart sleep-after check-index dry-run detach container'.split(' '),
-  ...[...BATCH_OPTIONS, ...SCHEDULE_OPTIONS].map(longName),
+  ...'count kind restart sleep-after check-index dry-run detach container'.split(' '),
+  ...[...BATCH_OPTIONS, ...SCHEDULE_OPTIONS, ...SITE_OPTIONS].map(longName),
 ])
 
 /** Resolves with the exit code of the command. */
