@@ -13,27 +13,18 @@ type Session = Pick<CommandContext, 'client' | 'terminal'>
 const TAG = /:([^:/]+)$/
 const LIST_DEADLINE_MS = 30_000
 
-type Pushed = Pick<PushedImage, 'digest' | 'size'>
-type Line = {
-  readonly error?: string
-  readonly aux?: { readonly Digest?: string; readonly Size?: number }
-}
-
 /** Throws E_INVALID with what the registry says. */
-export const pushImage = async (name: string, { client, terminal }: Session): Promise<Pushed> => {
+export const pushImage = async (name: string, { client, terminal }: Session): Promise<void> => {
   terminal.note(`pushing ${escapeLine(name)}\n`)
   const { auth, trouble } = await findAuth(name)
   const answer = await client.engine('POST', `images/${name.replace(TAG, '')}/push`, {
     query: { tag: tagOf(name) },
     headers: { 'x-registry-auth': headerOf(auth ?? {}) },
   })
-  let pushed: Pushed = { digest: '', size: 0 }
   for await (const line of readLines(answer)) {
-    const { error, aux } = line as Line
+    const { error } = line as { readonly error?: string }
     if (error !== undefined) throw refusal(name, [error, ...(trouble === null ? [] : [trouble])])
-    if (aux?.Digest !== undefined) pushed = { digest: aux.Digest, size: aux.Size ?? 0 }
   }
-  return pushed
 }
 
 /** `image`: what was built, for each of the platforms. In the registry, each of the names means the images for all of them. */
@@ -49,7 +40,8 @@ export const pushVariants = async (
       if (variant !== own) await tag(own, variant, session)
       const [os = '', architecture = '', version] = platform.split('/')
       const parts = { os, architecture, ...(version === undefined ? {} : { variant: version }) }
-      images.push({ ...(await pushImage(variant, session)), platform: parts })
+      await pushImage(variant, session)
+      images.push({ name: variant, platform: parts })
       if (variant !== own) (await session.client.engine('DELETE', `images/${variant}`)).resume()
     }
     session.terminal.note(`pushing ${escapeLine(name)} for ${platforms.join(' and ')}\n`)

@@ -2,8 +2,16 @@
  * Which image a name means in the whole cluster. Each name that a client has given to an image is an object of the state, so that all nodes
  * agree, whatever their engines have under it. Pure.
  */
-import type { ClusterObject, ContainerSpec, NodeId, ObjectSpec, State } from '../../scheduler/index.ts'
-import { repositoryOf, tagOf } from '../runtime/images/name.ts'
+import { hash } from 'node:crypto'
+import {
+  type ClusterObject,
+  type ContainerSpec,
+  type NodeId,
+  type ObjectSpec,
+  type State,
+  versionBefore,
+} from '../../scheduler/index.ts'
+import { digestIn, isClusterName, repositoryOf, tagOf } from '../runtime/images/name.ts'
 
 export type NamedImage = {
   /** As engines show it: `app:1`, `ghcr.io/team/app:1`. */
@@ -79,3 +87,84 @@ export const imageNamed = ({ objects }: Objects, image: string): NamedImage | nu
 
 export const namedImages = ({ objects }: Objects): readonly NamedImage[] =>
   [...objects.values()].flatMap(row => namedOf(row) ?? [])
+
+/** With those for other platforms. */
+export const idsOfName = ({ id, variants = {} }: NamedImage): readonly string[] => [
+  id,
+  ...Object.values(variants),
+]
+
+const FORMER = 'former@'
+
+/**
+ * A tombstone: the name once meant this built image, and a version of a workload still pins it. It has no label `id`, so it is no name, also
+ * for earlier versions.
+ */
+export const specOfFormer = (image: string, id: string): ObjectSpec => ({
+  type: 'stored',
+  kind: KIND,
+  name: `${FORMER}${hash('sha256', `${shownName(image)} ${id}`)}`,
+})
+
+export const keyOfFormer = (image: string, id: string): string => `${KIND}/${specOfFormer(image, id).name}`
+
+export const listFormerKeys = ({ objects }: Objects): readonly string[] =>
+  [...objects.keys()].filter(key => key.startsWith(`${KIND}/${FORMER}`) && !key.includes(':'))
+
+/** Whether the image was built or loaded in the cluster, so that no registry has it. `id`: what a container pins. */
+export const isBuilt = (state: Objects, image: string, id: string | undefined): boolean => {
+  if (isClusterName(image)) return true
+  if (id === undefined) return false
+  const named = imageNamed(state, image)
+  if (named?.digest === id) return false
+  return (named !== null && idsOfName(named).includes(id)) || state.objects.has(keyOfFormer(image, id))
+}
+
+export type ImageUse = {
+  readonly workload: string
+  readonly image: string
+  readonly imageDigest: string | undefined
+  /** The IDs and digests that engines may have for it. */
+  readonly ids: readonly string[]
+  /** `current`: also a version that is being replaced. `rollback`: where a rollback without a version leads. */
+  readonly role: 'current' | 'rollback' | 'older'
+}
+
+/** One for each container of each version of each workload. */
+export const listImageUses = (state: Pick<State, 'objects' | 'workloads'>): readonly ImageUse[] => {
+  const idsOf = (image: string, pinned: string | null): readonly string[] => {
+    const named = imageNamed(state, image)
+    const ids = named === null ? [] : [...idsOfName(named), ...(named.digest === null ? [] : [named.digest])]
+    return pinned === null || ids.includes(pinned) ? ids : [pinned]
+  }
+  return [...state.workloads.values()].flatMap(row => {
+    const target = versionBefore(row)
+    const usesOf = (containers: readonly ContainerSpec[], role: ImageUse['role']): readonly ImageUse[] =>
+      containers.flatMap(({ image, imageDigest }) =>
+        image === null
+          ? []
+          : {
+              workload: row.spec.name,
+              image,
+              imageDigest,
+              ids: idsOf(image, imageDigest ?? digestIn(image)),
+              role,
+            },
+      )
+    return [
+      ...[row.spec, ...row.past].flatMap(({ pod }) => usesOf(pod.containers, 'current')),
+      ...(row.versions ?? []).flatMap(each =>
+        usesOf(each.spec.pod.containers, each === target ? 'rollback' : 'older'),
+      ),
+    ]
+  })
+}
+
+/** `names`: the tags of an image, and its names with a digest. */
+export const isMeantBy = (
+  { image, ids }: ImageUse,
+  { id, names }: { readonly id: string; readonly names: readonly string[] },
+): boolean =>
+  ids.length === 0
+    ? names.includes(shownName(image))
+    : ids.includes(id) || names.some(name => ids.includes(digestIn(name) ?? ''))

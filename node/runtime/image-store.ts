@@ -28,6 +28,35 @@ export type ImageCopy = HeldImage & {
   readonly archive: AsyncIterable<Uint8Array>
 }
 
+/** An image that the command line has built, or a copy of any built image. */
+export type HeldBuild = {
+  /** By which the cluster knows it. */
+  readonly id: string
+  /** As the engine has them; at least one. */
+  readonly tags: readonly string[]
+  /** The digest of its files, which is part of its name. Null: another client has built it. */
+  readonly digest: string | null
+  readonly createdAtMs: number
+}
+
+export type BuildStore = {
+  list(): Promise<readonly HeldBuild[]>
+  /** False: a container uses it. */
+  remove(build: HeldBuild): Promise<boolean>
+  /** Removes the cache that no build has used for this time. Returns the freed bytes. */
+  pruneCache(unusedForMs: number): Promise<number>
+}
+
+export type SpaceNeed = {
+  /** A pull or build has just found the disk full. */
+  readonly isFull: boolean
+  /** The expected size of an image that is to be built or copied; 0: unknown. Absent: none is. */
+  readonly imageBytes?: number
+}
+
+/** The disk on which the engine keeps images. `isLow`: builds and pulls may fail soon. */
+export type ImageDisk = { readonly freeBytes: number; readonly totalBytes: number; readonly isLow: boolean }
+
 /** What a runtime asks of its node. */
 export type ImageNeighbours = {
   /**
@@ -38,13 +67,18 @@ export type ImageNeighbours = {
     wanted: { readonly image: string; readonly digest: string | null; readonly platform: string | null },
     options: { readonly signal: AbortSignal; readonly waits: boolean },
   ): Promise<ImageCopy | 'busy' | null>
-  /** Removes unused images if the disk has little room, or has just been found full. Whether any went. */
-  makeRoom(options: { readonly isFull: boolean }): Promise<boolean>
+  /** Evicts images and build cache if the disk has little room, or has just been found full. Whether anything went. */
+  makeRoom(need: SpaceNeed): Promise<boolean>
+  /** Null: the engine is on another machine. */
+  measureDisk(): Promise<ImageDisk | null>
+  /** Whether the image was built or loaded in the cluster, so that no registry has it. */
+  isBuilt(image: string, id: string | undefined): boolean
   /** Ids of the same program for several kinds of processors, by `linux/arm64`. Null: it has only one. */
   variantsOf(image: string, id: string): Readonly<Record<string, string>> | null
 }
 
-export type ImageStore = {
+export type ImageStore = Pick<ImageNeighbours, 'makeRoom' | 'measureDisk'> & {
+  readonly builds: BuildStore
   /**
    * `sha256:…` of what the registry has under the name now, or of what is here when it does not answer. Null: an image that was built
    * or loaded here, and one that nobody knows. Throws when neither the registry answers nor an image is here.

@@ -6,6 +6,7 @@ import type { ContainerSpec } from '../../../scheduler/index.ts'
 import { Failure, messageOf } from '../../errors.ts'
 import type { ImageNeighbours, ImageStore, RegistryConfig } from '../image-store.ts'
 import { saveImage } from '../images/archive.ts'
+import { listBuilds, pruneBuildCache, removeBuild, tagCopy } from '../images/builds.ts'
 import { type CopyOptions, createCopies } from '../images/copies.ts'
 import { type FoundAuth, findAuth, withEachAuth } from '../images/credentials.ts'
 import {
@@ -17,7 +18,7 @@ import {
   platformOf,
   removeImage,
 } from '../images/engine-images.ts'
-import { digestFor, digestIn, exactName, isFromRegistry } from '../images/name.ts'
+import { copyNameOf, digestFor, digestIn, exactName, isClusterName, isFromRegistry } from '../images/name.ts'
 import { type PullOptions, pullImage, SILENCE_MS_MAX } from '../images/pull.ts'
 import { type ImageRecords, openImageRecords } from '../images/records.ts'
 import type { ContainerRun } from '../runtime.ts'
@@ -66,16 +67,27 @@ export const createImages = (
   }
 
   /**
-   * A copy from another node has its digest only in the records, and an image of no registry goes by its id. Pods that start together ask for
-   * the same image.
+   * A copy from another node has its digest only in the records or in its tag, and an image of no registry goes by its id. Pods that start
+   * together ask for the same image.
    */
   const locate = shareQueries(async (name): Promise<{ reference: string; present: PresentImage } | null> => {
     const present = await findImage(engine, name)
     if (present !== null) return { reference: name, present }
-    const id = records.get(name)?.id ?? digestIn(name)
-    const copied = id === null ? null : await findImage(engine, id)
-    return id === null || copied === null ? null : { reference: id, present: copied }
+    const digest = digestIn(name)
+    for (const other of new Set([records.get(name)?.id, digest, digest && copyNameOf(digest)])) {
+      const copied = other ? await findImage(engine, other) : null
+      if (other && copied !== null) return { reference: copied.Id ?? other, present: copied }
+    }
+    return null
   })
+
+  const isBuilt = ({ image, imageDigest }: Pick<WantedImage, 'image' | 'imageDigest'>): boolean =>
+    isClusterName(image) || neighbours?.isBuilt(image, imageDigest) === true
+
+  /** `docker image prune` removes what has no tag: the copies of earlier versions, and images whose name has moved on. */
+  const protect = async ({ Id, RepoTags }: PresentImage, id: string | undefined): Promise<void> => {
+    if (Id !== undefined && id !== undefined && (RepoTags ?? []).length === 0) await tagCopy(engine, Id, id)
+  }
 
   /** Of an image that was built for several kinds of processors, the one for this engine. Throws E_IMAGE_MISSING without one. */
   const forThisEngine = async <Wanted extends Pick<WantedImage, 'image' | 'imageDigest'>>(
@@ -124,8 +136,10 @@ export const createImages = (
     const digest = imageDigest ?? digestIn(image)
     if (waits) options.progress(`waiting for a copy of ${image} from another node`)
     const copied = await copy(neighbours, { image, digest }, { ...options, waits })
-    if (copied.type === 'taken')
-      await records.add({ name: exactName(image, imageDigest), id: copied.id, usedAtMs: wallMs() })
+    if (copied.type !== 'taken') return copied.type
+    const isTagged = isBuilt(wanted) || (options.isForOthers && copied.id !== digest)
+    if (isTagged && digest !== null) await tagCopy(engine, copied.id, digest)
+    else await records.add({ name: exactName(image, imageDigest), id: copied.id, usedAtMs: wallMs() })
     return copied.type
   }
 
@@ -178,6 +192,12 @@ export const createImages = (
       const question = `${revision} ${name}`
       const isAskedNow = pullPolicy === 'always' || (revision !== null && !asked.has(question))
       if (pullPolicy === 'never' && present === null) throw notPulled(name)
+      if (isBuilt(given)) {
+        // A registry must neither learn a private name nor answer for it.
+        if (present !== null) await protect(present, imageDigest)
+        else if ((await takeCopy(wanted, options, true)) !== 'taken') throw notCopied(image)
+        return undefined
+      }
       if (present !== null && (pullPolicy === 'never' || !isAskedNow || !mayMove(name, present))) {
         await records.used(name, wallMs())
         return undefined
@@ -194,6 +214,7 @@ export const createImages = (
       return undefined
     },
     async digestOf(image, { registryConfigs, signal }) {
+      if (isClusterName(image)) return null
       const present = await findImage(engine, image)
       if (present !== null && !mayMove(image, present)) return null
       const found = await findAuth(image, process.env, registryConfigs)
@@ -215,11 +236,15 @@ export const createImages = (
     async *save(image, digest, signal) {
       const place = await locate(exactName(image, digest ?? undefined))
       if (place === null) throw new Failure('E_NOT_FOUND', `there is no image ${image} on this node`)
+      // The engine writes the archive to its disk first.
+      await neighbours?.makeRoom({ isFull: false, imageBytes: place.present.Size ?? 0 })
       // With its name, if that is all that it has.
       yield* saveImage(engine, digest === null ? image : (place.present.Id ?? place.reference), signal)
     },
     async copyHere(image, id, signal) {
-      if ((await findImage(engine, id)) !== null) return true
+      const present = (await findImage(engine, id)) ?? (await findImage(engine, copyNameOf(id)))
+      if (present !== null && isBuilt({ image, imageDigest: id })) await protect(present, id)
+      if (present !== null) return true
       const options = { signal, progress: () => undefined, isForOthers: true } as const
       return (await takeCopy({ image, imageDigest: id }, options, true)) === 'taken'
     },
@@ -238,6 +263,13 @@ export const createImages = (
       }
       return removed
     },
+    builds: {
+      list: () => listBuilds(engine),
+      remove: build => removeBuild(engine, build),
+      pruneCache: unusedForMs => pruneBuildCache(engine, unusedForMs),
+    },
+    makeRoom: async need => (await neighbours?.makeRoom(need)) ?? false,
+    measureDisk: async () => (await neighbours?.measureDisk()) ?? null,
     connect(given) {
       neighbours = given
     },
@@ -317,6 +349,17 @@ const missing = (image: string, present: PresentImage | null, thrown: unknown, f
     { facts, cause: thrown },
   )
 }
+
+const notCopied = (image: string): Failure =>
+  new Failure(
+    'E_IMAGE_MISSING',
+    {
+      message: `The image ${image} was built in the cluster, and no node could send a copy.`,
+      why: 'it has been removed, the nodes that have it do not answer, or the disk of this node is full',
+      try: 'tutti images; build it again with tutti apply',
+    },
+    { facts: { image, cause: 'no node could send it' } },
+  )
 
 const notPulled = (image: string): Failure =>
   new Failure(

@@ -2,23 +2,24 @@
 import type { Engine } from '../docker/client.ts'
 import type { EngineAbilities } from '../docker/containers.ts'
 import { type CanReach, type EnginePlace, reachFrom } from '../docker/probe.ts'
+import { findImageDirectory, type StoreInfo } from '../images/store-directory.ts'
 
-type EngineInfo = EnginePlace & {
-  readonly NCPU: number
-  readonly MemTotal: number
-  readonly CpuCfsQuota?: boolean
-  readonly MemoryLimit?: boolean
-  readonly PidsLimit?: boolean
-  readonly DockerRootDir?: string
-  readonly Architecture?: string
-  readonly OSType?: string
-  readonly KernelVersion?: string
-  /** Of its storage. */
-  readonly Driver?: string
-  readonly ServerVersion?: string
-  /** Only Podman tells it. */
-  readonly BuildahVersion?: string
-}
+type EngineInfo = EnginePlace &
+  StoreInfo & {
+    readonly NCPU: number
+    readonly MemTotal: number
+    readonly CpuCfsQuota?: boolean
+    readonly MemoryLimit?: boolean
+    readonly PidsLimit?: boolean
+    readonly Architecture?: string
+    readonly OSType?: string
+    readonly KernelVersion?: string
+    /** Of its storage. */
+    readonly Driver?: string
+    readonly ServerVersion?: string
+    /** Only Podman tells it. */
+    readonly BuildahVersion?: string
+  }
 
 /** `hasInit` is taken for true until a start fails without one. */
 export type KnownEngine = EngineAbilities & {
@@ -36,7 +37,7 @@ export type KnownEngine = EngineAbilities & {
 /** `imageDirectory`: where it keeps images and containers, on its own machine; null: it does not say. */
 export const describeEngine = async (engine: Engine) => {
   const info = await engineInfo(engine)
-  const { NCPU, MemTotal, DockerRootDir } = info
+  const { NCPU, MemTotal } = info
   const told = {
     'node.os': info.OSType,
     'node.arch': info.Architecture && machineOf(info.Architecture),
@@ -50,7 +51,7 @@ export const describeEngine = async (engine: Engine) => {
       Object.entries(told).flatMap(([name, text]) => (text ? [[name, text]] : [])),
     ),
     capacity: { cpuMillis: NCPU * 1_000, memoryBytes: MemTotal },
-    imageDirectory: DockerRootDir || null,
+    imageDirectory: findImageDirectory(info),
   }
 }
 

@@ -30,12 +30,12 @@ export async function* saveImage(
   }
 }
 
-/** Throws what the archive throws, or EngineRefusal. */
+/** Returns the ID or name that the engine reports, if any. Throws what the archive throws, or EngineRefusal. */
 export const loadImage = async (
   engine: Engine,
   archive: AsyncIterable<Uint8Array>,
   signal: AbortSignal,
-): Promise<void> => {
+): Promise<string | null> => {
   const broken = new AbortController()
   const file = Readable.from(archive, { objectMode: false })
   let thrown: unknown = null
@@ -63,6 +63,7 @@ export const loadImage = async (
     )
     const refusal = /"errorDetail":\{[^}]*"message":"([^"]*)"/.exec(answer)?.[1]
     if (refusal !== undefined) throw new EngineRefusal(500, refusal)
+    return /Loaded image(?: ID)?: ([\w./:@-]+)/.exec(answer)?.[1] ?? null
   } catch (error) {
     throw thrown ?? error
   } finally {

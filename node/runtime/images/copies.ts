@@ -4,6 +4,7 @@ import type { ImageCopy, ImageNeighbours } from '../image-store.ts'
 import { createKeyedLock } from '../keyed-lock.ts'
 import { loadImage } from './archive.ts'
 import { enginePlatform, findImage } from './engine-images.ts'
+import { copyNameOf } from './name.ts'
 
 /** More would share the same network. */
 const COPIES_MAX = 2
@@ -19,6 +20,7 @@ export type CopyOptions = {
   readonly isForOthers?: true
 }
 
+/** `id`: in this engine. */
 export type Copied = { readonly type: 'taken'; readonly id: string } | { readonly type: 'busy' | 'none' }
 
 /** `none` also after a failure: the registry may have the image. */
@@ -26,29 +28,59 @@ export const createCopies = (engine: Engine) => {
   const turns = createKeyedLock({ concurrencyMax: COPIES_MAX })
 
   return async (
-    { copyOf }: Pick<ImageNeighbours, 'copyOf'>,
+    { copyOf, makeRoom }: Pick<ImageNeighbours, 'copyOf' | 'makeRoom'>,
     { image, digest }: { readonly image: string; readonly digest: string | null },
     { signal, progress, waits, isForOthers }: CopyOptions,
   ): Promise<Copied> => {
     const take = async (): Promise<Copied> => {
       signal.throwIfAborted()
+      // Several pods and the keeper may have waited for the same copy.
+      const here =
+        digest === null
+          ? null
+          : ((await findImage(engine, digest)) ?? (await findImage(engine, copyNameOf(digest))))
+      if (here?.Id !== undefined) return { type: 'taken', id: here.Id }
       const platform = isForOthers === true ? null : await enginePlatform(engine)
       const copy = await copyOf({ image, digest, platform }, { signal, waits })
       if (copy === null || copy === 'busy') return { type: copy ?? 'none' }
-      await loadImage(engine, withProgress(copy, image, progress), signal)
+      await makeRoom({ isFull: false, imageBytes: copy.bytes })
+      const search = createSearch(copy.id.replace('sha256:', ''))
+      const reported = await loadImage(engine, search.through(withProgress(copy, image, progress)), signal)
       // The content is what the other node said, and goes by the name that is asked for.
       const loaded = await findImage(engine, digest === null ? image : copy.id)
-      return loaded?.Id === copy.id ? { type: 'taken', id: copy.id } : { type: 'none' }
+      if (loaded?.Id === copy.id) return { type: 'taken', id: copy.id }
+      // The other image store gives the same content another ID. The archive has a file that is named after the sender's.
+      if (reported === null || !search.hasFound()) return { type: 'none' }
+      const id = (digest === null ? loaded : await findImage(engine, reported))?.Id
+      return id === undefined ? { type: 'none' } : { type: 'taken', id }
     }
     const aborted = new Promise<never>((_, failed) => {
       signal.addEventListener('abort', () => failed(signal.reason), { once: true })
     })
     try {
-      return await Promise.race([turns.limited(`${image}@${digest}`, take), aborted])
+      return await Promise.race([turns.limited(digest ?? image, take), aborted])
     } catch {
       signal.throwIfAborted()
       return { type: 'none' }
     }
+  }
+}
+
+/** Looks for a text in a stream of bytes, also across the ends of its pieces. */
+const createSearch = (text: string) => {
+  let hasFound = false
+  let tail = Buffer.alloc(0)
+  return {
+    hasFound: () => hasFound,
+    async *through(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+      for await (const piece of pieces) {
+        const bytes = Buffer.from(piece.buffer, piece.byteOffset, piece.byteLength)
+        hasFound ||=
+          bytes.includes(text) || Buffer.concat([tail, bytes.subarray(0, text.length)]).includes(text)
+        tail = Buffer.concat([tail, bytes.subarray(-text.length)]).subarray(-text.length)
+        yield piece
+      }
+    },
   }
 }
 

@@ -11,6 +11,10 @@ const REMOVE_DEADLINE_MS = 120_000
 export type PresentImage = {
   readonly Id?: string
   readonly Size?: number
+  /** In a list: seconds since the epoch. */
+  readonly Created?: number | string
+  /** Only in a list. */
+  readonly Labels?: Readonly<Record<string, string>> | null
   readonly Os?: string
   readonly Architecture?: string
   readonly RepoTags?: readonly string[] | null | undefined
@@ -40,7 +44,7 @@ export const enginePlatform = async (engine: Engine): Promise<string> => {
 export const listImages = (engine: Engine): Promise<readonly PresentImage[]> =>
   engine.call('list images', abortSignal => engine.docker.listImages({ abortSignal }))
 
-/** False when a container uses it, or it has several names. */
+/** `id`: or a tag. False when a container uses the image, or an ID has several tags. */
 export const removeImage = async (engine: Engine, id: string): Promise<boolean> => {
   try {
     await engine.call({ what: 'remove an image', withinMs: REMOVE_DEADLINE_MS }, abortSignal =>

@@ -77,7 +77,7 @@ const CLUSTER_HOST = 'tutti.internal'
 /** What a component of a repository path may be (distribution/reference), of the characters that a namespace has. */
 const PATH_COMPONENT = /^[a-z0-9]+((__?|-+)[a-z0-9]+)*$/
 
-const isClusterName = (image: string): boolean => hostIn(image) === CLUSTER_HOST
+export const isClusterName = (image: string): boolean => hostIn(image) === CLUSTER_HOST
 
 /** `tutti.internal/shop/`. A namespace that is no valid component is encoded behind a dot, which no namespace has. */
 export const namespacePrefixOf = (namespace: string): string =>
@@ -88,3 +88,21 @@ export const isOfNamespace = (image: string, namespace: string): boolean =>
 
 export const isOfOtherNamespace = (image: string, namespace: string): boolean =>
   isClusterName(image) && !isOfNamespace(image, namespace)
+
+const COPY_REPOSITORY = `${CLUSTER_HOST}/copy`
+
+/**
+ * The tag of a copy from another node, with the ID by which the cluster knows the image. It protects the copy from `docker image prune`. It also
+ * translates between Docker's two image stores: the classic one takes the digest of an image's config as its ID, and containerd's that of the
+ * manifest.
+ */
+export const copyNameOf = (id: string): string => `${COPY_REPOSITORY}:${id.replace('sha256:', '')}`
+
+/** Of a tag, or of a name with a digest. */
+export const isCopyName = (name: string): boolean => repositoryOf(name) === COPY_REPOSITORY
+
+/** `localId` and `tags`: what an engine shows of an image. */
+export const clusterIdOf = (localId: string, tags: readonly string[]): string => {
+  const ids = tags.filter(isCopyName).map(tag => `sha256:${tagOf(tag)}`)
+  return ids.includes(localId) ? localId : (ids[0] ?? localId)
+}

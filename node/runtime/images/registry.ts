@@ -1,4 +1,5 @@
 /** What engines have no call for, asked of a registry itself by the OCI Distribution Specification. */
+import { hash } from 'node:crypto'
 import { isLoopback } from '../../../scheduler/index.ts'
 import { type AddressGuard, guardBySpelling, guardedFetch, isSuccess, readText } from '../guarded-get.ts'
 import type { RegistryAuth } from './credentials.ts'
@@ -29,26 +30,52 @@ export const digestFromRegistry = async (
   throw new Error(`the registry answers with status ${answer.status}`)
 }
 
-/** An image for one kind of processor, as its registry has it. */
-export type PushedImage = {
+type Platform = { readonly os: string; readonly architecture: string; readonly variant?: string }
+
+/** An image for one kind of processor, by the name under which it was pushed. */
+export type PushedImage = { readonly name: string; readonly platform: Platform }
+
+type Descriptor = {
+  readonly mediaType: string
   readonly digest: string
   readonly size: number
-  readonly platform: { readonly os: string; readonly architecture: string; readonly variant?: string }
+  readonly platform?: Platform
 }
+type Access = { readonly auth: RegistryAuth | null; readonly signal: AbortSignal }
 
-const LIST_TYPE = 'application/vnd.docker.distribution.manifest.list.v2+json'
-const IMAGE_TYPE = 'application/vnd.docker.distribution.manifest.v2+json'
+const DOCKER_LIST = 'application/vnd.docker.distribution.manifest.list.v2+json'
+const OCI_INDEX = 'application/vnd.oci.image.index.v1+json'
 
 /** The name means all of them from now on: each engine takes the one for its processor. They must be in the same repository. */
 export const putList = async (
   image: string,
   images: readonly PushedImage[],
-  options: { readonly auth: RegistryAuth | null; readonly signal: AbortSignal },
+  access: Access,
 ): Promise<void> => {
-  const manifests = images.map(each => ({ mediaType: IMAGE_TYPE, ...each }))
-  const body = JSON.stringify({ schemaVersion: 2, mediaType: LIST_TYPE, manifests })
-  const answer = await askFor(image, { method: 'PUT', headers: { 'content-type': LIST_TYPE }, body }, options)
+  const manifests: Descriptor[] = []
+  for (const each of images) manifests.push(await fetchDescriptor(each, access))
+  const mediaType = manifests.every(each => each.mediaType.includes('.docker.')) ? DOCKER_LIST : OCI_INDEX
+  const body = JSON.stringify({ schemaVersion: 2, mediaType, manifests })
+  const answer = await askFor(image, { method: 'PUT', headers: { 'content-type': mediaType }, body }, access)
   if (!answer.ok) throw new Error(`the registry answers with status ${answer.status}`)
+}
+
+/** Only the registry knows it for certain. Docker's two image stores report a push differently, and containerd's may push an OCI manifest or index. */
+const fetchDescriptor = async ({ name, platform }: PushedImage, access: Access): Promise<Descriptor> => {
+  const answer = await askFor(name, { method: 'GET', headers: { accept: MANIFEST_TYPES } }, access)
+  if (!answer.ok) throw new Error(`the registry answers with status ${answer.status} for ${name}`)
+  const bytes = Buffer.from(await answer.arrayBuffer())
+  const { mediaType = answer.headers.get('content-type') ?? '', manifests } = JSON.parse(
+    bytes.toString(),
+  ) as {
+    readonly mediaType?: string
+    readonly manifests?: readonly Descriptor[]
+  }
+  if (manifests === undefined)
+    return { mediaType, digest: `sha256:${hash('sha256', bytes)}`, size: bytes.length, platform }
+  const own = manifests.find(each => each.platform?.architecture === platform.architecture)
+  if (own === undefined) throw new Error(`${name} has no image for ${platform.architecture}`)
+  return { ...own, platform }
 }
 
 type Question = {
@@ -58,11 +85,7 @@ type Question = {
 }
 
 /** About the manifest of the name. */
-const askFor = async (
-  image: string,
-  question: Question,
-  { auth, signal }: { readonly auth: RegistryAuth | null; readonly signal: AbortSignal },
-): Promise<Response> => {
+const askFor = async (image: string, question: Question, { auth, signal }: Access): Promise<Response> => {
   const repository = repositoryOf(image)
   const host = repository.slice(0, repository.indexOf('/'))
   const path = repository.slice(host.length + 1)

@@ -256,6 +256,8 @@ story('without its registry an image comes from another node, and is the same', 
     },
     makeRoom: async () => false,
     variantsOf: () => null,
+    measureDisk: async () => null,
+    isBuilt: () => false,
   })
   const run = { ...makeRun(OWNER, image, COMMANDS.sleep), ...withSpec(world, { imageDigest }) }
   const told: string[] = []
@@ -294,6 +296,8 @@ story('an image that was built on another node comes with its name', async world
     copyOf: async () => ({ ...held, archive: archive() }),
     makeRoom: async () => false,
     variantsOf: () => null,
+    measureDisk: async () => null,
+    isBuilt: () => false,
   })
   await prepare(built)
   assert.is(idOf(built, 'built:1'), idOf(built, TEST_IMAGE))

@@ -9,6 +9,7 @@ import { createImages } from '../../../../node/runtime/docker/images.ts'
 import { findAuth } from '../../../../node/runtime/images/credentials.ts'
 import { digestFor, exactName, isFromRegistry, registryOf } from '../../../../node/runtime/images/name.ts'
 import { createPullProgress } from '../../../../node/runtime/images/pull.ts'
+import { findImageDirectory } from '../../../../node/runtime/images/store-directory.ts'
 
 const story = suite<{ directory: string }>('images')
 
@@ -158,6 +159,8 @@ story('a pull that finds the disk full is tried again when room was made, and el
         return isFull && hasRoom
       },
       variantsOf: () => null,
+      measureDisk: async () => null,
+      isBuilt: () => false,
     })
     const failure = await images.ensure({ image: name }, options).catch(thrown => thrown)
     assert.equal(asked, [false, true])
@@ -192,6 +195,8 @@ story('a node with another version asks the registry, which sends less, before o
       },
       makeRoom: async () => false,
       variantsOf: () => null,
+      measureDisk: async () => null,
+      isBuilt: () => false,
     })
     const options = { signal: new AbortController().signal, progress() {}, revision: null }
     const failure = await images.ensure({ image, imageDigest: 'sha256:01' }, options).catch(thrown => thrown)
@@ -213,5 +218,49 @@ story('what stays beside a pod that runs names the cause in a few words', async 
   )
   assert.ok(((await ensured(`toomanyrequests: ${'very '.repeat(100)}`)) ?? '').length <= 100)
 })
+
+story('no registry is asked for an image that was built in the cluster', async () => {
+  const steps: string[] = []
+  const images = createImages({
+    async call(what: string) {
+      steps.push(what)
+      if (what === 'tell its version') return { Os: 'linux', Arch: 'amd64' }
+      throw new EngineRefusal(404, 'no such image')
+    },
+    stream: () => void steps.push('pull'),
+  } as unknown as Engine)
+  images.connect({
+    copyOf: async () => null,
+    makeRoom: async () => false,
+    variantsOf: () => null,
+    measureDisk: async () => null,
+    isBuilt: image => image === 'shop-web:1',
+  })
+  const options = { signal: new AbortController().signal, progress() {}, revision: null }
+  for (const wanted of [
+    { image: 'shop-web:1', imageDigest: 'sha256:01' },
+    { image: 'tutti.internal/shop/web:1', pullPolicy: 'always' },
+  ] as const)
+    assert.match(
+      (await images.ensure(wanted, options).catch(thrown => thrown)).message,
+      'no node could send a copy',
+    )
+  assert.is(await images.digestOf('tutti.internal/shop/web:1', { ...options, registryConfigs: [] }), null)
+  assert.equal(new Set(steps), new Set(['look for an image', 'tell its version']))
+})
+
+story(
+  "the watched disk is that of the system's containerd, if the engine keeps images there",
+  ({ directory }) => {
+    const config = join(directory, 'config.toml')
+    const classic = { DockerRootDir: directory, Containerd: { Address: '/run/containerd/containerd.sock' } }
+    const system = { ...classic, DriverStatus: [['driver-type', 'io.containerd.snapshotter.v1']] }
+    const own = { ...system, Containerd: { Address: '/var/run/docker/containerd/containerd.sock' } }
+    const found = () => [classic, system, own].map(info => findImageDirectory(info, config))
+    assert.equal(found(), [directory, '/var/lib/containerd', directory])
+    writeFileSync(config, '#root = "/no"\nroot = "/mnt/images"\n[plugins.other]\n  root = "/no"\n')
+    assert.equal(found(), [directory, '/mnt/images', directory])
+  },
+)
 
 story.run()
