@@ -49,7 +49,9 @@ export type ApiDeps = {
   /** What this node and its containers use now. */
   stats(): Promise<NodeUse>
   /** Absent: this node runs no images. */
-  readonly images?: ImagesHere & Pick<NonNullable<Runtime['images']>, 'copyHere'>
+  readonly images?: ImagesHere &
+    Pick<NonNullable<Runtime['images']>, 'copyHere'> &
+    Partial<Pick<NonNullable<Runtime['images']>, 'makeRoom' | 'measureDisk'>>
   /** Absent: this node has no engine. */
   readonly engine?: EngineProxy
   /** Absent: this node runs no images, and can't ask for them. */
