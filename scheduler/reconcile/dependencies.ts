@@ -9,6 +9,7 @@ import type { Workload } from '../model/workload.ts'
 import { inNamespace, namespaceOf } from '../namespace.ts'
 import type { State } from '../state/state.ts'
 import { podsOfWorkload } from '../state/tables.ts'
+import { IMAGE_HEALTH_LABEL, isHealthRequired } from '../validate/image-health.ts'
 import type { ReconcileAction } from './action.ts'
 import { priorWorkOf, whyNotDone } from './prior-work.ts'
 import { stopAction } from './slot-actions.ts'
@@ -78,6 +79,13 @@ export const isStillNeeded = (state: State, workload: Workload): boolean => {
   )
 }
 
+/** Compose waits for the HEALTHCHECK of an image only with `service_healthy`. Such a check may need the services that depend on it. */
+const hasUnawaitedImageCheck = ({ spec: { labels = {}, pod } }: Workload): boolean =>
+  'com.docker.compose.service' in labels &&
+  labels[IMAGE_HEALTH_LABEL] === 'image' &&
+  !isHealthRequired(labels) &&
+  pod.containers.every(({ health }) => health === null)
+
 const whyNotReady = (state: State, name: string): string | null => {
   const workload = state.workloads.get(name)
   if (workload === undefined) return 'does not exist yet'
@@ -87,6 +95,7 @@ const whyNotReady = (state: State, name: string): string | null => {
   // The rows of its pods may be gone.
   if (workload.batch?.end?.as === 'succeeded') return null
   const pods = podsOfWorkload(state, name)
+  const isStartEnough = hasUnawaitedImageCheck(workload)
   const done = new Set<number>()
   for (const pod of pods) {
     const isDone =
@@ -96,7 +105,7 @@ const whyNotReady = (state: State, name: string): string | null => {
     const serves =
       workload.spec.kind !== 'batch' &&
       isOwner(pod) &&
-      isReady(pod) &&
+      (isReady(pod) || (isStartEnough && pod.state === 'running')) &&
       state.nodes.get(pod.node)!.state === 'alive'
     if (isDone || serves) done.add(pod.slot)
   }

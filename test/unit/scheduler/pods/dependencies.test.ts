@@ -34,6 +34,18 @@ test('it waits until all pods of a service are ready, and a batch has succeeded'
   assert.is(reason(world), undefined)
 })
 
+test("a Compose service's image check is awaited only by service_healthy", () => {
+  const labels = { 'com.docker.compose.service': 'db', 'tutti.healthcheck': 'image' }
+  const reasonWith = (more: object) => {
+    const world = new World().init('ash').apply({ name: 'db', count: 1, labels: { ...labels, ...more } })
+    world.apply(web(['db'])).step()
+    world.report(world.slot('db.1'), { state: 'running', health: 'starting' })
+    return reason(world)
+  }
+  assert.is(reasonWith({}), undefined)
+  assert.is(reasonWith({ 'tutti.healthcheck.required': 'true' }), 'it waits for db, which is not ready yet')
+})
+
 test('an optional dependency is awaited only while it exists and has not failed', () => {
   const optional = web(['db'], { dependsOnOptional: ['db'] })
   assert.is(new World().init('ash').apply(optional).settle().running('web').length, 1)
