@@ -15,6 +15,8 @@ test.after.each(async context => {
   await context.api.stop()
 })
 
+const IMAGE_CHECK = { 'tutti.healthcheck': 'image' }
+
 test('run sends the workload with a request id, waits, and says where it runs', async ({ api }) => {
   const { code, out, err } = await tutti(api.socket, ['run', '--name', 'web', '--count', '3', 'nginx:1.27'])
   assert.is(code, 0, err)
@@ -23,9 +25,22 @@ test('run sends the workload with a request id, waits, and says where it runs', 
   const [write] = api.writes
   assert.is(write?.path, 'workloads')
   assert.equal(write?.body, {
-    spec: { name: 'web', count: 3, pod: { containers: [{ image: 'nginx:1.27' }] } },
+    spec: { name: 'web', count: 3, labels: IMAGE_CHECK, pod: { containers: [{ image: 'nginx:1.27' }] } },
   })
   assert.match(write?.requestId ?? '', /^[0-9a-f-]{36}$/)
+})
+
+test('run gives times without a check to that of the image, and --no-healthcheck turns it off', async ({
+  api,
+}) => {
+  for (const flags of [['--health-interval', '2s'], ['--no-healthcheck']])
+    await tutti(api.socket, ['run', '--name', 'x', '--detach', ...flags, 'img'])
+  const spec = { name: 'x', pod: { containers: [{ image: 'img' }] } }
+  const labels = { ...IMAGE_CHECK, 'tutti.healthcheck.interval': '2s' }
+  assert.equal(
+    api.writes.map(({ body }) => body),
+    [{ spec: { ...spec, labels } }, { spec }],
+  )
 })
 
 test('run --dry-run and --check-index are passed on, and nothing is waited for', async ({ api }) => {
@@ -33,7 +48,7 @@ test('run --dry-run and --check-index are passed on, and nothing is waited for',
   const { code } = await tutti(api.socket, ['run', '--name', 'x', '--dry-run', '--check-index', '7', 'img'])
   assert.is(code, 0)
   assert.equal(api.writes[0]?.body, {
-    spec: { name: 'x', pod: { containers: [{ image: 'img' }] } },
+    spec: { name: 'x', labels: IMAGE_CHECK, pod: { containers: [{ image: 'img' }] } },
     checkIndex: 7,
     dryRun: true,
   })
