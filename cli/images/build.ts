@@ -166,6 +166,7 @@ const findOrBuild = async (
         variant: step.variants,
         version: KIT_NETWORKS.includes(build.network) ? 2 : 1,
         dockerfile: text === null ? dockerfile : INLINE_FILE,
+        serve: 1,
         omit,
         labels: JSON.stringify({ ...build.labels, ...labelsFor(digest) }),
         target: build.target,

@@ -10,18 +10,20 @@ import { LocalCluster } from '../../harness/local-cluster.ts'
 import { LAUNCHER } from '../../harness/program/launcher.ts'
 import { type Finished, run } from '../../harness/run-command.ts'
 
-export const WITHIN_MS = 120_000
+export const WITHIN_MS = 90_000
+
+export const addNode = async (cluster: LocalCluster, { socket }: DockerEngine): Promise<void> => {
+  const token = cluster.nodes.length === 0 ? null : await cluster.createToken(1)
+  const node = cluster.prepare()
+  process.env.DOCKER_HOST = `unix://${socket}`
+  node.start({ runtime: 'docker', join: token === null ? null : cluster.node(0).peerAddress, token })
+  await node.ready(AbortSignal.timeout(WITHIN_MS))
+}
 
 /** Ash has the first engine, birch the second. */
 export const startBuildCluster = async (engines: readonly DockerEngine[]): Promise<LocalCluster> => {
   const cluster = LocalCluster.create()
-  for (const [position, { socket }] of engines.entries()) {
-    const token = position === 0 ? null : await cluster.createToken(1)
-    const node = cluster.prepare()
-    process.env.DOCKER_HOST = `unix://${socket}`
-    node.start({ runtime: 'docker', join: position === 0 ? null : cluster.node(0).peerAddress, token })
-    await node.ready(AbortSignal.timeout(WITHIN_MS))
-  }
+  for (const engine of engines) await addNode(cluster, engine)
   return cluster
 }
 

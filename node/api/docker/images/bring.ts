@@ -13,9 +13,9 @@ const isIdOf = ({ Id, RepoTags }: ImageDocument, name: string): boolean =>
   Id.replace('sha256:', '').startsWith(name.replace('sha256:', '')) &&
   !(RepoTags ?? []).includes(shownName(name))
 
-/** Takes a copy from another node if need be. Returns the id. Throws E_NOT_FOUND. */
+/** Takes a copy from another node if need be. Returns the ID in this node's engine. Throws E_NOT_FOUND. */
 export const bringHere = async (deps: DockerDeps, request: ApiRequest, name: string): Promise<string> => {
-  const { node, image } = await imageOf(deps, request, name, { isAnywhere: true })
+  const { node, image, localId } = await imageOf(deps, request, name, { isAnywhere: true })
   const isHere = node.id === deps.node.id
   if (!isHere && (await deps.images?.copyHere(name, image.Id, request.signal)) !== true)
     throw new Failure('E_UNREACHABLE', {
@@ -23,16 +23,17 @@ export const bringHere = async (deps: DockerDeps, request: ApiRequest, name: str
       why: `node ${node.name}, which has it, stopped sending`,
       try: 'the same again',
     })
-  if (!name.includes('@') && !isIdOf(image, name)) await tagHere(deps, request, image, name)
-  return image.Id
+  const id = isHere ? localId : (await imageOf(deps, request, image.Id, { isAnywhere: false })).localId
+  if (!name.includes('@') && !isIdOf(image, name)) await tagHere(deps, request, id, name)
+  return id
 }
 
 /** The engine may have an older image under the name, or none. */
-export const tagHere: Act<[ImageDocument, name: string], void> = async (deps, request, { Id }, name) => {
+export const tagHere: Act<[localId: string, name: string], void> = async (deps, request, localId, name) => {
   const [, repo = '', tag = ''] = /^(.*):([^:/]*)$/.exec(shownName(name)) ?? []
   const answer = await askNode(deps, request, thisNode(deps), {
     method: 'POST',
-    path: `/images/${Id}/tag`,
+    path: `/images/${localId}/tag`,
     parameters: { repo: [repo], tag: [tag] },
   })
   if (answer.status === 201) return

@@ -2,8 +2,14 @@
 import type { Node } from '../../../../scheduler/index.ts'
 import { Failure, invalid, notFound } from '../../../errors.ts'
 import { imageNamed, type NamedImage } from '../../../images/names.ts'
-import { isOfOtherNamespace, tagOf } from '../../../runtime/images/name.ts'
-import { type ImageDocument, inspectedImage, isOwnImage, pinOf } from '../../operations/images/documents.ts'
+import { copyNameOf, isOfOtherNamespace, tagOf } from '../../../runtime/images/name.ts'
+import {
+  type ImageDocument,
+  inspectedImage,
+  isOwnImage,
+  pinOf,
+  withClusterId,
+} from '../../operations/images/documents.ts'
 import { engineNodes, type NodeAnswer, refusalOf } from '../../operations/images/engines.ts'
 import type { ApiRequest } from '../../requests/request.ts'
 import type { DockerDeps } from '../deps.ts'
@@ -15,6 +21,8 @@ export type FoundImage = {
   readonly node: Node
   /** As `docker image inspect` shows it. */
   readonly image: ImageDocument
+  /** What that node takes for the image. In the engine of this node, a copy may have another ID than its original. */
+  readonly localId: string
   /** For `imageDigest` of a container: so every node runs this very image, whatever it has under the name. */
   readonly pin: string
 }
@@ -66,8 +74,10 @@ export const findImage = async (
   }
   for (const reference of questionsFor(name, named)) {
     const ask = (node: Node): Promise<NodeAnswer> => askFor(reference, node)
+    const isId = here !== undefined && reference.startsWith('sha256:')
     const found =
       (here === undefined ? null : foundIn(await ask(here))) ??
+      (isId ? foundIn(await askFor(copyNameOf(reference), here)) : null) ??
       (await firstOf(others.map(node => ask(node).then(foundIn))))
     if (found === null) continue
     const image = inspectedImage(state, found.image)
@@ -76,11 +86,11 @@ export const findImage = async (
   return null
 }
 
-const foundIn = (answer: NodeAnswer): Pick<FoundImage, 'node' | 'image'> | null => {
+const foundIn = (answer: NodeAnswer): Omit<FoundImage, 'pin'> | null => {
   const { node, status, document } = answer
   if (status === 200) {
     const image = document as ImageDocument
-    return isOwnImage(image) ? null : { node, image }
+    return isOwnImage(image) ? null : { node, image: withClusterId(image), localId: image.Id }
   }
   if (status === 404) return null
   throw new Failure(status === 400 ? 'E_INVALID' : 'E_RUNTIME_UNAVAILABLE', refusalOf(answer))

@@ -4,7 +4,7 @@ import { messageOf } from '../../../errors.ts'
 import { type NamedImage, shownName } from '../../../images/names.ts'
 import type { EngineAnswer } from '../../../runtime/engine-proxy.ts'
 import { digestFor } from '../../../runtime/images/name.ts'
-import type { ImageDocument } from '../../operations/images/documents.ts'
+import { type ImageDocument, withClusterId } from '../../operations/images/documents.ts'
 import { engineHere, engineNodes } from '../../operations/images/engines.ts'
 import type { Reply } from '../../requests/reply.ts'
 import type { ApiRequest } from '../../requests/request.ts'
@@ -37,11 +37,16 @@ export const withFinish = (
   return { ...replyOf(answer), body: body() }
 }
 
+/** `isInRegistry`: the image has just been pulled or pushed under these names. */
+type Origin = Pick<NamedImage, 'variants'> & { readonly isInRegistry?: boolean }
+
 /** What this node's engine has under the names is what they mean from now on, on all nodes. */
-export const giveNames: Act<
-  [readonly string[], Pick<NamedImage, 'variants'>?],
-  readonly NamedImage[]
-> = async (deps, request, names, variants = {}) => {
+export const giveNames: Act<[readonly string[], Origin?], readonly NamedImage[]> = async (
+  deps,
+  request,
+  names,
+  { isInRegistry = false, ...variants } = {},
+) => {
   engineHere(deps, 'naming an image')
   const self = thisNode(deps)
   const images: NamedImage[] = []
@@ -51,8 +56,10 @@ export const giveNames: Act<
       path: `/images/${name}/json`,
     })
     if (status !== 200) continue
-    const { Id: id, RepoDigests } = document as ImageDocument
-    const digest = digestFor(name, RepoDigests ?? [])
+    const { Id: id, RepoDigests } = withClusterId(document as ImageDocument)
+    const shown = digestFor(name, RepoDigests ?? [])
+    // containerd's image store shows the ID of each named image as a digest, whether or not a registry has it.
+    const digest = isInRegistry || shown !== (document as ImageDocument).Id ? shown : null
     images.push({ name, id, digest, keepers: digest === null ? keepersOf(deps, name) : [], ...variants })
   }
   await deps.operations.images.name.run(request, images)

@@ -39,7 +39,7 @@ export const pushImage = async (deps: DockerDeps, request: ApiRequest, name: str
       () => undefined,
       async () => {
         for (const name of names) await recordImage(deps, request, 'push', { name: shownName(name) })
-        await giveNames(deps, request, names)
+        await giveNames(deps, request, names, { isInRegistry: true })
       },
     )
   })

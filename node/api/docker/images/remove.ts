@@ -1,7 +1,8 @@
 /** `docker rmi`: from all nodes that have the image. */
 import type { Node } from '../../../../scheduler/index.ts'
 import { conflict, Failure } from '../../../errors.ts'
-import { shownName } from '../../../images/names.ts'
+import { namedImages, shownName } from '../../../images/names.ts'
+import { copyNameOf, isCopyName, isOfNamespace } from '../../../runtime/images/name.ts'
 import { type ImageDocument, mergedImages, namesIn } from '../../operations/images/documents.ts'
 import { engineHere, imagesIn, type NodeAnswer, queryOf, refusalOf } from '../../operations/images/engines.ts'
 import { checkOwnNames } from '../../operations/images/ownership.ts'
@@ -14,7 +15,7 @@ import { boolOf } from '../parameters.ts'
 import { askAll, askNode } from './engines.ts'
 import { checkReference, imageOf } from './find.ts'
 import { recordImage } from './finish.ts'
-import { containersWith } from './users.ts'
+import { containersWith, isNeeded } from './users.ts'
 
 export type Removed = { readonly Untagged?: string; readonly Deleted?: string }
 
@@ -26,7 +27,12 @@ const shortId = ({ Id }: ImageDocument): string => Id.replace('sha256:', '').sli
 
 export const removeImage = async (deps: DockerDeps, request: ApiRequest, name: string): Promise<Reply> => {
   checkReference(name)
-  checkOwnNames(request.caller, [name])
+  const copied = isCopyName(name)
+    ? namedImages(deps.gateway.state()).filter(({ id }) => copyNameOf(id) === name)
+    : []
+  const { namespace } = request.caller
+  if (!copied.some(each => namespace !== null && isOfNamespace(each.name, namespace)))
+    checkOwnNames(request.caller, [name])
   // Another node removes it everywhere, and this one from its own engine.
   if (request.isForwarded) {
     const path = `/images/${name}${queryOf(request.parameters)}`
@@ -42,6 +48,9 @@ export const removeImage = async (deps: DockerDeps, request: ApiRequest, name: s
   // A tenant must not remove an image by its ID, with the names that others have given it.
   if (tag === null) checkOwnNames(request.caller, [known.Id])
   const isLast = tag === null || tags.length === 1
+  // Of Tutti's command line, which removes old builds.
+  if (boolOf(request, 'unneeded') && isNeeded(state, known))
+    throw conflict(`conflict: a workload needs ${name}`)
   if (isLast) checkUnused(deps, request, known, tag)
   const removed = await removeFrom(deps, request, answers, { image: known, name: isLast ? null : tag })
   await deps.operations.images.forget.run(request, isLast ? tags : [tag])
@@ -119,7 +128,9 @@ export const removeFrom = async (
     if (held === undefined) return []
     const tags = namesIn(held)
     const references =
-      name === null ? (tags.length === 0 ? [held.Id] : tags) : tags.filter(tag => tag === name)
+      name === null
+        ? [...tags, copyNameOf(held.Id), ...(tags.length === 0 ? [held.Id] : [])]
+        : tags.filter(tag => tag === name)
     // An engine drops an image with its last name, and this one has others in the cluster.
     if (name !== null && references.length === tags.length) await keepUnder(answer.node, image, name)
     const removed: Removed[] = []
@@ -135,7 +146,10 @@ export const removeFrom = async (
   }
   const removed = (await Promise.all(answers.map(removeOn))).flat()
   const untagged = name === null ? namesIn(image) : [name]
-  const all = [...untagged.map(Untagged => ({ Untagged })), ...removed]
+  const all = [
+    ...untagged.map(Untagged => ({ Untagged })),
+    ...removed.filter(({ Untagged = '' }) => !isCopyName(Untagged)),
+  ]
   for (const _ of untagged) await recordImage(deps, request, 'untag', { id: image.Id })
   if (removed.some(({ Deleted }) => Deleted === image.Id))
     await recordImage(deps, request, 'delete', { id: image.Id })

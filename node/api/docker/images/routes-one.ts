@@ -1,7 +1,7 @@
 /** What clients ask about one image. Names may have any number of slashes. */
 import { Failure, invalid, notFound } from '../../../errors.ts'
 import { shownName } from '../../../images/names.ts'
-import { type ImageDocument, inspectedImage } from '../../operations/images/documents.ts'
+import { type ImageDocument, inspectedImage, withClusterId } from '../../operations/images/documents.ts'
 import { engineHere, queryOf, refusalOf } from '../../operations/images/engines.ts'
 import { CLUSTER_OPERATOR, OPERATOR, VIEWER } from '../../operations/operation.ts'
 import { checkCaller } from '../../requests/access.ts'
@@ -25,8 +25,8 @@ import { saveImages } from './save.ts'
 type Verb = Act<[name: string]>
 
 const history: Verb = async (deps, request, name) => {
-  const { node, image } = await imageOf(deps, request, name)
-  const path = `/images/${image.Id}/history${queryOf(request.parameters)}`
+  const { node, localId } = await imageOf(deps, request, name)
+  const path = `/images/${localId}/history${queryOf(request.parameters)}`
   return answerOn(deps, request, node.id, async () =>
     replyOf(await askEngine(engineHere(deps, 'docker history'), request, { path })),
   )
@@ -34,11 +34,11 @@ const history: Verb = async (deps, request, name) => {
 
 const tag: Verb = async (deps, request, name) => {
   checkCaller(request.caller, 'name images', CLUSTER_OPERATOR)
-  const { node, image } = await imageOf(deps, request, name)
+  const { node, image, localId } = await imageOf(deps, request, name)
   return answerOn(deps, request, node.id, async () => {
     const { repo = '', tag: text = '' } = request.query
     const given = text === '' ? repo : `${repo}:${text}`
-    await tagHere(deps, request, image, given)
+    await tagHere(deps, request, localId, given)
     await giveNames(deps, request, [given])
     await recordImage(deps, request, 'tag', { name: shownName(given), id: image.Id })
     return empty(201)
@@ -50,7 +50,7 @@ type Platform = { readonly os: string; readonly architecture: string; readonly v
 const inspectImage = async (deps: DockerDeps, request: ApiRequest, name: string): Promise<Reply> => {
   const dialogue = dialogueOf(request)
   const details = detailsIn(request, dialogue)
-  const { node, image } = await imageOf(deps, request, name).catch(thrown => {
+  const { node, image, localId } = await imageOf(deps, request, name).catch(thrown => {
     // Engines name it twice.
     const isRefused = thrown instanceof Failure && ['E_NOT_FOUND', 'E_INVALID'].includes(thrown.code)
     throw isRefused ? new Failure(thrown.code, `no such image: ${name}: ${thrown.message}`) : thrown
@@ -59,7 +59,7 @@ const inspectImage = async (deps: DockerDeps, request: ApiRequest, name: string)
   const { platform, parameters } = details
   const answer = await askNode(deps, request, node, {
     method: 'GET',
-    path: `/images/${image.Id}/json`,
+    path: `/images/${localId}/json`,
     parameters,
   })
   if (answer.status !== 200)
@@ -72,7 +72,7 @@ const inspectImage = async (deps: DockerDeps, request: ApiRequest, name: string)
     throw notFound(
       `image with reference ${name} was found but its platform (${own}) does not match the specified platform (${wanted})`,
     )
-  return json(inspectedFor(inspectedImage(deps.gateway.state(), exact), dialogue))
+  return json(inspectedFor(inspectedImage(deps.gateway.state(), withClusterId(exact)), dialogue))
 }
 
 type Details = {

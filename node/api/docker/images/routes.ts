@@ -1,7 +1,9 @@
 /** Images of all nodes: `docker images`, `docker pull`, `docker build` and what belongs to them. */
 
+import { notFound } from '../../../errors.ts'
 import { namedImages, shownName } from '../../../images/names.ts'
-import { repositoryOf } from '../../../runtime/images/name.ts'
+import { isClusterName, repositoryOf } from '../../../runtime/images/name.ts'
+import { DISK_PATH } from '../../operations/images/disks.ts'
 import type { ImageDocument } from '../../operations/images/documents.ts'
 import { engineHere, queryOf } from '../../operations/images/engines.ts'
 import { CLUSTER_OPERATOR, CLUSTER_VIEWER, OPERATOR, VIEWER } from '../../operations/operation.ts'
@@ -13,6 +15,7 @@ import type { DockerDeps } from '../deps.ts'
 import { askEngine, replyOf } from '../engine.ts'
 import { answerOn } from '../other-node.ts'
 import { buildImage, listBuilders } from './build/build.ts'
+import { describeDisk } from './build/space.ts'
 import { commitContainer } from './commit.ts'
 import { diskUse } from './disk-use.ts'
 import { anyEngineNode, askNode, thisNode } from './engines.ts'
@@ -55,6 +58,7 @@ export const imageRoutes = (deps: DockerDeps): readonly Route[] => {
     route('GET', '/system/df', CLUSTER_VIEWER, diskUse),
     route('POST', '/build', OPERATOR, buildImage),
     route('GET', '/build/nodes', OPERATOR, listBuilders),
+    route('GET', DISK_PATH, VIEWER, describeDisk),
     route('POST', '/commit', SESSION_ACCESS.archive, commitContainer),
     route('POST', '/images/create', OPERATOR, createImage),
     ...oneImageRoutes(deps),
@@ -68,6 +72,10 @@ const createImage = (deps: DockerDeps, request: ApiRequest): ReturnType<Route['h
   // It may give any name to anything.
   if (isImport) checkCaller(request.caller, 'import images', CLUSTER_OPERATOR)
   else checkKeepsBuilt(deps, request)
+  if (isClusterName(request.query.fromImage ?? ''))
+    throw notFound(
+      `${request.query.fromImage} is a name for images that are built in the cluster, and no registry has it`,
+    )
   return answerOn(deps, request, anyEngineNode(deps, what), async () => {
     const path = `/images/create${queryOf(request.parameters)}`
     const answer = await askEngine(engineHere(deps, what), request, { path, hasBody: isImport })
@@ -79,7 +87,7 @@ const createImage = (deps: DockerDeps, request: ApiRequest): ReturnType<Route['h
       },
       async () => {
         const names = await namesOf(deps, request)
-        await giveNames(deps, request, names)
+        await giveNames(deps, request, names, { isInRegistry: !isImport })
         if (isImport) return recordImage(deps, request, 'import', { id: imported })
         const { fromImage = '', tag = '' } = request.query
         const pulled = names.length > 0 ? names.map(shownName) : [`${fromImage}${tag && `@${tag}`}`]

@@ -1,6 +1,6 @@
 /** Which containers and workloads need an image. Pure. */
 import type { ContainerSpec, State } from '../../../../scheduler/index.ts'
-import { shownName } from '../../../images/names.ts'
+import { isBuilt, listImageUses, shownName } from '../../../images/names.ts'
 import type { ImageDocument } from '../../operations/images/documents.ts'
 import { allContainers, type Container } from '../containers/containers.ts'
 
@@ -23,9 +23,16 @@ export const containersWith = (
   return containers.filter(({ spec }) => spec !== null && isUser(spec))
 }
 
-/** Also by a workload that has no pods now. */
+/** Also by a workload that has no pods now, and by its earlier versions if no registry has the image. */
 export const isNeeded = (state: State, image: ImageDocument): boolean => {
   const isUser = isOf(image)
   const templates = [...state.workloads.values()].flatMap(({ spec, past }) => [spec, ...past])
-  return templates.some(({ pod }) => pod.containers.some(isUser)) || containersWith(state, image).length > 0
+  const isEarlier = listImageUses(state).some(
+    use => use.ids.includes(image.Id) && isBuilt(state, use.image, use.imageDigest),
+  )
+  return (
+    isEarlier ||
+    templates.some(({ pod }) => pod.containers.some(isUser)) ||
+    containersWith(state, image).length > 0
+  )
 }

@@ -30,17 +30,18 @@ export const archiveOfUnstarted: Act<[Container]> = async (deps, request, contai
   const from = exactName(spec.image, spec.imageDigest)
   const chosen = volume === null ? null : homeOf(deps, request, container, volume)
   // The node that has the volume may lack the image.
-  const { node, image } = await imageOf(deps, request, from, chosen === null ? {} : { isAnywhere: true })
+  const { node, image, localId } = await imageOf(
+    deps,
+    request,
+    from,
+    chosen === null ? {} : { isAnywhere: true },
+  )
   const home: NodeId = chosen ?? node.id
   return answerOn(deps, request, home, async () => {
-    if (home !== node.id) await bringHere(deps, request, from)
+    const id = home === node.id ? localId : await bringHere(deps, request, from)
     const engine = engineHere(deps, 'docker cp')
     const mounts = volume === null ? [] : [await mountOf(deps, request, volume)]
-    const stand = await createStandIn(
-      engine,
-      { image: image.Id, config: image.Config, mounts },
-      request.signal,
-    )
+    const stand = await createStandIn(engine, { image: id, config: image.Config, mounts }, request.signal)
     return archiveOf(deps, request, { container, stand, isKept: volume !== null })
   })
 }

@@ -1,9 +1,15 @@
 /** Writes into a spec which image each name means, so that all nodes run the same one for as long as the name stays. */
 import type { ContainerSpec, State, WorkloadSpec } from '../../../../scheduler/index.ts'
-import { imageNamed } from '../../../images/names.ts'
+import { imageNamed, isBuilt } from '../../../images/names.ts'
 import type { ApiDeps } from '../../deps.ts'
+import { type AvailabilityDeps, checkImagesExist, isAvailable } from './availability.ts'
 
-type Digests = Awaited<ReturnType<NonNullable<ApiDeps['findDigests']>>>
+type Digests = Awaited<ReturnType<NonNullable<ApiDeps['findDigests']>>> & {
+  /** By image: what replaces the digest of the present spec. */
+  readonly rebuilt?: ReadonlyMap<string, string>
+}
+
+type DigestDeps = AvailabilityDeps & Pick<ApiDeps, 'findDigests'>
 
 /** Nothing was asked, or nobody can be. */
 export const NO_DIGESTS: Digests = { found: new Map(), unknown: new Map() }
@@ -42,7 +48,7 @@ export const withoutDigests = (spec: WorkloadSpec): WorkloadSpec => withDigestsB
 export const withDigests = (
   asked: WorkloadSpec,
   present: WorkloadSpec | null,
-  { found }: Digests,
+  { found, rebuilt }: Digests,
 ): WorkloadSpec => {
   const known = new Map(
     present?.pod.containers.filter(isPinned).map(({ image, imageDigest }) => [image, imageDigest]),
@@ -51,7 +57,7 @@ export const withDigests = (
     const { image } = container
     const digest = askedDigest(container, present)
     if (digest !== undefined || image === null || !isPinned(container)) return digest
-    return known.has(image) ? known.get(image) : found.get(image)
+    return rebuilt?.get(image) ?? (known.has(image) ? known.get(image) : found.get(image))
   })
 }
 
@@ -61,8 +67,36 @@ export const withNewDigests = (spec: WorkloadSpec, { found }: Digests): Workload
     image !== null && found.has(image) ? found.get(image) : imageDigest,
   )
 
-/** Asks for the images that the present spec does not name. */
+/** Asks for the images that the present spec does not name. Throws E_CONFLICT for a built one that no node has. */
 export const digestsOfNew = async (
+  deps: DigestDeps,
+  asked: WorkloadSpec,
+  present: WorkloadSpec | null,
+  state: State,
+): Promise<Digests> => {
+  const found = await findNewDigests(deps, asked, present, state)
+  const digests = { ...found, rebuilt: await findRebuilt(deps, present, state) }
+  await checkImagesExist(deps, present, withDigests(asked, present, digests))
+  return digests
+}
+
+/** A pinned image that has been lost and built again has another ID. */
+const findRebuilt = async (
+  deps: DigestDeps,
+  present: WorkloadSpec | null,
+  state: State,
+): Promise<ReadonlyMap<string, string>> => {
+  const rebuilt = new Map<string, string>()
+  for (const { image, imageDigest } of present?.pod.containers ?? []) {
+    const named = image === null ? null : imageNamed(state, image)
+    if (image === null || named === null || imageDigest === undefined || named.id === imageDigest) continue
+    if (!isBuilt(state, image, imageDigest) || (await isAvailable(deps, image, imageDigest))) continue
+    rebuilt.set(image, named.digest ?? named.id)
+  }
+  return rebuilt
+}
+
+const findNewDigests = async (
   { findDigests }: Pick<ApiDeps, 'findDigests'>,
   asked: WorkloadSpec,
   present: WorkloadSpec | null,

@@ -1,7 +1,7 @@
 /** Images as all nodes see them: the names that engines show, corrected by those that the cluster knows. Pure. */
 import type { State } from '../../../../scheduler/index.ts'
 import { imageNamed, type NamedImage, namedImages, shownName } from '../../../images/names.ts'
-import { digestFor } from '../../../runtime/images/name.ts'
+import { clusterIdOf, digestFor, isCopyName } from '../../../runtime/images/name.ts'
 import { shownLabels } from './own-labels.ts'
 
 type Labels = Readonly<Record<string, string>>
@@ -33,6 +33,20 @@ const OWN_REPOSITORY = /^tutti\/pod:/
 
 const isOf = ({ Id, RepoDigests }: ImageDocument, { id, digest }: NamedImage): boolean =>
   Id === id || (digest !== null && (RepoDigests ?? []).some(each => each.endsWith(`@${digest}`)))
+
+/** An engine's image as the cluster knows it: a copy has the ID of its original, and its tag is not shown. */
+export const withClusterId = <Document extends ImageDocument>(image: Document): Document => {
+  const { Id, RepoTags, RepoDigests } = image
+  if (!RepoTags?.some(isCopyName)) return image
+  const shown = (names: ImageDocument['RepoTags']): readonly string[] =>
+    (names ?? []).filter(name => !isCopyName(name))
+  return {
+    ...image,
+    Id: clusterIdOf(Id, RepoTags),
+    RepoTags: shown(RepoTags),
+    RepoDigests: shown(RepoDigests),
+  }
+}
 
 const withoutNone = (names: ImageDocument['RepoTags']): readonly string[] =>
   (names ?? []).filter(name => name !== NO_TAG && name !== NO_DIGEST)
@@ -74,7 +88,7 @@ export const mergedImages = (
   const merged = new Map<string, ImageDocument>()
   const named = namedImages(state)
   const meant = new Map<string, string>()
-  for (const image of lists.flat()) {
+  for (const image of lists.flat().map(withClusterId)) {
     if (isOwnImage(image)) continue
     const known = merged.get(image.Id)
     const digests = [...withoutNone(known?.RepoDigests), ...withoutNone(image.RepoDigests)]
@@ -97,7 +111,8 @@ export const mergedImages = (
 /** What makes all nodes run this very image: its digest in the registry of the name, or else its id. */
 export const pinOf = (state: Objects, name: string, image: ImageDocument): string => {
   const named = imageNamed(state, name)
-  const digest = named !== null && isOf(image, named) ? named.digest : null
+  // containerd's image store shows a digest for a built image, too.
+  const digest = named !== null && isOf(image, named) ? (named.digest ?? named.id) : null
   return digest ?? digestFor(shownName(name), image.RepoDigests ?? []) ?? image.Id
 }
 

@@ -7,7 +7,7 @@ import { Failure, invalid, messageOf } from '../../../errors.ts'
 import type { EngineProxy } from '../../../runtime/engine-proxy.ts'
 import type { ApiRequest } from '../../requests/request.ts'
 import type { Call, OperationDeps } from '../operation.ts'
-import type { ImageDocument } from './documents.ts'
+import { type ImageDocument, withClusterId } from './documents.ts'
 
 export type EngineQuestion = {
   readonly method: string
@@ -152,7 +152,7 @@ export const refusalOf = ({ document }: Pick<NodeAnswer, 'document'>): string =>
 
 /** Of an answer to `GET /images/json`. Throws what the engine refuses. */
 export const imagesIn = (answer: NodeAnswer): readonly ImageDocument[] => {
-  if (answer.status === 200 && Array.isArray(answer.document)) return answer.document
+  if (answer.status === 200 && Array.isArray(answer.document)) return answer.document.map(withClusterId)
   const code = answer.status === 400 ? 'E_INVALID' : 'E_RUNTIME_UNAVAILABLE'
   throw new Failure(code, refusalOf(answer))
 }

@@ -1,6 +1,18 @@
 /** Images: those of all nodes, and what each name means in the whole cluster. */
 import { hashText } from '../../../../scheduler/index.ts'
-import { imageNamed, keyOfName, type NamedImage, specOfName } from '../../../images/names.ts'
+import {
+  idsOfName,
+  imageNamed,
+  isBuilt,
+  keyOfFormer,
+  keyOfName,
+  listFormerKeys,
+  listImageUses,
+  type NamedImage,
+  shownName,
+  specOfFormer,
+  specOfName,
+} from '../../../images/names.ts'
 import {
   type Call,
   OPERATOR,
@@ -13,6 +25,7 @@ import {
 } from '../operation.ts'
 import { mergedImages } from './documents.ts'
 import { askEngines, type EngineQuestion, engineNodes, imagesIn } from './engines.ts'
+import { buildInventory } from './inventory.ts'
 import { checkOwnNames, visibleImages } from './ownership.ts'
 
 type ImageQuery = Pick<EngineQuestion, 'parameters' | 'version' | 'headers'> & {
@@ -30,7 +43,46 @@ export const imageOperations = (deps: OperationDeps) => {
     requestId: `${call.requestId}.${hashText(what, 0)}`,
   })
 
+  /**
+   * `next`: the names that change, with their new images. Writes a tombstone for each built image that loses its name while a version of a
+   * workload pins it, and removes the tombstones that none pins any more.
+   */
+  const updateTombstones = async (
+    call: Call,
+    next: ReadonlyMap<string, NamedImage | null>,
+  ): Promise<void> => {
+    const state = gateway.state()
+    const unneeded = new Set(listFormerKeys(state))
+    const added = new Set<string>()
+    for (const { image, imageDigest: id } of listImageUses(state)) {
+      if (id === undefined || !isBuilt(state, image, id)) continue
+      const key = keyOfFormer(image, id)
+      unneeded.delete(key)
+      const named = next.get(shownName(image))
+      if (named === undefined || (named !== null && idsOfName(named).includes(id))) continue
+      if (state.objects.has(key) || added.has(key)) continue
+      added.add(key)
+      await submit(deps, callFor(call, key), {
+        type: 'object/Put',
+        spec: specOfFormer(image, id),
+        checkIndex: null,
+      })
+    }
+    for (const key of unneeded)
+      await submit(deps, callFor(call, key), { type: 'object/Remove', key, checkIndex: null })
+  }
+
   return {
+    /** For people. Empty in a cluster without engines. */
+    inventory: operation('list images', VIEWER, async call => {
+      const question = { method: 'GET', path: '/images/json', parameters: { digests: ['1'] } }
+      const answers = engineNodes(deps).length === 0 ? [] : await askEngines(deps, call, question)
+      return buildInventory(
+        gateway.state(),
+        call.caller,
+        answers.filter(({ status }) => status === 200),
+      )
+    }),
     /**
      * Those of all nodes that answer, each once, the newest first. A tenant gets its own. `parameters`: as an engine takes them. Throws E_INVALID when no node has an
      * engine.
@@ -46,6 +98,7 @@ export const imageOperations = (deps: OperationDeps) => {
     name: operation('name images', OPERATOR, async (call, images: readonly NamedImage[]): Promise<void> => {
       const own = callFor(call, images.map(({ name, id }) => `${name} ${id}`).join())
       await together(deps, own, async () => {
+        await updateTombstones(own, new Map(images.map(image => [image.name, image])))
         for (const image of images)
           await submit(deps, callFor(own, image.name), {
             type: 'object/Put',
@@ -63,6 +116,7 @@ export const imageOperations = (deps: OperationDeps) => {
       checkOwnNames(call.caller, names)
       const own = callFor(call, names.join())
       await together(deps, own, async () => {
+        await updateTombstones(own, new Map(names.map(name => [shownName(name), null])))
         for (const name of names)
           if (imageNamed(gateway.state(), name) !== null)
             await submit(deps, callFor(own, name), {

@@ -1,5 +1,5 @@
 /** `docker build` on one node. Names in the Dockerfile mean the images of the whole cluster. */
-import { Failure, hasCode } from '../../../../errors.ts'
+import { Failure, hasCode, messageOf } from '../../../../errors.ts'
 import type { NamedImage } from '../../../../images/names.ts'
 import type { BuildSession, EngineAnswer } from '../../../../runtime/engine-proxy.ts'
 import { namespacePrefixOf } from '../../../../runtime/images/name.ts'
@@ -23,6 +23,7 @@ import { buildSession } from './kit.ts'
 import { type BuildLine, reviewLines, traceIn } from './output.ts'
 import { argumentsIn, builderNode, buildNetwork, networkParameters } from './place.ts'
 import type { BuildersView } from './schema.ts'
+import { forgetEvicted, watchSpace } from './space.ts'
 import { spoolContext } from './spool.ts'
 import {
   checkTenantDockerfile,
@@ -66,7 +67,7 @@ export const buildImage = async (deps: DockerDeps, request: ApiRequest): Promise
   const names = (parameters.t ?? []).filter(name => name !== '')
   const { variant: others = [] } = parameters
   for (const name of [...names, ...others]) checkReference(name)
-  return answerOn(deps, request, builderNode(deps, request, given), async () => {
+  return answerOn(deps, request, await builderNode(deps, request, given), async () => {
     const held = new DisposableStack()
     try {
       const reply = await buildHere(deps, request, { names, others, values, network, held })
@@ -84,11 +85,15 @@ const buildHere: Act<[Build], Reply> = async (deps, request, build) => {
   const { names, others, held } = build
   const { namespace } = request.caller
   if (namespace !== null) held.defer(takeBuildSlot(deps, namespace))
+  const space = await watchSpace(deps, names)
+  held.defer(space.stop)
   const answer = await startBuild(deps, request, build)
-  const review = (line: BuildLine): null => {
+  const review = async (line: BuildLine): Promise<Uint8Array | null> => {
     const trace = traceIn(line)
     if (namespace !== null && trace !== null) checkTenantTrace(trace)
-    return null
+    space.see(line, trace)
+    const fullDisk = line.error === undefined ? null : await space.judgeFailure()
+    return fullDisk && Buffer.from(`${JSON.stringify({ ...line, fullDisk })}\r\n`)
   }
   const body = async function* (): AsyncGenerator<Uint8Array> {
     try {
@@ -108,6 +113,10 @@ const buildHere: Act<[Build], Reply> = async (deps, request, build) => {
       const variants = await variantsOf(deps, request, [built, ...others])
       for (const { name, id } of await giveNames(deps, request, names, variants))
         await recordImage(deps, request, 'tag', { name, id })
+      // The image is there, whether or not this succeeds. The next build tries again.
+      await forgetEvicted(deps, request, names).catch(thrown =>
+        deps.log.warn('names of evicted images not removed', { error: messageOf(thrown) }),
+      )
     },
   )
 }
@@ -124,6 +133,7 @@ const startBuild: Act<[Build], EngineAnswer> = async (deps, request, build) => {
       : tenantParameters(request, namespace, values)),
     ...(network === null ? {} : await networkParameters(deps, request, network)),
     ...(session === null ? {} : { session: [session.id] }),
+    serve: [],
     omit: [],
   }
   if (session === null && namespace !== null)
@@ -132,8 +142,8 @@ const startBuild: Act<[Build], EngineAnswer> = async (deps, request, build) => {
       why: 'its engine has no BuildKit, which separates the builds of namespaces',
       try: 'a node with Docker',
     })
-  // BuildKit shows all files of an archive to COPY, and the Dockerfile among them.
-  if (session !== null && (namespace !== null || request.parameters.omit !== undefined)) {
+  // From an archive, BuildKit shows COPY the Dockerfile too. With containerd's image store, Docker 26 cannot read an archive at all.
+  if (session !== null && (namespace !== null || request.query.serve === '1')) {
     await serveFiles(deps, request, session, build)
     const served = { ...parameters, remote: ['client-session'], dockerfile: ['Dockerfile'] }
     return askEngine(engine, request, { path: `/build${queryOf(served)}` })

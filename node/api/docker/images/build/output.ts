@@ -21,7 +21,7 @@ export const traceIn = ({ id, aux }: BuildLine): Buffer | null =>
 /** `review` may return another line to send instead. A Failure that it throws cancels the build, and becomes the last line. */
 export async function* reviewLines(
   body: AsyncIterable<Uint8Array>,
-  review: (line: BuildLine) => Promise<Uint8Array | null> | null,
+  review: (line: BuildLine) => Promise<Uint8Array | null>,
 ): AsyncGenerator<Uint8Array> {
   try {
     for await (const bytes of splitLines(body)) yield (await review(parseLine(bytes))) ?? bytes

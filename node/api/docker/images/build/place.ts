@@ -9,6 +9,7 @@ import { membershipsOf } from '../../networks/endpoints.ts'
 import { type DockerNetwork, findNetwork, isPredefined } from '../../networks/networks.ts'
 import { connectedTo } from '../../networks/view.ts'
 import { anyEngineNode, askNode, thisNode } from '../engines.ts'
+import { chooseBySpace } from './space.ts'
 
 type BuildArguments = {
   /** For the engine. */
@@ -50,19 +51,17 @@ export const parseTextMap = (parameter: string, text: string): Readonly<Record<s
 }
 
 /** Throws E_PLACEMENT when no node with an engine satisfies the constraints. */
-export const builderNode = (
-  deps: DockerDeps,
-  { isForwarded }: Pick<ApiRequest, 'isForwarded'>,
-  { constraints }: BuildArguments,
-): NodeId => {
-  if (isForwarded || constraints.length === 0) return anyEngineNode(deps, 'docker build')
+export const builderNode: Act<[BuildArguments], NodeId> = async (deps, request, { constraints }) => {
+  const anyNode = anyEngineNode(deps, 'docker build')
+  if (request.isForwarded) return anyNode
   if (constraints.length > CONSTRAINTS_MAX)
     throw invalid(`a build has at most ${CONSTRAINTS_MAX} constraints`)
   const rules = constraints.map(ruleOf)
-  const satisfying = (isAll: boolean): Node | undefined =>
-    engineNodes(deps).find(node => rules.every(({ isSoft, holds }) => (isSoft && !isAll) || holds(node)))
-  const node = satisfying(true) ?? satisfying(false)
-  if (node !== undefined) return node.id
+  const satisfying = (isAll: boolean): readonly Node[] =>
+    engineNodes(deps).filter(node => rules.every(({ isSoft, holds }) => (isSoft && !isAll) || holds(node)))
+  const preferred = satisfying(true)
+  const [node, ...others] = preferred.length > 0 ? preferred : satisfying(false)
+  if (node !== undefined) return (await chooseBySpace(deps, request, [node, ...others])).id
   throw new Failure('E_PLACEMENT', {
     message: 'Unable to find a node that satisfies the following conditions',
     why: constraints.join(', '),

@@ -1,4 +1,10 @@
-/** What Tutti adds to Docker's build API for its own command line. Types only. */
+/**
+ * What Tutti adds to Docker's build API for its own command line. Types only. Parameters of `POST /build`:
+ *
+ *   serve=1        the node unpacks the archive, and serves its files to BuildKit
+ *   omit=PATH      with `serve`: a file that COPY must not see
+ *   variant=IMAGE  an image for another platform, which the names of this build mean too
+ */
 
 /** The answer to `GET /build/nodes`. */
 export type BuildersView = {

@@ -23,7 +23,7 @@ const BUILDS_MAX = 2
 
 /** All others are refused, such as `remote`, `outputs`, `cachefrom` and `cgroupparent`. */
 const ALLOWED: ReadonlySet<string> = new Set([
-  ...['t', 'variant', 'omit', 'version', 'dockerfile', 'buildargs', 'labels', 'target', 'platform'],
+  ...['t', 'variant', 'serve', 'omit', 'version', 'dockerfile', 'buildargs', 'labels', 'target', 'platform'],
   ...['networkmode', 'extrahosts', 'shmsize', 'nocache', 'pull', 'q', 'rm', 'forcerm'],
 ])
 const NETWORKS: readonly string[] = ['', 'default', 'none']
