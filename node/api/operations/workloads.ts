@@ -17,6 +17,7 @@ import { isOwn, ownName } from '../requests/access.ts'
 import { nearestWorkload } from '../requests/names.ts'
 import { applyComputed, type ComputedApply } from './apply-workload.ts'
 import { planApply } from './dry-run.ts'
+import { checkImagesExist } from './images/availability.ts'
 import {
   digestsOfNew,
   NO_DIGESTS,
@@ -177,6 +178,7 @@ export const workloadOperations = (deps: OperationDeps) => {
     if (row === null) return null
     const digests = await digestsOfNew(deps, withoutDigests(row.spec), null, gateway.state())
     if (withNewDigests(row.spec, digests) === row.spec) return null
+    await checkImagesExist(deps, row.spec, withNewDigests(row.spec, digests))
     const compute = (present: Workload | null) => {
       if (present === null) throw unknownWorkload(name, gateway.state())
       return { apply: { spec: withNewDigests(present.spec, digests) }, dependsOnRow: true }
@@ -272,7 +274,7 @@ export const workloadOperations = (deps: OperationDeps) => {
       return (await renewImages(call, whole)) ?? change(call, { type: 'workload/Restart', name: whole })
     }),
     /** To a generation; null: to the last whose pods stayed up. */
-    rollback: operation('roll workloads back', OPERATOR, (call, { name: asked, version }: Rollback) => {
+    rollback: operation('roll workloads back', OPERATOR, async (call, { name: asked, version }: Rollback) => {
       const name = wholeName(asked, call)
       const row = rowOf(name)
       const target =
@@ -283,6 +285,7 @@ export const workloadOperations = (deps: OperationDeps) => {
         checkRollback(call, gateway.state(), row, target.spec)
         checkWorkloadSites(gateway.state(), row, { ...target.spec, name })
         withinLimits(gateway.state(), row, { spec: { ...target.spec, count: row?.spec.count ?? 0 } })
+        await checkImagesExist(deps, row?.spec, target.spec)
       }
       return change(call, { type: 'workload/Rollback', name, version })
     }),
@@ -291,6 +294,8 @@ export const workloadOperations = (deps: OperationDeps) => {
       const name = wholeName(asked, call)
       const row = rowOf(name)
       if (row === null) throw unknownWorkload(name, gateway.state())
+      const target = action === 'abort' ? versionBefore(row) : null
+      if (target !== null) await checkImagesExist(deps, row.spec, target.spec)
       try {
         return await change(call, { type: 'workload/Rollout', name, action })
       } catch (thrown) {
