@@ -37,7 +37,7 @@ export const clusterOperations = (deps: OperationDeps) => {
   return {
     /** What is wrong with this node and its cluster, and what helps. */
     diagnose: operation('run the doctor', CLUSTER_VIEWER, async call =>
-      diagnose(await collectFindings(deps, viewInputOf(deps), call.signal)),
+      diagnose(await collectFindings(deps, viewInputOf(deps), call)),
     ),
 
     /** Changes how many nodes may vote. */

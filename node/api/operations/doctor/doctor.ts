@@ -32,6 +32,12 @@ export type Findings = {
   readonly freeDisk: { readonly bytes: number; readonly totalBytes: number } | null
   /** Nodes whose disks can take no more pods, this one among them. */
   readonly diskProblems: readonly { readonly node: string; readonly problem: DiskProblem }[]
+  /** Nodes with little space for images, among this one and those that it has asked. */
+  readonly lowDisks: readonly {
+    readonly node: string
+    readonly freeBytes: number
+    readonly totalBytes: number
+  }[]
   readonly network: {
     /** Of this node; null: a member is too old for services. */
     readonly own: NodeNetwork | null
@@ -193,7 +199,18 @@ const judgeSpace: Judge = ({ freeDisk }) => {
 }
 
 /** Covers all nodes. */
-const judgeRoom: Judge = ({ diskProblems }) => {
+const judgeRoom: Judge = ({ diskProblems, lowDisks }) => {
+  if (diskProblems.length === 0 && lowDisks.length > 0) {
+    const each = lowDisks.map(
+      ({ node, freeBytes, totalBytes }) =>
+        `${node}: the disk for images is ${Math.round(100 - (100 * freeBytes) / totalBytes)} % full, with ${Math.floor(freeBytes / MEBIBYTE)} MiB free`,
+    )
+    return warning(
+      'disks',
+      `${few(each)}; builds and pulls may fail there`,
+      'tutti images; on the node: docker system df',
+    )
+  }
   if (diskProblems.length === 0) return ok('disks', 'every node has room for more pods')
   const each = diskProblems.map(({ node, problem }) => `${node}: ${diskWords(problem)}`)
   return failure(

@@ -10,6 +10,8 @@ import type { PeerApi } from '../../../peers/peer-api.ts'
 import { stateDigest } from '../../../peers/state-digest.ts'
 import type { ApiDeps } from '../../deps.ts'
 import { nameOfNode } from '../../requests/names.ts'
+import { type DiskDeps, findLowDisks } from '../images/disks.ts'
+import type { Call } from '../operation.ts'
 import { criticalRegionOf, failureTolerance } from '../quorum.ts'
 import { siteProblemsOf } from '../sites.ts'
 import type { ViewInput } from '../view-input.ts'
@@ -24,20 +26,19 @@ const SURVEY_TIMEOUT_MS = 3_000
 /** The fastest of several answers is the most accurate. */
 const CLOCK_TRIES = 3
 
-export type FindingsDeps = Pick<
-  ApiDeps,
-  'loopLagMs' | 'networkProblems' | 'runtimeHealth' | 'node' | 'vault'
-> & {
-  readonly peers: Pick<PeerApi, 'wallMs' | 'digest' | 'survey'>
-  survey(): Promise<ConnectivityReport>
-  readonly clock: Clock
-}
+export type FindingsDeps = DiskDeps &
+  Pick<ApiDeps, 'loopLagMs' | 'networkProblems' | 'runtimeHealth' | 'node' | 'vault'> & {
+    readonly peers: Pick<PeerApi, 'wallMs' | 'digest' | 'survey'>
+    survey(): Promise<ConnectivityReport>
+    readonly clock: Clock
+  }
 
 export const collectFindings = async (
   deps: FindingsDeps,
   picture: ViewInput,
-  signal: AbortSignal,
+  call: Call,
 ): Promise<Findings> => {
+  const { signal } = call
   const { state, status, missing, self } = picture
   const { dataDirectory } = deps.node
   const own = [...state.nodes.values()].find(node => node.id === self.id)
@@ -45,23 +46,35 @@ export const collectFindings = async (
   const others = living.filter(node => node.id !== self.id && node.stopped === undefined)
   const asked = others.filter(node => !missing.has(node.id)).slice(0, PEERS_ASKED_MAX)
   const hosts = [own, ...asked].flatMap(node => node?.address ?? [])
-  const [freeDisk, directory, sync, runtime, openEngines, listening, clocks, replicas, views, siteProblems] =
-    await Promise.all([
-      freeSpaceOf(dataDirectory),
-      modeOf(dataDirectory),
-      syncPaceOf(dataDirectory, deps.clock),
-      deps.runtimeHealth().catch(thrown => ({ isReachable: false, text: messageOf(thrown) })),
-      openEnginesOn(['127.0.0.1', ...hosts]),
-      listeningOn([
-        ...(own === undefined ? [] : [{ what: 'peers', address: own.peerAddress }]),
-        ...(own?.apiAddress == null ? [] : [{ what: 'the API', address: own.apiAddress }]),
-      ]),
-      // Just after a join, no persistent connection may be open yet. A call opens one.
-      clocksOf(deps, asked.length > 0 ? asked : others.slice(0, PEERS_ASKED_MAX), signal),
-      replicasOf(deps, state, asked, signal),
-      viewsOf(deps, asked, signal),
-      siteProblemsOf(state, deps),
-    ])
+  const [
+    freeDisk,
+    directory,
+    sync,
+    runtime,
+    openEngines,
+    listening,
+    clocks,
+    replicas,
+    views,
+    lowDisks,
+    siteProblems,
+  ] = await Promise.all([
+    freeSpaceOf(dataDirectory),
+    modeOf(dataDirectory),
+    syncPaceOf(dataDirectory, deps.clock),
+    deps.runtimeHealth().catch(thrown => ({ isReachable: false, text: messageOf(thrown) })),
+    openEnginesOn(['127.0.0.1', ...hosts]),
+    listeningOn([
+      ...(own === undefined ? [] : [{ what: 'peers', address: own.peerAddress }]),
+      ...(own?.apiAddress == null ? [] : [{ what: 'the API', address: own.apiAddress }]),
+    ]),
+    // Just after a join, no persistent connection may be open yet. A call opens one.
+    clocksOf(deps, asked.length > 0 ? asked : others.slice(0, PEERS_ASKED_MAX), signal),
+    replicasOf(deps, state, asked, signal),
+    viewsOf(deps, asked, signal),
+    findLowDisks(deps, call, own === undefined ? asked : [own, ...asked]),
+    siteProblemsOf(state, deps),
+  ])
   return {
     hasQuorum: status.hasQuorum,
     leader: status.leader === null ? null : nameOfNode(state, status.leader),
@@ -77,6 +90,7 @@ export const collectFindings = async (
     lastWriteMs: status.writes?.lastMs ?? null,
     sync,
     freeDisk,
+    lowDisks,
     diskProblems: living.flatMap(node => {
       const problem = node.diskProblem ?? diskProblemOf(picture.members.get(node.id))
       return problem === null ? [] : [{ node: node.name, problem }]
