@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import type { Duplex, Readable } from 'node:stream'
 import type { FaultRequest } from '../../node/api/native/chaos/schema.ts'
+import type { ImageView } from '../../node/api/native/images/schema.ts'
 import type { MachinesRequest, MachinesView } from '../../node/api/native/machines/schema.ts'
 import type { NameView } from '../../node/api/native/names/schema.ts'
 import type { RunRequest, RunResult, RunView } from '../../node/api/native/schedules/schema.ts'
@@ -232,6 +233,7 @@ export class Client {
     readonly from: string | null
     readonly type: string
   }): Promise<readonly NameView[]> => this.#list<NameView>('names', asked)
+  images = (): Promise<readonly ImageView[]> => this.#list<ImageView>('images')
   volumes = (): Promise<readonly VolumeView[]> => this.#list<VolumeView>('volumes')
   createVolume = (request: {
     readonly name: string

@@ -90,6 +90,7 @@ const WORKLOADS: readonly Row[] = [
   ['sites share', 'let further namespaces use a hostname', () => import('./services/share-site.ts')],
   ['sites unshare', 'leave a hostname to its owner alone'],
   ['dig', 'show what a name leads to, as pods see it', () => import('./services/dig.ts')],
+  ['images', 'list images with their size, nodes and workloads', () => import('./images.ts')],
   ['volume ls', 'list volumes with their node, size and pods', () => import('./volume/ls.ts')],
   ['volume create', 'create a volume on a node'],
   ['volume rm', 'remove volumes with their files', () => import('./volume/rm.ts')],

@@ -4,6 +4,7 @@ import { withinNamespace } from '../requests/access.ts'
 import type { Handler } from '../requests/route.ts'
 import { chaosRoutes } from './chaos/routes.ts'
 import { nativeError } from './errors.ts'
+import { imageRoutes } from './images/routes.ts'
 import { liveRoutes } from './live/routes.ts'
 import { machineRoutes } from './machines/routes.ts'
 import { nameRoutes } from './names/routes.ts'
@@ -47,6 +48,7 @@ export const nativeDialect = (deps: DialectDeps): Dialect => ({
       ...tokenRoutes(operations),
       ...configRoutes(deps),
       ...volumeRoutes(deps),
+      ...imageRoutes(deps),
       ...serviceRoutes(deps),
       ...shareRoutes(deps),
       ...machineRoutes(deps),

@@ -15,6 +15,7 @@
  *   GET    /tutti/v1/stats | stats/nodes        what is used now: stats/schema.ts
  *   GET    /tutti/v1/configs | secrets and others: schema-configs.ts
  *   GET    /tutti/v1/services and others        services/schema.ts
+ *   GET    /tutti/v1/images                     images/schema.ts
  *   GET    /tutti/v1/names                      names/schema.ts
  *   POST   /tutti/v1/workloads                  ApplyRequest → WriteResult
  *   POST   /tutti/v1/workloads/:name/scale      { count } → WriteResult

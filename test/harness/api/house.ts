@@ -127,6 +127,7 @@ const SAMPLES: { readonly [Route in keyof typeof ACCESS]: Sample } = {
   'GET /logs/:target/previous': { path: '/logs/web/previous' },
   'GET /services': {},
   'GET /sites': {},
+  'GET /images': {},
   'POST /sites/shares': { body: { host: 'example.com', namespaces: ['prod'] } },
   'GET /services/:name': { path: '/services/web' },
   'POST /services': { body: { name: 'db', to: ['192.0.2.7:5432'] } },

@@ -35,6 +35,7 @@ export const ACCESS = {
   'DELETE /workloads/:name': operator,
   'GET /services': viewer,
   'GET /sites': viewer,
+  'GET /images': viewer,
   'GET /services/:name': viewer,
   'POST /services': operator,
   'DELETE /services/:name': operator,

@@ -1,0 +1,36 @@
+/** `tutti images`: the images of all nodes, and who needs them. */
+import type { ImageView } from '../../node/api/native/images/schema.ts'
+import { argument, type Command, option } from '../command.ts'
+import { type Column, listCommand } from '../output/list.ts'
+import { age, bytes } from '../output/time.ts'
+
+const usersOf = ({ workloads, rollbacks }: ImageView): string | null =>
+  [...workloads, ...rollbacks.map(name => `${name} (rollback)`)].join(', ') || null
+
+const columns: readonly Column<ImageView>[] = [
+  { title: 'IMAGE', cell: ({ name }) => name.replace(/(sha256:\w{12})\w{52}$/, '$1') },
+  { title: 'SIZE', cell: image => bytes(image.bytes) },
+  { title: 'AGE', cell: image => age(image.ageMs) },
+  { title: 'NODES', cell: image => image.nodes.join(',') },
+  { title: 'USED BY', cell: usersOf, as: 'text' },
+]
+
+const list = listCommand(
+  argument('text', 'only images whose name contains it', 'any'),
+  ['tutti images', 'tutti images shop-web', 'tutti images --json'],
+  (texts, { client }) => ({
+    name: ({ name }: ImageView) => name,
+    fetch: async () =>
+      (await client.images()).filter(
+        ({ name }) => texts.length === 0 || texts.some(text => name.includes(text)),
+      ),
+    columns,
+    empty: 'no images',
+  }),
+)
+
+export const command: Command = {
+  ...list,
+  options: [...list.options, option('--json', 'the same as -o json')],
+  run: (call, session) => list.run(call, call.flags.is('json') ? { ...session, format: 'json' } : session),
+}
