@@ -42,6 +42,12 @@ const withConstraint = <Workload extends FormWorkload>(workload: Workload, const
   place: { ...workload.place, constraints: [...constraintsOf(workload), constraint] },
 })
 
+/** Docker never replaces a running container unasked. A move would close its connections, and lose what it has outside volumes. */
+const withoutRebalancing = <Workload extends FormWorkload>(workload: Workload): Workload =>
+  workload.kind === undefined && Number(workload.count ?? 1) === 1
+    ? { ...workload, place: { ...workload.place, rebalance: false } }
+    : workload
+
 export const pinnedNodesOf = (spec: WorkloadSpec | undefined): Nodes =>
   (spec?.place.constraints ?? []).flatMap(({ attribute, operator, values }) =>
     attribute === 'node.name' && (operator === '==' || operator === 'in') ? values : [],
@@ -78,7 +84,7 @@ export const placeProject = async (
   }
   return {
     ...project,
-    workloads: gpus.workloads.map(workload => {
+    workloads: gpus.workloads.map(withoutRebalancing).map(workload => {
       const nodes = pins.get(workload.name)
       if (nodes === undefined) return workload
       return withConstraint(workload, `node.name${nodes.length === 1 ? '==' : ' in '}${nodes.join(',')}`)

@@ -32,6 +32,19 @@ test('a writable host folder pins its service through drains, deaths, removals a
   assert.equal(shop.nodesOf('web'), [])
 })
 
+test('a service with one replica is never rebalanced, and an earlier version of it keeps its pod', async () => {
+  const shop = await startShop()
+  const services = 'web: { image: a }\napi: { image: b, deploy: { replicas: 2 } }'
+  await shop.apply(services)
+  const spec = shop.specOf('web')
+  const { rebalance, ...place } = spec.place
+  assert.equal([rebalance, shop.specOf('api').place.rebalance], [false, undefined])
+  shop.world.apply({ ...spec, place })
+  const before = shop.podIdsOf('web')
+  await shop.apply(services)
+  assert.equal([shop.podIdsOf('web'), shop.specOf('web').place.rebalance], [before, false])
+})
+
 test('a service that an earlier version left unpinned is pinned where it runs', async () => {
   const shop = await startShop()
   await shop.apply(NOTES, 'birch')
