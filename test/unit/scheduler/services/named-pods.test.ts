@@ -19,6 +19,7 @@ test('pods with an address are known before they are ready, with host name and n
     address: '10.80.1.2',
     hostname: 'db-0.ash',
     networks: [network],
+    runsOn: first.node,
   }
   assert.equal(namedPodsOf(world.state), [known])
   const { spec } = world.state.workloads.get('shop/db')!
