@@ -11,7 +11,13 @@ import {
   splitList,
   trimSlashes,
 } from './places.ts'
-import { findRedirectTarget, restrictsAccess, withRules } from './site-rules.ts'
+import {
+  exceedsRulesLength,
+  findRedirectTarget,
+  restrictsAccess,
+  SITE_RULES_LENGTH_MAX,
+  withRules,
+} from './site-rules.ts'
 import { NO_BACKEND_TLS, NO_TLS_OPTIONS } from './traefik-settings.ts'
 import type { Unenforced } from './translation.ts'
 
@@ -41,7 +47,7 @@ export const readCaddyLabels = (labels: Labels, port: number, unenforced: Unenfo
       : readUnserved(name, block, port),
   )
   const sites = readings.flatMap(({ sites }) => sites)
-  if (sites.length > ADDRESSES_MAX) return overLimit(port)
+  if (sites.length > ADDRESSES_MAX || exceedsRulesLength(sites)) return overLimit(port)
   // A block for `http://` often only redirects to the block for the same host.
   const served = new Set(sites.filter(site => site.port !== NO_PORT).map(placeKeyOf))
   return {
@@ -52,7 +58,7 @@ export const readCaddyLabels = (labels: Labels, port: number, unenforced: Unenfo
 }
 
 const overLimit = (port: number): LabelReading => {
-  const problem = `a workload has at most ${LABELS_MAX} Caddy labels, with ${ADDRESSES_MAX} addresses and paths`
+  const problem = `a workload has at most ${LABELS_MAX} Caddy labels, with ${ADDRESSES_MAX} addresses and paths, and ${SITE_RULES_LENGTH_MAX} characters of rules for all of them`
   return { sites: [{ host: '', port: String(port), problem }], warnings: [], rejections: [problem], problem }
 }
 

@@ -11,7 +11,7 @@ import { SITE_PATTERN_LENGTH_MAX } from '../../validate/site-rules.ts'
 import { classifyIngress, requiresHttps } from './ingress-annotations.ts'
 import { HOST_VARIABLE, NGINX, translateAnnotations } from './ingress-rules.ts'
 import { type LabelSite, literalPrefixOf, trimSlashes } from './places.ts'
-import { ingressPatternOf, restrictsAccess, withRules } from './site-rules.ts'
+import { exceedsRulesLength, ingressPatternOf, restrictsAccess, withRules } from './site-rules.ts'
 import { OLDER_NODES } from './translation.ts'
 
 export type IngressSite = ServedSite & LabelSite
@@ -67,6 +67,10 @@ export const readIngress = (
   const review = reviewSettings([
     ...classifyIngress(annotations, siteClass, settings),
     ...served.flatMap(classifySite),
+    [
+      'the size of the annotations',
+      exceedsRulesLength(served) ? { refused: 'they apply to too many paths; split the Ingress' } : null,
+    ],
   ])
   const [problem] = review.rejections
   return {

@@ -42,3 +42,12 @@ export const ingressPatternOf = (path: string): Pick<Site, 'path' | 'isStringPre
 
 /** Sites without rules have no such field. */
 export const withRules = (rules: readonly SiteRule[]): Ruled => (rules.length === 0 ? {} : { rules })
+
+/** Of the rules of all sites of a workload or Ingress, as JSON. One setting may apply to hundreds of sites, and nodes prepare it for each. */
+export const SITE_RULES_LENGTH_MAX = 2 * 1024 * 1024
+
+export const exceedsRulesLength = (sites: readonly Ruled[]): boolean => {
+  const all = sites.flatMap(({ rules = [] }) => rules)
+  const lengths = new Map([...new Set(all)].map(rule => [rule, JSON.stringify(rule).length]))
+  return all.reduce((sum, rule) => sum + lengths.get(rule)!, 0) > SITE_RULES_LENGTH_MAX
+}

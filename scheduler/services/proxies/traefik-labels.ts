@@ -5,7 +5,7 @@ import { reviewSettings, type UnsupportedSetting } from '../../validate/settings
 import { SITE_RULES_MAX } from '../../validate/site-rules.ts'
 import { type Place, parseRule } from '../label-rule.ts'
 import { isFalse, type LabelReading, type LabelSite, splitList, trimSlashes } from './places.ts'
-import { restrictsAccess, withRules } from './site-rules.ts'
+import { exceedsRulesLength, restrictsAccess, SITE_RULES_LENGTH_MAX, withRules } from './site-rules.ts'
 import { translateMiddleware } from './traefik-middlewares.ts'
 import { mergeRoutes, ROUTES_MAX, type Route, redirectsAllHttp } from './traefik-routes.ts'
 import {
@@ -20,8 +20,6 @@ import type { Unenforced } from './translation.ts'
 /** Every node reads the labels, so their cost is limited. Large real files have about a hundred labels for one service. */
 const LABELS_MAX = 1_000
 const RULES_LENGTH_MAX = 32 * 1024
-/** Of the site rules of all routes, as JSON. Each route has its own copy in a node's view. */
-const SITE_RULES_LENGTH_MAX = 1024 * 1024
 /** Of one router, with the members of its chains. */
 const MIDDLEWARES_MAX = 50
 
@@ -62,19 +60,13 @@ export const readTraefikLabels = (labels: Labels, port: number, unenforced: Unen
     if (routes.length > ROUTES_MAX) return overLimit(port)
   }
   const sites = mergeRoutes(routes)
-  if (sites === null || measureRules(sites) > SITE_RULES_LENGTH_MAX) return overLimit(port)
+  if (sites === null || exceedsRulesLength(sites)) return overLimit(port)
   const [problem] = reviewSettings(others).rejections
   return {
     sites,
     ...reviewSettings([...others, ...reader.entries()]),
     ...(problem === undefined ? {} : { problem }),
   }
-}
-
-const measureRules = (sites: readonly LabelSite[]): number => {
-  const all = sites.flatMap(({ rules = [] }) => rules)
-  const lengths = new Map([...new Set(all)].map(rule => [rule, JSON.stringify(rule).length]))
-  return all.reduce((sum, rule) => sum + lengths.get(rule)!, 0)
 }
 
 const overLimit = (port: number): LabelReading => {

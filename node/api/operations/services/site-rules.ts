@@ -31,7 +31,10 @@ const listParts = (sites: readonly Site[]): ReadonlyMap<string, Part> => {
   const seen = new Set<SiteRule>()
   for (const site of sites.filter(hasRules)) {
     const { pathPattern, trustedProxies, rules = [] } = site
+    const headerRules = rules.filter(({ type }) => type === 'headers')
     const own: readonly Ruled[] = [
+      // Nodes also limit the headers of a site as a whole.
+      ...(headerRules.length > 1 ? [{ rules: headerRules }] : []),
       ...(pathPattern === undefined ? [] : [{ pathPattern }]),
       ...(trustedProxies === undefined ? [] : [{ trustedProxies }]),
       ...rules.filter(rule => !seen.has(rule)).map(rule => ({ rules: [rule] })),

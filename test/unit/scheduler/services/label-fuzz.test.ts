@@ -95,6 +95,11 @@ test('labels that multiply routes or middlewares are denied as a whole', () => {
       ),
       'traefik.http.middlewares.m.ipallowlist.sourcerange': '10.0.0.0/8',
     },
+    {
+      caddy: Array.from({ length: 400 }, (_, at) => `h${at}`).join(),
+      'caddy.reverse_proxy': '{{upstreams}}',
+      'caddy.header.X-Long': 'a'.repeat(8_000),
+    },
     routers(5_000, { rule: 'Host(`a`)' }),
     {
       ...routers(499, { rule: 'Host(`a`)', middlewares: 'm' }),
