@@ -81,14 +81,16 @@ const apply = (content: string): Promise<string> => {
 
 type Page = { readonly status: number; readonly body: string; readonly server: unknown }
 
-const visit = (host: string): Promise<Page | null> =>
+const visit = (host: string, auth: string | null = null): Promise<Page | null> =>
   new Promise(resolve => {
-    const asked = request({ host: ash.address, port: 80, headers: { host }, agent: false }, async response =>
-      resolve({
-        status: response.statusCode ?? 0,
-        body: await text(response),
-        server: response.headers.server,
-      }),
+    const asked = request(
+      { host: ash.address, port: 80, headers: { host }, auth, agent: false },
+      async response =>
+        resolve({
+          status: response.statusCode ?? 0,
+          body: await text(response),
+          server: response.headers.server,
+        }),
     )
     asked.on('error', () => resolve(null))
     asked.end()
@@ -139,6 +141,33 @@ test('without Traefik, the node answers', async () => {
   const { body, server } = await answers('hello')
   assert.is(body, 'hello\n')
   assert.is.not(server, 'traefik')
+})
+
+test('without Traefik, the node enforces a password from labels, and one from a secret of the file', async () => {
+  const user = 'me:{SHA}qUqP5cyxm6YcTAhz05Hph5gvu9M='
+  writeFileSync(join(directory, 'htpasswd'), `${user}\n`)
+  const guarded = `${fileWith('')}
+      - traefik.http.routers.hello.middlewares=pw
+      - traefik.http.middlewares.pw.basicauth.users=${user}
+    x-tutti-sites:
+      - { host: staff.example.com, port: 8000, basicAuth: { secret: staff } }
+      - { host: www.example.com, redirect: hello.example.com }
+secrets:
+  staff: { file: ./htpasswd }
+`
+  await apply(guarded)
+  for (const host of ['staff.example.com', 'hello.example.com']) {
+    await until(
+      `${host} to admit the user`,
+      READY_WITHIN_MS,
+      async () => (await visit(host, 'me:test'))?.status === 200 || null,
+    )
+    assert.is((await visit(host, 'me:wrong'))?.status, 401, host)
+  }
+  assert.is((await visit('www.example.com'))?.status, 308)
+  const listed = await tutti('sites')
+  assert.match(listed, /staff\.example\.com.*basic-auth/)
+  assert.not.match(listed, 'qUqP5')
 })
 
 test.run()

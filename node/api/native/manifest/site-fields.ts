@@ -47,7 +47,7 @@ const siteShape = {
   // `asFile` turns the rules of a spec into the fields above, if they can stand for them.
   rules: read<never>(() => ({
     ok: false,
-    message: `must be as "tutti get" shows them; to add a rule, write one of the fields ${RULE_FIELDS.join(', ')} instead`,
+    message: `must be as "tutti workloads -o yaml" shows them; to add a rule, write one of the fields ${RULE_FIELDS.join(', ')} instead`,
   })).optional(),
 }
 
