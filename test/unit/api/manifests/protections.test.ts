@@ -180,13 +180,13 @@ test('explain reports a proxy label that has no effect', async () => {
   const labels = {
     'traefik.http.routers.web.rule': 'Host(`web.test`)',
     'traefik.http.routers.web.middlewares': 'small',
-    'traefik.http.middlewares.small.compress': 'true',
+    'traefik.http.middlewares.small.retry.attempts': '3',
   }
   await post('/tutti/v1/workloads', {
     spec: { name: 'labelled', pod: { labels, containers: [{ image: 'nginx:1', ports: [80] }] } },
   })
   const { text } = await ask(cluster.house.local, '/tutti/v1/explain/labelled')
-  assert.match(text, /Warning: [^"]*compress/)
+  assert.match(text, /Warning: [^"]*retry/)
 })
 
 test('a protective setting that an earlier version stored is reported, and blocks only new pod templates', () => {
