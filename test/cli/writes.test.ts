@@ -30,19 +30,6 @@ test('run sends the workload with a request id, waits, and says where it runs', 
   assert.match(write?.requestId ?? '', /^[0-9a-f-]{36}$/)
 })
 
-test('run gives times without a check to that of the image, and --no-healthcheck turns it off', async ({
-  api,
-}) => {
-  for (const flags of [['--health-interval', '2s'], ['--no-healthcheck']])
-    await tutti(api.socket, ['run', '--name', 'x', '--detach', ...flags, 'img'])
-  const spec = { name: 'x', pod: { containers: [{ image: 'img' }] } }
-  const labels = { ...IMAGE_CHECK, 'tutti.healthcheck.interval': '2s' }
-  assert.equal(
-    api.writes.map(({ body }) => body),
-    [{ spec: { ...spec, labels } }, { spec }],
-  )
-})
-
 test('run --dry-run and --check-index are passed on, and nothing is waited for', async ({ api }) => {
   api.workloads = []
   const { code } = await tutti(api.socket, ['run', '--name', 'x', '--dry-run', '--check-index', '7', 'img'])

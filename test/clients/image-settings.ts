@@ -39,6 +39,7 @@ export const imageSettingStories = (test: Test, world: () => World): void => {
   test('a site without a port leads to the only exposed port, once the image’s check has passed', async () => {
     const { engine, cluster } = world()
     const image = buildImage(engine, '127.0.0.1:5000/exposed', 'EXPOSE 3000', ...CHECK, SERVE)
+    await tutti('config', 'create', 'site-authority', '--from-literal', 'directory=off')
     const [site, label] = await Promise.all([
       tutti('run', '--name', 'site', '--site', 'site.example.test', image),
       tutti('run', '--name', 'label', '--label', 'tutti.sites=label.example.test', '--no-healthcheck', image),
