@@ -7,7 +7,7 @@ import { builtImages } from '../../../cli/compose/builds.ts'
 import { readCompose } from '../../../cli/compose/read-compose.ts'
 import type { DockerEngine } from '../../harness/docker-engine.ts'
 import { LocalCluster } from '../../harness/local-cluster.ts'
-import { LAUNCHER } from '../../harness/program/launcher.ts'
+import { NODE_LAUNCHER } from '../../harness/program/launcher.ts'
 import { type Finished, run } from '../../harness/run-command.ts'
 
 export const WITHIN_MS = 90_000
@@ -44,7 +44,7 @@ export const createTenant = async (cluster: LocalCluster, namespace: string): Pr
 }
 
 export const tryTutti = ({ address, token }: User, ...args: readonly string[]): Promise<Finished> =>
-  run(process.execPath, [LAUNCHER, ...args], {
+  run(process.execPath, [NODE_LAUNCHER, ...args], {
     timeoutMs: WITHIN_MS,
     env: { ...process.env, TUTTI_CONNECT: address, NO_COLOR: '1', ...(token && { TUTTI_TOKEN: token }) },
   })
