@@ -41,6 +41,8 @@ const DEADLINE_SECONDS: PathTable<number> = {
   'test/chaos/': 600,
   // It downloads packages while other files run.
   'test/cli/install/': 480,
+  // Twenty deploys of four pods, one after another.
+  'test/clients/builds/small-disk.test.ts': 600,
   'test/compat/': 720,
   // One suite for three runtimes, which mostly waits for containers.
   'test/contract/runtime.test.ts': 480,
