@@ -84,7 +84,8 @@ export const placeProject = async (
   }
   return {
     ...project,
-    workloads: gpus.workloads.map(withoutRebalancing).map(workload => {
+    workloads: gpus.workloads.map(each => {
+      const workload = withoutRebalancing(each)
       const nodes = pins.get(workload.name)
       if (nodes === undefined) return workload
       return withConstraint(workload, `node.name${nodes.length === 1 ? '==' : ' in '}${nodes.join(',')}`)
