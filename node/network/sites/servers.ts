@@ -43,6 +43,30 @@ const HTTP2 = {
 
 type AnyServer = Server | Http2Server | Http2SecureServer
 
+/** Requests of one HTTP/1.1 connection that wait for the responses before them. */
+const PIPELINED_MAX = 128
+const pipelined = new WeakMap<Socket, number>()
+
+/**
+ * Pipelined requests are answered one after the other, as RFC 9112, section 9.3.2 demands for unsafe methods. Node would also never close
+ * a waiting response whose client has left, which would keep its pod's connection open.
+ */
+const defer = (
+  request: WebRequest,
+  response: WebResponse,
+  then: (request: WebRequest, response: WebResponse) => void,
+): void => {
+  const { socket } = request
+  const count = (pipelined.get(socket) ?? 0) + 1
+  if (count > PIPELINED_MAX) return void socket.destroy()
+  pipelined.set(socket, count)
+  response.once('socket', () => {
+    pipelined.set(socket, pipelined.get(socket)! - 1)
+    // Node has not finished assigning the socket yet.
+    process.nextTick(() => socket.destroyed || then(request, response))
+  })
+}
+
 export const createServers = (
   certificates: () => Certificates,
   answer: (request: WebRequest, response: WebResponse, listener: Listener) => void,
@@ -76,6 +100,7 @@ export const createServers = (
     const server = Object.assign(create(listener), { shouldUpgradeCallback: isUpgradable })
     const events: NodeJS.EventEmitter = server
     const onRequest = (request: WebRequest, response: WebResponse): void => {
+      if (response.socket === null) return defer(request, response, onRequest)
       try {
         answer(request, response, listener)
       } catch (thrown) {

@@ -26,8 +26,9 @@ test('a response with too many headers says so', async () => {
 })
 
 test('the head of a response with a length arrives before its body', async () => {
-  const { heard } = world.client().raw(`GET /late-body HTTP/1.1\r\nhost: ${HOST}\r\n\r\n`)
+  const { socket, heard } = world.client().raw(`GET /late-body HTTP/1.1\r\nhost: ${HOST}\r\n\r\n`)
   await waitFor('the head', () => heard().endsWith('\r\n\r\n'))
+  socket.destroy()
 })
 
 test('a connection is usable after the application has answered before the end of an upload', async () => {
@@ -38,6 +39,14 @@ test('a connection is usable after the application has answered before the end o
   await waitFor('the refusal', () => heard().endsWith('no'))
   socket.write(`${'x'.repeat(size)}GET /sized HTTP/1.1\r\nhost: ${HOST}\r\n\r\n`)
   await waitFor('the next response', () => heard().endsWith('12345'))
+})
+
+test('pipelined requests are answered in order, and hold no pod after their client has left', async () => {
+  const get = (path: string): string => `GET ${path} HTTP/1.1\r\nhost: ${HOST}\r\n\r\n`
+  const { socket, heard } = world.client().raw(['/one', '/api/two', '/events', '/events'].map(get).join(''))
+  await waitFor('three responses', () => /"\/one".*"\/api\/two".*event-stream/s.test(heard()))
+  socket.destroy()
+  await waitFor('the pods to be released', () => openCounts().every(count => count === 0))
 })
 
 test('a WebSocket handshake sets the cookie of a sticky site', async () => {
