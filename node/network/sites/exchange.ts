@@ -149,8 +149,8 @@ export class Exchange implements Handler {
       more.push('expect', '100-continue')
       this.#cancelContinue ??= this.#parts.clock.after(CONTINUE_MS, () => this.#continue())
     }
-    // Rules check no trailers, and some servers merge them with the headers.
-    const trailers = (): readonly string[] => (passage === null ? requestTrailers(request.rawTrailers) : [])
+    const trailers = () =>
+      requestTrailers(passage?.filterTrailers(request.rawTrailers) ?? request.rawTrailers)
     dispatchDirect(target, resolver, { method, path, headers: [...headers, ...more], body, trailers }, this)
   }
 

@@ -62,7 +62,7 @@ export const listIn = (flat: readonly string[], name: string): readonly string[]
     .filter(element => element !== '')
 
 /** CGI, PHP and WSGI read `X_Real_IP` as `X-Real-IP`. `name` is in lower case. */
-const withDashes = (name: string): string => (name.includes('_') ? name.replaceAll('_', '-') : name)
+export const withDashes = (name: string): string => (name.includes('_') ? name.replaceAll('_', '-') : name)
 
 /** In place, with all spellings of the name. */
 export const removeHeader = (flat: Flat, name: string): void => {

@@ -7,6 +7,8 @@ export type Passage = {
   /** For the pod, as names and values in turn. */
   readonly headers: string[]
   readonly bodyBytesMax: number
+  /** Those of the request's trailers that the pod gets. Some servers merge them with the headers. */
+  filterTrailers(trailers: readonly string[]): readonly string[]
   /** Changes the headers of a response in place. */
   editResponse(headers: string[]): void
   /** The compressor for a response of the pod, whose headers it changes in place. Null: the body passes unchanged. */

@@ -127,6 +127,13 @@ test("a client can neither forge nor remove the user's name, also on an open sit
   }
   assert.equal(await heard('/admin', { connection: 'x-user' }), [['ann'], undefined, false])
   assert.equal(await heard('/'), [undefined, undefined, true])
+  const trailing = {
+    method: 'POST',
+    headers: { trailer: 'x-user' },
+    body: 'a',
+    trailers: { 'x-user': 'root' },
+  }
+  assert.equal(Object.keys(parseEcho(await client.http1('/', trailing)).trailers), [])
 })
 
 test('no spelling of a protected path gets around it through an open site', async () => {

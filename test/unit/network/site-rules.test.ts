@@ -20,6 +20,7 @@ test('rules that cannot be evaluated have a problem, which quotes no password', 
     { type: 'redirect', to: '/', status: 200 },
     { type: 'headers', response: { 'x-a': 'b\r\nx-c: d' } },
     { type: 'headers', request: { ':path': '/' } },
+    { type: 'headers', request: Object.fromEntries(Array.from({ length: 201 }, (_, at) => [`x-${at}`, ''])) },
     { type: 'rate-limit', requests: 0, periodMs: 1, burst: 1 },
     ...['(?=a)', '\\pL', 'é', '(abc){1000}', `(${'a'.repeat(500)}){1000}`].map(
       pattern => ({ type: 'rewrite', pattern, to: '' }) as const,

@@ -5,12 +5,16 @@
 import { type SiteRule, type SiteView, wildcardOf } from '../../../../scheduler/index.ts'
 import type { Budget } from '../budget.ts'
 import { canonicalize, canonicalPathOf, decodePath, hostRankOf, isNeighbour } from '../denials.ts'
+import { filterHeaders, withDashes } from '../headers.ts'
 import { Refusal } from '../refusal.ts'
 import { isProtected, rankOf } from '../table.ts'
 import { Pattern } from './patterns.ts'
 
 /** What a site matches, for any spelling. */
 type Place = { readonly path: string; readonly rank: number; readonly pattern: Pattern | null }
+
+/** A request passes the protections of so many other sites at most. */
+const COVERING_MAX = 8
 
 const places = new WeakMap<SiteView, Place>()
 
@@ -40,8 +44,8 @@ const matchesAny = (site: SiteView, spellings: readonly string[], budget: Budget
 const encodePath = (path: string): string =>
   path.replace(/[^!-~]/g, character => `%${character.charCodeAt(0).toString(16).padStart(2, '0')}`)
 
-/** Clients of an open site may need to send these themselves. */
-const CREDENTIALS = /^(?:authorization|cookie|host|content-.*)$/i
+/** Clients of an open site need to send these themselves, or the proxy has set them. */
+const KEPT = /^(?:authorization|cookie|host|content-.*|x-forwarded-(?:for|host|proto|prefix)|x-real-ip)$/
 
 const identityHeadersOf = (rule: SiteRule): readonly string[] => {
   if (rule.type === 'basic-auth') return rule.userHeader === undefined ? [] : [rule.userHeader]
@@ -52,18 +56,16 @@ export class Neighbours {
   /** Both have only the protected sites. */
   readonly #byHost: ReadonlyMap<string, readonly SiteView[]>
   readonly #byService: ReadonlyMap<string, readonly SiteView[]>
-  readonly #identityHeaders = new Map<string, readonly string[]>()
+  readonly #identityHeaders = new Map<string, ReadonlySet<string>>()
 
   constructor(sites: readonly SiteView[]) {
     const guarded = sites.filter(isProtected)
     this.#byHost = Map.groupBy(guarded, ({ host }) => host)
     this.#byService = Map.groupBy(guarded, ({ service }) => service)
     for (const [service, same] of this.#byService) {
-      const names = new Set(same.flatMap(({ rules = [] }) => rules.flatMap(identityHeadersOf)))
-      this.#identityHeaders.set(
-        service,
-        [...names].filter(name => !CREDENTIALS.test(name)),
-      )
+      const names = same.flatMap(({ rules = [] }) => rules.flatMap(identityHeadersOf))
+      const forgeable = names.map(name => withDashes(name.toLowerCase())).filter(name => !KEPT.test(name))
+      this.#identityHeaders.set(service, new Set(forgeable))
     }
   }
 
@@ -72,9 +74,10 @@ export class Neighbours {
     return hasOther(this.#byHost.get(site.host), site) || hasOther(this.#byService.get(site.service), site)
   }
 
-  /** The headers in which authentication names the user to this service. Its pods cannot tell through which site a request has come. */
-  identityHeadersOf({ service }: SiteView): readonly string[] {
-    return this.#identityHeaders.get(service) ?? []
+  /** Without the headers in which authentication names the user to this service. Its pods cannot tell through which site a request has come. */
+  removeIdentity({ service }: SiteView, headers: readonly string[]): string[] {
+    const names = this.#identityHeaders.get(service)
+    return filterHeaders(headers, name => names?.has(withDashes(name)) !== true)
   }
 
   /** The other sites whose protections apply to a request that the table gives to `found`. Throws a `Refusal` for an ambiguous path. */
@@ -88,12 +91,14 @@ export class Neighbours {
     const plain = [canonical, `${canonical}/`].flatMap(spelling => [spelling, encodePath(spelling)])
     // An open `\.css$` matches `/admin;.css`, but has no say about what the application takes for `/admin`.
     const ownRank = matchesAny(found, plain, budget) ? placeOf(found).rank : -1
-    return others.filter(
+    const covering = others.filter(
       site =>
         (placeOf(site).rank - ownRank || hostRankOf(site) - hostRankOf(found)) >= 0 &&
         coversPath(site, canonical) &&
         matchesAny(site, [...plain, decodePath(path)], budget),
     )
+    if (covering.length > COVERING_MAX) throw new Refusal(400, 'The path matches too many protected sites.')
+    return covering
   }
 }
 

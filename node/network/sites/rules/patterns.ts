@@ -64,20 +64,22 @@ export class Pattern {
       // An empty match right after another match does not count.
       if (matcher.end() === end) continue
       budget.spend(template.length)
-      result += text.slice(from, matcher.start()) + this.#expand(template, matcher)
+      result += text.slice(from, matcher.start()) + this.#expand(template, matcher, budget)
       if (result.length > RESULT_LENGTH_MAX) throw new Refusal(414, 'The rewritten URL is too long.')
       end = matcher.end()
     }
   }
 
   /** A group that does not exist is empty. */
-  #expand(template: string, matcher: Matcher): string {
+  #expand(template: string, matcher: Matcher, budget: Budget): string {
     const named = this.#program.namedGroups()
     return template.replace(REFERENCE, (_, dollar?: string, braced?: string, bare?: string) => {
       if (dollar !== undefined) return dollar
       const name = braced ?? bare ?? ''
       const group = /^\d+$/.test(name) ? Number(name) : Object.hasOwn(named, name) ? named[name]! : -1
-      return group >= 0 && group <= matcher.groupCount() ? (matcher.group(group) ?? '') : ''
+      const text = group >= 0 && group <= matcher.groupCount() ? (matcher.group(group) ?? '') : ''
+      budget.spend(text.length)
+      return text
     })
   }
 }

@@ -6,7 +6,7 @@ import { namespaceOf, type SiteRule, type SiteView } from '../../../../scheduler
 import { unreachable } from '../../../errors.ts'
 import type { Destination } from '../../proxy/route.ts'
 import { Budget } from '../budget.ts'
-import { type Origin, removeHeader, requestHeaders } from '../headers.ts'
+import { filterHeaders, type Origin, requestHeaders, valueIn } from '../headers.ts'
 import type { Passage } from '../passage.ts'
 import type { Reply, WebRequest } from '../refusal.ts'
 import type { SiteSecrets } from '../secrets.ts'
@@ -78,6 +78,9 @@ const compress: Step = visit => {
   return null
 }
 
+/** Their steps depend on the site or its namespace. */
+const BOUND_TO_SITE: ReadonlySet<SiteRule['type']> = new Set(['basic-auth', 'forward-auth', 'rate-limit'])
+
 const rangesOf = (texts: readonly string[]): Ranges | null => (texts.length === 0 ? null : new Ranges(texts))
 
 export const createRules = (parts: RulesParts): Rules => {
@@ -88,6 +91,7 @@ export const createRules = (parts: RulesParts): Rules => {
   const trustedByNode = rangesOf(parts.trustedProxies)
   /** A site is the same object for as long as its owner's sites are unchanged. */
   const compiled = new WeakMap<SiteView, Compiled>()
+  const sharedSteps = new WeakMap<SiteRule, Step>()
   let latest: { readonly given: readonly SiteView[]; readonly sites: readonly SiteView[] } | null = null
   let neighbours = new Neighbours([])
 
@@ -122,11 +126,18 @@ export const createRules = (parts: RulesParts): Rules => {
     }
   }
 
+  /** The routes of one workload may share a middleware. */
+  const stepOf = (site: SiteView, rule: SiteRule, position: number): Step => {
+    const step = sharedSteps.get(rule) ?? compileRule(site, rule, position)
+    if (!BOUND_TO_SITE.has(rule.type)) sharedSteps.set(rule, step)
+    return step
+  }
+
   const compile = (site: SiteView): Compiled => {
     const problem = findRuleProblem(site)
     if (problem !== null) return { site: { problem, ...site }, trusted: null, steps: [], protections: [] }
     const { rules = [], pathPattern, trustedProxies } = site
-    const steps = rules.map((rule, position) => compileRule(site, rule, position))
+    const steps = rules.map((rule, position) => stepOf(site, rule, position))
     return {
       site,
       pattern: pathPattern === undefined ? undefined : new Pattern(pathPattern),
@@ -151,7 +162,6 @@ export const createRules = (parts: RulesParts): Rules => {
 
   /** Null: every step admits the request. */
   const run = async (visit: Visit, { site, peer, origin, request }: Arrival): Promise<Reply | null> => {
-    for (const name of neighbours.identityHeadersOf(site)) removeHeader(visit.headers, name)
     for (const other of neighbours.find(site, hostOf(origin.host), pathOf(visit.url), visit.budget)) {
       visit.origin = findOrigin(other, peer, request.rawHeaders)
       const reply = await runSteps(visit, compiledOf(other).protections)
@@ -179,7 +189,7 @@ export const createRules = (parts: RulesParts): Rules => {
         request,
         origin,
         url: request.url ?? '/',
-        headers: requestHeaders(request.rawHeaders, origin),
+        headers: neighbours.removeIdentity(site, requestHeaders(request.rawHeaders, origin)),
         bodyBytesMax: Number.POSITIVE_INFINITY,
         isCompressed: false,
         responseEdits: [],
@@ -197,6 +207,11 @@ export const createRules = (parts: RulesParts): Rules => {
         url: pathFor(site, visit.url),
         headers: visit.headers,
         bodyBytesMax: visit.bodyBytesMax,
+        filterTrailers: trailers =>
+          filterHeaders(
+            neighbours.removeIdentity(site, trailers),
+            name => valueIn(visit.headers, name) === undefined,
+          ),
         editResponse,
         createEncoder: (status, headers) =>
           visit.isCompressed ? compression.createEncoder(request, status, headers) : null,

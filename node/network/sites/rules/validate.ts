@@ -5,6 +5,8 @@ import { findPatternProblem } from './patterns.ts'
 import { parseRange } from './ranges.ts'
 
 const RULES_MAX = 100
+/** Of all rules of a site. Setting one looks at all others. */
+const HEADERS_MAX = 200
 const LIST_LENGTH_MAX = 1_000
 const TEXT_LENGTH_MAX = 8_192
 const REDIRECTS: readonly number[] = [301, 302, 303, 307, 308]
@@ -103,17 +105,32 @@ const checkRule = (rule: SiteRule): Problem => {
   }
 }
 
+/** By rule, because the routes of one workload may share a middleware. */
+const problems = new WeakMap<SiteRule, Problem>()
+
+const checkOnce = (rule: SiteRule): Problem => {
+  const problem = problems.has(rule) ? (problems.get(rule) ?? null) : checkRule(rule)
+  problems.set(rule, problem)
+  return problem === null ? null : `${rule.type}: ${problem}`
+}
+
+const countHeaders = (rule: SiteRule): number => {
+  if (rule.type === 'forward-auth') return rule.responseHeaders?.length ?? 0
+  return rule.type === 'headers'
+    ? Object.keys(rule.request ?? {}).length + Object.keys(rule.response ?? {}).length
+    : 0
+}
+
 /** Why the site denies requests, as a clause. Null: its rules can be evaluated. */
 export const findRuleProblem = (site: Pick<Site, 'pathPattern' | 'trustedProxies' | 'rules'>): Problem => {
   if ((site.rules?.length ?? 0) > RULES_MAX) return `it has more than ${RULES_MAX} rules`
   try {
+    const headerCount = (site.rules ?? []).reduce((sum, rule) => sum + countHeaders(rule), 0)
+    if (headerCount > HEADERS_MAX) return `its rules set more than ${HEADERS_MAX} headers`
     return (
       checkPattern(site.pathPattern) ??
       findFirst(site.trustedProxies, checkRange) ??
-      findFirst(site.rules, rule => {
-        const problem = checkRule(rule)
-        return problem === null ? null : `${rule.type}: ${problem}`
-      })
+      findFirst(site.rules, checkOnce)
     )
   } catch {
     // A stored field has another type than the model says.
