@@ -1,4 +1,6 @@
 /** A configuration that HAProxy refuses is noticed, and HAProxy does not go on with its former one. */
+import { once } from 'node:events'
+import { createServer } from 'node:net'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { systemClock } from '../../node/clock.ts'
@@ -48,6 +50,31 @@ test('a failed reload has a reason and frees the ports, until a good configurati
     await until('the end of the problem', 30_000, () => problems.at(-1) === null || null)
   } finally {
     busy.stop()
+  }
+})
+
+test('a start that cannot bind names the cause, and never tells the node program to close its ports', async () => {
+  need(HAPROXY)
+  const [http, https] = [await freePort(), await freePort()]
+  const other = createServer().listen(http, '127.0.0.1')
+  await once(other, 'listening')
+  const problems: (string | null)[] = []
+  const busy = startHaproxy({
+    http: `127.0.0.1:${http}`,
+    https: `127.0.0.1:${https}`,
+    connectionsMax: 100,
+    clock: systemClock(),
+    log: silentLog,
+    serve: socket => socket.destroy(),
+    onProblem: problem => problems.push(problem),
+  })
+  try {
+    busy.update({ sites: [], certificates: new Map() })
+    await until('the failure', 30_000, () => problems.at(-1) ?? null)
+    assert.match(`${problems[0]}`, 'cannot bind socket')
+  } finally {
+    busy.stop()
+    other.close()
   }
 })
 

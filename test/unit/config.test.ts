@@ -72,4 +72,11 @@ test('a name without an address is refused with the flag that named it', async (
   }
 })
 
+test('trusted proxies are IP addresses or CIDR ranges', async () => {
+  const { trustedProxies } = await config({ trustedProxies: ['10.0.0.5, 10.1.0.0/16', '2001:db8::/32'] })
+  assert.equal(trustedProxies, ['10.0.0.5', '10.1.0.0/16', '2001:db8::/32'])
+  for (const text of ['proxy.example', '10.0.0.0/33', '10.0.0.5,', 'fe80::1%eth0', '10.0.0.1 }'])
+    assert.is((await failureFrom(config({ trustedProxies: [text] }))).code, 'E_INVALID', text)
+})
+
 test.run()

@@ -47,17 +47,18 @@ class Directory {
     return service === undefined || port === null ? null : { service, port }
   }
 
-  /** The service behind a host name, or an alias of a host outside the cluster. Null: the aliases have no end. */
+  /** The service behind a host name, or an alias of a host outside the cluster. Null: the cluster has no such name or port, or the aliases have no end. */
   resolve(host: string, port: number, namespace: string): Backend | null {
-    let name = host
+    let [name, scope] = [host, namespace]
     for (let count = 0; count < ALIASES_MAX; count++) {
-      const service = this.#find(name, namespace)
+      const service = this.#find(name, scope)
       if (service === undefined) {
         const outside = ownService({ name: namespace, address: null, ports: [] })
         return ZONE.test(name) ? null : this.backend({ ...outside, externalName: name }, `${port}`)
       }
       if (service.externalName === null) return this.backend(service, `${port}`)
       name = service.externalName
+      scope = namespaceOf(service.name)
     }
     return null
   }

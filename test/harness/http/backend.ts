@@ -1,7 +1,7 @@
 /** Applications for the HTTP contract. They report what they received, and answer in the ways that proxies get wrong. */
 import { createHash } from 'node:crypto'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
-import { constants, createServer as createHttp2Server, type Http2Server } from 'node:http2'
+import { createServer as createHttp2Server, type Http2Server } from 'node:http2'
 
 /** What `/echo` and all unknown paths answer. */
 export type Received = {
@@ -25,13 +25,15 @@ const cookies = (count: number): string[] =>
   Array.from({ length: count }, (_, at) => `c${at}=${'x'.repeat(3_900)}`)
 
 const PAGES: Readonly<Record<string, Page>> = {
-  '/trailers': (_, response) => {
-    response.writeHead(200, { trailer: 'x-sum' }).write('body')
+  '/trailers': ({ httpVersion }, response) => {
+    response.writeHead(200, httpVersion === '1.0' ? {} : { trailer: 'x-sum' }).write('body')
     response.addTrailers({ 'x-sum': '42' })
     response.end()
   },
-  '/hints': (_, response) =>
-    response.writeEarlyHints({ link: '</a.css>; rel=preload' }, () => response.end('page')),
+  '/hints': ({ httpVersion }, response) =>
+    httpVersion === '1.0'
+      ? response.end('page')
+      : response.writeEarlyHints({ link: '</a.css>; rel=preload' }, () => response.end('page')),
   '/sized': (_, response) => response.writeHead(200, { 'content-length': 5 }).end('12345'),
   '/cookies': (_, response) => response.writeHead(200, { 'set-cookie': cookies(5) }).end(),
   '/too-many-cookies': (_, response) => response.writeHead(200, { 'set-cookie': cookies(12) }).end(),
@@ -108,9 +110,7 @@ export const createGrpcBackend = (): Http2Server => {
     if (method === 'Headers') return void stream.end(JSON.stringify(headers))
     if (method === 'Crash') return void stream.once('data', () => stream.destroy(new Error('crashed')))
     states.set(id, 'open')
-    stream.on('close', () =>
-      states.set(id, stream.rstCode === constants.NGHTTP2_NO_ERROR ? 'complete' : 'reset'),
-    )
-    stream.pipe(stream)
+    stream.on('close', () => states.set(id, stream.aborted ? 'reset' : 'complete'))
+    stream.pipe(stream, { end: method !== 'Watch' })
   })
 }

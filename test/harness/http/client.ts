@@ -17,6 +17,8 @@ export type Front = {
   readonly http: number
   readonly https: number
   readonly host: string
+  /** The client's own address for `http1`. Absent: the system chooses. */
+  readonly source?: string
 }
 
 type Fields = Readonly<Record<string, string | string[] | undefined>>
@@ -78,7 +80,7 @@ export class Client {
     const { address, http, host } = this.front
     const response = emptyResponse()
     const options = { host: address, port: http, path, method, agent: false, maxHeaderSize: 64 * 1024 }
-    const sent = request({ ...options, headers: { host, ...headers } })
+    const sent = request({ ...options, localAddress: this.front.source, headers: { host, ...headers } })
     this.#opened.push(sent)
     const finish = (): void => {
       if (trailers === undefined) return void sent.end(body)

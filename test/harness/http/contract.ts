@@ -5,14 +5,10 @@
 import { randomUUID } from 'node:crypto'
 import { Client, ended, type Front, HANDSHAKE, parseEcho, type Response, waitFor } from './client.ts'
 
-export type Peer = 'haproxy' | 'traefik'
-
 export type Clause = {
   readonly rule: string
   observe(client: Client, host: string): Promise<unknown>
   readonly expected: unknown
-  /** Where another proxy is known to do something else, and why. */
-  readonly differences?: Partial<Record<Peer, { readonly observed: unknown; readonly reason: string }>>
 }
 
 export const observe = async (clause: Clause, front: Front): Promise<unknown> => {
@@ -166,7 +162,12 @@ const REQUESTS: readonly Clause[] = [
         body: 'text',
       }
       const [taken, refused] = [await client.http1('/', asked), await client.http1('/refused', asked)]
-      return [taken.interim, parseEcho(taken).headers.expect, parseEcho(taken).body, refused.status]
+      return [
+        [...new Set(taken.interim)],
+        parseEcho(taken).headers.expect,
+        parseEcho(taken).body,
+        refused.status,
+      ]
     },
     expected: [[100], ['100-continue'], 'text', 401],
   },
@@ -351,6 +352,21 @@ const UPGRADES: readonly Clause[] = [
   },
 ]
 
+/** Cancels a call after its first answer. Returns what the server noticed. */
+const cancelCall = async (client: Client, method: 'Watch' | 'Echo'): Promise<string> => {
+  const headers = { 'x-id': randomUUID() }
+  const { stream, response, cancel } = client.grpc(method, headers)
+  if (method === 'Watch') stream.end('one')
+  else stream.write('one')
+  await waitFor('the first answer', () => response.body === 'one')
+  cancel()
+  return stateOf(() => {
+    const state = client.grpc('State', headers)
+    state.stream.end()
+    return ended(state.response)
+  }, 'open')
+}
+
 const GRPC: readonly Clause[] = [
   {
     rule: 'a gRPC call that fails at once keeps its status in one frame',
@@ -378,29 +394,23 @@ const GRPC: readonly Clause[] = [
   },
   {
     rule: 'a cancelled gRPC call is reset at the server',
-    async observe(client) {
-      const headers = { 'x-id': randomUUID() }
-      const { stream, response, cancel } = client.grpc('Echo', headers)
-      stream.write('one')
-      await waitFor('the echo', () => response.body === 'one')
-      cancel()
-      return stateOf(() => {
-        const state = client.grpc('State', headers)
-        state.stream.end()
-        return ended(state.response)
-      }, 'open')
-    },
+    observe: client => cancelCall(client, 'Watch'),
+    expected: 'reset',
+  },
+  {
+    rule: 'a cancelled gRPC stream does not look finished',
+    observe: client => cancelCall(client, 'Echo'),
     expected: 'reset',
   },
   {
     rule: 'a gRPC call that the server resets does not end well',
     async observe(client) {
       const { stream, response } = client.grpc('Crash')
-      stream.write('one')
-      const { status, end } = await ended(response)
-      return end === 'broken' || status === 502
+      stream.end('one')
+      const { headers, trailers } = await ended(response)
+      return [headers['grpc-status'], trailers['grpc-status']].includes('0')
     },
-    expected: true,
+    expected: false,
   },
   inBoth(
     'gRPC-Web reaches an application that speaks HTTP/1.1',

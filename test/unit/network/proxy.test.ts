@@ -1,6 +1,7 @@
 /** What the proxy decides: whose turn it is, which ports it opens, when a workload counts as used. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { listenTcp } from '../../../node/network/proxy/opening.ts'
 import { type Entrance, type Machine, planListeners } from '../../../node/network/proxy/plan.ts'
 import { problemsOf } from '../../../node/network/proxy/problem.ts'
 import { proxyHeader } from '../../../node/network/proxy/proxy-header.ts'
@@ -108,6 +109,24 @@ const planned = (self: Partial<Machine>, ...entrances: readonly Omit<Entrance, '
 ]
 const places = (...args: Parameters<typeof planned>): readonly string[] =>
   planned(...args).map(({ host, port, sharedAs }) => `${host}:${port}${sharedAs === null ? '' : ' shared'}`)
+
+test('the ports of sites are also open for IPv6, on a socket of their own', () => {
+  const web = { protocol: 'tcp', host: null, port: 80, isDualStack: true } as const
+  assert.equal(places({}, web), ['0.0.0.0:80', ':::80'])
+  assert.equal(
+    planned({}, web).map(({ isPublished }) => isPublished),
+    [true, false],
+    'IPv4 does not depend on it',
+  )
+  assert.equal(places({ address: '2001:db8::1' }, web), [':::80'])
+  assert.equal(places({}, { ...web, isDualStack: false }, web), ['0.0.0.0:80'], 'a service has the port')
+})
+
+test('an IPv6 listener that the machine cannot open is no error', async () => {
+  // The machine lacks this address, as one without IPv6 lacks all.
+  const listening = await listenTcp({ host: '2001:db8::7', port: 0, isIpv6Only: true }, () => undefined)
+  listening.close()
+})
 
 test('a published port is open on all addresses, and nodes on one machine share them', () => {
   const tcp = { protocol: 'tcp', host: null, port: 80 } as const

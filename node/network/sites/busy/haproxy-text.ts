@@ -128,6 +128,7 @@ ${bind(http, '')}${certificates === null ? '' : bind(https, tls)}${virtual}  acl
   http-request normalize-uri path-strip-dot if is_odd
   http-request normalize-uri path-strip-dotdot full if is_odd
   http-request set-var(txn.host) req.hdr(host),field(1,:),lower,rtrim(.)
+  http-response del-header content-length if { status 204 }
   acl challenge path_beg /.well-known/acme-challenge/
 ${GRPC_ACL}  use_backend own if challenge
 ${UNUSUAL_RULES}${trusted.join('')}${rules.join('\n')}

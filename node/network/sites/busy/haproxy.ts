@@ -33,6 +33,7 @@ export type BusyProxy = {
 /** Changes come in bursts, and each makes new processes. */
 const GATHER_MS = 100
 const RETRY_MS = 10_000
+const LAST_WORDS_MS = 200
 const CHECK_MS_MAX = 30_000
 const PATHS = '/usr/local/sbin:/usr/sbin:/sbin'
 /** In memory, because it holds the keys of certificates. */
@@ -149,7 +150,12 @@ export const startHaproxy = ({ clock, log, serve, onProblem, ...settings }: Busy
       if (child === started) fail(reason)
     }
     started.on('error', error => ended(messageOf(error)))
-    started.on('exit', code => ended(findReason(said) ?? `it ended with ${code}`))
+    started.on('exit', code => {
+      const end = (): void => ended(findReason(said) ?? `it ended with ${code}`)
+      // Its last words may still be in the pipe, which workers that outlive it keep open.
+      started.once('close', end)
+      clock.after(LAST_WORDS_MS, end)
+    })
     if (!(await hasLoaded(masterOf(started)))) return ended('it did not finish loading its configuration')
     if (child !== started) return
     // Only now does this program close its listeners, so a start that fails refuses no connection.
