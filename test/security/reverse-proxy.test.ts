@@ -9,8 +9,9 @@ import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { observe } from '../harness/http/clause.ts'
 import { Client, type Front, parseEcho, type Response } from '../harness/http/client.ts'
-import { CONTRACT, observe } from '../harness/http/contract.ts'
+import { CONTRACT } from '../harness/http/contract.ts'
 import {
   type Differences,
   HAPROXY_ALONE,

@@ -1,8 +1,9 @@
-/** The HTTP contract in the built-in proxy. `test/clients/reverse-proxy.test.ts` runs it on real nodes, with rules, HAProxy and Traefik. */
+/** The HTTP contract in the built-in proxy. `test/security/reverse-proxy.test.ts` runs it on real nodes, with rules, HAProxy and Traefik. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { observe } from '../../harness/http/clause.ts'
 import { HANDSHAKE, parseEcho, waitFor } from '../../harness/http/client.ts'
-import { CONTRACT, observe } from '../../harness/http/contract.ts'
+import { CONTRACT } from '../../harness/http/contract.ts'
 import { HOST, HttpWorld, openSite } from '../../harness/http/world.ts'
 import { OWN_TOKEN } from '../../harness/network/site-world.ts'
 

@@ -6,6 +6,13 @@ const BCRYPT = /^\$2[abxy]\$(\d\d)\$[./A-Za-z0-9]{53}$/
 const MD5 = /^\$(?:apr1|1)\$[^$]{1,8}\$[./A-Za-z0-9]{22}$/
 const SHA1 = /^\{SHA\}[+/A-Za-z0-9]{27}=$/
 
+/** A verification that is too slow for the event loop. */
+export type PasswordCheck = {
+  readonly scheme: 'bcrypt' | 'md5'
+  readonly hash: string
+  readonly password: Uint8Array
+}
+
 /** Null: the text is no supported hash. */
 export const schemeOf = (hash: string): 'bcrypt' | 'md5' | 'sha1' | null => {
   const cost = Number(BCRYPT.exec(hash)?.[1])

@@ -3,7 +3,7 @@ import { timingSafeEqual } from 'node:crypto'
 import { parentPort } from 'node:worker_threads'
 import apacheMd5 from 'apache-md5'
 import { compareSync } from 'bcryptjs'
-import type { PasswordCheck } from './passwords.ts'
+import type { PasswordCheck } from './htpasswd.ts'
 
 /** The package's types declare a default export that its CommonJS module does not have. */
 const hashMd5 = apacheMd5 as unknown as (password: string, salt: string) => string

@@ -5,13 +5,7 @@
 import { createHmac, hash as digest, randomBytes, timingSafeEqual } from 'node:crypto'
 import { Worker } from 'node:worker_threads'
 import type { Clock } from '../../../clock.ts'
-import { schemeOf } from './htpasswd.ts'
-
-export type PasswordCheck = {
-  readonly scheme: 'bcrypt' | 'md5'
-  readonly hash: string
-  readonly password: Uint8Array
-}
+import { type PasswordCheck, schemeOf } from './htpasswd.ts'
 
 /** `busy`: too many passwords wait, or the thread has failed. */
 export type PasswordVerdict = 'right' | 'wrong' | 'busy'
