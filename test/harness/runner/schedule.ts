@@ -103,6 +103,7 @@ const SHARES_PROCESS: PathTable<boolean> = {
   'test/contract/api': true,
   'test/contract/dialects/': true,
   'test/contract/kubernetes/': true,
+  'test/contract/sites/': true,
   'test/unit/': true,
   // Pages need the globals of a browser.
   'test/unit/cli/dashboard/': false,
