@@ -32,8 +32,8 @@ export const readRequest = (argv: readonly string[]): Request => {
       .slice(at + 1)
       .filter(word => !word.startsWith('-'))
       .join(' ')
-    if (verbNamed(wanted) === undefined && topicNames().includes(wanted))
-      return { type: 'topic', verb: null, topic: wanted }
+    // The page `images` is older than the command of that name, which has `--help`.
+    if (topicNames().includes(wanted)) return { type: 'topic', verb: null, topic: wanted }
     return { type: 'help', verb: wanted === '' ? null : find(wanted) }
   }
   const verb = verbNamed(first)

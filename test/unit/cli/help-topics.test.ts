@@ -8,12 +8,12 @@ import { readRequest } from '../../../cli/program.ts'
 
 const PLAIN = makeStyle({ isAscii: false, hasColour: false })
 
-test('each page has a title and a name that no command has', () => {
+test('each page has a title, and only images shares its name with a command', () => {
   assert.ok(topicNames().includes('access'))
   const commands = VERBS.flatMap(({ name, aliases = [] }) => [name, ...aliases])
   assert.equal(
     topicNames().filter(name => commands.includes(name)),
-    [],
+    ['images'],
   )
   for (const { name, title } of topics()) assert.ok(title.length > 2, `${name}.md begins with its title`)
 })
@@ -21,6 +21,8 @@ test('each page has a title and a name that no command has', () => {
 test('help TOPIC asks for the page, help COMMAND for the command', () => {
   assert.equal(readRequest(['help', 'access']), { type: 'topic', verb: null, topic: 'access' })
   assert.is(readRequest(['help', 'apply']).verb?.name, 'apply')
+  assert.is(readRequest(['help', 'images']).type, 'topic')
+  assert.is(readRequest(['images', '--help']).verb?.name, 'images')
   assert.throws(() => readRequest(['help', '../../README']), /there is no command/)
   assert.is(pageOf('../../README'), null)
 })
