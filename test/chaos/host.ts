@@ -17,6 +17,8 @@ export type HostOptions = {
   readonly labelsOf?: (number: number) => readonly string[]
   /** Where hosts resolve names outside the cluster. Absent: on their own loopback, where no server responds. */
   readonly nameServer?: string
+  /** Further flags of `tutti start` on every host. */
+  readonly nodeFlags?: readonly string[]
 }
 
 export class Host implements Cable {
@@ -35,13 +37,13 @@ export class Host implements Cable {
   readonly #labDirectory: string
   /** Without one, its node runs pods as processes. */
   readonly #hasEngine: boolean
-  /** As flags. */
-  readonly #labels: readonly string[]
+  readonly #nodeFlags: readonly string[]
   readonly #nameServer: string
 
   constructor(labDirectory: string, number: number, options: HostOptions) {
     this.#nameServer = options.nameServer ?? '127.0.0.1'
-    this.#labels = (options.labelsOf?.(number) ?? []).flatMap(label => ['--label', label])
+    const labels = (options.labelsOf?.(number) ?? []).flatMap(label => ['--label', label])
+    this.#nodeFlags = [...labels, ...(options.nodeFlags ?? [])]
     this.#labDirectory = labDirectory
     this.#hasEngine = options.hasEngine
     this.number = number
@@ -180,29 +182,40 @@ export class Host implements Cable {
     plug(this, true)
   }
 
-  /** Starts the node inside the host. It runs until it or the host is killed. */
-  startNode(args: readonly string[], env: Readonly<Record<string, string>> = {}): void {
-    const log = openSync(join(this.directory, 'node.log'), 'a')
-    const node = spawn(
-      'nsenter',
-      [
-        ...this.#enter(),
-        process.execPath,
-        NODE_LAUNCHER,
-        'start',
-        '--name',
-        this.name,
-        '--data',
-        this.dataDirectory,
-        ...(this.#hasEngine ? ['--docker-socket', this.dockerSocket] : ['--runtime', 'process']),
-        ...this.#labels,
-        ...args,
-      ],
-      { stdio: ['ignore', log, log], detached: true, env: { ...process.env, ...env, NO_COLOR: '1' } },
-    )
-    node.unref()
-    this.#carrier = node
+  /** Starts a program inside the host, with its output in `NAME.log`. It runs until it or the host is killed. */
+  startProgram(
+    name: string,
+    command: readonly string[],
+    env: Readonly<Record<string, string>> = {},
+  ): ChildProcess {
+    const log = openSync(join(this.directory, `${name}.log`), 'a')
+    const carrier = spawn('nsenter', [...this.#enter(), ...command], {
+      stdio: ['ignore', log, log],
+      detached: true,
+      env: { ...process.env, ...env, NO_COLOR: '1' },
+    })
+    carrier.unref()
     closeSync(log)
+    return carrier
+  }
+
+  /** The end of the output of a program that `startProgram` has started. */
+  programLog(name: string): string {
+    return this.#tail(`${name}.log`)
+  }
+
+  startNode(args: readonly string[], env: Readonly<Record<string, string>> = {}): void {
+    const start = [
+      process.execPath,
+      NODE_LAUNCHER,
+      'start',
+      '--name',
+      this.name,
+      '--data',
+      this.dataDirectory,
+    ]
+    const runtime = this.#hasEngine ? ['--docker-socket', this.dockerSocket] : ['--runtime', 'process']
+    this.#carrier = this.startProgram('node', [...start, ...runtime, ...this.#nodeFlags, ...args], env)
   }
 
   /** The node process inside the host, by its own word in the data directory's lock; null when none runs. */
@@ -256,7 +269,7 @@ export class Host implements Cable {
   }
 
   nodeLog(): string {
-    return this.#tail('node.log')
+    return this.programLog('node')
   }
 
   killInit(): void {
