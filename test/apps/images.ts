@@ -1,28 +1,28 @@
-/** Images of real software, built from Debian's packages. Every engine gets them in advance, as it would pull them from a registry. */
+/** Images of real software, built from Debian's packages. Engines get them in advance, as they would pull them from a registry. */
 import { fileURLToPath } from 'node:url'
-import * as assert from 'uvu/assert'
 import type { Host } from '../chaos/host.ts'
-import { DOCKER_20, FLASK_ROOT, POSTGRESQL_ROOT } from '../harness/prerequisites/catalog.ts'
+import { POSTGRESQL_ROOT, PYTHON_ROOT, WORDPRESS_ROOT } from '../harness/prerequisites/catalog.ts'
 import { need } from '../harness/prerequisites/prerequisite.ts'
-import { run } from '../harness/run-command.ts'
+import { runDocker } from './platforms/docker.ts'
 
-const WITHIN_MS = 180_000
 const PATH = 'ENV PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 
-/** Debian's client builds without the buildx plugin. */
-const docker = async ({ dockerSocket }: Host, ...args: readonly string[]): Promise<void> => {
-  const words = ['--host', `unix://${dockerSocket}`, ...args]
-  const { code, stdout, stderr } = await run(need(DOCKER_20), words, { timeoutMs: WITHIN_MS })
-  assert.is(code, 0, `docker ${args.join(' ')}: ${stdout}${stderr}`)
+const importRoot = (host: Host, archive: string, name: string): Promise<string> =>
+  runDocker(host, ['import', '--change', PATH, archive, `tutti-test/${name}`])
+
+const build = (host: Host, name: string): Promise<string> => {
+  const folder = fileURLToPath(new URL(`images/${name}`, import.meta.url))
+  return runDocker(host, ['build', '--tag', `tutti-test/${name}`, folder])
 }
 
-/** `tutti-test/flask`: Python with Flask, gunicorn and psycopg2. */
-export const loadFlaskImage = (host: Host): Promise<void> =>
-  docker(host, 'import', '--change', PATH, need(FLASK_ROOT), 'tutti-test/flask')
+/** `tutti-test/python`: Python with the libraries of all applications, Redis and nginx. */
+export const loadPythonImage = async (host: Host): Promise<void> => {
+  await importRoot(host, need(PYTHON_ROOT), 'python')
+}
 
-/** `tutti-test/postgresql`: PostgreSQL 15. It takes `POSTGRES_PASSWORD`, and keeps its files in `/var/lib/postgresql/data`. */
-export const loadPostgresqlImage = async (host: Host): Promise<void> => {
-  await docker(host, 'import', need(POSTGRESQL_ROOT), 'tutti-test/postgresql-root')
-  const folder = fileURLToPath(new URL('images/postgresql', import.meta.url))
-  await docker(host, 'build', '--tag', 'tutti-test/postgresql', folder)
+/** `tutti-test/postgresql`, `tutti-test/mariadb` and `tutti-test/wordpress`. Each has a `HEALTHCHECK`, and exposes one port. */
+export const loadServerImages = async (host: Host): Promise<void> => {
+  await importRoot(host, need(POSTGRESQL_ROOT), 'postgresql-root')
+  await importRoot(host, need(WORDPRESS_ROOT), 'wordpress-root')
+  for (const name of ['postgresql', 'mariadb', 'wordpress']) await build(host, name)
 }

@@ -16,8 +16,7 @@ services:
       timeout: 10s
       start_period: 60s
     labels:
-      tutti.sites: notes.example.com
-      tutti.sites.port: "8000"
+      tutti.sites: notes.${DOMAIN}
     deploy:
       placement:
         constraints: [node.labels.tier == web]

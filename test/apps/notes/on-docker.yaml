@@ -1,4 +1,8 @@
-# Without Tutti there is no reverse proxy, so the reference run publishes the port.
+# Traefik does not read Tutti's labels, so the reference run adds its own.
 services:
   web:
-    ports: ["8000:8000"]
+    labels:
+      traefik.enable: "true"
+      traefik.http.routers.notes.rule: Host(`notes.${DOMAIN}`)
+      traefik.http.routers.notes.entrypoints: websecure
+      traefik.http.routers.notes.tls.certresolver: letsencrypt

@@ -1,4 +1,4 @@
-FROM tutti-test/flask
+FROM tutti-test/python
 WORKDIR /app
 COPY . .
 USER nobody

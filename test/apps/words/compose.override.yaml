@@ -1,0 +1,5 @@
+services:
+  web:
+    environment:
+      BANNER: Staging
+      DJANGO_SUPERUSER_PASSWORD: correct horse
