@@ -109,11 +109,6 @@ export const MESOS_GO_FRAMEWORK = mesosGoFramework()
 // Root file systems
 
 export const FRESH_DEBIAN = rootFileSystem('a fresh Debian', ['apt'])
-export const FLASK_ROOT = rootFileSystem('Debian with Flask and gunicorn', [
-  'gunicorn',
-  'python3-flask',
-  'python3-psycopg2',
-])
 export const POSTGRESQL_ROOT = rootFileSystem('Debian with PostgreSQL', ['postgresql-15'])
 export const PYTHON_ROOT = rootFileSystem('Debian with Flask, Django, gRPC, Redis and nginx', [
   ...['gunicorn', 'python3-flask', 'python3-psycopg2', 'python3-django-rq', 'python3-websockets'],

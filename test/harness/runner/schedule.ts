@@ -37,7 +37,7 @@ const NEEDS: PathTable<Need> = {
 
 const DEADLINE_SECONDS_DEFAULT = 240
 const DEADLINE_SECONDS: PathTable<number> = {
-  'test/apps/': 600,
+  'test/apps/': 900,
   'test/chaos/': 600,
   // It downloads packages while other files run.
   'test/cli/install/': 480,
