@@ -144,6 +144,12 @@ export const buildVictim = async (namespace: string): Promise<Victim> => {
         reached.push(`session ${pod};`)
         return playedSession(async function* () {}, signal)
       },
+      images: {
+        find: async (image, id) =>
+          image === IMAGE && id !== null ? { id, bytes: 1, platform: 'linux/amd64' } : null,
+        copyHere: async () => false,
+        async *save() {},
+      },
       engine: {
         async ask({ method, path }) {
           reached.push(`${method} ${path}`)
