@@ -31,6 +31,6 @@ const list = listCommand(
 
 export const command: Command = {
   ...list,
-  options: [...list.options, option('--json', 'the same as -o json')],
+  options: [...(list.options ?? []), option('--json', 'the same as -o json')],
   run: (call, session) => list.run(call, call.flags.is('json') ? { ...session, format: 'json' } : session),
 }
