@@ -1,6 +1,6 @@
 /** `tutti images`: the images of all nodes, and who needs them. */
 import type { ImageView } from '../../node/api/native/images/schema.ts'
-import { argument, type Command, option } from '../command.ts'
+import { argument, type Command } from '../command.ts'
 import { type Column, listCommand } from '../output/list.ts'
 import { age, bytes } from '../output/time.ts'
 
@@ -15,9 +15,9 @@ const columns: readonly Column<ImageView>[] = [
   { title: 'USED BY', cell: usersOf, as: 'text' },
 ]
 
-const list = listCommand(
+export const command: Command = listCommand(
   argument('text', 'only images whose name contains it', 'any'),
-  ['tutti images', 'tutti images shop-web', 'tutti images --json'],
+  ['tutti images', 'tutti images shop-web', 'tutti images -o json'],
   (texts, { client }) => ({
     name: ({ name }: ImageView) => name,
     fetch: async () =>
@@ -28,9 +28,3 @@ const list = listCommand(
     empty: 'no images',
   }),
 )
-
-export const command: Command = {
-  ...list,
-  options: [...(list.options ?? []), option('--json', 'the same as -o json')],
-  run: (call, session) => list.run(call, call.flags.is('json') ? { ...session, format: 'json' } : session),
-}

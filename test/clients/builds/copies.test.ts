@@ -85,7 +85,7 @@ let unused: string
 test("a tenant's list has only its own images", async () => {
   const tenant = await createTenant(cluster, 'shop')
   unused = await build(tenant, 'shop', 'birch')
-  const { items } = JSON.parse(await tutti(tenant, 'images', '--json')) as { items: ImageView[] }
+  const { items } = JSON.parse(await tutti(tenant, 'images', '-o', 'json')) as { items: ImageView[] }
   assert.equal(
     items.map(({ name }) => name),
     [unused, 'tutti.internal/shop/shop-web:latest'],
