@@ -213,10 +213,12 @@ test('an empty file and one that is too large are refused', () => {
 })
 
 test('the manual has each field, and its examples are right', () => {
-  const manual = readFileSync(new URL('../../../cli/docs/workload-file.md', import.meta.url), 'utf8')
+  const read = page => readFileSync(new URL(`../../../cli/docs/${page}.md`, import.meta.url), 'utf8')
+  const manual = read('workload-file')
+  const withRules = manual + read('site-rules')
   const names = Object.values(FIELDS).flat()
   assert.equal(
-    names.filter(name => !new RegExp(`[\`.]${name}[\`.]`).test(manual)),
+    names.filter(name => !new RegExp(`[\`.]${name}[\`.]`).test(withRules)),
     [],
   )
   const examples = [...manual.matchAll(/```yaml\n(.*?)```/gs)].map(match => match[1]!)
