@@ -11,6 +11,8 @@ export type PodPlace = {
   readonly gateway: string
   /** Name servers, best first. */
   readonly dns: readonly string[]
+  /** Set by the runtime before `attach`: the cluster's DNS also answers at 127.0.0.11, as in a network of Docker. */
+  readonly hasEmbeddedDns?: true
 }
 
 /** The network namespace of a process, or one by its path. */

@@ -1,4 +1,4 @@
-/** The commands that give a pod its own address: a link without a bridge, whose ends know each other. Text for `ip -batch`. Pure. */
+/** The commands that give a pod its own address: a link without a bridge, whose ends know each other. Text for `ip -batch` and nft. Pure. */
 import { POD_GATEWAY_MAC, ROUTE_PROTOCOL } from './names.ts'
 
 export type PodLink = {
@@ -28,5 +28,23 @@ export const podLines = ({ address, gateway }: PodLink): readonly string[] => [
   `route replace ${gateway} dev eth0 scope link src ${address}`,
   `route replace default via ${gateway} dev eth0 src ${address}`,
 ]
+
+/** Where Docker's embedded DNS server listens. Configurations of nginx and HAProxy name this address. */
+const EMBEDDED_DNS = '127.0.0.11'
+
+/** For nft in the pod's namespace, which needs `route_localnet`: forwards queries for the embedded DNS server to the node. It may be repeated. */
+export const embeddedDnsRules = ({ address, gateway }: PodLink): string => `table ip tutti_dns
+delete table ip tutti_dns
+table ip tutti_dns {
+  chain output {
+    type nat hook output priority -100
+    ip daddr ${EMBEDDED_DNS} meta l4proto { tcp, udp } th dport 53 dnat to ${gateway}
+  }
+  chain postrouting {
+    type nat hook postrouting priority 100
+    ip saddr 127.0.0.0/8 ip daddr ${gateway} snat to ${address}
+  }
+}
+`
 
 export const batchOf = (lines: readonly string[]): string => `${lines.join('\n')}\n`

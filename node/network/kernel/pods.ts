@@ -5,7 +5,7 @@ import type { Log } from '../../log.ts'
 import type { Namespace, PodNetwork } from '../../runtime/pod-network.ts'
 import type { Proxy as ServiceProxy } from '../proxy/proxy.ts'
 import { podLinkOf } from './names.ts'
-import { batchOf, hostLines, makeLinkLines, type PodLink, podLines } from './pod-lines.ts'
+import { batchOf, embeddedDnsRules, hostLines, makeLinkLines, type PodLink, podLines } from './pod-lines.ts'
 import { routeName } from './present.ts'
 import { hasLink, namespaceId, readRoutes, writeSetting } from './proc.ts'
 import type { RunProgram } from './programs.ts'
@@ -50,6 +50,8 @@ type Entry = {
 const PODS_MAX = 253
 /** In one process: each takes this program 10 ms to begin, because of its memory. */
 const BOTH_SIDES = 'printf %s "$1" | ip -batch - && printf %s "$2" | nsenter "$0" ip -batch -'
+/** A sysctl of the network applies to the namespace of the process that writes it. */
+const LOAD_DNS_RULES = 'echo 1 > /proc/sys/net/ipv4/conf/all/route_localnet && nft -f -'
 const pathOf = (namespace: Namespace): string =>
   'pid' in namespace ? `/proc/${namespace.pid}/ns/net` : namespace.path
 
@@ -126,7 +128,7 @@ export const createPodLinks = ({ run, ports, log, subnet, guard, onAddress }: Po
       }
       return { address: entry.address, gateway: own.gateway, dns: own.dns }
     },
-    async attach(pod, { address, gateway }, namespace) {
+    async attach(pod, { address, gateway, hasEmbeddedDns }, namespace) {
       const own = await subnet()
       await guard(pod)
       const path = pathOf(namespace)
@@ -135,6 +137,10 @@ export const createPodLinks = ({ run, ports, log, subnet, guard, onAddress }: Po
         throw new Failure('E_RUNTIME_UNAVAILABLE', `${pod} has no network: ${path} is gone`)
       const link = { name: podLinkOf(pod), address, gateway, mtu: own.mtu }
       await attachTo(link, path)
+      if (hasEmbeddedDns)
+        await run('nsenter', [`--net=${path}`, 'sh', '-c', LOAD_DNS_RULES], embeddedDnsRules(link)).catch(
+          thrown => log.warn('a pod has no DNS at 127.0.0.11', { pod, error: messageOf(thrown) }),
+        )
       const entry = pods.get(pod)
       if (entry !== undefined) entry.attached = { link, path, id }
     },

@@ -47,5 +47,8 @@ networks: { front: , other: , back: { internal: true } }
     }
     await until(`${from} to reach only ${expected}`, APPLIED_WITHIN_MS, isRight, () => seen)
   }
+  // Configurations of nginx and HAProxy name Docker's embedded DNS server.
+  const lookup = await one.tutti(['exec', 'nets/api.1', '--', 'nslookup', '-type=a', 'db.', '127.0.0.11'])
+  assert.ok(lookup.stdout.includes(db), lookup.stdout + lookup.stderr)
   await one.tutti(['rm', 'nets/db', 'nets/api', 'nets/web', 'nets/cache'])
 }

@@ -54,9 +54,10 @@ export const createOwnAddresses = (parts: {
   }
 
   return {
-    async open({ key, pod, address }, { hostNamespaces = [] }) {
+    async open({ key, pod, address }, { hostNamespaces = [], networks = [] }) {
       if (network === null || hostNamespaces.includes('network') || (await abilities()).isPodman) return null
-      return network.open(key.pod, portsOf(pod), address)
+      const place = await network.open(key.pod, portsOf(pod), address)
+      return place === null || networks.length === 0 ? place : { ...place, hasEmbeddedDns: true }
     },
     attach,
     async keep(sandbox) {
