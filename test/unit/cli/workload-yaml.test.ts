@@ -213,7 +213,8 @@ test('an empty file and one that is too large are refused', () => {
 })
 
 test('the manual has each field, and its examples are right', () => {
-  const read = page => readFileSync(new URL(`../../../cli/docs/${page}.md`, import.meta.url), 'utf8')
+  const read = (page: string) =>
+    readFileSync(new URL(`../../../cli/docs/${page}.md`, import.meta.url), 'utf8')
   const manual = read('workload-file')
   const withRules = manual + read('site-rules')
   const names = Object.values(FIELDS).flat()
