@@ -40,6 +40,7 @@ const runSystem = async (files: readonly string[], jobs: number, drain: Drain): 
   })
   const quiet = queueOf('quiet machine')
   await inLanes(fewLanes, () => drain(quiet, inOwnNetwork))
+  await drain(queueOf('all cores alone'), inOwnNetwork)
   await drain(queueOf('whole machine'))
 }
 

@@ -9,13 +9,20 @@ import { tierOf } from './tiers.ts'
  * `machine network`: the same, and downloads.
  * `all cores`: the same as `own network`, and it runs many clients at once. It would starve files that have deadlines for their steps.
  * `quiet machine`: the same as `own network`, and it waits for deaths to be noticed, so only few files of its kind run beside it.
+ * `all cores alone`: the same as `own network`, and it keeps all cores busy for minutes, while its own steps have deadlines.
  * `whole machine`: it measures times, or its clock runs faster, so nothing may run beside it.
  */
-export type Need = 'own network' | 'all cores' | 'machine network' | 'quiet machine' | 'whole machine'
+export type Need =
+  | 'own network'
+  | 'all cores'
+  | 'all cores alone'
+  | 'machine network'
+  | 'quiet machine'
+  | 'whole machine'
 
 /** All others need their own network. */
 const NEEDS: PathTable<Need> = {
-  'test/apps/': 'quiet machine',
+  'test/apps/': 'all cores alone',
   'test/chaos/': 'whole machine',
   'test/chaos/detection.test.ts': 'quiet machine',
   'test/chaos/docker.test.ts': 'own network',
@@ -27,6 +34,8 @@ const NEEDS: PathTable<Need> = {
   'test/cli/launcher.test.ts': 'whole machine',
   // Shares are not preempted, so a framework that misses an offer's two seconds loses its share for good.
   'test/clients/mesos/fair-shares.test.ts': 'quiet machine',
+  // An operator's stream ends with the leader's term, and Mesos does not repeat the events that it misses.
+  'test/clients/mesos/operator.test.ts': 'quiet machine',
   'test/compat/docker/commands': 'all cores',
   'test/compat/kubernetes/': 'all cores',
   'test/contract/transport/idle.test.ts': 'whole machine',
@@ -73,7 +82,6 @@ const LONGEST: readonly string[] = [
   'test/clients/builds/small-disk.test.ts',
   'test/chaos/docker.test.ts',
   'test/compat/kubernetes/commands-1.20.test.ts',
-  'test/apps/apps.test.ts',
   'test/chaos/smoke.test.ts',
   'test/contract/membership/removed.test.ts',
   'test/contract/membership/intruders.test.ts',
