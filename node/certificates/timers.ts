@@ -1,20 +1,12 @@
 /** Delays and timeouts that run on the node's clock, and end with an abort signal. */
 import type { Clock } from '../clock.ts'
+import { pause } from '../stream.ts'
 
 /** Rejects with the signal's reason when it is aborted. */
-export const sleep = (clock: Clock, delayMs: number, signal: AbortSignal): Promise<void> =>
-  new Promise((resolve, reject) => {
-    signal.throwIfAborted()
-    const abort = (): void => {
-      cancel()
-      reject(signal.reason)
-    }
-    const cancel = clock.after(delayMs, () => {
-      signal.removeEventListener('abort', abort)
-      resolve()
-    })
-    signal.addEventListener('abort', abort, { once: true })
-  })
+export const sleep = async (clock: Clock, delayMs: number, signal: AbortSignal): Promise<void> => {
+  await pause(clock, delayMs, signal)
+  signal.throwIfAborted()
+}
 
 type Timeout = {
   readonly clock: Clock
