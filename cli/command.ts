@@ -1,6 +1,6 @@
 /** What a verb is: the one shape that the command line, the shell and completion share. */
 import { parseMemory } from '../node/api/manifests/quantities.ts'
-import { Failure } from '../node/errors.ts'
+import { Failure } from '../node/diagnostics/errors.ts'
 import type { Client } from './client/client.ts'
 import type { Format } from './output/format.ts'
 import type { Style } from './output/style.ts'

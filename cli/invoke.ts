@@ -1,5 +1,5 @@
 /** One command line from its words to its exit code: for the process and, line by line, for the shell. */
-import { Failure, failureOf } from '../node/errors.ts'
+import { Failure, failureOf } from '../node/diagnostics/errors.ts'
 import { clientFor } from './client/client-for.ts'
 import { type Command, type CommandContext, type Flags, usage } from './command.ts'
 import { VERBS } from './commands/verbs.ts'

@@ -1,7 +1,7 @@
 /** Words of a command line to a verb and its call: flags, help, and guesses for what was mistyped. */
 import { CommanderError, Option, Command as Parser } from 'commander'
 import { nearest } from '../node/api/manifests/nearest.ts'
-import type { Failure } from '../node/errors.ts'
+import type { Failure } from '../node/diagnostics/errors.ts'
 import { type Call, type Command, Flags, type OptionSpec, usage, type Verb } from './command.ts'
 import { NOUNS, VERBS, verbNamed } from './commands/verbs.ts'
 import { adviceForFlag, commandForForeign } from './foreign-commands.ts'

@@ -1,5 +1,5 @@
 /** In which order workloads of files start: each after those that it depends on. */
-import { Failure } from '../node/errors.ts'
+import { Failure } from '../node/diagnostics/errors.ts'
 import { inNamespace, namespaceOf } from '../scheduler/index.ts'
 import type { FileWorkload } from './workload-yaml.ts'
 

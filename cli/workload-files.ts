@@ -2,7 +2,7 @@
 import { createReadStream, existsSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import { Failure, messageOf } from '../node/errors.ts'
+import { Failure, messageOf } from '../node/diagnostics/errors.ts'
 import { type Call, type CommandContext, type OptionSpec, option, usage } from './command.ts'
 import type { ComposeApply } from './compose/apply-compose.ts'
 import { escapeLine } from './output/escape.ts'

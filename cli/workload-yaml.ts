@@ -9,7 +9,7 @@ import {
   VALUES_MAX,
   WORKLOAD_BYTES_MAX,
 } from '../node/api/native/workload-file.ts'
-import { Failure } from '../node/errors.ts'
+import { Failure } from '../node/diagnostics/errors.ts'
 import { type Complain, type Limits, readDocuments } from './yaml/documents.ts'
 import { type Path, plainOf } from './yaml/plain.ts'
 import { refused } from './yaml/refusal.ts'

@@ -2,9 +2,9 @@
 import { isIP } from 'node:net'
 import { hostname } from 'node:os'
 import { type ClusterNetwork, isLoopback, NETWORK_DEFAULT, whyNoNetwork } from '../scheduler/index.ts'
-import { Failure } from './errors.ts'
-import type { LogLevel } from './log.ts'
-import { defaultDataDirectory } from './paths.ts'
+import { Failure } from './diagnostics/errors.ts'
+import type { LogLevel } from './diagnostics/log.ts'
+import { defaultDataDirectory } from './files/paths.ts'
 import { advertisedAddresses, type HostPort, hostPortOf } from './transport/host-port.ts'
 import { ipAddressOf, type LookUp, lookUpName } from './transport/own-address.ts'
 

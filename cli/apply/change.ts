@@ -3,7 +3,7 @@
  * they do not get ready, the others serve on.
  */
 import type { WorkloadView } from '../../node/api/native/schema.ts'
-import { Failure } from '../../node/errors.ts'
+import { Failure } from '../../node/diagnostics/errors.ts'
 import type { Call, CommandContext } from '../command.ts'
 import { escapeLine } from '../output/escape.ts'
 import { report, type Written, waitForAll } from '../output/report.ts'

@@ -52,7 +52,7 @@ import type { ShareRequest, ShareView } from '../../node/api/native/shares/schem
 import type { SiteShareRequest, SiteView } from '../../node/api/native/sites/schema.ts'
 import type { ContainerStatsView, NodeStatsView } from '../../node/api/native/stats/schema.ts'
 import type { HistoryView, RolloutRequest } from '../../node/api/native/updates/schema.ts'
-import { Failure } from '../../node/errors.ts'
+import { Failure } from '../../node/diagnostics/errors.ts'
 import type { HttpRequest, Target } from './http.ts'
 
 type Query = Readonly<Record<string, string | number | boolean | readonly string[] | null | undefined>>

@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { messageOf } from '../../node/errors.ts'
+import { messageOf } from '../../node/diagnostics/errors.ts'
 import { usage } from '../command.ts'
 
 export type Context = {

@@ -1,7 +1,7 @@
 /** One request to one node, over its unix socket or TCP: tries the addresses in order, and says what it tried. */
 import type { IncomingMessage, RequestOptions } from 'node:http'
 import type { Duplex, Readable } from 'node:stream'
-import { ERRORS, type ErrorCode, Failure } from '../../node/errors.ts'
+import { ERRORS, type ErrorCode, Failure } from '../../node/diagnostics/errors.ts'
 import { type HostPort, textOf } from '../../node/transport/host-port.ts'
 import { isLoopback } from '../../scheduler/services/ranges.ts'
 

@@ -3,7 +3,7 @@ import { chmodSync, mkdirSync, readFileSync, realpathSync, renameSync, writeFile
 import { homedir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { type Document, isMap, isSeq, parseDocument, type YAMLSeq } from 'yaml'
-import { messageOf } from '../../node/errors.ts'
+import { messageOf } from '../../node/diagnostics/errors.ts'
 import { usage } from '../command.ts'
 
 export type KubeContext = {

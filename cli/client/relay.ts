@@ -4,7 +4,7 @@ import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
-import { ERRORS, Failure, failureOf } from '../../node/errors.ts'
+import { ERRORS, Failure, failureOf } from '../../node/diagnostics/errors.ts'
 import { isLoopback } from '../../scheduler/services/ranges.ts'
 import { ask, type HttpRequest, type Opened, type Target } from './http.ts'
 

@@ -1,6 +1,6 @@
 /** `tutti doctor`: the node's own checks, and whether it can be asked at all. */
 import type { DoctorView } from '../../node/api/native/schema.ts'
-import { Failure } from '../../node/errors.ts'
+import { Failure } from '../../node/diagnostics/errors.ts'
 import type { Command, CommandContext } from '../command.ts'
 import { type Column, print } from '../output/list.ts'
 import { asTyped } from '../own-name.ts'

@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { messageOf } from '../../node/errors.ts'
+import { messageOf } from '../../node/diagnostics/errors.ts'
 import { textOf } from '../../node/transport/host-port.ts'
 import { apiAddressOf, namesOfClosed } from '../client/api-address.ts'
 import { fetchAuthority } from '../client/trust.ts'

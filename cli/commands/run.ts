@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { omitEmpty } from '../../node/api/manifests/json.ts'
 import { shellWordIn } from '../../node/api/manifests/shell-words.ts'
-import { messageOf } from '../../node/errors.ts'
+import { messageOf } from '../../node/diagnostics/errors.ts'
 import { waitForBatch } from '../batch/wait.ts'
 import {
   argument,

@@ -1,7 +1,7 @@
 /** `tutti start`: becomes a node, and stays one until Ctrl-C. Containers run on when it stops. */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { StartOptions } from '../../node/config.ts'
-import { Failure } from '../../node/errors.ts'
+import { Failure } from '../../node/diagnostics/errors.ts'
 import type { RunningNode } from '../../node/main.ts'
 import type { Client } from '../client/client.ts'
 import { clientFor } from '../client/client-for.ts'

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { LineCounter } from 'yaml'
 import { DEPTH_MAX, VALUES_MAX, WORKLOAD_BYTES_MAX } from '../../node/api/native/workload-file.ts'
-import { Failure, messageOf } from '../../node/errors.ts'
+import { Failure, messageOf } from '../../node/diagnostics/errors.ts'
 import { usage } from '../command.ts'
 import { type Complain, type Limits, readDocuments } from '../yaml/documents.ts'
 import { textOf } from '../yaml/encoding.ts'

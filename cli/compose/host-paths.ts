@@ -1,6 +1,6 @@
 /** A config that remembers which node has each writable host path of a project. It outlives the services, as the data does. */
 import { CONTENT_KEY } from '../../node/api/manifests/docker-flags.ts'
-import { hasCode, invalid } from '../../node/errors.ts'
+import { hasCode, invalid } from '../../node/diagnostics/errors.ts'
 import type { Client } from '../client/client.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
 import type { ComposeConfig } from './read-compose.ts'

@@ -3,8 +3,8 @@
  * addresses of their own, services that call each other by name share a node.
  */
 import { parseWorkload } from '../../node/api/native/workload-file.ts'
-import { Failure } from '../../node/errors.ts'
-import { MOUNTED_SOCKET } from '../../node/paths.ts'
+import { Failure } from '../../node/diagnostics/errors.ts'
+import { MOUNTED_SOCKET } from '../../node/files/paths.ts'
 import { enforcesInternal, isInternalOnly, type WorkloadSpec } from '../../scheduler/index.ts'
 import type { Client } from '../client/client.ts'
 import { openOnEveryNode } from '../run/publish.ts'

@@ -1,6 +1,6 @@
 /** The variables and the name of a Compose project, which are needed before its files are read. */
 import { basename, resolve } from 'node:path'
-import { Failure, messageOf } from '../../node/errors.ts'
+import { Failure, messageOf } from '../../node/diagnostics/errors.ts'
 import { usage } from '../command.ts'
 import { readText } from './compose-files.ts'
 import { type Found, readDotEnv } from './reader/dot-env.ts'

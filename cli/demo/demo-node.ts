@@ -4,8 +4,8 @@ import { closeSync, openSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { StatusView } from '../../node/api/native/schema.ts'
-import { Failure } from '../../node/errors.ts'
-import { socketPath } from '../../node/paths.ts'
+import { Failure } from '../../node/diagnostics/errors.ts'
+import { socketPath } from '../../node/files/paths.ts'
 import { Client } from '../client/client.ts'
 
 const LAUNCHER = fileURLToPath(new URL('../bin.mjs', import.meta.url))

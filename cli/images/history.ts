@@ -1,5 +1,5 @@
 /** The earlier builds of a name: one of them may be reused, and the oldest are removed. */
-import { hasCode } from '../../node/errors.ts'
+import { hasCode } from '../../node/diagnostics/errors.ts'
 import type { Client } from '../client/client.ts'
 import { readJson } from '../client/http.ts'
 

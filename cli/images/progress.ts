@@ -1,5 +1,5 @@
 /** What an engine tells while it builds, as lines for people. */
-import { bytesAt, numberAt, partsOf } from '../../node/protobuf.ts'
+import { bytesAt, numberAt, partsOf } from '../../node/encoding/protobuf.ts'
 
 type Line = {
   readonly id?: string

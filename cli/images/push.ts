@@ -1,5 +1,5 @@
 /** Sends built images to their registry, with the credentials that `docker login` has left on this machine. */
-import { Failure, messageOf } from '../../node/errors.ts'
+import { Failure, messageOf } from '../../node/diagnostics/errors.ts'
 import { findAuth } from '../../node/runtime/images/credentials.ts'
 import { type PushedImage, putList } from '../../node/runtime/images/registry.ts'
 import { readLines } from '../client/http.ts'

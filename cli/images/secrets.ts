@@ -1,6 +1,6 @@
 /** Secrets of builds: steps of a Dockerfile read them, and the image has no trace of them. */
 import { readFileSync } from 'node:fs'
-import { Failure, messageOf } from '../../node/errors.ts'
+import { Failure, messageOf } from '../../node/diagnostics/errors.ts'
 
 /** `content`: of a variable that is set, or as it stands in a compose file. */
 export type SecretSource =

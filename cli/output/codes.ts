@@ -1,5 +1,5 @@
 /** What each error code means and what helps in general: for `tutti explain E_…`, and where an error brings no advice of its own. */
-import { ERRORS, type ErrorCode } from '../../node/errors.ts'
+import { ERRORS, type ErrorCode } from '../../node/diagnostics/errors.ts'
 
 export type Meaning = { readonly means: string; readonly try: string | null }
 

@@ -1,5 +1,5 @@
 /** An error as a person reads it: what, why, what to try, and its code. */
-import { ERRORS, type Failure } from '../../node/errors.ts'
+import { ERRORS, type Failure } from '../../node/diagnostics/errors.ts'
 import { asTyped } from '../own-name.ts'
 import { meaningOf } from './codes.ts'
 import { escapeText } from './escape.ts'

@@ -1,5 +1,5 @@
 /** Printing a list once, or again and again as it changes: the changed rows are added, nothing is redrawn. */
-import { Failure } from '../../node/errors.ts'
+import { Failure } from '../../node/diagnostics/errors.ts'
 import {
   type ArgumentSpec,
   type Call,

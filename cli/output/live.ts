@@ -1,7 +1,7 @@
 /** Fetches and draws a view each second until a person presses q. */
 import { setTimeout as wait } from 'node:timers/promises'
 import type { WriteStream } from 'node:tty'
-import { failureOf } from '../../node/errors.ts'
+import { failureOf } from '../../node/diagnostics/errors.ts'
 import type { CommandContext } from '../command.ts'
 import { escapeLine } from './escape.ts'
 import { borrowInput } from './input.ts'

@@ -1,7 +1,7 @@
 /** The three streams as the commands see them: data out, everything else beside it, and questions only where a person sits. */
 import { once } from 'node:events'
 import type { ReadStream, WriteStream } from 'node:tty'
-import { Failure } from '../../node/errors.ts'
+import { Failure } from '../../node/diagnostics/errors.ts'
 import { textOf } from '../yaml/encoding.ts'
 
 /** `isHidden`: what is typed does not show. */

@@ -5,7 +5,7 @@ import type { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { extract, type Headers, pack } from 'tar-fs'
 import { extract as readTar } from 'tar-stream'
-import { Failure, messageOf } from '../../node/errors.ts'
+import { Failure, messageOf } from '../../node/diagnostics/errors.ts'
 
 export type Kind = 'file' | 'folder'
 

@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net'
 import type { Duplex, Writable } from 'node:stream'
 import { decodeFrames, encodeFrame } from '../../node/api/native/sessions/frames.ts'
-import { FRAME_BYTES_MAX } from '../../node/session.ts'
+import { FRAME_BYTES_MAX } from '../../node/runtime/session.ts'
 
 /** Resolves when both directions have ended, or the local program has gone. Throws when the way to the pod breaks. */
 export const carry = async (socket: Socket, session: Duplex): Promise<void> => {

@@ -1,6 +1,6 @@
 /** Ports of this machine that take connections for a pod. */
 import { createServer, type Server, type Socket } from 'node:net'
-import { Failure, messageOf } from '../../node/errors.ts'
+import { Failure, messageOf } from '../../node/diagnostics/errors.ts'
 import { textOf } from '../../node/transport/host-port.ts'
 
 /** As `localhost` is resolved: programs try one of them, or both. */

@@ -1,7 +1,7 @@
 /** The interactive shell: reads a line, runs it as a verb in this process, and comes back to the prompt whatever happens. */
 import { type REPLServer, start } from 'node:repl'
 import { splitWords } from '../../node/api/manifests/shell-words.ts'
-import { type Failure, failureOf } from '../../node/errors.ts'
+import { type Failure, failureOf } from '../../node/diagnostics/errors.ts'
 import type { Client } from '../client/client.ts'
 import { type CommandContext, usage } from '../command.ts'
 import { errorText } from '../output/error.ts'

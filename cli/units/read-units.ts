@@ -3,7 +3,7 @@ import { basename } from 'node:path'
 import { translateUnits, unitOf } from '../../node/api/fleet/units/files.ts'
 import { parseUnitName } from '../../node/api/fleet/units/names.ts'
 import { asFile } from '../../node/api/native/workload-file.ts'
-import { Failure } from '../../node/errors.ts'
+import { Failure } from '../../node/diagnostics/errors.ts'
 import type { FileWorkload } from '../workload-yaml.ts'
 
 /**

@@ -1,6 +1,6 @@
 /** The text of a file that a person saved: UTF-8, or UTF-16 with its byte order mark, with the line ends of any system. */
 import { isUtf8 } from 'node:buffer'
-import { Failure } from '../../node/errors.ts'
+import { Failure } from '../../node/diagnostics/errors.ts'
 
 const LINE_FEED = 0x0a
 const EXCERPT_LENGTH_MAX = 60

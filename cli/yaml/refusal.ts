@@ -1,5 +1,5 @@
 /** One error for all that is wrong with a file. */
-import { Failure } from '../../node/errors.ts'
+import { Failure } from '../../node/diagnostics/errors.ts'
 
 const COMPLAINTS_MAX = 20
 

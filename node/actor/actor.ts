@@ -2,7 +2,7 @@
  * The interface of actors. An actor has a mailbox and handles one message at a time. `receive` is synchronous, and results of async work
  * come back as messages. So state does not change during an await, and the simulator controls the order of everything.
  */
-import type { Log } from '../log.ts'
+import type { Log } from '../diagnostics/log.ts'
 
 /** Sending never blocks or throws. The overflow rule of the mailbox applies when it is full. */
 export type ActorRef<Message> = {

@@ -1,6 +1,6 @@
 /** Sends a message to an actor from outside of the actor system, and waits for the reply. Actors must not use this. */
-import type { Clock } from '../clock.ts'
-import { Failure } from '../errors.ts'
+import type { Clock } from '../async/clock.ts'
+import { Failure } from '../diagnostics/errors.ts'
 import type { ActorRef } from './actor.ts'
 
 /** Throws E_TIMEOUT. A later reply is ignored. */

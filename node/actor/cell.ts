@@ -1,8 +1,8 @@
 /** One live actor: its mailbox, its timers, its children, and what happens when it crashes. */
 import assert from 'node:assert'
-import type { Clock } from '../clock.ts'
-import { messageOf } from '../errors.ts'
-import type { Log } from '../log.ts'
+import type { Clock } from '../async/clock.ts'
+import { messageOf } from '../diagnostics/errors.ts'
+import type { Log } from '../diagnostics/log.ts'
 import type { ActorContext, ActorRef, ActorStatus, Behavior, SpawnOptions } from './actor.ts'
 import { Mailbox } from './mailbox.ts'
 import { superviseCrash } from './supervision.ts'

@@ -1,5 +1,5 @@
 /** Long calculations in short steps, so that a node does its other work in between. */
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../async/clock.ts'
 
 /** Yields after each step, and returns the result. */
 export type Steps<Result> = Generator<undefined, Result, undefined>

@@ -1,7 +1,7 @@
 /** Runs actors: one run queue, root actors, counters. Time, dice and the way to yield are injected. */
 import assert from 'node:assert'
-import type { Clock } from '../clock.ts'
-import type { Log } from '../log.ts'
+import type { Clock } from '../async/clock.ts'
+import type { Log } from '../diagnostics/log.ts'
 import type { ActorRef, ActorStatus, Behavior, SpawnOptions } from './actor.ts'
 import { Cell, type Host, type Runnable } from './cell.ts'
 

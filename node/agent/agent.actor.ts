@@ -5,7 +5,7 @@
 import { isEnded, type NodeId, type Pod, type PodId, versionOfRows } from '../../scheduler/index.ts'
 import type { ActorContext, ActorRef, Behavior, SpawnOptions } from '../actor/actor.ts'
 import type { Consensus } from '../consensus/consensus.ts'
-import { messageOf, unreachable } from '../errors.ts'
+import { messageOf, unreachable } from '../diagnostics/errors.ts'
 import type { PodGuard } from '../runtime/pod-guard.ts'
 import type { ContainerState, PodKey, Runtime, RuntimeEvent } from '../runtime/runtime.ts'
 import { shareQueries } from '../runtime/shared-queries.ts'

@@ -3,7 +3,7 @@
  * wanted meanwhile (`isStopping`) is obeyed when the call has answered, so that nothing is left running behind.
  */
 import type { ActorContext, ActorRef, Behavior } from '../actor/actor.ts'
-import { failureOf, unreachable } from '../errors.ts'
+import { failureOf, unreachable } from '../diagnostics/errors.ts'
 import type { ContainerRun, ContainerState, RunEnd } from '../runtime/runtime.ts'
 import { blockedPortsOf, REFUSALS_TOLD } from './blocked-ports.ts'
 import { type ChecksEvent, type RunBefore, RunChecks, type RunHealth } from './checks.actor.ts'

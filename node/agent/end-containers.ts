@@ -1,6 +1,6 @@
 /** A node that is no member any more ends what it runs: others have replaced it, or will. Its agent must have ended before. */
-import { messageOf } from '../errors.ts'
-import type { Log } from '../log.ts'
+import { messageOf } from '../diagnostics/errors.ts'
+import type { Log } from '../diagnostics/log.ts'
 import type { Runtime } from '../runtime/runtime.ts'
 
 /** One that was just about to start shows up in the second round. */

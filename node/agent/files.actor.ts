@@ -4,7 +4,7 @@
  */
 import { type ContainerSpec, configOfPod, type Mount } from '../../scheduler/index.ts'
 import type { ActorContext, Behavior } from '../actor/actor.ts'
-import { messageOf, unreachable } from '../errors.ts'
+import { messageOf, unreachable } from '../diagnostics/errors.ts'
 import type { Runtime } from '../runtime/runtime.ts'
 import { keyOf, type RunSource } from './assignments/assignments.ts'
 import { followsConfigs, liveConfigsOf } from './assignments/live-mounts.ts'

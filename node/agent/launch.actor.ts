@@ -1,6 +1,6 @@
 /** Starts one run of a container: looks up what it needs, prepares it, starts it. Its owner hears each step, and one result. */
 import type { ActorContext, ActorRef, Behavior } from '../actor/actor.ts'
-import { unreachable } from '../errors.ts'
+import { unreachable } from '../diagnostics/errors.ts'
 import type { ContainerRun, ContainerState, Runtime } from '../runtime/runtime.ts'
 import type { Assignment } from './assignments/resolve.ts'
 

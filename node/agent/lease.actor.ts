@@ -5,7 +5,7 @@
 import type { NodeId, PodId, PodLease } from '../../scheduler/index.ts'
 import type { ActorContext, ActorRef, Behavior } from '../actor/actor.ts'
 import type { Consensus } from '../consensus/consensus.ts'
-import { Failure, messageOf } from '../errors.ts'
+import { Failure, messageOf } from '../diagnostics/errors.ts'
 import type { PodGuard } from '../runtime/pod-guard.ts'
 import type { PodKey, Runtime } from '../runtime/runtime.ts'
 

@@ -1,9 +1,9 @@
 /** The output of one local pod: all its containers in one stream, and across restarts, the past and the coming ones. */
 import { isEnded, type PodId, type State } from '../../scheduler/index.ts'
-import type { Clock } from '../clock.ts'
-import { Failure } from '../errors.ts'
+import type { Clock } from '../async/clock.ts'
+import { createFanIn, mergeOrdered, pause } from '../async/stream.ts'
+import { Failure } from '../diagnostics/errors.ts'
 import type { ContainerKey, ContainerState, LogLine, Runtime } from '../runtime/runtime.ts'
-import { createFanIn, mergeOrdered, pause } from '../stream.ts'
 import { keyIdOf, keyOf } from './assignments/assignments.ts'
 
 export type PodLogLine = LogLine & { readonly container: string }

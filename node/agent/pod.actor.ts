@@ -5,7 +5,7 @@
 import assert from 'node:assert'
 import { isEnded, type PodState } from '../../scheduler/index.ts'
 import type { ActorContext, ActorRef, Behavior } from '../actor/actor.ts'
-import { messageOf, unreachable } from '../errors.ts'
+import { messageOf, unreachable } from '../diagnostics/errors.ts'
 import type { ContainerState } from '../runtime/runtime.ts'
 import { firstContainerOf, keyOf, podKeyOf } from './assignments/assignments.ts'
 import { findImageCheckPolicy } from './assignments/image-check.ts'

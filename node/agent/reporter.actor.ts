@@ -5,7 +5,7 @@
 import { isEnded, type NodeId, type Pod, type PodId, type PodReport } from '../../scheduler/index.ts'
 import type { ActorContext, Behavior } from '../actor/actor.ts'
 import type { Consensus } from '../consensus/consensus.ts'
-import { failureOf, unreachable } from '../errors.ts'
+import { failureOf, unreachable } from '../diagnostics/errors.ts'
 
 export type ReporterMessage =
   | { readonly type: 'reporter/Report'; readonly report: PodReport }

@@ -1,9 +1,9 @@
 /** Sessions with the containers of this node: which container is meant, and whether it runs. */
 import { hasHostCommands, isEnded, type Pod, type PodId, type State } from '../../scheduler/index.ts'
-import { Failure, failureOf } from '../errors.ts'
+import { createNotifier } from '../async/stream.ts'
+import { Failure, failureOf } from '../diagnostics/errors.ts'
 import type { Runtime } from '../runtime/runtime.ts'
-import type { Frame, Session, SessionRequest } from '../session.ts'
-import { createNotifier } from '../stream.ts'
+import type { Frame, Session, SessionRequest } from '../runtime/session.ts'
 import { keyOf, podNameOf } from './assignments/assignments.ts'
 
 export type SessionSource = {

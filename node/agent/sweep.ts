@@ -1,7 +1,7 @@
 /** Ends what runs here and belongs to no pod of this node, and removes what such pods left behind. */
 import { isEnded, type PodId, type State } from '../../scheduler/index.ts'
-import { messageOf } from '../errors.ts'
-import type { Log } from '../log.ts'
+import { messageOf } from '../diagnostics/errors.ts'
+import type { Log } from '../diagnostics/log.ts'
 import type { ContainerState, PodKey, Runtime } from '../runtime/runtime.ts'
 
 /** `keep`: somebody looks after it, or its logs may be read. */

@@ -3,10 +3,10 @@
  * and rate-limited, so that they cannot fill the log.
  */
 import { type Command, NOTES_MAX, type NodeId, type Note } from '../../scheduler/index.ts'
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../async/clock.ts'
 import type { Consensus } from '../consensus/consensus.ts'
-import { type ErrorCode, failureOf, messageOf } from '../errors.ts'
-import type { Log } from '../log.ts'
+import { type ErrorCode, failureOf, messageOf } from '../diagnostics/errors.ts'
+import type { Log } from '../diagnostics/log.ts'
 
 /** Equal attempts within this time become one event with a count. */
 const GATHER_MS = 5_000

@@ -1,12 +1,12 @@
-/** What the API needs from the rest of the node. `node/api-deps.ts` provides it. */
+/** What the API needs from the rest of the node. `node/lifecycle/api-deps.ts` provides it. */
 import type { Member } from '../../gossip/index.ts'
 import type { Author, OfferBook, RuntimeKind } from '../../scheduler/index.ts'
 import type { ActorStatus } from '../actor/actor.ts'
+import type { Clock } from '../async/clock.ts'
 import type { Chaos } from '../chaos/fault.ts'
-import type { Clock } from '../clock.ts'
 import type { Consensus } from '../consensus/consensus.ts'
+import type { Log } from '../diagnostics/log.ts'
 import type { FindDigests } from '../images/names.ts'
-import type { Log } from '../log.ts'
 import type { ImagesHere } from '../peers/answer-image.ts'
 import type { AnswerVolume } from '../peers/answer-volume.ts'
 import type { LocalLogs } from '../peers/local-logs.ts'

@@ -1,7 +1,7 @@
 /** An API that every node serves: its routes, and the form of its errors. Each dialect has a folder of its own. */
 import type { IncomingMessage } from 'node:http'
 import type { Workload } from '../../scheduler/index.ts'
-import type { Failure } from '../errors.ts'
+import type { Failure } from '../diagnostics/errors.ts'
 import type { Caller } from '../peers/caller.ts'
 import type { Authenticate } from './logins/auth.ts'
 import type { OperationDeps } from './operations/operation.ts'

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process'
 import { lookup } from 'node:dns/promises'
 import type { HookCall, MachineHook } from '../../scheduler/index.ts'
-import { messageOf } from '../errors.ts'
+import { messageOf } from '../diagnostics/errors.ts'
 import { isLinkLocal } from '../runtime/link-local.ts'
 
 /** Clouds need about a minute to start a machine, and some programs wait for that. */

@@ -11,9 +11,9 @@ import {
   type State,
   type Workload,
 } from '../../scheduler/index.ts'
-import type { Clock } from '../clock.ts'
-import { failureOf } from '../errors.ts'
-import type { Log } from '../log.ts'
+import type { Clock } from '../async/clock.ts'
+import { failureOf } from '../diagnostics/errors.ts'
+import type { Log } from '../diagnostics/log.ts'
 import type { PeerApi } from '../peers/peer-api.ts'
 import type { ContainerUse, NodeUse } from '../peers/stats-message.ts'
 

@@ -1,5 +1,5 @@
 /** Asks a Prometheus server for one number. */
-import { Failure, messageOf } from '../errors.ts'
+import { Failure, messageOf } from '../diagnostics/errors.ts'
 import { guardBySpelling, guardedGet, isSuccess, readText } from '../runtime/guarded-get.ts'
 
 const ANSWER_MS_MAX = 4_000

@@ -1,5 +1,5 @@
 /** The ACME client: registers the account and takes one hostname through an order (RFC 8555 §7). */
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../async/clock.ts'
 import { generateKey } from './account-key.ts'
 import { OrderError, transientError } from './order-error.ts'
 import {

@@ -1,10 +1,10 @@
 /** The steps for one hostname: preflight, order, challenge, and storing the result. renewal.ts decides when they run. */
 import { X509Certificate } from 'node:crypto'
 import type { State } from '../../scheduler/index.ts'
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../async/clock.ts'
 import type { Consensus } from '../consensus/consensus.ts'
-import { messageOf } from '../errors.ts'
-import type { Log } from '../log.ts'
+import { messageOf } from '../diagnostics/errors.ts'
+import type { Log } from '../diagnostics/log.ts'
 import { type AddressGuard, denyNodeLocal } from '../runtime/guarded-get.ts'
 import type { Vault } from '../secrets/vault.ts'
 import { buildKeyAuthorization, buildTxtValue } from './account-key.ts'

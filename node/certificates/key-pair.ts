@@ -2,7 +2,7 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 import { createSecureContext } from 'node:tls'
 import { type ClusterObject, type Config, wildcardOf } from '../../scheduler/index.ts'
-import { messageOf } from '../errors.ts'
+import { messageOf } from '../diagnostics/errors.ts'
 import type { Vault } from '../secrets/vault.ts'
 
 /** A pair with which a TLS handshake succeeds. Clients may still distrust it. */

@@ -1,5 +1,5 @@
 /** Why an order has failed. The owner of the site reads the message, so it has no URL, address or key of the cluster's settings. */
-import { messageOf } from '../errors.ts'
+import { messageOf } from '../diagnostics/errors.ts'
 
 type OrderFacts = {
   /** No validation has failed, so an early retry costs nothing of the rate limits. */

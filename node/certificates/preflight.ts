@@ -6,7 +6,7 @@
 import type { LookupAddress } from 'node:dns'
 import { lookup, Resolver } from 'node:dns/promises'
 import { isIP } from 'node:net'
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../async/clock.ts'
 import { type AddressGuard, guardedGet, readText } from '../runtime/guarded-get.ts'
 import { codeOf } from './order-error.ts'
 import { withTimeout } from './timers.ts'

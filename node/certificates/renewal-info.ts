@@ -1,6 +1,6 @@
 /** ACME Renewal Information (ARI, RFC 9773): the server suggests when to renew, for example before it revokes a certificate. */
 import type { X509Certificate } from 'node:crypto'
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../async/clock.ts'
 import { transientError } from './order-error.ts'
 import { openSession, parseJson, parseRetryAfterMs } from './session.ts'
 import type { AcmeServer } from './settings.ts'

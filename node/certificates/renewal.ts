@@ -5,7 +5,7 @@
 import { setMaxListeners } from 'node:events'
 import { findHostNamespaces, type State, sitesOf } from '../../scheduler/index.ts'
 import type { Consensus } from '../consensus/consensus.ts'
-import { messageOf } from '../errors.ts'
+import { messageOf } from '../diagnostics/errors.ts'
 import { chooseChallenge, type DnsProvider, readDnsProviders } from './dns/providers.ts'
 import { createIssuer, type IssuerParts, type Job } from './issuer.ts'
 import { AUTHORITY, hostsToCertify, secretNameOf, statusOf } from './names.ts'

@@ -1,6 +1,6 @@
 /** The state of certificates, for `tutti sites`, `tutti doctor` and the metrics. */
 import { type ClusterObject, findHostNamespaces, type SiteView, type State } from '../../scheduler/index.ts'
-import { messageOf } from '../errors.ts'
+import { messageOf } from '../diagnostics/errors.ts'
 import type { Vault } from '../secrets/vault.ts'
 import { chooseChallenge, type DnsProvider, readDnsProviders } from './dns/providers.ts'
 import { coversHost, findDefect, formatTime, formatWrongHost, loadKeyPair } from './key-pair.ts'

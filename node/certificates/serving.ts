@@ -2,7 +2,7 @@
 import { createSecureContext, type SecureContext } from 'node:tls'
 import type { ClusterObject } from '../../scheduler/index.ts'
 import type { Consensus } from '../consensus/consensus.ts'
-import type { Log } from '../log.ts'
+import type { Log } from '../diagnostics/log.ts'
 import type { Certificates } from '../network/sites/certificates.ts'
 import type { Vault } from '../secrets/vault.ts'
 import { buildKeyAuthorization } from './account-key.ts'

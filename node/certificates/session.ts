@@ -5,7 +5,7 @@
 import { createHmac, sign } from 'node:crypto'
 import { type IncomingHttpHeaders, type IncomingMessage, request as requestPlain } from 'node:http'
 import { Agent, request as requestTls } from 'node:https'
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../async/clock.ts'
 import { readText } from '../runtime/guarded-get.ts'
 import { exportPublicJwk } from './account-key.ts'
 import { codeOf, OrderError, transientError } from './order-error.ts'

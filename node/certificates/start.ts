@@ -5,9 +5,9 @@
  * with an HTTP-01 challenge, or a DNS-01 challenge through dns/. Certificates, statuses and pending challenges are objects in the log (store.ts),
  * so a new leader continues where the last one stopped. serving.ts hands them to the proxy, and report.ts to the API.
  */
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../async/clock.ts'
 import type { Consensus } from '../consensus/consensus.ts'
-import type { Log } from '../log.ts'
+import type { Log } from '../diagnostics/log.ts'
 import type { Network } from '../network/network.ts'
 import type { Vault } from '../secrets/vault.ts'
 import { createAcmeClient } from './client.ts'

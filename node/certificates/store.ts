@@ -1,6 +1,6 @@
 /** What the leader writes to the log for certificates. Each write throws if it is refused or not committed in time. */
 import type { Command } from '../../scheduler/index.ts'
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../async/clock.ts'
 import type { Consensus } from '../consensus/consensus.ts'
 import type { Vault } from '../secrets/vault.ts'
 import { generateKey } from './account-key.ts'

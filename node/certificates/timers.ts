@@ -1,6 +1,6 @@
 /** Delays and timeouts that run on the node's clock, and end with an abort signal. */
-import type { Clock } from '../clock.ts'
-import { pause } from '../stream.ts'
+import type { Clock } from '../async/clock.ts'
+import { pause } from '../async/stream.ts'
 
 /** Rejects with the signal's reason when it is aborted. */
 export const sleep = async (clock: Clock, delayMs: number, signal: AbortSignal): Promise<void> => {

@@ -1,7 +1,7 @@
 /** Loses or delays what other nodes send and get, while the connections stay open: as in a network that drops packets. */
-import type { Clock } from '../clock.ts'
-import { Failure } from '../errors.ts'
-import { pause } from '../stream.ts'
+import type { Clock } from '../async/clock.ts'
+import { pause } from '../async/stream.ts'
+import { Failure } from '../diagnostics/errors.ts'
 import type { CallOptions, PeerId, Transport } from '../transport/transport.ts'
 
 export type Breakage = {

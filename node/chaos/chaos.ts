@@ -1,9 +1,9 @@
 /** Breaks this node on purpose: holds the faults that go on, and what runs into them. */
 import { spawn } from 'node:child_process'
 import type { DiskProblem } from '../../scheduler/index.ts'
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../async/clock.ts'
 import type { NodeConfig } from '../config.ts'
-import type { Log } from '../log.ts'
+import type { Log } from '../diagnostics/log.ts'
 import { textOf } from '../transport/host-port.ts'
 import type { Identity } from '../transport/identity.ts'
 import { createLibp2pTransport } from '../transport/libp2p.ts'

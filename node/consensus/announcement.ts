@@ -2,7 +2,7 @@
  * Writes a command to the log without the disk of this node, which may be full, broken or slow. The leader and the other voters hold the
  * entry, and one of them reports that it is applied. Nodes of older versions never report that.
  */
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../async/clock.ts'
 import type { PeerId } from './consensus.ts'
 import { isOfDisk } from './disk-failure.ts'
 import type { ProposeReport, ProposeRequest } from './propose.ts'

@@ -1,7 +1,7 @@
 /** Turns errors of the disk into failures with a code, a reason and advice. Used by the node and by the worker. */
 import { constants } from 'node:os'
-import { damageText } from '../disk-damage.ts'
-import { type ErrorText, Failure, messageOf } from '../errors.ts'
+import { type ErrorText, Failure, messageOf } from '../diagnostics/errors.ts'
+import { damageText } from '../files/disk-damage.ts'
 
 export type DiskCode = 'E_DISK_FULL' | 'E_DISK_FAILED' | 'E_DISK_DAMAGED' | 'E_CONFLICT'
 

@@ -1,6 +1,6 @@
 /** The messages, replies, settings and dependencies of the raft actor. */
 import type { Options } from '../../raft/index.ts'
-import type { Failure } from '../errors.ts'
+import type { Failure } from '../diagnostics/errors.ts'
 import type { SnapshotPolicy } from './applier.ts'
 import type { ConsensusStatus, PeerId } from './consensus.ts'
 import type { SnapshotMessage } from './snapshot-traffic.ts'

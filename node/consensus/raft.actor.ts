@@ -6,7 +6,7 @@
 import type { Fact, Input, Message, Ready, Status } from '../../raft/index.ts'
 import type { NodeId } from '../../scheduler/index.ts'
 import type { ActorContext, Behavior } from '../actor/actor.ts'
-import { type Failure, failureOf } from '../errors.ts'
+import { type Failure, failureOf } from '../diagnostics/errors.ts'
 import type { ConsensusStatus, PeerId } from './consensus.ts'
 import { inputFor, type RequestContext } from './core-input.ts'
 import { ackedEntriesLost } from './disk-failure.ts'

@@ -1,6 +1,6 @@
 /** The requests in log entries: encoding, shape check, and which node may propose what. */
 import { type Actor, type Command, type CommandType, PROTOCOL, type Request } from '../../scheduler/index.ts'
-import { decode, encode } from '../codec.ts'
+import { decode, encode } from '../encoding/codec.ts'
 import type { PeerId } from './consensus.ts'
 import { shortForm, wholeForm } from './plan-form.ts'
 

@@ -1,8 +1,8 @@
 /** A running core and everything that belongs to it. The raft actor creates a new one for each load from the disk. */
 import assert from 'node:assert'
 import { type DropReason, type Envelope, type Epoch, epochOf, type Fact, Raft } from '../../raft/index.ts'
-import type { Log } from '../log.ts'
-import { ThrottledWarnings } from '../throttled-warnings.ts'
+import type { Log } from '../diagnostics/log.ts'
+import { ThrottledWarnings } from '../diagnostics/throttled-warnings.ts'
 import { Applier } from './applier.ts'
 import { SoleVoterCheck } from './epochs/sole-voter.ts'
 import { ProposalBatch } from './proposal-batch.ts'

@@ -7,7 +7,7 @@ import type { Input, SnapshotMetadata, SnapshotRead, SnapshotWrite } from '../..
 import type { State } from '../../scheduler/index.ts'
 import type { ActorContext } from '../actor/actor.ts'
 import { takeTurn } from '../actor/steps.ts'
-import { messageOf } from '../errors.ts'
+import { messageOf } from '../diagnostics/errors.ts'
 import type { Applier, NextSnapshot } from './applier.ts'
 import { isFinal } from './disk-failure.ts'
 import type { SnapshotBytes, SnapshotReader, SnapshotStore, StoredSnapshot } from './storage.ts'

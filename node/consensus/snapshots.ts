@@ -6,8 +6,8 @@
 import { mkdir, open, readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { epochOf, type SnapshotMetadata } from '../../raft/index.ts'
-import { type Failure, messageOf } from '../errors.ts'
-import type { Log } from '../log.ts'
+import { type Failure, messageOf } from '../diagnostics/errors.ts'
+import type { Log } from '../diagnostics/log.ts'
 import {
   openSnapshotFile,
   readSnapshotFile,

@@ -7,7 +7,7 @@ import {
   recoveredState,
   type SavedState,
 } from '../../raft/index.ts'
-import { damageFailure } from '../disk-damage.ts'
+import { damageFailure } from '../files/disk-damage.ts'
 import type { LogStore, LogWrite, SnapshotStore, StoredSnapshot } from './storage.ts'
 
 export type Startup = {

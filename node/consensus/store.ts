@@ -15,9 +15,9 @@ import {
   takeChanges,
 } from '../../scheduler/index.ts'
 import type { Steps } from '../actor/steps.ts'
-import { decode, encode, encodeSteps } from '../codec.ts'
-import { messageOf } from '../errors.ts'
-import type { Log } from '../log.ts'
+import { messageOf } from '../diagnostics/errors.ts'
+import type { Log } from '../diagnostics/log.ts'
+import { decode, encode, encodeSteps } from '../encoding/codec.ts'
 import type { StateUpdate } from './consensus.ts'
 import { takeRequest } from './request.ts'
 

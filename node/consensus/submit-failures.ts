@@ -1,5 +1,5 @@
 /** The failures of writes and reads that did not complete. */
-import { Failure } from '../errors.ts'
+import { Failure } from '../diagnostics/errors.ts'
 
 export const busy = (why: string): Failure =>
   new Failure('E_BUSY', { message: 'the cluster is busy', why, try: 'try again in a moment' })

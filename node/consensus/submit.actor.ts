@@ -5,7 +5,7 @@
  */
 import type { Outcome } from '../../scheduler/index.ts'
 import type { ActorContext, ActorRef, Behavior } from '../actor/actor.ts'
-import { Failure } from '../errors.ts'
+import { Failure } from '../diagnostics/errors.ts'
 import type { PeerId } from './consensus.ts'
 import type { ProposeRequest } from './propose.ts'
 import type { ProposeOnce } from './propose-once.ts'

@@ -15,7 +15,7 @@ import {
 } from '../../scheduler/index.ts'
 import type { ActorContext, Behavior } from '../actor/actor.ts'
 import type { Consensus } from '../consensus/consensus.ts'
-import { messageOf } from '../errors.ts'
+import { messageOf } from '../diagnostics/errors.ts'
 import { pipeEnd } from './pipe-end.ts'
 
 export type AutoscalerDeps = {

@@ -11,7 +11,7 @@ import {
 } from '../../scheduler/index.ts'
 import type { ActorContext, Behavior } from '../actor/actor.ts'
 import type { Consensus } from '../consensus/consensus.ts'
-import { messageOf } from '../errors.ts'
+import { messageOf } from '../diagnostics/errors.ts'
 
 /** Rejects with a reason for people when the hook refuses. */
 export type CallHook = (hook: MachineHook, call: HookCall) => Promise<void>

@@ -10,7 +10,7 @@ import {
 } from '../../scheduler/index.ts'
 import type { ActorContext, Behavior } from '../actor/actor.ts'
 import type { Consensus } from '../consensus/consensus.ts'
-import { failureOf } from '../errors.ts'
+import { failureOf } from '../diagnostics/errors.ts'
 import { planningTimes } from '../schedules/calendar.ts'
 
 export type PlannerDeps = {

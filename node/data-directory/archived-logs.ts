@@ -1,7 +1,7 @@
 /** Connects the archive of removed containers' output with the state, which says whose output may still be read. */
 import type { State } from '../../scheduler/index.ts'
 import { hasReadableLogs } from '../agent/logs.ts'
-import type { Log } from '../log.ts'
+import type { Log } from '../diagnostics/log.ts'
 import { withLogArchive } from '../runtime/logs/log-archive.ts'
 import type { Runtime } from '../runtime/runtime.ts'
 

@@ -1,7 +1,7 @@
 /** Refuses to start a node while another process runs with a copy of its data directory. */
-import type { Clock } from '../clock.ts'
-import { Failure } from '../errors.ts'
-import type { Log } from '../log.ts'
+import type { Clock } from '../async/clock.ts'
+import { Failure } from '../diagnostics/errors.ts'
+import type { Log } from '../diagnostics/log.ts'
 import { findDuplicate, type Returning } from '../membership/duplicate.ts'
 import { generateIdentity } from '../transport/identity.ts'
 import { createLibp2pTransport } from '../transport/libp2p.ts'

@@ -6,9 +6,9 @@ import { closeSync, existsSync, openSync, readFileSync, statSync } from 'node:fs
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { diskErrorOf, failureOfDiskError } from '../consensus/disk-failure.ts'
-import { Failure } from '../errors.ts'
-import { socketPath } from '../paths.ts'
-import { isAnswering } from '../unix-socket.ts'
+import { Failure } from '../diagnostics/errors.ts'
+import { socketPath } from '../files/paths.ts'
+import { isAnswering } from '../files/unix-socket.ts'
 
 /**
  * Always empty. It is never removed, because a new file with the same name would have another lock. Node has no function for file locks, so

@@ -3,9 +3,9 @@ import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Cluster, RuntimeKind } from '../../scheduler/index.ts'
 import { diskErrorOf, failureOfDiskError } from '../consensus/disk-failure.ts'
-import { DAMAGE_WHY } from '../disk-damage.ts'
-import { checksummedJson, parseChecksummedJson, writeDurably } from '../durable-file.ts'
-import { Failure, messageOf } from '../errors.ts'
+import { Failure, messageOf } from '../diagnostics/errors.ts'
+import { checksummedJson, parseChecksummedJson, writeDurably } from '../files/atomic-write.ts'
+import { DAMAGE_WHY } from '../files/disk-damage.ts'
 
 export type NodeRecord = {
   readonly name: string

@@ -1,8 +1,8 @@
 /** Lets a node's runtime take images from other nodes, and keeps room for them. */
 import type { NodeId, State } from '../../scheduler/index.ts'
-import type { Clock } from '../clock.ts'
-import { messageOf } from '../errors.ts'
-import type { Log } from '../log.ts'
+import type { Clock } from '../async/clock.ts'
+import { messageOf } from '../diagnostics/errors.ts'
+import type { Log } from '../diagnostics/log.ts'
 import { createPeerApi } from '../peers/peer-api.ts'
 import type { Runtime } from '../runtime/runtime.ts'
 import type { Transport } from '../transport/transport.ts'

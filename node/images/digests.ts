@@ -3,8 +3,8 @@
  * image. A write waits for it only for a short time.
  */
 import type { ContainerSpec } from '../../scheduler/index.ts'
-import type { Clock } from '../clock.ts'
-import { messageOf } from '../errors.ts'
+import type { Clock } from '../async/clock.ts'
+import { messageOf } from '../diagnostics/errors.ts'
 import type { DigestOptions } from '../runtime/image-store.ts'
 import { registryOf } from '../runtime/images/name.ts'
 import type { Runtime } from '../runtime/runtime.ts'

@@ -1,6 +1,6 @@
 /** Finds the node to take an image from: one that answers first and has time. */
 import type { Node, NodeId, State } from '../../scheduler/index.ts'
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../async/clock.ts'
 import type { Peer } from '../peers/peer.ts'
 import type { PeerApi } from '../peers/peer-api.ts'
 import type { ImageNeighbours } from '../runtime/image-store.ts'

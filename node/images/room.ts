@@ -3,9 +3,9 @@
  * only saves time, then the builds of earlier versions, and the rollback targets last. What a workload runs always stays.
  */
 import type { NodeId, State } from '../../scheduler/index.ts'
-import type { Clock } from '../clock.ts'
-import { messageOf } from '../errors.ts'
-import type { Log } from '../log.ts'
+import type { Clock } from '../async/clock.ts'
+import { messageOf } from '../diagnostics/errors.ts'
+import type { Log } from '../diagnostics/log.ts'
 import { type Room, roomAt } from '../presence/disk-watch.ts'
 import type { BuildStore, ImageNeighbours, ImageStore, SpaceNeed } from '../runtime/image-store.ts'
 import { exactName } from '../runtime/images/name.ts'

@@ -2,7 +2,7 @@
  * Measures the delay of the event loop, which also delays heartbeats. It uses the node's own timers, because a timer only for this would
  * wake an idle process.
  */
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../async/clock.ts'
 import { SlidingMax } from './sliding-max.ts'
 
 const WINDOW_MS = 5_000

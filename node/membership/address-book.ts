@@ -1,9 +1,9 @@
 /** The addresses of the peers on disk, so that a restarted node needs no seed. They are hints: the connection proves the identity. */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { checksummedJson, parseChecksummedJson, writeDurably } from '../durable-file.ts'
-import { messageOf } from '../errors.ts'
-import type { Log } from '../log.ts'
+import { messageOf } from '../diagnostics/errors.ts'
+import type { Log } from '../diagnostics/log.ts'
+import { checksummedJson, parseChecksummedJson, writeDurably } from '../files/atomic-write.ts'
 import type { PeerAddresses } from './roster.ts'
 
 export type AddressBook = {

@@ -3,10 +3,10 @@
  * only a hint: the connection proves the identity.
  */
 import { createHash } from 'node:crypto'
-import type { Clock } from '../clock.ts'
-import { messageOf } from '../errors.ts'
-import type { Log } from '../log.ts'
-import { ThrottledWarnings } from '../throttled-warnings.ts'
+import type { Clock } from '../async/clock.ts'
+import { messageOf } from '../diagnostics/errors.ts'
+import type { Log } from '../diagnostics/log.ts'
+import { ThrottledWarnings } from '../diagnostics/throttled-warnings.ts'
 import type { Transport } from '../transport/transport.ts'
 
 export type Discovery = { stop(): void }

@@ -12,11 +12,11 @@ import {
   type Refusal,
   type State,
 } from '../../scheduler/index.ts'
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../async/clock.ts'
 import type { Consensus } from '../consensus/consensus.ts'
-import { type ErrorCode, Failure } from '../errors.ts'
-import { HostCounts } from '../host-counts.ts'
-import type { Log } from '../log.ts'
+import { type ErrorCode, Failure } from '../diagnostics/errors.ts'
+import type { Log } from '../diagnostics/log.ts'
+import { HostCounts } from '../measures/host-counts.ts'
 import { isSignedBy } from '../transport/identity.ts'
 import type { Call, PeerId, Transport } from '../transport/transport.ts'
 import { signAs } from './cluster-proof.ts'

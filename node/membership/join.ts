@@ -4,8 +4,8 @@
  */
 import { randomBytes, randomUUID } from 'node:crypto'
 import type { ClusterNetwork, NodeRegistration } from '../../scheduler/index.ts'
-import type { Clock } from '../clock.ts'
-import { type ErrorCode, Failure } from '../errors.ts'
+import type { Clock } from '../async/clock.ts'
+import { type ErrorCode, Failure } from '../diagnostics/errors.ts'
 import type { Transport } from '../transport/transport.ts'
 import { isSignedBy } from './cluster-proof.ts'
 import { type AdmitReply, admitReply, helloReply } from './join-messages.ts'

@@ -4,7 +4,7 @@
  */
 import type { Fact } from '../../gossip/index.ts'
 import { departedOf, type NodeId, type State } from '../../scheduler/index.ts'
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../async/clock.ts'
 import type { Consensus } from '../consensus/consensus.ts'
 import type { Transport } from '../transport/transport.ts'
 import { isSame, persistentPeersOf } from './persistent-peers.ts'

@@ -3,10 +3,10 @@
  * otherwise, because the members refuse its connections. The answer needs the cluster's signature, because the node ends its pods then.
  */
 import type { State } from '../../scheduler/index.ts'
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../async/clock.ts'
 import type { Consensus } from '../consensus/consensus.ts'
-import { messageOf } from '../errors.ts'
-import type { Log } from '../log.ts'
+import { messageOf } from '../diagnostics/errors.ts'
+import type { Log } from '../diagnostics/log.ts'
 import { isSignedBy } from './cluster-proof.ts'
 import { askAt, freshNonce, type ProvenCaller } from './join.ts'
 import { standingReply } from './join-messages.ts'

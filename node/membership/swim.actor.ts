@@ -17,8 +17,8 @@ import {
   type Timer,
 } from '../../gossip/index.ts'
 import type { ActorContext, ActorRef, Behavior, SpawnOptions } from '../actor/actor.ts'
-import { unreachable } from '../errors.ts'
-import { ThrottledWarnings } from '../throttled-warnings.ts'
+import { unreachable } from '../diagnostics/errors.ts'
+import { ThrottledWarnings } from '../diagnostics/throttled-warnings.ts'
 import type { PeerEvent, Transport } from '../transport/transport.ts'
 
 /** One row of the roster in the log. Gossip forgets nodes that are not admitted, and keeps those without a row. */

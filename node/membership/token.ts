@@ -3,7 +3,7 @@
  * cluster before it uses the secret. Secret scanners can find a leaked token by its prefix.
  */
 import { createHash, randomBytes } from 'node:crypto'
-import { Failure } from '../errors.ts'
+import { Failure } from '../diagnostics/errors.ts'
 import { joinHashOf } from './join-proof.ts'
 
 export type ParsedToken = { readonly id: string; readonly pin: string; readonly secret: string }

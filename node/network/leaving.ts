@@ -1,6 +1,6 @@
 /** Waits until a pod that is to stop gets no new connections, and has served the old ones. */
 import { isEnded, isLoopback, namespaceOf, type Pod, revisionOf, type State } from '../../scheduler/index.ts'
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../async/clock.ts'
 
 type Rows = Pick<State, 'nodes' | 'pods' | 'workloads' | 'objects'>
 

@@ -8,11 +8,11 @@ import {
   type Pod,
   policyLookupOf,
 } from '../../scheduler/index.ts'
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../async/clock.ts'
 import type { NodeConfig } from '../config.ts'
 import type { Consensus } from '../consensus/consensus.ts'
-import { messageOf } from '../errors.ts'
-import type { Log } from '../log.ts'
+import { messageOf } from '../diagnostics/errors.ts'
+import type { Log } from '../diagnostics/log.ts'
 import type { DetectedRuntime } from '../runtime/detect.ts'
 import type { PodNetwork } from '../runtime/pod-network.ts'
 import type { Vault } from '../secrets/vault.ts'

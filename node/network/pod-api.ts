@@ -3,9 +3,9 @@
  * virtual address that all nodes have.
  */
 import { apiAddressOf, DEFAULT_NAMESPACE, inNamespace, type ServiceView } from '../../scheduler/index.ts'
-import type { Clock } from '../clock.ts'
-import { messageOf } from '../errors.ts'
-import type { Log } from '../log.ts'
+import type { Clock } from '../async/clock.ts'
+import { messageOf } from '../diagnostics/errors.ts'
+import type { Log } from '../diagnostics/log.ts'
 import { type NetworkView, ownService } from './view.ts'
 
 /** Opens the API at this address, on any port, and resolves with the port. */

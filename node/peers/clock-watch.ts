@@ -1,5 +1,5 @@
 /** Compares the clock with those of a few peers, once a minute. */
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../async/clock.ts'
 import type { PeerApi } from './peer-api.ts'
 
 export type ClockWatch = {

@@ -1,7 +1,7 @@
 /** Calls to other nodes: forwarded requests, logs, clocks, digests and connectivity. */
-import type { Clock } from '../clock.ts'
-import { failureOf } from '../errors.ts'
-import { withDeadline } from '../stream.ts'
+import type { Clock } from '../async/clock.ts'
+import { withDeadline } from '../async/stream.ts'
+import { failureOf } from '../diagnostics/errors.ts'
 import type { Transport } from '../transport/transport.ts'
 import type { ConnectivityReport } from './connectivity-message.ts'
 import { forward } from './forward.ts'

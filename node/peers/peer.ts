@@ -1,5 +1,5 @@
 /** Another node, and the failures to reach it. */
-import { Failure } from '../errors.ts'
+import { Failure } from '../diagnostics/errors.ts'
 import type { PeerId } from '../transport/transport.ts'
 import type { PeerAnswer, PeerCall } from './peer-message.ts'
 

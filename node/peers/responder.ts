@@ -1,7 +1,7 @@
 /** Answers the calls of other nodes. The transport lets only members through. */
 import type { PodId } from '../../scheduler/index.ts'
-import type { Clock } from '../clock.ts'
-import { withHeartbeats } from '../stream.ts'
+import type { Clock } from '../async/clock.ts'
+import { withHeartbeats } from '../async/stream.ts'
 import type { Call, Responder } from '../transport/transport.ts'
 import { answerForward, type ForwardAnswerDeps, piecesOf } from './answer-forward.ts'
 import type { AnswerImage } from './answer-image.ts'

@@ -2,10 +2,10 @@
  * The messages of one session over a pipe. Both nodes use it in the same way: each reads one message after the other, and a
  * slow reader slows the other side. Silence longer than SILENCE_MS_MAX means that the other node is gone.
  */
-import type { Clock } from '../clock.ts'
-import { decode, encode } from '../codec.ts'
-import { Failure, failureFrom, failureOf } from '../errors.ts'
-import { createNotifier } from '../stream.ts'
+import type { Clock } from '../async/clock.ts'
+import { createNotifier } from '../async/stream.ts'
+import { Failure, failureFrom, failureOf } from '../diagnostics/errors.ts'
+import { decode, encode } from '../encoding/codec.ts'
 import type { Pipe } from '../transport/transport.ts'
 import { type SessionMessage, sessionMessageOf } from './session-message.ts'
 

@@ -1,7 +1,7 @@
 /** What nodes send each other in a session. */
 import type { PodId } from '../../scheduler/index.ts'
-import type { FailureMessage } from '../errors.ts'
-import type { Frame, SessionRequest } from '../session.ts'
+import type { FailureMessage } from '../diagnostics/errors.ts'
+import type { Frame, SessionRequest } from '../runtime/session.ts'
 import {
   bytes,
   count,

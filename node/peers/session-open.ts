@@ -1,8 +1,8 @@
 /** Opens sessions with containers of any node, and serves those that other nodes open with containers of this one. */
 import type { State } from '../../scheduler/index.ts'
-import type { Clock } from '../clock.ts'
-import { Failure, failureMessageOf, failureOf } from '../errors.ts'
-import type { Frame, Session, SessionRequest } from '../session.ts'
+import type { Clock } from '../async/clock.ts'
+import { Failure, failureMessageOf, failureOf } from '../diagnostics/errors.ts'
+import type { Frame, Session, SessionRequest } from '../runtime/session.ts'
 import type { Pipe, Transport } from '../transport/transport.ts'
 import { createSessionChannel, type SessionChannel } from './session-channel.ts'
 import { sessionRequestOf } from './session-message.ts'

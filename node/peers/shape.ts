@@ -2,7 +2,7 @@
  * What a message from another node must look like. A shape is the check at the receiving end and, by `ShapeOf`, the type as well. It
  * keeps only the fields that it names: newer nodes may send more.
  */
-import { Failure } from '../errors.ts'
+import { Failure } from '../diagnostics/errors.ts'
 
 /** Undefined for a value of another shape. */
 export type Shape<T> = (value: unknown) => T | undefined

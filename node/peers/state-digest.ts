@@ -1,7 +1,7 @@
 /** The digest of a state and its last entry. Nodes compare them to find a replica that differs. */
 import { digestSteps, type State, snapshotOf } from '../../scheduler/index.ts'
 import { inTurns } from '../actor/steps.ts'
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../async/clock.ts'
 
 export type StateDigest = { readonly index: number; readonly digest: string }
 

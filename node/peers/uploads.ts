@@ -2,7 +2,7 @@
  * Bytes from clients whose requests another node answers. A call can send only one message, so the other node fetches the
  * bytes by calls of its own. It fetches no more than it can use, which slows a fast client.
  */
-import { Failure } from '../errors.ts'
+import { Failure } from '../diagnostics/errors.ts'
 import type { PeerId } from '../transport/transport.ts'
 
 /** `connection`: input after the reply has taken the connection over. */

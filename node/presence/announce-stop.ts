@@ -3,10 +3,10 @@
  * Nothing is kept if its pods end too. If the write fails, the stop looks like a death.
  */
 import { KEEP_PODS_MS, type NodeId, type State } from '../../scheduler/index.ts'
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../async/clock.ts'
 import type { Consensus } from '../consensus/consensus.ts'
-import { messageOf } from '../errors.ts'
-import type { Log } from '../log.ts'
+import { messageOf } from '../diagnostics/errors.ts'
+import type { Log } from '../diagnostics/log.ts'
 
 export type StopNotice = {
   readonly id: NodeId

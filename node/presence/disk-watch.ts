@@ -4,7 +4,7 @@
  */
 import { statfs } from 'node:fs/promises'
 import type { DiskProblem } from '../../scheduler/index.ts'
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../async/clock.ts'
 
 export type Room = {
   readonly freeBytes: number

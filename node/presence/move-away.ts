@@ -9,9 +9,9 @@ import {
   type State,
   volumesOfNode,
 } from '../../scheduler/index.ts'
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../async/clock.ts'
 import type { Consensus } from '../consensus/consensus.ts'
-import { Failure } from '../errors.ts'
+import { Failure } from '../diagnostics/errors.ts'
 
 export type MoveAway = {
   readonly id: NodeId

@@ -11,12 +11,12 @@ import {
   protocolLevel,
   type Refusal,
 } from '../../scheduler/index.ts'
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../async/clock.ts'
 import type { Consensus } from '../consensus/consensus.ts'
 import { isOfDisk } from '../consensus/disk-failure.ts'
 import type { NodeRecord } from '../data-directory/node-record.ts'
-import { type ErrorCode, Failure, messageOf } from '../errors.ts'
-import type { Log } from '../log.ts'
+import { type ErrorCode, Failure, messageOf } from '../diagnostics/errors.ts'
+import type { Log } from '../diagnostics/log.ts'
 
 export type RegistrationDeps = {
   readonly consensus: Pick<Consensus, 'state' | 'submit' | 'announce'>

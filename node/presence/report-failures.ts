@@ -1,9 +1,9 @@
 /** Keeps the failed reloads of this node in its row. From there they become events, metrics and doctor findings on every node. */
 import { isSame, type NodeNetwork, type NodeRegistration } from '../../scheduler/index.ts'
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../async/clock.ts'
 import type { Consensus } from '../consensus/consensus.ts'
-import { messageOf } from '../errors.ts'
-import type { Log } from '../log.ts'
+import { messageOf } from '../diagnostics/errors.ts'
+import type { Log } from '../diagnostics/log.ts'
 
 type Failures = NonNullable<NodeNetwork['failures']>
 

@@ -6,7 +6,7 @@ import { crc32 } from 'node:zlib'
 import { digestOf, type State } from '../../scheduler/index.ts'
 import type { BackupHead } from '../api/native/schema.ts'
 import { decodeState } from '../consensus/store.ts'
-import { Failure, messageOf } from '../errors.ts'
+import { Failure, messageOf } from '../diagnostics/errors.ts'
 
 export type BackupHeader = Omit<BackupHead, 'type'>
 

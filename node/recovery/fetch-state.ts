@@ -2,7 +2,7 @@
 import { digestOf } from '../../scheduler/index.ts'
 import type { BackupHead, BackupLine, ErrorBody, Readmission } from '../api/native/schema.ts'
 import { decodeState } from '../consensus/store.ts'
-import { Failure } from '../errors.ts'
+import { Failure } from '../diagnostics/errors.ts'
 import { ownRequest, replyText } from '../peers/forwarding.ts'
 import type { PeerApi } from '../peers/peer-api.ts'
 

@@ -4,7 +4,7 @@ import { cp, mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { SqliteLog } from '../consensus/disk/sqlite-log.ts'
 import { diskErrorOf, failureOfDiskError } from '../consensus/disk-failure.ts'
-import { Failure } from '../errors.ts'
+import { Failure } from '../diagnostics/errors.ts'
 
 /** To go back to the copy, stop the node, remove its raft.db-wal, and move the copied files over the others. */
 export const backUpLogIn =

@@ -4,7 +4,7 @@
  */
 import { chmod, mkdtemp, readdir, readFile, readlink, rename, rm, symlink } from 'node:fs/promises'
 import { basename, join, relative } from 'node:path'
-import { Failure } from '../errors.ts'
+import { Failure } from '../diagnostics/errors.ts'
 import type { MountedFile } from './pod-sandbox.ts'
 
 const DATA = '..data'

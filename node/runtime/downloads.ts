@@ -11,7 +11,7 @@ import { pipeline } from 'node:stream/promises'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import type { Download } from '../../scheduler/index.ts'
-import { Failure, messageOf } from '../errors.ts'
+import { Failure, messageOf } from '../diagnostics/errors.ts'
 import { type AddressGuard, denyLinkLocal, denyNodeLocal, guardedFetch, isSuccess } from './guarded-get.ts'
 import type { ContainerRun } from './runtime.ts'
 

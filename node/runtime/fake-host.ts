@@ -1,6 +1,6 @@
 /** A virtual machine's containers for simulation: they live on an injected clock and outlive the node program. */
-import type { Clock } from '../clock.ts'
-import { type ErrorCode, Failure } from '../errors.ts'
+import type { Clock } from '../async/clock.ts'
+import { type ErrorCode, Failure } from '../diagnostics/errors.ts'
 import { FakeImages, imageOf } from './fake-images.ts'
 import type { PodSandbox } from './pod-sandbox.ts'
 import type {

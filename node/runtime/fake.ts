@@ -1,5 +1,5 @@
 /** The fake runtime: the contract of runtime.ts on a virtual host, for simulation and tests. */
-import { Failure } from '../errors.ts'
+import { Failure } from '../diagnostics/errors.ts'
 import { type FakeBehavior, type FakeHost, idOf } from './fake-host.ts'
 import type { VolumeStore } from './pod-sandbox.ts'
 import type { ContainerKey, ContainerRun, ContainerState, LogLine, Runtime } from './runtime.ts'

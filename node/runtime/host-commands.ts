@@ -5,7 +5,7 @@
 import { existsSync, realpathSync } from 'node:fs'
 import { access, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import { Failure } from '../errors.ts'
+import { Failure } from '../diagnostics/errors.ts'
 import type { KeptLogs } from './logs/kept-logs.ts'
 import { createPodDirectories } from './process/pod-directories.ts'
 import { podFolderOf } from './process/record.ts'

@@ -5,10 +5,10 @@
  * when it cannot be started: the facts then name the `container` and its `exitCode`, and `why` has the engine's words.
  */
 import type { ContainerSpec, HealthTimes, PodNetwork, PodPort } from '../../scheduler/index.ts'
-import type { Session, SessionRequest } from '../session.ts'
 import type { EngineProxy } from './engine-proxy.ts'
 import type { ImageStore, RegistryConfig } from './image-store.ts'
 import type { MountedFiles, PodSandbox, RunMount, VolumeStore } from './pod-sandbox.ts'
+import type { Session, SessionRequest } from './session.ts'
 
 /** Which container of which pod. Written on the container as labels (or beside the process), so that a restarted node finds it. */
 export type ContainerKey = {

@@ -5,7 +5,7 @@
 import { createReadStream } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { type NodeId, podsOfNode, type State } from '../../scheduler/index.ts'
-import { Failure } from '../errors.ts'
+import { Failure } from '../diagnostics/errors.ts'
 import type { Runtime } from './runtime.ts'
 
 /** `20017/tcp`, at any address of this machine. */

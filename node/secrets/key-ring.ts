@@ -10,9 +10,9 @@ import {
   type NodeId,
   type State,
 } from '../../scheduler/index.ts'
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../async/clock.ts'
 import type { Consensus } from '../consensus/consensus.ts'
-import { Failure } from '../errors.ts'
+import { Failure } from '../diagnostics/errors.ts'
 import type { NodeKeys } from './node-keys.ts'
 import { KEY_BYTES, type Key, keyOf } from './sealed-value.ts'
 

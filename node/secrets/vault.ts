@@ -10,8 +10,8 @@ import {
   type State,
 } from '../../scheduler/index.ts'
 import type { Consensus } from '../consensus/consensus.ts'
-import { Failure, messageOf } from '../errors.ts'
-import type { Log } from '../log.ts'
+import { Failure, messageOf } from '../diagnostics/errors.ts'
+import type { Log } from '../diagnostics/log.ts'
 import { KeyRing, type KeyRingDeps, keysFrom } from './key-ring.ts'
 import { KEY_BYTES, type Key, keyIdOf, NONCE_BYTES, openValue, sealValue } from './sealed-value.ts'
 

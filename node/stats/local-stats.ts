@@ -1,5 +1,5 @@
 /** What this node and its containers use now: one reading a second, however many ask. */
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../async/clock.ts'
 import type { ContainerUse, MachineUse, NodeUse } from '../peers/stats-message.ts'
 import type { ContainerStats, Runtime } from '../runtime/runtime.ts'
 

@@ -4,7 +4,7 @@
  * clusters gossip chooses who checks a peer, and the others dial later.
  */
 import { FULL_MESH_MAX } from '../../gossip/index.ts'
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../async/clock.ts'
 import type { PeerId } from './transport.ts'
 
 /** The lower id's head start. Then the higher id dials too: it may be the only one with an address. */

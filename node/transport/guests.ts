@@ -1,6 +1,6 @@
 /** Limits for non-members. They may connect, because a joining node is one, but only few at a time, briefly and not often. */
-import type { Clock } from '../clock.ts'
-import { HostCounts } from '../host-counts.ts'
+import type { Clock } from '../async/clock.ts'
+import { HostCounts } from '../measures/host-counts.ts'
 
 /** Non-members connected at once, from all addresses. */
 export const GUESTS_MAX = 64

@@ -1,7 +1,7 @@
 /** Addresses of peers: `host:port` in our words, multiaddrs in libp2p's. */
 import { isIP } from 'node:net'
 import { networkInterfaces } from 'node:os'
-import { type ErrorCode, Failure, messageOf } from '../errors.ts'
+import { type ErrorCode, Failure, messageOf } from '../diagnostics/errors.ts'
 
 export type HostPort = { readonly host: string; readonly port: number }
 

@@ -1,8 +1,8 @@
 /** A node's identity: an Ed25519 key made once and kept in its data directory. The peer id follows from it. */
 import { mkdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { writeDurably } from '../durable-file.ts'
-import { Failure, messageOf } from '../errors.ts'
+import { Failure, messageOf } from '../diagnostics/errors.ts'
+import { writeDurably } from '../files/atomic-write.ts'
 import type { PeerId } from './transport.ts'
 
 export type Identity = {

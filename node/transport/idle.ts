@@ -2,7 +2,7 @@
  * Closes idle connections to peers that are not persistent. Both ends measure the idle time, so neither takes the close for a
  * crash.
  */
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../async/clock.ts'
 import type { PeerId } from './transport.ts'
 
 /** Longer than the pauses of a person at a terminal, so that the next command needs no new handshake. */

@@ -4,7 +4,7 @@
  * connections get none: in a cluster of fifty nodes, regular pings would double the cost of an idle node. Shorter limits make
  * busy clusters lose healthy connections.
  */
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../async/clock.ts'
 import type { PeerId } from './transport.ts'
 
 /** Since the first message without a reaction. */

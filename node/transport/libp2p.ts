@@ -1,9 +1,9 @@
 /** The transport over libp2p: TCP, Noise, Yamux and gossipsub, at most one connection per pair of members. */
 import type { Connection } from '@libp2p/interface'
-import type { Clock } from '../clock.ts'
-import { Failure, messageOf } from '../errors.ts'
-import type { Log } from '../log.ts'
-import { ThrottledWarnings } from '../throttled-warnings.ts'
+import type { Clock } from '../async/clock.ts'
+import { Failure, messageOf } from '../diagnostics/errors.ts'
+import type { Log } from '../diagnostics/log.ts'
+import { ThrottledWarnings } from '../diagnostics/throttled-warnings.ts'
 import { PeerCalls } from './calls/peer-calls.ts'
 import { advertisedAddresses, hostPortOf, listenFailure, multiaddrOf } from './host-port.ts'
 import { IdleConnections } from './idle.ts'

@@ -4,8 +4,8 @@
  * connection; the gater decides which of two survives.
  */
 import type { Connection, ConnectionGater, MultiaddrConnection, StreamMessageEvent } from '@libp2p/interface'
-import type { Clock } from '../clock.ts'
-import type { Log } from '../log.ts'
+import type { Clock } from '../async/clock.ts'
+import type { Log } from '../diagnostics/log.ts'
 import { CROSSING_MS } from './dial-loop.ts'
 import {
   GUEST_BYTES_MAX,

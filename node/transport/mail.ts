@@ -1,9 +1,9 @@
 /** One-way messages over libp2p: an outbox per peer and channel outward, decoded frames to one handler inward. */
 import type { Stream } from '@libp2p/interface'
-import type { Clock } from '../clock.ts'
-import { decode, encode, FRAME_BYTES_MAX } from '../codec.ts'
-import { Failure, messageOf } from '../errors.ts'
-import type { Log } from '../log.ts'
+import type { Clock } from '../async/clock.ts'
+import { Failure, messageOf } from '../diagnostics/errors.ts'
+import type { Log } from '../diagnostics/log.ts'
+import { decode, encode, FRAME_BYTES_MAX } from '../encoding/codec.ts'
 import { frameOf } from './frames.ts'
 import type { Link } from './links.ts'
 import { Outbox } from './outbox.ts'

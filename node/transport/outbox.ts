@@ -2,7 +2,7 @@
  * One-way messages to one peer on one channel: frames queued in one round of the event loop leave in one write, over one
  * long-lived stream that is opened when first needed. What does not fit is dropped: Raft and SWIM send again.
  */
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../async/clock.ts'
 
 /** Queued for one peer on one channel. libp2p does not limit its write buffer. */
 export const QUEUE_BYTES_MAX = 8 * 1024 * 1024

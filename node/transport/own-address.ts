@@ -3,7 +3,7 @@ import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { isLoopback } from '../../scheduler/index.ts'
-import { Failure, messageOf } from '../errors.ts'
+import { Failure, messageOf } from '../diagnostics/errors.ts'
 import { advertisedAddresses, type HostPort, hostPortOf, isWildcard } from './host-port.ts'
 
 type Interfaces = ReturnType<typeof networkInterfaces>

@@ -1,6 +1,6 @@
 /** Connects to members: keeps their addresses, plans dials, and wakes those that wait for a connection. */
-import type { Clock } from '../clock.ts'
-import { Failure } from '../errors.ts'
+import type { Clock } from '../async/clock.ts'
+import { Failure } from '../diagnostics/errors.ts'
 import { DialLoop, type DialOutcome } from './dial-loop.ts'
 import { hostPortOf, isHostPort } from './host-port.ts'
 import type { PeerId } from './transport.ts'

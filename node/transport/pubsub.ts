@@ -7,8 +7,8 @@ import {
   StrictSign,
   TopicValidatorResult,
 } from '@libp2p/gossipsub'
-import { decode, encode } from '../codec.ts'
-import type { Log } from '../log.ts'
+import type { Log } from '../diagnostics/log.ts'
+import { decode, encode } from '../encoding/codec.ts'
 import type { PeerId, Topic } from './transport.ts'
 
 /** A rumour is a few hundred bytes; what is larger belongs on a stream. */

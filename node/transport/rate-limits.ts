@@ -3,7 +3,7 @@
  * limit is disconnected, longer each time. The limits are far above the traffic of a healthy member under load. Calls are not
  * counted, because the number of calls at once is limited.
  */
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../async/clock.ts'
 import type { Channel, PeerId, Topic } from './transport.ts'
 
 type Limit = { readonly perSecond: number; readonly burst: number }

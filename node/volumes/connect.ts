@@ -1,8 +1,8 @@
 /** Connects the volumes of a node's runtime with the other nodes. */
 import type { NodeId } from '../../scheduler/index.ts'
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../async/clock.ts'
 import type { Consensus } from '../consensus/consensus.ts'
-import type { Log } from '../log.ts'
+import type { Log } from '../diagnostics/log.ts'
 import type { AnswerVolume } from '../peers/answer-volume.ts'
 import { createPeerApi } from '../peers/peer-api.ts'
 import type { Runtime } from '../runtime/runtime.ts'

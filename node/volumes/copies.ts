@@ -4,7 +4,7 @@
  */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { checksummedJson, parseChecksummedJson, writeDurably } from '../durable-file.ts'
+import { checksummedJson, parseChecksummedJson, writeDurably } from '../files/atomic-write.ts'
 
 /** In the data directory. */
 const FILE = 'volumes.json'

@@ -4,10 +4,10 @@
  */
 import { createHash } from 'node:crypto'
 import { type Command, isUnnamedVolume, type NodeId, volumeKey } from '../../scheduler/index.ts'
-import type { Clock } from '../clock.ts'
+import type { Clock } from '../async/clock.ts'
 import type { Consensus } from '../consensus/consensus.ts'
-import { Failure, messageOf } from '../errors.ts'
-import type { Log } from '../log.ts'
+import { Failure, messageOf } from '../diagnostics/errors.ts'
+import type { Log } from '../diagnostics/log.ts'
 import type { Peer } from '../peers/peer.ts'
 import type { PeerApi } from '../peers/peer-api.ts'
 import type { PeerAnswer } from '../peers/peer-message.ts'

@@ -1,7 +1,7 @@
 /** What other nodes may ask of the volumes on this one. The state decides who may read or remove them. */
 import { createHash } from 'node:crypto'
 import { isEnded, type NodeId, type State, volumeKey } from '../../scheduler/index.ts'
-import { Failure } from '../errors.ts'
+import { Failure } from '../diagnostics/errors.ts'
 import { piecesOf } from '../peers/answer-forward.ts'
 import type { AnswerVolume } from '../peers/answer-volume.ts'
 import type { PeerAnswer } from '../peers/peer-message.ts'

@@ -1,5 +1,5 @@
 /** Our three nodes, written to through the public API: each write changes a workload of no pods. */
-import { socketPath } from '../../node/paths.ts'
+import { socketPath } from '../../node/files/paths.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
 import { type Contender, freshValue, NODES, pause } from './contender.ts'
 import { HttpWriter } from './http-writer.ts'

@@ -2,7 +2,7 @@
 
 import { Client } from '../../cli/client/client.ts'
 import type { DigestView, NodeView, PodView, RaftView, StatusView } from '../../node/api/native/schema.ts'
-import { socketPath } from '../../node/paths.ts'
+import { socketPath } from '../../node/files/paths.ts'
 import { until } from '../harness/run-command.ts'
 import type { Host, HostOptions } from './host.ts'
 import { Lab } from './lab.ts'

@@ -5,7 +5,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createApi } from '../../node/api/api.ts'
 import type { EventView } from '../../node/api/native/schema.ts'
-import { Failure } from '../../node/errors.ts'
+import { Failure } from '../../node/diagnostics/errors.ts'
 import { ask, follow } from '../harness/api/client.ts'
 import { closeAll, house, optionsFor } from '../harness/api/house.ts'
 

@@ -10,7 +10,7 @@ import type {
   StatusView,
   WorkloadView,
 } from '../../node/api/native/schema.ts'
-import { Failure } from '../../node/errors.ts'
+import { Failure } from '../../node/diagnostics/errors.ts'
 import { ask, raw } from '../harness/api/client.ts'
 import { closeAll, house, post, ROUTES, webFile } from '../harness/api/house.ts'
 import { PRIVATE_KEY, spec } from '../harness/api/world.ts'

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { askPrometheus } from '../../node/autoscale/query.ts'
-import { failureOf } from '../../node/errors.ts'
+import { failureOf } from '../../node/diagnostics/errors.ts'
 
 /** The number, or why there is none. */
 const askServer = async (answer: RequestListener, path = '/'): Promise<number | string | undefined> => {

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { createLog } from '../../node/log.ts'
+import { createLog } from '../../node/diagnostics/log.ts'
 
 test('a full disk under the log file ends nothing', async () => {
   const uncaught: unknown[] = []

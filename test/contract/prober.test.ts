@@ -5,8 +5,8 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createProber, type ProbeTarget } from '../../node/agent/prober.ts'
 import { issue } from '../../node/authority/authority.ts'
-import { Failure } from '../../node/errors.ts'
-import { generateCluster } from '../../node/generate-cluster.ts'
+import { Failure } from '../../node/diagnostics/errors.ts'
+import { generateCluster } from '../../node/membership/generate-cluster.ts'
 import type { HealthCheck } from '../../scheduler/index.ts'
 
 const story = suite<{ servers: Server[] }>('health checks over sockets')

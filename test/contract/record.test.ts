@@ -13,7 +13,7 @@ import {
   readRecord,
   writeRecord,
 } from '../../node/data-directory/node-record.ts'
-import { silentLog } from '../../node/log.ts'
+import { silentLog } from '../../node/diagnostics/log.ts'
 import { openAddressBook } from '../../node/membership/address-book.ts'
 import { loadIdentity } from '../../node/transport/identity.ts'
 

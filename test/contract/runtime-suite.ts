@@ -1,7 +1,7 @@
 /** What every runtime must do: the contract of node/runtime/runtime.ts, told once and run for each of them. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { Failure } from '../../node/errors.ts'
+import { Failure } from '../../node/diagnostics/errors.ts'
 import type {
   ContainerKey,
   ContainerRun,

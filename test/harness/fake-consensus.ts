@@ -1,7 +1,7 @@
 /** One log that commits at once, with the real `apply` behind it, and any number of nodes that look at it. No elections. */
 
 import type { Consensus, ConsensusStatus, StateUpdate } from '../../node/consensus/consensus.ts'
-import { Failure } from '../../node/errors.ts'
+import { Failure } from '../../node/diagnostics/errors.ts'
 import {
   type Actor,
   apply,

@@ -1,5 +1,5 @@
 /** A clock that moves only when told, for tests of time. */
-import type { Clock } from '../../node/clock.ts'
+import type { Clock } from '../../node/async/clock.ts'
 
 export type VirtualClock = Clock & { advance(ms: number): void }
 

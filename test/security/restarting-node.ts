@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { tmpdir } from 'node:os'
 import type { ConsensusStatus } from '../../node/consensus/consensus.ts'
-import { silentLog } from '../../node/log.ts'
+import { silentLog } from '../../node/diagnostics/log.ts'
 import { openNetwork } from '../../node/network/network.ts'
 import { NetworkWorld } from '../harness/network-world.ts'
 import { virtualClock } from '../harness/virtual-clock.ts'

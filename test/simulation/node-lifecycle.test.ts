@@ -1,7 +1,7 @@
 /** Which nodes are declared dead, when, and where their pods go: two nodes, whole zones, many at once, flapping and unhealthy nodes. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { Failure } from '../../node/errors.ts'
+import { Failure } from '../../node/diagnostics/errors.ts'
 import type { Command, Node, NodeId } from '../../scheduler/index.ts'
 import { Scenario } from './scenario.ts'
 import type { Machine } from './world/machine.ts'

@@ -4,7 +4,7 @@
  * a workload without pods, with the value in its environment.
  */
 import { createGateway, type Gateway } from '../../node/api/gateway/gateway.ts'
-import { Failure } from '../../node/errors.ts'
+import { Failure } from '../../node/diagnostics/errors.ts'
 import type { State, WorkloadSpec } from '../../scheduler/index.ts'
 import type { Act, Value } from '../harness/operation.ts'
 import type { Prng } from '../harness/prng.ts'

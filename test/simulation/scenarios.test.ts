@@ -1,6 +1,6 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { Failure } from '../../node/errors.ts'
+import { Failure } from '../../node/diagnostics/errors.ts'
 import { CRASHING_IMAGE } from './behaviors.ts'
 import { Scenario } from './scenario.ts'
 

@@ -2,7 +2,7 @@
  * Virtual time: one queue of events for the whole world, ordered by time, then by the order of scheduling. After each event all promises
  * settle before the next event, so that each run of a seed is the same.
  */
-import type { Clock } from '../../node/clock.ts'
+import type { Clock } from '../../node/async/clock.ts'
 
 type Planned = {
   readonly atMs: number

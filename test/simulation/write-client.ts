@@ -2,7 +2,7 @@
  * A client of the simulated cluster. It sends writes to any running node, and repeats them with the same request id when there is no
  * answer. It reports what was acknowledged, and sometimes asks for a read point.
  */
-import { Failure } from '../../node/errors.ts'
+import { Failure } from '../../node/diagnostics/errors.ts'
 import type { Command, Outcome } from '../../scheduler/index.ts'
 import type { Prng } from '../harness/prng.ts'
 import type { Acknowledged } from './checkers/checker.ts'

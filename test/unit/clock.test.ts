@@ -1,6 +1,6 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { coalescingClock } from '../../node/clock.ts'
+import { coalescingClock } from '../../node/async/clock.ts'
 import { virtualClock } from '../harness/virtual-clock.ts'
 
 test('longer timers come together, none too early, and none much too late', () => {

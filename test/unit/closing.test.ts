@@ -1,7 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { CLOSE_WITHIN_MS, closeAll } from '../../node/closing.ts'
-import { silentLog } from '../../node/log.ts'
+import { silentLog } from '../../node/diagnostics/log.ts'
+import { CLOSE_WITHIN_MS, closeAll } from '../../node/lifecycle/close-in-order.ts'
 import { virtualClock } from '../harness/virtual-clock.ts'
 
 test('the last opened is closed first, and one that fails keeps none open', async () => {

@@ -1,7 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { decode, encode, encodeSteps } from '../../node/codec.ts'
-import { Failure } from '../../node/errors.ts'
+import { Failure } from '../../node/diagnostics/errors.ts'
+import { decode, encode, encodeSteps } from '../../node/encoding/codec.ts'
 
 const isRefused = (bytes: Uint8Array): boolean => {
   try {

@@ -10,7 +10,7 @@ import { withVariables } from '../../node/api/docker/swarm/services/templates.ts
 import { canonicalQuantity } from '../../node/api/kubernetes/checks/typed.ts'
 import { readTime } from '../../node/api/kubernetes/controllers/cronjobs/cron-text.ts'
 import { sitePath } from '../../node/api/manifests/site-names.ts'
-import { Failure, hasCode } from '../../node/errors.ts'
+import { Failure, hasCode } from '../../node/diagnostics/errors.ts'
 import { matchesGlob } from '../../node/runtime/images/glob.ts'
 import { credentialsFor } from '../../node/runtime/images/keyring.ts'
 import { isKeyOf } from '../../node/runtime/images/name.ts'

@@ -1,6 +1,6 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { Clock } from '../../node/clock.ts'
+import type { Clock } from '../../node/async/clock.ts'
 import { LoopLag } from '../../node/measures/loop-lag.ts'
 
 /** A loop that gets to a timer only when it is told to. */

@@ -1,6 +1,6 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { createFanIn, mergeOrdered, withDeadline, withHeartbeats } from '../../node/stream.ts'
+import { createFanIn, mergeOrdered, withDeadline, withHeartbeats } from '../../node/async/stream.ts'
 import { virtualClock } from '../harness/virtual-clock.ts'
 
 async function* from<T>(...values: readonly T[]): AsyncGenerator<T> {

@@ -1,5 +1,5 @@
 /** `tutti login`: proves that a node belongs to the token's cluster, then keeps both as a context. */
-import { Failure } from '../../../node/errors.ts'
+import { Failure } from '../../../node/diagnostics/errors.ts'
 import { parseToken } from '../../../node/membership/token.ts'
 import { textOf } from '../../../node/transport/host-port.ts'
 import { isLoopback } from '../../../scheduler/services/ranges.ts'

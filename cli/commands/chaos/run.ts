@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import { FAULTS, type FaultName } from '../../../node/api/native/chaos/schema.ts'
 import type { StatusView } from '../../../node/api/native/schema.ts'
-import { Failure, messageOf } from '../../../node/errors.ts'
+import { Failure, messageOf } from '../../../node/diagnostics/errors.ts'
 import { parseAssertion } from '../../chaos/assertion.ts'
 import { type Dice, diceOf, pick } from '../../chaos/dice.ts'
 import { Judge, type Verdict } from '../../chaos/judge.ts'

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { CONTENT_KEY } from '../../../node/api/manifests/docker-flags.ts'
-import { messageOf } from '../../../node/errors.ts'
+import { messageOf } from '../../../node/diagnostics/errors.ts'
 import { type Call, type CommandContext, type Flags, type OptionSpec, option, usage } from '../../command.ts'
 import { readEnvFile } from '../../compose/reader/env-file.ts'
 import { textOf } from '../../yaml/encoding.ts'

@@ -1,7 +1,7 @@
 /** `tutti backup`: the whole state of the cluster in one file that only its owner can read. */
 import { dirname, resolve } from 'node:path'
 import type { BackupHead, BackupLine } from '../../../node/api/native/schema.ts'
-import { Failure } from '../../../node/errors.ts'
+import { Failure } from '../../../node/diagnostics/errors.ts'
 import { argument, type Command, option } from '../../command.ts'
 import { escapeLine } from '../../output/escape.ts'
 import { bytes } from '../../output/time.ts'
@@ -34,7 +34,7 @@ export const command: Command = {
     const path = resolve(call.args[0] ?? `${head.clusterName}-${head.index}.tutti`)
     const [{ encodeBackup }, { replaceDurably }] = await Promise.all([
       import('../../../node/recovery/backup-file.ts'),
-      import('../../../node/durable-file.ts'),
+      import('../../../node/files/atomic-write.ts'),
     ])
     const { type: _head, ...header } = head
     const file = encodeBackup({ header, state })

@@ -1,6 +1,6 @@
 /** `tutti repair`: a stopped node with a damaged log gets the state from the others, and keeps its name and its work. */
 import { resolve } from 'node:path'
-import { defaultDataDirectory } from '../../../node/paths.ts'
+import { defaultDataDirectory } from '../../../node/files/paths.ts'
 import { type Command, option, usage } from '../../command.ts'
 import { joinTokenOf } from '../../join-token.ts'
 import { escapeLine } from '../../output/escape.ts'
@@ -32,8 +32,8 @@ export const command: Command = {
       })
     const [{ repairNode }, { systemClock }, { silentLog }] = await Promise.all([
       import('../../../node/recovery/repair.ts'),
-      import('../../../node/clock.ts'),
-      import('../../../node/log.ts'),
+      import('../../../node/async/clock.ts'),
+      import('../../../node/diagnostics/log.ts'),
     ])
     const repaired = await repairNode({
       directory,

@@ -1,8 +1,8 @@
 /** `tutti restore`: makes a data directory of a backup, or proves that it could. */
 import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
-import { Failure } from '../../../node/errors.ts'
-import { defaultDataDirectory } from '../../../node/paths.ts'
+import { Failure } from '../../../node/diagnostics/errors.ts'
+import { defaultDataDirectory } from '../../../node/files/paths.ts'
 import { argument, type Call, type Command, type CommandContext, option } from '../../command.ts'
 import { escapeLine } from '../../output/escape.ts'
 import { factLines } from '../../output/table.ts'
@@ -20,8 +20,8 @@ const read = (path: string): Promise<Buffer> =>
 const verify = async (path: string, file: Buffer, session: CommandContext): Promise<number> => {
   const [{ testRestore }, { systemClock }, { silentLog }] = await Promise.all([
     import('../../../node/recovery/drill.ts'),
-    import('../../../node/clock.ts'),
-    import('../../../node/log.ts'),
+    import('../../../node/async/clock.ts'),
+    import('../../../node/diagnostics/log.ts'),
   ])
   const startedMs = performance.now()
   const drilled = await testRestore(path, file, { clock: systemClock(), random: Math.random, log: silentLog })
@@ -53,7 +53,7 @@ const restore = async (path: string, file: Buffer, call: Call, session: CommandC
     import('../../../node/recovery/backup-file.ts'),
     import('../../../node/recovery/restore.ts'),
     import('../../../node/config.ts'),
-    import('../../../node/log.ts'),
+    import('../../../node/diagnostics/log.ts'),
   ])
   const directory = resolve(call.flags.text('data') ?? defaultDataDirectory())
   const backup = decodeBackup(path, file)

@@ -1,6 +1,6 @@
 /** `tutti runs`: when a batch with a schedule or parameters ran, and how it went. */
 import type { RunView } from '../../../node/api/native/schedules/schema.ts'
-import { Failure } from '../../../node/errors.ts'
+import { Failure } from '../../../node/diagnostics/errors.ts'
 import { argument, type CommandContext } from '../../command.ts'
 import { type Column, listCommand } from '../../output/list.ts'
 import { age, day, hasSeconds } from '../../output/time.ts'

@@ -1,6 +1,6 @@
 /** `tutti diff`: what differs between two versions of a workload, or between a file and what runs. */
 import type { HistoryView } from '../../../node/api/native/updates/schema.ts'
-import { Failure } from '../../../node/errors.ts'
+import { Failure } from '../../../node/diagnostics/errors.ts'
 import { argument, type Call, type Command, type CommandContext, usage } from '../../command.ts'
 import { escapeLine } from '../../output/escape.ts'
 import { print } from '../../output/list.ts'

@@ -1,6 +1,6 @@
 /** Which kind of package a file is, and the shell scripts that install it on a machine. They need nothing of Tutti, as that may be an older one. */
 import { open } from 'node:fs/promises'
-import { messageOf } from '../../../node/errors.ts'
+import { messageOf } from '../../../node/diagnostics/errors.ts'
 import { usage } from '../../command.ts'
 
 export type PackageKind = 'deb' | 'npm' | 'file'

@@ -2,7 +2,7 @@
 import { basename } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import type { NodeView } from '../../../node/api/native/schema.ts'
-import { Failure } from '../../../node/errors.ts'
+import { Failure } from '../../../node/diagnostics/errors.ts'
 import type { Client } from '../../client/client.ts'
 import { argument, type Command, type CommandContext, option } from '../../command.ts'
 import { escapeLine, escapeText } from '../../output/escape.ts'

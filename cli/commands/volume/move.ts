@@ -1,6 +1,6 @@
 /** `tutti volume move`: copies the files of a volume to another node. Its pods wait meanwhile, and run there afterwards. */
 import { setTimeout as pause } from 'node:timers/promises'
-import { Failure } from '../../../node/errors.ts'
+import { Failure } from '../../../node/diagnostics/errors.ts'
 import { argument, type Command, type CommandContext, option } from '../../command.ts'
 import { DEPLOY_TIMEOUT_MS, DETACH_OPTION, report } from '../../output/report.ts'
 import { nodeName } from '../../target.ts'

@@ -1,7 +1,7 @@
 /** Reads the file or folder behind a bind mount, if it is small enough to be stored in the cluster. */
 import { lstatSync, readdirSync, readFileSync, realpathSync, type Stats, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { messageOf } from '../../../node/errors.ts'
+import { messageOf } from '../../../node/diagnostics/errors.ts'
 import { isWithin } from '../workload-form.ts'
 
 /** In base64, a file must fit into one request of 1 MiB. */

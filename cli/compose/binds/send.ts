@@ -1,7 +1,7 @@
 /** Replaces the bind mounts of local paths by configs, secrets and volumes, so that a project runs on other machines. */
 import { posix, relative, sep } from 'node:path'
 import { CONTENT_KEY } from '../../../node/api/manifests/docker-flags.ts'
-import { Failure } from '../../../node/errors.ts'
+import { Failure } from '../../../node/diagnostics/errors.ts'
 import type { ClusterFacts } from '../cluster-facts.ts'
 import type { ComposeConfig, ComposeProject } from '../read-compose.ts'
 import { type FormMount, isWithin } from '../workload-form.ts'

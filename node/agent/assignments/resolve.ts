@@ -12,7 +12,7 @@ import {
   volumeKey,
   volumeNameOf,
 } from '../../../scheduler/index.ts'
-import { Failure, messageOf } from '../../errors.ts'
+import { Failure, messageOf } from '../../diagnostics/errors.ts'
 import type { MountedFile, RunMount, VolumeOptions } from '../../runtime/pod-sandbox.ts'
 import { portVariables } from '../../runtime/port-variables.ts'
 import type { ContainerRun } from '../../runtime/runtime.ts'

@@ -7,10 +7,10 @@ import {
   podsOfNode,
   type State,
 } from '../../../scheduler/index.ts'
-import type { Clock } from '../../clock.ts'
+import type { Clock } from '../../async/clock.ts'
 import type { Consensus } from '../../consensus/consensus.ts'
-import { messageOf } from '../../errors.ts'
-import type { Log } from '../../log.ts'
+import { messageOf } from '../../diagnostics/errors.ts'
+import type { Log } from '../../diagnostics/log.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
 import { keyOf, namedNetworks, podKeyOf } from './assignments.ts'
 import { revisionToRun } from './template.ts'

@@ -7,7 +7,7 @@ import {
   revisionOf,
   type State,
 } from '../../../scheduler/index.ts'
-import { rowId } from '../../row-id.ts'
+import { rowId } from '../../encoding/row-id.ts'
 
 /** As `docker ps` shows it. Docker makes it the host name of a container, and a name in its networks. */
 const SHORT_ID_LENGTH = 12

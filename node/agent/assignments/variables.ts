@@ -1,5 +1,5 @@
 /** `$(NAME)` in commands and variables, as Kubernetes has it: `$$(NAME)` is the text `$(NAME)`, and unknown names stay as they are. Pure. */
-import { Failure } from '../../errors.ts'
+import { Failure } from '../../diagnostics/errors.ts'
 
 /** `secret`: whoever sees it must not see the text that it becomes part of. */
 export type Variable = { readonly value: string; readonly isSecret: boolean }

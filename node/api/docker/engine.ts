@@ -1,5 +1,5 @@
 /** Passes what a client asks on to the engine of this node, and the answer back as it comes. */
-import { conflict, invalid } from '../../errors.ts'
+import { conflict, invalid } from '../../diagnostics/errors.ts'
 import type { EngineAnswer, EngineProxy } from '../../runtime/engine-proxy.ts'
 import type { Reply } from '../requests/reply.ts'
 import type { ApiRequest } from '../requests/request.ts'

@@ -1,5 +1,5 @@
 /** Docker's form of an error: one message, which its clients print as it is. */
-import type { Failure } from '../../errors.ts'
+import type { Failure } from '../../diagnostics/errors.ts'
 import { json, type Reply } from '../requests/reply.ts'
 
 export const dockerError = ({ code, message, why, hint }: Failure, status: number): Reply => {

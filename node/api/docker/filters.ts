@@ -1,5 +1,5 @@
 /** Filters of lists, as Docker's clients write them. A wrong name or value throws E_INVALID. */
-import { invalid } from '../../errors.ts'
+import { invalid } from '../../diagnostics/errors.ts'
 import { isMap } from '../manifests/json.ts'
 import { durationOf } from '../manifests/quantities.ts'
 import type { ApiRequest } from '../requests/request.ts'

@@ -1,6 +1,6 @@
 /** Requests that only one node can answer: the one that runs the container, or that has the image. */
 import type { NodeId } from '../../../scheduler/index.ts'
-import { conflict, Failure } from '../../errors.ts'
+import { conflict, Failure } from '../../diagnostics/errors.ts'
 import { forPeer } from '../operations/images/engines.ts'
 import { nameOfNode } from '../requests/names.ts'
 import type { ApiRequest } from '../requests/request.ts'

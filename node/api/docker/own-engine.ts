@@ -1,5 +1,5 @@
 /** The settings of this node's engine: clients read its drivers, registries and runtimes before they use them. */
-import { Failure } from '../../errors.ts'
+import { Failure } from '../../diagnostics/errors.ts'
 import { textOf } from '../operations/images/engines.ts'
 import type { ApiRequest } from '../requests/request.ts'
 import type { Act, DockerDeps } from './deps.ts'

@@ -1,5 +1,5 @@
 /** Reads query parameters as Docker's clients write them. Throws E_INVALID. */
-import { type Failure, invalidField } from '../../errors.ts'
+import { type Failure, invalidField } from '../../diagnostics/errors.ts'
 import type { ApiRequest } from '../requests/request.ts'
 
 type Query = Pick<ApiRequest, 'query'>

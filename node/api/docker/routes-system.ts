@@ -1,6 +1,6 @@
 /** What a client asks of the server itself: which version of the API it speaks, and how it is. */
 import { machine, release } from 'node:os'
-import { notFound } from '../../errors.ts'
+import { notFound } from '../../diagnostics/errors.ts'
 import { goArchOf } from '../manifests/processors.ts'
 import { viewInputOf } from '../operations/view-input.ts'
 import { json } from '../requests/reply.ts'

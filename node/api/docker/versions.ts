@@ -1,5 +1,5 @@
 /** The versions of Docker's API that a node serves. */
-import { invalid } from '../../errors.ts'
+import { invalid } from '../../diagnostics/errors.ts'
 import { PEER_HEADER } from '../operations/images/engines.ts'
 import type { ApiRequest } from '../requests/request.ts'
 

@@ -1,6 +1,6 @@
 /** Units that run nothing themselves: templates, and the timers and sockets of services. */
 import type { ClusterObject, Workload } from '../../../scheduler/index.ts'
-import { conflict, Failure, invalid } from '../../errors.ts'
+import { conflict, Failure, invalid } from '../../diagnostics/errors.ts'
 import type { DialectDeps } from '../dialect.ts'
 import { checkFields } from '../manifests/fields.ts'
 import { type Json, type JsonMap, mapOf } from '../manifests/json.ts'

@@ -1,6 +1,6 @@
 /** `/fleet/v1`: units, their states, and machines. */
 import { inNamespace, namespaceOf, type Workload } from '../../../scheduler/index.ts'
-import { conflict, invalid, notFound } from '../../errors.ts'
+import { conflict, invalid, notFound } from '../../diagnostics/errors.ts'
 import type { DialectDeps } from '../dialect.ts'
 import { isMap, type JsonMap, mapOf } from '../manifests/json.ts'
 import { shown } from '../manifests/quantities.ts'

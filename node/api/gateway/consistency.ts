@@ -1,5 +1,5 @@
 /** The values of `?consistency=`: how fresh a read must be. */
-import { invalid } from '../../errors.ts'
+import { invalid } from '../../diagnostics/errors.ts'
 import { parseDuration } from '../manifests/quantities.ts'
 import type { ApiRequest } from '../requests/request.ts'
 

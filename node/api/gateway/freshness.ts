@@ -1,5 +1,5 @@
 /** Remembers when this node last confirmed with the leader that its state is up to date. */
-import type { Clock } from '../../clock.ts'
+import type { Clock } from '../../async/clock.ts'
 import type { Consensus } from '../../consensus/consensus.ts'
 
 export type Freshness = {

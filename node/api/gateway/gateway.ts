@@ -14,9 +14,9 @@ import {
   TRIED_INDEX,
   type UntimedCommand,
 } from '../../../scheduler/index.ts'
-import type { Clock } from '../../clock.ts'
+import type { Clock } from '../../async/clock.ts'
 import type { Consensus, ConsensusStatus } from '../../consensus/consensus.ts'
-import { type ErrorCode, Failure } from '../../errors.ts'
+import { type ErrorCode, Failure } from '../../diagnostics/errors.ts'
 import { nearest } from '../manifests/nearest.ts'
 import { nearestWorkload } from '../requests/names.ts'
 import { type Consistency, consistencyText } from './consistency.ts'

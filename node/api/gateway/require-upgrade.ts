@@ -1,6 +1,6 @@
 /** Refuses commands that a member with an older program would ignore or misread, and names that member. */
 import { newPartOf, olderMembers, protocolLevel, type State } from '../../../scheduler/index.ts'
-import { Failure } from '../../errors.ts'
+import { Failure } from '../../diagnostics/errors.ts'
 import { listed } from '../requests/names.ts'
 
 /** Throws E_VERSION unless every member understands the command. */

@@ -1,6 +1,6 @@
 /** Reads the log of row changes at the reader's own pace: first those that are kept, then new ones as they come. */
 import type { ChangeLog, EntryChanges } from '../../../scheduler/index.ts'
-import { createNotifier } from '../../stream.ts'
+import { createNotifier } from '../../async/stream.ts'
 
 export type WatchOptions = {
   /**

@@ -15,8 +15,8 @@ import {
   TRIED_INDEX,
   type UntimedCommand,
 } from '../../../scheduler/index.ts'
-import type { Clock } from '../../clock.ts'
-import { hasCode } from '../../errors.ts'
+import type { Clock } from '../../async/clock.ts'
+import { hasCode } from '../../diagnostics/errors.ts'
 
 export type Write = {
   /** The same on each retry of one logical write. */

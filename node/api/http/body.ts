@@ -1,8 +1,8 @@
 /** Reads a request's body inside limits of size and time, and parses it as JSON. */
-import type { Clock } from '../../clock.ts'
-import { Failure, invalid } from '../../errors.ts'
+import type { Clock } from '../../async/clock.ts'
+import { withDeadline } from '../../async/stream.ts'
+import { Failure, invalid } from '../../diagnostics/errors.ts'
 import { limitHeapGrowth } from '../../measures/heap-growth.ts'
-import { withDeadline } from '../../stream.ts'
 import { findExcess, findJsonExcess } from '../requests/body-limits.ts'
 import type { ApiRequest } from '../requests/request.ts'
 

@@ -5,8 +5,8 @@
 import { type IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
-import type { Clock } from '../../clock.ts'
-import { invalid } from '../../errors.ts'
+import type { Clock } from '../../async/clock.ts'
+import { invalid } from '../../diagnostics/errors.ts'
 import { type RequestBody, readBytes } from './body.ts'
 import { firstOf } from './send.ts'
 

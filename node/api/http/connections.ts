@@ -2,9 +2,9 @@
 import type { Server } from 'node:http'
 import type { Server as NetServer, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
-import type { Clock } from '../../clock.ts'
-import { invalid } from '../../errors.ts'
-import type { ThrottledWarnings } from '../../throttled-warnings.ts'
+import type { Clock } from '../../async/clock.ts'
+import { invalid } from '../../diagnostics/errors.ts'
+import type { ThrottledWarnings } from '../../diagnostics/throttled-warnings.ts'
 import { type ErrorReplies, NO_REQUEST } from './errors.ts'
 
 /** Of one server. More are closed at once. */

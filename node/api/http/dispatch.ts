@@ -1,7 +1,7 @@
 /** From an authenticated request to its reply: route, role, which node answers, and freshness. */
 import type { State } from '../../../scheduler/index.ts'
-import { ERRORS, Failure, notFound } from '../../errors.ts'
-import type { Log } from '../../log.ts'
+import { ERRORS, Failure, notFound } from '../../diagnostics/errors.ts'
+import type { Log } from '../../diagnostics/log.ts'
 import type { Peer } from '../../peers/peer.ts'
 import type { PeerApi } from '../../peers/peer-api.ts'
 import type { AuditEvent } from '../audit-notes.ts'

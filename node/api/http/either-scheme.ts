@@ -2,7 +2,7 @@
 import type { Server } from 'node:http'
 import type { Socket } from 'node:net'
 import { createServer, type TlsOptions, type Server as TlsServer } from 'node:tls'
-import type { Clock } from '../../clock.ts'
+import type { Clock } from '../../async/clock.ts'
 
 /** A TLS connection begins with a record of this type: the handshake. No HTTP request does. */
 const HANDSHAKE = 0x16

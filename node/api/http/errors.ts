@@ -1,5 +1,5 @@
 /** Makes error replies in the form of the API that owns the request. */
-import { ERRORS, Failure, messageOf } from '../../errors.ts'
+import { ERRORS, Failure, messageOf } from '../../diagnostics/errors.ts'
 import type { Reply } from '../requests/reply.ts'
 import type { RequestHead } from '../requests/route.ts'
 import type { Router } from './router.ts'

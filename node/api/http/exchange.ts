@@ -1,7 +1,7 @@
 /** Serves HTTP requests: authenticates the caller, dispatches the request, and sends the reply. */
 import type { IncomingMessage } from 'node:http'
-import { Failure, hasCode, messageOf } from '../../errors.ts'
-import type { Log } from '../../log.ts'
+import { Failure, hasCode, messageOf } from '../../diagnostics/errors.ts'
+import type { Log } from '../../diagnostics/log.ts'
 import type { Caller } from '../../peers/caller.ts'
 import type { Impersonate } from '../dialect.ts'
 import { isStream, isTakeover, type Reply } from '../requests/reply.ts'

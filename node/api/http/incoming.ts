@@ -1,7 +1,7 @@
 /** Makes requests for the routes, from HTTP messages and from requests that other nodes forward. */
 import type { IncomingMessage } from 'node:http'
-import type { Clock } from '../../clock.ts'
-import { invalid } from '../../errors.ts'
+import type { Clock } from '../../async/clock.ts'
+import { invalid } from '../../diagnostics/errors.ts'
 import type { Caller } from '../../peers/caller.ts'
 import type { IncomingRequest } from '../../peers/forwarding.ts'
 import type { ApiRequest } from '../requests/request.ts'

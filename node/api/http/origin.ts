@@ -3,7 +3,7 @@
  * rebinding or cross-site requests. It does not authenticate the caller.
  */
 import { isIP } from 'node:net'
-import { Failure } from '../../errors.ts'
+import { Failure } from '../../diagnostics/errors.ts'
 
 /** The names of a server. They are known once it listens. */
 export type OwnNames = {

@@ -1,7 +1,7 @@
 /** What a node answers to requests without credentials: the files of the dashboard, whether it is up, and a session for a code. */
 import type { IncomingMessage } from 'node:http'
-import type { Clock } from '../../clock.ts'
-import { invalid } from '../../errors.ts'
+import type { Clock } from '../../async/clock.ts'
+import { invalid } from '../../diagnostics/errors.ts'
 import type { Logins } from '../logins/logins.ts'
 import { json, type Reply } from '../requests/reply.ts'
 import { type RequestBody, readJson } from './body.ts'

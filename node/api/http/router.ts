@@ -1,6 +1,6 @@
 /** Finds the API that a request is for, and the route that answers it. The one home of find-my-way. */
 import findMyWay from 'find-my-way'
-import { Failure } from '../../errors.ts'
+import { Failure } from '../../diagnostics/errors.ts'
 import type { Dialect } from '../dialect.ts'
 import type { Method, Params, RequestHead, Route, RouteTable } from '../requests/route.ts'
 

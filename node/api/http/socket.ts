@@ -2,10 +2,10 @@
 import { link, lstat, mkdir, rm, unlink } from 'node:fs/promises'
 import type { ListenOptions, Server } from 'node:net'
 import { basename, join } from 'node:path'
-import { conflict, Failure, invalid } from '../../errors.ts'
-import { sharedSocketFolder } from '../../paths.ts'
+import { conflict, Failure, invalid } from '../../diagnostics/errors.ts'
+import { sharedSocketFolder } from '../../files/paths.ts'
+import { isAnswering } from '../../files/unix-socket.ts'
 import { textOf } from '../../transport/host-port.ts'
-import { isAnswering } from '../../unix-socket.ts'
 
 /** On Linux `sun_path` has 108 bytes with the final zero. */
 const SOCKET_PATH_BYTES_MAX = 107

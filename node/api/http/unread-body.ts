@@ -1,5 +1,5 @@
 /** Takes in a small body that no route has read, before the reply is sent. */
-import type { Clock } from '../../clock.ts'
+import type { Clock } from '../../async/clock.ts'
 import type { ClientConnection } from './client-connection.ts'
 
 const BYTES_MAX = 64 * 1024

@@ -1,5 +1,5 @@
 /** Kubernetes' form of an error: a `Status`, whose message its clients print. */
-import { type ErrorCode, Failure } from '../../errors.ts'
+import { type ErrorCode, Failure } from '../../diagnostics/errors.ts'
 import { type JsonMap, omitUnset } from '../manifests/json.ts'
 import { InvalidDocument } from '../manifests/rule.ts'
 import { json, type Reply } from '../requests/reply.ts'

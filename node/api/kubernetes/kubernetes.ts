@@ -1,5 +1,5 @@
 /** Kubernetes' API, so that kubectl and the tools around it manage the workloads of the cluster on any node. */
-import type { Failure } from '../../errors.ts'
+import type { Failure } from '../../diagnostics/errors.ts'
 import type { Dialect } from '../dialect.ts'
 import type { RequestHead } from '../requests/route.ts'
 import { accountAuthenticator } from './access/authenticate.ts'

@@ -2,7 +2,7 @@
  * Limits failed logins, so that guessing a token is slow. They are counted by address and token id: a client that fails
  * cannot lock out another one, unless it knows the id of that one's token.
  */
-import { Failure } from '../../errors.ts'
+import { Failure } from '../../diagnostics/errors.ts'
 
 /** Failures that are allowed at once. After each pause one more is. */
 const BURST = 10

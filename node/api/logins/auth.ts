@@ -4,8 +4,8 @@
  */
 import { timingSafeEqual } from 'node:crypto'
 import type { State, Token } from '../../../scheduler/index.ts'
-import type { Clock } from '../../clock.ts'
-import { Failure } from '../../errors.ts'
+import type { Clock } from '../../async/clock.ts'
+import { Failure } from '../../diagnostics/errors.ts'
 import { hashSecret, parseToken } from '../../membership/token.ts'
 import type { Caller } from '../../peers/caller.ts'
 import type { AuditEvent } from '../audit-notes.ts'

@@ -4,9 +4,9 @@
  */
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import type { Cluster, State } from '../../../scheduler/index.ts'
+import type { Clock } from '../../async/clock.ts'
 import { sessionKeyOf } from '../../authority/session-key.ts'
-import type { Clock } from '../../clock.ts'
-import { Failure } from '../../errors.ts'
+import { Failure } from '../../diagnostics/errors.ts'
 import { type Caller, isGrant, isRole } from '../../peers/caller.ts'
 
 /** Long enough for a slow browser to start. */

@@ -1,6 +1,6 @@
 /** What `docker run` can say about one container, by the names of its flags. For documents that have such flags inside. Pure. */
 import type { ContainerSpec, Mount, PodTemplate } from '../../../scheduler/index.ts'
-import { invalid } from '../../errors.ts'
+import { invalid } from '../../diagnostics/errors.ts'
 import { parseDevice, parseMount, parseUlimit } from './docker-flags.ts'
 
 export type DockerParts = {

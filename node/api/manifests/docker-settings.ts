@@ -3,7 +3,7 @@
  * of the engine. Pure.
  */
 import type { ContainerSpec, Mount, PodTemplate } from '../../../scheduler/index.ts'
-import { invalid } from '../../errors.ts'
+import { invalid } from '../../diagnostics/errors.ts'
 import { emptyDirName } from './docker-flags.ts'
 import { DOCKER_PARAMETERS, type DockerParts, noParts, readParameter } from './docker-parameters.ts'
 import type { DocumentReader } from './document-reader.ts'

@@ -1,5 +1,5 @@
 /** Reads the fields of a document. A value of the wrong type throws an error with its place in the document. */
-import { type Failure, invalidField } from '../../errors.ts'
+import { type Failure, invalidField } from '../../diagnostics/errors.ts'
 import type { Json, JsonMap } from './json.ts'
 import { shown } from './quantities.ts'
 

@@ -3,7 +3,7 @@
  * watch each machine, in global workloads, keep the engine of their node.
  */
 import type { Mount } from '../../../scheduler/index.ts'
-import { MOUNTED_SOCKET } from '../../paths.ts'
+import { MOUNTED_SOCKET } from '../../files/paths.ts'
 
 export const ENGINE_SOCKET = '/var/run/docker.sock'
 

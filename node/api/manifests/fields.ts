@@ -7,7 +7,7 @@ import {
   type UnsupportedSetting,
   type WorkloadSpec,
 } from '../../../scheduler/index.ts'
-import { invalid } from '../../errors.ts'
+import { invalid } from '../../diagnostics/errors.ts'
 import type { Json, JsonMap } from './json.ts'
 import { nearest } from './nearest.ts'
 import { childOf, type PathNode, pathTree, rowsOf } from './paths.ts'

@@ -1,5 +1,5 @@
 /** Amounts as Kubernetes writes them: `500m`, `1.5`, `128Mi`, `1G`, `2e3`. Pure. */
-import { invalid } from '../../errors.ts'
+import { invalid } from '../../diagnostics/errors.ts'
 import type { Json } from './json.ts'
 
 const QUANTITY =

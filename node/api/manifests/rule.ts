@@ -10,7 +10,7 @@ import {
   validateSpec,
   type WorkloadSpec,
 } from '../../../scheduler/index.ts'
-import { Failure } from '../../errors.ts'
+import { Failure } from '../../diagnostics/errors.ts'
 import {
   assertEnforceable,
   documentPathOf,

@@ -1,6 +1,6 @@
 /** The folder of a task's files, as documents for Mesos name what is in it. Pure. */
 import { DOWNLOADS_FOLDER } from '../../../scheduler/index.ts'
-import { invalid } from '../../errors.ts'
+import { invalid } from '../../diagnostics/errors.ts'
 
 /** Relative paths begin where Mesos has the files of a task. */
 export const wholePath = (path: string, hasImage: boolean): string =>

@@ -1,5 +1,5 @@
 /** What clients ask about Marathon itself, and its queue: pods that wait for a node. */
-import { Failure } from '../../errors.ts'
+import { Failure } from '../../diagnostics/errors.ts'
 import type { DialectDeps } from '../dialect.ts'
 import type { JsonMap } from '../manifests/json.ts'
 import { json } from '../requests/reply.ts'

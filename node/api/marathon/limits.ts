@@ -2,7 +2,7 @@
  * Size limits of the requests to Marathon and Chronos. Routes check them before they translate a document, so that no request keeps the
  * event loop busy. requests/body-limits.ts has limited the depth and the total of values before. Translations do not check them, because they also read what earlier versions have stored. Pure.
  */
-import { invalid } from '../../errors.ts'
+import { invalid } from '../../diagnostics/errors.ts'
 import type { Json, JsonMap } from '../manifests/json.ts'
 import { childOf, type PathNode, pathTree } from '../manifests/paths.ts'
 

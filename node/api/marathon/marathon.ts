@@ -1,5 +1,5 @@
 /** Marathon's API, as version 1.11 has it: apps and groups are workloads. */
-import type { Failure } from '../../errors.ts'
+import type { Failure } from '../../diagnostics/errors.ts'
 import type { Dialect, DialectDeps } from '../dialect.ts'
 import type { JsonMap } from '../manifests/json.ts'
 import { InvalidDocument } from '../manifests/rule.ts'

@@ -1,5 +1,5 @@
 /** Calls of Marathon that have no equal here. Each refusal says what to use instead. */
-import { Failure } from '../../errors.ts'
+import { Failure } from '../../diagnostics/errors.ts'
 import type { DialectDeps } from '../dialect.ts'
 import { json } from '../requests/reply.ts'
 import { type Route, route } from '../requests/route.ts'

@@ -1,6 +1,6 @@
 /** The audit trails as lines: where each begins, its records with their hashes, and then those that come. */
 import { type AuditTrails, headOf, type Trail, type TrailName } from '../../../scheduler/index.ts'
-import { createNotifier } from '../../stream.ts'
+import { createNotifier } from '../../async/stream.ts'
 import type { Gateway } from '../gateway/gateway.ts'
 import type { AuditLine } from './schema-access.ts'
 

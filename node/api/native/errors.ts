@@ -1,5 +1,5 @@
 /** The native form of an error: code, message, why, what to try, and facts for programs. */
-import type { Failure } from '../../errors.ts'
+import type { Failure } from '../../diagnostics/errors.ts'
 import { json, type Reply } from '../requests/reply.ts'
 import type { ErrorBody } from './schema.ts'
 

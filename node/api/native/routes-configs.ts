@@ -1,6 +1,6 @@
 /** Routes of configs and secrets. No reply contains a value of a secret. */
 import { type ConfigKind, type ConfigRow, configKind, usersOfConfig } from '../../../scheduler/index.ts'
-import { invalidField, notFound } from '../../errors.ts'
+import { invalidField, notFound } from '../../diagnostics/errors.ts'
 import type { DialectDeps } from '../dialect.ts'
 import type { ConfigChange } from '../operations/configs.ts'
 import { isoTime, viewInputOf } from '../operations/view-input.ts'

@@ -1,6 +1,6 @@
 /** Routes for streams: events and logs, one JSON value a line. */
 import type { Pod, State } from '../../../scheduler/index.ts'
-import { Failure, invalid, notFound } from '../../errors.ts'
+import { Failure, invalid, notFound } from '../../diagnostics/errors.ts'
 import type { DialectDeps } from '../dialect.ts'
 import { nearest } from '../manifests/nearest.ts'
 import { VIEWER } from '../operations/operation.ts'

@@ -1,6 +1,6 @@
 /** Routes for tokens. They check types and fill in defaults. The operation checks the values. */
 import { isNamespace } from '../../../scheduler/index.ts'
-import { invalidField } from '../../errors.ts'
+import { invalidField } from '../../diagnostics/errors.ts'
 import { GRANT_NAMES, isGrant, isRole } from '../../peers/caller.ts'
 import type { DocumentReader } from '../manifests/document-reader.ts'
 import type { Operations } from '../operations/operations.ts'

@@ -1,6 +1,6 @@
 /** Routes that change workloads. They parse bodies and describe results. */
 import { protocolLevel, validateImageHealthLabels, type WorkloadSpec } from '../../../scheduler/index.ts'
-import { invalid, invalidField } from '../../errors.ts'
+import { invalid, invalidField } from '../../diagnostics/errors.ts'
 import type { Gateway } from '../gateway/gateway.ts'
 import { mapOf } from '../manifests/json.ts'
 import type { Operations } from '../operations/operations.ts'

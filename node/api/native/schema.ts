@@ -1,7 +1,7 @@
 /**
  * The native API's shapes, shared with the CLI. Types only: importing this file costs nothing at run time.
  * Every GET but events and logs answers a List `{ apiVersion, items, meta }` (status, raft, digest, version, explain
- * and one workload: a list of one), every error `{ apiVersion, error }` with the status of node/errors.ts.
+ * and one workload: a list of one), every error `{ apiVersion, error }` with the status of node/diagnostics/errors.ts.
  *
  *   GET    /tutti/v1/status | nodes | pods | workloads | members | raft | actors | tokens | doctor | version
  *   GET    /tutti/v1/digest                     DigestView; walks the whole state, so for comparing nodes, not for polling
@@ -77,7 +77,7 @@ import type {
 } from '../../../scheduler/index.ts'
 import type { ActorStatus } from '../../actor/actor.ts'
 import type { Unfit } from '../../consensus/consensus.ts'
-import type { ErrorCode } from '../../errors.ts'
+import type { ErrorCode } from '../../diagnostics/errors.ts'
 import type { CriticalRegion } from '../operations/quorum.ts'
 import type { RaftView } from '../operations/raft-view.ts'
 import type { Survivor, Survivors } from '../operations/recovery/survivors.ts'

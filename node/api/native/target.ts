@@ -10,7 +10,7 @@ import {
   type State,
   slotKey,
 } from '../../../scheduler/index.ts'
-import { type Failure, notFound } from '../../errors.ts'
+import { type Failure, notFound } from '../../diagnostics/errors.ts'
 import type { Caller } from '../../peers/caller.ts'
 import { nearestWorkload, nodeNamed } from '../requests/names.ts'
 

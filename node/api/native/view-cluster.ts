@@ -8,7 +8,7 @@ import {
   protocolOf,
   reservedOn,
 } from '../../../scheduler/index.ts'
-import type { Clock } from '../../clock.ts'
+import type { Clock } from '../../async/clock.ts'
 import type { NodeHealth } from '../../control/health/health.ts'
 import { healthOfAll } from '../../control/health/health-of-all.ts'
 import { skewMsOf } from '../../membership/metadata/clock-skew.ts'

@@ -1,6 +1,6 @@
 /** Applies a spec that was computed from the workload's row. When another write comes first, it is computed again. */
 import type { Workload } from '../../../scheduler/index.ts'
-import { hasCode } from '../../errors.ts'
+import { hasCode } from '../../diagnostics/errors.ts'
 import type { Gateway, UntimedCommand, Write } from '../gateway/gateway.ts'
 
 type Apply = Omit<Extract<UntimedCommand, { readonly type: 'workload/Apply' }>, 'type' | 'checkIndex'>

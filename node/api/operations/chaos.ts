@@ -1,7 +1,7 @@
 /** Breaks this node on purpose, where that is allowed. */
 import { isEnded, type Pod, type State, slotKey } from '../../../scheduler/index.ts'
 import type { Fault } from '../../chaos/fault.ts'
-import { Failure, notFound } from '../../errors.ts'
+import { Failure, notFound } from '../../diagnostics/errors.ts'
 import type { Access } from '../requests/access.ts'
 import { nodeNamed } from '../requests/names.ts'
 import { type OperationDeps, operation, recordAuditEvent } from './operation.ts'

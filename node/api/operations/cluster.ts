@@ -7,7 +7,7 @@ import {
   ZONE_LOSS_MS_MAX,
   zoneLossMsOf,
 } from '../../../scheduler/index.ts'
-import { Failure, invalid } from '../../errors.ts'
+import { Failure, invalid } from '../../diagnostics/errors.ts'
 import type { Peer } from '../../peers/peer.ts'
 import { nameOfNode, nodeNamed } from '../requests/names.ts'
 import { diagnose } from './doctor/doctor.ts'

@@ -14,7 +14,7 @@ import {
   type State,
   usersOfConfig,
 } from '../../../scheduler/index.ts'
-import { conflict, type Failure, hasCode, invalid, notFound } from '../../errors.ts'
+import { conflict, type Failure, hasCode, invalid, notFound } from '../../diagnostics/errors.ts'
 import type { NamedConfig } from '../../secrets/vault.ts'
 import { nearest } from '../manifests/nearest.ts'
 import { isOwn, ownName } from '../requests/access.ts'

@@ -1,6 +1,6 @@
 /** Single containers, as clients of Docker steer them: those with a workload of their own, and pods of other workloads. */
 import type { PodId } from '../../../scheduler/index.ts'
-import { conflict, notFound } from '../../errors.ts'
+import { conflict, notFound } from '../../diagnostics/errors.ts'
 import type { UntimedCommand } from '../gateway/gateway.ts'
 import { isOwn, ownName } from '../requests/access.ts'
 import { applyComputed, type ComputedApply } from './apply-workload.ts'

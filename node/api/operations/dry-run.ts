@@ -17,7 +17,7 @@ import {
   type Workload,
   type WorkloadSpec,
 } from '../../../scheduler/index.ts'
-import { Failure } from '../../errors.ts'
+import { Failure } from '../../diagnostics/errors.ts'
 
 type ApplyCommand = Extract<Command, { type: 'workload/Apply' }>
 

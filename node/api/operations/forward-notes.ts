@@ -1,5 +1,5 @@
 /** Records forwarded connections in the audit trail: the first of a caller to a port, not each of the hundreds that a browser makes. */
-import type { Clock } from '../../clock.ts'
+import type { Clock } from '../../async/clock.ts'
 import type { AuditEvent } from '../audit-notes.ts'
 
 /** Further connections within this time belong to the one that was recorded. */

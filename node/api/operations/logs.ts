@@ -1,8 +1,8 @@
 /** The logs of pods on any nodes, in the order of time. */
 import { isEnded, type Pod, type PodId, type State, slotKey } from '../../../scheduler/index.ts'
-import { type Failure, invalid } from '../../errors.ts'
+import { createFanIn, mergeOrdered } from '../../async/stream.ts'
+import { type Failure, invalid } from '../../diagnostics/errors.ts'
 import type { LogOptions } from '../../peers/local-logs.ts'
-import { createFanIn, mergeOrdered } from '../../stream.ts'
 import { isOwn } from '../requests/access.ts'
 import { type OperationDeps, operation, VIEWER } from './operation.ts'
 import { type PodLogLine, type PodLogsDeps, readPodLogs } from './pod-logs.ts'

@@ -13,7 +13,7 @@ import {
   namespaceOf,
   type State,
 } from '../../../scheduler/index.ts'
-import { Failure, hasCode, invalid } from '../../errors.ts'
+import { Failure, hasCode, invalid } from '../../diagnostics/errors.ts'
 import { checkCaller } from '../requests/access.ts'
 import type { configOperations } from './configs.ts'
 import { type objectOperations, putStored } from './objects.ts'

@@ -7,7 +7,7 @@ import {
   type Taint,
   VANISH_MS_MAX,
 } from '../../../scheduler/index.ts'
-import { invalid } from '../../errors.ts'
+import { invalid } from '../../diagnostics/errors.ts'
 import { nodeNamed } from '../requests/names.ts'
 import { authorOf } from '../requests/request.ts'
 import {

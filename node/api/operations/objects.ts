@@ -6,7 +6,7 @@ import {
   type Quota,
   type Stored,
 } from '../../../scheduler/index.ts'
-import { Failure } from '../../errors.ts'
+import { Failure } from '../../diagnostics/errors.ts'
 import { omitUndefined } from '../manifests/json.ts'
 import { ownName } from '../requests/access.ts'
 import {

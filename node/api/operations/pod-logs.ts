@@ -1,10 +1,10 @@
 /** The logs of one pod, wherever it runs. While it is followed, they go on after an interruption where they stopped. */
 import { isEnded, type Pod, slotKey } from '../../../scheduler/index.ts'
-import type { Clock } from '../../clock.ts'
-import { failureOf } from '../../errors.ts'
+import type { Clock } from '../../async/clock.ts'
+import { pause } from '../../async/stream.ts'
+import { failureOf } from '../../diagnostics/errors.ts'
 import type { LocalLogLine, LocalLogs, LogOptions } from '../../peers/local-logs.ts'
 import type { PeerApi } from '../../peers/peer-api.ts'
-import { pause } from '../../stream.ts'
 import type { Gateway } from '../gateway/gateway.ts'
 import { nameOfNode } from '../requests/names.ts'
 import { createLogCursor } from './log-cursor.ts'

@@ -1,7 +1,7 @@
 /** Rules that protect the quorum: which voters are alive, and which nodes may be removed. Pure. */
 import { majorityOf } from '../../../raft/index.ts'
 import { compareText, type Node, type NodeId, regionOf, volumesOfNode } from '../../../scheduler/index.ts'
-import { conflict, Failure } from '../../errors.ts'
+import { conflict, Failure } from '../../diagnostics/errors.ts'
 import type { ViewInput } from './view-input.ts'
 
 type Voting = Pick<ViewInput, 'status' | 'state' | 'members'>

@@ -1,8 +1,8 @@
 /** Sessions with containers in the name of a caller: what they take, and their record in the audit trail. */
 import { type State, slotKey } from '../../../scheduler/index.ts'
-import { failureOf, notFound } from '../../errors.ts'
+import { failureOf, notFound } from '../../diagnostics/errors.ts'
 import type { OpenSession } from '../../peers/session-open.ts'
-import type { Session, SessionRequest } from '../../session.ts'
+import type { Session, SessionRequest } from '../../runtime/session.ts'
 import type { AuditEvent } from '../audit-notes.ts'
 import { type Access, checkCaller, isOwn } from '../requests/access.ts'
 import { type ApiRequest, authorOf } from '../requests/request.ts'

@@ -14,7 +14,7 @@ import {
   tenantOfRole,
   tenantsOf,
 } from '../../../scheduler/index.ts'
-import { invalid, notFound } from '../../errors.ts'
+import { invalid, notFound } from '../../diagnostics/errors.ts'
 import { nearest } from '../manifests/nearest.ts'
 import { putStored, removeStored } from './objects.ts'
 import {

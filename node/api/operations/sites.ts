@@ -16,9 +16,9 @@ import {
   servicesOf,
   sitesOf,
 } from '../../../scheduler/index.ts'
+import type { Clock } from '../../async/clock.ts'
 import { type CertificateReport, createCertificateReporter } from '../../certificates/report.ts'
-import type { Clock } from '../../clock.ts'
-import { invalid } from '../../errors.ts'
+import { invalid } from '../../diagnostics/errors.ts'
 import { siteHost } from '../manifests/site-names.ts'
 import { isOwn } from '../requests/access.ts'
 import { putStored, removeStored } from './objects.ts'

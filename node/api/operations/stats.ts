@@ -1,6 +1,6 @@
 /** What nodes and containers use now. Each node is asked once a second at most, however many watch. */
 import { isEnded, type Node, type NodeId, type Pod, type State } from '../../../scheduler/index.ts'
-import { messageOf } from '../../errors.ts'
+import { messageOf } from '../../diagnostics/errors.ts'
 import type { ContainerUse, MachineUse, NodeUse } from '../../peers/stats-message.ts'
 import { isOwn } from '../requests/access.ts'
 import { CLUSTER_VIEWER, type OperationDeps, operation, VIEWER } from './operation.ts'

@@ -1,6 +1,6 @@
 /** Tokens for clients and for joining nodes. Only the result of `create` has the secret. The log has its hash. */
 import type { Grant, Role, State } from '../../../scheduler/index.ts'
-import { conflict, type Failure, invalidField } from '../../errors.ts'
+import { conflict, type Failure, invalidField } from '../../diagnostics/errors.ts'
 import { createToken } from '../../membership/token.ts'
 import { ADMIN, type OperationDeps, operation, submit } from './operation.ts'
 

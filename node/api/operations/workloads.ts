@@ -9,7 +9,7 @@ import {
   type Workload,
   type WorkloadSpec,
 } from '../../../scheduler/index.ts'
-import { Failure, hasCode, notFound } from '../../errors.ts'
+import { Failure, hasCode, notFound } from '../../diagnostics/errors.ts'
 import type { UntimedCommand } from '../gateway/gateway.ts'
 import { type Json, omitUndefined } from '../manifests/json.ts'
 import { type Accepted, acceptDocument, rememberDocument, type Translation } from '../manifests/rule.ts'

@@ -7,7 +7,7 @@ import {
   type Role,
   type State,
 } from '../../../scheduler/index.ts'
-import { Failure } from '../../errors.ts'
+import { Failure } from '../../diagnostics/errors.ts'
 import { type Caller, ROLE_RANKS } from '../../peers/caller.ts'
 import type { ApiRequest } from './request.ts'
 

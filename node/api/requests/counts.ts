@@ -1,5 +1,5 @@
 /** Counts the requests that this node answers, and how long they take. */
-import type { Clock } from '../../clock.ts'
+import type { Clock } from '../../async/clock.ts'
 
 /** Upper bounds, in seconds. */
 export const DURATION_BOUNDS = [0.005, 0.025, 0.1, 0.5, 2.5, 10] as const

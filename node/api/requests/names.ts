@@ -1,6 +1,6 @@
 /** Finds nodes and workloads by name, and names by node id. */
 import { type Node, type NodeId, namespaceOf, type State } from '../../../scheduler/index.ts'
-import { notFound } from '../../errors.ts'
+import { notFound } from '../../diagnostics/errors.ts'
 import { nearest } from '../manifests/nearest.ts'
 
 const ID_CHARACTERS_SHOWN = 12

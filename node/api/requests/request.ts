@@ -1,6 +1,6 @@
 /** A request as routes get it, from a client or another node. Its caller is authenticated, and everything else is unchecked. */
 import type { Author } from '../../../scheduler/index.ts'
-import { invalid, invalidField } from '../../errors.ts'
+import { invalid, invalidField } from '../../diagnostics/errors.ts'
 import type { Caller } from '../../peers/caller.ts'
 import { DocumentReader } from '../manifests/document-reader.ts'
 import { isMap } from '../manifests/json.ts'

@@ -1,6 +1,6 @@
 /** Runs an admin's program to change a TXT record, with the arguments of lego's `exec` provider (go-acme.github.io/lego/dns/exec). */
 import { spawn } from 'node:child_process'
-import type { Log } from '../../log.ts'
+import type { Log } from '../../diagnostics/log.ts'
 import { codeOf, transientError } from '../order-error.ts'
 import type { Hook, TxtRecord } from './providers.ts'
 

@@ -1,6 +1,6 @@
 /** Adds and removes the TXT records of DNS-01 challenges (RFC 8555 §8.4), through any provider. */
-import type { Clock } from '../../clock.ts'
-import type { Log } from '../../log.ts'
+import type { Clock } from '../../async/clock.ts'
+import type { Log } from '../../diagnostics/log.ts'
 import { transientError } from '../order-error.ts'
 import { sleep, withTimeout } from '../timers.ts'
 import { runHook } from './hook.ts'

@@ -3,7 +3,7 @@
  * be cloned value by value, together with the larger buffers they are parts of.
  */
 import type { Configuration, Entry } from '../../../raft/index.ts'
-import { decode, encode } from '../../codec.ts'
+import { decode, encode } from '../../encoding/codec.ts'
 
 export type PackedEntries = {
   /** Index, term, position in KINDS and length in bytes of each entry. */

@@ -4,8 +4,8 @@
  */
 import { Worker } from 'node:worker_threads'
 import type { SavedState } from '../../../raft/index.ts'
-import { type ErrorText, Failure, messageOf } from '../../errors.ts'
-import type { Log } from '../../log.ts'
+import { type ErrorText, Failure, messageOf } from '../../diagnostics/errors.ts'
+import type { Log } from '../../diagnostics/log.ts'
 import { workerEnvironment } from '../../measures/memory-use.ts'
 import { failureOfDiskError } from '../disk-failure.ts'
 import type { LogStore, LogWrite } from '../storage.ts'

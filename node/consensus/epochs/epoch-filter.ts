@@ -3,7 +3,7 @@
  * cluster was never recovered.
  */
 import { compareEpochs, type Epoch, isEpoch, type Message } from '../../../raft/index.ts'
-import type { Log } from '../../log.ts'
+import type { Log } from '../../diagnostics/log.ts'
 import type { PeerId } from '../consensus.ts'
 import type { RaftDeps, RaftRequest } from '../raft-protocol.ts'
 import { livingLeader } from '../raft-status.ts'

@@ -9,8 +9,8 @@ import {
   rejoiningState,
   type Status,
 } from '../../../raft/index.ts'
-import { messageOf } from '../../errors.ts'
-import type { Log } from '../../log.ts'
+import { messageOf } from '../../diagnostics/errors.ts'
+import type { Log } from '../../diagnostics/log.ts'
 import type { RaftDeps, RecoverReply } from '../raft-protocol.ts'
 import { loadStartup } from '../startup.ts'
 import type { LogWrite } from '../storage.ts'

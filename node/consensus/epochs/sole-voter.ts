@@ -3,7 +3,7 @@
  * would then be lost. So it first asks the other members for a newer epoch.
  */
 import type { Message, Raft } from '../../../raft/index.ts'
-import type { Log } from '../../log.ts'
+import type { Log } from '../../diagnostics/log.ts'
 import type { PeerId } from '../consensus.ts'
 import { isOnlyVoter } from '../raft-status.ts'
 

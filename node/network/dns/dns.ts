@@ -1,8 +1,8 @@
 /** The DNS of this node's pods: knows the names of the cluster, and asks the machine's name servers for all others. */
 import { isInRange, otherDnsOf } from '../../../scheduler/index.ts'
-import type { Clock } from '../../clock.ts'
-import { messageOf } from '../../errors.ts'
-import type { Log } from '../../log.ts'
+import type { Clock } from '../../async/clock.ts'
+import { messageOf } from '../../diagnostics/errors.ts'
+import type { Log } from '../../diagnostics/log.ts'
 import type { NetworkView } from '../view.ts'
 import { createForward } from './forward.ts'
 import { hostNameServers, type NameServers } from './host-name-servers.ts'

@@ -2,7 +2,7 @@
 import { randomInt } from 'node:crypto'
 import { createSocket } from 'node:dgram'
 import { connect, isIPv6 } from 'node:net'
-import type { Clock } from '../../clock.ts'
+import type { Clock } from '../../async/clock.ts'
 import type { NameServer, NameServers } from './host-name-servers.ts'
 import { asStream, isAnswerTo, messageIn, RESULT, resultOf } from './message.ts'
 

@@ -1,7 +1,7 @@
 /** The name servers that this machine asks, from its `resolv.conf`. */
 import { readFile } from 'node:fs/promises'
 import { isIP } from 'node:net'
-import type { Clock } from '../../clock.ts'
+import type { Clock } from '../../async/clock.ts'
 
 export type NameServer = { readonly address: string; readonly port: number }
 

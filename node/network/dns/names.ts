@@ -9,7 +9,7 @@ import {
   type ServiceMember,
   type ServiceView,
 } from '../../../scheduler/index.ts'
-import { rowId } from '../../row-id.ts'
+import { rowId } from '../../encoding/row-id.ts'
 import type { NetworkNode, NetworkView } from '../view.ts'
 
 export type Names = {

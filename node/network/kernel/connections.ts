@@ -3,7 +3,7 @@
  * connection. Pure until they are forgotten.
  */
 import type { ServiceView } from '../../../scheduler/index.ts'
-import type { Clock } from '../../clock.ts'
+import type { Clock } from '../../async/clock.ts'
 import type { NetworkView } from '../view.ts'
 import type { RunProgram } from './programs.ts'
 

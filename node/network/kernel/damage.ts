@@ -1,6 +1,6 @@
 /** Remembers what other programs have removed from the network of pods, for the log and `tutti doctor`. */
-import type { Clock } from '../../clock.ts'
-import type { Log } from '../../log.ts'
+import type { Clock } from '../../async/clock.ts'
+import type { Log } from '../../diagnostics/log.ts'
 
 export type Damage = {
   /** Empty: nothing is missing. */

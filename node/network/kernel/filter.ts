@@ -1,6 +1,6 @@
 /** Loads the rules into the kernel's packet filter, whole at first, then what changes; and lets the machine forward packets. */
 import type { PodPolicy } from '../../../scheduler/index.ts'
-import { messageOf } from '../../errors.ts'
+import { messageOf } from '../../diagnostics/errors.ts'
 import type { NetworkView } from '../view.ts'
 import { allChains, type Chain, forwardChain, inputChain, restoreText } from './iptables-text.ts'
 import type { Machine } from './machine.ts'

@@ -10,9 +10,9 @@ import {
   otherDnsOf,
   type PodPolicy,
 } from '../../../scheduler/index.ts'
-import type { Clock } from '../../clock.ts'
-import { Failure, failureOf, messageOf } from '../../errors.ts'
-import type { Log } from '../../log.ts'
+import type { Clock } from '../../async/clock.ts'
+import { Failure, failureOf, messageOf } from '../../diagnostics/errors.ts'
+import type { Log } from '../../diagnostics/log.ts'
 import type { PodNetwork } from '../../runtime/pod-network.ts'
 import type { Proxy as ServiceProxy } from '../proxy/proxy.ts'
 import type { NetworkView } from '../view.ts'

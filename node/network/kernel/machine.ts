@@ -1,7 +1,7 @@
 /** Finds out what this machine can do for a network of pods, before it changes anything. */
 import { accessSync, constants } from 'node:fs'
 import { createServer, isIPv4, type Server } from 'node:net'
-import { messageOf } from '../../errors.ts'
+import { messageOf } from '../../diagnostics/errors.ts'
 import { isInContainer, seesEngine } from '../../runtime/engine/own-container.ts'
 import { TUNNEL } from './names.ts'
 import { hasLink } from './proc.ts'

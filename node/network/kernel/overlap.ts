@@ -1,6 +1,6 @@
 /** Whether this machine already uses addresses of a cluster's ranges. Pods would take them from it. */
 import { type ClusterNetwork, doOverlap, NETWORK_DEFAULT, parseRange } from '../../../scheduler/index.ts'
-import { Failure } from '../../errors.ts'
+import { Failure } from '../../diagnostics/errors.ts'
 import { ROUTE_PROTOCOL } from './names.ts'
 import type { RunProgram } from './programs.ts'
 

@@ -1,7 +1,7 @@
 /** Gives the pods of this node addresses of their own, and links to them. */
 import { addressOfNumber, numberOfAddress } from '../../../scheduler/index.ts'
-import { Failure, messageOf } from '../../errors.ts'
-import type { Log } from '../../log.ts'
+import { Failure, messageOf } from '../../diagnostics/errors.ts'
+import type { Log } from '../../diagnostics/log.ts'
 import type { Namespace, PodNetwork } from '../../runtime/pod-network.ts'
 import type { Proxy as ServiceProxy } from '../proxy/proxy.ts'
 import { podLinkOf } from './names.ts'

@@ -1,6 +1,6 @@
 /** Runs the system's programs for its network. They take their commands as input, so that many need only one process. */
 import { execFile } from 'node:child_process'
-import { Failure } from '../../errors.ts'
+import { Failure } from '../../diagnostics/errors.ts'
 
 /** Resolves with what it printed. Throws Failure when it is missing, fails or takes too long. */
 export type RunProgram = (program: string, args: readonly string[], input?: string) => Promise<string>

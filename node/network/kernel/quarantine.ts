@@ -2,8 +2,8 @@
  * Closes running pods whose policy nftables has not taken. Routing rules do that, because they work when nftables does not. The node itself
  * still reaches such a pod, as under any policy, so its health checks pass.
  */
-import { messageOf } from '../../errors.ts'
-import type { Log } from '../../log.ts'
+import { messageOf } from '../../diagnostics/errors.ts'
+import type { Log } from '../../diagnostics/log.ts'
 import { ROUTE_PROTOCOL } from './names.ts'
 import { batchOf } from './pod-lines.ts'
 import type { RunProgram } from './programs.ts'

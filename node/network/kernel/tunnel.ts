@@ -1,8 +1,8 @@
 /** Keeps this node's end of the tunnels in line with the members: the link itself, routes, neighbours and rules for each of them. */
 import { join } from 'node:path'
 import { subnetOf } from '../../../scheduler/index.ts'
-import { writeDurably } from '../../durable-file.ts'
-import { Failure } from '../../errors.ts'
+import { Failure } from '../../diagnostics/errors.ts'
+import { writeDurably } from '../../files/atomic-write.ts'
 import type { NetworkNode, NetworkView } from '../view.ts'
 import { macOf, TUNNEL, TUNNEL_BYTES, TUNNEL_ID, WIREGUARD, WIREGUARD_BYTES } from './names.ts'
 import { batchOf } from './pod-lines.ts'

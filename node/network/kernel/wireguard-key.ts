@@ -2,7 +2,7 @@
 import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { writeDurably } from '../../durable-file.ts'
+import { writeDurably } from '../../files/atomic-write.ts'
 
 /** Both in base64, as `wg` has them. */
 export type WireguardKey = { readonly privateKey: string; readonly publicKey: string }

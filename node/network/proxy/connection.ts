@@ -1,6 +1,6 @@
 /** One TCP connection to a service: finds a place that accepts it, and carries what both sides say. */
 import { connect, type Socket } from 'node:net'
-import type { Clock } from '../../clock.ts'
+import type { Clock } from '../../async/clock.ts'
 import { proxyHeader } from './proxy-header.ts'
 import type { Route, Target } from './route.ts'
 import type { Traffic } from './traffic.ts'

@@ -1,7 +1,7 @@
 /** Forwards UDP: each client has a socket of its own to its pod, as long as it sends. */
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import { isIPv6 } from 'node:net'
-import type { Clock } from '../../clock.ts'
+import type { Clock } from '../../async/clock.ts'
 import type { ListenAddress, Listening } from './opening.ts'
 import { proxyHeader } from './proxy-header.ts'
 import type { Client, Route, Target } from './route.ts'

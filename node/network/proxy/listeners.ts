@@ -1,6 +1,6 @@
 /** Keeps those addresses and ports open where services and pods want to be reached. */
 import { isLoopback } from '../../../scheduler/index.ts'
-import type { Clock } from '../../clock.ts'
+import type { Clock } from '../../async/clock.ts'
 import { Detours } from './detours.ts'
 import { type Bind, type ListenAddress, type Opening, openListener } from './opening.ts'
 import {

@@ -1,7 +1,7 @@
 /** Keeps one address and port of the machine open, and tries again while another program has it. */
 import { type AddressInfo, createServer, type Socket } from 'node:net'
-import type { Clock } from '../../clock.ts'
-import { pause } from '../../stream.ts'
+import type { Clock } from '../../async/clock.ts'
+import { pause } from '../../async/stream.ts'
 import { KEEP_ALIVE } from './connection.ts'
 import { machineLockReleased, takeMachineLock } from './machine-lock.ts'
 

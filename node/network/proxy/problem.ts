@@ -1,5 +1,5 @@
 /** What people read when a port of the machine can't be opened. */
-import { Failure } from '../../errors.ts'
+import { Failure } from '../../diagnostics/errors.ts'
 import type { ListenAddress, Opening } from './opening.ts'
 
 const LOW_PORTS_END = 1_024

@@ -1,5 +1,5 @@
 /** Tells the cluster which workloads have connections, so that they wake and stay awake. */
-import type { Clock } from '../../clock.ts'
+import type { Clock } from '../../async/clock.ts'
 
 export type Sleeper = { readonly name: string; readonly afterMs: number }
 

@@ -1,6 +1,6 @@
 /** Which pod answers a request, and how long the request waits for one. */
 import { hashText } from '../../../scheduler/index.ts'
-import type { Clock } from '../../clock.ts'
+import type { Clock } from '../../async/clock.ts'
 import type { Route, Target } from '../proxy/route.ts'
 import { AGAIN_MS, type Usage } from '../proxy/usage.ts'
 

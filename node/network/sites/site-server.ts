@@ -2,7 +2,7 @@
 
 import { isLoopback } from '../../../scheduler/index.ts'
 import type { SitePortNumbers } from '../../config.ts'
-import { messageOf } from '../../errors.ts'
+import { messageOf } from '../../diagnostics/errors.ts'
 import type { Entrance } from '../proxy/plan.ts'
 import type { NetworkView } from '../view.ts'
 import type { BusyProxy } from './busy/haproxy.ts'

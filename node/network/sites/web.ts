@@ -4,8 +4,8 @@
  */
 import type { Socket } from 'node:net'
 import type { SiteView } from '../../../scheduler/index.ts'
-import { messageOf } from '../../errors.ts'
-import type { Log } from '../../log.ts'
+import { messageOf } from '../../diagnostics/errors.ts'
+import type { Log } from '../../diagnostics/log.ts'
 import type { ConnectionParts } from '../proxy/connection.ts'
 import type { Firewall } from '../proxy/firewall.ts'
 import type { NetworkView } from '../view.ts'

@@ -4,7 +4,7 @@
  */
 import type { Readable } from 'node:stream'
 import type { ContainerInspectInfo } from 'dockerode'
-import { Failure } from '../../errors.ts'
+import { Failure } from '../../diagnostics/errors.ts'
 import { inspectContainer } from './calls.ts'
 import { type Engine, isStatus } from './client.ts'
 import { withoutPrefix } from './pod/secret-variables.ts'

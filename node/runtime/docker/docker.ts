@@ -4,10 +4,9 @@
  */
 import type { ContainerInfo } from 'dockerode'
 import type { ContainerSpec } from '../../../scheduler/index.ts'
-import type { Clock } from '../../clock.ts'
-import { Failure, failureOf } from '../../errors.ts'
-import { MOUNTED_SOCKET } from '../../paths.ts'
-import type { Session, SessionRequest } from '../../session.ts'
+import type { Clock } from '../../async/clock.ts'
+import { Failure, failureOf } from '../../diagnostics/errors.ts'
+import { MOUNTED_SOCKET } from '../../files/paths.ts'
 import { describeEngine, type KnownEngine, rememberAbilities } from '../engine/abilities.ts'
 import { type EngineAddress, engineAddressOf, isLocalEngine } from '../engine/address.ts'
 import { createEndings, type Endings } from '../engine/endings.ts'
@@ -25,6 +24,7 @@ import type {
   Runtime,
   RuntimeEvent,
 } from '../runtime.ts'
+import type { Session, SessionRequest } from '../session.ts'
 import { notRunning, worksAfterEnd } from '../sessions/failures.ts'
 import { createReaders, type Readers } from '../sessions/readers.ts'
 import { shareQueries } from '../shared-queries.ts'

@@ -4,9 +4,9 @@
  */
 import type { Readable } from 'node:stream'
 import type Dockerode from 'dockerode'
-import type { Clock } from '../../clock.ts'
-import { failureOf } from '../../errors.ts'
-import { pause } from '../../stream.ts'
+import type { Clock } from '../../async/clock.ts'
+import { pause } from '../../async/stream.ts'
+import { failureOf } from '../../diagnostics/errors.ts'
 import type { ContainerKey } from '../runtime.ts'
 import { jsonLines } from './calls.ts'
 import { type Engine, unavailable } from './client.ts'

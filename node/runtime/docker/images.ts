@@ -3,7 +3,7 @@
  * be given to another image in the registry, so it is asked for again when a new revision of a workload begins here.
  */
 import type { ContainerSpec } from '../../../scheduler/index.ts'
-import { Failure, messageOf } from '../../errors.ts'
+import { Failure, messageOf } from '../../diagnostics/errors.ts'
 import type { ImageNeighbours, ImageStore, RegistryConfig } from '../image-store.ts'
 import { saveImage } from '../images/archive.ts'
 import { listBuilds, pruneBuildCache, removeBuild, tagCopy } from '../images/builds.ts'

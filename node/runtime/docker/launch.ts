@@ -1,6 +1,6 @@
 /** Makes containers and starts them. What the engine refuses to start leaves nothing behind. */
 import type { ContainerCreateOptions } from 'dockerode'
-import { Failure, failureOf } from '../../errors.ts'
+import { Failure, failureOf } from '../../diagnostics/errors.ts'
 import type { KnownEngine } from '../engine/abilities.ts'
 import type { Endings } from '../engine/endings.ts'
 import { inspectContainer } from './calls.ts'

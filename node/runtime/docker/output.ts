@@ -1,7 +1,7 @@
 /** What comes out of a container: a command run inside it, and its output so far or as it comes. */
 import type { Readable } from 'node:stream'
-import type { Clock } from '../../clock.ts'
-import { Failure } from '../../errors.ts'
+import type { Clock } from '../../async/clock.ts'
+import { Failure } from '../../diagnostics/errors.ts'
 import { lacksBeginning, unknownLoss } from '../logs/engine-loss.ts'
 import { lastOf } from '../logs/text-lines.ts'
 import type { LogLine, Runtime } from '../runtime.ts'

@@ -1,6 +1,6 @@
 /** What the engine says of containers, as states of the contract. */
 import type { ContainerInfo, ContainerInspectInfo } from 'dockerode'
-import type { Clock } from '../../clock.ts'
+import type { Clock } from '../../async/clock.ts'
 import type { KnownEngine } from '../engine/abilities.ts'
 import type { Endings } from '../engine/endings.ts'
 import type { ContainerKey, ContainerState } from '../runtime.ts'

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import type { RequestOptions } from 'node:http'
 import { join } from 'node:path'
-import { Failure, messageOf } from '../../errors.ts'
+import { Failure, messageOf } from '../../diagnostics/errors.ts'
 
 /** What docs.docker.com/reference/cli/docker names under "Environment variables", as far as it is used here. */
 export type EngineEnvironment = {

@@ -1,5 +1,5 @@
 /** Stops and removals. What is gone already, or on its way out, is as it was wanted. */
-import type { Clock } from '../../clock.ts'
+import type { Clock } from '../../async/clock.ts'
 import { listContainers } from '../docker/calls.ts'
 import { type Engine, EngineRefusal, failureOfRefusal, isStatus } from '../docker/client.ts'
 import { isLive, LABEL } from '../docker/containers.ts'

@@ -1,7 +1,7 @@
 /** Ends containers of the process runtime. They are known by pid and start time, so no other process is meant. */
 import { realpathSync } from 'node:fs'
-import { systemClock } from '../../clock.ts'
-import { silentLog } from '../../log.ts'
+import { systemClock } from '../../async/clock.ts'
+import { silentLog } from '../../diagnostics/log.ts'
 import type { FindRunning } from '../pod-guard.ts'
 import { readBootId } from '../process/identity.ts'
 import { createProcessRuntime } from '../process/process.ts'

@@ -4,7 +4,7 @@
  */
 import { once } from 'node:events'
 import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2'
-import { messageOf, numberAt, partsOf, type WrittenPart } from '../../protobuf.ts'
+import { messageOf, numberAt, partsOf, type WrittenPart } from '../../encoding/protobuf.ts'
 import type { BuildFile, BuildFiles } from '../engine-proxy.ts'
 
 export const DIFF_COPY = '/moby.filesync.v1.FileSync/DiffCopy'

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { writeDurably } from '../../durable-file.ts'
+import { writeDurably } from '../../files/atomic-write.ts'
 
 export type ImageRecord = {
   /** With its digest, if it has one: `nginx:1@sha256:…`. */

@@ -4,9 +4,9 @@
  */
 import { type FileHandle, mkdir, open, readdir, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Clock } from '../../clock.ts'
-import { messageOf } from '../../errors.ts'
-import type { Log } from '../../log.ts'
+import type { Clock } from '../../async/clock.ts'
+import { messageOf } from '../../diagnostics/errors.ts'
+import type { Log } from '../../diagnostics/log.ts'
 import { folderOf, listFolders, removeFolder } from '../process/record.ts'
 import type { ContainerKey, LogLine } from '../runtime.ts'
 import { LINE_BYTES_MAX, LineCutter, lastOf } from './text-lines.ts'

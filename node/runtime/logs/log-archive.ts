@@ -4,8 +4,8 @@
  */
 import { mkdir, readdir, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { messageOf } from '../../errors.ts'
-import type { Log } from '../../log.ts'
+import { messageOf } from '../../diagnostics/errors.ts'
+import type { Log } from '../../diagnostics/log.ts'
 import type { ContainerKey, LogLine, Runtime } from '../runtime.ts'
 import { encodeLine, linesIn } from './kept-logs.ts'
 import { lastOf } from './text-lines.ts'

@@ -4,7 +4,7 @@
  * servers write their title over it. Of those the working folder tells.
  */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
-import type { Clock } from '../../clock.ts'
+import type { Clock } from '../../async/clock.ts'
 import { isAlive, type ProcessIdentity, parseStat } from './identity.ts'
 
 export type ProcessRow = ProcessIdentity & {

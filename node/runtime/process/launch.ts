@@ -1,6 +1,6 @@
 /** The line of programs that becomes a command: each does one thing to itself and executes the next, so the process id stays. */
 import { constants } from 'node:os'
-import { Failure } from '../../errors.ts'
+import { Failure } from '../../diagnostics/errors.ts'
 import type { ContainerRun } from '../runtime.ts'
 import { type HostAbilities, trial } from './abilities.ts'
 import type { ProcessIdentity } from './identity.ts'

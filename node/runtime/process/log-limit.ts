@@ -1,8 +1,8 @@
 /** Keeps the output of running commands below its limit. Who prints fast is looked at more often. */
 import { existsSync, statSync } from 'node:fs'
-import type { Clock } from '../../clock.ts'
-import { messageOf } from '../../errors.ts'
-import type { Log } from '../../log.ts'
+import type { Clock } from '../../async/clock.ts'
+import { messageOf } from '../../diagnostics/errors.ts'
+import type { Log } from '../../diagnostics/log.ts'
 import { fileOf, rotate, STREAMS } from './logs.ts'
 
 const INTERVAL_MS = 2_000

@@ -3,8 +3,8 @@
  * While the node is down the cap is not held.
  */
 import { join } from 'node:path'
-import type { Clock } from '../../clock.ts'
-import { mergeOrdered, pause } from '../../stream.ts'
+import type { Clock } from '../../async/clock.ts'
+import { mergeOrdered, pause } from '../../async/stream.ts'
 import { lostLines } from '../logs/kept-logs.ts'
 import {
   countLines,

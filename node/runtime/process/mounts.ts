@@ -4,7 +4,7 @@
  */
 import { lstat, mkdir, readFile, realpath, rm, stat, symlink, writeFile } from 'node:fs/promises'
 import { dirname, isAbsolute, join, normalize, resolve, sep } from 'node:path'
-import { Failure } from '../../errors.ts'
+import { Failure } from '../../diagnostics/errors.ts'
 import type { MountedFiles, RunMount } from '../pod-sandbox.ts'
 import type { ContainerRun } from '../runtime.ts'
 import type { PodDirectories } from './pod-directories.ts'

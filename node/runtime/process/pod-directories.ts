@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto'
 import { chmod, chown, lstat, mkdir, readdir, readFile, rm, rmdir, statfs, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { Failure } from '../../errors.ts'
+import { Failure } from '../../diagnostics/errors.ts'
 import { swapFiles } from '../atomic-files.ts'
 import type { MountedFile } from '../pod-sandbox.ts'
 import type { ContainerKey } from '../runtime.ts'

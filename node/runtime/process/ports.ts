@@ -2,7 +2,7 @@
 import { createSocket } from 'node:dgram'
 import { createServer } from 'node:net'
 import type { ContainerSpec, PodPort } from '../../../scheduler/index.ts'
-import { Failure } from '../../errors.ts'
+import { Failure } from '../../diagnostics/errors.ts'
 import type { ContainerRun } from '../runtime.ts'
 
 /** Whether the node listens on a port, for the command. */

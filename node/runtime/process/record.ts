@@ -4,8 +4,8 @@
  */
 import { mkdir, open, readdir, readFile, rm, rmdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { checksummedJson, parseChecksummedJson } from '../../durable-file.ts'
-import { Failure, messageOf } from '../../errors.ts'
+import { Failure, messageOf } from '../../diagnostics/errors.ts'
+import { checksummedJson, parseChecksummedJson } from '../../files/atomic-write.ts'
 import type { HostPort } from '../pod-network.ts'
 import type { ContainerKey, ContainerState, PodKey } from '../runtime.ts'
 import type { Lineage } from './family.ts'

@@ -1,5 +1,5 @@
 /** The fields of a pod that only a container engine can carry out. A command of the host is refused for them, never run without. */
-import { Failure } from '../../errors.ts'
+import { Failure } from '../../diagnostics/errors.ts'
 import type { ContainerRun } from '../runtime.ts'
 import type { OwnNetwork } from './own-network.ts'
 

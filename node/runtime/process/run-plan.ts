@@ -1,7 +1,7 @@
 /** What a command is started with: its program, variables, user and mounts. `checkRun` refuses what this machine cannot give. */
 import { chown, stat } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import { Failure } from '../../errors.ts'
+import { Failure } from '../../diagnostics/errors.ts'
 import { downloadAll } from '../downloads.ts'
 import type { ContainerRun } from '../runtime.ts'
 import type { HostAbilities } from './abilities.ts'

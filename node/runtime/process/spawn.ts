@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { accessSync, closeSync, constants, fchownSync, openSync, statSync } from 'node:fs'
 import { delimiter, join, resolve } from 'node:path'
-import { Failure } from '../../errors.ts'
+import { Failure } from '../../diagnostics/errors.ts'
 import { portVariables } from '../port-variables.ts'
 import type { ContainerRun } from '../runtime.ts'
 import { DEFAULT_PATH } from './abilities.ts'

@@ -3,7 +3,7 @@ import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
 import { closeSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { ReadStream } from 'node:tty'
-import { Failure, messageOf } from '../../errors.ts'
+import { Failure, messageOf } from '../../diagnostics/errors.ts'
 
 const require = createRequire(import.meta.url)
 

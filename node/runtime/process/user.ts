@@ -1,6 +1,6 @@
 /** The user and groups that a command runs as, by the names that the machine knows. */
 import { execFile } from 'node:child_process'
-import { Failure, messageOf } from '../../errors.ts'
+import { Failure, messageOf } from '../../diagnostics/errors.ts'
 import type { ContainerRun } from '../runtime.ts'
 import type { HostAbilities } from './abilities.ts'
 

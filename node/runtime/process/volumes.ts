@@ -5,7 +5,7 @@ import { join, normalize } from 'node:path'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { extract, type Headers, pack } from 'tar-fs'
-import { Failure, messageOf } from '../../errors.ts'
+import { Failure, messageOf } from '../../diagnostics/errors.ts'
 import type { VolumeStore } from '../pod-sandbox.ts'
 import { volumeFolder } from './pod-directories.ts'
 

@@ -1,7 +1,7 @@
 /** When a session cannot be opened. */
-import { Failure } from '../../errors.ts'
-import type { SessionRequest } from '../../session.ts'
+import { Failure } from '../../diagnostics/errors.ts'
 import type { ContainerKey } from '../runtime.ts'
+import type { SessionRequest } from '../session.ts'
 
 export const notRunning = ({ pod, podName, container }: ContainerKey): Failure =>
   new Failure('E_NOT_FOUND', `container ${container} of ${podName} is not running`, {

@@ -1,7 +1,7 @@
 /** What a container of the fake runtime answers in a session. */
-import { Failure } from '../../errors.ts'
-import type { Frame, SessionRequest } from '../../session.ts'
+import { Failure } from '../../diagnostics/errors.ts'
 import type { FakeContainer, FakeHost } from '../fake-host.ts'
+import type { Frame, SessionRequest } from '../session.ts'
 import { dataFrames } from './frames.ts'
 import type { Play } from './played.ts'
 

@@ -1,7 +1,7 @@
 /** A TCP connection to a port of a container, as a session: `stdin` goes to the port, `stdout` comes from it. */
 import { createConnection, type Socket } from 'node:net'
-import { Failure, messageOf } from '../../errors.ts'
-import type { Frame, Session } from '../../session.ts'
+import { Failure, messageOf } from '../../diagnostics/errors.ts'
+import type { Frame, Session } from '../session.ts'
 import { streamFrames } from './frames.ts'
 import { writeInput } from './input.ts'
 

@@ -1,5 +1,5 @@
 /** Turns the bytes of a stream into frames of a session. */
-import { FRAME_BYTES_MAX, type Frame, type StreamName } from '../../session.ts'
+import { FRAME_BYTES_MAX, type Frame, type StreamName } from '../session.ts'
 
 export function* dataFrames(stream: StreamName, bytes: Uint8Array): Generator<Frame> {
   for (let start = 0; start < bytes.byteLength; start += FRAME_BYTES_MAX)

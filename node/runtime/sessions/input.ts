@@ -1,6 +1,6 @@
 /** Passes what is written to a session on to a command. */
 import type { Writable } from 'node:stream'
-import type { Frame } from '../../session.ts'
+import type { Frame } from '../session.ts'
 
 /** Ctrl-D. A terminal has one connection for both directions, so its input cannot be closed alone. */
 const END_OF_TRANSMISSION = Uint8Array.of(4)

@@ -1,6 +1,7 @@
 /** A session whose output is one sequence of frames, made from those that are written to it. */
-import type { Frame, Session } from '../../session.ts'
-import { createNotifier } from '../../stream.ts'
+
+import { createNotifier } from '../../async/stream.ts'
+import type { Frame, Session } from '../session.ts'
 
 /** Gets the written frames, and a signal that aborts when the session is closed. Gives the frames to read. */
 export type Play = (input: AsyncIterable<Frame>, closed: AbortSignal) => AsyncIterable<Frame>

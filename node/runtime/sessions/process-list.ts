@@ -1,5 +1,5 @@
 /** The answer to a session that asks for the processes of a container. */
-import type { Frame, ProcessList } from '../../session.ts'
+import type { Frame, ProcessList } from '../session.ts'
 import { dataFrames } from './frames.ts'
 
 export async function* listFrames(list: ProcessList): AsyncGenerator<Frame> {

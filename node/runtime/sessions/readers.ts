@@ -1,7 +1,7 @@
 /** Containers whose output somebody still reads: they are removed after that. */
-import type { Clock } from '../../clock.ts'
-import type { Frame, Session } from '../../session.ts'
-import { pause } from '../../stream.ts'
+import type { Clock } from '../../async/clock.ts'
+import { pause } from '../../async/stream.ts'
+import type { Frame, Session } from '../session.ts'
 
 /** A client that does not read would hold the container for ever. */
 const WAIT_MS_MAX = 5_000

@@ -2,10 +2,10 @@
  * Request and streamed answer over a pipe: one frame with the request, then value frames, then an end or an error
  * frame. A pipe that closes before its end frame is a broken call, never a complete one.
  */
-import type { Clock } from '../../clock.ts'
-import { decode, encode, FRAME_BYTES_MAX } from '../../codec.ts'
-import { Failure, failureFrom, failureMessageOf, failureOf } from '../../errors.ts'
-import { createNotifier } from '../../stream.ts'
+import type { Clock } from '../../async/clock.ts'
+import { createNotifier } from '../../async/stream.ts'
+import { Failure, failureFrom, failureMessageOf, failureOf } from '../../diagnostics/errors.ts'
+import { decode, encode, FRAME_BYTES_MAX } from '../../encoding/codec.ts'
 import type { Call, CallOptions, Responder } from '../transport.ts'
 import type { Pipe } from './pipe.ts'
 

@@ -2,8 +2,9 @@
  * How a two-way stream begins: one frame with the request, one that accepts or refuses it. After that both sides send what
  * they like. A pipe knows no half-close: who needs one sends it as a frame.
  */
-import { decode } from '../../codec.ts'
-import { Failure, failureFrom, failureMessageOf, failureOf } from '../../errors.ts'
+
+import { Failure, failureFrom, failureMessageOf, failureOf } from '../../diagnostics/errors.ts'
+import { decode } from '../../encoding/codec.ts'
 import type { Acceptor, Call } from '../transport.ts'
 import { encoded, lateAnswer, type PlacedCall, requestIn } from './calls.ts'
 import type { Pipe, PipeSink } from './pipe.ts'

@@ -1,8 +1,8 @@
 /** Calls and two-way streams over libp2p: a stream for each, to members by peer id and to others by address. */
 import type { Connection, Stream } from '@libp2p/interface'
-import type { Clock } from '../../clock.ts'
-import { FRAME_BYTES_MAX } from '../../codec.ts'
-import { type ErrorCode, Failure, messageOf } from '../../errors.ts'
+import type { Clock } from '../../async/clock.ts'
+import { type ErrorCode, Failure, messageOf } from '../../diagnostics/errors.ts'
+import { FRAME_BYTES_MAX } from '../../encoding/codec.ts'
 import { GUEST_FRAME_BYTES_MAX } from '../guests.ts'
 import { hostOf, type Link, type Links } from '../links.ts'
 import { pipeOf } from '../streams.ts'

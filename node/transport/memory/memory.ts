@@ -2,8 +2,8 @@
  * A network in memory, for tests and simulation. Admission, dialling, order, limits and events follow the same rules as over
  * libp2p, with an injected clock and injected faults. The same clock, faults and random numbers give the same events.
  */
-import type { Clock } from '../../clock.ts'
-import { Failure } from '../../errors.ts'
+import type { Clock } from '../../async/clock.ts'
+import { Failure } from '../../diagnostics/errors.ts'
 import { hostPortOf } from '../host-port.ts'
 import type { PeerId } from '../transport.ts'
 import type { DialAnswer, MemoryTransportOptions, Switchboard } from './switchboard.ts'

@@ -1,5 +1,5 @@
 /** The network in memory, as a node sees it. */
-import type { Log } from '../../log.ts'
+import type { Log } from '../../diagnostics/log.ts'
 import type { PeerId } from '../transport.ts'
 import type { MemoryConnection, MemoryWire } from './wire.ts'
 

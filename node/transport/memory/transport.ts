@@ -1,6 +1,7 @@
 /** A node on a network in memory. It shares its limits, calls and dial rules with the transport over libp2p. */
-import { decode, encode, FRAME_BYTES_MAX } from '../../codec.ts'
-import { Failure } from '../../errors.ts'
+
+import { Failure } from '../../diagnostics/errors.ts'
+import { decode, encode, FRAME_BYTES_MAX } from '../../encoding/codec.ts'
 import { placeCall, serveCall } from '../calls/calls.ts'
 import { acceptPipe, openPipe } from '../calls/openings.ts'
 import type { Pipe } from '../calls/pipe.ts'

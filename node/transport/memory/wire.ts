@@ -2,7 +2,7 @@
  * A connection in memory: two ends, ordered one-way channels that may lose messages, and pipes that retransmit like TCP.
  * Messages cross as bytes, with the delay that the faults give them, on the injected clock.
  */
-import type { Clock } from '../../clock.ts'
+import type { Clock } from '../../async/clock.ts'
 import type { Pipe, PipeSink } from '../calls/pipe.ts'
 import type { Channel, PeerId, PipeKind, Topic } from '../transport.ts'
 

@@ -1,5 +1,5 @@
 /** A process with many real nodes: their code is in memory once. What runs their pods is a model. */
-import { systemClock } from '../../../node/clock.ts'
+import { systemClock } from '../../../node/async/clock.ts'
 import type { StartOptions } from '../../../node/config.ts'
 import { startNode } from '../../../node/main.ts'
 import type { DetectedRuntime } from '../../../node/runtime/detect.ts'

@@ -1,7 +1,7 @@
 /** Our nodes, started by `tutti start`. Their log has each member's state in gossip. */
 import { join } from 'node:path'
 import { Client } from '../../../cli/client/client.ts'
-import { socketPath } from '../../../node/paths.ts'
+import { socketPath } from '../../../node/files/paths.ts'
 import { LAUNCHER } from '../../harness/program/launcher.ts'
 import { until } from '../../harness/run-command.ts'
 import type { Agent, Launch } from './agent.ts'

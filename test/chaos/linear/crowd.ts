@@ -3,7 +3,7 @@
  * comes back to each key much later. Everything that they do and are told is recorded on one monotonic clock.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import { socketPath } from '../../../node/paths.ts'
+import { socketPath } from '../../../node/files/paths.ts'
 import type { Act, Operation, Value } from '../../harness/operation.ts'
 import type { Prng } from '../../harness/prng.ts'
 import type { Host } from '../host.ts'

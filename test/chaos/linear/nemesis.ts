@@ -4,7 +4,7 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { Client } from '../../../cli/client/client.ts'
-import { socketPath } from '../../../node/paths.ts'
+import { socketPath } from '../../../node/files/paths.ts'
 import type { Prng } from '../../harness/prng.ts'
 import type { Host } from '../host.ts'
 import { deafen, healLinks } from './links.ts'

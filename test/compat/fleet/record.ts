@@ -1,7 +1,7 @@
 /** Notes anew what the real client asks for: `FLEETCTL=PATH node test/compat/fleet/record.ts`. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { socketPath } from '../../../node/paths.ts'
+import { socketPath } from '../../../node/files/paths.ts'
 import { LocalCluster } from '../../harness/local-cluster.ts'
 import { runClient } from './client.ts'
 

@@ -4,7 +4,7 @@ import { fieldTable } from '../../../node/api/manifests/fields.ts'
 import type { Json } from '../../../node/api/manifests/json.ts'
 import { byTextBefore, mergeRules } from '../../../node/api/manifests/merge.ts'
 import type { Translation } from '../../../node/api/manifests/rule.ts'
-import { Failure } from '../../../node/errors.ts'
+import { Failure } from '../../../node/diagnostics/errors.ts'
 import type { RestartPolicy } from '../../../scheduler/index.ts'
 import { baseSpec } from './deployments.ts'
 

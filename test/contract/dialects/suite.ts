@@ -11,7 +11,7 @@ import {
   shownDocument,
   type Translation,
 } from '../../../node/api/manifests/rule.ts'
-import { Failure } from '../../../node/errors.ts'
+import { Failure } from '../../../node/diagnostics/errors.ts'
 import { isSame, type WorkloadSpec } from '../../../scheduler/index.ts'
 import { type Edit, edits, renames } from './edits.ts'
 

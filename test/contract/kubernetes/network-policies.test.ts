@@ -2,7 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Diagnosis } from '../../../node/api/operations/doctor/diagnosis.ts'
-import { silentLog } from '../../../node/log.ts'
+import { silentLog } from '../../../node/diagnostics/log.ts'
 import { reportFailures } from '../../../node/presence/report-failures.ts'
 import type { NodeNetwork } from '../../../scheduler/index.ts'
 import { ask, type Door } from '../../harness/api/client.ts'

@@ -1,7 +1,7 @@
 /** A node that comes back while another process runs under its key, each connected to the same member. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { silentLog } from '../../../node/log.ts'
+import { silentLog } from '../../../node/diagnostics/log.ts'
 import { findDuplicate } from '../../../node/membership/duplicate.ts'
 import { serveJoins } from '../../../node/membership/join-service.ts'
 import { generateIdentity, type Identity } from '../../../node/transport/identity.ts'

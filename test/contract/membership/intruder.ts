@@ -1,6 +1,6 @@
 /** Somebody with a node's key, or one of its own, who speaks to real nodes as it likes. */
-import { systemClock } from '../../../node/clock.ts'
-import { silentLog } from '../../../node/log.ts'
+import { systemClock } from '../../../node/async/clock.ts'
+import { silentLog } from '../../../node/diagnostics/log.ts'
 import { generateIdentity, loadIdentity } from '../../../node/transport/identity.ts'
 import { createLibp2pTransport, type Libp2pTransport } from '../../../node/transport/libp2p.ts'
 import type { LocalCluster } from '../../harness/local-cluster.ts'

@@ -1,8 +1,8 @@
 /** What a token's secret is worth and who gets to see it, over both transports; and the one word that ends a membership. */
 import * as assert from 'uvu/assert'
-import { encode } from '../../../node/codec.ts'
-import { generateCluster } from '../../../node/generate-cluster.ts'
-import type { Log } from '../../../node/log.ts'
+import type { Log } from '../../../node/diagnostics/log.ts'
+import { encode } from '../../../node/encoding/codec.ts'
+import { generateCluster } from '../../../node/membership/generate-cluster.ts'
 import { askAt } from '../../../node/membership/join.ts'
 import { WRONG_PROOFS_PER_MINUTE } from '../../../node/membership/join-service.ts'
 import { askIfRemoved } from '../../../node/membership/removal-check.ts'

@@ -1,8 +1,8 @@
 /** Joining over both transports: who is let in by the log, and what each refusal says. */
 import * as assert from 'uvu/assert'
-import { Failure } from '../../../node/errors.ts'
-import { generateCluster } from '../../../node/generate-cluster.ts'
-import { silentLog } from '../../../node/log.ts'
+import { Failure } from '../../../node/diagnostics/errors.ts'
+import { silentLog } from '../../../node/diagnostics/log.ts'
+import { generateCluster } from '../../../node/membership/generate-cluster.ts'
 import { checkMember, joinCluster, type ProvenCaller } from '../../../node/membership/join.ts'
 import { proofOf } from '../../../node/membership/join-proof.ts'
 import { createToken, parseToken } from '../../../node/membership/token.ts'

@@ -1,8 +1,8 @@
 /** The kernel's part of the network without the rest of a node, for `hosts.ts`, which calls it. */
 import { tmpdir } from 'node:os'
-import { systemClock } from '../../../node/clock.ts'
-import { failureOf } from '../../../node/errors.ts'
-import { createLog } from '../../../node/log.ts'
+import { systemClock } from '../../../node/async/clock.ts'
+import { failureOf } from '../../../node/diagnostics/errors.ts'
+import { createLog } from '../../../node/diagnostics/log.ts'
 import { CHECK_MS, openKernel } from '../../../node/network/kernel/kernel.ts'
 import type { NetworkView } from '../../../node/network/view.ts'
 import type { Namespace, PodNetwork, PodPlace } from '../../../node/runtime/pod-network.ts'

@@ -2,7 +2,7 @@
 import { connect } from 'node:net'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { systemClock } from '../../../node/clock.ts'
+import { systemClock } from '../../../node/async/clock.ts'
 import { RETRY_MS } from '../../../node/network/proxy/connection.ts'
 import type { NodeId } from '../../../scheduler/index.ts'
 import { ask, endpoint, isHeld, ProxyWorld, viewOf } from '../../harness/network/proxy-world.ts'

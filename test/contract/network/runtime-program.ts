@@ -1,7 +1,7 @@
 /** A runtime with the network of its machine, and no node around it, for `addresses.test.ts`, which calls it. */
 import { tmpdir } from 'node:os'
-import { systemClock } from '../../../node/clock.ts'
-import { createLog } from '../../../node/log.ts'
+import { systemClock } from '../../../node/async/clock.ts'
+import { createLog } from '../../../node/diagnostics/log.ts'
 import { openKernel } from '../../../node/network/kernel/kernel.ts'
 import { createProxy } from '../../../node/network/proxy/proxy.ts'
 import { NO_CERTIFICATES } from '../../../node/network/sites/certificates.ts'

@@ -1,6 +1,6 @@
 /** A node program in miniature for the survival test: starts one container, says so, and waits to be killed. */
-import { systemClock } from '../../../node/clock.ts'
-import { silentLog } from '../../../node/log.ts'
+import { systemClock } from '../../../node/async/clock.ts'
+import { silentLog } from '../../../node/diagnostics/log.ts'
 import { createProcessRuntime } from '../../../node/runtime/process/process.ts'
 import { makeRun } from '../runtime-suite.ts'
 

@@ -1,6 +1,6 @@
 /** What only runtimes with an engine can do: a container with tools beside a running one. */
 import * as assert from 'uvu/assert'
-import type { SessionRequest } from '../../../node/session.ts'
+import type { SessionRequest } from '../../../node/runtime/session.ts'
 import { withSandbox } from '../runtime-pods.ts'
 import { eventually } from '../runtime-ports.ts'
 import { COMMANDS, failureFrom, prepared, type Story } from '../runtime-suite.ts'

@@ -2,7 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { LogStore, LogWrite, SnapshotStore } from '../../../node/consensus/storage.ts'
-import { Failure } from '../../../node/errors.ts'
+import { Failure } from '../../../node/diagnostics/errors.ts'
 import type { Entry, HardState, SnapshotMetadata } from '../../../raft/index.ts'
 
 /** One disk. `open` may be called again after `close` of the log: that is a restart of the process. */

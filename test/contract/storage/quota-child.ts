@@ -1,7 +1,7 @@
 /** A child process that writes to a log under a full quota, and again once there is room; asked by quota.test.ts. */
 import { openSqliteLog } from '../../../node/consensus/disk/sqlite-log.ts'
-import { failureOf } from '../../../node/errors.ts'
-import { silentLog } from '../../../node/log.ts'
+import { failureOf } from '../../../node/diagnostics/errors.ts'
+import { silentLog } from '../../../node/diagnostics/log.ts'
 import { entry, write } from './contract.ts'
 
 const directory = process.argv[2]

@@ -1,7 +1,7 @@
 /** A child process that writes to a log without end and says on standard output which index was acknowledged; killed by storage.test.ts. */
 import { writeSync } from 'node:fs'
 import { openSqliteLog } from '../../../node/consensus/disk/sqlite-log.ts'
-import { silentLog } from '../../../node/log.ts'
+import { silentLog } from '../../../node/diagnostics/log.ts'
 import { entry, metaAt, write } from './contract.ts'
 
 const directory = process.argv[2]

@@ -1,7 +1,7 @@
 /** The part of the transport's contract that is about calls. */
 import * as assert from 'uvu/assert'
-import { FRAME_BYTES_MAX } from '../../../node/codec.ts'
-import { Failure } from '../../../node/errors.ts'
+import { Failure } from '../../../node/diagnostics/errors.ts'
+import { FRAME_BYTES_MAX } from '../../../node/encoding/codec.ts'
 import { firstOf } from '../../../node/transport/transport.ts'
 import { all, CALL, failureOf, mesh, type Story, until } from './world.ts'
 

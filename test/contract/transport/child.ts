@@ -1,6 +1,6 @@
 /** A node's transport in a process of its own, to be killed. Reads its key and its peer from the environment. */
-import { systemClock } from '../../../node/clock.ts'
-import { silentLog } from '../../../node/log.ts'
+import { systemClock } from '../../../node/async/clock.ts'
+import { silentLog } from '../../../node/diagnostics/log.ts'
 import { createLibp2pTransport } from '../../../node/transport/libp2p.ts'
 
 const { CHILD_KEY = '', CHILD_PEER = '', CHILD_PEER_ADDRESS = '' } = process.env

@@ -1,7 +1,7 @@
 /** Real connections at rest, on a clock on which minutes pass in seconds. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { silentLog } from '../../../node/log.ts'
+import { silentLog } from '../../../node/diagnostics/log.ts'
 import { generateIdentity } from '../../../node/transport/identity.ts'
 import { IDLE_MS_MAX } from '../../../node/transport/idle.ts'
 import { createLibp2pTransport } from '../../../node/transport/libp2p.ts'

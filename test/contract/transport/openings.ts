@@ -1,6 +1,6 @@
 /** The part of the transport's contract that is about two-way streams. */
 import * as assert from 'uvu/assert'
-import { Failure } from '../../../node/errors.ts'
+import { Failure } from '../../../node/diagnostics/errors.ts'
 import type { Pipe } from '../../../node/transport/transport.ts'
 import { CALL, mesh, type Story, until } from './world.ts'
 

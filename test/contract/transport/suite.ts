@@ -1,8 +1,8 @@
 /** What every transport must do: the contract of node/transport/transport.ts, told once and run for each of them. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { FRAME_BYTES_MAX } from '../../../node/codec.ts'
-import { Failure } from '../../../node/errors.ts'
+import { Failure } from '../../../node/diagnostics/errors.ts'
+import { FRAME_BYTES_MAX } from '../../../node/encoding/codec.ts'
 import { BUDGETS } from '../../../node/transport/rate-limits.ts'
 import type { PeerId, Transport } from '../../../node/transport/transport.ts'
 import { calls } from './calls.ts'

@@ -1,6 +1,6 @@
 /** The transport's contract over libp2p on loopback and in memory. */
-import { systemClock } from '../../../node/clock.ts'
-import { silentLog } from '../../../node/log.ts'
+import { systemClock } from '../../../node/async/clock.ts'
+import { silentLog } from '../../../node/diagnostics/log.ts'
 import { generateIdentity, type Identity } from '../../../node/transport/identity.ts'
 import { createLibp2pTransport } from '../../../node/transport/libp2p.ts'
 import { memoryNetwork } from '../../../node/transport/memory/memory.ts'

@@ -1,8 +1,8 @@
 /** Nodes for the transport's stories: making them, introducing them, and waiting for what they see. */
 import type { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type Clock, systemClock } from '../../../node/clock.ts'
-import { Failure } from '../../../node/errors.ts'
+import { type Clock, systemClock } from '../../../node/async/clock.ts'
+import { Failure } from '../../../node/diagnostics/errors.ts'
 import type { PeerEvent, PeerId, Transport } from '../../../node/transport/transport.ts'
 
 /** Makes nodes of one network. */

@@ -19,7 +19,7 @@ import type {
 import type { TokenView } from '../../../node/api/native/schema-access.ts'
 import type { ContainerStatsView, NodeStatsView } from '../../../node/api/native/stats/schema.ts'
 import type { HistoryView } from '../../../node/api/native/updates/schema.ts'
-import { ERRORS, type ErrorCode } from '../../../node/errors.ts'
+import { ERRORS, type ErrorCode } from '../../../node/diagnostics/errors.ts'
 import * as sample from '../fake-cluster.ts'
 
 export type Asked = {

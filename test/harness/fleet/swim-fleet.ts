@@ -15,7 +15,7 @@ import {
   Swim,
 } from '../../../gossip/index.ts'
 import { neighboursOf } from '../../../gossip/neighbours.ts'
-import { encode } from '../../../node/codec.ts'
+import { encode } from '../../../node/encoding/codec.ts'
 import { type Prng, prng } from '../prng.ts'
 import { meshOf, someOf } from './mesh.ts'
 import { TimeWheel } from './time-wheel.ts'

@@ -1,8 +1,8 @@
 /** A node's proxy with services whose pods are servers of the test, for tests of what clients see. */
 import { createSocket } from 'node:dgram'
 import { connect, createServer, type Server, type Socket } from 'node:net'
-import { systemClock } from '../../../node/clock.ts'
-import { silentLog } from '../../../node/log.ts'
+import { systemClock } from '../../../node/async/clock.ts'
+import { silentLog } from '../../../node/diagnostics/log.ts'
 import {
   createProxy,
   type ProxyParts,

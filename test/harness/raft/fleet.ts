@@ -2,7 +2,7 @@
  * A large cluster of cores in one process, with a perfect network and disks. It counts what commits cost the leader:
  * the bytes it sends, encoded as between real nodes, and its CPU time.
  */
-import { decode, encode } from '../../../node/codec.ts'
+import { decode, encode } from '../../../node/encoding/codec.ts'
 import { defaultOptions, type Envelope, emptyConfiguration, type Options } from '../../../raft/index.ts'
 import { prng } from '../prng.ts'
 import { RaftNode } from './node.ts'

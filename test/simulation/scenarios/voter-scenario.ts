@@ -1,5 +1,5 @@
 /** A scenario for tests of the quorum. It records the voters, their changes and the leaders. */
-import { Failure } from '../../../node/errors.ts'
+import { Failure } from '../../../node/diagnostics/errors.ts'
 import type { Command } from '../../../scheduler/index.ts'
 import type { Check } from '../checkers/checker.ts'
 import { Scenario } from '../scenario.ts'

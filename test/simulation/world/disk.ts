@@ -3,7 +3,7 @@
  * contract of the log store says. The disk can be slow or full.
  */
 
-import type { Clock } from '../../../node/clock.ts'
+import type { Clock } from '../../../node/async/clock.ts'
 import {
   byAge,
   type LogStore,
@@ -13,7 +13,7 @@ import {
   type SnapshotStore,
   type StoredSnapshot,
 } from '../../../node/consensus/storage.ts'
-import { Failure } from '../../../node/errors.ts'
+import { Failure } from '../../../node/diagnostics/errors.ts'
 import type { Entry, HardState, SavedState, SnapshotMetadata } from '../../../raft/index.ts'
 import type { Prng } from '../../harness/prng.ts'
 

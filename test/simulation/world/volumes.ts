@@ -1,7 +1,7 @@
 /** Moves the volumes of a machine by the code of `node/volumes/`, with a file that outlives the program. */
-import type { Clock } from '../../../node/clock.ts'
+import type { Clock } from '../../../node/async/clock.ts'
 import type { Consensus } from '../../../node/consensus/consensus.ts'
-import type { Log } from '../../../node/log.ts'
+import type { Log } from '../../../node/diagnostics/log.ts'
 import { createPeerApi } from '../../../node/peers/peer-api.ts'
 import { callOf } from '../../../node/peers/peer-message.ts'
 import type { Runtime } from '../../../node/runtime/runtime.ts'

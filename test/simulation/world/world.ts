@@ -1,7 +1,7 @@
 /** A virtual cluster: machines on one timeline and one network, with checkers for all events. */
 
-import { type ErrorCode, Failure } from '../../../node/errors.ts'
-import type { Log } from '../../../node/log.ts'
+import { type ErrorCode, Failure } from '../../../node/diagnostics/errors.ts'
+import type { Log } from '../../../node/diagnostics/log.ts'
 import { MemoryNetwork } from '../../../node/transport/memory/memory.ts'
 import type { Channel } from '../../../node/transport/transport.ts'
 import { defaultOptions, type Entry, type Message } from '../../../raft/index.ts'

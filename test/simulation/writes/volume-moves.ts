@@ -1,7 +1,7 @@
 /** Draws moves of volumes as the API writes them, also back to where they came from. */
 
 import { planMove } from '../../../node/api/operations/volumes/move.ts'
-import { Failure } from '../../../node/errors.ts'
+import { Failure } from '../../../node/diagnostics/errors.ts'
 import type { Command, State } from '../../../scheduler/index.ts'
 import type { Prng } from '../../harness/prng.ts'
 

@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert'
 import type { ActorContext, ActorRef, Behavior } from '../../../node/actor/actor.ts'
 import { ask } from '../../../node/actor/ask.ts'
 import { createActorSystem } from '../../../node/actor/system.ts'
-import { silentLog } from '../../../node/log.ts'
+import { silentLog } from '../../../node/diagnostics/log.ts'
 import { virtualClock } from '../../harness/virtual-clock.ts'
 
 /** A system whose turns run only when asked to. */

@@ -1,7 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { endContainers } from '../../../node/agent/end-containers.ts'
-import { silentLog } from '../../../node/log.ts'
+import { silentLog } from '../../../node/diagnostics/log.ts'
 import { createFakeRuntime } from '../../../node/runtime/fake.ts'
 import { AgentWorld, workloadSpec } from '../../harness/agent-world.ts'
 

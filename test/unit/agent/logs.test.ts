@@ -1,7 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createLogsOf } from '../../../node/agent/logs.ts'
-import { Failure } from '../../../node/errors.ts'
+import { Failure } from '../../../node/diagnostics/errors.ts'
 import type { ContainerState, LogLine, Runtime } from '../../../node/runtime/runtime.ts'
 import { emptyState, type Pod, type PodId, type State } from '../../../scheduler/index.ts'
 import { virtualClock } from '../../harness/virtual-clock.ts'

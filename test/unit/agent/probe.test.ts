@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert'
 import { createActorSystem } from '../../../node/actor/system.ts'
 import { type ProbeEvent, probeActor } from '../../../node/agent/probe.actor.ts'
 import type { ProbeResult } from '../../../node/agent/prober.ts'
-import { silentLog } from '../../../node/log.ts'
+import { silentLog } from '../../../node/diagnostics/log.ts'
 import type { HealthCheck } from '../../../scheduler/index.ts'
 import { virtualClock } from '../../harness/virtual-clock.ts'
 

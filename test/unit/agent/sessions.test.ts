@@ -1,10 +1,10 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createLocalSessions, SESSIONS_MAX } from '../../../node/agent/sessions.ts'
-import { Failure } from '../../../node/errors.ts'
+import { Failure } from '../../../node/diagnostics/errors.ts'
 import type { ContainerKey } from '../../../node/runtime/runtime.ts'
+import type { Session, SessionRequest } from '../../../node/runtime/session.ts'
 import { playedSession } from '../../../node/runtime/sessions/played.ts'
-import type { Session, SessionRequest } from '../../../node/session.ts'
 import type { Pod, PodId } from '../../../scheduler/index.ts'
 import { apiWorld, spec } from '../../harness/api/world.ts'
 

@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { answerView } from '../../../node/api/native/names/view.ts'
-import type { Failure } from '../../../node/errors.ts'
+import type { Failure } from '../../../node/diagnostics/errors.ts'
 import { NetworkWorld } from '../../harness/network-world.ts'
 import { id } from '../scheduler/fixtures.ts'
 

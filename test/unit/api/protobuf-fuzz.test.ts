@@ -4,8 +4,8 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { parseProtobuf } from '../../../node/api/kubernetes/bodies/protobuf/protobuf.ts'
 import { type MessageType, readMessage } from '../../../node/api/mesos/messages/messages.ts'
-import { hasCode } from '../../../node/errors.ts'
-import { messageOf } from '../../../node/protobuf.ts'
+import { hasCode } from '../../../node/diagnostics/errors.ts'
+import { messageOf } from '../../../node/encoding/protobuf.ts'
 
 const PROTOBUF = 'application/x-protobuf'
 const MIB = 1024 ** 2

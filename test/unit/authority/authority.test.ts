@@ -4,7 +4,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { CERTIFICATE_LIFE_MS, issue } from '../../../node/authority/authority.ts'
 import { isEndorsed } from '../../../node/authority/endorsement.ts'
-import { generateCluster } from '../../../node/generate-cluster.ts'
+import { generateCluster } from '../../../node/membership/generate-cluster.ts'
 import { pinOf } from '../../../node/membership/token.ts'
 
 const NOW_MS = Date.now()

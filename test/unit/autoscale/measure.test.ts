@@ -1,7 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createMeasure } from '../../../node/autoscale/measure.ts'
-import { Failure } from '../../../node/errors.ts'
+import { Failure } from '../../../node/diagnostics/errors.ts'
 import type { ContainerUse } from '../../../node/peers/stats-message.ts'
 import { virtualClock } from '../../harness/virtual-clock.ts'
 import { id, World } from '../scheduler/fixtures.ts'

@@ -1,9 +1,9 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { coalescingClock } from '../../../node/async/clock.ts'
 import { createChaos, isService } from '../../../node/chaos/chaos.ts'
-import { coalescingClock } from '../../../node/clock.ts'
-import { failureOf } from '../../../node/errors.ts'
-import { silentLog } from '../../../node/log.ts'
+import { failureOf } from '../../../node/diagnostics/errors.ts'
+import { silentLog } from '../../../node/diagnostics/log.ts'
 import type { Transport } from '../../../node/transport/transport.ts'
 import { virtualClock } from '../../harness/virtual-clock.ts'
 

@@ -20,7 +20,7 @@ import { pack as packTar } from 'tar-stream'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Container, copyFrom, copyTo } from '../../../cli/session/copy.ts'
-import { Failure } from '../../../node/errors.ts'
+import { Failure } from '../../../node/diagnostics/errors.ts'
 
 /** A container whose files are in a folder of this machine. */
 const containerIn = (root: string): Container => ({

@@ -1,7 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { textOf } from '../../../cli/yaml/encoding.ts'
-import { Failure } from '../../../node/errors.ts'
+import { Failure } from '../../../node/diagnostics/errors.ts'
 
 const TEXT = 'name: web\nowner: Zoë – 東京\n'
 

@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert'
 import { errorCodes, meaningOf } from '../../../cli/output/codes.ts'
 import { errorText, exitCodeOf } from '../../../cli/output/error.ts'
 import { makeStyle } from '../../../cli/output/style.ts'
-import { Failure } from '../../../node/errors.ts'
+import { Failure } from '../../../node/diagnostics/errors.ts'
 
 const style = makeStyle({ hasColour: false, isAscii: false })
 

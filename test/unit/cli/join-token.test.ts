@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { generateCluster } from '../../../node/generate-cluster.ts'
+import { generateCluster } from '../../../node/membership/generate-cluster.ts'
 import { createToken } from '../../../node/membership/token.ts'
 import { tutti } from '../../harness/fake-terminal.ts'
 

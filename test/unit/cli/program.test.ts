@@ -4,7 +4,7 @@ import { VERBS, verbNamed } from '../../../cli/commands/verbs.ts'
 import { COMMANDS } from '../../../cli/foreign-commands.ts'
 import { GLOBAL_OPTIONS } from '../../../cli/global-options.ts'
 import { HelpAsked, helpText, overviewText, readCall, readRequest } from '../../../cli/program.ts'
-import type { Failure } from '../../../node/errors.ts'
+import type { Failure } from '../../../node/diagnostics/errors.ts'
 
 const wordsOf = (argv: readonly string[]): readonly [string | undefined, readonly string[]] => {
   const request = readRequest(argv)

@@ -2,7 +2,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { parseAddress, reasonOf } from '../../../cli/client/http.ts'
 import { type Environment, readSettings } from '../../../cli/settings.ts'
-import { defaultDataDirectory } from '../../../node/paths.ts'
+import { defaultDataDirectory } from '../../../node/files/paths.ts'
 
 const addressesOf = (
   environment: Environment,

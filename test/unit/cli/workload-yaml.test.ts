@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 import { readWorkloads } from '../../../cli/workload-yaml.ts'
 import { splitWords } from '../../../node/api/manifests/shell-words.ts'
 import { FIELDS } from '../../../node/api/native/workload-fields.ts'
-import { Failure } from '../../../node/errors.ts'
+import { Failure } from '../../../node/diagnostics/errors.ts'
 
 const refusalOf = (text: string): string => {
   try {

@@ -1,7 +1,7 @@
 /** What a node has written to the log while its own disk takes nothing. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { generateCluster } from '../../../node/generate-cluster.ts'
+import { generateCluster } from '../../../node/membership/generate-cluster.ts'
 import { KEEP_PODS_MS, type NodeId } from '../../../scheduler/index.ts'
 import { nodeFacts } from '../scheduler/fixtures.ts'
 import { createCluster, type TestNode, type World } from './world.ts'

@@ -1,6 +1,6 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { Failure } from '../../../node/errors.ts'
+import { Failure } from '../../../node/diagnostics/errors.ts'
 import type { Outcome } from '../../../scheduler/index.ts'
 import { createCluster, createWorld, hasCaughtUp, type TestNode, tokenCommand } from './world.ts'
 

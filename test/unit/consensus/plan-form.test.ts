@@ -1,7 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { encode } from '../../../node/codec.ts'
 import { encodeRequest, parseRequest } from '../../../node/consensus/request.ts'
+import { encode } from '../../../node/encoding/codec.ts'
 import type { Command } from '../../../scheduler/index.ts'
 import { World } from '../scheduler/fixtures.ts'
 

@@ -1,8 +1,8 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { readmit } from '../../../node/api/operations/recovery/readmission.ts'
-import { Failure } from '../../../node/errors.ts'
-import { generateCluster } from '../../../node/generate-cluster.ts'
+import { Failure } from '../../../node/diagnostics/errors.ts'
+import { generateCluster } from '../../../node/membership/generate-cluster.ts'
 import type { NodeId, NodeRegistration } from '../../../scheduler/index.ts'
 import { createCluster, type World } from './world.ts'
 

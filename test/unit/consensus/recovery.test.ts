@@ -1,7 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { ASK_MS_MAX } from '../../../node/consensus/epochs/sole-voter.ts'
-import { Failure } from '../../../node/errors.ts'
+import { Failure } from '../../../node/diagnostics/errors.ts'
 import type { Outcome } from '../../../scheduler/index.ts'
 import { createCluster, hasCaughtUp, type TestNode, tokenCommand, type World } from './world.ts'
 

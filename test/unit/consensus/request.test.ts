@@ -1,7 +1,6 @@
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { encode } from '../../../node/codec.ts'
 import {
   encodeRequest,
   examineRequest,
@@ -10,7 +9,8 @@ import {
   takeRequest,
 } from '../../../node/consensus/request.ts'
 import { createStore } from '../../../node/consensus/store.ts'
-import { silentLog } from '../../../node/log.ts'
+import { silentLog } from '../../../node/diagnostics/log.ts'
+import { encode } from '../../../node/encoding/codec.ts'
 import type { Command } from '../../../scheduler/index.ts'
 import { tokenCommand } from './world.ts'
 

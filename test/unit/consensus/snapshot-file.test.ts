@@ -9,7 +9,7 @@ import {
   writeSnapshotFile,
 } from '../../../node/consensus/disk/snapshot-file.ts'
 import { openSnapshots } from '../../../node/consensus/snapshots.ts'
-import { silentLog } from '../../../node/log.ts'
+import { silentLog } from '../../../node/diagnostics/log.ts'
 import { emptyConfiguration } from '../../../raft/index.ts'
 import { prng } from '../../harness/prng.ts'
 

@@ -2,7 +2,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { chooseStart } from '../../../node/consensus/startup.ts'
 import type { StoredSnapshot } from '../../../node/consensus/storage.ts'
-import { Failure } from '../../../node/errors.ts'
+import { Failure } from '../../../node/diagnostics/errors.ts'
 import {
   type Entry,
   type Epoch,

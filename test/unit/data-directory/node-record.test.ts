@@ -9,7 +9,7 @@ import {
   wantedRuntime,
   writeRecord,
 } from '../../../node/data-directory/node-record.ts'
-import { Failure } from '../../../node/errors.ts'
+import { Failure } from '../../../node/diagnostics/errors.ts'
 
 const record: NodeRecord = {
   name: 'ash',

@@ -4,7 +4,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { isMessage, isRumor, lan, type Member, type Message, Swim } from '../../../gossip/index.ts'
 import { isRunning } from '../../../gossip/member.ts'
-import { decode, encode } from '../../../node/codec.ts'
+import { decode, encode } from '../../../node/encoding/codec.ts'
 import { Cluster, dice, member } from './cluster.ts'
 
 const PEERS = ['b', 'c', 'd']

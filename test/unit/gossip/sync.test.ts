@@ -4,7 +4,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { HashTree, pathOf } from '../../../gossip/hash-tree.ts'
 import { lan, type Member, type Message, type Rumor, Swim } from '../../../gossip/index.ts'
-import { encode } from '../../../node/codec.ts'
+import { encode } from '../../../node/encoding/codec.ts'
 import { dice, member } from './cluster.ts'
 import { Table } from './table.ts'
 

@@ -1,10 +1,10 @@
 /** What goes in which order when builds fill the disk, and what keepers copy afterwards. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { silentLog } from '../../../node/diagnostics/log.ts'
 import { keepImages } from '../../../node/images/connect.ts'
 import { specOfName } from '../../../node/images/names.ts'
 import { createImageRoom } from '../../../node/images/room.ts'
-import { silentLog } from '../../../node/log.ts'
 import type { HeldBuild } from '../../../node/runtime/image-store.ts'
 import { copyNameOf } from '../../../node/runtime/images/name.ts'
 import type { NodeId, State } from '../../../scheduler/index.ts'

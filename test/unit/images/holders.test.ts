@@ -1,6 +1,6 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { Failure } from '../../../node/errors.ts'
+import { Failure } from '../../../node/diagnostics/errors.ts'
 import { createCopyOf } from '../../../node/images/holders.ts'
 import type { PeerApi } from '../../../node/peers/peer-api.ts'
 import type { Node, NodeId } from '../../../scheduler/index.ts'

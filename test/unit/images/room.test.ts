@@ -1,7 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { silentLog } from '../../../node/diagnostics/log.ts'
 import { createImageRoom } from '../../../node/images/room.ts'
-import { silentLog } from '../../../node/log.ts'
 import type { NodeId } from '../../../scheduler/index.ts'
 import { apiWorld, spec } from '../../harness/api/world.ts'
 import { virtualClock } from '../../harness/virtual-clock.ts'

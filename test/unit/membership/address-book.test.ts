@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { silentLog } from '../../../node/log.ts'
+import { silentLog } from '../../../node/diagnostics/log.ts'
 import { openAddressBook } from '../../../node/membership/address-book.ts'
 
 const directories: string[] = []

@@ -1,6 +1,6 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { silentLog } from '../../../node/log.ts'
+import { silentLog } from '../../../node/diagnostics/log.ts'
 import { startDiscovery } from '../../../node/membership/discovery.ts'
 import { virtualClock } from '../../harness/virtual-clock.ts'
 

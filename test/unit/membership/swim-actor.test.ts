@@ -3,8 +3,8 @@ import * as assert from 'uvu/assert'
 import { type Fact, lan, type Member } from '../../../gossip/index.ts'
 import type { ActorRef } from '../../../node/actor/actor.ts'
 import { createActorSystem } from '../../../node/actor/system.ts'
-import { decode, encode } from '../../../node/codec.ts'
-import { type Fields, type Log, silentLog } from '../../../node/log.ts'
+import { type Fields, type Log, silentLog } from '../../../node/diagnostics/log.ts'
+import { decode, encode } from '../../../node/encoding/codec.ts'
 import {
   type GossipView,
   type RosterEntry,

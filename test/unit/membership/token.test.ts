@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { Failure } from '../../../node/errors.ts'
+import { Failure } from '../../../node/diagnostics/errors.ts'
 import { joinHashOf } from '../../../node/membership/join-proof.ts'
 import { createToken, hashSecret, parseToken, pinOf } from '../../../node/membership/token.ts'
 

@@ -1,7 +1,7 @@
 /** The bounds of site rules: what a node refuses to evaluate, and how much memory and CPU time clients can take. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { systemClock } from '../../../node/clock.ts'
+import { systemClock } from '../../../node/async/clock.ts'
 import { Passwords } from '../../../node/network/sites/rules/passwords.ts'
 import { RateLimits } from '../../../node/network/sites/rules/rate-limit.ts'
 import { findRuleProblem } from '../../../node/network/sites/rules/validate.ts'

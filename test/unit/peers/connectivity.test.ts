@@ -1,6 +1,6 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { systemClock } from '../../../node/clock.ts'
+import { systemClock } from '../../../node/async/clock.ts'
 import { createConnectivityCheck } from '../../../node/peers/connectivity.ts'
 import { createPeerApi } from '../../../node/peers/peer-api.ts'
 import { createResponder } from '../../../node/peers/responder.ts'

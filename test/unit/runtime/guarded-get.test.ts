@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { failureOf, messageOf } from '../../../node/errors.ts'
+import { failureOf, messageOf } from '../../../node/diagnostics/errors.ts'
 import { downloadAll } from '../../../node/runtime/downloads.ts'
 import {
   type AddressGuard,

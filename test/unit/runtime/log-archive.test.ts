@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { silentLog } from '../../../node/log.ts'
+import { silentLog } from '../../../node/diagnostics/log.ts'
 import { withLogArchive } from '../../../node/runtime/logs/log-archive.ts'
 import type { ContainerKey, Runtime } from '../../../node/runtime/runtime.ts'
 

@@ -1,8 +1,8 @@
 /** The vault over one log: which nodes get the keys of secrets, and what can be read with them. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { Failure } from '../../../node/errors.ts'
-import { silentLog } from '../../../node/log.ts'
+import type { Failure } from '../../../node/diagnostics/errors.ts'
+import { silentLog } from '../../../node/diagnostics/log.ts'
 import { createVault, type NamedConfig, type RunningVault } from '../../../node/secrets/vault.ts'
 import { generateIdentity } from '../../../node/transport/identity.ts'
 import { createNodeKeys } from '../../../node/transport/node-keys.ts'

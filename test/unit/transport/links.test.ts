@@ -1,7 +1,7 @@
 import type { Connection, PeerId as Libp2pPeerId, MultiaddrConnection } from '@libp2p/interface'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { silentLog } from '../../../node/log.ts'
+import { silentLog } from '../../../node/diagnostics/log.ts'
 import { Links } from '../../../node/transport/links.ts'
 import { virtualClock } from '../../harness/virtual-clock.ts'
 

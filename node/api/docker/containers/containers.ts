@@ -11,7 +11,7 @@ import {
   slotKey,
   type Workload,
 } from '../../../../scheduler/index.ts'
-import { rowId } from '../../../row-id.ts'
+import { rowId } from '../../../encoding/row-id.ts'
 import { awaitedPod, isPlain } from './plain.ts'
 
 export type Container = {

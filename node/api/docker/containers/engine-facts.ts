@@ -1,6 +1,6 @@
 /** What only the engine of a container knows: its process, its image, its files. Without an answer, clients get what the state has. */
 import type { Node } from '../../../../scheduler/index.ts'
-import { Failure } from '../../../errors.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
 import { type Json, type JsonMap, mapOf, omitUnset } from '../../manifests/json.ts'
 import { engineNodes } from '../../operations/images/engines.ts'
 import type { ApiRequest } from '../../requests/request.ts'

@@ -1,6 +1,6 @@
 /** The filters of `docker ps`. They throw E_INVALID, and E_NOT_FOUND for a container or node that they name. */
 import { compilePattern, type State } from '../../../../scheduler/index.ts'
-import { type Failure, invalid } from '../../../errors.ts'
+import { type Failure, invalid } from '../../../diagnostics/errors.ts'
 import { nodeNamed } from '../../requests/names.ts'
 import type { Caller } from '../../requests/request.ts'
 import { type FilterTable, hasLabels } from '../filters.ts'

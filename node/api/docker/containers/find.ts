@@ -8,7 +8,7 @@ import {
   type State,
   slotKey,
 } from '../../../../scheduler/index.ts'
-import { invalid, notFound } from '../../../errors.ts'
+import { invalid, notFound } from '../../../diagnostics/errors.ts'
 import { listed } from '../../requests/names.ts'
 import type { Caller } from '../../requests/request.ts'
 import { type Container, containersOf, unstartedOf } from './containers.ts'

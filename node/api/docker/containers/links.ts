@@ -7,7 +7,7 @@ import {
   type State,
   type Workload,
 } from '../../../../scheduler/index.ts'
-import { conflict, type Failure, notFound } from '../../../errors.ts'
+import { conflict, type Failure, notFound } from '../../../diagnostics/errors.ts'
 import type { Caller } from '../../requests/request.ts'
 import { findContainer } from './find.ts'
 import { isPlain } from './plain.ts'

@@ -1,8 +1,8 @@
 /** Containers: those of all pods of the cluster, whichever node is asked. */
 import { isEnded, type State } from '../../../../scheduler/index.ts'
-import { conflict } from '../../../errors.ts'
-import type { ProcessList } from '../../../session.ts'
-import { pause } from '../../../stream.ts'
+import { pause } from '../../../async/stream.ts'
+import { conflict } from '../../../diagnostics/errors.ts'
+import type { ProcessList } from '../../../runtime/session.ts'
 import { engineHere } from '../../operations/images/engines.ts'
 import { openSessionFor, SESSION_ACCESS } from '../../operations/sessions.ts'
 import { isOwn } from '../../requests/access.ts'

@@ -8,7 +8,7 @@ import {
   volumeNameOf,
   type Workload,
 } from '../../../../scheduler/index.ts'
-import { rowId } from '../../../row-id.ts'
+import { rowId } from '../../../encoding/row-id.ts'
 import { type Container, containersOf } from '../containers/containers.ts'
 import { isConnected, membershipsOf } from '../networks/endpoints.ts'
 import { shownName } from '../networks/names.ts'

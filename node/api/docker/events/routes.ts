@@ -1,6 +1,6 @@
 /** `docker events`: what happened to containers, services and nodes, one JSON text a line. */
 import type { RowChange } from '../../../../scheduler/index.ts'
-import { Failure } from '../../../errors.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
 import { isOwn } from '../../requests/access.ts'
 import type { ApiRequest, Caller } from '../../requests/request.ts'
 import { type Route, route } from '../../requests/route.ts'

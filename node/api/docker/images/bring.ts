@@ -1,5 +1,5 @@
 /** Makes the engine of this node have what names of images mean in the cluster. */
-import { Failure } from '../../../errors.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
 import { shownName } from '../../../images/names.ts'
 import type { ImageDocument } from '../../operations/images/documents.ts'
 import { refusalOf } from '../../operations/images/engines.ts'

@@ -1,5 +1,5 @@
 /** `docker system df`: what the engines of all nodes keep, each thing once. */
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import { type ImageDocument, mergedImages } from '../../operations/images/documents.ts'
 import { engineHere, queryOf } from '../../operations/images/engines.ts'
 import { json, type Reply } from '../../requests/reply.ts'

@@ -1,6 +1,6 @@
 /** Asks the engines of the nodes in the version of Docker's API that the client speaks. */
 import type { Node, NodeId } from '../../../../scheduler/index.ts'
-import { conflict } from '../../../errors.ts'
+import { conflict } from '../../../diagnostics/errors.ts'
 import {
   askEngineOf,
   askEngines,

@@ -1,6 +1,6 @@
 /** Finds the image that a client names, on whichever node has it. */
 import type { Node } from '../../../../scheduler/index.ts'
-import { Failure, invalid, notFound } from '../../../errors.ts'
+import { Failure, invalid, notFound } from '../../../diagnostics/errors.ts'
 import { imageNamed, type NamedImage } from '../../../images/names.ts'
 import { copyNameOf, isOfOtherNamespace, tagOf } from '../../../runtime/images/name.ts'
 import {

@@ -1,6 +1,6 @@
 /** Answers of an engine that has made or fetched images: their names hold for the whole cluster before the client sees the end. */
 import { hashText, type Node, type NodeId } from '../../../../scheduler/index.ts'
-import { messageOf } from '../../../errors.ts'
+import { messageOf } from '../../../diagnostics/errors.ts'
 import { type NamedImage, shownName } from '../../../images/names.ts'
 import type { EngineAnswer } from '../../../runtime/engine-proxy.ts'
 import { digestFor } from '../../../runtime/images/name.ts'

@@ -1,5 +1,5 @@
 /** `docker image prune` and `docker builder prune`, on all nodes. */
-import { hasCode } from '../../../errors.ts'
+import { hasCode } from '../../../diagnostics/errors.ts'
 import { type ImageDocument, isNameless, mergedImages } from '../../operations/images/documents.ts'
 import { engineHere, imagesIn, queryOf } from '../../operations/images/engines.ts'
 import { json, type Reply } from '../../requests/reply.ts'

@@ -1,6 +1,6 @@
 /** `docker rmi`: from all nodes that have the image. */
 import type { Node } from '../../../../scheduler/index.ts'
-import { conflict, Failure } from '../../../errors.ts'
+import { conflict, Failure } from '../../../diagnostics/errors.ts'
 import { namedImages, shownName } from '../../../images/names.ts'
 import { copyNameOf, isCopyName, isOfNamespace } from '../../../runtime/images/name.ts'
 import { type ImageDocument, mergedImages, namesIn } from '../../operations/images/documents.ts'

@@ -1,5 +1,5 @@
 /** What clients ask about one image. Names may have any number of slashes. */
-import { Failure, invalid, notFound } from '../../../errors.ts'
+import { Failure, invalid, notFound } from '../../../diagnostics/errors.ts'
 import { shownName } from '../../../images/names.ts'
 import { type ImageDocument, inspectedImage, withClusterId } from '../../operations/images/documents.ts'
 import { engineHere, queryOf, refusalOf } from '../../operations/images/engines.ts'

@@ -1,6 +1,6 @@
 /** Images of all nodes: `docker images`, `docker pull`, `docker build` and what belongs to them. */
 
-import { notFound } from '../../../errors.ts'
+import { notFound } from '../../../diagnostics/errors.ts'
 import { namedImages, shownName } from '../../../images/names.ts'
 import { isClusterName, repositoryOf } from '../../../runtime/images/name.ts'
 import { DISK_PATH } from '../../operations/images/disks.ts'

@@ -1,7 +1,7 @@
 /** Creates and removes networks. */
 
 import { inNamespace, namespaceOf, parseRange, podNetworks, type State } from '../../../../scheduler/index.ts'
-import { Failure, hasCode, invalid, notFound } from '../../../errors.ts'
+import { Failure, hasCode, invalid, notFound } from '../../../diagnostics/errors.ts'
 import { DocumentReader } from '../../manifests/document-reader.ts'
 import { checkFields, fieldTable } from '../../manifests/fields.ts'
 import { type Json, mapOf } from '../../manifests/json.ts'

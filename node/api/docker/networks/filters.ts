@@ -1,6 +1,6 @@
 /** The filters of `docker network ls` and `docker network prune`. */
 import type { State } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import type { ApiRequest } from '../../requests/request.ts'
 import { allContainers } from '../containers/containers.ts'
 import {

@@ -9,7 +9,7 @@ import {
   slotKey,
   type Workload,
 } from '../../../../scheduler/index.ts'
-import { conflict, Failure, invalid } from '../../../errors.ts'
+import { conflict, Failure, invalid } from '../../../diagnostics/errors.ts'
 import type { Container } from '../containers/containers.ts'
 import { isPlain } from '../containers/plain.ts'
 import { isConnected, membershipsOf } from './endpoints.ts'

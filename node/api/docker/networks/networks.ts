@@ -9,8 +9,8 @@ import {
   podNetworks,
   type State,
 } from '../../../../scheduler/index.ts'
-import { type Failure, invalid, notFound } from '../../../errors.ts'
-import { rowId } from '../../../row-id.ts'
+import { type Failure, invalid, notFound } from '../../../diagnostics/errors.ts'
+import { rowId } from '../../../encoding/row-id.ts'
 import { networksOf } from '../../operations/networks/networks.ts'
 import { isOwn } from '../../requests/access.ts'
 import type { Caller } from '../../requests/request.ts'

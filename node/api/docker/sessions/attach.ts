@@ -1,8 +1,8 @@
 /** Connects a client with a container's own command, which may start later. */
 import type { Duplex } from 'node:stream'
 import { isEnded, type PodId } from '../../../../scheduler/index.ts'
-import { failureOf } from '../../../errors.ts'
-import type { Session } from '../../../session.ts'
+import { failureOf } from '../../../diagnostics/errors.ts'
+import type { Session } from '../../../runtime/session.ts'
 import { send } from '../../http/send.ts'
 import { openSessionFor } from '../../operations/sessions.ts'
 import type { ApiRequest } from '../../requests/request.ts'

@@ -1,7 +1,7 @@
 /** Connects a client with a session: its input to the container, the container's output to it. */
 import type { Duplex } from 'node:stream'
-import { failureOf, invalid } from '../../../errors.ts'
-import { FRAME_BYTES_MAX, type Session } from '../../../session.ts'
+import { failureOf, invalid } from '../../../diagnostics/errors.ts'
+import { FRAME_BYTES_MAX, type Session } from '../../../runtime/session.ts'
 import { send } from '../../http/send.ts'
 import { speaksBelow } from '../versions.ts'
 

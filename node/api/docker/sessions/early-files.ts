@@ -3,7 +3,7 @@
  * another image, with which the container starts wherever it is placed. What is copied into one of its volumes makes the volume.
  */
 import type { NodeId } from '../../../../scheduler/index.ts'
-import { conflict, type Failure } from '../../../errors.ts'
+import { conflict, type Failure } from '../../../diagnostics/errors.ts'
 import { exactName } from '../../../runtime/images/name.ts'
 import { engineHere, queryOf, textOf } from '../../operations/images/engines.ts'
 import { empty } from '../../requests/reply.ts'

@@ -3,7 +3,7 @@
  * The container then starts there.
  */
 import { type Mount, type NodeId, type State, volumeKey, volumeNameOf } from '../../../../scheduler/index.ts'
-import { conflict, Failure } from '../../../errors.ts'
+import { conflict, Failure } from '../../../diagnostics/errors.ts'
 import type { EngineProxy } from '../../../runtime/engine-proxy.ts'
 import { planApply } from '../../operations/dry-run.ts'
 import { queryOf, textOf } from '../../operations/images/engines.ts'

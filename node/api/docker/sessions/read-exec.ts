@@ -1,6 +1,6 @@
 /** Reads the body of `exec/create`. Pure. */
 import { z } from 'zod'
-import { type Failure, invalid } from '../../../errors.ts'
+import { type Failure, invalid } from '../../../diagnostics/errors.ts'
 import type { Container } from '../containers/containers.ts'
 import type { Conversation } from './converse.ts'
 import type { ExecRequest, Run } from './exec-table.ts'

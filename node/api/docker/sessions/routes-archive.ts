@@ -1,6 +1,6 @@
 /** `docker cp`: files of a container as a tar archive, in both directions. */
-import { Failure, hasCode, invalid, notFound } from '../../../errors.ts'
-import { FRAME_BYTES_MAX, type Session, type SessionRequest } from '../../../session.ts'
+import { Failure, hasCode, invalid, notFound } from '../../../diagnostics/errors.ts'
+import { FRAME_BYTES_MAX, type Session, type SessionRequest } from '../../../runtime/session.ts'
 import { openSessionFor, SESSION_ACCESS } from '../../operations/sessions.ts'
 import { empty, type Reply } from '../../requests/reply.ts'
 import type { ApiRequest } from '../../requests/request.ts'

@@ -1,6 +1,6 @@
 /** `docker attach` and `docker wait`: the output of a container, and its exit code at the end. */
 import { isEnded } from '../../../../scheduler/index.ts'
-import { conflict, invalid } from '../../../errors.ts'
+import { conflict, invalid } from '../../../diagnostics/errors.ts'
 import { SESSION_ACCESS } from '../../operations/sessions.ts'
 import type { ApiRequest } from '../../requests/request.ts'
 import { type Route, route } from '../../requests/route.ts'

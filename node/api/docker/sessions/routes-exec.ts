@@ -1,5 +1,5 @@
 /** `docker exec`: a command is created, started over a connection of its own, and asked for its exit code at the end. */
-import { conflict, notFound } from '../../../errors.ts'
+import { conflict, notFound } from '../../../diagnostics/errors.ts'
 import { forPeer } from '../../operations/images/engines.ts'
 import { SESSION_ACCESS } from '../../operations/sessions.ts'
 import { isOwn } from '../../requests/access.ts'

@@ -1,5 +1,5 @@
 /** A container that stands in for one that no node has yet: the same image, and never started. */
-import { Failure } from '../../../errors.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
 import type { EngineProxy } from '../../../runtime/engine-proxy.ts'
 import { textOf } from '../../operations/images/engines.ts'
 

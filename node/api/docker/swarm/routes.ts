@@ -8,7 +8,7 @@ import {
   type State,
   type Workload,
 } from '../../../../scheduler/index.ts'
-import { notFound } from '../../../errors.ts'
+import { notFound } from '../../../diagnostics/errors.ts'
 import { viewInputOf } from '../../operations/view-input.ts'
 import { json } from '../../requests/reply.ts'
 import { type Route, route } from '../../requests/route.ts'

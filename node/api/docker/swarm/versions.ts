@@ -1,5 +1,5 @@
 /** The lock of Docker's swarm mode: who changes an object names the version that they have read. */
-import { conflict, type Failure, invalid } from '../../../errors.ts'
+import { conflict, type Failure, invalid } from '../../../diagnostics/errors.ts'
 import type { ApiRequest } from '../../requests/request.ts'
 
 /** In the words of Docker's servers, which clients look for. */

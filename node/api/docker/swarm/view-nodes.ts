@@ -1,6 +1,6 @@
 /** Nodes as `docker node ls` and `docker node inspect` show them. Pure. */
 import type { Node, State } from '../../../../scheduler/index.ts'
-import { invalid, notFound } from '../../../errors.ts'
+import { invalid, notFound } from '../../../diagnostics/errors.ts'
 import type { ViewInput } from '../../operations/view-input.ts'
 
 export type Availability = 'active' | 'pause' | 'drain'

@@ -7,7 +7,7 @@ import {
   type Workload,
   type WorkloadSpec,
 } from '../../../../scheduler/index.ts'
-import { rowId } from '../../../row-id.ts'
+import { rowId } from '../../../encoding/row-id.ts'
 import type { JsonMap } from '../../manifests/json.ts'
 import { type Row, shownDocument } from '../../manifests/rule.ts'
 import { withDefaults } from './services/defaults.ts'

@@ -1,7 +1,7 @@
 /** Creates and removes volumes. */
 import { createHash } from 'node:crypto'
 import { isUnnamedVolume, type State, volumeKey, type WorkloadSpec } from '../../../../scheduler/index.ts'
-import { conflict, Failure, hasCode } from '../../../errors.ts'
+import { conflict, Failure, hasCode } from '../../../diagnostics/errors.ts'
 import { DocumentReader } from '../../manifests/document-reader.ts'
 import { checkFields, fieldTable } from '../../manifests/fields.ts'
 import type { Json } from '../../manifests/json.ts'

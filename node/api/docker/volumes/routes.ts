@@ -1,5 +1,5 @@
 /** Volumes of the cluster. Each is on one node, and the containers that mount it run there. */
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import { json } from '../../requests/reply.ts'
 import { type Route, route } from '../../requests/route.ts'
 import type { DockerDeps } from '../deps.ts'

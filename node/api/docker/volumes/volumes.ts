@@ -6,7 +6,7 @@ import {
   volumeNameOf,
   type WorkloadSpec,
 } from '../../../../scheduler/index.ts'
-import { notFound } from '../../../errors.ts'
+import { notFound } from '../../../diagnostics/errors.ts'
 import { isOwn } from '../../requests/access.ts'
 import type { Caller } from '../../requests/request.ts'
 import { allContainers, type Container } from '../containers/containers.ts'

@@ -1,5 +1,5 @@
 /** `OnCalendar=Mon..Fri 10:00`, as the cron expression that means the same. Pure. */
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import { joinCron, splitCron } from '../../../schedules/expressions.ts'
 
 const TWICE_A_YEAR = '0 0 1 1,7 *'

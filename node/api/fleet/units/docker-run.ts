@@ -1,6 +1,6 @@
 /** `docker run …` in a unit, and the container that it asks for. Pure. */
 import type { ContainerSpec, PodTemplate, Port } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import { type DockerParts, noParts, parametersOf, readParameter } from '../../manifests/docker-parameters.ts'
 import { omitUnset } from '../../manifests/json.ts'
 import { parseMemory, parsePort } from '../../manifests/quantities.ts'

@@ -1,5 +1,5 @@
 /** A unit as its client sends it, a list of lines, and as a document with a list for each name. Pure. */
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import { isMap, type Json, type JsonMap } from '../../manifests/json.ts'
 import { assertAtMost, UNIT_LIMITS } from './limits.ts'
 

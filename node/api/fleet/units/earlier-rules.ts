@@ -3,7 +3,7 @@
  * by another client (manifests/rule.ts). So such a document counts as asking for what it has, until a client starts or changes the unit. Pure.
  */
 import type { PlacePolicy, WorkloadSpec } from '../../../../scheduler/index.ts'
-import { Failure } from '../../../errors.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
 import { type Json, type JsonMap, mapOf, omitUndefined } from '../../manifests/json.ts'
 import type { Translation } from '../../manifests/rule.ts'
 import { REVISION } from './document.ts'

@@ -1,5 +1,5 @@
 /** Unit files as people write them. Pure. */
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import type { UnitOption } from './document.ts'
 import { assertAtMost, UNIT_LIMITS } from './limits.ts'
 

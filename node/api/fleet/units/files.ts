@@ -1,6 +1,6 @@
 /** Unit files, and the workload that those of one service ask for together. Pure. */
 import type { WorkloadSpec } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import { DocumentReader } from '../../manifests/document-reader.ts'
 import { checkFields } from '../../manifests/fields.ts'
 import { type JsonMap, mapOf } from '../../manifests/json.ts'

@@ -1,7 +1,7 @@
 /** Units whose commands run on the node itself. What systemd does around a command, a shell script does here (script/). Pure. */
 import { constants } from 'node:os'
 import type { ContainerSpec } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import { omitUnset } from '../../manifests/json.ts'
 import { type Command, type Commands, readCommands } from './commands.ts'
 import { assertAtMost, ExpansionBudget, UNIT_LIMITS } from './limits.ts'

@@ -1,5 +1,5 @@
 /** Limits of a unit. Each is far above real use, and is checked before the work that it bounds. Pure. */
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 
 export const UNIT_LIMITS = {
   lines: 1_000,

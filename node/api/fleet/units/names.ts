@@ -1,5 +1,5 @@
 /** Names of units: `web.service`, `shop/web.service` of another namespace, `web@1.service`, and its template `web@.service`. Pure. */
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 
 const SHAPE = /^((?:[a-z0-9-]+\/)?[a-zA-Z0-9][a-zA-Z0-9:_.-]*)(?:@([a-zA-Z0-9:_.@-]*))?\.([a-z]+)$/
 const LENGTH_MAX = 200

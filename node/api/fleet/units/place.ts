@@ -1,6 +1,6 @@
 /** `[X-Fleet]`: on which machines a unit runs. Pure. */
 import type { Constraint, PlacePolicy, PodAffinity } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import { omitEmpty } from '../../manifests/json.ts'
 import { assertAtMost, UNIT_LIMITS } from './limits.ts'
 import { machineOf, nodeOf, parseUnitName, type UnitName } from './names.ts'

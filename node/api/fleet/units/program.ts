@@ -1,6 +1,6 @@
 /** What a service runs: a container for a plain `docker run`, and otherwise commands of the node. Pure. */
 import type { ContainerSpec, EnvSource, PodTemplate } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import { variablesOf } from '../../manifests/docker-flags.ts'
 import { omitUnset } from '../../manifests/json.ts'
 import { parseMemory } from '../../manifests/quantities.ts'

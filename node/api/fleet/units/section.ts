@@ -1,5 +1,5 @@
 /** The lines of one section of a unit. As with systemd, a line without a value removes those before it. Pure. */
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import type { DocumentReader } from '../../manifests/document-reader.ts'
 import { assertAtMost, UNIT_LIMITS } from './limits.ts'
 import { type UnitName, withSpecifiers } from './names.ts'

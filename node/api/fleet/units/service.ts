@@ -1,5 +1,5 @@
 /** The settings of a service that hold whether it runs as a container or on the node. Pure. */
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import { DocumentReader } from '../../manifests/document-reader.ts'
 import type { Json } from '../../manifests/json.ts'
 import { parseUnitName, type UnitName } from './names.ts'

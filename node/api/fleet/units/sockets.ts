@@ -7,7 +7,7 @@ import type {
   SocketStream,
   WorkloadSpec,
 } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import { DocumentReader } from '../../manifests/document-reader.ts'
 import { type Json, type JsonMap, mapOf, omitEmpty, omitUnset } from '../../manifests/json.ts'
 import { type UnitName, withSpecifiers } from './names.ts'

@@ -1,6 +1,6 @@
 /** `.timer` units: the schedule of their service. Pure. */
 import type { Delays, Schedule } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import { type Json, omitEmpty, omitUndefined } from '../../manifests/json.ts'
 import { type Calendar, joinCalendars, readCalendar, writeCalendar } from './calendar.ts'
 import { assertAtMost, UNIT_LIMITS } from './limits.ts'

@@ -1,6 +1,6 @@
 /** Units of fleet, and the workload that each asks for. */
 import type { ContainerSpec, WorkloadSpec } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import { fieldTable } from '../../manifests/fields.ts'
 import { type Json, omitEmpty } from '../../manifests/json.ts'
 import { byTextBefore, mergeRules } from '../../manifests/merge.ts'

@@ -1,5 +1,5 @@
 /** Command lines of systemd: words with variables of the unit and of its node. Pure. */
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import { splitWords } from '../../manifests/shell-words.ts'
 import type { ExpansionBudget } from './limits.ts'
 import { type UnitName, withSpecifiers } from './names.ts'

@@ -1,6 +1,6 @@
 /** Agrees on a protocol with a client that asks for a WebSocket (RFC 6455, section 4). */
 import { createHash } from 'node:crypto'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import type { ApiRequest } from '../../requests/request.ts'
 
 const KEY_SUFFIX = '258EAFA5-E914-47DA-95CA-C5AB0DC85B11'

@@ -1,5 +1,5 @@
 /** Whether a caller may do something, by the same rules that the routes have. */
-import { Failure } from '../../../errors.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
 import { type Access, checkCaller } from '../../requests/access.ts'
 import { resourcesOf, verbsOf } from '../discovery/resources.ts'
 import type { Kind } from '../kind.ts'

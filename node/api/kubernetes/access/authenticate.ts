@@ -1,5 +1,6 @@
 /** Finds the service account behind a token, and what it may do with the request. */
 import { isEnded, type PodId, type State } from '../../../../scheduler/index.ts'
+import type { Clock } from '../../../async/clock.ts'
 import {
   type AccountClaims,
   accountUserName,
@@ -7,8 +8,7 @@ import {
   readAccountToken,
   TOKEN_ISSUER,
 } from '../../../authority/account-token.ts'
-import type { Clock } from '../../../clock.ts'
-import { Failure } from '../../../errors.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
 import type { Authenticate } from '../../logins/auth.ts'
 import { uidOf } from '../row-metadata.ts'
 import { accountRow, boundRights, confined, userOf } from './rights.ts'

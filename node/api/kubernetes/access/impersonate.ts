@@ -1,7 +1,7 @@
 /** `kubectl --as`: an admin acts as another user, with the rights of that user. */
 import type { State } from '../../../../scheduler/index.ts'
-import type { Clock } from '../../../clock.ts'
-import type { Failure } from '../../../errors.ts'
+import type { Clock } from '../../../async/clock.ts'
+import type { Failure } from '../../../diagnostics/errors.ts'
 import type { Caller } from '../../../peers/caller.ts'
 import type { AuditEvent } from '../../audit-notes.ts'
 import type { Impersonate } from '../../dialect.ts'

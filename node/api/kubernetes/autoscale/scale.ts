@@ -1,6 +1,6 @@
 /** Gives workloads the limits and targets of HorizontalPodAutoscalers, and takes them away. */
 import { type Autoscale, isSame, type Workload } from '../../../../scheduler/index.ts'
-import { Failure } from '../../../errors.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
 import { omitUndefined } from '../../manifests/json.ts'
 import type { ApiRequest } from '../../requests/request.ts'
 import type { KubernetesDeps } from '../deps.ts'

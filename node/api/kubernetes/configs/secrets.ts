@@ -1,6 +1,6 @@
 /** Secrets. Only callers who may read their values see any of them, and each reading is recorded. */
 import type { ConfigRow } from '../../../../scheduler/index.ts'
-import { messageOf } from '../../../errors.ts'
+import { messageOf } from '../../../diagnostics/errors.ts'
 import { type JsonMap, omitEmpty } from '../../manifests/json.ts'
 import { OPERATOR, recordAuditEvent, VIEWER } from '../../operations/operation.ts'
 import type { ApiRequest } from '../../requests/request.ts'

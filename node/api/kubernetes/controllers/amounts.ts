@@ -1,6 +1,6 @@
 /** Numbers of pods, or shares of all: `2` and `25%`. */
 import type { UpdatePolicy, WorkloadSpec } from '../../../../scheduler/index.ts'
-import { Failure } from '../../../errors.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
 import type { DocumentReader } from '../../manifests/document-reader.ts'
 
 export type Amount = { readonly count: number } | { readonly percent: number }

@@ -3,7 +3,7 @@
  * Deployment, and pods of a batch that have ended. A row of the state says so. No client sees it, and it goes with the workload.
  */
 import type { ClusterObject, Pod, RowChange, State, Workload } from '../../../../scheduler/index.ts'
-import { Failure } from '../../../errors.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
 import { WRITE_TIMEOUT_MS } from '../../operations/operation.ts'
 import type { ApiRequest } from '../../requests/request.ts'
 import type { KubernetesDeps } from '../deps.ts'

@@ -1,6 +1,6 @@
 /** Reading, writing and removing objects that are workloads. */
 import { DEFAULT_NAMESPACE, isTemplate, type State, type Workload } from '../../../../scheduler/index.ts'
-import { Failure } from '../../../errors.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
 import type { Json, JsonMap } from '../../manifests/json.ts'
 import { acceptDocument } from '../../manifests/rule.ts'
 import { OPERATOR, VIEWER } from '../../operations/operation.ts'

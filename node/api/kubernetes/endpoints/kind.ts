@@ -16,7 +16,7 @@ import {
   type State,
   type Workload,
 } from '../../../../scheduler/index.ts'
-import { messageOf } from '../../../errors.ts'
+import { messageOf } from '../../../diagnostics/errors.ts'
 import { outsideAddress } from '../../operations/services/outside.ts'
 import type { ApiRequest } from '../../requests/request.ts'
 import { invalidValue } from '../checks/problems.ts'

@@ -1,6 +1,6 @@
 /** What containers may learn about their pod, in Kubernetes' words and in Tutti's. Pure. */
 import { ADDRESS_VARIABLE, type ContainerSpec, type PodInfo } from '../../../../scheduler/index.ts'
-import { Failure } from '../../../errors.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
 import type { DocumentReader } from '../../manifests/document-reader.ts'
 import type { JsonMap } from '../../manifests/json.ts'
 import { quantityOf } from '../../manifests/kubernetes-quantity.ts'

@@ -3,7 +3,7 @@
  * of Docker know no such owners. Only nodes that have loaded this API do it. The next one to load it finds what is left.
  */
 import type { State } from '../../../../scheduler/index.ts'
-import { Failure } from '../../../errors.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
 import { WRITE_TIMEOUT_MS } from '../../operations/operation.ts'
 import type { ApiRequest, Caller } from '../../requests/request.ts'
 import type { KubernetesDeps } from '../deps.ts'

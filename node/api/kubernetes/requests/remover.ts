@@ -1,5 +1,5 @@
 /** Removes an object with what belongs to it. */
-import { Failure } from '../../../errors.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
 import type { ApiRequest } from '../../requests/request.ts'
 import type { KubernetesDeps } from '../deps.ts'
 import type { Kind, RemoveInput } from '../kind.ts'

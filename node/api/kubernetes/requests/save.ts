@@ -1,6 +1,6 @@
 /** Writes one object: the rules for every kind, the lock, and the answer. */
 import { DEFAULT_NAMESPACE, isSame, type State } from '../../../../scheduler/index.ts'
-import { Failure } from '../../../errors.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
 import { assertEnforceable } from '../../manifests/fields.ts'
 import { isMap, type Json, omitUndefined } from '../../manifests/json.ts'
 import { WRITE_TIMEOUT_MS } from '../../operations/operation.ts'

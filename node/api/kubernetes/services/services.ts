@@ -8,7 +8,7 @@ import {
   type Service,
   type State,
 } from '../../../../scheduler/index.ts'
-import { Failure } from '../../../errors.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
 import type { Json, JsonMap } from '../../manifests/json.ts'
 import { OPERATOR, VIEWER } from '../../operations/operation.ts'
 import type { ApiRequest } from '../../requests/request.ts'

@@ -1,5 +1,5 @@
 /** The client's end of `kubectl exec` and `attach`. WebSockets and SPDY carry the same streams in different frames. */
-import type { Frame } from '../../../session.ts'
+import type { Frame } from '../../../runtime/session.ts'
 import type { Json } from '../../manifests/json.ts'
 
 export type StreamClient = {

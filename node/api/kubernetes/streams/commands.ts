@@ -1,8 +1,8 @@
 /** `kubectl exec` and `kubectl attach`: conversations with a command in a container. */
 
 import { isEnded, type Pod } from '../../../../scheduler/index.ts'
-import { Failure, failureOf } from '../../../errors.ts'
-import type { Session, SessionRequest } from '../../../session.ts'
+import { Failure, failureOf } from '../../../diagnostics/errors.ts'
+import type { Session, SessionRequest } from '../../../runtime/session.ts'
 import { handshake, wantsWebSocket } from '../../http/websocket/handshake.ts'
 import { webSocketOn } from '../../http/websocket/socket.ts'
 import { openSessionFor, SESSION_ACCESS } from '../../operations/sessions.ts'

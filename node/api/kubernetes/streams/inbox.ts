@@ -1,5 +1,5 @@
 /** Input of one stream among several on a connection, which waits for its reader. */
-import { createNotifier } from '../../../stream.ts'
+import { createNotifier } from '../../../async/stream.ts'
 
 /** Kubernetes' protocols have no flow control for single streams: from here on, a late reader holds up the whole connection. */
 const WAITING_BYTES_MAX = 256 * 1024

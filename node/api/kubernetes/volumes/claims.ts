@@ -7,7 +7,7 @@ import {
   type State,
   volumeKey,
 } from '../../../../scheduler/index.ts'
-import { messageOf } from '../../../errors.ts'
+import { messageOf } from '../../../diagnostics/errors.ts'
 import type { Json, JsonMap } from '../../manifests/json.ts'
 import { bytesText, parseQuantity } from '../../manifests/kubernetes-quantity.ts'
 import { OPERATOR, VIEWER } from '../../operations/operation.ts'

@@ -1,6 +1,6 @@
 /** What clients do with apps, as changes of a deployment. */
 import type { Workload } from '../../../../scheduler/index.ts'
-import { conflict, Failure, invalid } from '../../../errors.ts'
+import { conflict, Failure, invalid } from '../../../diagnostics/errors.ts'
 import { appOfWorkload, workloadOfApp } from '../../../marathon-names.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import { assertEnforceable } from '../../manifests/fields.ts'

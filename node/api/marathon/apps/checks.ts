@@ -1,6 +1,6 @@
 /** Health and readiness checks of an app. Pure. */
 import type { ContainerSpec, HealthCheck, Port } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import { checkPortName } from '../../../marathon-names.ts'
 import type { DocumentReader } from '../../manifests/document-reader.ts'
 import { type Json, type JsonMap, omitDefault, omitEmpty } from '../../manifests/json.ts'

@@ -1,6 +1,6 @@
 /** Where an app runs: `["hostname", "UNIQUE"]`. Pure. */
 import type { Constraint, PlacePolicy, PodAffinity } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import type { Json } from '../../manifests/json.ts'
 
 const HARD = { hard: true, weight: 1 } as const

@@ -1,6 +1,6 @@
 /** `fetch`: files that are there when a task starts. Pure. */
 import type { Download } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import type { DocumentReader } from '../../manifests/document-reader.ts'
 import { type JsonMap, omitEmpty } from '../../manifests/json.ts'
 import { checkedAddress } from '../../manifests/sandbox.ts'

@@ -1,6 +1,6 @@
 /** Ports of an app: those of its node for commands and host networks, mappings for others. Pure. */
 import type { Port } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import type { DocumentReader } from '../../manifests/document-reader.ts'
 import { type Json, type JsonMap, omitDefault, omitEmpty } from '../../manifests/json.ts'
 

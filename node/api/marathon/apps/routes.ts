@@ -1,6 +1,6 @@
 /** `/v2/apps`: apps, their tasks and their versions. An id may have slashes, so one route takes all that is below. */
 import type { Workload } from '../../../../scheduler/index.ts'
-import { Failure, invalid } from '../../../errors.ts'
+import { Failure, invalid } from '../../../diagnostics/errors.ts'
 import { appOfWorkload } from '../../../marathon-names.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import { isMap, type JsonMap } from '../../manifests/json.ts'

@@ -1,6 +1,6 @@
 /** Label selectors: `tier`, `tier==web`, `tier!=web`, `tier in (web, api)`, `tier notin (web)`, joined by commas. Pure. */
 import type { Labels } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import { assertAtMost } from '../limits.ts'
 
 type Matches = (labels: Labels) => boolean

@@ -1,6 +1,6 @@
 /** How an app is updated, and what happens when its nodes are lost. Pure. */
 import type { UnreachablePolicy, UpdatePolicy } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import type { DocumentReader } from '../../manifests/document-reader.ts'
 import { type JsonMap, omitDefault, omitEmpty } from '../../manifests/json.ts'
 

@@ -1,7 +1,7 @@
 /** Apps of Marathon, and the workload that each asks for. */
 import type { ContainerSpec, WorkloadSpec } from '../../../../scheduler/index.ts'
 import { bareName, inNamespace, namespaceOf } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import { appOfWorkload, workloadOfApp } from '../../../marathon-names.ts'
 import { readDockerSettings, writeDockerSettings } from '../../manifests/docker-settings.ts'
 import { DocumentReader } from '../../manifests/document-reader.ts'

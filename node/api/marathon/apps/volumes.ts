@@ -1,6 +1,6 @@
 /** Volumes of an app: paths of the node, volumes of the cluster, and secrets. Pure. */
 import { type ContainerSpec, DOWNLOADS_FOLDER, type Mount } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import { SANDBOX_DIRECTORY } from '../../../marathon-names.ts'
 import { CONTENT_KEY } from '../../manifests/docker-flags.ts'
 import type { DocumentReader } from '../../manifests/document-reader.ts'

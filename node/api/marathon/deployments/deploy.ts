@@ -8,7 +8,7 @@ import {
   type State,
   type Workload,
 } from '../../../../scheduler/index.ts'
-import { conflict } from '../../../errors.ts'
+import { conflict } from '../../../diagnostics/errors.ts'
 import { appOfWorkload } from '../../../marathon-names.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import { isMap, type JsonMap } from '../../manifests/json.ts'

@@ -1,5 +1,5 @@
 /** `/v2/deployments`: what is under way, and the way back. */
-import { Failure } from '../../../errors.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import { isOwn } from '../../requests/access.ts'
 import { empty, json } from '../../requests/reply.ts'

@@ -1,6 +1,6 @@
 /** The lock that a deployment holds on its workloads, and how `force` overrides it. */
 import type { ClusterObject, Deployment } from '../../../../scheduler/index.ts'
-import { Failure, hasCode } from '../../../errors.ts'
+import { Failure, hasCode } from '../../../diagnostics/errors.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import { submit } from '../../operations/operation.ts'
 import { isOwn } from '../../requests/access.ts'

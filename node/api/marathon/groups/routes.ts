@@ -1,6 +1,6 @@
 /** `/v2/groups`: apps by the parts of their ids. A group is what its apps have in common, and goes with the last of them. */
 import type { Workload } from '../../../../scheduler/index.ts'
-import { conflict, Failure, invalid } from '../../../errors.ts'
+import { conflict, Failure, invalid } from '../../../diagnostics/errors.ts'
 import { appOfWorkload } from '../../../marathon-names.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import type { JsonMap } from '../../manifests/json.ts'

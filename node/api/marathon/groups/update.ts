@@ -1,5 +1,5 @@
 /** What the document of a group asks for: the apps to write, and the apps to remove. Pure. */
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import { checkFields, fieldTable } from '../../manifests/fields.ts'
 import { isMap, type Json, type JsonMap } from '../../manifests/json.ts'
 import { dependencyPath, pathOf } from '../apps/translation.ts'

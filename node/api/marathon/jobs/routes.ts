@@ -1,6 +1,6 @@
 /** `/v1/scheduler`: the jobs of Chronos. */
 import { inNamespace, namespaceOf, type Workload } from '../../../../scheduler/index.ts'
-import { conflict, Failure, invalid, notFound } from '../../../errors.ts'
+import { conflict, Failure, invalid, notFound } from '../../../diagnostics/errors.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import { assertEnforceable } from '../../manifests/fields.ts'
 import { isMap, type JsonMap } from '../../manifests/json.ts'

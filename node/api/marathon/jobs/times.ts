@@ -1,6 +1,6 @@
 /** When a job runs, as Chronos writes it: `R5/2026-12-24T18:00:00Z/P1D`. Pure. */
 import type { Schedule } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import type { DocumentReader } from '../../manifests/document-reader.ts'
 import { type Json, type JsonMap, omitEmpty } from '../../manifests/json.ts'
 import { assertAtMost, DURATION_LENGTH_MAX, SCHEDULE_LENGTH_MAX } from '../limits.ts'

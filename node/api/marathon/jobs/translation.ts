@@ -1,6 +1,6 @@
 /** Jobs of Chronos: batches that run at their times, or after others. */
 import type { ContainerSpec, WorkloadSpec } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import { readDockerSettings, writeDockerSettings } from '../../manifests/docker-settings.ts'
 import { DocumentReader } from '../../manifests/document-reader.ts'
 import { type Json, type JsonMap, omitDefault, omitEmpty, omitUnset } from '../../manifests/json.ts'

@@ -1,6 +1,6 @@
 /** The containers of a pod. Pure. */
 import type { ContainerSpec, HealthCheck, Mount, Port } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import { DocumentReader } from '../../manifests/document-reader.ts'
 import { type Json, type JsonMap, omitDefault, omitEmpty, omitUnset } from '../../manifests/json.ts'
 import { isLine } from '../../manifests/parameters.ts'

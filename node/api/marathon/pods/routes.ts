@@ -1,6 +1,6 @@
 /** `/v2/pods`. What stands behind `::` asks for a part of a pod. */
 import type { PodId, Workload } from '../../../../scheduler/index.ts'
-import { conflict, Failure, invalid } from '../../../errors.ts'
+import { conflict, Failure, invalid } from '../../../diagnostics/errors.ts'
 import { appOfWorkload, instanceOf, workloadOfApp } from '../../../marathon-names.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import type { JsonMap } from '../../manifests/json.ts'

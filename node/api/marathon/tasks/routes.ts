@@ -1,6 +1,6 @@
 /** `/v2/tasks`: the tasks of all apps. */
 import { hasSlotVolumes, type PodId } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import { instanceOf } from '../../../marathon-names.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import { together } from '../../operations/operation.ts'

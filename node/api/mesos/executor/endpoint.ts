@@ -1,6 +1,6 @@
 /** Where an executor calls its agent. */
 import type { NodeId } from '../../../../scheduler/index.ts'
-import { conflict, notFound } from '../../../errors.ts'
+import { conflict, notFound } from '../../../diagnostics/errors.ts'
 import { ownRequest, replyText } from '../../../peers/forwarding.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import type { ApiRequest } from '../../requests/request.ts'

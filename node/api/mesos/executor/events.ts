@@ -3,7 +3,7 @@
  * know yet.
  */
 import type { RowChange, State } from '../../../../scheduler/index.ts'
-import { createFanIn } from '../../../stream.ts'
+import { createFanIn } from '../../../async/stream.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import type { JsonMap } from '../../manifests/json.ts'
 import { agentInfo } from '../operator/agents.ts'

@@ -3,7 +3,7 @@
  * and add up its resources. Those that wait share the next entry of the log.
  */
 import { GROUP_COMMANDS_MAX, inNamespace, type State } from '../../../../scheduler/index.ts'
-import { conflict, invalid } from '../../../errors.ts'
+import { conflict, invalid } from '../../../diagnostics/errors.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import { TOKEN_VARIABLE } from '../../http/process-listener.ts'
 import { assertEnforceable } from '../../manifests/fields.ts'

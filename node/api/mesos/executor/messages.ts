@@ -3,9 +3,9 @@
  * Mesos, a framework sends again what was lost.
  */
 import type { NodeId } from '../../../../scheduler/index.ts'
-import { notFound } from '../../../errors.ts'
+import { createNotifier } from '../../../async/stream.ts'
+import { notFound } from '../../../diagnostics/errors.ts'
 import { ownRequest } from '../../../peers/forwarding.ts'
-import { createNotifier } from '../../../stream.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import type { ApiRequest } from '../../requests/request.ts'
 import { WAITING_DATA_LENGTH_MAX } from '../messages/limits.ts'

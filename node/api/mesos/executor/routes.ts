@@ -1,6 +1,7 @@
 /** `POST /api/v1/executor`: what executors call on their node, and what nodes ask each other about them. */
-import { Failure, invalid, notFound } from '../../../errors.ts'
-import { withHeartbeats } from '../../../stream.ts'
+
+import { withHeartbeats } from '../../../async/stream.ts'
+import { Failure, invalid, notFound } from '../../../diagnostics/errors.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import { type JsonMap, mapOf, mapsOf } from '../../manifests/json.ts'
 import { OPERATOR, together } from '../../operations/operation.ts'

@@ -1,5 +1,5 @@
 /** What a framework's scheduler asks of its executors: messages, and their end. */
-import { hasCode } from '../../../errors.ts'
+import { hasCode } from '../../../diagnostics/errors.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import { type JsonMap, mapOf } from '../../manifests/json.ts'
 import type { ApiRequest } from '../../requests/request.ts'

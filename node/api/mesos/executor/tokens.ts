@@ -1,7 +1,7 @@
 /** The secret of an executor, which opens only the calls of executors on any node, and only for itself. */
 import { randomBytes, timingSafeEqual } from 'node:crypto'
 import { namespaceOf, type State } from '../../../../scheduler/index.ts'
-import { Failure } from '../../../errors.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
 import { hashSecret } from '../../../membership/token.ts'
 import type { Caller } from '../../../peers/caller.ts'
 import type { Authenticate } from '../../logins/auth.ts'

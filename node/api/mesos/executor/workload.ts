@@ -6,7 +6,7 @@ import {
   type WorkloadSpec,
   weakenedBy,
 } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import { TOKEN_VARIABLE } from '../../http/process-listener.ts'
 import { DocumentReader } from '../../manifests/document-reader.ts'
 import { type JsonMap, mapOf } from '../../manifests/json.ts'

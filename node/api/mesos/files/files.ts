@@ -1,8 +1,8 @@
 /** Reads the sandboxes of tasks and executors, on whatever node they are. `stdout` and `stderr` come from the logs. */
 import { Readable } from 'node:stream'
 import { extract, type Header } from 'tar-stream'
-import { Failure, hasCode, notFound } from '../../../errors.ts'
-import type { Session } from '../../../session.ts'
+import { Failure, hasCode, notFound } from '../../../diagnostics/errors.ts'
+import type { Session } from '../../../runtime/session.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import { openSessionFor } from '../../operations/sessions.ts'
 import type { ApiRequest } from '../../requests/request.ts'

@@ -7,7 +7,7 @@ import {
   type State,
   type Workload,
 } from '../../../../scheduler/index.ts'
-import { invalid, notFound } from '../../../errors.ts'
+import { invalid, notFound } from '../../../diagnostics/errors.ts'
 import { isOwn } from '../../requests/access.ts'
 import type { Caller } from '../../requests/request.ts'
 import { executorsOf, idOf } from '../executor/rows.ts'

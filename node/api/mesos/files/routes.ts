@@ -1,6 +1,6 @@
 /** `/files/`: the sandboxes of tasks, as the pages and tools of Mesos read them. */
 import { basename } from 'node:path/posix'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import type { JsonMap } from '../../manifests/json.ts'
 import { VIEWER } from '../../operations/operation.ts'

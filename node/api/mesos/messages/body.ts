@@ -1,5 +1,5 @@
 /** Bodies of calls, which may be protobuf. */
-import { Failure } from '../../../errors.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
 import type { ApiRequest } from '../../requests/request.ts'
 
 /** Throws E_TOO_LARGE. */

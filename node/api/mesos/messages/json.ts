@@ -1,5 +1,5 @@
 /** Messages of Mesos as JSON: checks what a client has sent, and adds the defaults to what it gets. Pure. */
-import { type Failure, invalidField } from '../../../errors.ts'
+import { type Failure, invalidField } from '../../../diagnostics/errors.ts'
 import { isMap, isUnset, type Json, type JsonMap } from '../../manifests/json.ts'
 import { shown } from '../../manifests/quantities.ts'
 import type { Field, Message, ValueType } from './schema.ts'

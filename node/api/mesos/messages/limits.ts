@@ -1,5 +1,5 @@
 /** Limits on calls, beside those that all APIs have. They are checked before a call is acted on. `cli/docs/mesos.md` states them. Pure. */
-import { type Failure, invalid } from '../../../errors.ts'
+import { type Failure, invalid } from '../../../diagnostics/errors.ts'
 import { isMap, type Json } from '../../manifests/json.ts'
 
 /** Task data and framework messages make these calls large. */

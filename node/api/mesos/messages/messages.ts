@@ -1,6 +1,6 @@
 /** The messages of Mesos' v1 HTTP API, as JSON and as protobuf. */
 import { classifyUnknown, reviewSettings, type UnsupportedSetting } from '../../../../scheduler/index.ts'
-import { hasCode, invalid, messageOf } from '../../../errors.ts'
+import { hasCode, invalid, messageOf } from '../../../diagnostics/errors.ts'
 import { assertEnforceable } from '../../manifests/fields.ts'
 import { isMap, type Json, type JsonMap } from '../../manifests/json.ts'
 import { findExcess, findJsonExcess } from '../../requests/body-limits.ts'

@@ -8,7 +8,7 @@ import {
   partsOf,
   type WrittenPart,
   wholeNumbersOf,
-} from '../../../protobuf.ts'
+} from '../../../encoding/protobuf.ts'
 import type { Json, JsonMap } from '../../manifests/json.ts'
 import { BODY_VALUES_MAX, TOO_MANY_VALUES } from '../../requests/body-limits.ts'
 import { DEPTH_MAX, tooDeep } from './json.ts'

@@ -1,5 +1,5 @@
 /** Calls of operators that change something, and the operation behind each. */
-import { invalid, notFound } from '../../../errors.ts'
+import { invalid, notFound } from '../../../diagnostics/errors.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import { type JsonMap, mapOf } from '../../manifests/json.ts'
 import { together } from '../../operations/operation.ts'

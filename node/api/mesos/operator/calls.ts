@@ -1,5 +1,5 @@
 /** `POST /api/v1`: finds what answers a call. */
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import type { JsonMap } from '../../manifests/json.ts'
 import type { ApiRequest } from '../../requests/request.ts'

@@ -1,5 +1,5 @@
 /** Only the leader knows which schedulers are connected and what they are offered. So it answers questions about that. */
-import { hasCode } from '../../../errors.ts'
+import { hasCode } from '../../../diagnostics/errors.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import type { ApiRequest } from '../../requests/request.ts'
 import type { Answer } from '../../requests/route.ts'

@@ -1,6 +1,6 @@
 /** Maintenance: a machine in the schedule is drained when its maintenance begins, and takes pods again when it ends. */
 import type { Node, State } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import type { JsonMap } from '../../manifests/json.ts'
 import { mapOf, mapsOf } from '../../manifests/json.ts'

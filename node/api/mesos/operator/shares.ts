@@ -6,7 +6,7 @@ import {
   type State,
   tenantOfObject,
 } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import { type JsonMap, mapOf, mapsOf } from '../../manifests/json.ts'
 import { together } from '../../operations/operation.ts'

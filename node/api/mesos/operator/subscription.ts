@@ -1,7 +1,7 @@
 /** The events that operators subscribe to. The leader sends them, because only it knows which schedulers are connected. */
 import { namespaceOf, type RowChange } from '../../../../scheduler/index.ts'
-import { Failure } from '../../../errors.ts'
-import { createNotifier, pause } from '../../../stream.ts'
+import { createNotifier, pause } from '../../../async/stream.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import type { JsonMap } from '../../manifests/json.ts'
 import type { ApiRequest } from '../../requests/request.ts'

@@ -11,7 +11,7 @@ import {
   unusedParts,
   volumeKey,
 } from '../../../../scheduler/index.ts'
-import { conflict, notFound } from '../../../errors.ts'
+import { conflict, notFound } from '../../../diagnostics/errors.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import { together } from '../../operations/operation.ts'
 import type { ApiRequest } from '../../requests/request.ts'

@@ -1,7 +1,7 @@
 /** Reserved resources, as clients name them. Equal ones are one entry. Pure. */
 import { createHash } from 'node:crypto'
 import { canonicalText, type ReservedPart } from '../../../../scheduler/index.ts'
-import { conflict, invalid } from '../../../errors.ts'
+import { conflict, invalid } from '../../../diagnostics/errors.ts'
 import { isMap, type JsonMap, mapOf, mapsOf, omitUnset } from '../../manifests/json.ts'
 
 export type Entry = {

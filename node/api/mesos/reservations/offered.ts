@@ -7,7 +7,7 @@ import {
   reservationKey,
   type State,
 } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import { type JsonMap, mapOf } from '../../manifests/json.ts'
 import { documentOf } from '../tasks/document.ts'
 import { isDone } from '../tasks/ends.ts'

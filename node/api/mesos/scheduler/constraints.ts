@@ -3,7 +3,7 @@
  * Patterns match whole values, in linear time. Pure.
  */
 import { compilePattern, type Node } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import { type JsonMap, mapOf, mapsOf } from '../../manifests/json.ts'
 import { exceedsLimit } from '../messages/limits.ts'
 import { attributesOf } from '../operator/agents.ts'

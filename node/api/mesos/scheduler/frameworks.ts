@@ -5,7 +5,7 @@ import {
   isNamespace,
   type State,
 } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import { type JsonMap, mapOf } from '../../manifests/json.ts'
 
 export const FRAMEWORK_KIND = 'framework'

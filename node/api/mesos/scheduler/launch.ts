@@ -1,7 +1,7 @@
 /** ACCEPT: tasks take the room of offers. */
 import type { Offer, Resources } from '../../../../scheduler/index.ts'
-import { failureOf, hasCode } from '../../../errors.ts'
-import { pause } from '../../../stream.ts'
+import { pause } from '../../../async/stream.ts'
+import { failureOf, hasCode } from '../../../diagnostics/errors.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import { type JsonMap, mapOf, mapsOf } from '../../manifests/json.ts'
 import type { ApiRequest } from '../../requests/request.ts'

@@ -1,6 +1,7 @@
 /** Calls on any node, which the leader answers: only it has the offers. */
-import { Failure, failureOf } from '../../../errors.ts'
-import { pause, withDeadline } from '../../../stream.ts'
+
+import { pause, withDeadline } from '../../../async/stream.ts'
+import { Failure, failureOf } from '../../../diagnostics/errors.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import type { ApiRequest } from '../../requests/request.ts'
 import type { Answer } from '../../requests/route.ts'

@@ -1,7 +1,7 @@
 /** What an ACCEPT call does to the resources of its offers, beside launches. */
 import type { Offer, Resources } from '../../../../scheduler/index.ts'
-import { failureOf, invalid } from '../../../errors.ts'
-import { pause } from '../../../stream.ts'
+import { pause } from '../../../async/stream.ts'
+import { failureOf, invalid } from '../../../diagnostics/errors.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import { type JsonMap, mapOf } from '../../manifests/json.ts'
 import type { Call } from '../../operations/operation.ts'

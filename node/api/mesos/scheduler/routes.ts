@@ -1,5 +1,5 @@
 /** `POST /api/v1/scheduler`: all calls of a framework's scheduler. */
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import { type JsonMap, mapOf, mapsOf } from '../../manifests/json.ts'
 import { CLUSTER_OPERATOR } from '../../operations/operation.ts'

@@ -1,6 +1,6 @@
 /** The connection by which a framework's scheduler gets its events. */
-import type { Clock } from '../../../clock.ts'
-import { createNotifier, pause } from '../../../stream.ts'
+import type { Clock } from '../../../async/clock.ts'
+import { createNotifier, pause } from '../../../async/stream.ts'
 import { type JsonMap, mapOf } from '../../manifests/json.ts'
 import { WAITING_DATA_LENGTH_MAX } from '../messages/limits.ts'
 import { recordOf, writeMessage } from '../messages/messages.ts'

@@ -1,7 +1,7 @@
 /** SUBSCRIBE and UPDATE_FRAMEWORK: the calls that register a framework and set what it wants. */
 import { createHash } from 'node:crypto'
 import { isSame } from '../../../../scheduler/index.ts'
-import { Failure, invalid } from '../../../errors.ts'
+import { Failure, invalid } from '../../../diagnostics/errors.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import { checkFields, fieldTable } from '../../manifests/fields.ts'
 import { type JsonMap, mapOf } from '../../manifests/json.ts'

@@ -1,7 +1,7 @@
 /** Writes that may still come into force although they have failed. */
-import type { Clock } from '../../../clock.ts'
-import { type ErrorCode, failureOf } from '../../../errors.ts'
-import { pause } from '../../../stream.ts'
+import type { Clock } from '../../../async/clock.ts'
+import { pause } from '../../../async/stream.ts'
+import { type ErrorCode, failureOf } from '../../../diagnostics/errors.ts'
 
 const UNCERTAIN: ReadonlySet<ErrorCode> = new Set<ErrorCode>(['E_TIMEOUT', 'E_NO_QUORUM', 'E_NO_LEADER'])
 

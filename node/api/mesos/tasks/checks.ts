@@ -1,6 +1,6 @@
 /** `health_check` of a task, which ends it, and `check`, which only tells. Pure. */
 import { type HealthCheck, isSame, type Port } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import { DocumentReader } from '../../manifests/document-reader.ts'
 import { type Json, type JsonMap, mapOf, omitDefault, omitEmpty } from '../../manifests/json.ts'
 import { readWords, writeWords } from './command.ts'

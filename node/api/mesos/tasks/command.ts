@@ -1,7 +1,7 @@
 /** `CommandInfo`: what a task runs, with which variables and files. Pure. */
 import type { ContainerSpec, Download, EnvSource } from '../../../../scheduler/index.ts'
 import { DOWNLOADS_FOLDER, isSame } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import { CONTENT_KEY } from '../../manifests/docker-flags.ts'
 import type { DocumentReader } from '../../manifests/document-reader.ts'
 import { type JsonMap, omitEmpty } from '../../manifests/json.ts'

@@ -1,6 +1,6 @@
 /** Ports of a task: those of its node by `resources`, those of its container by mappings, their names by `discovery`. Pure. */
 import type { Port } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import type { DocumentReader } from '../../manifests/document-reader.ts'
 import { type Json, type JsonMap, omitEmpty } from '../../manifests/json.ts'
 import { portNumbersOf } from './resources.ts'

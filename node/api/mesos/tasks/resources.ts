@@ -1,6 +1,6 @@
 /** `resources` and `limits` of a task. Pure. */
 import type { Port, Resources } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import type { DocumentReader } from '../../manifests/document-reader.ts'
 import { type Json, type JsonMap, omitEmpty } from '../../manifests/json.ts'
 

@@ -1,6 +1,6 @@
 /** Tasks of frameworks, and the workload that runs them: a batch with one pod, which is tried once. */
 import { LABEL_KEY, namespaceOf, type PodTemplate, type WorkloadSpec } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import { readDockerSettings } from '../../manifests/docker-settings.ts'
 import { DocumentReader } from '../../manifests/document-reader.ts'
 import { isMap, type Json, type JsonMap, mapOf, mapsOf, omitEmpty, omitUnset } from '../../manifests/json.ts'

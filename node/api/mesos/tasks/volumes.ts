@@ -1,7 +1,7 @@
 /** `container.volumes` of a task: folders of the node or the task, volumes of the cluster, and secrets. Pure. */
 import type { Mount, MountSource } from '../../../../scheduler/index.ts'
 import { DEFAULT_NAMESPACE, DOWNLOADS_FOLDER } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import { CONTENT_KEY } from '../../manifests/docker-flags.ts'
 import { DocumentReader } from '../../manifests/document-reader.ts'
 import type { JsonMap } from '../../manifests/json.ts'

@@ -7,7 +7,7 @@ import {
   type State,
   type Workload,
 } from '../../../../scheduler/index.ts'
-import { Failure, hasCode, invalid } from '../../../errors.ts'
+import { Failure, hasCode, invalid } from '../../../diagnostics/errors.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import { DocumentReader } from '../../manifests/document-reader.ts'
 import { assertEnforceable } from '../../manifests/fields.ts'

@@ -1,6 +1,6 @@
 /** The route that breaks this node on purpose. */
 import type { Fault } from '../../../chaos/fault.ts'
-import { invalidField } from '../../../errors.ts'
+import { invalidField } from '../../../diagnostics/errors.ts'
 import type { DocumentReader } from '../../manifests/document-reader.ts'
 import type { ContainerFault } from '../../operations/chaos.ts'
 import type { Operations } from '../../operations/operations.ts'

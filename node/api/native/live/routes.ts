@@ -1,5 +1,5 @@
 /** The route that keeps a view up to date. */
-import { createNotifier, pause } from '../../../stream.ts'
+import { createNotifier, pause } from '../../../async/stream.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import { VIEWER } from '../../operations/operation.ts'
 import { viewInputOf } from '../../operations/view-input.ts'

@@ -6,7 +6,7 @@ import {
   type MachineRequest,
   START_MS_DEFAULT,
 } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import type { DocumentReader } from '../../manifests/document-reader.ts'
 import type { MachinesNow } from '../../operations/machines/machines.ts'

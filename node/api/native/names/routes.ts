@@ -1,5 +1,5 @@
 /** The route for what DNS answers pods. */
-import { invalidField } from '../../../errors.ts'
+import { invalidField } from '../../../diagnostics/errors.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import { viewInputOf } from '../../operations/view-input.ts'
 import { ownName } from '../../requests/access.ts'

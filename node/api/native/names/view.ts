@@ -8,7 +8,7 @@ import {
   type State,
   slotKey,
 } from '../../../../scheduler/index.ts'
-import { notFound } from '../../../errors.ts'
+import { notFound } from '../../../diagnostics/errors.ts'
 import { answer, type DnsQuery, type DnsRecord } from '../../../network/dns/answer.ts'
 import { type Asker, type Names, namesOf, plain } from '../../../network/dns/names.ts'
 import { networkView } from '../../../network/view.ts'

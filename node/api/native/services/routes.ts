@@ -1,5 +1,5 @@
 /** Routes for services. */
-import { invalidField } from '../../../errors.ts'
+import { invalidField } from '../../../diagnostics/errors.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import { viewInputOf } from '../../operations/view-input.ts'
 import { isOwn } from '../../requests/access.ts'

@@ -2,8 +2,8 @@
  * How a session travels over the connection that a client of the native API has upgraded to `tutti-session`: one byte for the
  * kind of a frame, four for the length of its content, and the content.
  */
-import { Failure, failureFrom, failureMessageOf, invalid } from '../../../errors.ts'
-import { FRAME_BYTES_MAX, type Frame, type StreamName } from '../../../session.ts'
+import { Failure, failureFrom, failureMessageOf, invalid } from '../../../diagnostics/errors.ts'
+import { FRAME_BYTES_MAX, type Frame, type StreamName } from '../../../runtime/session.ts'
 
 /** Data of these streams; the place is the kind. */
 const STREAMS: readonly StreamName[] = ['stdin', 'stdout', 'stderr']

@@ -1,6 +1,6 @@
 /** Routes that copy files out of containers and into them, as tar. */
-import { Failure, invalid } from '../../../errors.ts'
-import type { Session, SessionRequest } from '../../../session.ts'
+import { Failure, invalid } from '../../../diagnostics/errors.ts'
+import type { Session, SessionRequest } from '../../../runtime/session.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import { openSessionFor, SESSION_ACCESS } from '../../operations/sessions.ts'
 import { json } from '../../requests/reply.ts'

@@ -1,7 +1,7 @@
 /** Routes that connect to a port of a pod. Each request carries one TCP connection. */
 import { isEnded, type Pod } from '../../../../scheduler/index.ts'
-import { conflict, type Failure, invalidField, notFound } from '../../../errors.ts'
-import type { SessionRequest } from '../../../session.ts'
+import { conflict, type Failure, invalidField, notFound } from '../../../diagnostics/errors.ts'
+import type { SessionRequest } from '../../../runtime/session.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import { createForwardNotes } from '../../operations/forward-notes.ts'
 import { SESSION_ACCESS } from '../../operations/sessions.ts'

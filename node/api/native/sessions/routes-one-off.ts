@@ -1,7 +1,7 @@
 /** Routes for one-off commands: the session that is the command's whole life, and a signal for Ctrl-C. */
 import type { Duplex } from 'node:stream'
-import type { Clock } from '../../../clock.ts'
-import { invalid } from '../../../errors.ts'
+import type { Clock } from '../../../async/clock.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import type { DocumentReader } from '../../manifests/document-reader.ts'
 import { omitUndefined } from '../../manifests/json.ts'

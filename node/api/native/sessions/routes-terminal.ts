@@ -1,7 +1,7 @@
 /** A terminal in a container for web pages, which can open nothing but a WebSocket. */
 import type { Duplex } from 'node:stream'
-import { failureOf } from '../../../errors.ts'
-import type { Session } from '../../../session.ts'
+import { failureOf } from '../../../diagnostics/errors.ts'
+import type { Session } from '../../../runtime/session.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import { handshake } from '../../http/websocket/handshake.ts'
 import { type WebSocket, webSocketOn } from '../../http/websocket/socket.ts'

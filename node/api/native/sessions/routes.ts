@@ -1,8 +1,8 @@
 /** Routes that open a session with a container, on whichever node the pod runs. */
 import type { Duplex } from 'node:stream'
 import { isEnded, type Pod } from '../../../../scheduler/index.ts'
-import { conflict, Failure, failureOf, invalidField } from '../../../errors.ts'
-import type { Session, SessionRequest } from '../../../session.ts'
+import { conflict, Failure, failureOf, invalidField } from '../../../diagnostics/errors.ts'
+import type { Session, SessionRequest } from '../../../runtime/session.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import { send } from '../../http/send.ts'
 import type { DocumentReader } from '../../manifests/document-reader.ts'

@@ -1,6 +1,6 @@
 /** Routes for shares of the cluster. */
 import type { Resources } from '../../../../scheduler/index.ts'
-import { invalidField } from '../../../errors.ts'
+import { invalidField } from '../../../diagnostics/errors.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import { DocumentReader } from '../../manifests/document-reader.ts'
 import { viewInputOf } from '../../operations/view-input.ts'

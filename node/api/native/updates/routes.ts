@@ -1,6 +1,6 @@
 /** Routes for versions of workloads and for their updates. */
 import type { RolloutAction } from '../../../../scheduler/index.ts'
-import { invalidField } from '../../../errors.ts'
+import { invalidField } from '../../../diagnostics/errors.ts'
 import type { DialectDeps } from '../../dialect.ts'
 import { viewInputOf } from '../../operations/view-input.ts'
 import { json } from '../../requests/reply.ts'

@@ -1,7 +1,7 @@
 /** Collects the facts that the doctor needs: replica, disk, ports, engine and peers. Every check has a deadline. */
 import { protocolOf, type State } from '../../../../scheduler/index.ts'
-import type { Clock } from '../../../clock.ts'
-import { messageOf } from '../../../errors.ts'
+import type { Clock } from '../../../async/clock.ts'
+import { messageOf } from '../../../diagnostics/errors.ts'
 import { diskProblemOf } from '../../../membership/metadata/disk-latency.ts'
 import { PEERS_ASKED_MAX, within } from '../../../peers/connectivity.ts'
 import type { ConnectivityReport } from '../../../peers/connectivity-message.ts'

@@ -2,7 +2,7 @@
 import { open, rm, stat, statfs } from 'node:fs/promises'
 import { createConnection } from 'node:net'
 import { join } from 'node:path'
-import type { Clock } from '../../../clock.ts'
+import type { Clock } from '../../../async/clock.ts'
 import type { Findings } from './doctor.ts'
 
 const ENGINE_PORT = 2375

@@ -1,6 +1,6 @@
 /** Refuses a change that would replace pods with ones whose built image no node has. No registry could supply it. */
 import type { Node, WorkloadSpec } from '../../../../scheduler/index.ts'
-import { conflict } from '../../../errors.ts'
+import { conflict } from '../../../diagnostics/errors.ts'
 import { imageNamed, isBuilt } from '../../../images/names.ts'
 import { within } from '../../../peers/connectivity.ts'
 import type { OperationDeps } from '../operation.ts'

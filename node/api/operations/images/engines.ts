@@ -3,7 +3,7 @@
  * its own one when another node asks.
  */
 import type { Node, State } from '../../../../scheduler/index.ts'
-import { Failure, invalid, messageOf } from '../../../errors.ts'
+import { Failure, invalid, messageOf } from '../../../diagnostics/errors.ts'
 import type { EngineProxy } from '../../../runtime/engine-proxy.ts'
 import type { ApiRequest } from '../../requests/request.ts'
 import type { Call, OperationDeps } from '../operation.ts'

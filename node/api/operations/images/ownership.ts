@@ -1,5 +1,5 @@
 /** A token for one namespace names and removes only the images below that namespace's prefix. Pure. */
-import { Failure } from '../../../errors.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
 import { isOfNamespace, namespacePrefixOf } from '../../../runtime/images/name.ts'
 import type { Caller } from '../../requests/request.ts'
 import type { ImageDocument } from './documents.ts'

@@ -1,6 +1,6 @@
 /** What a namespace allows its workloads. Every way to apply, scale or start one checks it. */
 import { type State, sameTemplate, type Workload, type WorkloadSpec } from '../../../../scheduler/index.ts'
-import { hasCode } from '../../../errors.ts'
+import { hasCode } from '../../../diagnostics/errors.ts'
 import { withoutDigests } from '../images/digests.ts'
 import { checkQuotas } from './quotas.ts'
 import { withinRanges } from './ranges.ts'

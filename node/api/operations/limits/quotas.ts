@@ -12,7 +12,7 @@ import {
   type Workload,
   type WorkloadSpec,
 } from '../../../../scheduler/index.ts'
-import { Failure } from '../../../errors.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
 import { parseQuantity } from '../../manifests/kubernetes-quantity.ts'
 import { isOwn } from '../../requests/access.ts'
 import { objectOperations, putStored } from '../objects.ts'

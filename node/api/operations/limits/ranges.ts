@@ -7,7 +7,7 @@ import {
   type State,
   type WorkloadSpec,
 } from '../../../../scheduler/index.ts'
-import { Failure } from '../../../errors.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
 import { type Amounts, type LimitItem, limitItemsOf } from './documents.ts'
 import { amountOf, amountText, limitsOf } from './usage.ts'
 

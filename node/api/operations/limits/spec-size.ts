@@ -1,6 +1,6 @@
 /** Limits on the size of a workload's spec, for all APIs. They are not in `validateSpec`, because `apply` must accept what older versions wrote. */
 import type { WorkloadSpec } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 
 /** Variables, labels, mounts and every other list or map. Large real pods have several hundred variables. */
 const ENTRIES_MAX = 1_000

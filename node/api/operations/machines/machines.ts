@@ -9,7 +9,7 @@ import {
   type State,
   whyNoMachines,
 } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import {
   ADMIN,
   type Call,

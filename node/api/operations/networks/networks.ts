@@ -8,7 +8,7 @@ import {
   type State,
   type Workload,
 } from '../../../../scheduler/index.ts'
-import { notFound } from '../../../errors.ts'
+import { notFound } from '../../../diagnostics/errors.ts'
 import { applyComputed } from '../apply-workload.ts'
 import { putStored, removeStored } from '../objects.ts'
 import { OPERATOR, type OperationDeps, operation, stateToChange, writeOf } from '../operation.ts'

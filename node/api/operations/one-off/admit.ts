@@ -9,7 +9,7 @@ import {
   type State,
   type WorkloadSpec,
 } from '../../../../scheduler/index.ts'
-import { conflict, Failure, invalidField } from '../../../errors.ts'
+import { conflict, Failure, invalidField } from '../../../diagnostics/errors.ts'
 import { checkCaller, ownName } from '../../requests/access.ts'
 import { listed } from '../../requests/names.ts'
 import type { Caller } from '../../requests/request.ts'

@@ -6,9 +6,9 @@ import {
   podsOfWorkload,
   type WorkloadSpec,
 } from '../../../../scheduler/index.ts'
-import { Failure, failureOf, hasCode, messageOf } from '../../../errors.ts'
-import type { Frame, Session } from '../../../session.ts'
-import { createNotifier, pause } from '../../../stream.ts'
+import { createNotifier, pause } from '../../../async/stream.ts'
+import { Failure, failureOf, hasCode, messageOf } from '../../../diagnostics/errors.ts'
+import type { Frame, Session } from '../../../runtime/session.ts'
 import { recordAuditEvent } from '../operation.ts'
 import type { Admitted, OneOffDeps } from './admit.ts'
 

@@ -10,7 +10,7 @@ import {
   volumeNameOf,
   type WorkloadSpec,
 } from '../../../../scheduler/index.ts'
-import { invalid, notFound } from '../../../errors.ts'
+import { invalid, notFound } from '../../../diagnostics/errors.ts'
 import { omitUndefined } from '../../manifests/json.ts'
 import { listed } from '../../requests/names.ts'
 

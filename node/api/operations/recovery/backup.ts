@@ -1,10 +1,10 @@
 /** A backup as JSON lines: a head, then the encoded state in pieces. The state holds secrets. */
 import { digestSteps, type State, snapshotOf } from '../../../../scheduler/index.ts'
 import { inTurns } from '../../../actor/steps.ts'
-import type { Clock } from '../../../clock.ts'
-import { encodeSteps } from '../../../codec.ts'
+import type { Clock } from '../../../async/clock.ts'
 import type { ConsensusStatus } from '../../../consensus/consensus.ts'
-import { conflict, Failure } from '../../../errors.ts'
+import { conflict, Failure } from '../../../diagnostics/errors.ts'
+import { encodeSteps } from '../../../encoding/codec.ts'
 import type { LocalNode } from '../../deps.ts'
 
 export type BackupHead = {

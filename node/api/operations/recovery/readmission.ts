@@ -8,7 +8,7 @@
  */
 import type { NodeId } from '../../../../scheduler/index.ts'
 import type { Consensus } from '../../../consensus/consensus.ts'
-import { conflict, Failure } from '../../../errors.ts'
+import { conflict, Failure } from '../../../diagnostics/errors.ts'
 
 type Agreement = Pick<Consensus, 'status' | 'state' | 'changeConfiguration' | 'barrier'>
 

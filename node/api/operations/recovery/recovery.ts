@@ -1,6 +1,6 @@
 /** Backups, recovery from a lost quorum, and readmission of members that lost their log. */
 import type { NodeId } from '../../../../scheduler/index.ts'
-import { Failure } from '../../../errors.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
 import type { Caller } from '../../../peers/caller.ts'
 import { nameOfNode } from '../../requests/names.ts'
 import {

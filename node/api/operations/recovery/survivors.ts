@@ -1,6 +1,6 @@
 /** Finds out which nodes answer, whether the cluster needs a recovery, and which node has the most advanced log. */
 import { compareText } from '../../../../scheduler/index.ts'
-import { conflict, Failure, messageOf } from '../../../errors.ts'
+import { conflict, Failure, messageOf } from '../../../diagnostics/errors.ts'
 import { ownRequest, replyText } from '../../../peers/forwarding.ts'
 import type { Peer } from '../../../peers/peer.ts'
 import type { Call, OperationDeps } from '../operation.ts'

@@ -1,6 +1,6 @@
 /** Refuses schedules whose time or time zone cannot be read. The state machine knows no calendar. */
 import { isSame, type Schedule, type WorkloadSpec } from '../../../../scheduler/index.ts'
-import { Failure } from '../../../errors.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
 import { whyWrongTime } from '../../../schedules/calendar.ts'
 import { isTimeZone, timeZones } from '../../../schedules/time-zones.ts'
 import { nearest } from '../../manifests/nearest.ts'

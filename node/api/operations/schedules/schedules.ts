@@ -1,6 +1,6 @@
 /** Runs of templates that a client asks for. */
 import type { Workload } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 import { nearest } from '../../manifests/nearest.ts'
 import { ownName } from '../../requests/access.ts'
 import { OPERATOR, type OperationDeps, operation, submit } from '../operation.ts'

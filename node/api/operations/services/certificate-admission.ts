@@ -16,7 +16,7 @@ import {
 import { coversHost, findDefect, formatWrongHost, parseValues } from '../../../certificates/key-pair.ts'
 import { secretNameOf } from '../../../certificates/names.ts'
 import { EXTERNAL_ACCOUNT, validateExternalAccount } from '../../../certificates/settings.ts'
-import { conflict, invalid } from '../../../errors.ts'
+import { conflict, invalid } from '../../../diagnostics/errors.ts'
 import { checkCaller } from '../../requests/access.ts'
 import { ADMIN, type Call, type OperationDeps, submit } from '../operation.ts'
 

@@ -1,7 +1,7 @@
 /** Addresses outside the cluster that a service may lead to. */
 import { BlockList, isIPv4 } from 'node:net'
 import type { ClusterNetwork } from '../../../../scheduler/index.ts'
-import { invalidField } from '../../../errors.ts'
+import { invalidField } from '../../../diagnostics/errors.ts'
 
 type Address = { readonly address: string; readonly port: number }
 

@@ -8,7 +8,7 @@ import {
   type State,
   servicesOf,
 } from '../../../../scheduler/index.ts'
-import { Failure, invalid, invalidField, notFound } from '../../../errors.ts'
+import { Failure, invalid, invalidField, notFound } from '../../../diagnostics/errors.ts'
 import { nearest } from '../../manifests/nearest.ts'
 import { parsePort } from '../../manifests/quantities.ts'
 import { ownName } from '../../requests/access.ts'

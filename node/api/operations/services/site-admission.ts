@@ -15,7 +15,7 @@ import {
   type Workload,
   type WorkloadSpec,
 } from '../../../../scheduler/index.ts'
-import { Failure, invalid } from '../../../errors.ts'
+import { Failure, invalid } from '../../../diagnostics/errors.ts'
 import { type Call, type OperationDeps, submit, together } from '../operation.ts'
 import { checkSiteRules } from './site-rules.ts'
 

@@ -9,7 +9,7 @@ import {
   type SiteView,
   type State,
 } from '../../../../scheduler/index.ts'
-import { invalid } from '../../../errors.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
 
 /** Of one workload or Ingress. Every node compiles them. */
 const PATTERNS_MAX = 500

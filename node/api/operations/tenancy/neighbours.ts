@@ -15,7 +15,7 @@ import {
   type Workload,
   type WorkloadSpec,
 } from '../../../../scheduler/index.ts'
-import { Failure } from '../../../errors.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
 import { isOfOtherNamespace } from '../../../runtime/images/name.ts'
 import { checkCaller, hasGrant } from '../../requests/access.ts'
 import type { Caller } from '../../requests/request.ts'

@@ -1,6 +1,6 @@
 /** What a move of a volume writes to the state, or why it cannot begin. */
 import { isEnded, type Node, type ObjectSpec, type State, slotKey } from '../../../../scheduler/index.ts'
-import { conflict, type Failure, invalid } from '../../../errors.ts'
+import { conflict, type Failure, invalid } from '../../../diagnostics/errors.ts'
 
 export type VolumeSpec = Extract<ObjectSpec, { readonly type: 'volume' }>
 

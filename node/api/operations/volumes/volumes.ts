@@ -7,7 +7,7 @@ import {
   type State,
   volumeKey,
 } from '../../../../scheduler/index.ts'
-import { conflict, Failure, invalid, messageOf, notFound } from '../../../errors.ts'
+import { conflict, Failure, invalid, messageOf, notFound } from '../../../diagnostics/errors.ts'
 import type { Peer } from '../../../peers/peer.ts'
 import type { PeerAnswer } from '../../../peers/peer-message.ts'
 import type { VolumeHere, VolumeQuestion } from '../../../peers/volume-message.ts'

@@ -4,9 +4,9 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync 
 import { createServer, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Clock } from '../../../clock.ts'
-import { messageOf } from '../../../errors.ts'
-import type { Log } from '../../../log.ts'
+import type { Clock } from '../../../async/clock.ts'
+import { messageOf } from '../../../diagnostics/errors.ts'
+import type { Log } from '../../../diagnostics/log.ts'
 import { type BusySite, type BusyText, certificateFiles, grpcSocketOf, haproxyText } from './haproxy-text.ts'
 import { hasLoaded, type Master, reload } from './master-socket.ts'
 

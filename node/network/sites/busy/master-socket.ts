@@ -1,6 +1,6 @@
 /** Reloads HAProxy by its master CLI (management.txt, "Master CLI"). A signal has no result, and is lost while another reload is under way. */
 import { createConnection } from 'node:net'
-import type { Clock } from '../../../clock.ts'
+import type { Clock } from '../../../async/clock.ts'
 
 type MasterStatus = { readonly reloads: number; readonly hasFailed: boolean }
 

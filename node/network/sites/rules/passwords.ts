@@ -4,7 +4,7 @@
  */
 import { createHmac, hash as digest, randomBytes, timingSafeEqual } from 'node:crypto'
 import { Worker } from 'node:worker_threads'
-import type { Clock } from '../../../clock.ts'
+import type { Clock } from '../../../async/clock.ts'
 import { type PasswordCheck, schemeOf } from './htpasswd.ts'
 
 /** `busy`: too many passwords wait, or the thread has failed. */

@@ -1,5 +1,5 @@
 /** Token buckets for each rule and client, as the generic cell rate algorithm: a bucket is the time at which it is full again. */
-import type { Clock } from '../../../clock.ts'
+import type { Clock } from '../../../async/clock.ts'
 import { textReply } from '../refusal.ts'
 import { clientKeyOf } from './ranges.ts'
 import type { RuleOf } from './steps.ts'

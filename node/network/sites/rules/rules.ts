@@ -3,7 +3,7 @@
  * request passes the steps in order until one answers it. The steps see every protocol alike: HTTP/1.1, HTTP/2, gRPC and WebSocket handshakes.
  */
 import { namespaceOf, type SiteRule, type SiteView } from '../../../../scheduler/index.ts'
-import { unreachable } from '../../../errors.ts'
+import { unreachable } from '../../../diagnostics/errors.ts'
 import type { Destination } from '../../proxy/route.ts'
 import { Budget } from '../budget.ts'
 import { filterHeaders, type Origin, requestHeaders, valueIn } from '../headers.ts'

@@ -4,7 +4,7 @@
  */
 import { basename, join } from 'node:path'
 import { pack } from 'tar-stream'
-import { MOUNTED_SOCKET, sharedSocketFolder } from '../../../paths.ts'
+import { MOUNTED_SOCKET, sharedSocketFolder } from '../../../files/paths.ts'
 import type { RunMount } from '../../pod-sandbox.ts'
 import type { ContainerRun } from '../../runtime.ts'
 import type { Engine } from '../client.ts'

@@ -1,7 +1,7 @@
 /** Gives sandboxes addresses of their own, where this node has a network for them. Elsewhere the engine publishes the pod's ports. */
 import type { ContainerInfo } from 'dockerode'
 import type { PodPort } from '../../../../scheduler/index.ts'
-import { Failure } from '../../../errors.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
 import type { KnownEngine } from '../../engine/abilities.ts'
 import type { HostPort, PodNetwork, PodPlace } from '../../pod-network.ts'
 import type { PodSandbox } from '../../pod-sandbox.ts'

@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs'
 import type { ContainerCreateOptions, ContainerInfo } from 'dockerode'
 import type { Dns, PodNetwork } from '../../../../scheduler/index.ts'
-import { Failure, failureOf } from '../../../errors.ts'
+import { Failure, failureOf } from '../../../diagnostics/errors.ts'
 import type { KnownEngine } from '../../engine/abilities.ts'
 import type { Endings } from '../../engine/endings.ts'
 import type { PodPlace } from '../../pod-network.ts'

@@ -3,7 +3,7 @@
  * file in memory, and becomes the command that was asked for.
  */
 import type { ContainerCreateOptions } from 'dockerode'
-import { Failure } from '../../../errors.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
 import type { ContainerKey, ContainerRun } from '../../runtime.ts'
 import { createVolume, inspectContainer } from '../calls.ts'
 import { type Engine, isStatus } from '../client.ts'

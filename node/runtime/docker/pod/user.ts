@@ -1,6 +1,6 @@
 /** The settings that depend on the image's user: `runAsNonRoot`, and a group without a user. Follows the kubelet's `verifyRunAsNonRoot`. */
 import type { ContainerCreateOptions } from 'dockerode'
-import { Failure } from '../../../errors.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
 import type { ContainerRun } from '../../runtime.ts'
 import type { Engine } from '../client.ts'
 

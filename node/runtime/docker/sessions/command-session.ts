@@ -1,6 +1,6 @@
 /** Sessions with the commands of a container: another one beside its own, or its own. */
-import type { Clock } from '../../../clock.ts'
-import type { Session, SessionRequest } from '../../../session.ts'
+import type { Clock } from '../../../async/clock.ts'
+import type { Session, SessionRequest } from '../../session.ts'
 import { inspectContainer } from '../calls.ts'
 import type { Engine } from '../client.ts'
 import { isKept } from '../containers.ts'

@@ -1,7 +1,7 @@
 /** A session over a connection that the engine has handed over: raw bytes with a terminal, else its own frames. */
 import type { Duplex, Readable } from 'node:stream'
-import type { Clock } from '../../../clock.ts'
-import type { Frame, Session } from '../../../session.ts'
+import type { Clock } from '../../../async/clock.ts'
+import type { Frame, Session } from '../../session.ts'
 import { dataFrames, streamFrames } from '../../sessions/frames.ts'
 import { endTerminalInput, writeInput } from '../../sessions/input.ts'
 import { EngineRefusal } from '../client.ts'

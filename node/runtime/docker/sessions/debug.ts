@@ -1,10 +1,10 @@
 /** A container with tools beside a running one: it sees that one's network and processes, and is removed with its session. */
 import { randomUUID } from 'node:crypto'
 import type { ContainerCreateOptions } from 'dockerode'
-import type { Clock } from '../../../clock.ts'
-import type { Session, SessionRequest } from '../../../session.ts'
+import type { Clock } from '../../../async/clock.ts'
 import { createEndings, type Endings } from '../../engine/endings.ts'
 import type { ContainerKey } from '../../runtime.ts'
+import type { Session, SessionRequest } from '../../session.ts'
 import { inspectContainer, listContainers } from '../calls.ts'
 import type { Engine } from '../client.ts'
 import { LABEL } from '../containers.ts'

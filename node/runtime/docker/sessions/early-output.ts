@@ -3,7 +3,7 @@
  * a prompt, is in no log yet.
  */
 import { PassThrough, type Readable } from 'node:stream'
-import type { Clock } from '../../../clock.ts'
+import type { Clock } from '../../../async/clock.ts'
 import type { Engine } from '../client.ts'
 import { attachStream } from './attach-stream.ts'
 

@@ -2,9 +2,9 @@
  * Sessions with one-off commands, attached before the container starts and held for the first client. So the client gets every byte: the
  * engine's log rotates and replaces what is not UTF-8, and a container is removed with its pod's volumes as soon as it ends.
  */
-import type { Clock } from '../../../clock.ts'
-import type { Session, SessionRequest } from '../../../session.ts'
+import type { Clock } from '../../../async/clock.ts'
 import type { ContainerKey, ContainerRun } from '../../runtime.ts'
+import type { Session, SessionRequest } from '../../session.ts'
 import { inspectContainer } from '../calls.ts'
 import { type Engine, isStatus } from '../client.ts'
 import { attachStream } from './attach-stream.ts'

@@ -1,9 +1,9 @@
 /** What a session does with a container of the engine. */
 import { Readable } from 'node:stream'
-import type { Clock } from '../../../clock.ts'
-import { Failure } from '../../../errors.ts'
-import type { Frame, Session, SessionRequest } from '../../../session.ts'
+import type { Clock } from '../../../async/clock.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
 import type { ContainerKey, ContainerState } from '../../runtime.ts'
+import type { Frame, Session, SessionRequest } from '../../session.ts'
 import { noPort } from '../../sessions/failures.ts'
 import { forwardTo } from '../../sessions/forward.ts'
 import { streamFrames } from '../../sessions/frames.ts'

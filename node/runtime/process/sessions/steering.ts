@@ -1,9 +1,9 @@
 /** Signals to the command of a container, and pauses of all its processes. */
 import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { Failure } from '../../../errors.ts'
-import type { SessionRequest } from '../../../session.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
 import type { RuntimeEvent } from '../../runtime.ts'
+import type { SessionRequest } from '../../session.ts'
 import { notRunning, wrongPause } from '../../sessions/failures.ts'
 import { type Play, playDone } from '../../sessions/played.ts'
 import type { Families, Lineage } from '../family.ts'

@@ -1,6 +1,6 @@
 /** How a command gets its sockets: as files 3, 4 and so on, with variables that tell of them (sd_listen_fds(3)). */
 import type { SocketStream } from '../../../../scheduler/index.ts'
-import { Failure } from '../../../errors.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
 import type { ContainerRun } from '../../runtime.ts'
 import type { HostAbilities } from '../abilities.ts'
 import { acceptorWords } from './acceptor.ts'

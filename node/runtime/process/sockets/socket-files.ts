@@ -5,7 +5,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { fstatSync, readdirSync } from 'node:fs'
 import type { SocketFile } from '../../../../scheduler/index.ts'
-import { Failure } from '../../../errors.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
 import type { HostAbilities } from '../abilities.ts'
 import { lookUpUser } from '../user.ts'
 

@@ -3,7 +3,7 @@
  * next in its place, so that no restart refuses a connection.
  */
 import type { PodPort } from '../../../../scheduler/index.ts'
-import type { Clock } from '../../../clock.ts'
+import type { Clock } from '../../../async/clock.ts'
 import type { ContainerRun } from '../../runtime.ts'
 import type { HostAbilities } from '../abilities.ts'
 import { isHandedOver, portInUse } from '../ports.ts'

@@ -8,7 +8,7 @@ import { translateUnits, unitOf } from '../../../../node/api/fleet/units/files.t
 import { parseUnitName } from '../../../../node/api/fleet/units/names.ts'
 import { UNITS } from '../../../../node/api/fleet/units/translation.ts'
 import { rowsOf } from '../../../../node/api/manifests/paths.ts'
-import { Failure } from '../../../../node/errors.ts'
+import { Failure } from '../../../../node/diagnostics/errors.ts'
 import type { WorkloadSpec } from '../../../../scheduler/index.ts'
 
 const CPU_MS_MAX = 1_000

@@ -8,7 +8,7 @@ import * as assert from 'uvu/assert'
 import { translateUnits, type Unit, unitOf } from '../../../../node/api/fleet/units/files.ts'
 import { parseUnitName } from '../../../../node/api/fleet/units/names.ts'
 import { writeWords } from '../../../../node/api/fleet/units/words.ts'
-import { Failure } from '../../../../node/errors.ts'
+import { Failure } from '../../../../node/diagnostics/errors.ts'
 
 const triggered = (...units: Parameters<typeof translateUnits>) => translateUnits(...units).spec
 

@@ -5,7 +5,7 @@ import { readCalendar, writeCalendar } from '../../../../node/api/fleet/units/ca
 import { translateUnits, type Unit, unitOf } from '../../../../node/api/fleet/units/files.ts'
 import { parseUnitName } from '../../../../node/api/fleet/units/names.ts'
 import { writeTimer } from '../../../../node/api/fleet/units/timers.ts'
-import { Failure } from '../../../../node/errors.ts'
+import { Failure } from '../../../../node/diagnostics/errors.ts'
 import { nextTime, whyWrong } from '../../../../node/schedules/cron.ts'
 
 const triggered = (...units: Parameters<typeof translateUnits>) => translateUnits(...units).spec

@@ -1,7 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createGateway } from '../../../../node/api/gateway/gateway.ts'
-import { Failure } from '../../../../node/errors.ts'
+import { Failure } from '../../../../node/diagnostics/errors.ts'
 import type { ClusterEvent, Pod } from '../../../../scheduler/index.ts'
 import { AT_MS, apiWorld, spec } from '../../../harness/api/world.ts'
 import { fakeLog } from '../../../harness/fake-consensus.ts'

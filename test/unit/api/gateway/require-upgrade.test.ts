@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { requireUpgrade } from '../../../../node/api/gateway/require-upgrade.ts'
-import { Failure } from '../../../../node/errors.ts'
+import { Failure } from '../../../../node/diagnostics/errors.ts'
 import { PROTOCOL, type State } from '../../../../scheduler/index.ts'
 
 type Member = { readonly name: string; readonly protocol: number; readonly state?: 'alive' | 'dead' | 'left' }

@@ -2,8 +2,8 @@ import { Readable } from 'node:stream'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { readersOf, readJson } from '../../../../node/api/http/body.ts'
-import { systemClock } from '../../../../node/clock.ts'
-import { type ErrorCode, failureOf } from '../../../../node/errors.ts'
+import { systemClock } from '../../../../node/async/clock.ts'
+import { type ErrorCode, failureOf } from '../../../../node/diagnostics/errors.ts'
 import { virtualClock } from '../../../harness/virtual-clock.ts'
 
 const read = (text: string): Promise<unknown> =>

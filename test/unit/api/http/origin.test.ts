@@ -1,7 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { checkNoOrigin, checkOrigin, hostNameOf, ownNames } from '../../../../node/api/http/origin.ts'
-import { Failure } from '../../../../node/errors.ts'
+import { Failure } from '../../../../node/diagnostics/errors.ts'
 
 const HOSTS = ['ash', '127.0.0.1', '::1', 'Tutti.Example.org']
 const check =

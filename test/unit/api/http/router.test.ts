@@ -4,7 +4,7 @@ import type { Dialect } from '../../../../node/api/dialect.ts'
 import { createRouter, createRoutes } from '../../../../node/api/http/router.ts'
 import { json } from '../../../../node/api/requests/reply.ts'
 import type { Method, Route } from '../../../../node/api/requests/route.ts'
-import { Failure } from '../../../../node/errors.ts'
+import { Failure } from '../../../../node/diagnostics/errors.ts'
 
 const route = (method: Method, path: string): Route => ({
   method,

@@ -2,7 +2,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { checkFields, documentPathOf, fieldTable } from '../../../../node/api/manifests/fields.ts'
 import type { Json } from '../../../../node/api/manifests/json.ts'
-import { Failure } from '../../../../node/errors.ts'
+import { Failure } from '../../../../node/diagnostics/errors.ts'
 
 const fields = fieldTable({
   name: 'name',

@@ -2,7 +2,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Json } from '../../../../node/api/manifests/json.ts'
 import { acceptDocument, type Row, shownDocument } from '../../../../node/api/manifests/rule.ts'
-import { Failure } from '../../../../node/errors.ts'
+import { Failure } from '../../../../node/diagnostics/errors.ts'
 import { containers } from '../../../contract/dialects/containers.ts'
 import { deployments } from '../../../contract/dialects/deployments.ts'
 

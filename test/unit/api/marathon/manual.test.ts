@@ -8,7 +8,7 @@ import { receivedApp } from '../../../../node/api/marathon/apps/received.ts'
 import { APPS } from '../../../../node/api/marathon/apps/translation.ts'
 import { JOBS } from '../../../../node/api/marathon/jobs/translation.ts'
 import { PODS } from '../../../../node/api/marathon/pods/translation.ts'
-import { Failure } from '../../../../node/errors.ts'
+import { Failure } from '../../../../node/diagnostics/errors.ts'
 import type { ContainerSpec, WorkloadSpec } from '../../../../scheduler/index.ts'
 
 /** As the API takes it: with its defaults, and without its old fields. */

@@ -4,7 +4,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { DocumentReader } from '../../../../node/api/manifests/document-reader.ts'
 import { readSchedule, writeSchedule } from '../../../../node/api/marathon/jobs/times.ts'
-import { hasCode } from '../../../../node/errors.ts'
+import { hasCode } from '../../../../node/diagnostics/errors.ts'
 import { nextTime, whyWrong } from '../../../../node/schedules/interval.ts'
 
 const CPU_MS_MAX = 250

@@ -16,7 +16,7 @@ import {
   messageNamed,
   type ValueType,
 } from '../../../../node/api/mesos/messages/schema.ts'
-import { Failure } from '../../../../node/errors.ts'
+import { Failure } from '../../../../node/diagnostics/errors.ts'
 
 const JSON_TYPE = 'application/json'
 const PROTOBUF_TYPE = 'application/x-protobuf'

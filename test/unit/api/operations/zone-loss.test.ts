@@ -2,7 +2,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { clusterOperations } from '../../../../node/api/operations/cluster.ts'
 import type { Call, OperationDeps } from '../../../../node/api/operations/operation.ts'
-import { Failure } from '../../../../node/errors.ts'
+import { Failure } from '../../../../node/diagnostics/errors.ts'
 import { World } from '../../scheduler/fixtures.ts'
 
 /** What is submitted for this wait. */

@@ -11,7 +11,7 @@ import {
   writeContexts,
 } from '../../../../cli/client/context-file.ts'
 import { readSettings } from '../../../../cli/settings.ts'
-import { Failure } from '../../../../node/errors.ts'
+import { Failure } from '../../../../node/diagnostics/errors.ts'
 
 let home = ''
 test.before.each(() => {

@@ -8,7 +8,7 @@ import {
   readCompose,
 } from '../../../../cli/compose/read-compose.ts'
 import { parseWorkload } from '../../../../node/api/native/workload-file.ts'
-import { Failure } from '../../../../node/errors.ts'
+import { Failure } from '../../../../node/diagnostics/errors.ts'
 import type { ContainerSpec, WorkloadSpec } from '../../../../scheduler/index.ts'
 
 const OPTIONS: ComposeOptions = { projectName: null, profiles: [], envFiles: [], environment: {} }

@@ -9,7 +9,7 @@ import {
   type ComposeProject,
   readCompose,
 } from '../../../../cli/compose/read-compose.ts'
-import { Failure } from '../../../../node/errors.ts'
+import { Failure } from '../../../../node/diagnostics/errors.ts'
 
 const test = suite<{ directory: string }>('variables of compose files', { directory: '' })
 test.before.each(context => {

@@ -7,7 +7,7 @@ import type { Client } from '../../../../cli/client/client.ts'
 import type { ImageBuild } from '../../../../cli/images/build.ts'
 import { findBuild, labelsFor } from '../../../../cli/images/history.ts'
 import { orderBuilds } from '../../../../cli/images/order.ts'
-import { notFound } from '../../../../node/errors.ts'
+import { notFound } from '../../../../node/diagnostics/errors.ts'
 
 /** Each image has the name of its service. */
 const orderOf = (

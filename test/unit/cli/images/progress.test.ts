@@ -1,7 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { BuildProgress } from '../../../../cli/images/progress.ts'
-import { messageOf } from '../../../../node/protobuf.ts'
+import { messageOf } from '../../../../node/encoding/protobuf.ts'
 
 const bytes = (text: string) => Buffer.from(text)
 

@@ -1,9 +1,9 @@
 /** What names of the cluster lead to, for the pod that asks. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { rowId } from '../../../../node/encoding/row-id.ts'
 import { answer } from '../../../../node/network/dns/answer.ts'
 import { askerAt, namesOf } from '../../../../node/network/dns/names.ts'
-import { rowId } from '../../../../node/row-id.ts'
 import { NetworkWorld } from '../../../harness/network-world.ts'
 import { id } from '../../scheduler/fixtures.ts'
 

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { Failure } from '../../../../node/errors.ts'
+import type { Failure } from '../../../../node/diagnostics/errors.ts'
 import {
   createForgetting,
   departuresOf,

@@ -1,7 +1,7 @@
 import { inspect } from 'node:util'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { Failure } from '../../../../node/errors.ts'
+import type { Failure } from '../../../../node/diagnostics/errors.ts'
 import {
   connectEngine,
   EngineRefusal,

@@ -1,6 +1,6 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { Failure } from '../../../../node/errors.ts'
+import type { Failure } from '../../../../node/diagnostics/errors.ts'
 import { engineAddressOf, engineElsewhere, isLocalEngine } from '../../../../node/runtime/engine/address.ts'
 
 const refusalOf = (text: string, environment = {}): Failure => {

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { systemClock } from '../../../../node/clock.ts'
+import { systemClock } from '../../../../node/async/clock.ts'
 import {
   createFamilies,
   membersOf,

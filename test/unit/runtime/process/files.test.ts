@@ -16,9 +16,9 @@ import { join } from 'node:path'
 import type { Header } from 'tar-stream'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { Failure } from '../../../../node/errors.ts'
+import { Failure } from '../../../../node/diagnostics/errors.ts'
 import { playArchive, playExtract } from '../../../../node/runtime/process/files.ts'
-import type { Frame } from '../../../../node/session.ts'
+import type { Frame } from '../../../../node/runtime/session.ts'
 import { packed, unpacked } from '../../../harness/tar.ts'
 
 type Context = { directory: string; root: string; outside: string }

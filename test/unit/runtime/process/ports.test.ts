@@ -2,7 +2,7 @@ import { createSocket } from 'node:dgram'
 import { createServer } from 'node:net'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { failureOf } from '../../../../node/errors.ts'
+import { failureOf } from '../../../../node/diagnostics/errors.ts'
 import { assertPortsFree } from '../../../../node/runtime/process/ports.ts'
 import type { ContainerRun } from '../../../../node/runtime/runtime.ts'
 

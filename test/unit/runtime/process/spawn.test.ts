@@ -1,6 +1,6 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { Failure } from '../../../../node/errors.ts'
+import { Failure } from '../../../../node/diagnostics/errors.ts'
 import { parseStat } from '../../../../node/runtime/process/identity.ts'
 import { folderOf } from '../../../../node/runtime/process/record.ts'
 import { environmentOf, resolveCommand } from '../../../../node/runtime/process/spawn.ts'

@@ -1,6 +1,6 @@
 /** The short form of a mount: `data:/var/lib/data`, `/srv/www:/www:ro`. Docker's own errors name what is wrong with it. Pure. */
 import type { Mount } from '../../../../../scheduler/index.ts'
-import { invalid } from '../../../../errors.ts'
+import { invalid } from '../../../../diagnostics/errors.ts'
 import { PROPAGATION_NAMES, propagationOf } from '../../../manifests/docker-flags.ts'
 
 export type Bind = {

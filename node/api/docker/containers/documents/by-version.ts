@@ -1,5 +1,5 @@
 /** What a version of Docker's API refuses, ignores or fills in of a new container, as engines do it. Pure. */
-import { invalid } from '../../../../errors.ts'
+import { invalid } from '../../../../diagnostics/errors.ts'
 import { DocumentReader } from '../../../manifests/document-reader.ts'
 import type { Json, JsonMap } from '../../../manifests/json.ts'
 import type { Dialogue } from '../../versions.ts'

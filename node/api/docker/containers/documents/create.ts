@@ -7,7 +7,7 @@ import {
   type State,
   volumeNameOf,
 } from '../../../../../scheduler/index.ts'
-import { Failure, hasCode, invalid } from '../../../../errors.ts'
+import { Failure, hasCode, invalid } from '../../../../diagnostics/errors.ts'
 import { DocumentReader } from '../../../manifests/document-reader.ts'
 import { isUnset, type Json, type JsonMap, mapOf } from '../../../manifests/json.ts'
 import type { Translation } from '../../../manifests/rule.ts'

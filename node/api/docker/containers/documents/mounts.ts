@@ -1,6 +1,6 @@
 /** Files from outside the image, in the five ways in which Docker's clients ask for them. Pure. */
 import { compareText, type Mount, type MountSource } from '../../../../../scheduler/index.ts'
-import { type Failure, invalid } from '../../../../errors.ts'
+import { type Failure, invalid } from '../../../../diagnostics/errors.ts'
 import { PROPAGATION_NAMES, propagationOf } from '../../../manifests/docker-flags.ts'
 import type { DocumentReader } from '../../../manifests/document-reader.ts'
 import { withApiSocket, withEngineSocket } from '../../../manifests/engine-socket.ts'

@@ -1,6 +1,6 @@
 /** Networks, names and namespaces of a container. Pure. */
 import { type Dns, isHostAddress, type PodNetwork, type PodTemplate } from '../../../../../scheduler/index.ts'
-import { invalid } from '../../../../errors.ts'
+import { invalid } from '../../../../diagnostics/errors.ts'
 import type { DocumentReader } from '../../../manifests/document-reader.ts'
 import { type JsonMap, omitUnset } from '../../../manifests/json.ts'
 import { shownName } from '../../networks/names.ts'

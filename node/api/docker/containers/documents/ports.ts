@@ -1,6 +1,6 @@
 /** Ports of a container: `ExposedPorts` are open to other containers, and `PortBindings` on the node, too. Pure. */
 import type { Port } from '../../../../../scheduler/index.ts'
-import { invalid } from '../../../../errors.ts'
+import { invalid } from '../../../../diagnostics/errors.ts'
 import type { DocumentReader } from '../../../manifests/document-reader.ts'
 import type { JsonMap } from '../../../manifests/json.ts'
 

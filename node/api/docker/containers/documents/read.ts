@@ -5,7 +5,7 @@ import type {
   RestartPolicy,
   WorkloadSpec,
 } from '../../../../../scheduler/index.ts'
-import { invalid } from '../../../../errors.ts'
+import { invalid } from '../../../../diagnostics/errors.ts'
 import { variablesOf } from '../../../manifests/docker-flags.ts'
 import { DocumentReader } from '../../../manifests/document-reader.ts'
 import { type Json, type JsonMap, omitUnset } from '../../../manifests/json.ts'

@@ -1,5 +1,5 @@
 /** What an engine refuses about a new container, in its own words, which clients and scripts know. Pure. */
-import { invalid } from '../../../../errors.ts'
+import { invalid } from '../../../../diagnostics/errors.ts'
 import type { DocumentReader } from '../../../manifests/document-reader.ts'
 
 /** Null: nothing is wrong. */

@@ -1,5 +1,5 @@
 /** `docker create`: a workload for one container, which has no pod before its first start. */
-import { hasCode, invalid } from '../../../../errors.ts'
+import { hasCode, invalid } from '../../../../diagnostics/errors.ts'
 import { isMap, type JsonMap } from '../../../manifests/json.ts'
 import { json, type Reply } from '../../../requests/reply.ts'
 import type { ApiRequest } from '../../../requests/request.ts'

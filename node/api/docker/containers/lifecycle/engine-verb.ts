@@ -1,6 +1,6 @@
 /** Signals, pauses and the size of the terminal: the container's engine carries them out, or its node's own runtime. They change no row. */
 import { slotKey } from '../../../../../scheduler/index.ts'
-import { conflict } from '../../../../errors.ts'
+import { conflict } from '../../../../diagnostics/errors.ts'
 import { refusalOf } from '../../../operations/images/engines.ts'
 import { recordAuditEvent } from '../../../operations/operation.ts'
 import { openSessionFor, type SessionsDeps } from '../../../operations/sessions.ts'

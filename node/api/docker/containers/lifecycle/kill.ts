@@ -1,6 +1,6 @@
 /** `docker kill`, and what a signal means to a container. */
 import { constants } from 'node:os'
-import { conflict } from '../../../../errors.ts'
+import { conflict } from '../../../../diagnostics/errors.ts'
 import { empty } from '../../../requests/reply.ts'
 import type { Act } from '../../deps.ts'
 import type { Container } from '../containers.ts'

@@ -1,7 +1,7 @@
 /** Names of containers: which are allowed, which are taken, one for a container that its client gives none, and `docker rename`. */
 import { type State, slotKey } from '../../../../../scheduler/index.ts'
-import { conflict, invalid } from '../../../../errors.ts'
-import { rowId } from '../../../../row-id.ts'
+import { conflict, invalid } from '../../../../diagnostics/errors.ts'
+import { rowId } from '../../../../encoding/row-id.ts'
 import { ownName } from '../../../requests/access.ts'
 import { empty } from '../../../requests/reply.ts'
 import type { Caller } from '../../../requests/request.ts'

@@ -1,5 +1,5 @@
 /** `docker rm` and `docker container prune`. */
-import { conflict } from '../../../../errors.ts'
+import { conflict } from '../../../../diagnostics/errors.ts'
 import { together } from '../../../operations/operation.ts'
 import { isOwn } from '../../../requests/access.ts'
 import { empty, json, type Reply } from '../../../requests/reply.ts'

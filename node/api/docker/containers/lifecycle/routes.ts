@@ -1,5 +1,5 @@
 /** From `docker create` to `docker rm`: plain containers, and the pods of other workloads as far as they can be steered one by one. */
-import { conflict } from '../../../../errors.ts'
+import { conflict } from '../../../../diagnostics/errors.ts'
 import type { ApiRequest } from '../../../requests/request.ts'
 import type { Answer, Handler, Method, Route } from '../../../requests/route.ts'
 import type { DockerDeps } from '../../deps.ts'

@@ -6,7 +6,7 @@ import {
   type State,
   type Workload,
 } from '../../../../../scheduler/index.ts'
-import { conflict, Failure, failureOf, invalid, notFound } from '../../../../errors.ts'
+import { conflict, Failure, failureOf, invalid, notFound } from '../../../../diagnostics/errors.ts'
 import { empty } from '../../../requests/reply.ts'
 import type { ApiRequest } from '../../../requests/request.ts'
 import type { Act, DockerDeps } from '../../deps.ts'

@@ -1,5 +1,5 @@
 /** `docker stop` and `docker restart`: they answer when the container has ended, or runs again. */
-import { conflict, failureOf } from '../../../../errors.ts'
+import { conflict, failureOf } from '../../../../diagnostics/errors.ts'
 import { empty } from '../../../requests/reply.ts'
 import type { ApiRequest } from '../../../requests/request.ts'
 import type { Answer } from '../../../requests/route.ts'

@@ -1,6 +1,6 @@
 /** `docker update`: limits and the restart policy change in place. */
 import { hasHostCommands } from '../../../../../scheduler/index.ts'
-import { conflict } from '../../../../errors.ts'
+import { conflict } from '../../../../diagnostics/errors.ts'
 import { DocumentReader } from '../../../manifests/document-reader.ts'
 import { checkFields } from '../../../manifests/fields.ts'
 import type { Json, JsonMap } from '../../../manifests/json.ts'

@@ -10,7 +10,7 @@ import {
   type PodAffinity,
   type UnreachablePolicy,
 } from '../../../../../scheduler/index.ts'
-import { Failure, invalid } from '../../../../errors.ts'
+import { Failure, invalid } from '../../../../diagnostics/errors.ts'
 
 /** As the body of `POST /containers/create` has them. */
 type PlacementRequest = {

@@ -1,5 +1,5 @@
 /** `docker build` on one node. Names in the Dockerfile mean the images of the whole cluster. */
-import { Failure, hasCode, messageOf } from '../../../../errors.ts'
+import { Failure, hasCode, messageOf } from '../../../../diagnostics/errors.ts'
 import type { NamedImage } from '../../../../images/names.ts'
 import type { BuildSession, EngineAnswer } from '../../../../runtime/engine-proxy.ts'
 import { namespacePrefixOf } from '../../../../runtime/images/name.ts'

@@ -1,5 +1,5 @@
 /** Builds with BuildKit, which asks for secrets and for credentials of registries while it builds. */
-import { Failure, invalid } from '../../../../errors.ts'
+import { Failure, invalid } from '../../../../diagnostics/errors.ts'
 import type { BuildSession, EngineProxy } from '../../../../runtime/engine-proxy.ts'
 import { isMap } from '../../../manifests/json.ts'
 import type { ApiRequest } from '../../../requests/request.ts'

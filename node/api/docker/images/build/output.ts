@@ -1,5 +1,5 @@
 /** Passes the output of a build on line by line, so that no line reaches the client before the node has read it. */
-import { Failure } from '../../../../errors.ts'
+import { Failure } from '../../../../diagnostics/errors.ts'
 import { errorLine } from '../json-stream.ts'
 
 const NEWLINE = 0x0a

@@ -1,6 +1,6 @@
 /** Chooses the node that builds. As with the classic Swarm, build arguments such as `constraint:zone==a` say where. */
 import { bareName, compilePattern, type Node, type NodeId } from '../../../../../scheduler/index.ts'
-import { Failure, invalid } from '../../../../errors.ts'
+import { Failure, invalid } from '../../../../diagnostics/errors.ts'
 import { isMap } from '../../../manifests/json.ts'
 import { engineNodes } from '../../../operations/images/engines.ts'
 import type { ApiRequest } from '../../../requests/request.ts'

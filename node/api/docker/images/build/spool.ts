@@ -9,7 +9,7 @@ import { PassThrough, Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { createGunzip } from 'node:zlib'
 import { extract, type Header } from 'tar-stream'
-import { Failure, invalid, messageOf } from '../../../../errors.ts'
+import { Failure, invalid, messageOf } from '../../../../diagnostics/errors.ts'
 import type { BuildFile, BuildFiles } from '../../../../runtime/engine-proxy.ts'
 import { DOCKERFILE_BYTES_MAX } from './context.ts'
 

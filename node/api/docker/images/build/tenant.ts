@@ -3,8 +3,8 @@
  * or partitioned here. cli/docs/images.md lists the rules for users.
  */
 import { SHARES, type State, shareObjectOf } from '../../../../../scheduler/index.ts'
-import { Failure } from '../../../../errors.ts'
-import { bytesAt, partsOf } from '../../../../protobuf.ts'
+import { Failure } from '../../../../diagnostics/errors.ts'
+import { bytesAt, partsOf } from '../../../../encoding/protobuf.ts'
 import { isOfOtherNamespace, namespacePrefixOf } from '../../../../runtime/images/name.ts'
 import { checkOwnNames } from '../../../operations/images/ownership.ts'
 import { quotasOf } from '../../../operations/limits/documents.ts'

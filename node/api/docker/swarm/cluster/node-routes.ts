@@ -1,6 +1,6 @@
 /** `docker node update`, `promote`, `demote` and `rm`. */
 import type { Node } from '../../../../../scheduler/index.ts'
-import { conflict, type Failure, invalid } from '../../../../errors.ts'
+import { conflict, type Failure, invalid } from '../../../../diagnostics/errors.ts'
 import { DocumentReader } from '../../../manifests/document-reader.ts'
 import type { Json } from '../../../manifests/json.ts'
 import { together } from '../../../operations/operation.ts'

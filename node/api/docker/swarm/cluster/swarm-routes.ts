@@ -1,6 +1,6 @@
 /** `docker swarm`: every node of Tutti is in a swarm from its start, so that scripts that begin with `docker swarm init` go on. */
 import { ENDED_KEPT_PER_SLOT } from '../../../../../scheduler/index.ts'
-import { conflict, invalid } from '../../../../errors.ts'
+import { conflict, invalid } from '../../../../diagnostics/errors.ts'
 import { pinOf } from '../../../../membership/token.ts'
 import { DocumentReader } from '../../../manifests/document-reader.ts'
 import { checkFields, fieldTable } from '../../../manifests/fields.ts'

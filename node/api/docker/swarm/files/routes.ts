@@ -1,6 +1,6 @@
 /** `docker secret` and `docker config`. What a service uses is in `services/references.ts`. */
 import { type ConfigKind, type ConfigRow, usersOfConfig } from '../../../../../scheduler/index.ts'
-import { conflict, Failure, hasCode, insteadOf, invalid } from '../../../../errors.ts'
+import { conflict, Failure, hasCode, insteadOf, invalid } from '../../../../diagnostics/errors.ts'
 import { parseBody } from '../../../http/body.ts'
 import { CONTENT_KEY } from '../../../manifests/docker-flags.ts'
 import { DocumentReader } from '../../../manifests/document-reader.ts'

@@ -1,7 +1,7 @@
 /** Secrets and configs as Docker's clients see them: each is one file. Pure. */
 import type { ConfigKind, ConfigRow, State } from '../../../../../scheduler/index.ts'
-import { invalid, notFound } from '../../../../errors.ts'
-import { rowId } from '../../../../row-id.ts'
+import { invalid, notFound } from '../../../../diagnostics/errors.ts'
+import { rowId } from '../../../../encoding/row-id.ts'
 import { CONTENT_KEY } from '../../../manifests/docker-flags.ts'
 
 const ID_DIGITS = 25

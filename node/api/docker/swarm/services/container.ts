@@ -7,7 +7,7 @@ import type {
   Security,
   WorkloadSpec,
 } from '../../../../../scheduler/index.ts'
-import { invalid } from '../../../../errors.ts'
+import { invalid } from '../../../../diagnostics/errors.ts'
 import { isSameImage } from '../../../../runtime/images/name.ts'
 import { variablesOf } from '../../../manifests/docker-flags.ts'
 import type { DocumentReader } from '../../../manifests/document-reader.ts'

@@ -8,7 +8,7 @@ import {
   type ServiceSpec,
   type WorkloadSpec,
 } from '../../../../../scheduler/index.ts'
-import { invalid } from '../../../../errors.ts'
+import { invalid } from '../../../../diagnostics/errors.ts'
 import type { DocumentReader } from '../../../manifests/document-reader.ts'
 import { type Json, type JsonMap, omitDefault, omitEmpty } from '../../../manifests/json.ts'
 

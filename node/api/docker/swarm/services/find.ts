@@ -1,6 +1,6 @@
 /** Which workloads are services, and which one a client means. Pure. */
 import type { State, Workload } from '../../../../../scheduler/index.ts'
-import { invalid, notFound } from '../../../../errors.ts'
+import { invalid, notFound } from '../../../../diagnostics/errors.ts'
 import { isOwn, ownName } from '../../../requests/access.ts'
 import type { Caller } from '../../../requests/request.ts'
 import { isPlain } from '../../containers/plain.ts'

@@ -1,6 +1,6 @@
 /** Volumes, directories, secrets and configs of a service as mounts. Pure. */
 import type { Mount, MountSource } from '../../../../../scheduler/index.ts'
-import { invalid } from '../../../../errors.ts'
+import { invalid } from '../../../../diagnostics/errors.ts'
 import {
   CONTENT_KEY,
   emptyDirName,

@@ -1,6 +1,6 @@
 /** On which nodes tasks run. Pure. */
 import type { Constraint, PlacePolicy } from '../../../../../scheduler/index.ts'
-import { invalid } from '../../../../errors.ts'
+import { invalid } from '../../../../diagnostics/errors.ts'
 import type { DocumentReader } from '../../../manifests/document-reader.ts'
 import { type Json, type JsonMap, omitEmpty } from '../../../manifests/json.ts'
 import { onMachines } from '../../../manifests/processors.ts'

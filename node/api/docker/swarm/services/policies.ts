@@ -1,6 +1,6 @@
 /** When tasks start again, and how updates replace them. Pure. */
 import type { RestartPolicy, UpdatePolicy, WorkloadSpec } from '../../../../../scheduler/index.ts'
-import { invalid } from '../../../../errors.ts'
+import { invalid } from '../../../../diagnostics/errors.ts'
 import type { DocumentReader } from '../../../manifests/document-reader.ts'
 import { type JsonMap, omitDefault, omitEmpty } from '../../../manifests/json.ts'
 import { msOf, nanosOf } from './container.ts'

@@ -8,7 +8,7 @@ import {
   type State,
   type WorkloadSpec,
 } from '../../../../../scheduler/index.ts'
-import { hasCode, invalid } from '../../../../errors.ts'
+import { hasCode, invalid } from '../../../../diagnostics/errors.ts'
 import { CONTENT_KEY } from '../../../manifests/docker-flags.ts'
 import { isMap, type Json, type JsonMap } from '../../../manifests/json.ts'
 import type { Caller } from '../../../requests/request.ts'

@@ -3,7 +3,7 @@
  * document names in a field of its own. Clients never see that field.
  */
 import type { Workload } from '../../../../../scheduler/index.ts'
-import { invalid } from '../../../../errors.ts'
+import { invalid } from '../../../../diagnostics/errors.ts'
 import { registryOf } from '../../../../runtime/images/name.ts'
 import { DocumentReader } from '../../../manifests/document-reader.ts'
 import type { Json, JsonMap } from '../../../manifests/json.ts'

@@ -1,6 +1,6 @@
 /** Creating, changing and removing services. */
 import type { Workload } from '../../../../../scheduler/index.ts'
-import { conflict, type Failure, insteadOf, invalid } from '../../../../errors.ts'
+import { conflict, type Failure, insteadOf, invalid } from '../../../../diagnostics/errors.ts'
 import { DocumentReader } from '../../../manifests/document-reader.ts'
 import { isMap, type Json, type JsonMap } from '../../../manifests/json.ts'
 import { shownDocument } from '../../../manifests/rule.ts'

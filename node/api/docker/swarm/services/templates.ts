@@ -2,7 +2,7 @@
  * Placeholders such as `{{.Task.Slot}}`. Those that only a pod can fill in become the variables that all containers have. The name of the
  * service is known before. Pure.
  */
-import { invalid } from '../../../../errors.ts'
+import { invalid } from '../../../../diagnostics/errors.ts'
 
 /** Without its end, it takes the rest of the text, so that no character is read twice. */
 const PLACEHOLDER = /\{\{(.*?)(\}\}|$)/gs

@@ -1,6 +1,6 @@
 /** Services of Docker's swarm mode: a `ServiceSpec`, and the workload that it asks for. */
 import type { PodTemplate, WorkloadSpec } from '../../../../../scheduler/index.ts'
-import { invalid } from '../../../../errors.ts'
+import { invalid } from '../../../../diagnostics/errors.ts'
 import { DocumentReader } from '../../../manifests/document-reader.ts'
 import { withApiSocket, withEngineSocket } from '../../../manifests/engine-socket.ts'
 import { type Json, type JsonMap, omitDefault, omitEmpty, omitUnset } from '../../../manifests/json.ts'

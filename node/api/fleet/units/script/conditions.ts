@@ -1,5 +1,5 @@
 /** `Condition…` and `Assert…` about paths (systemd.unit(5)). A failed condition skips the unit, and a failed assertion fails it. Pure. */
-import { invalid } from '../../../../errors.ts'
+import { invalid } from '../../../../diagnostics/errors.ts'
 import type { Section } from '../section.ts'
 import { quote, quoteGlob } from './shell.ts'
 

@@ -1,5 +1,5 @@
 /** What systemd prepares before the commands of a service run: directories, umask, output files and the user (systemd.exec(5)). Pure. */
-import { invalid } from '../../../../errors.ts'
+import { invalid } from '../../../../diagnostics/errors.ts'
 import type { Section } from '../section.ts'
 import { quote } from './shell.ts'
 

@@ -13,7 +13,7 @@ import {
   numberAt,
   type Part,
   partsOf,
-} from '../../../../protobuf.ts'
+} from '../../../../encoding/protobuf.ts'
 import type { Json, JsonMap } from '../../../manifests/json.ts'
 import {
   BODY_VALUES_MAX,

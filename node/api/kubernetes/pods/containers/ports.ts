@@ -1,6 +1,6 @@
 /** Ports of containers. Those that only a probe or a hook names are declared for it. Pure. */
 import type { ContainerSpec, Port } from '../../../../../scheduler/index.ts'
-import { Failure } from '../../../../errors.ts'
+import { Failure } from '../../../../diagnostics/errors.ts'
 import type { DocumentReader } from '../../../manifests/document-reader.ts'
 import { type JsonMap, omitDefault, omitEmpty } from '../../../manifests/json.ts'
 

@@ -1,6 +1,6 @@
 /** Probes and hooks of a container. Pure. */
 import type { ContainerSpec, HealthCheck, Hook } from '../../../../../scheduler/index.ts'
-import { Failure } from '../../../../errors.ts'
+import { Failure } from '../../../../diagnostics/errors.ts'
 import type { DocumentReader } from '../../../manifests/document-reader.ts'
 import { type JsonMap, omitDefault, omitEmpty, omitUnset } from '../../../manifests/json.ts'
 import { type ProbedPorts, portNumberOf } from './ports.ts'

@@ -1,6 +1,6 @@
 /** What a container reserves, and what it may use at most. Pure. */
 import type { ContainerSpec, Resources } from '../../../../../scheduler/index.ts'
-import { Failure } from '../../../../errors.ts'
+import { Failure } from '../../../../diagnostics/errors.ts'
 import type { DocumentReader } from '../../../manifests/document-reader.ts'
 import { type JsonMap, omitEmpty } from '../../../manifests/json.ts'
 import { bytesText, cpuText, quantityOf } from '../../../manifests/kubernetes-quantity.ts'

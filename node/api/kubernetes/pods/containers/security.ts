@@ -1,6 +1,6 @@
 /** As whom a container runs, and with which rights. What a pod says holds for its containers unless they say something else. Pure. */
 import type { ContainerSpec } from '../../../../../scheduler/index.ts'
-import { Failure } from '../../../../errors.ts'
+import { Failure } from '../../../../diagnostics/errors.ts'
 import type { DocumentReader } from '../../../manifests/document-reader.ts'
 import { type JsonMap, omitEmpty, omitUnset } from '../../../manifests/json.ts'
 

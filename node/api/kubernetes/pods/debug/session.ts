@@ -1,7 +1,7 @@
 /** Attaching to a container of `kubectl debug` runs it, on whichever node its pod is. */
 import { namespaceOf, type Pod } from '../../../../../scheduler/index.ts'
-import { Failure, failureOf } from '../../../../errors.ts'
-import type { Frame, Session, SessionRequest } from '../../../../session.ts'
+import { Failure, failureOf } from '../../../../diagnostics/errors.ts'
+import type { Frame, Session, SessionRequest } from '../../../../runtime/session.ts'
 import type { JsonMap } from '../../../manifests/json.ts'
 import type { ApiRequest } from '../../../requests/request.ts'
 import { mapsOf } from '../../checks/rules.ts'

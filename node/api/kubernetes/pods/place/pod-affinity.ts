@@ -1,6 +1,6 @@
 /** Where pods go by the pods that run there: affinity, anti-affinity and even spreading. Pure. */
 import type { PodAffinity } from '../../../../../scheduler/index.ts'
-import { Failure } from '../../../../errors.ts'
+import { Failure } from '../../../../diagnostics/errors.ts'
 import type { DocumentReader } from '../../../manifests/document-reader.ts'
 import { type JsonMap, omitEmpty } from '../../../manifests/json.ts'
 import { attributeOf, labelOf } from './node-labels.ts'

@@ -1,6 +1,6 @@
 /** Conditions on labels: `matchLabels`, `matchExpressions`, and terms of node affinity. Pure. */
 import type { Constraint } from '../../../../../scheduler/index.ts'
-import { Failure } from '../../../../errors.ts'
+import { Failure } from '../../../../diagnostics/errors.ts'
 import type { DocumentReader } from '../../../manifests/document-reader.ts'
 import { type JsonMap, omitEmpty } from '../../../manifests/json.ts'
 import { onMachines } from '../../../manifests/processors.ts'

@@ -1,6 +1,6 @@
 /** Files of a container from outside its image, by the volumes that its pod declares. Pure. */
 import type { FileSource, Mount, MountSource } from '../../../../../scheduler/index.ts'
-import { Failure } from '../../../../errors.ts'
+import { Failure } from '../../../../diagnostics/errors.ts'
 import type { DocumentReader } from '../../../manifests/document-reader.ts'
 import { omitUnset } from '../../../manifests/json.ts'
 import { quantityOf } from '../../../manifests/kubernetes-quantity.ts'

@@ -1,5 +1,5 @@
 /** Long work in pieces, so that the node's other work goes on in between. */
-import type { Clock } from '../../../../clock.ts'
+import type { Clock } from '../../../../async/clock.ts'
 
 const PIECE_MS = 4
 

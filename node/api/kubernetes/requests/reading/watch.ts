@@ -1,5 +1,5 @@
 /** Watches: the present objects if the client wants them, and then each change, one JSON text a line. */
-import { withHeartbeats } from '../../../../stream.ts'
+import { withHeartbeats } from '../../../../async/stream.ts'
 import type { KubernetesDeps } from '../../deps.ts'
 import { statusOf } from '../../errors.ts'
 import type { ObjectChange } from '../../kind.ts'

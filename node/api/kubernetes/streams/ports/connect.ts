@@ -1,7 +1,7 @@
 /** Connects one connection of a client with a port of a pod. */
 import type { Pod } from '../../../../../scheduler/index.ts'
-import { failureOf } from '../../../../errors.ts'
-import type { Session } from '../../../../session.ts'
+import { failureOf } from '../../../../diagnostics/errors.ts'
+import type { Session } from '../../../../runtime/session.ts'
 import { openSessionFor, type SessionsDeps } from '../../../operations/sessions.ts'
 import type { ApiRequest } from '../../../requests/request.ts'
 

@@ -1,7 +1,7 @@
 /** `kubectl exec` and `attach` over SPDY: a stream of its own for each direction, for the outcome and for the terminal's size. */
-import type { Clock } from '../../../../clock.ts'
-import type { Frame } from '../../../../session.ts'
-import { createFanIn } from '../../../../stream.ts'
+import type { Clock } from '../../../../async/clock.ts'
+import { createFanIn } from '../../../../async/stream.ts'
+import type { Frame } from '../../../../runtime/session.ts'
 import { outcomeText, resizeOf, type StreamClient, type Wanted } from '../client.ts'
 import { spdyOn } from './connection.ts'
 import type { SpdyStream } from './stream.ts'

@@ -1,5 +1,5 @@
 /** `kubectl exec` and `attach` over a WebSocket. */
-import type { Frame } from '../../../../session.ts'
+import type { Frame } from '../../../../runtime/session.ts'
 import type { WebSocket } from '../../../http/websocket/socket.ts'
 import { outcomeText, resizeOf, type StreamClient, type Wanted } from '../client.ts'
 import { type ChannelPart, channelsOn } from './channels.ts'

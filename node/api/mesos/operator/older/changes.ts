@@ -1,5 +1,5 @@
 /** The older endpoints that change something. Each is a call of the v1 API with another body. */
-import { invalid, messageOf } from '../../../../errors.ts'
+import { invalid, messageOf } from '../../../../diagnostics/errors.ts'
 import type { Json, JsonMap } from '../../../manifests/json.ts'
 import { CLUSTER_OPERATOR } from '../../../operations/operation.ts'
 import type { ApiRequest } from '../../../requests/request.ts'

@@ -5,7 +5,7 @@ import { containerToCreate } from '../../../../../node/api/docker/containers/doc
 import { writeMounts } from '../../../../../node/api/docker/containers/documents/mounts.ts'
 import type { Json, JsonMap } from '../../../../../node/api/manifests/json.ts'
 import { acceptDocument } from '../../../../../node/api/manifests/rule.ts'
-import { Failure } from '../../../../../node/errors.ts'
+import { Failure } from '../../../../../node/diagnostics/errors.ts'
 import {
   type ContainerSpec,
   type State,

@@ -4,7 +4,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { readersOf } from '../../../../../node/api/http/body.ts'
 import { bytesOf } from '../../../../../node/api/kubernetes/bodies/body.ts'
-import { systemClock } from '../../../../../node/clock.ts'
+import { systemClock } from '../../../../../node/async/clock.ts'
 
 test('a retry on a newer state gets the same body, although it has a copy of the request', async () => {
   const bytes = Readable.from([Buffer.from('{}')])

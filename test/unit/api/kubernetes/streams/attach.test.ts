@@ -1,8 +1,8 @@
 /** `kubectl attach`, and `kubectl run` with it: containers that begin, run and have ended. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import type { SessionRequest } from '../../../../../node/runtime/session.ts'
 import { playedSession } from '../../../../../node/runtime/sessions/played.ts'
-import type { SessionRequest } from '../../../../../node/session.ts'
 import type { ContainerStatus } from '../../../../../scheduler/index.ts'
 import { ask } from '../../../../harness/api/client.ts'
 import { bearer, closeAll, house } from '../../../../harness/api/house.ts'

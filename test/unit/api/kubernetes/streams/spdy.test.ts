@@ -5,8 +5,8 @@ import * as assert from 'uvu/assert'
 import { spdyClient } from '../../../../../node/api/kubernetes/streams/spdy/client.ts'
 import { spdyOn } from '../../../../../node/api/kubernetes/streams/spdy/connection.ts'
 import type { SpdyStream } from '../../../../../node/api/kubernetes/streams/spdy/stream.ts'
-import { systemClock } from '../../../../../node/clock.ts'
-import type { Frame } from '../../../../../node/session.ts'
+import { systemClock } from '../../../../../node/async/clock.ts'
+import type { Frame } from '../../../../../node/runtime/session.ts'
 import { until } from '../../../../harness/run-command.ts'
 
 /** Opens the streams `error`, `stdin`, `stdout` and `stderr`, whose headers are compressed one after the other. */

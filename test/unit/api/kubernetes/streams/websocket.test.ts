@@ -8,7 +8,7 @@ import {
   type CHANNEL_PROTOCOLS,
   channelClient,
 } from '../../../../../node/api/kubernetes/streams/websocket/client.ts'
-import type { Frame } from '../../../../../node/session.ts'
+import type { Frame } from '../../../../../node/runtime/session.ts'
 import { until } from '../../../../harness/run-command.ts'
 
 const WITHIN_MS = 10_000

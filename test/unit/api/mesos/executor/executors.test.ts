@@ -9,7 +9,7 @@ import { executorRoutes } from '../../../../../node/api/mesos/executor/routes.ts
 import { shutdownExecutor } from '../../../../../node/api/mesos/executor/scheduler-calls.ts'
 import { executorTasks } from '../../../../../node/api/mesos/executor/tasks.ts'
 import { createOperations } from '../../../../../node/api/operations/operations.ts'
-import { Failure } from '../../../../../node/errors.ts'
+import { Failure } from '../../../../../node/diagnostics/errors.ts'
 import { closeWorlds, EXECUTOR, FRAMEWORK, scalar, start, taskNamed } from './world.ts'
 
 const test = suite('executors')

@@ -9,8 +9,8 @@ import { Operations } from '../../../../../node/api/mesos/scheduler/operations.t
 import type { Session } from '../../../../../node/api/mesos/scheduler/session.ts'
 import type { TaskKeeper } from '../../../../../node/api/mesos/tasks/task.ts'
 import { together } from '../../../../../node/api/operations/operation.ts'
-import { systemClock } from '../../../../../node/clock.ts'
-import { Failure } from '../../../../../node/errors.ts'
+import { systemClock } from '../../../../../node/async/clock.ts'
+import { Failure } from '../../../../../node/diagnostics/errors.ts'
 import { type NodeId, type Offer, OfferBook } from '../../../../../scheduler/index.ts'
 import { operatorWorld } from '../operator/world.ts'
 

@@ -1,5 +1,5 @@
 /** What the operator reads about a damaged file, and how the node recovers from it. */
-import { type ErrorText, Failure } from './errors.ts'
+import { type ErrorText, Failure } from '../diagnostics/errors.ts'
 
 export const DAMAGE_WHY = 'a node that has lost entries it confirmed must not vote again'
 

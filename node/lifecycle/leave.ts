@@ -1,11 +1,11 @@
 /** How a node stops being a member: it leaves, or the cluster removes it. */
-import { type Author, departedOf, type NodeId } from '../scheduler/index.ts'
-import { endContainers } from './agent/end-containers.ts'
-import type { Clock } from './clock.ts'
-import type { Consensus } from './consensus/consensus.ts'
-import type { Log } from './log.ts'
-import { moveAway, submitted } from './presence/move-away.ts'
-import type { Runtime } from './runtime/runtime.ts'
+import { type Author, departedOf, type NodeId } from '../../scheduler/index.ts'
+import { endContainers } from '../agent/end-containers.ts'
+import type { Clock } from '../async/clock.ts'
+import type { Consensus } from '../consensus/consensus.ts'
+import type { Log } from '../diagnostics/log.ts'
+import { moveAway, submitted } from '../presence/move-away.ts'
+import type { Runtime } from '../runtime/runtime.ts'
 
 export type LeavingDeps = {
   readonly id: NodeId

@@ -1,6 +1,6 @@
 /** The identity of a workload for APIs that need more than a name: it outlives a rename, and every node computes the same. */
 import { createHash } from 'node:crypto'
-import type { Meta } from '../scheduler/index.ts'
+import type { Meta } from '../../scheduler/index.ts'
 
 /** 64 hexadecimal digits. A log entry creates at most one workload. `cluster`: its id. */
 export const rowId = (

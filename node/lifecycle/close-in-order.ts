@@ -1,6 +1,6 @@
 /** Closes resources in reverse order, each within a limited time, so that a node ends even if a disk or an engine hangs. */
-import type { Clock } from './clock.ts'
-import type { Log } from './log.ts'
+import type { Clock } from '../async/clock.ts'
+import type { Log } from '../diagnostics/log.ts'
 
 /** For each resource. The end of the process closes the others. */
 export const CLOSE_WITHIN_MS = 5_000

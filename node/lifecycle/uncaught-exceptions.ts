@@ -2,8 +2,8 @@
  * Handles uncaught exceptions. Libp2p throws in its event handlers when a stream or connection ends during a write. These errors are
  * harmless and logged. All others are bugs: the node stops, and its containers run on.
  */
-import { messageOf } from './errors.ts'
-import type { Log } from './log.ts'
+import { messageOf } from '../diagnostics/errors.ts'
+import type { Log } from '../diagnostics/log.ts'
 
 /** Errors of libp2p for ended streams and connections, and for timeouts. */
 const CONNECTION_ERRORS: ReadonlySet<string> = new Set([

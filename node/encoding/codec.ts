@@ -1,7 +1,7 @@
 /** The wire and disk encoding: msgpack, inside size limits. The only file that imports msgpackr. */
 import assert from 'node:assert'
 import { Packr } from 'msgpackr'
-import { Failure } from './errors.ts'
+import { Failure } from '../diagnostics/errors.ts'
 
 /** No frame between nodes is larger. Larger values are sent in chunks. */
 export const FRAME_BYTES_MAX = 4 * 1024 * 1024

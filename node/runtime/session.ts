@@ -1,5 +1,5 @@
 /** A two-way conversation with one container, whichever node runs it: what runtimes offer, nodes pass on and APIs speak. */
-import type { PodId } from '../scheduler/index.ts'
+import type { PodId } from '../../scheduler/index.ts'
 
 export type StreamName = 'stdin' | 'stdout' | 'stderr'
 

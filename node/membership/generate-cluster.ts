@@ -1,6 +1,6 @@
 /** Creates the identity of a new cluster: a readable name, and the key that its tokens pin. */
 import { generateKeyPairSync, randomInt, randomUUID } from 'node:crypto'
-import type { Cluster } from '../scheduler/index.ts'
+import type { Cluster } from '../../scheduler/index.ts'
 
 const FIRST =
   'amber brisk calm clear deep early fair grand high keen late low merry noble open quiet rapid still true warm'

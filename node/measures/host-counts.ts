@@ -1,5 +1,5 @@
 /** Counts events by host address for a minute, in limited memory. */
-import type { Clock } from './clock.ts'
+import type { Clock } from '../async/clock.ts'
 
 const WINDOW_MS = 60_000
 /** With more hosts, all counts start again at 0. */
