@@ -1,7 +1,8 @@
 /** What a person is told when the pods of a write do not come up: why, what they printed, and what to try. */
-import type { PodView, WorkloadView } from '../node/api/native/schema.ts'
-import type { UpdateView } from '../node/api/native/updates/schema.ts'
+
 import { Failure } from '../node/diagnostics/errors.ts'
+import type { PodView, WorkloadView } from '../node/dialects/native/schema.ts'
+import type { UpdateView } from '../node/dialects/native/updates/schema.ts'
 import type { CommandContext } from './command.ts'
 import { ENDED, isAsWanted } from './output/pod-state.ts'
 

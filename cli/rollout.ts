@@ -1,7 +1,7 @@
 /** Waits until a workload is what was asked for, and shows the way there: a line per pod, in place where a person looks. */
 import { setTimeout as pause } from 'node:timers/promises'
-import type { PodView, WorkloadView } from '../node/api/native/schema.ts'
 import { Failure } from '../node/diagnostics/errors.ts'
+import type { PodView, WorkloadView } from '../node/dialects/native/schema.ts'
 import { findDeployWarnings } from './apply/deploy-warnings.ts'
 import { nextRunText } from './batch/runs-text.ts'
 import type { CommandContext } from './command.ts'

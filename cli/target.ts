@@ -1,7 +1,7 @@
 /** How things are named on the command line: `web`, `web.2`, `web@ash`, `web.2@ash`, `node/ash`, a pod's id, the project `shop/`. */
 import { nearest } from '../node/api/manifests/nearest.ts'
-import type { PodView } from '../node/api/native/schema.ts'
 import { Failure } from '../node/diagnostics/errors.ts'
+import type { PodView } from '../node/dialects/native/schema.ts'
 import {
   DEFAULT_NAMESPACE,
   inNamespace,

@@ -1,5 +1,6 @@
 /** Workload files as text: every complaint is told with its file, line and column. */
 import { type Document, LineCounter } from 'yaml'
+import { Failure } from '../node/diagnostics/errors.ts'
 import {
   asFile,
   DEPTH_MAX,
@@ -8,8 +9,7 @@ import {
   parseWorkload,
   VALUES_MAX,
   WORKLOAD_BYTES_MAX,
-} from '../node/api/native/workload-file.ts'
-import { Failure } from '../node/diagnostics/errors.ts'
+} from '../node/dialects/native/workload-file.ts'
 import { type Complain, type Limits, readDocuments } from './yaml/documents.ts'
 import { type Path, plainOf } from './yaml/plain.ts'
 import { refused } from './yaml/refusal.ts'

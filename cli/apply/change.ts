@@ -2,8 +2,9 @@
  * `tutti apply` where some services come in place of others: they get the ports of these when they are ready, and then the others end. When
  * they do not get ready, the others serve on.
  */
-import type { WorkloadView } from '../../node/api/native/schema.ts'
+
 import { Failure } from '../../node/diagnostics/errors.ts'
+import type { WorkloadView } from '../../node/dialects/native/schema.ts'
 import type { Call, CommandContext } from '../command.ts'
 import { escapeLine } from '../output/escape.ts'
 import { report, type Written, waitForAll } from '../output/report.ts'

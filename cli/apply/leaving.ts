@@ -1,6 +1,6 @@
 /** Services that a compose file no longer has. They serve on until those that come in their place are ready. */
 import { setTimeout as pause } from 'node:timers/promises'
-import type { WorkloadView } from '../../node/api/native/schema.ts'
+import type { WorkloadView } from '../../node/dialects/native/schema.ts'
 import type { CommandContext } from '../command.ts'
 import { ENDED } from '../output/pod-state.ts'
 

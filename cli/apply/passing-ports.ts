@@ -1,6 +1,6 @@
 /** Ports of the nodes that pass from one workload to another in one `tutti apply`. Pure. */
-import type { WorkloadView } from '../../node/api/native/schema.ts'
-import { parseWorkload } from '../../node/api/native/workload-file.ts'
+import type { WorkloadView } from '../../node/dialects/native/schema.ts'
+import { parseWorkload } from '../../node/dialects/native/workload-file.ts'
 import { openOnEveryNode } from '../run/publish.ts'
 import type { FileWorkload } from '../workload-yaml.ts'
 

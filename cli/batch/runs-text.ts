@@ -1,5 +1,5 @@
 /** What people are told about workloads that have runs in place of pods. */
-import type { WorkloadView } from '../../node/api/native/schema.ts'
+import type { WorkloadView } from '../../node/dialects/native/schema.ts'
 import type { CommandContext } from '../command.ts'
 import { age, day, hasSeconds } from '../output/time.ts'
 import { asTyped } from '../own-name.ts'

@@ -1,7 +1,7 @@
 /** Waits until a batch has ended, shows how far it is, and tells the result. */
 import { setTimeout as pause } from 'node:timers/promises'
-import type { PodView, WorkloadView } from '../../node/api/native/schema.ts'
 import { Failure } from '../../node/diagnostics/errors.ts'
+import type { PodView, WorkloadView } from '../../node/dialects/native/schema.ts'
 import type { CommandContext } from '../command.ts'
 import { errorText } from '../output/error.ts'
 import { escapeLine } from '../output/escape.ts'

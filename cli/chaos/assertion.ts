@@ -1,5 +1,5 @@
 /** What a user asserts of a workload: `web.healthy>=2`. */
-import type { WorkloadView } from '../../node/api/native/schema.ts'
+import type { WorkloadView } from '../../node/dialects/native/schema.ts'
 import { usage } from '../command.ts'
 
 export type Assertion = {

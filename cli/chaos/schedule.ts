@@ -1,5 +1,5 @@
 /** Which faults a run has, and when. The same seed gives the same ones. */
-import type { FaultName, FaultRequest } from '../../node/api/native/chaos/schema.ts'
+import type { FaultName, FaultRequest } from '../../node/dialects/native/chaos/schema.ts'
 import { type Dice, pick } from './dice.ts'
 
 export type Planned = {

@@ -1,5 +1,5 @@
 /** Where other programs than this one find the API. */
-import type { NodeView } from '../../node/api/native/schema.ts'
+import type { NodeView } from '../../node/dialects/native/schema.ts'
 import { type CommandContext, usage } from '../command.ts'
 import { type Address, parseAddress } from './http.ts'
 

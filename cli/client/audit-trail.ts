@@ -1,7 +1,7 @@
 /** A reader's side of the audit trail: follows the chain of hashes by itself, and takes nobody's word for a record. */
 import { createHash } from 'node:crypto'
-import type { AuditLine } from '../../node/api/native/schema-access.ts'
 import { Failure } from '../../node/diagnostics/errors.ts'
+import type { AuditLine } from '../../node/dialects/native/schema-access.ts'
 import type { AuditRecord, TrailName } from '../../scheduler/index.ts'
 
 export type AuditItem = AuditRecord & { readonly trail: TrailName; readonly hash: string }

@@ -2,11 +2,12 @@
 import { randomUUID } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import type { Duplex, Readable } from 'node:stream'
-import type { FaultRequest } from '../../node/api/native/chaos/schema.ts'
-import type { ImageView } from '../../node/api/native/images/schema.ts'
-import type { MachinesRequest, MachinesView } from '../../node/api/native/machines/schema.ts'
-import type { NameView } from '../../node/api/native/names/schema.ts'
-import type { RunRequest, RunResult, RunView } from '../../node/api/native/schedules/schema.ts'
+import { Failure } from '../../node/diagnostics/errors.ts'
+import type { FaultRequest } from '../../node/dialects/native/chaos/schema.ts'
+import type { ImageView } from '../../node/dialects/native/images/schema.ts'
+import type { MachinesRequest, MachinesView } from '../../node/dialects/native/machines/schema.ts'
+import type { NameView } from '../../node/dialects/native/names/schema.ts'
+import type { RunRequest, RunResult, RunView } from '../../node/dialects/native/schedules/schema.ts'
 import type {
   ActorView,
   ApplyRequest,
@@ -27,7 +28,7 @@ import type {
   VolumeView,
   WorkloadView,
   WriteResult,
-} from '../../node/api/native/schema.ts'
+} from '../../node/dialects/native/schema.ts'
 import type {
   AuditLine,
   LoginLink,
@@ -35,9 +36,17 @@ import type {
   TokenRequest,
   TokenView,
   WhoamiView,
-} from '../../node/api/native/schema-access.ts'
-import type { ConfigRequest, ConfigView, RecoveryKeyCreated } from '../../node/api/native/schema-configs.ts'
-import type { ServiceRequest, ServiceTargetView, ServiceView } from '../../node/api/native/services/schema.ts'
+} from '../../node/dialects/native/schema-access.ts'
+import type {
+  ConfigRequest,
+  ConfigView,
+  RecoveryKeyCreated,
+} from '../../node/dialects/native/schema-configs.ts'
+import type {
+  ServiceRequest,
+  ServiceTargetView,
+  ServiceView,
+} from '../../node/dialects/native/services/schema.ts'
 import {
   type AttachRequest,
   type DebugRequest,
@@ -47,12 +56,11 @@ import {
   type ForwardView,
   type OneOffRequest,
   SESSION_PROTOCOL,
-} from '../../node/api/native/sessions/schema.ts'
-import type { ShareRequest, ShareView } from '../../node/api/native/shares/schema.ts'
-import type { SiteShareRequest, SiteView } from '../../node/api/native/sites/schema.ts'
-import type { ContainerStatsView, NodeStatsView } from '../../node/api/native/stats/schema.ts'
-import type { HistoryView, RolloutRequest } from '../../node/api/native/updates/schema.ts'
-import { Failure } from '../../node/diagnostics/errors.ts'
+} from '../../node/dialects/native/sessions/schema.ts'
+import type { ShareRequest, ShareView } from '../../node/dialects/native/shares/schema.ts'
+import type { SiteShareRequest, SiteView } from '../../node/dialects/native/sites/schema.ts'
+import type { ContainerStatsView, NodeStatsView } from '../../node/dialects/native/stats/schema.ts'
+import type { HistoryView, RolloutRequest } from '../../node/dialects/native/updates/schema.ts'
 import type { HttpRequest, Target } from './http.ts'
 
 type Query = Readonly<Record<string, string | number | boolean | readonly string[] | null | undefined>>

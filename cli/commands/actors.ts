@@ -1,5 +1,5 @@
 /** `tutti actors`: the live actors of the answering node, as a tree. */
-import type { ActorView } from '../../node/api/native/schema.ts'
+import type { ActorView } from '../../node/dialects/native/schema.ts'
 import type { Command } from '../command.ts'
 import { type Column, print } from '../output/list.ts'
 

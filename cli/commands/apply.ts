@@ -1,5 +1,5 @@
 /** `tutti apply`: workloads from files, also from those of Docker Compose. Everything is checked before anything is written. */
-import type { ApplyRequest } from '../../node/api/native/schema.ts'
+import type { ApplyRequest } from '../../node/dialects/native/schema.ts'
 import { precheck } from '../apply/precheck.ts'
 import { type Command, type CommandContext, option } from '../command.ts'
 import { DEPLOY_TIMEOUT_MS, DETACH_OPTION, report, reportAndWait, type Written } from '../output/report.ts'

@@ -1,5 +1,5 @@
 /** Commands that change each thing they name, one after the other, such as `tutti pause web db`. Their names are those of the verbs. */
-import type { WriteResult } from '../../node/api/native/schema.ts'
+import type { WriteResult } from '../../node/dialects/native/schema.ts'
 import type { RolloutAction } from '../../scheduler/index.ts'
 import type { Client } from '../client/client.ts'
 import { type ArgumentSpec, type Command, type Flags, type OptionSpec, option } from '../command.ts'

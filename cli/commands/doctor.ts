@@ -1,6 +1,7 @@
 /** `tutti doctor`: the node's own checks, and whether it can be asked at all. */
-import type { DoctorView } from '../../node/api/native/schema.ts'
+
 import { Failure } from '../../node/diagnostics/errors.ts'
+import type { DoctorView } from '../../node/dialects/native/schema.ts'
 import type { Command, CommandContext } from '../command.ts'
 import { type Column, print } from '../output/list.ts'
 import { asTyped } from '../own-name.ts'

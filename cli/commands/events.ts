@@ -1,5 +1,5 @@
 /** `tutti events`: what the log made happen, each with the index that caused it. */
-import type { EventView } from '../../node/api/native/schema.ts'
+import type { EventView } from '../../node/dialects/native/schema.ts'
 import { type Command, option } from '../command.ts'
 import type { Format } from '../output/format.ts'
 import { type Column, print } from '../output/list.ts'

@@ -1,7 +1,7 @@
 /** `tutti explain`: why a pod, workload or node is as it is, or what an error code means. */
 import { nearest } from '../../node/api/manifests/nearest.ts'
-import type { ExplainView, PodView } from '../../node/api/native/schema.ts'
 import { ERRORS, type ErrorCode } from '../../node/diagnostics/errors.ts'
+import type { ExplainView, PodView } from '../../node/dialects/native/schema.ts'
 import { argument, type Command, type CommandContext, usage } from '../command.ts'
 import { errorCodes, meaningOf } from '../output/codes.ts'
 import { escapeLine, escapeLog, escapeText } from '../output/escape.ts'

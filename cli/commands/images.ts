@@ -1,5 +1,5 @@
 /** `tutti images`: the images of all nodes, and who needs them. */
-import type { ImageView } from '../../node/api/native/images/schema.ts'
+import type { ImageView } from '../../node/dialects/native/images/schema.ts'
 import { argument, type Command } from '../command.ts'
 import { type Column, listCommand } from '../output/list.ts'
 import { age, bytes } from '../output/time.ts'

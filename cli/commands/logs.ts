@@ -1,5 +1,5 @@
 /** `tutti logs`: what pods print, merged by time, each line behind the name of its pod and node. */
-import type { LogView } from '../../node/api/native/schema.ts'
+import type { LogView } from '../../node/dialects/native/schema.ts'
 import { pointToRuns } from '../batch/runs-text.ts'
 import { argument, type Command, type CommandContext, type Flags, option, usage } from '../command.ts'
 import { escapeJson, escapeLine, escapeLog } from '../output/escape.ts'

@@ -1,5 +1,5 @@
 /** `tutti ps`: pods, where they run and how they are. */
-import type { PodView } from '../../node/api/native/schema.ts'
+import type { PodView } from '../../node/dialects/native/schema.ts'
 import { textOf } from '../../node/transport/host-port.ts'
 import type { PodPort } from '../../scheduler/index.ts'
 import { pointToRuns } from '../batch/runs-text.ts'

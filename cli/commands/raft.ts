@@ -1,5 +1,5 @@
 /** `tutti raft`: the state of agreement, and on the leader how far each follower trails. */
-import type { RaftView } from '../../node/api/native/schema.ts'
+import type { RaftView } from '../../node/dialects/native/schema.ts'
 import type { Command } from '../command.ts'
 import { type Column, print } from '../output/list.ts'
 import { table } from '../output/table.ts'

@@ -1,5 +1,5 @@
 /** `tutti stats`: what containers use, once or as it changes. */
-import type { ContainerStatsView } from '../../node/api/native/stats/schema.ts'
+import type { ContainerStatsView } from '../../node/dialects/native/stats/schema.ts'
 import { argument, type Command, type CommandContext, option } from '../command.ts'
 import { print } from '../output/list.ts'
 import { watchScreen } from '../output/live.ts'

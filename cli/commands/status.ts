@@ -1,5 +1,5 @@
 /** `tutti status`: the cluster at a glance, as the answering node sees it. */
-import type { StatusView, WorkloadView } from '../../node/api/native/schema.ts'
+import type { StatusView, WorkloadView } from '../../node/dialects/native/schema.ts'
 import type { Command } from '../command.ts'
 import { escapeLine } from '../output/escape.ts'
 import { printOne } from '../output/list.ts'

@@ -1,6 +1,6 @@
 /** `tutti top`: nodes and pods by what they use, drawn again each second. */
-import type { WorkloadView } from '../../node/api/native/schema.ts'
-import type { ContainerStatsView, NodeStatsView } from '../../node/api/native/stats/schema.ts'
+import type { WorkloadView } from '../../node/dialects/native/schema.ts'
+import type { ContainerStatsView, NodeStatsView } from '../../node/dialects/native/stats/schema.ts'
 import { type Command, option } from '../command.ts'
 import { type Column, print } from '../output/list.ts'
 import { watchScreen } from '../output/live.ts'

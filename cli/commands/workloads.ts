@@ -1,5 +1,5 @@
 /** `tutti workloads`: workloads, what they ask for and what there is. */
-import type { WorkloadView } from '../../node/api/native/schema.ts'
+import type { WorkloadView } from '../../node/dialects/native/schema.ts'
 import { inTime, lastRunText } from '../batch/runs-text.ts'
 import { argument } from '../command.ts'
 import { type Column, listCommand } from '../output/list.ts'

@@ -1,5 +1,5 @@
 /** What `tutti apply` does for a compose file beside its workloads: configs and secrets, hints, and services that are no longer in it. */
-import type { WorkloadView } from '../../node/api/native/schema.ts'
+import type { WorkloadView } from '../../node/dialects/native/schema.ts'
 import type { Call, CommandContext } from '../command.ts'
 import { escapeLine } from '../output/escape.ts'
 import type { Written } from '../output/report.ts'

@@ -1,5 +1,5 @@
 /** What applying a Compose project needs to know of the cluster. A token for one namespace learns less, and still deploys. */
-import type { NodeView } from '../../node/api/native/schema.ts'
+import type { NodeView } from '../../node/dialects/native/schema.ts'
 import { isLoopback, type WorkloadSpec } from '../../scheduler/index.ts'
 import { parseAddress } from '../client/http.ts'
 import type { CommandContext } from '../command.ts'

@@ -1,8 +1,8 @@
 /** Compose files as trees: each text as it stands in its file, with variables filled in, and each complaint with its place. */
 import { readFileSync } from 'node:fs'
 import { LineCounter } from 'yaml'
-import { DEPTH_MAX, VALUES_MAX, WORKLOAD_BYTES_MAX } from '../../node/api/native/workload-file.ts'
 import { Failure, messageOf } from '../../node/diagnostics/errors.ts'
+import { DEPTH_MAX, VALUES_MAX, WORKLOAD_BYTES_MAX } from '../../node/dialects/native/workload-file.ts'
 import { usage } from '../command.ts'
 import { type Complain, type Limits, readDocuments } from '../yaml/documents.ts'
 import { textOf } from '../yaml/encoding.ts'

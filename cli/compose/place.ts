@@ -2,8 +2,9 @@
  * Pins services to nodes. A service that writes to a path of a node stays with its data, wherever the command is typed. Where pods have no
  * addresses of their own, services that call each other by name share a node.
  */
-import { parseWorkload } from '../../node/api/native/workload-file.ts'
+
 import { Failure } from '../../node/diagnostics/errors.ts'
+import { parseWorkload } from '../../node/dialects/native/workload-file.ts'
 import { MOUNTED_SOCKET } from '../../node/files/paths.ts'
 import { enforcesInternal, isInternalOnly, type WorkloadSpec } from '../../scheduler/index.ts'
 import type { Client } from '../client/client.ts'

@@ -1,6 +1,7 @@
 /** Asks the scheduler where services would run, by the dry run of a stand-in workload. A token for one namespace may do that, too. */
-import type { WriteResult } from '../../node/api/native/schema.ts'
+
 import { hasCode } from '../../node/diagnostics/errors.ts'
+import type { WriteResult } from '../../node/dialects/native/schema.ts'
 import type { Client } from '../client/client.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
 import { type FormWorkload, mountsIn } from './workload-form.ts'

@@ -1,6 +1,7 @@
 /** Sorts the builds of a project topologically, so that each base image is built before the images that use it. */
-import { findImagesOfTarget } from '../../node/api/docker/images/build/dockerfile.ts'
+
 import { Failure } from '../../node/diagnostics/errors.ts'
+import { findImagesOfTarget } from '../../node/dialects/docker/images/build/dockerfile.ts'
 import { isSameImage } from '../../node/runtime/images/name.ts'
 import { escapeLine } from '../output/escape.ts'
 import { type ImageBuild, type NamedContext, readDockerfile, whyNotBuilt } from './build.ts'

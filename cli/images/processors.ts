@@ -1,6 +1,7 @@
 /** Images for several kinds of processors: each is built where there is such a one, and all have one name. */
-import type { BuildersView } from '../../node/api/docker/images/build/schema.ts'
+
 import { hasCode } from '../../node/diagnostics/errors.ts'
+import type { BuildersView } from '../../node/dialects/docker/images/build/schema.ts'
 import { readJson } from '../client/http.ts'
 import type { CommandContext } from '../command.ts'
 

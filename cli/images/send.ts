@@ -1,7 +1,7 @@
 /** Sends one build to the cluster and shows its progress. A build that finds the disk full is repeated, first on the same node, then on others. */
 import type { Readable } from 'node:stream'
-import type { BuildersView, FullDisk } from '../../node/api/docker/images/build/schema.ts'
 import { Failure } from '../../node/diagnostics/errors.ts'
+import type { BuildersView, FullDisk } from '../../node/dialects/docker/images/build/schema.ts'
 import { readLines } from '../client/http.ts'
 import type { CommandContext } from '../command.ts'
 import { escapeLine } from '../output/escape.ts'

@@ -1,5 +1,5 @@
 /** One list in any of the formats: tables for people, `{ apiVersion, items }` and its kin for programs. */
-import type { API_VERSION } from '../../node/api/native/schema.ts'
+import type { API_VERSION } from '../../node/dialects/native/schema.ts'
 import { escapeJson, escapeLine } from './escape.ts'
 import type { Style } from './style.ts'
 import { type Column, table } from './table.ts'

@@ -1,5 +1,5 @@
 /** Which batches follow which, for the terminal and the dashboard. Pure. */
-import type { WorkloadView } from '../../node/api/native/schema.ts'
+import type { WorkloadView } from '../../node/dialects/native/schema.ts'
 import { inNamespace, namespaceOf } from '../../scheduler/namespace.ts'
 
 export type Job = {

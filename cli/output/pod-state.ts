@@ -1,5 +1,5 @@
 /** One word for how a pod is. */
-import type { PodView, WorkloadView } from '../../node/api/native/schema.ts'
+import type { PodView, WorkloadView } from '../../node/dialects/native/schema.ts'
 
 export const ENDED: ReadonlySet<string> = new Set(['stopped', 'lost', 'succeeded', 'failed'])
 

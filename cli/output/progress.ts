@@ -1,5 +1,5 @@
 /** One line per pod on stderr: redrawn in place on a terminal, one line per change otherwise. */
-import type { PodView, WorkloadView } from '../../node/api/native/schema.ts'
+import type { PodView, WorkloadView } from '../../node/dialects/native/schema.ts'
 import { escapeLine } from './escape.ts'
 import { ENDED, isAsWanted, podHealth, podState } from './pod-state.ts'
 import { toneOf } from './state-tone.ts'

@@ -1,5 +1,5 @@
 /** What a write did, told where it belongs: to people on stderr, to programs on stdout. */
-import type { WriteResult } from '../../node/api/native/schema.ts'
+import type { WriteResult } from '../../node/dialects/native/schema.ts'
 import { FINISH_MS_MAX } from '../../scheduler/index.ts'
 import { type Call, type CommandContext, type OptionSpec, option } from '../command.ts'
 import { waitForRollout } from '../rollout.ts'

@@ -1,5 +1,5 @@
 /** Says once, beside the data, that what a node shows may be old: without a majority it still answers, with its age. */
-import type { ListMeta } from '../../node/api/native/schema.ts'
+import type { ListMeta } from '../../node/dialects/native/schema.ts'
 import { escapeLine } from './escape.ts'
 import type { Style } from './style.ts'
 import { age, clock } from './time.ts'

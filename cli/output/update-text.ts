@@ -1,5 +1,5 @@
 /** What a batch or an update does, in a short phrase for lists. `explain` has more. */
-import type { WorkloadView } from '../../node/api/native/schema.ts'
+import type { WorkloadView } from '../../node/dialects/native/schema.ts'
 
 /** Of a batch or an update that is under way or has failed. Null: there is none. */
 export const progressText = (workload: WorkloadView): string | null => {

@@ -1,5 +1,5 @@
 /** Tables of what nodes and containers use. */
-import type { ContainerStatsView, NodeStatsView } from '../../node/api/native/stats/schema.ts'
+import type { ContainerStatsView, NodeStatsView } from '../../node/dialects/native/stats/schema.ts'
 import type { Column } from './table.ts'
 import { bytes } from './time.ts'
 

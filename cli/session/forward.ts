@@ -1,7 +1,7 @@
 /** Carries one TCP connection of this machine to a port of a pod, and the end of each direction by itself. */
 import type { Socket } from 'node:net'
 import type { Duplex, Writable } from 'node:stream'
-import { decodeFrames, encodeFrame } from '../../node/api/native/sessions/frames.ts'
+import { decodeFrames, encodeFrame } from '../../node/dialects/native/sessions/frames.ts'
 import { FRAME_BYTES_MAX } from '../../node/runtime/session.ts'
 
 /** Resolves when both directions have ended, or the local program has gone. Throws when the way to the pod breaks. */

@@ -1,9 +1,9 @@
 /** Unit files of systemd and fleet, as workloads: `tutti apply -f hello.service`. */
 import { basename } from 'node:path'
-import { translateUnits, unitOf } from '../../node/api/fleet/units/files.ts'
-import { parseUnitName } from '../../node/api/fleet/units/names.ts'
-import { asFile } from '../../node/api/native/workload-file.ts'
 import { Failure } from '../../node/diagnostics/errors.ts'
+import { translateUnits, unitOf } from '../../node/dialects/fleet/units/files.ts'
+import { parseUnitName } from '../../node/dialects/fleet/units/names.ts'
+import { asFile } from '../../node/dialects/native/workload-file.ts'
 import type { FileWorkload } from '../workload-yaml.ts'
 
 /**

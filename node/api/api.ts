@@ -1,4 +1,8 @@
 /** Connects the parts of the API: dialects, operations, the HTTP server, and the answers to other nodes. */
+
+import { DIALECTS } from '../dialects/dialects.ts'
+import { workloadFile } from '../dialects/native/routes-workloads.ts'
+import { listIgnoredSettings } from '../dialects/stored-settings.ts'
 import { createAnswerImage } from '../peers/answer-image.ts'
 import { noVolumes } from '../peers/answer-volume.ts'
 import { createConnectivityCheck } from '../peers/connectivity.ts'
@@ -9,7 +13,6 @@ import { stateDigest } from '../peers/state-digest.ts'
 import { dashboardFile } from './dashboard/files.ts'
 import type { ApiDeps, ApiOptions } from './deps.ts'
 import type { Impersonate } from './dialect.ts'
-import { DIALECTS } from './dialects.ts'
 import { createGateway } from './gateway/gateway.ts'
 import { createDispatch } from './http/dispatch.ts'
 import { createErrorReplies } from './http/errors.ts'
@@ -19,10 +22,8 @@ import { createRouter } from './http/router.ts'
 import { type ApiServer, createApiServer } from './http/server.ts'
 import type { Authenticate } from './logins/auth.ts'
 import { createLogins } from './logins/logins.ts'
-import { workloadFile } from './native/routes-workloads.ts'
 import { createOperations } from './operations/operations.ts'
 import { createRequestCounter } from './requests/counts.ts'
-import { listIgnoredSettings } from './stored-settings.ts'
 
 /** Other nodes are answered at once, clients after `start`. */
 export const createApi = (options: ApiOptions, deps: ApiDeps, factories = DIALECTS): ApiServer => {

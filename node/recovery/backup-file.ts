@@ -4,9 +4,9 @@
  */
 import { crc32 } from 'node:zlib'
 import { digestOf, type State } from '../../scheduler/index.ts'
-import type { BackupHead } from '../api/native/schema.ts'
 import { decodeState } from '../consensus/store.ts'
 import { Failure, messageOf } from '../diagnostics/errors.ts'
+import type { BackupHead } from '../dialects/native/schema.ts'
 
 export type BackupHeader = Omit<BackupHead, 'type'>
 

@@ -1,8 +1,8 @@
 /** Asks one member to readmit this node. Returns the node's position in the cluster, and the whole state. */
 import { digestOf } from '../../scheduler/index.ts'
-import type { BackupHead, BackupLine, ErrorBody, Readmission } from '../api/native/schema.ts'
 import { decodeState } from '../consensus/store.ts'
 import { Failure } from '../diagnostics/errors.ts'
+import type { BackupHead, BackupLine, ErrorBody, Readmission } from '../dialects/native/schema.ts'
 import { ownRequest, replyText } from '../peers/forwarding.ts'
 import type { PeerApi } from '../peers/peer-api.ts'
 

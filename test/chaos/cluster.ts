@@ -1,7 +1,13 @@
 /** A Tutti cluster on the hosts of a lab, changed through its CLI as a user would. */
 
 import { Client } from '../../cli/client/client.ts'
-import type { DigestView, NodeView, PodView, RaftView, StatusView } from '../../node/api/native/schema.ts'
+import type {
+  DigestView,
+  NodeView,
+  PodView,
+  RaftView,
+  StatusView,
+} from '../../node/dialects/native/schema.ts'
 import { socketPath } from '../../node/files/paths.ts'
 import { until } from '../harness/run-command.ts'
 import type { Host, HostOptions } from './host.ts'

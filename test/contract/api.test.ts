@@ -2,6 +2,7 @@ import { chmodSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { Failure } from '../../node/diagnostics/errors.ts'
 import type {
   DoctorView,
   ExplainView,
@@ -9,8 +10,7 @@ import type {
   PodView,
   StatusView,
   WorkloadView,
-} from '../../node/api/native/schema.ts'
-import { Failure } from '../../node/diagnostics/errors.ts'
+} from '../../node/dialects/native/schema.ts'
 import { ask, raw } from '../harness/api/client.ts'
 import { closeAll, house, post, ROUTES, webFile } from '../harness/api/house.ts'
 import { PRIVATE_KEY, spec } from '../harness/api/world.ts'

@@ -9,8 +9,8 @@ import type {
   RaftView,
   StatusView,
   WorkloadView,
-} from '../../node/api/native/schema.ts'
-import type { WhoamiView } from '../../node/api/native/schema-access.ts'
+} from '../../node/dialects/native/schema.ts'
+import type { WhoamiView } from '../../node/dialects/native/schema-access.ts'
 
 export const TOKEN = 'tutti1_b7k_9f2c41d0_q8zx'
 const NAMES = ['ash', 'birch', 'cedar'] as const

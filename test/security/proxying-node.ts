@@ -1,9 +1,9 @@
 /** For `network-policies.test.ts`: a node's whole network, with a protected service that only the proxy forwards. Sends its virtual address. */
 import { tmpdir } from 'node:os'
-import { policyOfDocument } from '../../node/api/kubernetes/stored/network-policy.ts'
 import { systemClock } from '../../node/async/clock.ts'
 import type { ConsensusStatus } from '../../node/consensus/consensus.ts'
 import { silentLog } from '../../node/diagnostics/log.ts'
+import { policyOfDocument } from '../../node/dialects/kubernetes/stored/network-policy.ts'
 import { openNetwork } from '../../node/network/network.ts'
 import { servicesOf } from '../../scheduler/index.ts'
 import { NetworkWorld } from '../harness/network-world.ts'

@@ -1,6 +1,7 @@
 /** `tutti audit`: who changed what, and refused attempts; each record is checked against the chain as it is read. */
-import type { AuditLine } from '../../../node/api/native/schema-access.ts'
+
 import { Failure } from '../../../node/diagnostics/errors.ts'
+import type { AuditLine } from '../../../node/dialects/native/schema-access.ts'
 import type { TrailName } from '../../../scheduler/index.ts'
 import { type AuditItem, type Follower, followTrails } from '../../client/audit-trail.ts'
 import { type Command, type CommandContext, option, usage } from '../../command.ts'

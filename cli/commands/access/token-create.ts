@@ -1,5 +1,5 @@
 /** `tutti token create`: a token and the line that uses it. Its secret is shown this one time. */
-import type { TokenCreated } from '../../../node/api/native/schema-access.ts'
+import type { TokenCreated } from '../../../node/dialects/native/schema-access.ts'
 import type { Grant } from '../../../scheduler/index.ts'
 import { type Command, type CommandContext, type Flags, option, usage } from '../../command.ts'
 import { escapeLine } from '../../output/escape.ts'

@@ -1,5 +1,5 @@
 /** `tutti token ls`: tokens without their secrets, which no node keeps. */
-import type { TokenView } from '../../../node/api/native/schema-access.ts'
+import type { TokenView } from '../../../node/dialects/native/schema-access.ts'
 import type { Command } from '../../command.ts'
 import { type Column, print } from '../../output/list.ts'
 

@@ -1,5 +1,5 @@
 /** `tutti chaos break`: breaks one node, once. */
-import { FAULTS, type FaultName } from '../../../node/api/native/chaos/schema.ts'
+import { FAULTS, type FaultName } from '../../../node/dialects/native/chaos/schema.ts'
 import { pick } from '../../chaos/dice.ts'
 import { argument, type Call, type Command, type CommandContext, option, usage } from '../../command.ts'
 import { nodeName } from '../../target.ts'

@@ -1,8 +1,8 @@
 /** `tutti chaos run`: breaks nodes for a while, and judges how the cluster bears it. */
 import { writeFileSync } from 'node:fs'
-import { FAULTS, type FaultName } from '../../../node/api/native/chaos/schema.ts'
-import type { StatusView } from '../../../node/api/native/schema.ts'
 import { Failure, messageOf } from '../../../node/diagnostics/errors.ts'
+import { FAULTS, type FaultName } from '../../../node/dialects/native/chaos/schema.ts'
+import type { StatusView } from '../../../node/dialects/native/schema.ts'
 import { parseAssertion } from '../../chaos/assertion.ts'
 import { type Dice, diceOf, pick } from '../../chaos/dice.ts'
 import { Judge, type Verdict } from '../../chaos/judge.ts'

@@ -1,5 +1,5 @@
 /** `tutti config history` and `tutti secret history`: the versions that `set --from-version` goes back to. */
-import type { ConfigVersionView } from '../../../node/api/native/schema-configs.ts'
+import type { ConfigVersionView } from '../../../node/dialects/native/schema-configs.ts'
 import { argument, type Command } from '../../command.ts'
 import { type Column, print } from '../../output/list.ts'
 import type { Kind } from './values.ts'

@@ -1,7 +1,7 @@
 /** `tutti config show` prints values. `tutti secret show` has none to print: no node gives them out. */
 import { isUtf8 } from 'node:buffer'
-import type { ConfigView } from '../../../node/api/native/schema-configs.ts'
 import { Failure } from '../../../node/diagnostics/errors.ts'
+import type { ConfigView } from '../../../node/dialects/native/schema-configs.ts'
 import { argument, type Command, type CommandContext, option } from '../../command.ts'
 import { escapeLine, escapeText } from '../../output/escape.ts'
 import { printOne } from '../../output/list.ts'

@@ -1,5 +1,5 @@
 /** `tutti machines`: what the cluster asks its operator for, why, and which machines are idle. */
-import type { MachinesView } from '../../../node/api/native/machines/schema.ts'
+import type { MachinesView } from '../../../node/dialects/native/machines/schema.ts'
 import type { Command } from '../../command.ts'
 import { escapeLine } from '../../output/escape.ts'
 import { printOne } from '../../output/list.ts'

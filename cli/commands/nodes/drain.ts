@@ -1,6 +1,6 @@
 /** `tutti drain`: nodes take nothing new and what they run moves away. */
 import { setTimeout as pause } from 'node:timers/promises'
-import type { NodeView, PodView } from '../../../node/api/native/schema.ts'
+import type { NodeView, PodView } from '../../../node/dialects/native/schema.ts'
 import { argument, type Command, type CommandContext, option } from '../../command.ts'
 import { escapeLine } from '../../output/escape.ts'
 import { ENDED, podHealth } from '../../output/pod-state.ts'

@@ -1,5 +1,5 @@
 /** `tutti members`: the nodes as gossip sees them, which of them vote and why, and how many may be lost. */
-import type { MemberView, StatusView } from '../../../node/api/native/schema.ts'
+import type { MemberView, StatusView } from '../../../node/dialects/native/schema.ts'
 import type { Command, CommandContext } from '../../command.ts'
 import { escapeLine } from '../../output/escape.ts'
 import { type Column, print } from '../../output/list.ts'

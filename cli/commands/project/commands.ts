@@ -1,6 +1,7 @@
 /** `tutti stop`, `tutti restart` and `tutti rm`, which take workloads and whole projects. */
-import type { WorkloadView } from '../../../node/api/native/schema.ts'
+
 import { Failure, hasCode } from '../../../node/diagnostics/errors.ts'
+import type { WorkloadView } from '../../../node/dialects/native/schema.ts'
 import { isNamespace } from '../../../scheduler/namespace.ts'
 import { type Call, type Command, type CommandContext, option } from '../../command.ts'
 import { confirm } from '../../confirm.ts'

@@ -1,6 +1,7 @@
 /** `tutti down`: removes what `tutti apply` made of a Compose project, apart from its data. */
-import type { WorkloadView } from '../../../node/api/native/schema.ts'
+
 import { hasCode } from '../../../node/diagnostics/errors.ts'
+import type { WorkloadView } from '../../../node/dialects/native/schema.ts'
 import { isNamespace, isOneOff, namespaceOf } from '../../../scheduler/index.ts'
 import { argument, type Call, type Command, type CommandContext, option, usage } from '../../command.ts'
 import { escapeLine } from '../../output/escape.ts'

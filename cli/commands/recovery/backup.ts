@@ -1,7 +1,7 @@
 /** `tutti backup`: the whole state of the cluster in one file that only its owner can read. */
 import { dirname, resolve } from 'node:path'
-import type { BackupHead, BackupLine } from '../../../node/api/native/schema.ts'
 import { Failure } from '../../../node/diagnostics/errors.ts'
+import type { BackupHead, BackupLine } from '../../../node/dialects/native/schema.ts'
 import { argument, type Command, option } from '../../command.ts'
 import { escapeLine } from '../../output/escape.ts'
 import { bytes } from '../../output/time.ts'

@@ -1,6 +1,7 @@
 /** `tutti runs`: when a batch with a schedule or parameters ran, and how it went. */
-import type { RunView } from '../../../node/api/native/schedules/schema.ts'
+
 import { Failure } from '../../../node/diagnostics/errors.ts'
+import type { RunView } from '../../../node/dialects/native/schedules/schema.ts'
 import { argument, type CommandContext } from '../../command.ts'
 import { type Column, listCommand } from '../../output/list.ts'
 import { age, day, hasSeconds } from '../../output/time.ts'

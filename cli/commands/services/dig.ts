@@ -1,5 +1,5 @@
 /** `tutti dig`: what a name leads to, as pods see it. */
-import type { NameView } from '../../../node/api/native/names/schema.ts'
+import type { NameView } from '../../../node/dialects/native/names/schema.ts'
 import { argument, type Command, option } from '../../command.ts'
 import { escapeLine } from '../../output/escape.ts'
 import { type Column, showList } from '../../output/list.ts'

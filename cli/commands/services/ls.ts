@@ -1,5 +1,5 @@
 /** `tutti services`: names and addresses of services, and with a name what is behind one. */
-import type { ServiceTargetView, ServiceView } from '../../../node/api/native/services/schema.ts'
+import type { ServiceTargetView, ServiceView } from '../../../node/dialects/native/services/schema.ts'
 import { argument, type Command } from '../../command.ts'
 import { escapeLine } from '../../output/escape.ts'
 import { type Column, showList, WATCH_OPTION } from '../../output/list.ts'

@@ -1,5 +1,5 @@
 /** `tutti sites`: host names that the cluster answers, with their certificates. */
-import type { SiteView } from '../../../node/api/native/sites/schema.ts'
+import type { SiteView } from '../../../node/dialects/native/sites/schema.ts'
 import type { Command } from '../../command.ts'
 import { type Column, showList, WATCH_OPTION } from '../../output/list.ts'
 

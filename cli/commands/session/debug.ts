@@ -1,5 +1,5 @@
 /** `tutti debug`: a container with tools beside a running one, which may have no shell of its own. */
-import { DEBUG_IMAGE } from '../../../node/api/native/sessions/schema.ts'
+import { DEBUG_IMAGE } from '../../../node/dialects/native/sessions/schema.ts'
 import { type Command, option, usage } from '../../command.ts'
 import { runSession } from '../../session/run-session.ts'
 import { ONE_POD } from '../../target.ts'

@@ -1,5 +1,5 @@
 /** `tutti shares`: who has what share of the cluster, what each may have, and why. */
-import type { ShareView } from '../../../node/api/native/shares/schema.ts'
+import type { ShareView } from '../../../node/dialects/native/shares/schema.ts'
 import type { Resources } from '../../../scheduler/index.ts'
 import { type Column, listCommand } from '../../output/list.ts'
 import { bytes, cores } from '../../output/time.ts'

@@ -1,6 +1,7 @@
 /** `tutti diff`: what differs between two versions of a workload, or between a file and what runs. */
-import type { HistoryView } from '../../../node/api/native/updates/schema.ts'
+
 import { Failure } from '../../../node/diagnostics/errors.ts'
+import type { HistoryView } from '../../../node/dialects/native/updates/schema.ts'
 import { argument, type Call, type Command, type CommandContext, usage } from '../../command.ts'
 import { escapeLine } from '../../output/escape.ts'
 import { print } from '../../output/list.ts'
@@ -35,7 +36,7 @@ const betweenVersions = async (
 ): Promise<Difference> => {
   const from = await readVersionName(first, session)
   const history = await session.client.history(from.name)
-  const { changesOf, IN_FULL } = await import('../../../node/api/native/workload-file.ts')
+  const { changesOf, IN_FULL } = await import('../../../node/dialects/native/workload-file.ts')
   const compare = (before: HistoryView, after: HistoryView): Difference => ({
     from: named(before),
     to: named(after),

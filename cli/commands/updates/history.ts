@@ -1,5 +1,5 @@
 /** `tutti history`: the versions of a workload, what changed and how it went. */
-import type { HistoryView } from '../../../node/api/native/updates/schema.ts'
+import type { HistoryView } from '../../../node/dialects/native/updates/schema.ts'
 import { pointToRuns } from '../../batch/runs-text.ts'
 import { argument, type Command } from '../../command.ts'
 import { type Column, print } from '../../output/list.ts'

@@ -1,5 +1,5 @@
 /** What is wrong with a cluster, as one of its nodes sees it, so that two moments can be compared. */
-import type { PodView } from '../../../node/api/native/schema.ts'
+import type { PodView } from '../../../node/dialects/native/schema.ts'
 import type { Client } from '../../client/client.ts'
 
 /** Sentences by what they are about. */

@@ -1,8 +1,8 @@
 /** `tutti upgrade`: another version on all machines, node by node, for as long as the cluster stays as healthy as it was. */
 import { basename } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import type { NodeView } from '../../../node/api/native/schema.ts'
 import { Failure } from '../../../node/diagnostics/errors.ts'
+import type { NodeView } from '../../../node/dialects/native/schema.ts'
 import type { Client } from '../../client/client.ts'
 import { argument, type Command, type CommandContext, option } from '../../command.ts'
 import { escapeLine, escapeText } from '../../output/escape.ts'

@@ -1,5 +1,5 @@
 /** `tutti volume ls`: the volumes of the cluster, where their files are and who uses them. */
-import type { VolumeView } from '../../../node/api/native/schema.ts'
+import type { VolumeView } from '../../../node/dialects/native/schema.ts'
 import { argument } from '../../command.ts'
 import { type Column, listCommand } from '../../output/list.ts'
 import { bytes } from '../../output/time.ts'

@@ -1,6 +1,7 @@
 /** Removes the copies of local files that no version of a workload mounts any more. */
-import type { ConfigView } from '../../../node/api/native/schema-configs.ts'
+
 import { hasCode } from '../../../node/diagnostics/errors.ts'
+import type { ConfigView } from '../../../node/dialects/native/schema-configs.ts'
 import type { Client } from '../../client/client.ts'
 import type { ComposeProject } from '../read-compose.ts'
 import { FILES_LABEL } from './stored-files.ts'

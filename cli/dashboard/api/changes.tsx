@@ -1,7 +1,7 @@
 /** What a reader can change, with the command that does the same. */
-import type { FaultName } from '../../../node/api/native/chaos/schema.ts'
-import type { NodeView, WorkloadView } from '../../../node/api/native/schema.ts'
-import type { TokenView } from '../../../node/api/native/schema-access.ts'
+import type { FaultName } from '../../../node/dialects/native/chaos/schema.ts'
+import type { NodeView, WorkloadView } from '../../../node/dialects/native/schema.ts'
+import type { TokenView } from '../../../node/dialects/native/schema-access.ts'
 import type { Change } from '../parts/ask.tsx'
 import { write } from './request.ts'
 

@@ -1,7 +1,7 @@
 /** What the node tells of the cluster, always up to date while the page is open. */
 import { computed, signal } from '@preact/signals'
-import type { LiveUpdate, LiveWorkload } from '../../../node/api/native/live/schema.ts'
-import type { NodeView, PodView, StatusView, WorkloadView } from '../../../node/api/native/schema.ts'
+import type { LiveUpdate, LiveWorkload } from '../../../node/dialects/native/live/schema.ts'
+import type { NodeView, PodView, StatusView, WorkloadView } from '../../../node/dialects/native/schema.ts'
 import { lines } from './request.ts'
 import { session } from './session.ts'
 

@@ -1,5 +1,5 @@
 /** Who may do what, and who did. */
-import type { AuditLine, TokenView, WhoamiView } from '../../../node/api/native/schema-access.ts'
+import type { AuditLine, TokenView, WhoamiView } from '../../../node/dialects/native/schema-access.ts'
 import type { AuditRecord, TrailName } from '../../../scheduler/index.ts'
 import { day } from '../../output/time.ts'
 import { revoke } from '../api/changes.tsx'

@@ -1,6 +1,6 @@
 /** Breaks nodes for a while, and shows what the cluster makes of it. */
-import type { FaultName } from '../../../node/api/native/chaos/schema.ts'
-import type { NodeView } from '../../../node/api/native/schema.ts'
+import type { FaultName } from '../../../node/dialects/native/chaos/schema.ts'
+import type { NodeView } from '../../../node/dialects/native/schema.ts'
 import { breakNode } from '../api/changes.tsx'
 import { ChangeButton } from '../parts/ask.tsx'
 import { EventTable } from '../parts/events.tsx'

@@ -1,6 +1,6 @@
 /** How the nodes agree: the log of each voter, who leads, and what the nodes think of each other. */
 import { useEffect, useState } from 'preact/hooks'
-import type { MemberView, RaftView } from '../../../node/api/native/schema.ts'
+import type { MemberView, RaftView } from '../../../node/dialects/native/schema.ts'
 import { nodes, status } from '../api/cluster.ts'
 import { get } from '../api/request.ts'
 import { Problem } from '../parts/ask.tsx'

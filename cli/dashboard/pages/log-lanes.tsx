@@ -1,5 +1,5 @@
 /** The newest entries in the log of each voter. */
-import type { RaftView } from '../../../node/api/native/schema.ts'
+import type { RaftView } from '../../../node/dialects/native/schema.ts'
 import { NodeLink } from '../parts/words.tsx'
 
 const ENTRIES_MAX = 30

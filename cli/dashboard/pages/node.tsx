@@ -1,5 +1,5 @@
 /** One machine: what it uses, its pods, and the actors of its program. */
-import type { ActorView, NodeView } from '../../../node/api/native/schema.ts'
+import type { ActorView, NodeView } from '../../../node/dialects/native/schema.ts'
 import { bytes, cores } from '../../output/time.ts'
 import { activate, drain } from '../api/changes.tsx'
 import { nodes, podsByNode } from '../api/cluster.ts'

@@ -1,6 +1,6 @@
 /** One pod: its containers, its logs, a terminal, and why it is where it is. */
 import type { ComponentChildren } from 'preact'
-import type { PodView } from '../../../node/api/native/schema.ts'
+import type { PodView } from '../../../node/dialects/native/schema.ts'
 import { pods } from '../api/cluster.ts'
 import { podCondition } from '../parts/condition.ts'
 import { LogLines } from '../parts/log-lines.tsx'

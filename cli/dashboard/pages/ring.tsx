@@ -1,5 +1,5 @@
 /** The members in a circle, and the leader's lines to those that follow it. */
-import type { MemberView } from '../../../node/api/native/schema.ts'
+import type { MemberView } from '../../../node/dialects/native/schema.ts'
 import { toneOf } from '../../output/state-tone.ts'
 
 const [SIZE, CENTRE, RADIUS] = [270, 135, 100]

@@ -1,5 +1,5 @@
 /** The runs of a batch with a schedule or parameters, which it has in place of pods. */
-import type { RunView } from '../../../node/api/native/schedules/schema.ts'
+import type { RunView } from '../../../node/dialects/native/schedules/schema.ts'
 import { day } from '../../output/time.ts'
 import { Problem } from '../parts/ask.tsx'
 import { useList } from '../parts/loaded.ts'

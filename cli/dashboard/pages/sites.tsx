@@ -1,5 +1,5 @@
 /** The host names that the cluster answers. */
-import type { SiteView } from '../../../node/api/native/sites/schema.ts'
+import type { SiteView } from '../../../node/dialects/native/sites/schema.ts'
 import { day } from '../../output/time.ts'
 import { Problem } from '../parts/ask.tsx'
 import { useList } from '../parts/loaded.ts'

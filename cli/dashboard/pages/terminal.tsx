@@ -1,6 +1,6 @@
 /** A terminal in a container. What draws it is loaded with the first one. */
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { TERMINAL_PROTOCOL, type TerminalEnd } from '../../../node/api/native/sessions/schema.ts'
+import { TERMINAL_PROTOCOL, type TerminalEnd } from '../../../node/dialects/native/sessions/schema.ts'
 import { openSocket } from '../api/request.ts'
 
 const COLOURS = { background: '#10141b', foreground: '#e6eaf1', cursor: '#8fb0ff' }

@@ -1,5 +1,5 @@
 /** The buttons of a workload. */
-import type { WorkloadView } from '../../../node/api/native/schema.ts'
+import type { WorkloadView } from '../../../node/dialects/native/schema.ts'
 import { dispatch, remove, restart, rollBack, scale, steer, stop } from '../api/changes.tsx'
 import { ChangeButton } from '../parts/ask.tsx'
 

@@ -1,6 +1,6 @@
 /** The versions of a workload, and the way back to each. */
-import type { WorkloadView } from '../../../node/api/native/schema.ts'
-import type { HistoryView } from '../../../node/api/native/updates/schema.ts'
+import type { WorkloadView } from '../../../node/dialects/native/schema.ts'
+import type { HistoryView } from '../../../node/dialects/native/updates/schema.ts'
 import { day } from '../../output/time.ts'
 import { rollBack } from '../api/changes.tsx'
 import { ChangeButton, Problem } from '../parts/ask.tsx'

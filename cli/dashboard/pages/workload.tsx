@@ -1,7 +1,7 @@
 /** One workload: its pods, logs, versions and reasons, and what can be done with it. */
 import type { ComponentChildren } from 'preact'
-import type { WorkloadView } from '../../../node/api/native/schema.ts'
-import type { ServiceView } from '../../../node/api/native/services/schema.ts'
+import type { WorkloadView } from '../../../node/dialects/native/schema.ts'
+import type { ServiceView } from '../../../node/dialects/native/services/schema.ts'
 import { day } from '../../output/time.ts'
 import { updateText } from '../../output/update-text.ts'
 import { podsOf, workloads } from '../api/cluster.ts'

@@ -1,6 +1,6 @@
 /** All workloads, and how each is. */
 import { useState } from 'preact/hooks'
-import type { WorkloadView } from '../../../node/api/native/schema.ts'
+import type { WorkloadView } from '../../../node/dialects/native/schema.ts'
 import { updateText } from '../../output/update-text.ts'
 import { workloads } from '../api/cluster.ts'
 import { workloadCondition } from '../parts/condition.ts'

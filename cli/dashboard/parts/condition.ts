@@ -1,5 +1,5 @@
 /** How something is, in one word. */
-import type { PodView, WorkloadView } from '../../../node/api/native/schema.ts'
+import type { PodView, WorkloadView } from '../../../node/dialects/native/schema.ts'
 import { podHealth, podState } from '../../output/pod-state.ts'
 
 /** The worse of its state and its health. */

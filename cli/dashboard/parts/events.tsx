@@ -1,6 +1,6 @@
 /** What happens in the cluster, as it happens. */
 import type { ComponentChildren } from 'preact'
-import type { EventView } from '../../../node/api/native/schema.ts'
+import type { EventView } from '../../../node/dialects/native/schema.ts'
 import { Problem } from './ask.tsx'
 import { useStream } from './stream.ts'
 import { matches, Table } from './table.tsx'

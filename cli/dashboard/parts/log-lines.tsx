@@ -1,6 +1,6 @@
 /** What pods print, as it comes. */
 import { useEffect, useRef, useState } from 'preact/hooks'
-import type { LogView } from '../../../node/api/native/schema.ts'
+import type { LogView } from '../../../node/dialects/native/schema.ts'
 import { pods } from '../api/cluster.ts'
 import { linkTo } from '../route.ts'
 import { Problem } from './ask.tsx'

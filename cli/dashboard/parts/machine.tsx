@@ -1,7 +1,7 @@
 /** A node as a box, with its pods in it. */
 import { useComputed } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
-import type { NodeView } from '../../../node/api/native/schema.ts'
+import type { NodeView } from '../../../node/dialects/native/schema.ts'
 import { bytes, cores } from '../../output/time.ts'
 import { msSinceHeard, podsByNode } from '../api/cluster.ts'
 import { linkTo } from '../route.ts'

@@ -1,7 +1,7 @@
 /** What the machines use. The courses are kept for the next page that shows them. */
 import { signal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
-import type { NodeStatsView } from '../../../node/api/native/stats/schema.ts'
+import type { NodeStatsView } from '../../../node/dialects/native/stats/schema.ts'
 import { useList } from './loaded.ts'
 
 const REFRESH_MS = 2_000

@@ -1,5 +1,5 @@
 /** A pod as a block: its colour tells the workload, its glyph and word how it is. */
-import type { PodView } from '../../../node/api/native/schema.ts'
+import type { PodView } from '../../../node/dialects/native/schema.ts'
 import { GLYPHS, toneOf } from '../../output/state-tone.ts'
 import { linkTo } from '../route.ts'
 import { podCondition } from './condition.ts'

@@ -1,5 +1,5 @@
 /** Pods in a table. */
-import type { PodView } from '../../../node/api/native/schema.ts'
+import type { PodView } from '../../../node/dialects/native/schema.ts'
 import { age } from '../../output/time.ts'
 import { msSinceHeard } from '../api/cluster.ts'
 import { linkTo } from '../route.ts'

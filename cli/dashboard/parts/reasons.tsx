@@ -1,5 +1,5 @@
 /** Why something is as it is: where pods were placed, and what ruled the other nodes out. */
-import type { ExplainView } from '../../../node/api/native/schema.ts'
+import type { ExplainView } from '../../../node/dialects/native/schema.ts'
 import { Problem } from './ask.tsx'
 import { useList } from './loaded.ts'
 import { Table } from './table.tsx'

@@ -1,9 +1,9 @@
 /** What the dashboard costs with 50 nodes and 1,000 pods: the event loop of the node, and the main thread of a real browser. */
 
 import { pause } from '../../../cli/demo/demo-node.ts'
-import { createLiveView } from '../../../node/api/native/live/changes.ts'
-import type { LoginLink } from '../../../node/api/native/schema-access.ts'
 import { type ViewInputDeps, viewInputOf } from '../../../node/api/operations/view-input.ts'
+import { createLiveView } from '../../../node/dialects/native/live/changes.ts'
+import type { LoginLink } from '../../../node/dialects/native/schema-access.ts'
 import type { Caller } from '../../../node/peers/caller.ts'
 import type { Pod } from '../../../scheduler/index.ts'
 import { ask } from '../../harness/api/client.ts'

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { sandboxPath } from '../../../node/api/mesos/files/paths.ts'
+import { sandboxPath } from '../../../node/dialects/mesos/files/paths.ts'
 import { LocalCluster } from '../../harness/local-cluster.ts'
 import { PYMESOS } from '../../harness/prerequisites/catalog.ts'
 import { need } from '../../harness/prerequisites/prerequisite.ts'

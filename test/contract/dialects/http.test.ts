@@ -1,6 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { nativeDialect } from '../../../node/api/native/native.ts'
+import { nativeDialect } from '../../../node/dialects/native/native.ts'
 import { ask } from '../../harness/api/client.ts'
 import { closeAll, house, post, webFile } from '../../harness/api/house.ts'
 import { containers } from './containers.ts'

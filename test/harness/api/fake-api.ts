@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { ERRORS, type ErrorCode } from '../../../node/diagnostics/errors.ts'
 import type {
   ActorView,
   DoctorView,
@@ -15,11 +16,10 @@ import type {
   RaftView,
   StatusView,
   WorkloadView,
-} from '../../../node/api/native/schema.ts'
-import type { TokenView } from '../../../node/api/native/schema-access.ts'
-import type { ContainerStatsView, NodeStatsView } from '../../../node/api/native/stats/schema.ts'
-import type { HistoryView } from '../../../node/api/native/updates/schema.ts'
-import { ERRORS, type ErrorCode } from '../../../node/diagnostics/errors.ts'
+} from '../../../node/dialects/native/schema.ts'
+import type { TokenView } from '../../../node/dialects/native/schema-access.ts'
+import type { ContainerStatsView, NodeStatsView } from '../../../node/dialects/native/stats/schema.ts'
+import type { HistoryView } from '../../../node/dialects/native/updates/schema.ts'
 import * as sample from '../fake-cluster.ts'
 
 export type Asked = {

@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Json, JsonMap } from '../../../node/api/manifests/json.ts'
-import { issueText, parseWorkload } from '../../../node/api/native/workload-file.ts'
+import { issueText, parseWorkload } from '../../../node/dialects/native/workload-file.ts'
 import type { WorkloadSpec } from '../../../scheduler/index.ts'
 import { ask } from '../../harness/api/client.ts'
 import { closeAll, house } from '../../harness/api/house.ts'

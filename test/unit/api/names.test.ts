@@ -1,8 +1,8 @@
 /** `tutti dig`: what DNS answers pods, with what is behind each address. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { answerView } from '../../../node/api/native/names/view.ts'
 import type { Failure } from '../../../node/diagnostics/errors.ts'
+import { answerView } from '../../../node/dialects/native/names/view.ts'
 import { NetworkWorld } from '../../harness/network-world.ts'
 import { id } from '../scheduler/fixtures.ts'
 

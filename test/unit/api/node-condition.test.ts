@@ -2,9 +2,9 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createGateway } from '../../../node/api/gateway/gateway.ts'
-import type { NodeView } from '../../../node/api/native/schema.ts'
-import { membersView, nodesView } from '../../../node/api/native/view-cluster.ts'
 import { viewInputOf } from '../../../node/api/operations/view-input.ts'
+import type { NodeView } from '../../../node/dialects/native/schema.ts'
+import { membersView, nodesView } from '../../../node/dialects/native/view-cluster.ts'
 import { type NodeId, PROTOCOL } from '../../../scheduler/index.ts'
 import { type ApiWorld, AT_MS, apiWorld, nodeFacts } from '../../harness/api/world.ts'
 

@@ -2,9 +2,9 @@
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { parseProtobuf } from '../../../node/api/kubernetes/bodies/protobuf/protobuf.ts'
-import { type MessageType, readMessage } from '../../../node/api/mesos/messages/messages.ts'
 import { hasCode } from '../../../node/diagnostics/errors.ts'
+import { parseProtobuf } from '../../../node/dialects/kubernetes/bodies/protobuf/protobuf.ts'
+import { type MessageType, readMessage } from '../../../node/dialects/mesos/messages/messages.ts'
 import { messageOf } from '../../../node/encoding/protobuf.ts'
 
 const PROTOBUF = 'application/x-protobuf'

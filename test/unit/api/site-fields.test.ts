@@ -1,7 +1,7 @@
 // What the short forms of sites in a workload file mean.
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { changesOf, issueText, parseWorkload } from '../../../node/api/native/workload-file.ts'
+import { changesOf, issueText, parseWorkload } from '../../../node/dialects/native/workload-file.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 

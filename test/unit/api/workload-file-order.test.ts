@@ -1,7 +1,7 @@
 /** What a workload file tells of the order in which workloads start. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { parseWorkload } from '../../../node/api/native/workload-file.ts'
+import { parseWorkload } from '../../../node/dialects/native/workload-file.ts'
 
 const read = (fields: object) => {
   const parsed = parseWorkload({ name: 'web', pod: { containers: [{ image: 'nginx' }] }, ...fields })

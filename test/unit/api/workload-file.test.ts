@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { issueText, parseWorkload, withOtherFields } from '../../../node/api/native/workload-file.ts'
+import { issueText, parseWorkload, withOtherFields } from '../../../node/dialects/native/workload-file.ts'
 import { validateSpec, type WorkloadSpec } from '../../../scheduler/index.ts'
 
 const specOf = (value: unknown): WorkloadSpec => {

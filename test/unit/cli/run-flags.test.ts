@@ -5,7 +5,7 @@ import { countsOf } from '../../../cli/commands/scale.ts'
 import { verbNamed } from '../../../cli/commands/verbs.ts'
 import { readCall } from '../../../cli/program.ts'
 import { openOnEveryNode } from '../../../cli/run/publish.ts'
-import { parseWorkload } from '../../../node/api/native/workload-file.ts'
+import { parseWorkload } from '../../../node/dialects/native/workload-file.ts'
 import type { WorkloadSpec } from '../../../scheduler/index.ts'
 
 const fileOf = (words: readonly string[]): unknown =>

@@ -2,8 +2,8 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { yamlOf } from '../../../cli/output/yaml.ts'
 import { readWorkloads } from '../../../cli/workload-yaml.ts'
-import { FIELDS } from '../../../node/api/native/workload-fields.ts'
-import { parseWorkload } from '../../../node/api/native/workload-file.ts'
+import { FIELDS } from '../../../node/dialects/native/workload-fields.ts'
+import { parseWorkload } from '../../../node/dialects/native/workload-file.ts'
 
 test('what the API and "-o yaml" tell of a workload is a file that asks for the same', async () => {
   const text = `

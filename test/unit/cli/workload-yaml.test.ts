@@ -3,8 +3,8 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { readWorkloads } from '../../../cli/workload-yaml.ts'
 import { splitWords } from '../../../node/api/manifests/shell-words.ts'
-import { FIELDS } from '../../../node/api/native/workload-fields.ts'
 import { Failure } from '../../../node/diagnostics/errors.ts'
+import { FIELDS } from '../../../node/dialects/native/workload-fields.ts'
 
 const refusalOf = (text: string): string => {
   try {

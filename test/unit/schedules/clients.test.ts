@@ -1,12 +1,12 @@
 /** Each API shows every schedule, and a client that writes a document back unchanged changes nothing. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { UNITS } from '../../../node/api/fleet/units/translation.ts'
-import { CRON_JOBS } from '../../../node/api/kubernetes/controllers/cronjobs/translation.ts'
 import { acceptDocument, shownDocument } from '../../../node/api/manifests/rule.ts'
-import { JOBS } from '../../../node/api/marathon/jobs/translation.ts'
-import { templateSentences } from '../../../node/api/native/schedules/sentences.ts'
-import { parseWorkload } from '../../../node/api/native/workload-file.ts'
+import { UNITS } from '../../../node/dialects/fleet/units/translation.ts'
+import { CRON_JOBS } from '../../../node/dialects/kubernetes/controllers/cronjobs/translation.ts'
+import { JOBS } from '../../../node/dialects/marathon/jobs/translation.ts'
+import { templateSentences } from '../../../node/dialects/native/schedules/sentences.ts'
+import { parseWorkload } from '../../../node/dialects/native/workload-file.ts'
 import { loadCalendar } from '../../../node/schedules/calendar.ts'
 import type { Workload, WorkloadSpec } from '../../../scheduler/index.ts'
 

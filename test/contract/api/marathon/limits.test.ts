@@ -1,7 +1,7 @@
 /** Oversized requests to Marathon and Chronos are rejected before the expensive work. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { APPS } from '../../../../node/api/marathon/apps/translation.ts'
+import { APPS } from '../../../../node/dialects/marathon/apps/translation.ts'
 import { closeAll } from '../../../harness/api/house.ts'
 import { AT_MS } from '../../../harness/api/world.ts'
 import { expectStatus, startMarathon } from './marathon-api.ts'

@@ -1,5 +1,5 @@
 /** A namespace with one of everything, made through every API. All its names begin with `crimson`, and all its contents have the canary. */
-import { DIALECTS } from '../../../../node/api/dialects.ts'
+import { DIALECTS } from '../../../../node/dialects/dialects.ts'
 import { playedSession } from '../../../../node/runtime/sessions/played.ts'
 import {
   type ClusterObject,

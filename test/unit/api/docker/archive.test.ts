@@ -3,7 +3,7 @@
 import { pack } from 'tar-stream'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { firstHeader, statHeader } from '../../../../node/api/docker/sessions/archive-stat.ts'
+import { firstHeader, statHeader } from '../../../../node/dialects/docker/sessions/archive-stat.ts'
 
 const MTIME = new Date('2026-01-31T12:00:00Z')
 

@@ -2,7 +2,7 @@
 import { connect } from 'node:net'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { detachKeysOf, untilDetached } from '../../../../node/api/docker/sessions/converse.ts'
+import { detachKeysOf, untilDetached } from '../../../../node/dialects/docker/sessions/converse.ts'
 import type { SessionRequest } from '../../../../node/runtime/session.ts'
 import { playedSession } from '../../../../node/runtime/sessions/played.ts'
 import type { ContainerSpec } from '../../../../scheduler/index.ts'

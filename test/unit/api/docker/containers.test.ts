@@ -1,9 +1,9 @@
 /** Which containers Docker's clients see, under which ids and names, and how they find them again. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { containersOf } from '../../../../node/api/docker/containers/containers.ts'
-import { findContainer } from '../../../../node/api/docker/containers/find.ts'
 import { Failure } from '../../../../node/diagnostics/errors.ts'
+import { containersOf } from '../../../../node/dialects/docker/containers/containers.ts'
+import { findContainer } from '../../../../node/dialects/docker/containers/find.ts'
 import { restoreState, type State, snapshotOf } from '../../../../scheduler/index.ts'
 import { container } from '../../scheduler/fixtures.ts'
 import { ANYBODY, DockerWorld } from './world.ts'

@@ -1,10 +1,10 @@
 /** Volumes of containers that have never been started: `docker cp` makes them where the container can run. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { findContainer } from '../../../../node/api/docker/containers/find.ts'
-import { firstNodeOf, volumeAt } from '../../../../node/api/docker/sessions/early-volumes.ts'
 import type { JsonMap } from '../../../../node/api/manifests/json.ts'
 import { Failure } from '../../../../node/diagnostics/errors.ts'
+import { findContainer } from '../../../../node/dialects/docker/containers/find.ts'
+import { firstNodeOf, volumeAt } from '../../../../node/dialects/docker/sessions/early-volumes.ts'
 import type { NodeId } from '../../../../scheduler/index.ts'
 import { createIn } from './documents/create-in.ts'
 import { ANYBODY, DockerWorld } from './world.ts'

@@ -1,7 +1,7 @@
 /** Which events Docker's clients see when rows change. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { eventsOf, type Removed } from '../../../../node/api/docker/events/view-events.ts'
+import { eventsOf, type Removed } from '../../../../node/dialects/docker/events/view-events.ts'
 import { container, id } from '../../scheduler/fixtures.ts'
 import { DockerWorld } from './world.ts'
 

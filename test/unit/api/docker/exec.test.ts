@@ -1,9 +1,9 @@
 /** Commands that clients run in containers: how they are read, kept and found again. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { findContainer } from '../../../../node/api/docker/containers/find.ts'
-import { createExecTable } from '../../../../node/api/docker/sessions/exec-table.ts'
-import { readExec, readStart } from '../../../../node/api/docker/sessions/read-exec.ts'
+import { findContainer } from '../../../../node/dialects/docker/containers/find.ts'
+import { createExecTable } from '../../../../node/dialects/docker/sessions/exec-table.ts'
+import { readExec, readStart } from '../../../../node/dialects/docker/sessions/read-exec.ts'
 import { id } from '../../scheduler/fixtures.ts'
 import { ANYBODY, DockerWorld } from './world.ts'
 

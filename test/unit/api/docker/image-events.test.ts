@@ -1,7 +1,7 @@
 /** What `docker events` tells of images, on every node. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { DockerEvent } from '../../../../node/api/docker/events/view-events.ts'
+import type { DockerEvent } from '../../../../node/dialects/docker/events/view-events.ts'
 import { closeAll } from '../../../harness/api/house.ts'
 import { type DockerHouse, dockerHouse } from './house.ts'
 

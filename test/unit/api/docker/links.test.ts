@@ -1,11 +1,11 @@
 /** What `docker run --link` leaves in the documents of both containers. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { findContainer } from '../../../../node/api/docker/containers/find.ts'
-import { namesByLinks, whyLinked } from '../../../../node/api/docker/containers/links.ts'
-import { inspectionOf } from '../../../../node/api/docker/containers/view-inspect.ts'
 import type { JsonMap } from '../../../../node/api/manifests/json.ts'
 import type { Caller } from '../../../../node/api/requests/request.ts'
+import { findContainer } from '../../../../node/dialects/docker/containers/find.ts'
+import { namesByLinks, whyLinked } from '../../../../node/dialects/docker/containers/links.ts'
+import { inspectionOf } from '../../../../node/dialects/docker/containers/view-inspect.ts'
 import { createIn } from './documents/create-in.ts'
 import { ANYBODY, DockerWorld, speaking } from './world.ts'
 

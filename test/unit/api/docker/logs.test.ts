@@ -1,7 +1,11 @@
 /** The output of `docker logs`: frames, times and the lines that were asked for. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { framedLines, type LogForm, type LogLine } from '../../../../node/api/docker/containers/view-logs.ts'
+import {
+  framedLines,
+  type LogForm,
+  type LogLine,
+} from '../../../../node/dialects/docker/containers/view-logs.ts'
 
 const AT_MS = Date.UTC(2026, 0, 1)
 

@@ -1,8 +1,8 @@
 /** Names of containers that clients create. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { checkFreeName, randomName } from '../../../../node/api/docker/containers/lifecycle/names.ts'
 import type { Caller } from '../../../../node/api/requests/request.ts'
+import { checkFreeName, randomName } from '../../../../node/dialects/docker/containers/lifecycle/names.ts'
 import { DockerWorld } from './world.ts'
 
 const { state } = new DockerWorld().init('ash').apply({ count: 2 }).settle()

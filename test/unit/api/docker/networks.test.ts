@@ -1,8 +1,8 @@
 /** Networks with any name, and what clients read back about containers in them. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { keptName, shownName } from '../../../../node/api/docker/networks/names.ts'
 import type { JsonMap } from '../../../../node/api/manifests/json.ts'
+import { keptName, shownName } from '../../../../node/dialects/docker/networks/names.ts'
 import { closeAll } from '../../../harness/api/house.ts'
 import { create, type DockerHouse, dockerHouse } from './house.ts'
 

@@ -1,9 +1,9 @@
 /** `docker kill`, `pause` and `unpause` on nodes without an engine. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { findContainer } from '../../../../node/api/docker/containers/find.ts'
-import { bySession } from '../../../../node/api/docker/containers/lifecycle/engine-verb.ts'
 import type { Failure } from '../../../../node/diagnostics/errors.ts'
+import { findContainer } from '../../../../node/dialects/docker/containers/find.ts'
+import { bySession } from '../../../../node/dialects/docker/containers/lifecycle/engine-verb.ts'
 import type { Caller } from '../../../../node/peers/caller.ts'
 import type { SessionRequest } from '../../../../node/runtime/session.ts'
 import { playDone, playedSession } from '../../../../node/runtime/sessions/played.ts'

@@ -1,6 +1,6 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { statsOf, type Use } from '../../../../node/api/docker/containers/view-stats.ts'
+import { statsOf, type Use } from '../../../../node/dialects/docker/containers/view-stats.ts'
 
 const container = { id: 'c0ffee', name: 'web.1' } as Parameters<typeof statsOf>[0]
 const machine = { cpuMillis: 2_000, memoryBytes: 8e9 }

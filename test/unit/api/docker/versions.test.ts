@@ -1,7 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { checkVersion, dialogueOf, speaksBelow } from '../../../../node/api/docker/versions.ts'
 import { forPeer } from '../../../../node/api/operations/images/engines.ts'
+import { checkVersion, dialogueOf, speaksBelow } from '../../../../node/dialects/docker/versions.ts'
 
 test('a path without a version means the newest one, and keeps the fields that others have lost', () => {
   const { isBelow, keepsFieldsOf } = dialogueOf({ path: '/networks' })

@@ -1,9 +1,9 @@
 /** `docker wait` answers for containers that end, or are removed, while nobody looks. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { findContainer } from '../../../../node/api/docker/containers/find.ts'
-import { exitOf } from '../../../../node/api/docker/sessions/routes-attach.ts'
 import { createGateway } from '../../../../node/api/gateway/gateway.ts'
+import { findContainer } from '../../../../node/dialects/docker/containers/find.ts'
+import { exitOf } from '../../../../node/dialects/docker/sessions/routes-attach.ts'
 import type { NodeId, Pod, PodState } from '../../../../scheduler/index.ts'
 import { AT_MS, apiWorld, spec } from '../../../harness/api/world.ts'
 import { fakeLog } from '../../../harness/fake-consensus.ts'

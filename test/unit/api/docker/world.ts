@@ -1,5 +1,5 @@
 /** A small cluster whose pods have ids as real ones do, and whose nodes report containers. */
-import { type Dialogue, dialogueOf } from '../../../../node/api/docker/versions.ts'
+import { type Dialogue, dialogueOf } from '../../../../node/dialects/docker/versions.ts'
 import { type ContainerStatus, type Plan, type Pod, type PodId, plan } from '../../../../scheduler/index.ts'
 import { World } from '../../scheduler/fixtures.ts'
 

@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { translateUnits, type Unit, unitOf } from '../../../../node/api/fleet/units/files.ts'
-import { parseUnitName } from '../../../../node/api/fleet/units/names.ts'
-import { writeWords } from '../../../../node/api/fleet/units/words.ts'
 import { Failure } from '../../../../node/diagnostics/errors.ts'
+import { translateUnits, type Unit, unitOf } from '../../../../node/dialects/fleet/units/files.ts'
+import { parseUnitName } from '../../../../node/dialects/fleet/units/names.ts'
+import { writeWords } from '../../../../node/dialects/fleet/units/words.ts'
 
 const triggered = (...units: Parameters<typeof translateUnits>) => translateUnits(...units).spec
 

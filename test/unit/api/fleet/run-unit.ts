@@ -6,10 +6,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { promisify } from 'node:util'
-import { documentOf } from '../../../../node/api/fleet/units/document.ts'
-import { readUnitFile } from '../../../../node/api/fleet/units/file.ts'
-import { UNITS } from '../../../../node/api/fleet/units/translation.ts'
 import { acceptDocument } from '../../../../node/api/manifests/rule.ts'
+import { documentOf } from '../../../../node/dialects/fleet/units/document.ts'
+import { readUnitFile } from '../../../../node/dialects/fleet/units/file.ts'
+import { UNITS } from '../../../../node/dialects/fleet/units/translation.ts'
 import type { ContainerSpec } from '../../../../scheduler/index.ts'
 
 const DEADLINE_MS = 60_000

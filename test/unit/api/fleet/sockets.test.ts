@@ -1,8 +1,8 @@
 /** What systemd.socket(5) and systemd.exec(5) say about the sockets of a service, with examples of our own. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { translateUnits, unitOf } from '../../../../node/api/fleet/units/files.ts'
-import { parseUnitName } from '../../../../node/api/fleet/units/names.ts'
+import { translateUnits, unitOf } from '../../../../node/dialects/fleet/units/files.ts'
+import { parseUnitName } from '../../../../node/dialects/fleet/units/names.ts'
 import type { ContainerSpec } from '../../../../scheduler/index.ts'
 
 const triggered = (...units: Parameters<typeof translateUnits>) => translateUnits(...units).spec

@@ -1,11 +1,11 @@
 /** Timers as the manual of systemd describes them, with examples of our own. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { readCalendar, writeCalendar } from '../../../../node/api/fleet/units/calendar.ts'
-import { translateUnits, type Unit, unitOf } from '../../../../node/api/fleet/units/files.ts'
-import { parseUnitName } from '../../../../node/api/fleet/units/names.ts'
-import { writeTimer } from '../../../../node/api/fleet/units/timers.ts'
 import { Failure } from '../../../../node/diagnostics/errors.ts'
+import { readCalendar, writeCalendar } from '../../../../node/dialects/fleet/units/calendar.ts'
+import { translateUnits, type Unit, unitOf } from '../../../../node/dialects/fleet/units/files.ts'
+import { parseUnitName } from '../../../../node/dialects/fleet/units/names.ts'
+import { writeTimer } from '../../../../node/dialects/fleet/units/timers.ts'
 import { nextTime, whyWrong } from '../../../../node/schedules/cron.ts'
 
 const triggered = (...units: Parameters<typeof translateUnits>) => translateUnits(...units).spec

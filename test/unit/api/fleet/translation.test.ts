@@ -1,13 +1,13 @@
 /** Units of fleet, under the rules that hold for the documents of every API. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { readCalendar } from '../../../../node/api/fleet/units/calendar.ts'
-import { documentOf } from '../../../../node/api/fleet/units/document.ts'
-import { readUnitFile } from '../../../../node/api/fleet/units/file.ts'
-import { PATH_CONDITIONS } from '../../../../node/api/fleet/units/script/conditions.ts'
-import { DIRECTORY_KINDS } from '../../../../node/api/fleet/units/script/setup.ts'
-import { UNITS } from '../../../../node/api/fleet/units/translation.ts'
 import type { Json } from '../../../../node/api/manifests/json.ts'
+import { readCalendar } from '../../../../node/dialects/fleet/units/calendar.ts'
+import { documentOf } from '../../../../node/dialects/fleet/units/document.ts'
+import { readUnitFile } from '../../../../node/dialects/fleet/units/file.ts'
+import { PATH_CONDITIONS } from '../../../../node/dialects/fleet/units/script/conditions.ts'
+import { DIRECTORY_KINDS } from '../../../../node/dialects/fleet/units/script/setup.ts'
+import { UNITS } from '../../../../node/dialects/fleet/units/translation.ts'
 import { PROPERTIES } from '../../../contract/dialects/suite.ts'
 
 const FILES = {

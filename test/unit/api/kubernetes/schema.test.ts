@@ -1,7 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { loadDefinitions } from '../../../../node/api/kubernetes/schema/definitions.ts'
-import { type Schema, schemaOf } from '../../../../node/api/kubernetes/schema/schema.ts'
+import { loadDefinitions } from '../../../../node/dialects/kubernetes/schema/definitions.ts'
+import { type Schema, schemaOf } from '../../../../node/dialects/kubernetes/schema/schema.ts'
 
 const deployment = (await schemaOf({ group: 'apps', version: 'v1', kind: 'Deployment' }))!
 

@@ -1,10 +1,10 @@
 /** Protective settings are enforced or rejected in every dialect, and harmless ones are reported. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { DEPLOYMENTS } from '../../../../node/api/kubernetes/controllers/deployments/translation.ts'
 import type { JsonMap } from '../../../../node/api/manifests/json.ts'
 import { acceptDocument, reviewManifest } from '../../../../node/api/manifests/rule.ts'
-import type { ExplainView } from '../../../../node/api/native/schema.ts'
+import { DEPLOYMENTS } from '../../../../node/dialects/kubernetes/controllers/deployments/translation.ts'
+import type { ExplainView } from '../../../../node/dialects/native/schema.ts'
 import { classifyUnknown } from '../../../../scheduler/index.ts'
 import { ask } from '../../../harness/api/client.ts'
 import { closeAll } from '../../../harness/api/house.ts'

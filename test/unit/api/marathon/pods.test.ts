@@ -3,7 +3,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Json } from '../../../../node/api/manifests/json.ts'
 import { acceptDocument, shownDocument } from '../../../../node/api/manifests/rule.ts'
-import { PODS } from '../../../../node/api/marathon/pods/translation.ts'
+import { PODS } from '../../../../node/dialects/marathon/pods/translation.ts'
 import { PROPERTIES } from '../../../contract/dialects/suite.ts'
 
 const EXAMPLES: readonly Json[] = [

@@ -3,8 +3,8 @@ import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { DocumentReader } from '../../../../node/api/manifests/document-reader.ts'
-import { readSchedule, writeSchedule } from '../../../../node/api/marathon/jobs/times.ts'
 import { hasCode } from '../../../../node/diagnostics/errors.ts'
+import { readSchedule, writeSchedule } from '../../../../node/dialects/marathon/jobs/times.ts'
 import { nextTime, whyWrong } from '../../../../node/schedules/interval.ts'
 
 const CPU_MS_MAX = 250

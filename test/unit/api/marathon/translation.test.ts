@@ -1,6 +1,6 @@
 /** Apps of Marathon, under the rules that hold for the documents of every API. */
 import { test } from 'uvu'
-import { APPS } from '../../../../node/api/marathon/apps/translation.ts'
+import { APPS } from '../../../../node/dialects/marathon/apps/translation.ts'
 import { deployments } from '../../../contract/dialects/deployments.ts'
 import { PROPERTIES } from '../../../contract/dialects/suite.ts'
 import { EXAMPLES } from './examples.ts'

@@ -2,21 +2,21 @@ import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Json, JsonMap } from '../../../../node/api/manifests/json.ts'
+import { Failure } from '../../../../node/diagnostics/errors.ts'
 import {
   contentTypeOf,
   type MessageType,
   readMessage,
   recordOf,
   writeMessage,
-} from '../../../../node/api/mesos/messages/messages.ts'
-import { decodeMessage } from '../../../../node/api/mesos/messages/protobuf.ts'
+} from '../../../../node/dialects/mesos/messages/messages.ts'
+import { decodeMessage } from '../../../../node/dialects/mesos/messages/protobuf.ts'
 import {
   type Field,
   type Message,
   messageNamed,
   type ValueType,
-} from '../../../../node/api/mesos/messages/schema.ts'
-import { Failure } from '../../../../node/diagnostics/errors.ts'
+} from '../../../../node/dialects/mesos/messages/schema.ts'
 
 const JSON_TYPE = 'application/json'
 const PROTOBUF_TYPE = 'application/x-protobuf'

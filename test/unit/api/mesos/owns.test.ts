@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DialectDeps } from '../../../../node/api/dialect.ts'
-import { mesosDialect } from '../../../../node/api/mesos/mesos.ts'
+import { mesosDialect } from '../../../../node/dialects/mesos/mesos.ts'
 
 const { owns } = mesosDialect({} as DialectDeps)
 const isOwn = (method: string, path: string, headers: Readonly<Record<string, string>> = {}): boolean =>

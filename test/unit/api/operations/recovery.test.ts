@@ -1,8 +1,8 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { RaftView } from '../../../../node/api/native/schema.ts'
 import { checkRecovery, survivorsOf } from '../../../../node/api/operations/recovery/survivors.ts'
 import { Failure } from '../../../../node/diagnostics/errors.ts'
+import type { RaftView } from '../../../../node/dialects/native/schema.ts'
 import { raft } from '../../../harness/fake-cluster.ts'
 
 /** One of three voters that knows no leader. */

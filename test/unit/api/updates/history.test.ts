@@ -1,8 +1,8 @@
 /** The versions of a workload as people see them. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { changeWords } from '../../../../node/api/native/updates/change-words.ts'
-import { historyView } from '../../../../node/api/native/updates/history-view.ts'
+import { changeWords } from '../../../../node/dialects/native/updates/change-words.ts'
+import { historyView } from '../../../../node/dialects/native/updates/history-view.ts'
 import {
   type Rollout,
   restoreState,

@@ -2,7 +2,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { inTheWay } from '../../../../cli/apply/leaving.ts'
 import { passingPorts, type Steps, wantedOf } from '../../../../cli/apply/passing-ports.ts'
-import { parseWorkload } from '../../../../node/api/native/workload-file.ts'
+import { parseWorkload } from '../../../../node/dialects/native/workload-file.ts'
 
 type Files = Readonly<Record<string, readonly string[]>>
 

@@ -7,8 +7,8 @@ import {
   type ComposeProject,
   readCompose,
 } from '../../../../cli/compose/read-compose.ts'
-import { parseWorkload } from '../../../../node/api/native/workload-file.ts'
 import { Failure } from '../../../../node/diagnostics/errors.ts'
+import { parseWorkload } from '../../../../node/dialects/native/workload-file.ts'
 import type { ContainerSpec, WorkloadSpec } from '../../../../scheduler/index.ts'
 
 const OPTIONS: ComposeOptions = { projectName: null, profiles: [], envFiles: [], environment: {} }

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { openOnEveryNode } from '../../../../cli/run/publish.ts'
-import { parseWorkload } from '../../../../node/api/native/workload-file.ts'
+import { parseWorkload } from '../../../../node/dialects/native/workload-file.ts'
 import { read, refusalOf, specOf } from './projects.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'compose-'))

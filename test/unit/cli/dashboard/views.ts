@@ -1,6 +1,6 @@
 /** What a node tells the dashboard, with usual values. */
-import type { LiveUpdate } from '../../../../node/api/native/live/schema.ts'
-import type { NodeView, PodView, StatusView, WorkloadView } from '../../../../node/api/native/schema.ts'
+import type { LiveUpdate } from '../../../../node/dialects/native/live/schema.ts'
+import type { NodeView, PodView, StatusView, WorkloadView } from '../../../../node/dialects/native/schema.ts'
 import { spec } from '../../../harness/api/world.ts'
 
 export const live = (changes: Partial<LiveUpdate> = {}): LiveUpdate => ({

@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 import { verbNamed } from '../../../../cli/commands/verbs.ts'
 import { readCall } from '../../../../cli/program.ts'
 import { SITE_OPTIONS, sitesOfFlags } from '../../../../cli/run/site-flags.ts'
-import { issueText, parseWorkload } from '../../../../node/api/native/workload-file.ts'
+import { issueText, parseWorkload } from '../../../../node/dialects/native/workload-file.ts'
 
 const COMMAND = { options: SITE_OPTIONS, examples: [], run: async () => 0 }
 

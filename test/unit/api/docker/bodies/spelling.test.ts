@@ -1,8 +1,8 @@
 /** Names of fields in any case, as Docker's servers take them. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { BODIES } from '../../../../../node/api/docker/bodies/names.ts'
-import { respell } from '../../../../../node/api/docker/bodies/spelling.ts'
+import { BODIES } from '../../../../../node/dialects/docker/bodies/names.ts'
+import { respell } from '../../../../../node/dialects/docker/bodies/spelling.ts'
 import { closeAll } from '../../../../harness/api/house.ts'
 import { create, dockerHouse } from '../house.ts'
 

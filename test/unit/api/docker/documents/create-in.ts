@@ -1,7 +1,8 @@
 /** `docker create` without a node. */
-import { containerToCreate } from '../../../../../node/api/docker/containers/documents/create.ts'
+
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
 import { acceptDocument } from '../../../../../node/api/manifests/rule.ts'
+import { containerToCreate } from '../../../../../node/dialects/docker/containers/documents/create.ts'
 import { ANYBODY, type DockerWorld } from '../world.ts'
 
 export const createIn = (world: DockerWorld, name: string, body: JsonMap): DockerWorld => {

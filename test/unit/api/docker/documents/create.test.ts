@@ -1,11 +1,11 @@
 /** What `docker create` makes of a body: completed from the image, refused in the words of an engine, and with names for what has none. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { containerToCreate } from '../../../../../node/api/docker/containers/documents/create.ts'
-import { writeMounts } from '../../../../../node/api/docker/containers/documents/mounts.ts'
 import type { Json, JsonMap } from '../../../../../node/api/manifests/json.ts'
 import { acceptDocument } from '../../../../../node/api/manifests/rule.ts'
 import { Failure } from '../../../../../node/diagnostics/errors.ts'
+import { containerToCreate } from '../../../../../node/dialects/docker/containers/documents/create.ts'
+import { writeMounts } from '../../../../../node/dialects/docker/containers/documents/mounts.ts'
 import {
   type ContainerSpec,
   type State,

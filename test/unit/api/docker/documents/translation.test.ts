@@ -1,9 +1,9 @@
 /** Bodies of `POST /containers/create`, under the rules that hold for the documents of every API. */
 import { test } from 'uvu'
-import { readContainer } from '../../../../../node/api/docker/containers/documents/read.ts'
-import { surroundingsIn } from '../../../../../node/api/docker/containers/documents/surroundings.ts'
-import { CONTAINERS } from '../../../../../node/api/docker/containers/documents/translation.ts'
 import type { Translation } from '../../../../../node/api/manifests/rule.ts'
+import { readContainer } from '../../../../../node/dialects/docker/containers/documents/read.ts'
+import { surroundingsIn } from '../../../../../node/dialects/docker/containers/documents/surroundings.ts'
+import { CONTAINERS } from '../../../../../node/dialects/docker/containers/documents/translation.ts'
 import { deployments } from '../../../../contract/dialects/deployments.ts'
 import { PROPERTIES } from '../../../../contract/dialects/suite.ts'
 import { EXAMPLES } from './examples.ts'

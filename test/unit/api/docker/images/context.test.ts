@@ -2,7 +2,7 @@ import { gzipSync } from 'node:zlib'
 import { pack } from 'tar-stream'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { withDockerfile } from '../../../../../node/api/docker/images/build/context.ts'
+import { withDockerfile } from '../../../../../node/dialects/docker/images/build/context.ts'
 
 const archiveOf = async (files: Readonly<Record<string, string>>): Promise<Buffer> => {
   const archive = pack()

@@ -1,6 +1,6 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { imagesIn, replaceImages } from '../../../../../node/api/docker/images/build/dockerfile.ts'
+import { imagesIn, replaceImages } from '../../../../../node/dialects/docker/images/build/dockerfile.ts'
 
 const lines = (...text: readonly string[]): string => text.join('\n')
 

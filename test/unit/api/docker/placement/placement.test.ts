@@ -1,7 +1,7 @@
 /** The expressions of classic Swarm in `docker create` and `docker build`. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { placementOf } from '../../../../../node/api/docker/containers/placement/placement.ts'
+import { placementOf } from '../../../../../node/dialects/docker/containers/placement/placement.ts'
 import { compilePattern } from '../../../../../scheduler/index.ts'
 
 const workloadName = (container: string): string => (container === '4f2a' ? 'db' : container)

@@ -1,8 +1,8 @@
 /** A service that mounts the socket of an engine. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { SERVICES } from '../../../../../node/api/docker/swarm/services/translation.ts'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
+import { SERVICES } from '../../../../../node/dialects/docker/swarm/services/translation.ts'
 
 const SOCKET = '/var/run/docker.sock'
 const Mounts = [{ Type: 'bind', Source: SOCKET, Target: SOCKET }]

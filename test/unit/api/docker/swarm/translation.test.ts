@@ -1,7 +1,7 @@
 /** Services of Docker's swarm mode, under the rules that hold for the documents of every API. */
 import { test } from 'uvu'
-import { SERVICES } from '../../../../../node/api/docker/swarm/services/translation.ts'
 import type { Json } from '../../../../../node/api/manifests/json.ts'
+import { SERVICES } from '../../../../../node/dialects/docker/swarm/services/translation.ts'
 import { deployments } from '../../../../contract/dialects/deployments.ts'
 import { PROPERTIES } from '../../../../contract/dialects/suite.ts'
 import { EXAMPLES } from './examples.ts'

@@ -1,10 +1,10 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { applied } from '../../../../../node/api/kubernetes/apply/apply.ts'
-import { trackUpdate } from '../../../../../node/api/kubernetes/apply/managers.ts'
-import type { KubernetesObject } from '../../../../../node/api/kubernetes/object.ts'
-import { schemaOf } from '../../../../../node/api/kubernetes/schema/schema.ts'
 import type { Json, JsonMap } from '../../../../../node/api/manifests/json.ts'
+import { applied } from '../../../../../node/dialects/kubernetes/apply/apply.ts'
+import { trackUpdate } from '../../../../../node/dialects/kubernetes/apply/managers.ts'
+import type { KubernetesObject } from '../../../../../node/dialects/kubernetes/object.ts'
+import { schemaOf } from '../../../../../node/dialects/kubernetes/schema/schema.ts'
 
 const schema = (await schemaOf({ group: 'apps', version: 'v1', kind: 'Deployment' }))!
 

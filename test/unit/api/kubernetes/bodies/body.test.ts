@@ -3,8 +3,8 @@ import { Readable } from 'node:stream'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { readersOf } from '../../../../../node/api/http/body.ts'
-import { bytesOf } from '../../../../../node/api/kubernetes/bodies/body.ts'
 import { systemClock } from '../../../../../node/async/clock.ts'
+import { bytesOf } from '../../../../../node/dialects/kubernetes/bodies/body.ts'
 
 test('a retry on a newer state gets the same body, although it has a copy of the request', async () => {
   const bytes = Readable.from([Buffer.from('{}')])

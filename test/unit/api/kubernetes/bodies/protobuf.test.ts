@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { brotliDecompressSync } from 'node:zlib'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { parseProtobuf } from '../../../../../node/api/kubernetes/bodies/protobuf/protobuf.ts'
+import { parseProtobuf } from '../../../../../node/dialects/kubernetes/bodies/protobuf/protobuf.ts'
 
 const file = (name: string): Buffer => readFileSync(new URL(name, import.meta.url))
 

@@ -1,10 +1,10 @@
 /** What is refused. Names, required and immutable fields have the words of kube-apiserver 1.32.13, other values only their field. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { CONTROLLERS } from '../../../../../node/api/kubernetes/controllers/all.ts'
-import { completeDocument } from '../../../../../node/api/kubernetes/controllers/defaults.ts'
-import type { KubernetesObject } from '../../../../../node/api/kubernetes/object.ts'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
+import { CONTROLLERS } from '../../../../../node/dialects/kubernetes/controllers/all.ts'
+import { completeDocument } from '../../../../../node/dialects/kubernetes/controllers/defaults.ts'
+import type { KubernetesObject } from '../../../../../node/dialects/kubernetes/object.ts'
 
 const pods = (spec: JsonMap = {}): JsonMap => ({
   metadata: { labels: { app: 'a' } },

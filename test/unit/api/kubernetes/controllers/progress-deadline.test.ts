@@ -1,8 +1,8 @@
 /** What clients are told of a Deployment whose new pods come late. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { deploymentStatus } from '../../../../../node/api/kubernetes/controllers/deployments/status.ts'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
+import { deploymentStatus } from '../../../../../node/dialects/kubernetes/controllers/deployments/status.ts'
 import { World } from '../../../scheduler/fixtures.ts'
 
 const update = {

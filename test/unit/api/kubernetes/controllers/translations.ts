@@ -1,8 +1,8 @@
 /** Controllers of Kubernetes, under the rules that hold for the documents of every API. */
 import { test } from 'uvu'
-import { controllerOfKind } from '../../../../../node/api/kubernetes/controllers/all.ts'
 import { type Fields, fieldTable } from '../../../../../node/api/manifests/fields.ts'
 import { rowsOf } from '../../../../../node/api/manifests/paths.ts'
+import { controllerOfKind } from '../../../../../node/dialects/kubernetes/controllers/all.ts'
 import { deployments } from '../../../../contract/dialects/deployments.ts'
 import { PROPERTIES } from '../../../../contract/dialects/suite.ts'
 import { EXAMPLES } from './examples.ts'

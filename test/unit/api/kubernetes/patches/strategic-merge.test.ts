@@ -1,8 +1,8 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { strategicMerge } from '../../../../../node/api/kubernetes/patches/strategic-merge.ts'
-import { schemaOf } from '../../../../../node/api/kubernetes/schema/schema.ts'
 import type { Json, JsonMap } from '../../../../../node/api/manifests/json.ts'
+import { strategicMerge } from '../../../../../node/dialects/kubernetes/patches/strategic-merge.ts'
+import { schemaOf } from '../../../../../node/dialects/kubernetes/schema/schema.ts'
 
 const schema = await schemaOf({ group: '', version: 'v1', kind: 'Pod' })
 

@@ -1,9 +1,9 @@
 /** What containers learn about their own pod: variables and files of the downward API. And which rights they have. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { PODS } from '../../../../../node/api/kubernetes/pods/bare/translation.ts'
-import { templateProblems } from '../../../../../node/api/kubernetes/pods/problems.ts'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
+import { PODS } from '../../../../../node/dialects/kubernetes/pods/bare/translation.ts'
+import { templateProblems } from '../../../../../node/dialects/kubernetes/pods/problems.ts'
 import type { ContainerSpec, WorkloadSpec } from '../../../../../scheduler/index.ts'
 
 const pod = (

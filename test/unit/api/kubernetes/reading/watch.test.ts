@@ -1,8 +1,8 @@
 /** Watches: no change is missed, and each client sees only what its selectors choose. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { indexOfVersion, nextIndexOf } from '../../../../../node/api/kubernetes/row-metadata.ts'
 import { systemClock } from '../../../../../node/async/clock.ts'
+import { indexOfVersion, nextIndexOf } from '../../../../../node/dialects/kubernetes/row-metadata.ts'
 import { closeAll } from '../../../../harness/api/house.ts'
 import { spec } from '../../../../harness/api/world.ts'
 import { INGRESSES, ObjectCluster, type WatchEvent } from './cluster.ts'

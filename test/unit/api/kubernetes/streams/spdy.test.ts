@@ -2,10 +2,10 @@
 import { duplexPair } from 'node:stream'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { spdyClient } from '../../../../../node/api/kubernetes/streams/spdy/client.ts'
-import { spdyOn } from '../../../../../node/api/kubernetes/streams/spdy/connection.ts'
-import type { SpdyStream } from '../../../../../node/api/kubernetes/streams/spdy/stream.ts'
 import { systemClock } from '../../../../../node/async/clock.ts'
+import { spdyClient } from '../../../../../node/dialects/kubernetes/streams/spdy/client.ts'
+import { spdyOn } from '../../../../../node/dialects/kubernetes/streams/spdy/connection.ts'
+import type { SpdyStream } from '../../../../../node/dialects/kubernetes/streams/spdy/stream.ts'
 import type { Frame } from '../../../../../node/runtime/session.ts'
 import { until } from '../../../../harness/run-command.ts'
 

@@ -1,7 +1,7 @@
 /** Tasks that start in executors, also many at the same time. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { executorTasks } from '../../../../../node/api/mesos/executor/tasks.ts'
+import { executorTasks } from '../../../../../node/dialects/mesos/executor/tasks.ts'
 import { closeWorlds, FRAMEWORK, scalar, start, taskNamed } from './world.ts'
 
 const test = suite('launches in executors')

@@ -1,11 +1,11 @@
 /** The operator API on a small cluster with one framework. Requests go to its routes without a server. */
 
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
-import { operatorRoutes } from '../../../../../node/api/mesos/operator/routes.ts'
-import { rowOf } from '../../../../../node/api/mesos/scheduler/frameworks.ts'
 import { createOperations } from '../../../../../node/api/operations/operations.ts'
 import type { Reply } from '../../../../../node/api/requests/reply.ts'
 import type { ApiRequest } from '../../../../../node/api/requests/request.ts'
+import { operatorRoutes } from '../../../../../node/dialects/mesos/operator/routes.ts'
+import { rowOf } from '../../../../../node/dialects/mesos/scheduler/frameworks.ts'
 import { replyText } from '../../../../../node/peers/forwarding.ts'
 import { FRAMEWORK, start as startTasks } from '../tasks/world.ts'
 

@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
-import { parseOfferConstraints } from '../../../../../node/api/mesos/scheduler/constraints.ts'
+import { parseOfferConstraints } from '../../../../../node/dialects/mesos/scheduler/constraints.ts'
 import type { Node } from '../../../../../scheduler/index.ts'
 
 const NODE = {

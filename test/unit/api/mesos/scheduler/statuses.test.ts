@@ -2,9 +2,9 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
-import type { Session } from '../../../../../node/api/mesos/scheduler/session.ts'
-import { StatusSender } from '../../../../../node/api/mesos/scheduler/statuses.ts'
-import type { Task, TaskKeeper } from '../../../../../node/api/mesos/tasks/task.ts'
+import type { Session } from '../../../../../node/dialects/mesos/scheduler/session.ts'
+import { StatusSender } from '../../../../../node/dialects/mesos/scheduler/statuses.ts'
+import type { Task, TaskKeeper } from '../../../../../node/dialects/mesos/tasks/task.ts'
 import type { State } from '../../../../../scheduler/index.ts'
 
 const STATE = {} as State

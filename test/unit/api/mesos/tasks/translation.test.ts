@@ -1,6 +1,6 @@
 /** Tasks of frameworks, under the rules that hold for the documents of every API. */
 import { test } from 'uvu'
-import { TASKS } from '../../../../../node/api/mesos/tasks/translation.ts'
+import { TASKS } from '../../../../../node/dialects/mesos/tasks/translation.ts'
 import { deployments } from '../../../../contract/dialects/deployments.ts'
 import { PROPERTIES } from '../../../../contract/dialects/suite.ts'
 import { COMMAND, DOCKER, GROUP, WITHOUT_NETWORK } from './examples.ts'

@@ -2,11 +2,15 @@
 import { createGateway } from '../../../../../node/api/gateway/gateway.ts'
 import { createLogins } from '../../../../../node/api/logins/logins.ts'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
-import { FRAMEWORK_KIND, frameworkName, rowOf } from '../../../../../node/api/mesos/scheduler/frameworks.ts'
-import type { Task } from '../../../../../node/api/mesos/tasks/task.ts'
-import { workloadTasks } from '../../../../../node/api/mesos/tasks/workloads.ts'
 import { createOperations } from '../../../../../node/api/operations/operations.ts'
 import type { ApiRequest } from '../../../../../node/api/requests/request.ts'
+import {
+  FRAMEWORK_KIND,
+  frameworkName,
+  rowOf,
+} from '../../../../../node/dialects/mesos/scheduler/frameworks.ts'
+import type { Task } from '../../../../../node/dialects/mesos/tasks/task.ts'
+import { workloadTasks } from '../../../../../node/dialects/mesos/tasks/workloads.ts'
 import type { Caller } from '../../../../../node/peers/caller.ts'
 import { createPeerApi } from '../../../../../node/peers/peer-api.ts'
 import {

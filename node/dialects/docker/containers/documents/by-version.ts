@@ -1,0 +1,74 @@
+/** What a version of Docker's API refuses, ignores or fills in of a new container, as engines do it. Pure. */
+
+import { DocumentReader } from '../../../../api/manifests/document-reader.ts'
+import type { Json, JsonMap } from '../../../../api/manifests/json.ts'
+import { invalid } from '../../../../diagnostics/errors.ts'
+import type { Dialogue } from '../../versions.ts'
+
+export type BodyOfVersion = { readonly body: JsonMap; readonly warnings: readonly string[] }
+
+/** Options of each type of mount, and of no other. */
+const OPTIONS_OF = { VolumeOptions: 'volume', BindOptions: 'bind', TmpfsOptions: 'tmpfs' } as const
+
+/** Throws E_INVALID in the words of an engine. */
+export const bodyOfVersion = (body: JsonMap, dialogue: Dialogue): BodyOfVersion => {
+  const reader = new DocumentReader(body)
+  const host = reader.map('HostConfig')
+  if (!dialogue.isBelow('1.42')) checkMounts(host.maps('Mounts'))
+  if (!dialogue.keepsFieldsOf('1.52') && reader.text('MacAddress', '') !== '')
+    throw invalid('container-wide MAC address no longer supported; use endpoint-specific MAC address instead')
+  const bindings = host.map('PortBindings')
+  const empty = bindings.names().filter(port => bindings.maps(port).length === 0)
+  const HostConfig = Object.fromEntries(
+    host
+      .names()
+      .filter(name => !ignored(dialogue).includes(name))
+      .map(name => [
+        name,
+        name === 'PortBindings' ? withAnyPort(bindings, empty) : (host.value(name) ?? null),
+      ]),
+  )
+  return {
+    body: reader.has('HostConfig') ? { ...body, HostConfig } : body,
+    warnings: [
+      ...(dialogue.isBelow('1.48') ? [] : driverWarnings(host)),
+      ...(dialogue.isBelow('1.52') || empty.length === 0
+        ? []
+        : [
+            `Following container port(s) have an empty list of port-bindings: ${empty.join(', ')}. Such bindings will be discarded in a future version.`,
+          ]),
+    ],
+  }
+}
+
+const checkMounts = (mounts: readonly DocumentReader[]): void => {
+  for (const mount of mounts)
+    for (const [options, type] of Object.entries(OPTIONS_OF))
+      if (mount.has(options) && mount.text('Type', '') !== type)
+        throw invalid(`${options} must not be specified on mount type "${mount.text('Type', '')}"`)
+}
+
+const ignored = ({ isBelow, keepsFieldsOf }: Dialogue): readonly string[] => [
+  ...(keepsFieldsOf('1.42') ? [] : ['KernelMemory']),
+  ...(keepsFieldsOf('1.52') ? [] : ['KernelMemoryTCP']),
+  ...(isBelow('1.43') ? ['Annotations'] : []),
+]
+
+/** Any free port of the node. */
+const withAnyPort = (bindings: DocumentReader, empty: readonly string[]): JsonMap =>
+  Object.fromEntries(
+    bindings
+      .names()
+      .map((port): [string, Json] => [port, empty.includes(port) ? [{}] : (bindings.value(port) ?? null)]),
+  )
+
+const driverWarnings = (host: DocumentReader): readonly string[] => {
+  const isWithoutDriver = (mount: DocumentReader): boolean =>
+    mount.text('Type', '') === 'volume' &&
+    mount.map('VolumeOptions').map('DriverConfig').text('Name', '') === ''
+  return host.text('VolumeDriver', '') !== '' && host.maps('Mounts').some(isWithoutDriver)
+    ? [
+        "WARNING: the container-wide volume-driver configuration is ignored for volumes specified via 'mount'. Use '--mount type=volume,volume-driver=...' instead",
+      ]
+    : []
+}

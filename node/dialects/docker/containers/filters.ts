@@ -1,0 +1,155 @@
+/** The filters of `docker ps`. They throw E_INVALID, and E_NOT_FOUND for a container or node that they name. */
+import { compilePattern, type State } from '../../../../scheduler/index.ts'
+import { nodeNamed } from '../../../api/requests/names.ts'
+import type { Caller } from '../../../api/requests/request.ts'
+import { type Failure, invalid } from '../../../diagnostics/errors.ts'
+import { type FilterTable, hasLabels } from '../filters.ts'
+import { membershipsOf } from '../networks/endpoints.ts'
+import { keptName } from '../networks/names.ts'
+import { allNetworks, nameFor } from '../networks/networks.ts'
+import type { Container } from './containers.ts'
+import { findContainer } from './find.ts'
+import { exitCodeOf, healthOf, isPlainContainer, stateOf } from './state.ts'
+import { imageOf, labelsOf, portsOf } from './view-list.ts'
+import { mountPointsOf } from './view-mounts.ts'
+
+type Scope = { readonly state: State; readonly caller: Pick<Caller, 'namespace'> }
+type Matches = (container: Container) => boolean
+
+const STATES = ['created', 'restarting', 'running', 'removing', 'paused', 'exited', 'dead']
+const HEALTHS = ['starting', 'healthy', 'unhealthy', 'none']
+
+export const CONTAINER_FILTERS: FilterTable<Container, Scope> = {
+  id: values => anyPattern('id', values, ({ id }) => [id]),
+  name: values => anyPattern('name', values, ({ name }) => [name, `/${name}`]),
+  label:
+    (values, { state }) =>
+    container =>
+      hasLabels(labelsOf(state, container), values),
+  status: values => {
+    checkValues('status', values, STATES)
+    return container => values.includes(stateOf(container))
+  },
+  health: values => {
+    checkValues('health', values, HEALTHS)
+    return container => values.includes(healthOf(container))
+  },
+  exited: values => {
+    const codes = values.map(text => numberOf('exited', text))
+    return container =>
+      ['exited', 'dead'].includes(stateOf(container)) && codes.includes(exitCodeOf(container))
+  },
+  ancestor: values => {
+    const images = values.map(wholeImage)
+    return container => images.includes(wholeImage(imageOf(container))) || hasDigest(container, values)
+  },
+  before: ([text = ''], { state, caller }) => {
+    const { createdAtMs } = findContainer(state, text, caller)
+    return other => other.createdAtMs < createdAtMs
+  },
+  since: ([text = ''], { state, caller }) => {
+    const { createdAtMs } = findContainer(state, text, caller)
+    return other => other.createdAtMs > createdAtMs
+  },
+  publish: (values, { state }) => {
+    const ranges = values.map(text => portRange('publish', text))
+    return container =>
+      portsOf(state, container).some(({ PublicPort = 0, Type }) =>
+        ranges.some(isIn => isIn(PublicPort, Type)),
+      )
+  },
+  expose: (values, { state }) => {
+    const ranges = values.map(text => portRange('expose', text))
+    return container =>
+      portsOf(state, container).some(port => ranges.some(isIn => isIn(port.PrivatePort, port.Type)))
+  },
+  // All but plain containers belong to a service.
+  'is-task': ([text = '']) => {
+    const isWanted = ['true', '1'].includes(text)
+    if (!isWanted && !['false', '0'].includes(text))
+      throw invalidValue('is-task', text, 'it is true or false')
+    return container => !isPlainContainer(container) === isWanted
+  },
+  volume: values => container =>
+    mountPointsOf(container).some(
+      ({ Name, Source, Destination }) => values.includes(Destination) || values.includes(Name ?? Source),
+    ),
+  network: (values, { state, caller }) => {
+    const names = values.map(text => {
+      const known = allNetworks(state, caller).find(({ id }) => text !== '' && id.startsWith(text))
+      return known?.name ?? nameFor(keptName(text), caller)
+    })
+    return container => names.some(name => membershipsOf(state, container).has(name))
+  },
+  // As in the classic Swarm.
+  node: (values, { state }) => {
+    const nodes = values.map(name => nodeNamed(state, name).id)
+    return ({ pod }) => nodes.includes(pod.node)
+  },
+}
+
+/** `sha256:…`, or the digits of it that `docker images` shows. */
+const hasDigest = ({ spec }: Container, values: readonly string[]): boolean =>
+  values.some(
+    text =>
+      /^(?:sha256:)?[0-9a-f]{12,64}$/.test(text) &&
+      spec?.imageDigest?.replace(/^sha256:/, '').startsWith(text.replace(/^sha256:/, '')),
+  )
+
+/** Of all patterns of one filter. Matching takes time for each alternative and repeat, for every character of every container. */
+const BRANCHES_MAX = 300
+
+/** An upper bound, as if each counted repeat applied to the whole pattern. Plain names have none. */
+const countBranches = (pattern: string): number => {
+  const counts = [...pattern.matchAll(/(\d{1,3}),?\}/g)].map(([, count]) => Math.max(1, Number(count)))
+  return counts.reduce((product, count) => product * count, pattern.split(/[*+?|]/).length) - 1
+}
+
+const anyPattern = (
+  name: string,
+  values: readonly string[],
+  textsOf: (container: Container) => readonly string[],
+): Matches => {
+  let branches = 0
+  const patterns = values.map(text => {
+    branches += countBranches(text)
+    if (branches > BRANCHES_MAX)
+      throw invalidValue(
+        name,
+        text,
+        `the patterns of a filter have at most ${BRANCHES_MAX} repeats and alternatives`,
+      )
+    const pattern = compilePattern(text)
+    if (pattern.ok) return pattern.matches
+    throw invalidValue(name, text, pattern.problem)
+  })
+  return container => textsOf(container).some(text => patterns.some(matches => matches(text)))
+}
+
+const checkValues = (name: string, values: readonly string[], known: readonly string[]): void => {
+  const unknown = values.find(value => !known.includes(value))
+  if (unknown !== undefined) throw invalidValue(name, unknown, `it is one of ${known.join(', ')}`)
+}
+
+const numberOf = (name: string, text: string): number => {
+  if (/^\d{1,9}$/.test(text)) return Number(text)
+  throw invalidValue(name, text, 'it is a number')
+}
+
+/** `8080`, `8080/udp`, `8000-8080/tcp` */
+const portRange = (name: string, text: string): ((port: number, protocol: string) => boolean) => {
+  const match = /^(\d{1,5})(?:-(\d{1,5}))?(?:\/(tcp|udp))?$/.exec(text)
+  if (match === null) throw invalidValue(name, text, 'it is a port such as 8080, 53/udp or 8000-8080')
+  const [, first, last = first, wanted = 'tcp'] = match
+  return (port, protocol) => port >= Number(first) && port <= Number(last) && protocol === wanted
+}
+
+const invalidValue = (name: string, text: string, why: string): Failure =>
+  invalid({ message: `invalid filter '${name}=${text}'`, why })
+
+/** With what may be left out: `busybox` is `docker.io/library/busybox:latest`. */
+const wholeImage = (image: string): string => {
+  const short = image.replace(/^docker\.io\//, '').replace(/^library\//, '')
+  const name = short.slice(short.lastIndexOf('/') + 1)
+  return short === '' || /[:@]/.test(name) ? short : `${short}:latest`
+}

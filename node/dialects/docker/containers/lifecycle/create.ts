@@ -1,0 +1,47 @@
+/** `docker create`: a workload for one container, which has no pod before its first start. */
+
+import { isMap, type JsonMap } from '../../../../api/manifests/json.ts'
+import { json, type Reply } from '../../../../api/requests/reply.ts'
+import type { ApiRequest } from '../../../../api/requests/request.ts'
+import { hasCode, invalid } from '../../../../diagnostics/errors.ts'
+import type { DockerDeps } from '../../deps.ts'
+import { imageOf } from '../../images/find.ts'
+import { dialogueOf } from '../../versions.ts'
+import { bodyOfVersion } from '../documents/by-version.ts'
+import { containerToCreate } from '../documents/create.ts'
+import { findContainer } from '../find.ts'
+import { checkFreeName, randomName } from './names.ts'
+
+export const createContainer = async (deps: DockerDeps, request: ApiRequest): Promise<Reply> => {
+  const { gateway, operations, randomId } = deps
+  const { caller } = request
+  const document = await request.body()
+  if (!isMap(document) || typeof document.Image !== 'string')
+    throw invalid('Config cannot be empty in order to create a container')
+  const asked = (request.query.name ?? '').replace(/^\//, '') || randomName(gateway.state(), randomId)
+  const name = checkFreeName(gateway.state(), asked, caller)
+  const { body, warnings: ofVersion } = bodyOfVersion(document as JsonMap, dialogueOf(request))
+  const { pin, image } = await imageOf(deps, request, document.Image)
+  const input = {
+    name,
+    ...containerToCreate({
+      body,
+      image: (image.Config ?? {}) as JsonMap,
+      state: gateway.state(),
+      caller,
+      seed: randomId(),
+    }),
+    lock: 0,
+    stopped: true,
+    imageDigests: new Map([[document.Image, pin]]),
+  } as const
+  const { warnings } = await operations.workloads.applyDocument.run(request, input).catch(thrown => {
+    // Another client was faster.
+    if (hasCode(thrown, 'E_CONFLICT')) checkFreeName(gateway.state(), name, caller)
+    throw thrown
+  })
+  return json(
+    { Id: findContainer(gateway.state(), name, caller).id, Warnings: [...warnings, ...ofVersion] },
+    201,
+  )
+}

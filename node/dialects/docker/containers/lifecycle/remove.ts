@@ -1,0 +1,84 @@
+/** `docker rm` and `docker container prune`. */
+
+import { together } from '../../../../api/operations/operation.ts'
+import { isOwn } from '../../../../api/requests/access.ts'
+import { empty, json, type Reply } from '../../../../api/requests/reply.ts'
+import type { ApiRequest } from '../../../../api/requests/request.ts'
+import { conflict } from '../../../../diagnostics/errors.ts'
+import type { DockerDeps } from '../../deps.ts'
+import { ageAndLabels, filtersOf } from '../../filters.ts'
+import { removeUnnamedOf } from '../../volumes/changes.ts'
+import { allContainers, type Container } from '../containers.ts'
+import { withSizes } from '../engine-facts.ts'
+import { isPlain } from '../plain.ts'
+import { labelsOf } from '../view-list.ts'
+import { untilEnded } from './follow.ts'
+import { isUp, stopContainer } from './stop.ts'
+
+export const removeContainer = async (
+  deps: DockerDeps,
+  request: ApiRequest,
+  container: Container,
+  { isForced, withVolumes }: { readonly isForced: boolean; readonly withVolumes: boolean },
+): Promise<Reply> => {
+  const { gateway, operations } = deps
+  const { pod, id } = container
+  if (isUp(container) && !isForced)
+    throw conflict(
+      `You cannot remove a running container ${id}. Stop the container before attempting removal or force remove`,
+    )
+  if (isUp(container) && pod.desired === 'stopped') await stopContainer(deps, request, container, 0)
+  const name = pod.workload
+  const workload = gateway.state().workloads.get(name)
+  if (workload === undefined || workload.spec.count > 1 || workload.spec.kind === 'global') {
+    // A global workload has no count to lower: as in a swarm, another pod follows.
+    const scalesDown = isUp(container) && workload?.spec.kind !== 'global'
+    const input = { pod: pod.id, graceMs: 0, ...(scalesDown ? { scalesDown: true as const } : {}) }
+    const index = await operations.containers.removePod.run(request, input)
+    await untilEnded(gateway, container, { fromIndex: index, signal: request.signal })
+    return empty()
+  }
+  // What only the removal ends has its usual time to stop. What is forced has none.
+  const { index } = await together(deps, request, async () => {
+    const first = { ...request, requestId: `${request.requestId}.stop` }
+    if (isUp(container)) await operations.containers.stop.run(first, { name, graceMs: 0 })
+    await operations.workloads.remove.run(request, { name })
+  })
+  await untilEnded(deps.gateway, container, { fromIndex: index, signal: request.signal })
+  // Volumes are in use until then. If this node dies first, `docker volume prune` finds them.
+  if (withVolumes) await removeUnnamedOf(deps, request, workload.spec)
+  return empty()
+}
+
+/** Plain containers that do not run. Ended pods of other workloads are history, which Tutti removes itself. */
+export const pruneContainers = async (deps: DockerDeps, request: ApiRequest): Promise<Reply> => {
+  const { gateway, operations, clock } = deps
+  const isMeant = ageAndLabels(filtersOf(request, ['label', 'label!', 'until']), clock.wallMs())
+  const state = gateway.state()
+  const removed = allContainers(state).filter(container => {
+    const workload = state.workloads.get(container.pod.workload)
+    return (
+      workload !== undefined &&
+      isPlain(workload) &&
+      workload.spec.count <= 1 &&
+      isOwn(workload.spec.name, request.caller) &&
+      !isUp(container) &&
+      isMeant(labelsOf(state, container), container.createdAtMs)
+    )
+  })
+  // Their engines free the space later.
+  const sizes = await withSizes(
+    deps,
+    request,
+    removed.map(container => [container, { Id: container.id }]),
+  )
+  // As with the original, each is removed on its own.
+  for (const [position, { pod }] of removed.entries()) {
+    const each = { ...request, requestId: `${request.requestId}.${position}` }
+    await operations.workloads.remove.run(each, { name: pod.workload })
+  }
+  return json({
+    ContainersDeleted: removed.length === 0 ? null : removed.map(({ id }) => id),
+    SpaceReclaimed: sizes.reduce((bytes, { SizeRw = 0 }) => bytes + SizeRw, 0),
+  })
+}

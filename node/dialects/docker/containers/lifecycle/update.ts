@@ -1,0 +1,99 @@
+/** `docker update`: limits and the restart policy change in place. */
+import { hasHostCommands } from '../../../../../scheduler/index.ts'
+import { DocumentReader } from '../../../../api/manifests/document-reader.ts'
+import { checkFields } from '../../../../api/manifests/fields.ts'
+import type { Json, JsonMap } from '../../../../api/manifests/json.ts'
+import { shownDocument } from '../../../../api/manifests/rule.ts'
+import { json } from '../../../../api/requests/reply.ts'
+import { conflict } from '../../../../diagnostics/errors.ts'
+import type { Act } from '../../deps.ts'
+import type { Container } from '../containers.ts'
+import { checkBody } from '../documents/refusals.ts'
+import { CONTAINERS } from '../documents/translation.ts'
+import { isPlain } from '../plain.ts'
+import { isUp } from './stop.ts'
+
+/** Those of HostConfig that an engine changes in a running container. */
+const ADJUSTABLE: ReadonlySet<string> = new Set([
+  'BlkioWeight',
+  'CpuPeriod',
+  'CpuQuota',
+  'CpuRealtimePeriod',
+  'CpuRealtimeRuntime',
+  'CpuShares',
+  'CpusetCpus',
+  'CpusetMems',
+  'Memory',
+  'MemoryReservation',
+  'MemorySwap',
+  'NanoCpus',
+  'PidsLimit',
+  'RestartPolicy',
+])
+
+export const updateContainer: Act<[Container]> = async ({ gateway, operations }, request, container) => {
+  const body = ((await request.body()) ?? {}) as JsonMap
+  const workload = gateway.state().workloads.get(container.pod.workload)
+  if (workload === undefined || !isPlain(workload))
+    throw conflict({
+      message: `${container.name} cannot be changed alone`,
+      why: `it is a pod of the workload ${container.pod.workload}`,
+      try: 'tutti apply, or docker service update',
+    })
+  const changes = Object.fromEntries(Object.entries(body).filter(([, value]) => isSet(value)))
+  if (Object.keys(changes).length === 0) return json({ Warnings: null })
+  const shown = shownDocument(CONTAINERS, workload) as JsonMap
+  const host = (shown.HostConfig ?? {}) as JsonMap
+  const problem = problemOf(host, changes)
+  if (problem !== null) throw conflict(`Cannot update container ${container.id}: ${problem}`)
+  const document = { ...shown, HostConfig: { ...host, ...changes } } as Json
+  checkBody(new DocumentReader(document))
+  const { name } = workload.spec
+  // The new policy does not start a container that has ended.
+  const rest = isUp(container) ? {} : { stopped: true as const }
+  const input = { name, translation: CONTAINERS, document, lock: null, ...rest }
+  const { warnings } = await operations.workloads.applyDocument.run(request, input)
+  // The client got the warnings about all other fields when it created the container.
+  const known = new Set(checkFields(CONTAINERS.fields, shown).warnings)
+  const told = [...warnings.filter(warning => !known.has(warning)), ...unlimited(container, changes)]
+  return json({ Warnings: told.length === 0 ? null : told })
+}
+
+/** Commands of the host are held to no limits. */
+const unlimited = ({ name, pod }: Container, changes: JsonMap): readonly string[] => {
+  const limits = Object.keys(changes).filter(field => field !== 'RestartPolicy')
+  if (!hasHostCommands(pod) || limits.length === 0) return []
+  return [
+    `${limits.join(', ')} counts when a node is chosen, but does not limit ${name}: no container engine runs it`,
+  ]
+}
+
+/** Clients send the zero values of what their users have not set. */
+const isSet = (value: unknown): boolean => {
+  if (typeof value !== 'object' || value === null) return Boolean(value)
+  return Object.values(value).some(isSet)
+}
+
+/** In the words of an engine, as far as it has some. */
+const problemOf = (host: JsonMap, changes: JsonMap): string | null => {
+  const fixed = Object.keys(changes).find(name => !ADJUSTABLE.has(name))
+  if (fixed !== undefined)
+    return `${fixed} stays as it was created: docker rm, and docker run with the new value`
+  const is = (map: JsonMap, name: string): boolean => Number(map[name] ?? 0) > 0
+  for (const [wanted, present, text] of CONFLICTS)
+    if (is(changes, wanted) && is(host, present)) return `Conflicting options: ${text} has already been set`
+  const swap = Number(host.MemorySwap ?? 0)
+  if (swap > 0 && Number(changes.Memory ?? 0) > swap && !is(changes, 'MemorySwap'))
+    return 'Memory limit should be smaller than already set memoryswap limit, update the memoryswap at the same time'
+  const policy = (changes.RestartPolicy as JsonMap | undefined)?.Name ?? 'no'
+  if (host.AutoRemove === true && policy !== 'no')
+    return 'Restart policy cannot be updated because AutoRemove is enabled for the container'
+  return null
+}
+
+const CONFLICTS: readonly (readonly [wanted: string, present: string, text: string])[] = [
+  ['NanoCpus', 'CpuPeriod', 'Nano CPUs cannot be updated as CPU Period'],
+  ['NanoCpus', 'CpuQuota', 'Nano CPUs cannot be updated as CPU Quota'],
+  ['CpuPeriod', 'NanoCpus', 'CPU Period cannot be updated as NanoCPUs'],
+  ['CpuQuota', 'NanoCpus', 'CPU Quota cannot be updated as NanoCPUs'],
+]

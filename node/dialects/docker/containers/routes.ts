@@ -1,0 +1,158 @@
+/** Containers: those of all pods of the cluster, whichever node is asked. */
+import { isEnded, type State } from '../../../../scheduler/index.ts'
+import { engineHere } from '../../../api/operations/images/engines.ts'
+import { openSessionFor, SESSION_ACCESS } from '../../../api/operations/sessions.ts'
+import { isOwn } from '../../../api/requests/access.ts'
+import { json, jsonLines, type Reply } from '../../../api/requests/reply.ts'
+import type { ApiRequest } from '../../../api/requests/request.ts'
+import { type Route, route } from '../../../api/requests/route.ts'
+import { pause } from '../../../async/stream.ts'
+import { conflict } from '../../../diagnostics/errors.ts'
+import type { ProcessList } from '../../../runtime/session.ts'
+import type { Act, DockerDeps } from '../deps.ts'
+import { askEngine, engineIdOf, replyOf } from '../engine.ts'
+import { filterBy, filtersOf } from '../filters.ts'
+import { allNetworks } from '../networks/networks.ts'
+import { answerOn } from '../other-node.ts'
+import { boolOf, countOf } from '../parameters.ts'
+import { dialogueOf } from '../versions.ts'
+import { allContainers, type Container } from './containers.ts'
+import { withEngineFacts, withSizes } from './engine-facts.ts'
+import { CONTAINER_FILTERS } from './filters.ts'
+import { findContainer } from './find.ts'
+import { namesByLinks } from './links.ts'
+import { hidesNamesWithSlash, withNameAlias } from './name-alias.ts'
+import { isShownByDefault, stateOf } from './state.ts'
+import { inspectionOf } from './view-inspect.ts'
+import { type ContainerSummary, summaryOf } from './view-list.ts'
+import { createLogsReply } from './view-logs.ts'
+import { statsOf } from './view-stats.ts'
+
+const viewer = { role: 'viewer', scope: 'namespace' } as const
+
+export const containerRoutes = (deps: DockerDeps): readonly Route[] => {
+  const { gateway, clock } = deps
+  const logsReply = createLogsReply(deps)
+  return [
+    route('GET', '/containers/json', viewer, async request => {
+      const found = listed(gateway.state(), request, clock.wallMs())
+      const rows = boolOf(request, 'size')
+        ? await withSizes(deps, request, found)
+        : found.map(([, row]) => row)
+      return json(hidesNamesWithSlash(request.headers['user-agent']) ? rows.map(withNameAlias) : rows)
+    }),
+    route('GET', '/containers/:name/json', viewer, async (request, { name = '' }) => {
+      const state = gateway.state()
+      const container = findContainer(state, name, request.caller)
+      const shown = inspectionOf(state, container, dialogueOf(request))
+      const hasSize = boolOf(request, 'size')
+      return json(await withEngineFacts(deps, request, { container, shown, hasSize }))
+    }),
+    route('GET', '/containers/:name/stats', viewer, (request, { name = '' }) =>
+      statsReply(deps, request, name),
+    ),
+    route('GET', '/containers/:name/top', SESSION_ACCESS.processes, (request, { name = '' }) =>
+      topReply(deps, request, name),
+    ),
+    route('GET', '/containers/:name/logs', viewer, (request, { name = '' }) => {
+      const { pod, containerName, spec } = findContainer(gateway.state(), name, request.caller)
+      return logsReply(request, {
+        target: { pods: () => [pod], isOnePod: true },
+        container: containerName,
+        isTerminal: spec?.tty === true,
+        details: ({ node }) => `tutti.node=${node}`,
+      })
+    }),
+  ]
+}
+
+const listed = (
+  state: State,
+  request: ApiRequest,
+  nowMs: number,
+): readonly (readonly [Container, ContainerSummary])[] => {
+  const { caller } = request
+  const filters = filtersOf(request, Object.keys(CONTAINER_FILTERS))
+  const countMax = countOf(request, 'limit') ?? 0
+  const isAll = boolOf(request, 'all') || countMax > 0 || filters.has('status')
+  const matches = filterBy(filters, CONTAINER_FILTERS, { state, caller })
+  const shown = {
+    nowMs,
+    networks: allNetworks(state, caller),
+    dialogue: dialogueOf(request),
+    linked: namesByLinks(state),
+  }
+  return allContainers(state)
+    .filter(({ pod }) => isOwn(pod.workload, caller))
+    .filter(container => (isAll || isShownByDefault(stateOf(container))) && matches(container))
+    .sort(newestFirst)
+    .slice(0, countMax > 0 ? countMax : undefined)
+    .map(container => [container, summaryOf(state, container, shown)])
+}
+
+/** The same order on every node. */
+const newestFirst = (a: Container, b: Container): number =>
+  b.createdAtMs - a.createdAtMs || (a.name < b.name ? -1 : 1)
+
+export const engineRoutes = (deps: DockerDeps): readonly Route[] =>
+  (['changes', 'export'] as const).map(what => ({
+    method: 'GET',
+    path: `/containers/:name/${what}`,
+    access: SESSION_ACCESS.archive,
+    handler(request, { name = '' }) {
+      const container = findContainer(deps.gateway.state(), name, request.caller)
+      const id = engineIdOf(container)
+      return answerOn(deps, request, container.pod.node, async () => {
+        const engine = engineHere(deps, `docker ${what === 'export' ? 'export' : 'diff'}`)
+        return replyOf(await askEngine(engine, request, { path: `/containers/${id}/${what}` }))
+      })
+    },
+  }))
+
+const EVERY_MS = 1_000
+
+export const statsReply: Act<[name: string]> = async ({ gateway, clock, operations }, request, name) => {
+  const container = findContainer(gateway.state(), name, request.caller)
+  const { pod, containerName } = container
+  const read = async () => {
+    const [found] = await operations.stats.pods.run(request, each => each.id === pod.id)
+    const uses = (found?.containers ?? []).flatMap(({ use }) => (use === null ? [] : [use]))
+    const own = uses.find(use => use.container === containerName)
+    // The containers of a pod share its network. Only one of them has its figures.
+    const ofNetwork = uses.find(use => use.receivedBytes !== null)
+    const machine = gateway.state().nodes.get(pod.node)?.capacity ?? { cpuMillis: 0, memoryBytes: 0 }
+    const times = { nowMs: clock.wallMs(), systemMs: clock.monotonicMs() }
+    return statsOf(container, own === undefined ? null : { own, ofNetwork }, machine, times)
+  }
+  // As the engine has it, the client wants a stream unless it says no.
+  if (request.query.stream !== undefined && !boolOf(request, 'stream')) return json(await read())
+  const isRunning = () => {
+    const now = gateway.state().pods.get(pod.id)
+    return now !== undefined && !isEnded(now.state) && !request.signal.aborted
+  }
+  async function* frames() {
+    do {
+      yield await read()
+      await pause(clock, EVERY_MS, request.signal)
+    } while (isRunning())
+  }
+  return jsonLines(frames())
+}
+
+const PS_ARGS_DEFAULT = '-ef'
+
+export const topReply = async (deps: DockerDeps, request: ApiRequest, name: string): Promise<Reply> => {
+  const container = findContainer(deps.gateway.state(), name, request.caller)
+  if (stateOf(container) !== 'running') throw conflict(`Container ${container.id} is not running`)
+  const session = await openSessionFor(deps, request, {
+    type: 'processes',
+    pod: container.pod.id,
+    container: container.containerName,
+    // The client sends an empty text when no arguments are given.
+    psArgs: request.query.ps_args || PS_ARGS_DEFAULT,
+  })
+  const chunks: Uint8Array[] = []
+  for await (const frame of session.frames) if (frame.type === 'data') chunks.push(frame.bytes)
+  const { titles, rows }: ProcessList = JSON.parse(Buffer.concat(chunks).toString())
+  return json({ Titles: titles, Processes: rows })
+}

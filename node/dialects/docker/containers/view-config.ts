@@ -1,0 +1,182 @@
+/** `Config` and `HostConfig` of `docker inspect`: what was asked for, with the defaults of an engine, in its order. Pure. */
+import { type Json, type JsonMap, mapOf } from '../../../api/manifests/json.ts'
+import type { Dialogue } from '../versions.ts'
+
+const SHM_BYTES = 64 * 2 ** 20
+
+/** Of HostConfig. Undefined: left out unless it is set. */
+const HOST: Readonly<Record<string, Json | undefined>> = {
+  Binds: null,
+  ContainerIDFile: '',
+  LogConfig: { Type: 'json-file', Config: {} },
+  NetworkMode: 'default',
+  PortBindings: {},
+  RestartPolicy: { Name: 'no', MaximumRetryCount: 0 },
+  AutoRemove: false,
+  VolumeDriver: '',
+  VolumesFrom: null,
+  CapAdd: null,
+  CapDrop: null,
+  CgroupnsMode: 'private',
+  Dns: [],
+  DnsOptions: [],
+  DnsSearch: [],
+  ExtraHosts: null,
+  GroupAdd: null,
+  IpcMode: 'private',
+  Cgroup: '',
+  Links: null,
+  OomScoreAdj: 0,
+  PidMode: '',
+  Privileged: false,
+  PublishAllPorts: false,
+  ReadonlyRootfs: false,
+  SecurityOpt: null,
+  StorageOpt: undefined,
+  Tmpfs: undefined,
+  UTSMode: '',
+  UsernsMode: '',
+  ShmSize: SHM_BYTES,
+  Sysctls: undefined,
+  Runtime: 'runc',
+  ConsoleSize: [0, 0],
+  Annotations: undefined,
+  Isolation: '',
+  CpuShares: 0,
+  Memory: 0,
+  NanoCpus: 0,
+  CgroupParent: '',
+  BlkioWeight: 0,
+  BlkioWeightDevice: [],
+  BlkioDeviceReadBps: [],
+  BlkioDeviceWriteBps: [],
+  BlkioDeviceReadIOps: [],
+  BlkioDeviceWriteIOps: [],
+  CpuPeriod: 0,
+  CpuQuota: 0,
+  CpuRealtimePeriod: 0,
+  CpuRealtimeRuntime: 0,
+  CpusetCpus: '',
+  CpusetMems: '',
+  Devices: [],
+  DeviceCgroupRules: null,
+  DeviceRequests: null,
+  KernelMemory: 0,
+  KernelMemoryTCP: 0,
+  MemoryReservation: 0,
+  MemorySwap: 0,
+  MemorySwappiness: null,
+  OomKillDisable: false,
+  PidsLimit: null,
+  Ulimits: [],
+  CpuCount: 0,
+  CpuPercent: 0,
+  IOMaximumIOps: 0,
+  IOMaximumBandwidth: 0,
+  Mounts: undefined,
+  MaskedPaths: [
+    '/proc/asound',
+    '/proc/acpi',
+    '/proc/kcore',
+    '/proc/keys',
+    '/proc/latency_stats',
+    '/proc/timer_list',
+    '/proc/timer_stats',
+    '/proc/sched_debug',
+    '/proc/scsi',
+    '/sys/firmware',
+  ],
+  ReadonlyPaths: ['/proc/bus', '/proc/fs', '/proc/irq', '/proc/sys', '/proc/sysrq-trigger'],
+  Init: undefined,
+}
+
+const CONFIG: Readonly<Record<string, Json | undefined>> = {
+  Hostname: '',
+  Domainname: '',
+  User: '',
+  AttachStdin: false,
+  AttachStdout: false,
+  AttachStderr: false,
+  ExposedPorts: undefined,
+  Tty: false,
+  OpenStdin: false,
+  StdinOnce: false,
+  Env: null,
+  Cmd: null,
+  Healthcheck: undefined,
+  ArgsEscaped: undefined,
+  Image: '',
+  Volumes: null,
+  WorkingDir: '',
+  Entrypoint: null,
+  NetworkDisabled: undefined,
+  MacAddress: undefined,
+  OnBuild: null,
+  Labels: {},
+  StopSignal: undefined,
+  StopTimeout: undefined,
+  Shell: undefined,
+}
+
+const isEmpty = (value: Json | undefined): boolean =>
+  value === undefined ||
+  value === null ||
+  value === '' ||
+  (typeof value === 'object' && Object.keys(value).length === 0)
+
+/** An empty value of a client stands for the default, and lists stay as they are. */
+const withDefaults = (given: JsonMap, defaults: Readonly<Record<string, Json | undefined>>): JsonMap => {
+  const entries = Object.entries(defaults).map(([name, usual]): [string, Json | undefined] => {
+    const value = given[name]
+    return [name, isEmpty(value) && !Array.isArray(value) ? usual : value]
+  })
+  return Object.fromEntries(entries.filter((entry): entry is [string, Json] => entry[1] !== undefined))
+}
+
+const listOf = (value: Json | undefined): readonly Json[] => (Array.isArray(value) ? value : [])
+
+const without = (map: JsonMap, names: readonly string[]): JsonMap =>
+  Object.fromEntries(Object.entries(map).filter(([name]) => !names.includes(name)))
+
+/** Kernels do not limit it any more. */
+const KERNEL_MEMORY = ['KernelMemory', 'KernelMemoryTCP']
+
+export const hostConfigOf = (document: JsonMap, { isBelow, keepsFieldsOf }: Dialogue): JsonMap => {
+  const given = mapOf(document.HostConfig)
+  const [network] = Object.keys(mapOf(document.NetworkingConfig, 'EndpointsConfig'))
+  const policy = mapOf(given.RestartPolicy)
+  const log = mapOf(given.LogConfig)
+  const bindings = Object.entries(mapOf(given.PortBindings)).map(([port, places]) => [
+    port,
+    listOf(places).map(place => ({ HostIp: '', HostPort: '', ...mapOf(place) })),
+  ])
+  const devices = listOf(given.Devices).map(device => {
+    const { PathOnHost = '' } = mapOf(device)
+    return { PathOnHost, PathInContainer: PathOnHost, CgroupPermissions: 'rwm', ...mapOf(device) }
+  })
+  const shown = withDefaults(
+    {
+      ...given,
+      ...(isEmpty(given.NetworkMode) && network !== undefined ? { NetworkMode: network } : {}),
+      // Clients write zeros for what they leave to the engine.
+      ...(given.MemorySwappiness === -1 ? { MemorySwappiness: null } : {}),
+      ShmSize: given.ShmSize || null,
+      PidsLimit: given.PidsLimit || null,
+      LogConfig: { Type: log.Type || 'json-file', Config: log.Config ?? {} },
+      PortBindings: Object.fromEntries(bindings),
+      Devices: devices,
+      RestartPolicy: { Name: policy.Name || 'no', MaximumRetryCount: policy.MaximumRetryCount ?? 0 },
+    },
+    HOST,
+  )
+  return without(shown, [
+    ...(keepsFieldsOf('1.42') ? [] : KERNEL_MEMORY),
+    ...(isBelow('1.43') ? ['Annotations'] : []),
+  ])
+}
+
+export const configOf = (document: JsonMap, { keepsFieldsOf }: Dialogue): JsonMap => {
+  const config = withDefaults(document, CONFIG)
+  if (keepsFieldsOf('1.52')) return config
+  return without(config, ['MacAddress', ...(config.OnBuild === null ? ['OnBuild'] : [])])
+}

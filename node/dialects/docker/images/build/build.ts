@@ -1,0 +1,202 @@
+/** `docker build` on one node. Names in the Dockerfile mean the images of the whole cluster. */
+
+import { platformOf } from '../../../../api/manifests/processors.ts'
+import { engineHere, engineNodes, queryOf } from '../../../../api/operations/images/engines.ts'
+import { CLUSTER_OPERATOR } from '../../../../api/operations/operation.ts'
+import { checkCaller } from '../../../../api/requests/access.ts'
+import { json, type Reply } from '../../../../api/requests/reply.ts'
+import type { ApiRequest } from '../../../../api/requests/request.ts'
+import type { Answer } from '../../../../api/requests/route.ts'
+import { Failure, hasCode, messageOf } from '../../../../diagnostics/errors.ts'
+import type { NamedImage } from '../../../../images/names.ts'
+import type { BuildSession, EngineAnswer } from '../../../../runtime/engine-proxy.ts'
+import { namespacePrefixOf } from '../../../../runtime/images/name.ts'
+import type { Act, DockerDeps } from '../../deps.ts'
+import { askEngine } from '../../engine.ts'
+import type { DockerNetwork } from '../../networks/networks.ts'
+import { answerOn } from '../../other-node.ts'
+import { bringHere } from '../bring.ts'
+import { checkReference, imageOf } from '../find.ts'
+import { giveNames, recordImage, withFinish } from '../finish.ts'
+import { withDockerfile } from './context.ts'
+import { imagesIn } from './dockerfile.ts'
+import { buildSession } from './kit.ts'
+import { type BuildLine, reviewLines, traceIn } from './output.ts'
+import { argumentsIn, builderNode, buildNetwork, networkParameters } from './place.ts'
+import type { BuildersView } from './schema.ts'
+import { forgetEvicted, watchSpace } from './space.ts'
+import { spoolContext } from './spool.ts'
+import {
+  checkTenantDockerfile,
+  checkTenantRequest,
+  checkTenantTrace,
+  TENANT_LIST_BYTES_MAX,
+  takeBuildSlot,
+  tenantParameters,
+} from './tenant.ts'
+
+/** Networks of other containers and of the node itself. */
+const OPEN_NETWORK = /^(host$|container:)/
+
+type Build = {
+  readonly names: readonly string[]
+  /** The images that were built before from the same folder, for other platforms. */
+  readonly others: readonly string[]
+  readonly values: Readonly<Record<string, string | null>>
+  readonly network: DockerNetwork | null
+  /** Ends what the build holds: its session, its files and its slot. */
+  readonly held: DisposableStack
+}
+
+/** Tenants cannot list nodes, but must know the platforms to build for. */
+export const listBuilders = (deps: DockerDeps, { caller: { namespace } }: ApiRequest): Reply =>
+  json({
+    prefix: namespace === null ? '' : namespacePrefixOf(namespace),
+    nodes: engineNodes(deps).map(node => ({ name: node.name, platform: platformOf(node) })),
+  } satisfies BuildersView)
+
+export const buildImage = async (deps: DockerDeps, request: ApiRequest): Promise<Answer> => {
+  const { caller, parameters, signal } = request
+  const given = argumentsIn(request)
+  const { namespace } = caller
+  const { values } = given
+  if (namespace !== null) checkTenantRequest(deps.gateway.state(), request, { namespace, values })
+  for (const mode of parameters.networkmode ?? [])
+    if (OPEN_NETWORK.test(mode))
+      checkCaller(caller, `build in the network "${mode}"`, { ...CLUSTER_OPERATOR, grant: 'host-mounts' })
+  const network = buildNetwork(deps, request)
+  const names = (parameters.t ?? []).filter(name => name !== '')
+  const { variant: others = [] } = parameters
+  for (const name of [...names, ...others]) checkReference(name)
+  return answerOn(deps, request, await builderNode(deps, request, given), async () => {
+    const held = new DisposableStack()
+    try {
+      const reply = await buildHere(deps, request, { names, others, values, network, held })
+      signal.throwIfAborted()
+      signal.addEventListener('abort', () => held.dispose(), { once: true })
+      return reply
+    } catch (thrown) {
+      held.dispose()
+      throw thrown
+    }
+  })
+}
+
+const buildHere: Act<[Build], Reply> = async (deps, request, build) => {
+  const { names, others, held } = build
+  const { namespace } = request.caller
+  if (namespace !== null) held.defer(takeBuildSlot(deps, namespace))
+  const space = await watchSpace(deps, names)
+  held.defer(space.stop)
+  const answer = await startBuild(deps, request, build)
+  const review = async (line: BuildLine): Promise<Uint8Array | null> => {
+    const trace = traceIn(line)
+    if (namespace !== null && trace !== null) checkTenantTrace(trace)
+    space.see(line, trace)
+    const fullDisk = line.error === undefined ? null : await space.judgeFailure()
+    return fullDisk && Buffer.from(`${JSON.stringify({ ...line, fullDisk })}\r\n`)
+  }
+  const body = async function* (): AsyncGenerator<Uint8Array> {
+    try {
+      yield* reviewLines(answer.body, review)
+    } finally {
+      held.dispose()
+    }
+  }
+  let built = ''
+  return withFinish(
+    { ...answer, body: body() },
+    ({ aux }) => {
+      built = aux?.ID ?? built
+    },
+    async () => {
+      if (built !== '') await recordImage(deps, request, 'create', { id: built })
+      const variants = await variantsOf(deps, request, [built, ...others])
+      for (const { name, id } of await giveNames(deps, request, names, variants))
+        await recordImage(deps, request, 'tag', { name, id })
+      // The image is there, whether or not this succeeds. The next build tries again.
+      await forgetEvicted(deps, request, names).catch(thrown =>
+        deps.log.warn('names of evicted images not removed', { error: messageOf(thrown) }),
+      )
+    },
+  )
+}
+
+const startBuild: Act<[Build], EngineAnswer> = async (deps, request, build) => {
+  const { values, network, held } = build
+  const { namespace } = request.caller
+  const engine = engineHere(deps, 'docker build')
+  const session = await buildSession(engine, request)
+  held.defer(() => session?.close())
+  const parameters = {
+    ...(namespace === null
+      ? { ...request.parameters, buildargs: [JSON.stringify(values)] }
+      : tenantParameters(request, namespace, values)),
+    ...(network === null ? {} : await networkParameters(deps, request, network)),
+    ...(session === null ? {} : { session: [session.id] }),
+    serve: [],
+    omit: [],
+  }
+  if (session === null && namespace !== null)
+    throw new Failure('E_FORBIDDEN', {
+      message: `a token for one namespace may not build on node ${deps.node.name}`,
+      why: 'its engine has no BuildKit, which separates the builds of namespaces',
+      try: 'a node with Docker',
+    })
+  // From an archive, BuildKit shows COPY the Dockerfile too. With containerd's image store, Docker 26 cannot read an archive at all.
+  if (session !== null && (namespace !== null || request.query.serve === '1')) {
+    await serveFiles(deps, request, session, build)
+    const served = { ...parameters, remote: ['client-session'], dockerfile: ['Dockerfile'] }
+    return askEngine(engine, request, { path: `/build${queryOf(served)}` })
+  }
+  let trouble: unknown = null
+  const body = withDockerfile(request.bytes(), dockerfileOf(request), text =>
+    bringBases(deps, request, imagesIn(text ?? '', values)).catch(thrown => {
+      trouble = thrown
+      throw thrown
+    }),
+  )
+  const { remote = '' } = request.query
+  return askEngine(engine, request, {
+    path: `/build${queryOf(parameters)}`,
+    ...(remote === '' ? { body } : { hasBody: true }),
+  }).catch(thrown => {
+    throw trouble ?? thrown
+  })
+}
+
+const dockerfileOf = ({ query }: ApiRequest): string => query.dockerfile || 'Dockerfile'
+
+const serveFiles: Act<[BuildSession, Build], void> = async (deps, request, session, { values, held }) => {
+  const { namespace } = request.caller
+  const files = await spoolContext(request.bytes(), {
+    directory: deps.node.dataDirectory,
+    dockerfile: dockerfileOf(request),
+    omitted: request.parameters.omit ?? [],
+    listBytesMax: namespace === null ? Number.POSITIVE_INFINITY : TENANT_LIST_BYTES_MAX,
+  })
+  held.defer(files.close)
+  const dockerfile = files.dockerfile.toString()
+  if (namespace !== null) checkTenantDockerfile(dockerfile, namespace, values)
+  await bringBases(deps, request, imagesIn(dockerfile, values))
+  session.serve(files)
+}
+
+/** By their processors, if there are several. */
+const variantsOf: Act<[readonly string[]], Pick<NamedImage, 'variants'>> = async (deps, request, images) => {
+  if (images.length < 2) return {}
+  const variants: Record<string, string> = {}
+  for (const name of images) {
+    const { Os, Architecture, Id } = (await imageOf(deps, request, name, { isAnywhere: true })).image
+    variants[`${Os}/${Architecture}`] = Id
+  }
+  return { variants }
+}
+
+/** The engine pulls what no node has. */
+const bringBases: Act<[readonly string[]], void> = async (deps, request, images) => {
+  for (const image of images)
+    await bringHere(deps, request, image).catch(thrown => {
+      if (!hasCode(thrown, 'E_NOT_FOUND', 'E_INVALID')) throw thrown
+    })
+}

@@ -1,0 +1,42 @@
+/** `docker commit`: an image of the files of a container, made where the container is. */
+
+import { engineHere, queryOf, textOf } from '../../../api/operations/images/engines.ts'
+import { withoutLabels } from '../../../api/operations/images/own-labels.ts'
+import { CLUSTER_OPERATOR } from '../../../api/operations/operation.ts'
+import { checkCaller } from '../../../api/requests/access.ts'
+import { json } from '../../../api/requests/reply.ts'
+import type { ApiRequest } from '../../../api/requests/request.ts'
+import type { Answer } from '../../../api/requests/route.ts'
+import { findContainer } from '../containers/find.ts'
+import type { DockerDeps } from '../deps.ts'
+import { engineIdOf, replyOf } from '../engine.ts'
+import { answerOn } from '../other-node.ts'
+import { checkReference } from './find.ts'
+import { giveNames } from './finish.ts'
+
+export const commitContainer = async (deps: DockerDeps, request: ApiRequest): Promise<Answer> => {
+  const { container: text = '', repo = '', tag = '' } = request.query
+  const name = tag === '' ? repo : `${repo}:${tag}`
+  if (repo !== '') {
+    checkCaller(request.caller, 'name images', CLUSTER_OPERATOR)
+    checkReference(name)
+  }
+  const container = findContainer(deps.gateway.state(), text, request.caller)
+  const id = engineIdOf(container)
+  return answerOn(deps, request, container.pod.node, async () => {
+    const engine = engineHere(deps, 'docker commit')
+    const { signal } = request
+    const inspected = await engine.ask({ method: 'GET', path: `/containers/${id}/json`, signal })
+    if (inspected.status !== 200) return replyOf(inspected)
+    const { Config } = JSON.parse(await textOf(inspected.body))
+    const asked = ((await request.body()) ?? {}) as { readonly Labels?: Readonly<Record<string, string>> }
+    const body = Buffer.from(JSON.stringify({ ...asked, Labels: withoutLabels(Config.Labels, asked.Labels) }))
+    const path = `/commit${queryOf({ ...request.parameters, container: [id] })}`
+    const headers = { 'content-type': 'application/json' }
+    const answer = await engine.ask({ method: 'POST', path, headers, body, signal })
+    if (answer.status !== 201) return replyOf(answer)
+    const made: unknown = JSON.parse(await textOf(answer.body))
+    if (repo !== '') await giveNames(deps, request, [name])
+    return json(made, 201)
+  })
+}

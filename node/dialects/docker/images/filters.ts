@@ -1,0 +1,32 @@
+/** The filters of `docker images` and `docker image prune`. */
+import { type ImageDocument, namesIn } from '../../../api/operations/images/documents.ts'
+import type { Act } from '../deps.ts'
+import { ageAndLabels, type Filters } from '../filters.ts'
+import { imageOf } from './find.ts'
+
+/** Engines answer `reference`, which is a pattern of theirs. The others are about names or images of all nodes, or newer than many engines. */
+export const LIST_FILTERS = ['reference', 'dangling', 'before', 'since', 'label', 'label!', 'until']
+export const PRUNE_FILTERS = ['dangling', 'label', 'label!', 'until']
+
+type Matches = (image: ImageDocument) => boolean
+
+/** `dangling` is not among them. Throws E_NOT_FOUND for another image that there is not. */
+export const imageFilter: Act<[Filters], Matches> = async (deps, request, filters) => {
+  const isMeant = ageAndLabels(filters, deps.clock.wallMs())
+  const all: Matches[] = [image => isMeant(image.Labels ?? {}, createdMsOf(image))]
+  for (const name of filters.get('before') ?? []) {
+    const { image } = await imageOf(deps, request, name)
+    all.push(other => createdMsOf(other) < createdMsOf(image))
+  }
+  for (const name of filters.get('since') ?? []) {
+    const { image } = await imageOf(deps, request, name)
+    all.push(other => other.Id !== image.Id && createdMsOf(other) > createdMsOf(image))
+  }
+  return image => all.every(matches => matches(image))
+}
+
+/** Lists have whole seconds, and an image alone has a time in words. */
+const createdMsOf = ({ Created = 0 }: ImageDocument): number =>
+  typeof Created === 'number' ? Created * 1_000 : Math.floor(Date.parse(Created) / 1_000) * 1_000
+
+export const isDangling = (image: ImageDocument): boolean => namesIn(image).length === 0

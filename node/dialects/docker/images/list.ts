@@ -1,0 +1,56 @@
+/** The images of all nodes as one list, with Docker's filters. */
+import type { ImageDocument } from '../../../api/operations/images/documents.ts'
+import { json, type Reply } from '../../../api/requests/reply.ts'
+import type { ApiRequest } from '../../../api/requests/request.ts'
+import { allContainers } from '../containers/containers.ts'
+import type { DockerDeps } from '../deps.ts'
+import { filtersOf, flagIn } from '../filters.ts'
+import { boolOf } from '../parameters.ts'
+import { dialogueOf } from '../versions.ts'
+import { listedImage } from './by-version.ts'
+import { spokenBy } from './engines.ts'
+import { imageFilter, isDangling, LIST_FILTERS } from './filters.ts'
+import { containersWith } from './users.ts'
+
+export const listImages = async (deps: DockerDeps, request: ApiRequest): Promise<Reply> => {
+  const filters = filtersOf(request, LIST_FILTERS)
+  const dangling = flagIn(filters, 'dangling')
+  const matches = await imageFilter(deps, request, filters)
+  const images = await allImages(deps, request, filters.get('reference'))
+  const parents = new Set(images.map(({ ParentId }) => ParentId))
+  const isWanted = (image: ImageDocument): boolean =>
+    matches(image) &&
+    (dangling === null || dangling === isDangling(image)) &&
+    !(dangling === true && parents.has(image.Id))
+  const dialogue = dialogueOf(request)
+  const state = deps.gateway.state()
+  const containers = dialogue.isBelow('1.51') ? null : allContainers(state)
+  const countOf = (image: ImageDocument): number =>
+    containers === null ? -1 : containersWith(state, image, containers).length
+  return json(
+    images.filter(isWanted).map(image => listedImage({ ...image, Containers: countOf(image) }, dialogue)),
+  )
+}
+
+/** Each once. A request that another node passes on is about this node alone. */
+export const allImages = async (
+  deps: DockerDeps,
+  request: ApiRequest,
+  references: readonly string[] = [],
+): Promise<readonly ImageDocument[]> => {
+  // docker-compose names the repository in a way of its own.
+  const { filter = '' } = request.query
+  const reference = [...references, ...(filter === '' ? [] : [filter])]
+  const parameters = {
+    all: [boolOf(request, 'all') ? '1' : '0'],
+    digests: ['1'],
+    ...(boolOf(request, 'shared-size') ? { 'shared-size': ['1'] } : {}),
+    ...(boolOf(request, 'manifests') ? { manifests: ['1'] } : {}),
+    ...(reference.length === 0 ? {} : { filters: [JSON.stringify({ reference })] }),
+  }
+  return deps.operations.images.list.run(request, {
+    parameters,
+    isOfThisNode: request.isForwarded,
+    ...spokenBy(request),
+  })
+}

@@ -1,0 +1,81 @@
+/** `docker image prune` and `docker builder prune`, on all nodes. */
+
+import { type ImageDocument, isNameless, mergedImages } from '../../../api/operations/images/documents.ts'
+import { engineHere, imagesIn, queryOf } from '../../../api/operations/images/engines.ts'
+import { json, type Reply } from '../../../api/requests/reply.ts'
+import type { ApiRequest } from '../../../api/requests/request.ts'
+import { hasCode } from '../../../diagnostics/errors.ts'
+import type { DockerDeps } from '../deps.ts'
+import { askEngine, replyOf } from '../engine.ts'
+import { filtersOf, flagIn } from '../filters.ts'
+import { askAll } from './engines.ts'
+import { imageFilter, PRUNE_FILTERS } from './filters.ts'
+import { type Removed, removeFrom } from './remove.ts'
+import { isNeeded } from './users.ts'
+
+/** What no name leads to. With `dangling=false` also what no container or workload needs. */
+export const pruneImages = async (deps: DockerDeps, request: ApiRequest): Promise<Reply> => {
+  const filters = filtersOf(request, PRUNE_FILTERS)
+  const isOnlyDangling = flagIn(filters, 'dangling') ?? true
+  const matches = await imageFilter(deps, request, filters)
+  const parameters = { all: ['1'], digests: ['1'] }
+  const answers = await askAll(deps, request, { method: 'GET', path: '/images/json', parameters })
+  const { gateway, operations } = deps
+  const state = gateway.state()
+  const lists = answers.map(imagesIn)
+  const known = new Map(lists.flat().map(image => [image.Id, image]))
+  // Copies don't know what they were built from.
+  for (const image of lists.flat()) if (image.ParentId) known.set(image.Id, image)
+  const parents = new Set([...known.values()].map(({ ParentId }) => ParentId))
+  const named = new Set([...known.values()].filter(image => !isNameless(state, image)).map(({ Id }) => Id))
+  const isUnneeded = (image: ImageDocument): boolean =>
+    matches(image) &&
+    !parents.has(image.Id) &&
+    !(isOnlyDangling && named.has(image.Id)) &&
+    !isNeeded(state, image)
+  const removed: Removed[] = []
+  let SpaceReclaimed = 0
+  for (const image of mergedImages(state, lists).filter(isUnneeded)) {
+    try {
+      const gone = await removeFrom(deps, request, answers, { image, name: null })
+      await operations.images.forget.run(request, image.RepoTags ?? [])
+      SpaceReclaimed += freedBytes(image, gone, known)
+      removed.push(...gone)
+    } catch (thrown) {
+      // A container that is only the engine's uses it.
+      if (!hasCode(thrown, 'E_CONFLICT')) throw thrown
+    }
+  }
+  return json({ ImagesDeleted: removed.length === 0 ? null : removed, SpaceReclaimed })
+}
+
+/** Without the layers of the image that it was built from, if that stays. */
+const freedBytes = (
+  image: ImageDocument,
+  gone: readonly Removed[],
+  known: ReadonlyMap<string, ImageDocument>,
+): number => {
+  const deleted = new Set(gone.map(({ Deleted }) => Deleted))
+  if (!deleted.has(image.Id)) return 0
+  let base = known.get(image.Id)
+  while (base !== undefined && deleted.has(base.Id)) base = known.get(base.ParentId ?? '')
+  return (image.Size ?? 0) - (base?.Size ?? 0)
+}
+
+export const pruneBuilds = async (deps: DockerDeps, request: ApiRequest): Promise<Reply> => {
+  const path = '/build/prune'
+  if (request.isForwarded) {
+    const whole = `${path}${queryOf(request.parameters)}`
+    return replyOf(await askEngine(engineHere(deps, 'docker builder prune'), request, { path: whole }))
+  }
+  const answers = await askAll(deps, request, { method: 'POST', path, parameters: request.parameters })
+  const results = answers.flatMap(({ status, document }) =>
+    status === 200
+      ? [document as { readonly CachesDeleted?: readonly string[] | null; readonly SpaceReclaimed?: number }]
+      : [],
+  )
+  return json({
+    CachesDeleted: results.flatMap(({ CachesDeleted }) => CachesDeleted ?? []),
+    SpaceReclaimed: results.reduce((sum, { SpaceReclaimed = 0 }) => sum + SpaceReclaimed, 0),
+  })
+}

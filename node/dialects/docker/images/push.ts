@@ -1,0 +1,66 @@
+/** `docker push`: from a node that has the image, with the client's credentials. */
+
+import { engineHere, queryOf } from '../../../api/operations/images/engines.ts'
+import type { ApiRequest } from '../../../api/requests/request.ts'
+import type { Answer } from '../../../api/requests/route.ts'
+import { shownName } from '../../../images/names.ts'
+import { repositoryOf } from '../../../runtime/images/name.ts'
+import type { Act, DockerDeps } from '../deps.ts'
+import { askEngine } from '../engine.ts'
+import { answerOn } from '../other-node.ts'
+import { bringHere } from './bring.ts'
+import { anyEngineNode } from './engines.ts'
+import { checkReference, findImage } from './find.ts'
+import { giveNames, recordImage, withFinish } from './finish.ts'
+import { errorLine, lineOf } from './json-stream.ts'
+import { allImages } from './list.ts'
+
+/** A colon before the last slash belongs to the port of a registry. */
+const TAG = /:[^:/]+$/
+
+/** The parameter `tag` stands above the one in the name. */
+export const pushImage = async (deps: DockerDeps, request: ApiRequest, name: string): Promise<Answer> => {
+  checkReference(name)
+  const { tag = '' } = request.query
+  const own = TAG.exec(name)?.[0]
+  const names =
+    tag !== '' ? [`${name.replace(TAG, '')}:${tag}`] : own ? [name] : await namesIn(deps, request, name)
+  const [first = name] = names
+  const found = await findImage(deps, request, first, { isAnywhere: true })
+  if (names.length === 0 || found === null) return missing(name)
+  // Several images may be on several nodes. They are gathered on one.
+  const node = request.isForwarded || names.length > 1 ? anyEngineNode(deps, 'docker push') : found.node.id
+  return answerOn(deps, request, node, async () => {
+    for (const each of names) await bringHere(deps, request, each)
+    const path = `/images/${name}/push${queryOf(request.parameters)}`
+    const answer = await askEngine(engineHere(deps, 'docker push'), request, { path })
+    // From now on its registry has it.
+    return withFinish(
+      answer,
+      () => undefined,
+      async () => {
+        for (const name of names) await recordImage(deps, request, 'push', { name: shownName(name) })
+        await giveNames(deps, request, names, { isInRegistry: true })
+      },
+    )
+  })
+}
+
+/** An engine has begun its answer by the time it looks for the image. docker-py reads lines only of answers without a length. */
+const missing = (name: string): Answer => ({
+  status: 200,
+  headers: { 'content-type': 'application/json' },
+  body: linesOfMissing(name),
+})
+
+async function* linesOfMissing(name: string): AsyncGenerator<Uint8Array> {
+  yield lineOf({ status: `The push refers to repository [${repositoryOf(name)}]` })
+  yield errorLine(`An image does not exist locally with the tag: ${shownName(name).replace(TAG, '')}`)
+}
+
+/** `docker push --all-tags` */
+const namesIn: Act<[repository: string], readonly string[]> = async (deps, request, repository) => {
+  const images = await allImages(deps, { ...request, isForwarded: false, query: {} })
+  const isIn = (name: string): boolean => repositoryOf(name) === repositoryOf(shownName(repository))
+  return images.flatMap(({ RepoTags }) => RepoTags ?? []).filter(isIn)
+}

@@ -1,0 +1,163 @@
+/** `docker rmi`: from all nodes that have the image. */
+import type { Node } from '../../../../scheduler/index.ts'
+import { type ImageDocument, mergedImages, namesIn } from '../../../api/operations/images/documents.ts'
+import {
+  engineHere,
+  imagesIn,
+  type NodeAnswer,
+  queryOf,
+  refusalOf,
+} from '../../../api/operations/images/engines.ts'
+import { checkOwnNames } from '../../../api/operations/images/ownership.ts'
+import { json, type Reply } from '../../../api/requests/reply.ts'
+import type { ApiRequest } from '../../../api/requests/request.ts'
+import { conflict, Failure } from '../../../diagnostics/errors.ts'
+import { namedImages, shownName } from '../../../images/names.ts'
+import { copyNameOf, isCopyName, isOfNamespace } from '../../../runtime/images/name.ts'
+import { isShownByDefault, stateOf } from '../containers/state.ts'
+import type { Act, DockerDeps } from '../deps.ts'
+import { askEngine, replyOf } from '../engine.ts'
+import { boolOf } from '../parameters.ts'
+import { askAll, askNode } from './engines.ts'
+import { checkReference, imageOf } from './find.ts'
+import { recordImage } from './finish.ts'
+import { containersWith, isNeeded } from './users.ts'
+
+export type Removed = { readonly Untagged?: string; readonly Deleted?: string }
+
+const ID_DIGITS_SHOWN = 12
+const REMOVAL_MS_MAX = 5_000
+const REMOVAL_CHECK_MS = 250
+
+const shortId = ({ Id }: ImageDocument): string => Id.replace('sha256:', '').slice(0, ID_DIGITS_SHOWN)
+
+export const removeImage = async (deps: DockerDeps, request: ApiRequest, name: string): Promise<Reply> => {
+  checkReference(name)
+  const copied = isCopyName(name)
+    ? namedImages(deps.gateway.state()).filter(({ id }) => copyNameOf(id) === name)
+    : []
+  const { namespace } = request.caller
+  if (!copied.some(each => namespace !== null && isOfNamespace(each.name, namespace)))
+    checkOwnNames(request.caller, [name])
+  // Another node removes it everywhere, and this one from its own engine.
+  if (request.isForwarded) {
+    const path = `/images/${name}${queryOf(request.parameters)}`
+    return replyOf(await askEngine(engineHere(deps, 'docker rmi'), request, { path }))
+  }
+  const { image } = await imageOf(deps, request, name)
+  const question = { method: 'GET', path: '/images/json', parameters: { all: ['1'], digests: ['1'] } }
+  const answers = await askAll(deps, request, question)
+  const state = deps.gateway.state()
+  const known = mergedImages(state, answers.map(imagesIn)).find(({ Id }) => Id === image.Id) ?? image
+  const tags = namesIn(known)
+  const tag = tags.find(each => each === shownName(name)) ?? null
+  // A tenant must not remove an image by its ID, with the names that others have given it.
+  if (tag === null) checkOwnNames(request.caller, [known.Id])
+  const isLast = tag === null || tags.length === 1
+  // Of Tutti's command line, which removes old builds.
+  if (boolOf(request, 'unneeded') && isNeeded(state, known))
+    throw conflict(`conflict: a workload needs ${name}`)
+  if (isLast) checkUnused(deps, request, known, tag)
+  const removed = await removeFrom(deps, request, answers, { image: known, name: isLast ? null : tag })
+  await deps.operations.images.forget.run(request, isLast ? tags : [tag])
+  return json(removed)
+}
+
+/** In the words of Docker's own servers. `name`: null when the client names the id. */
+const checkUnused = (
+  deps: DockerDeps,
+  request: ApiRequest,
+  image: ImageDocument,
+  name: string | null,
+): void => {
+  const users = containersWith(deps.gateway.state(), image)
+  const running = users.find(container => isShownByDefault(stateOf(container)))
+  const user = running ?? users[0]
+  const isForced = boolOf(request, 'force')
+  const refuse = (what: string): never => {
+    throw conflict(`conflict: ${what}`)
+  }
+  if (name === null && (image.RepoTags ?? []).length > 1 && !isForced)
+    refuse(
+      `unable to delete ${shortId(image)} (must be forced) - image is referenced in multiple repositories`,
+    )
+  if (user === undefined) return
+  const id = user.id.slice(0, ID_DIGITS_SHOWN)
+  if (name !== null && !isForced)
+    refuse(
+      `unable to remove repository reference "${name}" (must force) - container ${id} is using its referenced image ${shortId(image)}`,
+    )
+  if (name === null && running !== undefined)
+    refuse(
+      `unable to delete ${shortId(image)} (cannot be forced) - image is being used by running container ${id}`,
+    )
+  if (name === null && !isForced)
+    refuse(
+      `unable to delete ${shortId(image)} (must be forced) - image is being used by stopped container ${id}`,
+    )
+}
+
+/**
+ * No container of the cluster has the image any more, but a node may still be removing the last one. A container that is only the engine's stays.
+ */
+const withPatience: Act<[() => Promise<NodeAnswer>], NodeAnswer> = async ({ clock }, { signal }, ask) => {
+  const untilMs = clock.monotonicMs() + REMOVAL_MS_MAX
+  for (;;) {
+    const answer = await ask()
+    if (answer.status !== 409 || clock.monotonicMs() > untilMs || signal.aborted) return answer
+    await new Promise<void>(done => clock.after(REMOVAL_CHECK_MS, done))
+  }
+}
+
+type Unwanted = {
+  /** With the names of all nodes. */
+  readonly image: ImageDocument
+  /** The only one to remove. Null: all, and the image. */
+  readonly name: string | null
+}
+
+/** From the engines that have it. `answers`: their lists. Throws what one refuses. */
+export const removeFrom = async (
+  deps: DockerDeps,
+  request: ApiRequest,
+  answers: readonly NodeAnswer[],
+  { image, name }: Unwanted,
+): Promise<readonly Removed[]> => {
+  const { force = [], noprune = [] } = request.parameters
+  const keepUnder = async (node: Node, { Id }: ImageDocument, name: string): Promise<void> => {
+    const [, repo = '', tag = ''] = /^(.*):(.*)$/.exec(namesIn(image).find(each => each !== name) ?? '') ?? []
+    const parameters = { repo: [repo], tag: [tag] }
+    await askNode(deps, request, node, { method: 'POST', path: `/images/${Id}/tag`, parameters })
+  }
+  const removeOn = async (answer: NodeAnswer): Promise<readonly Removed[]> => {
+    const held = imagesIn(answer).find(({ Id }) => Id === image.Id)
+    if (held === undefined) return []
+    const tags = namesIn(held)
+    const references =
+      name === null
+        ? [...tags, copyNameOf(held.Id), ...(tags.length === 0 ? [held.Id] : [])]
+        : tags.filter(tag => tag === name)
+    // An engine drops an image with its last name, and this one has others in the cluster.
+    if (name !== null && references.length === tags.length) await keepUnder(answer.node, image, name)
+    const removed: Removed[] = []
+    for (const reference of references) {
+      const question = { method: 'DELETE', path: `/images/${reference}`, parameters: { force, noprune } }
+      const result = await withPatience(deps, request, () => askNode(deps, request, answer.node, question))
+      if (result.status === 200) removed.push(...(result.document as Removed[]))
+      // Nodes may share an engine.
+      else if (result.status !== 404)
+        throw new Failure(result.status === 409 ? 'E_CONFLICT' : 'E_RUNTIME_UNAVAILABLE', refusalOf(result))
+    }
+    return removed
+  }
+  const removed = (await Promise.all(answers.map(removeOn))).flat()
+  const untagged = name === null ? namesIn(image) : [name]
+  const all = [
+    ...untagged.map(Untagged => ({ Untagged })),
+    ...removed.filter(({ Untagged = '' }) => !isCopyName(Untagged)),
+  ]
+  for (const _ of untagged) await recordImage(deps, request, 'untag', { id: image.Id })
+  if (removed.some(({ Deleted }) => Deleted === image.Id))
+    await recordImage(deps, request, 'delete', { id: image.Id })
+  return [...new Map(all.map(each => [JSON.stringify(each), each])).values()]
+}

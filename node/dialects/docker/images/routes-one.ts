@@ -1,0 +1,146 @@
+/** What clients ask about one image. Names may have any number of slashes. */
+
+import {
+  type ImageDocument,
+  inspectedImage,
+  withClusterId,
+} from '../../../api/operations/images/documents.ts'
+import { engineHere, queryOf, refusalOf } from '../../../api/operations/images/engines.ts'
+import { CLUSTER_OPERATOR, OPERATOR, VIEWER } from '../../../api/operations/operation.ts'
+import { checkCaller } from '../../../api/requests/access.ts'
+import { empty, json, type Reply } from '../../../api/requests/reply.ts'
+import type { ApiRequest } from '../../../api/requests/request.ts'
+import type { Method, Route } from '../../../api/requests/route.ts'
+import { Failure, invalid, notFound } from '../../../diagnostics/errors.ts'
+import { shownName } from '../../../images/names.ts'
+import type { Act, DockerDeps } from '../deps.ts'
+import { askEngine, replyOf } from '../engine.ts'
+import { answerOn } from '../other-node.ts'
+import { boolOf } from '../parameters.ts'
+import { type Dialogue, dialogueOf } from '../versions.ts'
+import { tagHere } from './bring.ts'
+import { inspectedFor } from './by-version.ts'
+import { askNode } from './engines.ts'
+import { imageOf } from './find.ts'
+import { giveNames, recordImage } from './finish.ts'
+import { pushImage } from './push.ts'
+import { removeImage } from './remove.ts'
+import { saveImages } from './save.ts'
+
+type Verb = Act<[name: string]>
+
+const history: Verb = async (deps, request, name) => {
+  const { node, localId } = await imageOf(deps, request, name)
+  const path = `/images/${localId}/history${queryOf(request.parameters)}`
+  return answerOn(deps, request, node.id, async () =>
+    replyOf(await askEngine(engineHere(deps, 'docker history'), request, { path })),
+  )
+}
+
+const tag: Verb = async (deps, request, name) => {
+  checkCaller(request.caller, 'name images', CLUSTER_OPERATOR)
+  const { node, image, localId } = await imageOf(deps, request, name)
+  return answerOn(deps, request, node.id, async () => {
+    const { repo = '', tag: text = '' } = request.query
+    const given = text === '' ? repo : `${repo}:${text}`
+    await tagHere(deps, request, localId, given)
+    await giveNames(deps, request, [given])
+    await recordImage(deps, request, 'tag', { name: shownName(given), id: image.Id })
+    return empty(201)
+  })
+}
+
+type Platform = { readonly os: string; readonly architecture: string; readonly variant?: string }
+
+const inspectImage = async (deps: DockerDeps, request: ApiRequest, name: string): Promise<Reply> => {
+  const dialogue = dialogueOf(request)
+  const details = detailsIn(request, dialogue)
+  const { node, image, localId } = await imageOf(deps, request, name).catch(thrown => {
+    // Engines name it twice.
+    const isRefused = thrown instanceof Failure && ['E_NOT_FOUND', 'E_INVALID'].includes(thrown.code)
+    throw isRefused ? new Failure(thrown.code, `no such image: ${name}: ${thrown.message}`) : thrown
+  })
+  if (details === null) return json(inspectedFor(image, dialogue))
+  const { platform, parameters } = details
+  const answer = await askNode(deps, request, node, {
+    method: 'GET',
+    path: `/images/${localId}/json`,
+    parameters,
+  })
+  if (answer.status !== 200)
+    throw new Failure(answer.status === 404 ? 'E_NOT_FOUND' : 'E_RUNTIME_UNAVAILABLE', refusalOf(answer))
+  const exact = answer.document as ImageDocument & { readonly Os?: string; readonly Architecture?: string }
+  // Older engines have one platform for each image, and ignore the parameter.
+  const own = `${exact.Os}/${exact.Architecture}`
+  const wanted = platform === null ? own : `${platform.os}/${platform.architecture}`
+  if (own !== wanted)
+    throw notFound(
+      `image with reference ${name} was found but its platform (${own}) does not match the specified platform (${wanted})`,
+    )
+  return json(inspectedFor(inspectedImage(deps.gateway.state(), withClusterId(exact)), dialogue))
+}
+
+type Details = {
+  readonly platform: Platform | null
+  readonly parameters: Readonly<Record<string, readonly string[]>>
+}
+
+/** Null: nothing special is asked. Throws E_INVALID in the words of an engine. */
+const detailsIn = (request: ApiRequest, { isBelow }: Dialogue): Details | null => {
+  const hasManifests = !isBelow('1.48') && boolOf(request, 'manifests')
+  const text = isBelow('1.49') ? '' : (request.query.platform ?? '')
+  if (hasManifests && text !== '')
+    throw invalid('conflicting options: manifests and platform options cannot both be set')
+  if (text !== '') return { platform: platformOf(text), parameters: { platform: [text] } }
+  return hasManifests ? { platform: null, parameters: { manifests: ['1'] } } : null
+}
+
+const platformOf = (text: string): Platform => {
+  let platform: Partial<Platform> | null
+  try {
+    platform = JSON.parse(text)
+  } catch {
+    throw invalid(`failed to parse platform: ${text.slice(0, 100)}`)
+  }
+  const { os, architecture } = platform ?? {}
+  if (typeof os === 'string' && typeof architecture === 'string' && os !== '' && architecture !== '')
+    return { os, architecture }
+  throw invalid('both OS and Architecture must be provided')
+}
+
+const VERBS: Readonly<Record<string, Verb>> = {
+  'GET json': inspectImage,
+  'GET history': history,
+  'GET get': (deps, request, name) => saveImages(deps, request, [name]),
+  'POST tag': tag,
+  'POST push': pushImage,
+}
+
+const PATH = /^(?:\/v\d+\.\d+)?\/images\/(.+)$/
+
+const textIn = ({ path }: ApiRequest): string => decodeURIComponent(PATH.exec(path)?.[1] ?? '')
+
+export const oneImageRoutes = (deps: DockerDeps): readonly Route[] => {
+  const route = (method: Method, access: Route['access']): Route => ({
+    method,
+    path: '/images/*',
+    access,
+    handler(request) {
+      const [, name = '', word = ''] = /^(.+)\/([a-z]+)$/.exec(textIn(request)) ?? []
+      const key = `${method} ${word}`
+      const act = Object.hasOwn(VERBS, key) ? VERBS[key] : undefined
+      if (act === undefined) throw notFound('page not found')
+      return act(deps, request, name)
+    },
+  })
+  return [
+    route('GET', VIEWER),
+    route('POST', OPERATOR),
+    {
+      method: 'DELETE',
+      path: '/images/*',
+      access: OPERATOR,
+      handler: request => removeImage(deps, request, textIn(request)),
+    },
+  ]
+}

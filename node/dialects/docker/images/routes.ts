@@ -1,0 +1,131 @@
+/** Images of all nodes: `docker images`, `docker pull`, `docker build` and what belongs to them. */
+
+import { DISK_PATH } from '../../../api/operations/images/disks.ts'
+import type { ImageDocument } from '../../../api/operations/images/documents.ts'
+import { engineHere, queryOf } from '../../../api/operations/images/engines.ts'
+import { CLUSTER_OPERATOR, CLUSTER_VIEWER, OPERATOR, VIEWER } from '../../../api/operations/operation.ts'
+import { SESSION_ACCESS } from '../../../api/operations/sessions.ts'
+import { checkCaller } from '../../../api/requests/access.ts'
+import type { ApiRequest } from '../../../api/requests/request.ts'
+import type { Method, Route } from '../../../api/requests/route.ts'
+import { notFound } from '../../../diagnostics/errors.ts'
+import { namedImages, shownName } from '../../../images/names.ts'
+import { isClusterName, repositoryOf } from '../../../runtime/images/name.ts'
+import type { DockerDeps } from '../deps.ts'
+import { askEngine, replyOf } from '../engine.ts'
+import { answerOn } from '../other-node.ts'
+import { buildImage, listBuilders } from './build/build.ts'
+import { describeDisk } from './build/space.ts'
+import { commitContainer } from './commit.ts'
+import { diskUse } from './disk-use.ts'
+import { anyEngineNode, askNode, thisNode } from './engines.ts'
+import { giveNames, recordImage, withFinish } from './finish.ts'
+import { listImages } from './list.ts'
+import { pruneBuilds, pruneImages } from './prune.ts'
+import { oneImageRoutes } from './routes-one.ts'
+import { loadImages, saveImages } from './save.ts'
+
+const VERSION = /^\/v\d+\.\d+(?=\/)/
+
+/** What any engine answers in the same way, because it asks a registry. */
+const askRegistry = (deps: DockerDeps, request: ApiRequest, what: string) =>
+  answerOn(deps, request, anyEngineNode(deps, what), async () => {
+    const path = `${request.path.replace(VERSION, '')}${queryOf(request.parameters)}`
+    const hasBody = request.method === 'POST'
+    return replyOf(await askEngine(engineHere(deps, what), request, { path, hasBody }))
+  })
+
+export const imageRoutes = (deps: DockerDeps): readonly Route[] => {
+  const route = (
+    method: Method,
+    path: string,
+    access: Route['access'],
+    handler: (deps: DockerDeps, request: ApiRequest) => ReturnType<Route['handler']>,
+  ): Route => ({ method, path, access, handler: request => handler(deps, request) })
+  return [
+    route('GET', '/images/json', VIEWER, listImages),
+    route('GET', '/images/get', CLUSTER_OPERATOR, (_deps, request) =>
+      saveImages(deps, request, request.parameters.names ?? []),
+    ),
+    route('POST', '/images/load', CLUSTER_OPERATOR, loadImages),
+    route('POST', '/images/prune', CLUSTER_OPERATOR, pruneImages),
+    route('POST', '/build/prune', CLUSTER_OPERATOR, pruneBuilds),
+    route('GET', '/images/search', VIEWER, (_deps, request) => askRegistry(deps, request, 'docker search')),
+    route('GET', '/distribution/*', VIEWER, (_deps, request) =>
+      askRegistry(deps, request, 'docker manifest inspect'),
+    ),
+    route('POST', '/auth', VIEWER, (_deps, request) => askRegistry(deps, request, 'docker login')),
+    route('GET', '/system/df', CLUSTER_VIEWER, diskUse),
+    route('POST', '/build', OPERATOR, buildImage),
+    route('GET', '/build/nodes', OPERATOR, listBuilders),
+    route('GET', DISK_PATH, VIEWER, describeDisk),
+    route('POST', '/commit', SESSION_ACCESS.archive, commitContainer),
+    route('POST', '/images/create', OPERATOR, createImage),
+    ...oneImageRoutes(deps),
+  ]
+}
+
+export /** `docker pull` and `docker import`: one node takes the image, and the others get it from there or from its registry. */
+const createImage = (deps: DockerDeps, request: ApiRequest): ReturnType<Route['handler']> => {
+  const isImport = (request.query.fromSrc ?? '') !== ''
+  const what = `docker ${isImport ? 'import' : 'pull'}`
+  // It may give any name to anything.
+  if (isImport) checkCaller(request.caller, 'import images', CLUSTER_OPERATOR)
+  else checkKeepsBuilt(deps, request)
+  if (isClusterName(request.query.fromImage ?? ''))
+    throw notFound(
+      `${request.query.fromImage} is a name for images that are built in the cluster, and no registry has it`,
+    )
+  return answerOn(deps, request, anyEngineNode(deps, what), async () => {
+    const path = `/images/create${queryOf(request.parameters)}`
+    const answer = await askEngine(engineHere(deps, what), request, { path, hasBody: isImport })
+    let imported = ''
+    return withFinish(
+      answer,
+      ({ status = '' }) => {
+        if (isImport && status.startsWith('sha256:')) imported = status
+      },
+      async () => {
+        const names = await namesOf(deps, request)
+        await giveNames(deps, request, names, { isInRegistry: !isImport })
+        if (isImport) return recordImage(deps, request, 'import', { id: imported })
+        const { fromImage = '', tag = '' } = request.query
+        const pulled = names.length > 0 ? names.map(shownName) : [`${fromImage}${tag && `@${tag}`}`]
+        for (const name of pulled) await recordImage(deps, request, 'pull', { name })
+      },
+    )
+  })
+}
+
+/** Names of images hold for all namespaces, and a pull would replace an image that was built here by that of a registry. Throws E_FORBIDDEN. */
+const checkKeepsBuilt = ({ gateway }: DockerDeps, { caller, query }: ApiRequest): void => {
+  if (caller.namespace === null) return
+  const repository = repositoryOf(query.fromImage ?? '')
+  if (
+    namedImages(gateway.state()).some(
+      ({ name, digest }) => digest === null && repositoryOf(name) === repository,
+    )
+  )
+    checkCaller(
+      caller,
+      `pull ${repository}, which has images that were built in the cluster`,
+      CLUSTER_OPERATOR,
+    )
+}
+
+/** The names that the client has asked for. Without a tag or digest, these are all of a repository. */
+const namesOf = async (deps: DockerDeps, request: ApiRequest): Promise<readonly string[]> => {
+  const { fromImage = '', repo = '', tag = '' } = request.query
+  if (fromImage === '') return repo === '' ? [] : [tag === '' ? repo : `${repo}:${tag}`]
+  if (tag.includes(':') || fromImage.includes('@')) return []
+  if (tag !== '') return [`${fromImage}:${tag}`]
+  if (/:[^:/]*$/.test(fromImage)) return [fromImage]
+  const reference = [shownName(fromImage).replace(/:[^:/]*$/, '')]
+  const parameters = { filters: [JSON.stringify({ reference })] }
+  const { document } = await askNode(deps, request, thisNode(deps), {
+    method: 'GET',
+    path: '/images/json',
+    parameters,
+  })
+  return ((document ?? []) as readonly ImageDocument[]).flatMap(({ RepoTags }) => RepoTags ?? [])
+}

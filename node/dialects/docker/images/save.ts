@@ -1,0 +1,51 @@
+/** `docker save` and `docker load`: one archive with images that several nodes may have. */
+import { engineHere, queryOf } from '../../../api/operations/images/engines.ts'
+import { CLUSTER_OPERATOR } from '../../../api/operations/operation.ts'
+import { checkCaller } from '../../../api/requests/access.ts'
+import type { ApiRequest } from '../../../api/requests/request.ts'
+import type { Answer } from '../../../api/requests/route.ts'
+import type { Act, DockerDeps } from '../deps.ts'
+import { askEngine, replyOf } from '../engine.ts'
+import { answerOn } from '../other-node.ts'
+import { bringHere } from './bring.ts'
+import { anyEngineNode } from './engines.ts'
+import { imageOf } from './find.ts'
+import { giveNames, recordImage, withFinish } from './finish.ts'
+
+export const saveImages: Act<[names: readonly string[]]> = async (deps, request, names) => {
+  // Files of images may hold secrets.
+  checkCaller(request.caller, 'read the files of images', CLUSTER_OPERATOR)
+  const [first = '', ...others] = names
+  // A single one is saved where it is.
+  const node =
+    others.length === 0 && !request.isForwarded
+      ? (await imageOf(deps, request, first)).node.id
+      : anyEngineNode(deps, 'docker save')
+  return answerOn(deps, request, node, async () => {
+    for (const name of names)
+      await recordImage(deps, request, 'save', { id: await bringHere(deps, request, name) })
+    const path = `/images/get${queryOf({ names })}`
+    return replyOf(await askEngine(engineHere(deps, 'docker save'), request, { path }))
+  })
+}
+
+/** Engines tell it only in words. */
+const LOADED = /^Loaded image: (\S+)/
+
+export const loadImages = (deps: DockerDeps, request: ApiRequest): Promise<Answer> =>
+  answerOn(deps, request, anyEngineNode(deps, 'docker load'), async () => {
+    const path = `/images/load${queryOf(request.parameters)}`
+    const answer = await askEngine(engineHere(deps, 'docker load'), request, { path, hasBody: true })
+    const names: string[] = []
+    return withFinish(
+      answer,
+      ({ stream = '' }) => {
+        const [, name] = LOADED.exec(stream) ?? []
+        if (name !== undefined) names.push(name)
+      },
+      async () => {
+        for (const { id } of await giveNames(deps, request, names))
+          await recordImage(deps, request, 'load', { id })
+      },
+    )
+  })

@@ -1,0 +1,38 @@
+/** Which containers and workloads need an image. Pure. */
+import type { ContainerSpec, State } from '../../../../scheduler/index.ts'
+import type { ImageDocument } from '../../../api/operations/images/documents.ts'
+import { isBuilt, listImageUses, shownName } from '../../../images/names.ts'
+import { allContainers, type Container } from '../containers/containers.ts'
+
+const isOf =
+  ({ Id, RepoTags, RepoDigests }: ImageDocument) =>
+  ({ image, imageDigest }: Pick<ContainerSpec, 'image' | 'imageDigest'>): boolean => {
+    if (image === null) return false
+    const digest = imageDigest ?? /@(.*)$/.exec(image)?.[1]
+    if (digest === undefined) return (RepoTags ?? []).includes(shownName(image))
+    return digest === Id || (RepoDigests ?? []).some(each => each.endsWith(`@${digest}`))
+  }
+
+/** `image`: with the names and digests of all nodes. `containers`: all of the state, for lists of images. */
+export const containersWith = (
+  state: State,
+  image: ImageDocument,
+  containers: readonly Container[] = allContainers(state),
+): readonly Container[] => {
+  const isUser = isOf(image)
+  return containers.filter(({ spec }) => spec !== null && isUser(spec))
+}
+
+/** Also by a workload that has no pods now, and by its earlier versions if no registry has the image. */
+export const isNeeded = (state: State, image: ImageDocument): boolean => {
+  const isUser = isOf(image)
+  const templates = [...state.workloads.values()].flatMap(({ spec, past }) => [spec, ...past])
+  const isEarlier = listImageUses(state).some(
+    use => use.ids.includes(image.Id) && isBuilt(state, use.image, use.imageDigest),
+  )
+  return (
+    isEarlier ||
+    templates.some(({ pod }) => pod.containers.some(isUser)) ||
+    containersWith(state, image).length > 0
+  )
+}

@@ -1,0 +1,60 @@
+/** The filters of `docker network ls` and `docker network prune`. */
+import type { State } from '../../../../scheduler/index.ts'
+import type { ApiRequest } from '../../../api/requests/request.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
+import { allContainers } from '../containers/containers.ts'
+import {
+  ageAndLabels,
+  type FilterTable,
+  filterBy,
+  filtersOf,
+  flagIn,
+  hasLabels,
+  isPrefix,
+  withAnyValue,
+} from '../filters.ts'
+import { isConnected, membershipsOf } from './endpoints.ts'
+import { shownName } from './names.ts'
+import { type DockerNetwork, isPredefined } from './networks.ts'
+
+type Matches = (network: DockerNetwork) => boolean
+
+/** Names of networks that a running container is in. */
+const usedNetworks = (state: State): ReadonlySet<string> =>
+  new Set(
+    allContainers(state)
+      .filter(isConnected)
+      .flatMap(container => [...membershipsOf(state, container).keys()]),
+  )
+
+const FILTERS: FilterTable<DockerNetwork, State> = {
+  /** Those that are predefined are always in use. */
+  dangling: (values, state) => {
+    const used = usedNetworks(state)
+    const isWanted = flagIn(new Map([['dangling', values]]), 'dangling')
+    return ({ name }) => isWanted === (!isPredefined(name) && !used.has(name))
+  },
+  ...withAnyValue<DockerNetwork>({
+    driver: ({ driver }, values) => values.includes(driver),
+    id: ({ id }, values) => isPrefix(id, values),
+    label: ({ labels }, values) => hasLabels(labels, values),
+    name: ({ name }, values) => values.some(text => shownName(name).includes(text)),
+    scope: ({ scope }, values) => values.includes(scope),
+  }),
+  type: values => {
+    const unknown = values.find(value => value !== 'builtin' && value !== 'custom')
+    if (unknown !== undefined) throw invalid(`invalid filter: 'type'='${unknown}'`)
+    return ({ name }) => values.includes(isPredefined(name) ? 'builtin' : 'custom')
+  },
+}
+
+export const networkFilter = (request: Pick<ApiRequest, 'query'>, state: State): Matches =>
+  filterBy(filtersOf(request, Object.keys(FILTERS)), FILTERS, state)
+
+/** Those that clients made before a time and that no running container is in. */
+export const pruneFilter = (request: Pick<ApiRequest, 'query'>, state: State, nowMs: number): Matches => {
+  const used = usedNetworks(state)
+  const isMeant = ageAndLabels(filtersOf(request, ['label', 'label!', 'until']), nowMs)
+  return ({ name, source, labels, createdAtMs }) =>
+    source === 'made' && !used.has(name) && isMeant(labels, createdAtMs)
+}

@@ -1,0 +1,129 @@
+/** A network as `docker network inspect` shows it. Pure. */
+import {
+  gatewayOf,
+  isEnded,
+  type NodeId,
+  namespaceOf,
+  type State,
+  servicesOf,
+  slotKey,
+} from '../../../../scheduler/index.ts'
+import { type JsonMap, omitEmpty } from '../../../api/manifests/json.ts'
+import { isOwn } from '../../../api/requests/access.ts'
+import type { Caller } from '../../../api/requests/request.ts'
+import { allContainers, type Container } from '../containers/containers.ts'
+import type { Dialogue } from '../versions.ts'
+import { endpointId, isConnected, membershipsOf, prefixLengthOf } from './endpoints.ts'
+import { shownName } from './names.ts'
+import type { DockerNetwork } from './networks.ts'
+
+type Shown = { readonly self: NodeId; readonly dialogue: Dialogue; readonly isVerbose?: boolean }
+
+/** Without its containers, as lists show it. `self`: this node is the gateway. */
+export const summaryOf = (
+  state: State,
+  network: DockerNetwork,
+  { self, dialogue: { isBelow } }: Shown,
+): object => {
+  const { id, name, driver, scope, labels, createdAtMs, document } = network
+  const { IPAM } = document
+  const isGiven =
+    (IPAM?.Config?.length ?? 0) > 0 || driver === 'host' || driver === 'null' || document.ConfigOnly
+  return {
+    Name: shownName(name),
+    Id: id,
+    Created: new Date(createdAtMs).toISOString(),
+    Scope: scope,
+    Driver: document.ConfigOnly ? 'null' : driver,
+    ...(isBelow('1.44') ? {} : { EnableIPv4: true }),
+    EnableIPv6: document.EnableIPv6 ?? false,
+    IPAM: {
+      Driver: IPAM?.Driver || 'default',
+      Options: IPAM?.Options ?? null,
+      Config: isGiven ? (IPAM?.Config ?? []).map(each => omitEmpty(each as JsonMap)) : rangeOf(state, self),
+    },
+    Internal: document.Internal ?? false,
+    Attachable: document.Attachable ?? false,
+    Ingress: document.Ingress ?? false,
+    ConfigFrom: { Network: document.ConfigFrom?.Network ?? '' },
+    ConfigOnly: document.ConfigOnly ?? false,
+    Containers: {},
+    Options: document.Options ?? {},
+    Labels: labels,
+  }
+}
+
+const rangeOf = ({ cluster, nodes }: State, self: NodeId): readonly object[] => {
+  const { network } = cluster ?? {}
+  const number = nodes.get(self)?.number
+  if (network === undefined) return []
+  return [{ Subnet: network.pods, ...(number === undefined ? {} : { Gateway: gatewayOf(network, number) }) }]
+}
+
+/** `caller`: the predefined networks have the containers of all namespaces, and it sees those of its own. */
+export const inspectionOf = (
+  state: State,
+  network: DockerNetwork,
+  shown: Shown & { readonly caller: Pick<Caller, 'namespace'> },
+): object => ({
+  ...summaryOf(state, network, shown),
+  Containers: Object.fromEntries(
+    connectedTo(state, network)
+      .filter(({ pod }) => isOwn(pod.workload, shown.caller))
+      .map(container => [
+        container.id,
+        {
+          Name: container.name,
+          EndpointID: endpointId(container.id, network.name),
+          MacAddress: '',
+          IPv4Address:
+            container.pod.address === undefined ? '' : `${container.pod.address}/${prefixLengthOf(state)}`,
+          IPv6Address: '',
+        },
+      ]),
+  ),
+  ...(shown.isVerbose && network.scope === 'swarm' ? { Services: tasksOf(state, network) } : {}),
+  ...(shown.dialogue.isBelow('1.52') ? {} : { Status: { IPAM: { Subnets: addressesIn(state) } } }),
+})
+
+/** Of the range of all containers. */
+const addressesIn = ({ cluster, nodes, pods }: State): object => {
+  const { network } = cluster ?? {}
+  if (network === undefined) return {}
+  const total = 2 ** (32 - Number(network.pods.split('/')[1]))
+  // Each node has one as the gateway of its containers.
+  const gateways = [...nodes.values()].filter(({ number }) => number !== undefined).length
+  const own = [...pods.values()].filter(({ address, state }) => address !== undefined && !isEnded(state))
+  const IPsInUse = gateways + own.length
+  return { [network.pods]: { IPsInUse, DynamicIPsAvailable: total - IPsInUse } }
+}
+
+/** Those that run. */
+export const connectedTo = (state: State, { name }: Pick<DockerNetwork, 'name'>): readonly Container[] =>
+  allContainers(state).filter(
+    container => isConnected(container) && membershipsOf(state, container).has(name),
+  )
+
+const tasksOf = (state: State, { name }: DockerNetwork): object => {
+  const services = servicesOf(state).filter(service =>
+    service.networks.some(network => `${prefixOf(service.name)}${network.name}` === name),
+  )
+  return Object.fromEntries(
+    services.map(service => [
+      service.name,
+      {
+        VIP: service.address ?? '',
+        Ports: service.ports.map(({ port, targetPort }) => `Target: ${targetPort}, Publish: ${port}`),
+        LocalLBIndex: 0,
+        Tasks: service.members.map(({ pod, workload, slot, node, address }) => ({
+          Name: `${slotKey(workload, slot)}.${pod}`,
+          EndpointID: endpointId(pod, name),
+          EndpointIP: address ?? '',
+          Info: { 'Host IP': state.nodes.get(node)?.address ?? '' },
+        })),
+      },
+    ]),
+  )
+}
+
+const prefixOf = (workload: string): string => (workload.includes('/') ? `${namespaceOf(workload)}/` : '')

@@ -1,0 +1,90 @@
+/** The settings of this node's engine: clients read its drivers, registries and runtimes before they use them. */
+
+import { textOf } from '../../api/operations/images/engines.ts'
+import type { ApiRequest } from '../../api/requests/request.ts'
+import { Failure } from '../../diagnostics/errors.ts'
+import type { Act, DockerDeps } from './deps.ts'
+import { askEngine } from './engine.ts'
+
+/** An engine that hangs must not hold up the answer for long. */
+const ANSWER_MS_MAX = 2_000
+
+export type Fields = Readonly<Record<string, unknown>>
+
+export type Component = { readonly Name: string; readonly Version: string; readonly Details?: Fields }
+
+/** On nodes without an engine, and for callers who may see no node. They are what an engine has that nobody has set up. */
+const DEFAULTS = {
+  Images: 0,
+  Driver: 'none',
+  DriverStatus: [],
+  Plugins: {
+    Volume: ['local'],
+    Network: ['bridge', 'host', 'null', 'overlay'],
+    Authorization: null,
+    Log: ['json-file'],
+  },
+  KernelMemoryTCP: true,
+  Debug: false,
+  NFd: 0,
+  NGoroutines: 0,
+  NEventsListener: 0,
+  LoggingDriver: 'json-file',
+  CgroupDriver: 'none',
+  CgroupVersion: '2',
+  OSVersion: '',
+  IndexServerAddress: 'https://index.docker.io/v1/',
+  RegistryConfig: {
+    AllowNondistributableArtifactsCIDRs: [],
+    AllowNondistributableArtifactsHostnames: [],
+    InsecureRegistryCIDRs: ['127.0.0.0/8'],
+    IndexConfigs: { 'docker.io': { Name: 'docker.io', Mirrors: [], Secure: true, Official: true } },
+    Mirrors: [],
+  },
+  GenericResources: null,
+  DockerRootDir: '',
+  HttpProxy: '',
+  HttpsProxy: '',
+  NoProxy: '',
+  Labels: [],
+  ExperimentalBuild: false,
+  Runtimes: { runc: { path: 'runc' } },
+  DefaultRuntime: 'runc',
+  LiveRestoreEnabled: false,
+  Isolation: '',
+  InitBinary: 'docker-init',
+  ContainerdCommit: { ID: '', Expected: '' },
+  RuncCommit: { ID: '', Expected: '' },
+  InitCommit: { ID: '', Expected: '' },
+  SecurityOptions: [],
+} as const satisfies Fields
+
+/** Empty: this node has no engine, it gives no answer, or the caller may see no node. */
+const askOwn = async (deps: DockerDeps, request: ApiRequest, path: string): Promise<Fields> => {
+  const { engine } = deps
+  if (engine === undefined || request.caller.namespace !== null) return {}
+  const signal = AbortSignal.any([request.signal, AbortSignal.timeout(ANSWER_MS_MAX)])
+  try {
+    const { status, body } = await askEngine(engine, { ...request, signal }, { path })
+    const text = await textOf(body)
+    return status === 200 ? JSON.parse(text) : {}
+  } catch (thrown) {
+    request.signal.throwIfAborted()
+    if (thrown instanceof Failure || signal.aborted) return {}
+    throw thrown
+  }
+}
+
+/** As `GET /info` of an engine has them. */
+export const settingsOfEngine = async (deps: DockerDeps, request: ApiRequest): Promise<Fields> => ({
+  ...DEFAULTS,
+  ...(await askOwn(deps, request, '/info')),
+})
+
+/** The engine and its parts, as `GET /version` of an engine lists them. */
+export const componentsOfEngine: Act<[], readonly Component[]> = async (deps, request) => {
+  const { Components = [] } = await askOwn(deps, request, '/version')
+  return (Components as readonly Component[]).map(each =>
+    each.Name === 'Engine' ? { ...each, Name: 'Docker' } : each,
+  )
+}

@@ -1,0 +1,33 @@
+/** Reads query parameters as Docker's clients write them. Throws E_INVALID. */
+
+import type { ApiRequest } from '../../api/requests/request.ts'
+import { type Failure, invalidField } from '../../diagnostics/errors.ts'
+
+type Query = Pick<ApiRequest, 'query'>
+
+const NO = ['', '0', 'no', 'false', 'none']
+
+/** docker sends `1`, docker-compose `True`. */
+export const boolOf = ({ query }: Query, name: string): boolean =>
+  !NO.includes((query[name] ?? '').trim().toLowerCase())
+
+/** Null when absent, or below 0 as docker-compose says it. */
+export const countOf = ({ query }: Query, name: string): number | null => {
+  const text = query[name] ?? ''
+  if (text === '') return null
+  if (!/^-?\d{1,9}$/.test(text)) throw wrongValue(name, text, 'a whole number')
+  return Number(text) < 0 ? null : Number(text)
+}
+
+/** Milliseconds since the epoch, from `SECONDS.NANOSECONDS`; null when absent. */
+export const instantOf = ({ query }: Query, name: string): number | null => {
+  const text = query[name] ?? ''
+  if (text === '') return null
+  const seconds = /^-?\d{1,12}(\.\d{1,9})?$/.test(text) ? Number(text) : Date.parse(text) / 1_000
+  if (Number.isNaN(seconds))
+    throw wrongValue(name, text, 'seconds since 1970 or a time such as 2026-01-31T12:00:00Z')
+  return seconds * 1_000
+}
+
+export const wrongValue = (name: string, text: string, wanted: string): Failure =>
+  invalidField(name, `${name} must be ${wanted}, got "${text}"`)

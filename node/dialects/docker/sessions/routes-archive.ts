@@ -1,0 +1,126 @@
+/** `docker cp`: files of a container as a tar archive, in both directions. */
+
+import { openSessionFor, SESSION_ACCESS } from '../../../api/operations/sessions.ts'
+import { empty, type Reply } from '../../../api/requests/reply.ts'
+import type { ApiRequest } from '../../../api/requests/request.ts'
+import type { Method, Route } from '../../../api/requests/route.ts'
+import { Failure, hasCode, invalid, notFound } from '../../../diagnostics/errors.ts'
+import { FRAME_BYTES_MAX, type Session, type SessionRequest } from '../../../runtime/session.ts'
+import type { Container } from '../containers/containers.ts'
+import { findContainer } from '../containers/find.ts'
+import { hasPod } from '../containers/plain.ts'
+import type { DockerDeps } from '../deps.ts'
+import { FIRST_HEADER_BYTES_MAX, firstHeader, statHeader } from './archive-stat.ts'
+import { archiveOfUnstarted } from './early-files.ts'
+
+export const archiveRoutes = (deps: DockerDeps): readonly Route[] => {
+  const open = (
+    type: 'archive' | 'extract',
+    { pod, containerName }: Container,
+    request: ApiRequest,
+  ): Promise<Session> => {
+    const asked: SessionRequest = { type, pod: pod.id, container: containerName, path: pathOf(request) }
+    return openSessionFor(deps, request, asked)
+  }
+
+  const route = (
+    method: Method,
+    type: 'archive' | 'extract',
+    answer: (session: Session, request: ApiRequest) => Promise<Reply>,
+  ): Route => ({
+    method,
+    path: '/containers/:name/archive',
+    access: SESSION_ACCESS[type],
+    async handler(request, { name = '' }) {
+      const container = findContainer(deps.gateway.state(), name, request.caller)
+      if (!hasPod(container)) return archiveOfUnstarted(deps, request, container)
+      try {
+        return await answer(await open(type, container, request), request)
+      } catch (thrown) {
+        throw asMissing(thrown, pathOf(request), name)
+      }
+    },
+  })
+
+  return [
+    route('HEAD', 'archive', async (session, request) => {
+      const { headers } = await begin(session, pathOf(request))
+      session.close()
+      return { status: 200, headers, body: '' }
+    }),
+    route('GET', 'archive', async (session, request) => {
+      const { headers, bytes } = await begin(session, pathOf(request))
+      return { status: 200, headers, body: bytes }
+    }),
+    route('PUT', 'extract', async (session, request) => {
+      // What stops the container's side also ends the upload.
+      void upload(session, request.bytes()).catch(session.close)
+      for await (const frame of session.frames)
+        if (frame.type === 'exit' && frame.code === 0) return empty(200)
+      throw invalid('the files were not copied: the upload was cut short')
+    }),
+  ]
+}
+
+/** In the words that clients know. */
+const asMissing = (thrown: unknown, path: string, name: string): unknown =>
+  hasCode(thrown, 'E_NOT_FOUND') && 'path' in thrown.facts
+    ? notFound(`Could not find the file ${path} in container ${name}`)
+    : thrown
+
+const pathOf = ({ query }: ApiRequest): string => {
+  const { path = '' } = query
+  if (path === '') throw invalid("bad parameter: 'path' cannot be empty")
+  return path
+}
+
+/** The head tells what the first file is, so that much of the archive is read before it. */
+const begin = async (
+  session: Session,
+  path: string,
+): Promise<{ readonly headers: Reply['headers']; readonly bytes: AsyncIterable<Uint8Array> }> => {
+  const rest = outputOf(session)
+  let read = Buffer.alloc(0)
+  while (read.length < FIRST_HEADER_BYTES_MAX) {
+    const next = await rest.next()
+    if (next.done === true) break
+    read = Buffer.concat([read, next.value])
+    const header = await firstHeader(read)
+    if (header === null) continue
+    const headers = {
+      'content-type': 'application/x-tar',
+      'x-docker-container-path-stat': statHeader(path, header),
+    }
+    return { headers, bytes: following(read, rest) }
+  }
+  session.close()
+  throw new Failure('E_INTERNAL', `${path} cannot be copied: its archive is empty or damaged`)
+}
+
+async function* following(first: Uint8Array, rest: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  yield first
+  yield* rest
+}
+
+async function* outputOf(session: Session): AsyncGenerator<Uint8Array> {
+  try {
+    for await (const frame of session.frames) {
+      if (frame.type === 'data' && frame.stream === 'stdout') yield frame.bytes
+      if (frame.type === 'exit' && frame.code === 0) return
+    }
+    throw new Failure('E_UNREACHABLE', 'the archive was cut short')
+  } finally {
+    session.close()
+  }
+}
+
+const upload = async (session: Session, bytes: AsyncIterable<Uint8Array>): Promise<void> => {
+  for await (const chunk of bytes)
+    for (let start = 0; start < chunk.length; start += FRAME_BYTES_MAX)
+      await session.write({
+        type: 'data',
+        stream: 'stdin',
+        bytes: chunk.subarray(start, start + FRAME_BYTES_MAX),
+      })
+  await session.write({ type: 'end', stream: 'stdin' })
+}

@@ -1,0 +1,121 @@
+/** `docker attach` and `docker wait`: the output of a container, and its exit code at the end. */
+import { isEnded } from '../../../../scheduler/index.ts'
+import { SESSION_ACCESS } from '../../../api/operations/sessions.ts'
+import type { ApiRequest } from '../../../api/requests/request.ts'
+import { type Route, route } from '../../../api/requests/route.ts'
+import { conflict, invalid } from '../../../diagnostics/errors.ts'
+import type { Container } from '../containers/containers.ts'
+import { findContainer } from '../containers/find.ts'
+import { byEngine } from '../containers/lifecycle/engine-verb.ts'
+import { versionsOf } from '../containers/lifecycle/follow.ts'
+import { type ContainerState, exitCodeOf, stateOf } from '../containers/state.ts'
+import type { DockerDeps } from '../deps.ts'
+import { boolOf, countOf } from '../parameters.ts'
+import { speaksBelow } from '../versions.ts'
+import { type AttachRequest, attachToNext, open, sendEarlierOutput, shapeOf } from './attach.ts'
+import { converse, detachKeysOf, streamTypeFor, tellFailure } from './converse.ts'
+
+/** Older engines take any other word for the default. */
+const CONDITIONS = ['', 'not-running', 'next-exit', 'removed']
+
+/** Of an attachment, as engines say it. */
+const HINDRANCES: Readonly<Partial<Record<ContainerState, string>>> = {
+  paused: 'is paused, unpause the container before attach',
+  restarting: 'is restarting, wait until the container is running',
+}
+
+export const attachRoutes = (deps: DockerDeps): readonly Route[] => {
+  const { gateway } = deps
+  return [
+    route(
+      'POST',
+      '/containers/:name/wait',
+      { role: 'viewer', scope: 'namespace' },
+      (request, { name = '' }) => {
+        const { condition = '' } = request.query
+        if (!speaksBelow(request, '1.42') && !CONDITIONS.includes(condition))
+          throw invalid(`invalid condition: "${condition}"`)
+        return {
+          status: 200,
+          headers: { 'content-type': 'application/json' },
+          body: exitOf(deps, findContainer(gateway.state(), name, request.caller), request),
+        }
+      },
+    ),
+    route('POST', '/containers/:name/attach', SESSION_ACCESS.attach, async (request, { name = '' }) => {
+      const { index } = gateway.state()
+      const container = findContainer(gateway.state(), name, request.caller)
+      const state = stateOf(container)
+      const hindrance = HINDRANCES[state]
+      if (hindrance !== undefined) throw conflict(`container ${name} ${hindrance}`)
+      const versions = versionsOf(gateway, container, { fromIndex: index + 1, signal: request.signal })
+      const wanted: AttachRequest = {
+        stdin: boolOf(request, 'stdin'),
+        stdout: boolOf(request, 'stdout'),
+        stderr: boolOf(request, 'stderr'),
+        detachKeys: detachKeysOf(request.query.detachKeys),
+      }
+      const [hasLogs, isFollowed] = [boolOf(request, 'logs'), boolOf(request, 'stream')]
+      const session = isFollowed && state === 'running' ? await open(deps, request, container, hasLogs) : null
+      return {
+        status: 101,
+        headers: { 'content-type': streamTypeFor(request, container.spec?.tty === true) },
+        async connect(connection) {
+          const shape = shapeOf(container, wanted)
+          try {
+            if (session !== null) return void (await converse(session, connection, shape))
+            if (hasLogs && state !== 'created')
+              await sendEarlierOutput(deps, request, container, connection, wanted)
+            if (isFollowed) await attachToNext(deps, request, versions, connection, { ...wanted, index })
+          } catch (thrown) {
+            tellFailure(connection, shape, thrown)
+          }
+        },
+      }
+    }),
+    route('POST', '/containers/:name/resize', SESSION_ACCESS.attach, async (request, { name = '' }) => {
+      const container = findContainer(gateway.state(), name, request.caller)
+      if (stateOf(container) !== 'running') throw conflict(`Container ${container.id} is not running`)
+      const [h, w] = [String(countOf(request, 'h') ?? 0), String(countOf(request, 'w') ?? 0)]
+      return byEngine(deps, request, container, 'resize', { h: [h], w: [w] })
+    }),
+  ]
+}
+
+/** One line of JSON. The head of the reply leaves before it: clients wait for that before they start the container. */
+export const exitOf = (
+  { gateway }: Pick<DockerDeps, 'gateway'>,
+  container: Container,
+  { query, signal }: Pick<ApiRequest, 'query' | 'signal'>,
+): AsyncGenerator<string> => {
+  const fromIndex = gateway.state().index + 1
+  const versions = versionsOf(gateway, container, { fromIndex, signal })
+  return exitIn(versions, container, { condition: query.condition, signal })
+}
+
+async function* exitIn(
+  versions: AsyncIterable<Container | null>,
+  container: Container,
+  { condition, signal }: { readonly condition: string | undefined; readonly signal: AbortSignal },
+): AsyncGenerator<string> {
+  const isUp = ['running', 'restarting', 'paused'].includes(stateOf(container))
+  // As engines do, any other word stands for the default.
+  const isAwaited = condition === 'next-exit' || condition === 'removed' || isUp
+  let last = container
+  if (isAwaited)
+    for await (const next of versions) {
+      if (next === null) break
+      const hasExited = exitsOf(next) !== exitsOf(last) && isNewExit(next)
+      last = next
+      if (hasExited && condition !== 'removed') break
+    }
+  if (signal.aborted) return
+  yield `${JSON.stringify({ StatusCode: exitCodeOf(last), Error: null })}\n`
+}
+
+/** Differs after each exit. */
+const exitsOf = ({ pod, status }: Container): string =>
+  `${pod.id} ${status?.restarts ?? 0} ${isEnded(pod.state) || status?.state === 'exited'}`
+
+const isNewExit = ({ pod, status }: Container): boolean =>
+  isEnded(pod.state) || status?.state === 'exited' || (status?.restarts ?? 0) > 0

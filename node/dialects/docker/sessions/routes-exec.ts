@@ -1,0 +1,111 @@
+/** `docker exec`: a command is created, started over a connection of its own, and asked for its exit code at the end. */
+
+import { forPeer } from '../../../api/operations/images/engines.ts'
+import { SESSION_ACCESS } from '../../../api/operations/sessions.ts'
+import { isOwn } from '../../../api/requests/access.ts'
+import { empty, json } from '../../../api/requests/reply.ts'
+import type { ApiRequest } from '../../../api/requests/request.ts'
+import type { Answer, Handler, Method, Route } from '../../../api/requests/route.ts'
+import { conflict, notFound } from '../../../diagnostics/errors.ts'
+import { findContainer } from '../containers/find.ts'
+import { stateOf } from '../containers/state.ts'
+import type { DockerDeps } from '../deps.ts'
+import { countOf } from '../parameters.ts'
+import { streamTypeFor } from './converse.ts'
+import { createExecTable, type ExecEntry, runExec } from './exec-table.ts'
+
+type Here = (entry: ExecEntry, request: ApiRequest) => Answer | Promise<Answer>
+
+export const execRoutes = (deps: DockerDeps): readonly Route[] => {
+  const { gateway, node, peers, randomId } = deps
+  const table = createExecTable(node.id, randomId)
+
+  /** By the node that keeps the command, wherever the client asks. */
+  const byKeeper =
+    (here: Here): Handler =>
+    (request, { id = '' }) => {
+      const entry = table.get(id)
+      if (entry !== null && isOwn(entry.exec.workload, request.caller)) return here(entry, request)
+      const keeper = table.keeperOf(id, gateway.state())
+      if (keeper === null || keeper.id === node.id) throw notFound(`No such exec instance: ${id}`)
+      return peers.forward(keeper, forPeer(request))
+    }
+
+  const start: Here = async (entry, request) => {
+    const { readStart } = await import('./read-exec.ts')
+    const { isDetached, shape, size } = readStart(await request.body(), entry.exec.shape)
+    const { exec, run } = entry
+    if (run.isRunning || run.exitCode !== null) throw conflict(`exec command ${exec.id} has already run`)
+    run.isRunning = true
+    run.size ??= size
+    if (isDetached) {
+      // It goes on when the client has gone.
+      void runExec(deps, entry, { caller: request.caller, signal: new AbortController().signal }, null)
+      return empty(200)
+    }
+    return {
+      status: 101,
+      headers: { 'content-type': streamTypeFor(request, shape.tty) },
+      connect: connection => runExec(deps, entry, request, { connection, shape }),
+    }
+  }
+
+  const route = (method: Method, path: string, handler: Handler): Route => ({
+    method,
+    path,
+    access: SESSION_ACCESS.exec,
+    handler,
+  })
+  return [
+    route('POST', '/containers/:name/exec', async (request, { name = '' }) => {
+      const container = findContainer(gateway.state(), name, request.caller)
+      const state = stateOf(container)
+      if (state === 'paused') throw conflict(`Container ${name} is paused, unpause the container before exec`)
+      if (state !== 'running') throw conflict(`Container ${container.id} is not running`)
+      // Loaded on demand: zod takes about four megabytes, and most nodes never need it.
+      const { readExec } = await import('./read-exec.ts')
+      const { request: command, shape } = readExec(await request.body(), container)
+      return json({ Id: table.create(container, command, shape).id }, 201)
+    }),
+    route('POST', '/exec/:id/start', byKeeper(start)),
+    route(
+      'POST',
+      '/exec/:id/resize',
+      byKeeper(async ({ run }, request) => {
+        const [columns, rows] = [countOf(request, 'w') ?? 0, countOf(request, 'h') ?? 0]
+        run.size = { columns, rows }
+        await run.session?.write({ type: 'resize', columns, rows })
+        return empty(200)
+      }),
+    ),
+    route(
+      'GET',
+      '/exec/:id/json',
+      byKeeper(entry => json(viewOf(entry))),
+    ),
+  ]
+}
+
+const viewOf = ({ exec, run }: ExecEntry): object => {
+  const { id, containerId, shape, request } = exec
+  const [entrypoint = '', ...args] = request.command
+  return {
+    ID: id,
+    ContainerID: containerId,
+    Running: run.isRunning,
+    ExitCode: run.exitCode,
+    ProcessConfig: {
+      tty: shape.tty,
+      entrypoint,
+      arguments: args,
+      privileged: false,
+      ...(request.user === undefined ? {} : { user: request.user }),
+    },
+    OpenStdin: shape.stdin,
+    OpenStdout: shape.stdout,
+    OpenStderr: shape.stderr,
+    CanRemove: false,
+    DetachKeys: '',
+    Pid: 0,
+  }
+}

@@ -1,0 +1,65 @@
+/** A container that stands in for one that no node has yet: the same image, and never started. */
+
+import { textOf } from '../../../api/operations/images/engines.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
+import type { EngineProxy } from '../../../runtime/engine-proxy.ts'
+
+export type StandIn = { readonly id: string; remove(): Promise<void> }
+
+type Options = {
+  /** Its id. */
+  readonly image: string
+  readonly config?: { readonly [name: string]: unknown } | null | undefined
+  /** In the words of an engine. */
+  readonly mounts?: readonly object[]
+}
+
+export const createStandIn = async (
+  engine: EngineProxy,
+  { image, config, mounts = [] }: Options,
+  signal: AbortSignal,
+): Promise<StandIn> => {
+  const { Cmd, Entrypoint } = (config ?? {}) as Readonly<Record<string, readonly string[] | null>>
+  const hasCommand = (Cmd ?? []).length + (Entrypoint ?? []).length > 0
+  const body = {
+    Image: image,
+    NetworkDisabled: true,
+    ...(hasCommand ? {} : { Cmd: ['true'] }),
+    HostConfig: { Mounts: mounts },
+  }
+  const answer = await engine.ask({
+    method: 'POST',
+    path: '/containers/create',
+    headers: { 'content-type': 'application/json' },
+    body: Buffer.from(JSON.stringify(body)),
+    signal,
+  })
+  const text = await textOf(answer.body)
+  if (answer.status !== 201) throw refusedBy(text)
+  const { Id: id } = JSON.parse(text) as { readonly Id: string }
+  return {
+    id,
+    async remove() {
+      // Also when the client has gone.
+      const path = `/containers/${id}?force=1&v=1`
+      const { body: rest } = await engine.ask({
+        method: 'DELETE',
+        path,
+        signal: new AbortController().signal,
+      })
+      await textOf(rest)
+    },
+  }
+}
+
+/** `text`: the reply of the engine; that to a HEAD is empty. */
+export const refusedBy = (text: string, { id = '', name = '' } = {}): Failure => {
+  const { message } = (text === '' ? { message: 'Could not find the file' } : JSON.parse(text)) as {
+    readonly message: string
+  }
+  const isMissing = message.startsWith('Could not find')
+  return new Failure(
+    isMissing ? 'E_NOT_FOUND' : 'E_INVALID',
+    id === '' ? message : message.replaceAll(id, name),
+  )
+}

@@ -1,0 +1,52 @@
+/** The token that `docker swarm join-token` prints. Docker's clients read it again and again, and Tutti keeps no secrets of tokens. */
+import { type Call, together } from '../../../../api/operations/operation.ts'
+import type { CreatedToken } from '../../../../api/operations/tokens.ts'
+import type { DockerDeps } from '../../deps.ts'
+
+const TTL_MS = 24 * 3_600_000
+/** So that a client that gets the token has time to use it. */
+const TTL_LEFT_MS_MIN = TTL_MS / 2
+const NAME = 'docker-swarm'
+
+export type JoinTokens = {
+  current(call: Call): Promise<string>
+  /** The former one admits no node any more. */
+  rotate(call: Call): Promise<void>
+}
+
+export const createJoinTokens = ({ clock, gateway, operations: { tokens } }: DockerDeps): JoinTokens => {
+  let last: Promise<CreatedToken> | null = null
+
+  const isFresh = ({ id, expiresAtMs }: CreatedToken): boolean =>
+    expiresAtMs - clock.wallMs() > TTL_LEFT_MS_MIN && gateway.state().tokens.get(id)?.revoked !== true
+
+  const create = (call: Call): Promise<CreatedToken> => {
+    const created = tokens.create.run(call, {
+      kind: 'join',
+      role: 'viewer',
+      uses: null,
+      ttlMs: TTL_MS,
+      labels: {},
+      name: NAME,
+    })
+    last = created
+    created.catch(() => {
+      if (last === created) last = null
+    })
+    return created
+  }
+
+  return {
+    async current(call) {
+      const known = await last
+      return (known !== null && isFresh(known) ? known : await create(call)).text
+    },
+    async rotate(call) {
+      await together({ gateway }, call, async () => {
+        for (const { id, name, revoked } of gateway.state().tokens.values())
+          if (name === NAME && !revoked)
+            await tokens.revoke.run({ ...call, requestId: `${call.requestId}.${id}` }, { id })
+      })
+    },
+  }
+}

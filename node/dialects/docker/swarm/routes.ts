@@ -1,0 +1,133 @@
+/** What `docker node`, `docker service` and `docker stack` read: Tutti's nodes, workloads and pods, as a swarm has them. */
+import {
+  isEnded,
+  isOutdated,
+  type Node,
+  type PodId,
+  podsOfWorkload,
+  type State,
+  type Workload,
+} from '../../../../scheduler/index.ts'
+import { viewInputOf } from '../../../api/operations/view-input.ts'
+import { json } from '../../../api/requests/reply.ts'
+import { type Route, route } from '../../../api/requests/route.ts'
+import { notFound } from '../../../diagnostics/errors.ts'
+import { createLogsReply, type LogLine } from '../containers/view-logs.ts'
+import type { DockerDeps } from '../deps.ts'
+import { hasLabels, isPrefix, requestFilter } from '../filters.ts'
+import { boolOf } from '../parameters.ts'
+import { findService, ownServices } from './services/find.ts'
+import { findNode, presentNodes, swarmNodeOf } from './view-nodes.ts'
+import { modeNameOf, serviceId, serviceOf } from './view-services.ts'
+import { type Task, tasksOf } from './view-tasks.ts'
+
+const nodeAccess = { role: 'viewer', scope: 'cluster' } as const
+const access = { role: 'viewer', scope: 'namespace' } as const
+
+export const swarmRoutes = (deps: DockerDeps): readonly Route[] => {
+  const { gateway } = deps
+  const logsReply = createLogsReply(deps)
+  return [
+    route('GET', '/nodes', nodeAccess, request => {
+      const input = viewInputOf(deps)
+      const matches = requestFilter<Node>(request, {
+        id: ({ id }, values) => isPrefix(id, values),
+        name: ({ name }, values) => isPrefix(name, values),
+        label: ({ labels }, values) => hasLabels(labels, values),
+        'node.label': ({ labels }, values) => hasLabels(labels, values),
+        role: (node, values) => values.includes(swarmNodeOf(input, node).Spec.Role),
+        membership: (_node, values) => values.includes('accepted'),
+      })
+      return json(
+        presentNodes(input.state)
+          .filter(matches)
+          .map(node => swarmNodeOf(input, node)),
+      )
+    }),
+    route('GET', '/nodes/:name', nodeAccess, (_request, { name = '' }) => {
+      const input = viewInputOf(deps)
+      return json(swarmNodeOf(input, findNode(input.state, name)))
+    }),
+    route('GET', '/services', access, request => {
+      const state = gateway.state()
+      const matches = requestFilter<Workload>(request, {
+        id: (workload, values) => isPrefix(serviceId(state, workload), values),
+        name: ({ spec }, values) => isPrefix(spec.name, values),
+        label: ({ spec }, values) => hasLabels(spec.labels ?? {}, values),
+        mode: ({ spec }, values) => values.includes(modeNameOf(spec)),
+      })
+      const hasStatus = boolOf(request, 'status')
+      return json(
+        ownServices(state, request.caller)
+          .filter(matches)
+          .map(workload => serviceOf(state, workload, { hasStatus })),
+      )
+    }),
+    route('GET', '/services/:name', access, (request, { name = '' }) => {
+      const state = gateway.state()
+      const service = findService(state, name, request.caller)
+      return json(serviceOf(state, service, { isWhole: boolOf(request, 'insertDefaults') }))
+    }),
+    route('GET', '/services/:name/logs', access, (request, { name = '' }) => {
+      const { spec } = findService(gateway.state(), name, request.caller)
+      const pods = (state: State) => podsOfWorkload(state, spec.name).filter(pod => !isEnded(pod.state))
+      return logsReply(request, {
+        target: { pods, isOnePod: false },
+        container: null,
+        isTerminal: spec.pod.containers.some(({ tty }) => tty === true),
+        details: line => originOf(gateway.state(), line),
+      })
+    }),
+    route('GET', '/tasks', access, request => {
+      const state = gateway.state()
+      const matches = requestFilter<TaskRow>(request, {
+        id: ({ task }, values) => isPrefix(task.ID, values),
+        name: ({ task }, values) => isPrefix(task.Name, values),
+        node: ({ task, node }, values) => values.includes(task.NodeID) || values.includes(node ?? ''),
+        service: ({ task, workload }, values) =>
+          values.includes(task.ServiceID) || values.includes(workload.spec.name),
+        'desired-state': ({ task }, values) => values.includes(task.DesiredState),
+        // As in Docker, a stack's tasks are found by the labels of its services.
+        label: ({ workload }, values) => hasLabels(workload.spec.labels ?? {}, values),
+        runtime: (_row, values) => values.includes('container'),
+        '_up-to-date': ({ isUpToDate }, values) => values.includes(String(isUpToDate)),
+      })
+      const rows = ownServices(state, request.caller).flatMap(workload => taskRows(state, workload))
+      return json(rows.filter(matches).map(({ task }) => task))
+    }),
+    route('GET', '/tasks/:name', access, ({ caller }, { name = '' }) => {
+      const state = gateway.state()
+      const tasks = ownServices(state, caller).flatMap(workload => tasksOf(state, workload))
+      const task = tasks.find(({ ID, Name }) => ID === name || Name === name)
+      if (task === undefined) throw notFound(`task ${name} not found`)
+      return json(task)
+    }),
+  ]
+}
+
+type TaskRow = {
+  readonly task: Task
+  readonly workload: Workload
+  /** The name of its node; undefined for a slot that waits. */
+  readonly node: string | undefined
+  readonly isUpToDate: boolean
+}
+
+const taskRows = (state: State, workload: Workload): readonly TaskRow[] =>
+  tasksOf(state, workload).map(task => {
+    const pod = state.pods.get(task.ID as PodId)
+    const node = pod === undefined ? undefined : state.nodes.get(pod.node)?.name
+    return { task, workload, node, isUpToDate: pod === undefined || !isOutdated(pod, workload) }
+  })
+
+/** The client makes names of these ids, by asking for the task and its node. */
+const originOf = (state: State, { pod: name, node: nodeName }: LogLine): string => {
+  const ids = [...(state.podsBySlot.get(name) ?? [])]
+  const pod = ids.map(id => state.pods.get(id)!).findLast(one => state.nodes.get(one.node)?.name === nodeName)
+  const workload = pod === undefined ? undefined : state.workloads.get(pod.workload)
+  return [
+    `com.docker.swarm.node.id=${pod?.node ?? ''}`,
+    `com.docker.swarm.service.id=${workload === undefined ? '' : serviceId(state, workload)}`,
+    `com.docker.swarm.task.id=${pod?.id ?? ''}`,
+  ].join(',')
+}

@@ -1,0 +1,24 @@
+/** Which workloads are services, and which one a client means. Pure. */
+import type { State, Workload } from '../../../../../scheduler/index.ts'
+import { isOwn, ownName } from '../../../../api/requests/access.ts'
+import type { Caller } from '../../../../api/requests/request.ts'
+import { invalid, notFound } from '../../../../diagnostics/errors.ts'
+import { isPlain } from '../../containers/plain.ts'
+import { isPrefix } from '../../filters.ts'
+import { serviceId } from '../view-services.ts'
+
+/** Those that the caller may see. A plain container is none. */
+export const ownServices = ({ workloads }: State, caller: Caller): readonly Workload[] =>
+  [...workloads.values()].filter(workload => isOwn(workload.spec.name, caller) && !isPlain(workload))
+
+/** By name, id or the start of an id. */
+export const findService = (state: State, text: string, caller: Caller): Workload => {
+  const named = state.workloads.get(ownName(text, caller))
+  const [found, ...others] =
+    named === undefined || isPlain(named)
+      ? ownServices(state, caller).filter(workload => isPrefix(serviceId(state, workload), [text]))
+      : [named]
+  if (found === undefined) throw notFound(`service ${text} not found`)
+  if (others.length === 0) return found
+  throw invalid(`service ${text} is ambiguous (${others.length + 1} matches found)`)
+}

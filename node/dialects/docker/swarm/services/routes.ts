@@ -1,0 +1,112 @@
+/** Creating, changing and removing services. */
+import type { Workload } from '../../../../../scheduler/index.ts'
+import { DocumentReader } from '../../../../api/manifests/document-reader.ts'
+import { isMap, type Json, type JsonMap } from '../../../../api/manifests/json.ts'
+import { shownDocument } from '../../../../api/manifests/rule.ts'
+import { empty, json } from '../../../../api/requests/reply.ts'
+import type { ApiRequest } from '../../../../api/requests/request.ts'
+import { type Route, route } from '../../../../api/requests/route.ts'
+import { conflict, type Failure, insteadOf, invalid } from '../../../../diagnostics/errors.ts'
+import { randomName } from '../../containers/lifecycle/names.ts'
+import type { DockerDeps } from '../../deps.ts'
+import { outOfSequence, versionOf } from '../versions.ts'
+import { serviceId } from '../view-services.ts'
+import { findService } from './find.ts'
+import { constraintWarnings } from './place.ts'
+import { withNames } from './references.ts'
+import { keepCredentials, withOwnCredentials } from './registry-auth.ts'
+import { SERVICES } from './translation.ts'
+
+export const serviceRoutes = (deps: DockerDeps): readonly Route[] => {
+  const { gateway, operations, randomId } = deps
+  const { configs, workloads } = operations
+  /** `row`: the service as it is; null: a new one. */
+  const documentOf = async (request: ApiRequest, row: Workload | null): Promise<Json> => {
+    const [secrets, own] = [
+      await configs.secrets.list.run(request, undefined),
+      await configs.configs.list.run(request, undefined),
+    ]
+    // dockerode repeats the parameters of the address in the body.
+    const { version: _version, ...body } = serviceSpecOf(await request.body())
+    const named = withNames(body, {
+      state: gateway.state(),
+      caller: request.caller,
+      secrets,
+      configs: own,
+      before: row && shownDocument(SERVICES, row),
+    })
+    return keepCredentials(request, named, row, operations)
+  }
+  return [
+    route('POST', '/services/create', workloads.applyDocument.access, async request => {
+      const { document, applied } = await withOwnCredentials(deps, request, async () => {
+        const asked = await documentOf(request, null)
+        const name = nameOf(asked) || randomName(gateway.state(), randomId)
+        const document = { ...(asked as JsonMap), Name: name }
+        const input = { name, document, translation: SERVICES, lock: 0 }
+        const applied = await workloads.applyDocument
+          .run(request, input)
+          .catch(insteadOf('E_CONFLICT', taken(name)))
+        return { document, applied }
+      })
+      const state = gateway.state()
+      const ID = serviceId(state, findService(state, applied.name, request.caller))
+      const Warnings = [...applied.warnings, ...warningsOf(document)]
+      return json({ ID, ...(Warnings.length === 0 ? {} : { Warnings }) }, 201)
+    }),
+    route(
+      'POST',
+      '/services/:name/update',
+      workloads.applyDocument.access,
+      async (request, { name: text = '' }) => {
+        const lock = versionOf(request, 'service')
+        const row = findService(gateway.state(), text, request.caller)
+        const { name } = row.spec
+        if (request.query.rollback === 'previous') {
+          if (row.modifiedIndex > lock) throw outOfSequence('the service')
+          await workloads.rollback
+            .run(request, { name, version: null })
+            .catch(insteadOf('E_CONFLICT', withoutPrevious(name)))
+          return json({ Warnings: null })
+        }
+        return withOwnCredentials(deps, request, async () => {
+          const document = await documentOf(request, row)
+          if (nameOf(document) !== name)
+            throw invalid({
+              message: 'renaming services is not supported',
+              why: `the service is called ${name}`,
+            })
+          const input = { name, document, translation: SERVICES, lock }
+          const { warnings } = await workloads.applyDocument
+            .run(request, input)
+            .catch(insteadOf('E_CONFLICT', outOfSequence('the service')))
+          const Warnings = [...warnings, ...warningsOf(document)]
+          return json({ Warnings: Warnings.length === 0 ? null : Warnings })
+        })
+      },
+    ),
+    route('DELETE', '/services/:name', workloads.remove.access, async (request, { name: text = '' }) => {
+      const { spec } = findService(gateway.state(), text, request.caller)
+      await workloads.remove.run(request, { name: spec.name })
+      return empty(200)
+    }),
+  ]
+}
+
+const serviceSpecOf = (body: unknown): JsonMap => {
+  if (isMap(body)) return body
+  throw invalid('the body must be a ServiceSpec, as JSON')
+}
+
+const nameOf = (document: Json): string => new DocumentReader(document).text('Name', '')
+
+const warningsOf = (document: Json): readonly string[] =>
+  constraintWarnings(new DocumentReader(document).map('TaskTemplate').map('Placement').texts('Constraints'))
+
+const taken = (name: string): Failure =>
+  conflict(
+    `rpc error: code = AlreadyExists desc = name conflicts with an existing object: service ${name} already exists`,
+  )
+
+const withoutPrevious = (name: string): Failure =>
+  conflict(`rpc error: code = FailedPrecondition desc = service ${name} does not have a previous spec`)

@@ -1,0 +1,163 @@
+/** Creates and removes volumes. */
+import { createHash } from 'node:crypto'
+import { isUnnamedVolume, type State, volumeKey, type WorkloadSpec } from '../../../../scheduler/index.ts'
+import { DocumentReader } from '../../../api/manifests/document-reader.ts'
+import { checkFields, fieldTable } from '../../../api/manifests/fields.ts'
+import type { Json } from '../../../api/manifests/json.ts'
+import { ownName } from '../../../api/requests/access.ts'
+import { empty, json, type Reply } from '../../../api/requests/reply.ts'
+import type { ApiRequest } from '../../../api/requests/request.ts'
+import { conflict, Failure, hasCode } from '../../../diagnostics/errors.ts'
+import type { Act, DockerDeps } from '../deps.ts'
+import { boolOf } from '../parameters.ts'
+import { speaksBelow } from '../versions.ts'
+import { pruneFilter } from './filters.ts'
+import { allVolumes, findVolume, usersOfVolumes, viewOf, volumesOf, withoutNode } from './volumes.ts'
+
+/** As an engine names a volume without a name. */
+const newName = (random: string): string => createHash('sha256').update(random).digest('hex')
+
+/** As with an engine, one of the same name is fine. */
+export const create = async (deps: DockerDeps, request: ApiRequest): Promise<Reply> => {
+  const { gateway, operations, randomId } = deps
+  const body = ((await request.body()) ?? {}) as Json
+  const state = gateway.state()
+  const bare = (name: string): string => withoutNode(state, name).name.replace(/^.*\//, '')
+  const { name: asked, ...wanted } = acceptVolume(body, bare)
+  const name = asked || newName(randomId())
+  const found = withoutNode(state, name)
+  const place = { ...found, name: ownName(found.name, request.caller) }
+  const isThere = (): boolean => gateway.state().objects.has(volumeKey(place.name))
+  if (!isThere())
+    await operations.volumes.create
+      .run(request, { ...wanted, name: place.name, on: wanted.isShared ? null : place.node })
+      .catch(thrown => {
+        // Another client was faster.
+        if (!isThere()) throw thrown
+      })
+  const paths = await operations.volumes.places.run(request, undefined)
+  return json(viewOf(findVolume(gateway.state(), place.name, request.caller), paths), 201)
+}
+
+export const remove: Act<[text: string]> = async ({ gateway, operations }, request, text) => {
+  const isForced = boolOf(request, 'force')
+  const state = gateway.state()
+  if (isForced && !isKnown(state, text, request)) return empty()
+  const { name, isMade } = findVolume(state, text, request.caller)
+  const users = usersOfVolumes(state).get(name) ?? []
+  if (users.length > 0)
+    throw conflict(`remove ${text}: volume is in use - [${users.map(({ id }) => id).join(', ')}]`)
+  if (isMade) await operations.volumes.remove.run(request, { name, isForced })
+  return empty()
+}
+
+const isKnown = (state: State, text: string, { caller }: ApiRequest): boolean => {
+  const { name } = withoutNode(state, text)
+  return allVolumes(state, caller).some(volume => volume.name === text || volume.name === name)
+}
+
+export const prune = async (deps: DockerDeps, request: ApiRequest): Promise<Reply> => {
+  const { gateway, operations } = deps
+  const state = gateway.state()
+  // Later clients ask for those with a name by a filter.
+  const isAll = speaksBelow(request, '1.42')
+  const matches = pruneFilter(request, state, isAll)
+  const unused = allVolumes(state, request.caller).filter(matches)
+  const sizes = unused.length === 0 ? [] : await operations.volumes.list.run(request, undefined)
+  const removed = await removeAll(deps, request, unused)
+  const bytes = sizes.filter(({ spec }) => removed.includes(spec.name)).map(({ bytes: size }) => size ?? 0)
+  return json({ VolumesDeleted: removed, SpaceReclaimed: bytes.reduce((sum, size) => sum + size, 0) })
+}
+
+/** Skips volumes that are in use by now, or whose node is away. Returns the names of those that it has removed. */
+const removeAll = async (
+  { operations }: DockerDeps,
+  { caller, signal, requestId }: Pick<ApiRequest, 'caller' | 'signal' | 'requestId'>,
+  volumes: readonly { readonly name: string }[],
+): Promise<readonly string[]> => {
+  const removed: string[] = []
+  for (const [number, { name }] of volumes.entries()) {
+    // As with the original, each is removed on its own.
+    const call = { caller, signal, requestId: `${requestId}.volume${number}` }
+    try {
+      await operations.volumes.remove.run(call, { name, isForced: false })
+      removed.push(name)
+    } catch (thrown) {
+      const isBusy = hasCode(thrown, 'E_CONFLICT', 'E_NOT_FOUND', 'E_UNREACHABLE')
+      if (!isBusy) throw thrown
+    }
+  }
+  return removed
+}
+
+/** `docker rm -v`: the volumes without a name of a workload that has been removed, unless others mount them. */
+export const removeUnnamedOf = async (
+  deps: DockerDeps,
+  request: Pick<ApiRequest, 'caller' | 'signal' | 'requestId'>,
+  spec: WorkloadSpec,
+): Promise<void> => {
+  const state = deps.gateway.state()
+  const users = usersOfVolumes(state)
+  const unused = volumesOf(spec).filter(
+    name => isUnnamedVolume(name) && !users.has(name) && state.objects.has(volumeKey(name)),
+  )
+  await removeAll(
+    deps,
+    request,
+    unused.map(name => ({ name })),
+  )
+}
+
+const FIELDS = fieldTable({
+  Name: 'stored',
+  Driver: 'stored',
+  DriverOpts: 'stored',
+  Labels: 'stored',
+  ClusterVolumeSpec: { refused: 'Tutti has no CSI plugins; each volume is on the disk of a node' },
+})
+
+const NAME = /^[a-zA-Z0-9][a-zA-Z0-9_.-]+$/
+const OPTIONS = ['type', 'device', 'o']
+/** All nodes see the same files there. */
+const REMOTE_TYPES = ['nfs', 'nfs4', 'cifs', 'smb3', 'ceph']
+
+export type AcceptedVolume = {
+  /** Empty: the client has none. */
+  readonly name: string
+  readonly labels: Readonly<Record<string, string>>
+  readonly options?: Readonly<Record<string, string>>
+  readonly isShared: boolean
+}
+
+/** `bare`: the name without node and namespace. Throws a Failure, in the words of Docker's servers where they have some. */
+export const acceptVolume = (received: Json, bare: (name: string) => string): AcceptedVolume => {
+  checkFields(FIELDS, received)
+  const body = new DocumentReader(received)
+  const name = body.text('Name', '')
+  const driver = body.text('Driver', '') || 'local'
+  const refuse = (why: string, code: 'E_INVALID' | 'E_NOT_FOUND' = 'E_INVALID') =>
+    new Failure(code, `create ${name}: ${why}`)
+  const own = bare(name)
+  if (own.length === 1)
+    throw refuse('volume name is too short, names should be at least two alphanumeric characters')
+  if (name !== '' && !NAME.test(own))
+    throw refuse(
+      `"${name}" includes invalid characters for a local volume name, only "[a-zA-Z0-9][a-zA-Z0-9_.-]" are allowed. If you intended to pass a host directory, use absolute path`,
+    )
+  if (driver !== 'local')
+    throw refuse(`error looking up volume plugin ${driver}: plugin "${driver}" not found`, 'E_NOT_FOUND')
+  const options = body.textMap('DriverOpts')
+  const names = Object.keys(options)
+  if (names.includes('size'))
+    throw refuse('quota size requested but no quota support; for a volume in memory: type=tmpfs, o=size=SIZE')
+  const unknown = names.find(option => !OPTIONS.includes(option))
+  if (unknown !== undefined) throw refuse(`invalid option: "${unknown}"`)
+  const missing = names.length === 0 ? undefined : ['device', 'type'].find(option => !options[option])
+  if (missing !== undefined) throw refuse(`missing required option: "${missing}"`)
+  return {
+    name,
+    labels: body.textMap('Labels'),
+    ...(names.length === 0 ? {} : { options }),
+    isShared: REMOTE_TYPES.includes(options.type ?? ''),
+  }
+}

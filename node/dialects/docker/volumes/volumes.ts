@@ -1,0 +1,104 @@
+/** Docker's volumes as found in the state: those that clients have made, and those that workloads name. Pure. */
+import {
+  type Labels,
+  type NodeId,
+  type State,
+  volumeNameOf,
+  type WorkloadSpec,
+} from '../../../../scheduler/index.ts'
+import { isOwn } from '../../../api/requests/access.ts'
+import type { Caller } from '../../../api/requests/request.ts'
+import { notFound } from '../../../diagnostics/errors.ts'
+import { allContainers, type Container } from '../containers/containers.ts'
+
+export type DockerVolume = {
+  /** With its namespace. */
+  readonly name: string
+  /** Where its files are. Null: no pod has used it yet, or each node has its own. */
+  readonly node: NodeId | null
+  readonly labels: Labels
+  readonly options: Readonly<Record<string, string>> | null
+  readonly createdAtMs: number
+  /** False: a workload names it that has not run yet. */
+  readonly isMade: boolean
+}
+
+type Bound = Pick<Caller, 'namespace'>
+
+/** All that the caller may see, by name. */
+export const allVolumes = (state: State, caller: Bound): readonly DockerVolume[] => {
+  const volumes = new Map<string, DockerVolume>()
+  for (const { spec, createdAtMs = 0 } of state.objects.values())
+    if (spec.type === 'volume' && isOwn(spec.name, caller))
+      volumes.set(spec.name, {
+        name: spec.name,
+        node: spec.node,
+        labels: spec.labels ?? {},
+        options: spec.options ?? null,
+        createdAtMs,
+        isMade: true,
+      })
+  for (const { spec, createdAtMs = 0 } of state.workloads.values())
+    for (const name of isOwn(spec.name, caller) ? volumesOf(spec) : [])
+      if (!volumes.has(name))
+        volumes.set(name, { name, node: null, labels: {}, options: null, createdAtMs, isMade: false })
+  return [...volumes.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
+}
+
+/** Of slot 1, with the namespace. */
+export const volumesOf = ({ name, pod }: WorkloadSpec): readonly string[] =>
+  pod.containers.flatMap(({ mounts = [] }) =>
+    mounts.flatMap(({ source }) => ('volume' in source ? [volumeNameOf(name, 1, source)] : [])),
+  )
+
+/** Classic Swarm put the node before the name: `ash/data`. */
+export const withoutNode = (
+  state: State,
+  text: string,
+): { readonly name: string; readonly node: string | null } => {
+  const [first = '', ...rest] = text.split('/')
+  const isNode = [...state.nodes.values()].some(({ name, state: is }) => name === first && is !== 'left')
+  return isNode && rest.length > 0 ? { name: rest.join('/'), node: first } : { name: text, node: null }
+}
+
+/** Throws E_NOT_FOUND in the words of Docker's servers. */
+export const findVolume = (state: State, text: string, caller: Bound): DockerVolume => {
+  const volumes = allVolumes(state, caller)
+  const { name, node } = withoutNode(state, text)
+  const found =
+    volumes.find(volume => volume.name === text) ??
+    volumes.find(volume => volume.name === name && (node === null || isOn(state, volume, node)))
+  if (found === undefined) throw notFound(`get ${text}: no such volume`)
+  return found
+}
+
+const isOn = ({ nodes }: State, volume: DockerVolume, node: string): boolean =>
+  volume.node === null || nodes.get(volume.node)?.name === node
+
+/** The containers that mount each volume, whether they run or not. */
+export const usersOfVolumes = (state: State): ReadonlyMap<string, readonly Container[]> => {
+  const users = new Map<string, Container[]>()
+  for (const container of allContainers(state)) {
+    const { workload, slot } = container.pod
+    for (const { source } of container.spec?.mounts ?? []) {
+      if (!('volume' in source)) continue
+      const name = volumeNameOf(workload, slot, source)
+      users.set(name, [...(users.get(name) ?? []), container])
+    }
+  }
+  return users
+}
+
+/** `paths`: the directories of volumes on their nodes, by name. */
+export const viewOf = (
+  { name, labels, options, createdAtMs }: DockerVolume,
+  paths: ReadonlyMap<string, string>,
+): object => ({
+  CreatedAt: new Date(createdAtMs).toISOString().replace(/\.\d+/, ''),
+  Driver: 'local',
+  Labels: Object.keys(labels).length === 0 ? null : labels,
+  Mountpoint: paths.get(name) ?? '',
+  Name: name,
+  Options: options,
+  Scope: 'local',
+})

@@ -1,0 +1,250 @@
+/** Units that run nothing themselves: templates, and the timers and sockets of services. */
+import type { ClusterObject, Workload } from '../../../scheduler/index.ts'
+import type { DialectDeps } from '../../api/dialect.ts'
+import { checkFields } from '../../api/manifests/fields.ts'
+import { type Json, type JsonMap, mapOf } from '../../api/manifests/json.ts'
+import { shownDocument } from '../../api/manifests/rule.ts'
+import { together } from '../../api/operations/operation.ts'
+import { isOwn, ownName } from '../../api/requests/access.ts'
+import type { ApiRequest } from '../../api/requests/request.ts'
+import { conflict, Failure, invalid } from '../../diagnostics/errors.ts'
+import { stopUnit } from './stop.ts'
+import { documentOf, optionsOf, type UnitOption, type UnitState } from './units/document.ts'
+import { withPresentRules } from './units/earlier-rules.ts'
+import {
+  checkStarted,
+  checkTrigger,
+  isTrigger,
+  linesOfTriggers,
+  serviceOfTemplate,
+  startedBy,
+} from './units/files.ts'
+import { parseUnitName, type UnitName } from './units/names.ts'
+import { UNCHECKED_UNITS, UNITS } from './units/translation.ts'
+import { listWarnings } from './units/warnings.ts'
+import { hashOf } from './view.ts'
+
+const KIND = 'fleet-unit'
+
+export type Kept = { readonly row: ClusterObject; readonly document: JsonMap }
+
+export const isKept = ({ type, isTemplate }: UnitName): boolean => isTemplate || isTrigger(type)
+
+/** Stays as it is when only the lines of the service change. */
+export const triggersOf = (workload: Workload | undefined): JsonMap => {
+  const { timer, socket } = (workload === undefined ? {} : shownDocument(UNITS, workload)) as JsonMap
+  return { ...(timer ? { timer } : {}), ...(socket ? { socket } : {}) }
+}
+
+/** Returns the warnings. Throws E_INVALID. */
+const checkKept = (name: UnitName, document: JsonMap): readonly string[] => {
+  if (name.type === 'service') {
+    // A template must be right for its instances.
+    const instance = { ...document, name: name.whole.replace('@', '@1') }
+    UNITS.read(instance, null)
+    return [...checkFields(UNITS.fields, instance).warnings, ...listWarnings(instance)]
+  }
+  const lines = { socket: mapOf(document.sections, 'Socket'), timer: mapOf(document.sections, 'Timer') }
+  return [...checkTrigger(document), ...checkFields(UNITS.fields, lines).warnings]
+}
+
+/** False: an earlier version stored the unit, and today's limits reject it. */
+const isReadable = (document: JsonMap): boolean => {
+  try {
+    UNITS.read(document, null)
+    return true
+  } catch (thrown) {
+    if (thrown instanceof Failure) return false
+    throw thrown
+  }
+}
+
+export const keptUnits = (deps: DialectDeps) => {
+  const { gateway, operations } = deps
+  const { objects, workloads } = operations
+  const keptOf = (row: ClusterObject): Kept => ({
+    row,
+    document: JSON.parse(row.manifests?.[UNITS.name] ?? '{}') as JsonMap,
+  })
+
+  const find = ({ whole }: UnitName, { caller }: ApiRequest): Kept | null => {
+    const state = gateway.state()
+    const row = state.objects.get(`${KIND}/${ownName(whole, caller)}`)
+    return row === undefined ? null : keptOf(row)
+  }
+
+  const list = ({ caller }: ApiRequest): readonly Kept[] =>
+    [...gateway.state().objects.values()]
+      .filter(({ spec }) => spec.type === 'stored' && spec.kind === KIND && isOwn(spec.name, caller))
+      .map(keptOf)
+
+  /** For a socket with Accept=yes: the workload that takes its connections comes and goes with it. */
+  const triggerTemplate = async (
+    request: ApiRequest,
+    template: UnitName,
+    socket: { readonly name: UnitName; readonly document: JsonMap },
+    isOn: boolean,
+  ): Promise<readonly string[]> => {
+    const found = find(template, request)
+    if (found === null) {
+      if (!isOn) return []
+      throw conflict({
+        message: `${socket.name.whole} starts ${template.whole}, which does not exist`,
+        try: `submit ${template.whole} first`,
+      })
+    }
+    const { name, document } = serviceOfTemplate(found.document)
+    const own = { ...request, requestId: `${request.requestId}.service` }
+    const state = gateway.state()
+    if (!isOn) {
+      if (state.workloads.has(ownName(name.workload, request.caller)))
+        await workloads.remove.run(own, { name: name.workload })
+      return []
+    }
+    const { warnings } = await workloads.applyDocument.run(own, {
+      name: name.workload,
+      document: {
+        ...withPresentRules(document),
+        desiredState: 'launched',
+        socket: linesOfTriggers('socket', [socket]),
+      },
+      translation: UNITS,
+      lock: null,
+      hasCommands: true,
+    })
+    return warnings
+  }
+
+  /** Starts or ends the work of a timer or socket: the service has its lines, or loses them and stops. Returns the warnings. */
+  const trigger = async (
+    request: ApiRequest,
+    name: UnitName,
+    kept: JsonMap,
+    isOn: boolean,
+  ): Promise<readonly string[]> => {
+    if (name.isTemplate || !isTrigger(name.type)) return []
+    const { type } = name
+    const started = startedBy(name, type, kept)
+    if (isOn) checkStarted(name, started)
+    const service = parseUnitName(started)
+    if (service.isTemplate) return triggerTemplate(request, service, { name, document: kept }, isOn)
+    const state = gateway.state()
+    const workloadOf = (unit: string): string => ownName(parseUnitName(unit).workload, request.caller)
+    const workload = state.workloads.get(workloadOf(started))
+    if (workload === undefined) {
+      if (!isOn) return []
+      throw conflict({
+        message: `${name.whole} starts ${service.whole}, which does not exist`,
+        try: `submit ${service.whole} first`,
+      })
+    }
+    const others = list(request)
+      .filter(({ document }) => document.desiredState === 'launched')
+      .map(({ document }) => ({ name: parseUnitName(String(document.name)), document }))
+      .filter(
+        other =>
+          other.name.type === type &&
+          other.name.whole !== name.whole &&
+          workloadOf(startedBy(other.name, type, other.document)) === workload.spec.name,
+      )
+    const triggers = isOn ? [...others, { name, document: kept }] : others
+    const isTriggered = triggers.length > 0
+    const { [type]: _former, ...document } = withPresentRules(shownDocument(UNITS, workload) as JsonMap)
+    const next = { ...document, ...(isTriggered ? { [type]: linesOfTriggers(type, triggers) } : {}) }
+    if (!isOn && !isReadable(next)) {
+      await stopUnit(deps, { ...request, requestId: `${request.requestId}.service` }, workload)
+      return []
+    }
+    const { kind } = UNITS.read(next, null)
+    // Only what does not run can become a batch, or a service again.
+    if (kind !== workload.spec.kind) {
+      if (!workload.stopped && isOn)
+        throw conflict({ message: `${service.whole} runs already`, try: `fleetctl stop ${service.whole}` })
+      await workloads.remove.run(
+        { ...request, requestId: `${request.requestId}.former` },
+        { name: service.workload },
+      )
+    }
+    const { warnings } = await workloads.applyDocument.run(
+      { ...request, requestId: `${request.requestId}.service` },
+      {
+        name: service.workload,
+        document: next,
+        translation: isOn ? UNITS : UNCHECKED_UNITS,
+        lock: null,
+        hasCommands: true,
+        ...(isTriggered ? {} : { stopped: true }),
+      },
+    )
+    return warnings
+  }
+
+  const put = async (
+    request: ApiRequest,
+    name: UnitName,
+    { options, state }: { readonly options: readonly UnitOption[] | null; readonly state: UnitState | null },
+  ): Promise<{ readonly isNew: boolean; readonly warnings: readonly string[] }> => {
+    const before = find(name, request)
+    if (name.isTemplate && state !== null && state !== 'inactive')
+      throw invalid({
+        message: `${name.whole} is a template`,
+        try: `start an instance of it: ${name.prefix}@1.${name.type}`,
+      })
+    if (options === null && before === null) throw conflict('unit does not exist and options field empty')
+    const wanted = state ?? (before?.document.desiredState as UnitState | undefined) ?? 'inactive'
+    const document =
+      options === null
+        ? { ...before!.document, desiredState: wanted }
+        : documentOf(name.whole, wanted, options)
+    // A stop checks nothing: the unit may be from a version that accepted more.
+    const own = options === null && wanted !== 'launched' ? [] : checkKept(name, document)
+    const wasOn = before?.document.desiredState === 'launched'
+    const { result: ofService } = await together(deps, request, async () => {
+      const isOn = wanted === 'launched'
+      const warnings = isOn || wasOn ? await trigger(request, name, document, isOn) : []
+      await objects.put.run(request, {
+        kind: KIND,
+        name: name.whole,
+        labels: {},
+        manifest: { dialect: UNITS.name, text: JSON.stringify(document) },
+        lock: null,
+      })
+      return warnings
+    })
+    return { isNew: before === null, warnings: [...own, ...ofService] }
+  }
+
+  const remove = async (request: ApiRequest, name: UnitName): Promise<void> => {
+    const kept = find(name, request)
+    await together(deps, request, async () => {
+      if (kept?.document.desiredState === 'launched') await trigger(request, name, kept.document, false)
+      await objects.remove.run(request, { kind: KIND, name: name.whole })
+    })
+  }
+
+  return { find, list, put, remove }
+}
+
+export const viewKept = ({ row, document }: Kept): JsonMap => ({
+  name: row.spec.name,
+  desiredState: document.desiredState ?? 'inactive',
+  currentState: document.desiredState ?? 'inactive',
+  options: optionsOf(document) as unknown as Json,
+})
+
+/** None before it is loaded. A template never is. */
+export const viewKeptState = ({ row, document }: Kept): readonly JsonMap[] => {
+  const { desiredState } = document
+  if (desiredState !== 'launched' && desiredState !== 'loaded') return []
+  const isOn = desiredState === 'launched'
+  return [
+    {
+      name: row.spec.name,
+      hash: hashOf(optionsOf(document)),
+      machineID: '',
+      systemdLoadState: 'loaded',
+      systemdActiveState: isOn ? 'active' : 'inactive',
+      systemdSubState: isOn ? (row.spec.name.endsWith('.timer') ? 'waiting' : 'listening') : 'dead',
+    },
+  ]
+}

@@ -1,0 +1,27 @@
+/** Stops a unit without translating it again, so that a stored unit can be stopped even if its directives are rejected today. */
+import type { Workload } from '../../../scheduler/index.ts'
+import type { DialectDeps } from '../../api/dialect.ts'
+import { type JsonMap, mapOf } from '../../api/manifests/json.ts'
+import { shownDocument } from '../../api/manifests/rule.ts'
+import type { ApiRequest } from '../../api/requests/request.ts'
+import { UNCHANGED_UNITS, UNITS } from './units/translation.ts'
+
+/** `changes`: further fields of the stored document. */
+export const stopUnit = async (
+  { operations }: DialectDeps,
+  request: ApiRequest,
+  workload: Workload,
+  changes: JsonMap = {},
+): Promise<void> => {
+  const text = workload.manifests?.[UNITS.name]
+  await operations.workloads.applyDocument.run(request, {
+    name: workload.spec.name,
+    document: {
+      ...mapOf(text === undefined ? shownDocument(UNITS, workload) : JSON.parse(text)),
+      ...changes,
+    },
+    translation: UNCHANGED_UNITS,
+    lock: null,
+    stopped: true,
+  })
+}

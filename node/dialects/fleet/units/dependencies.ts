@@ -1,0 +1,49 @@
+/** `[Unit]`: the units that a service waits for, and those that it stops with. Pure. */
+import type { WorkloadSpec } from '../../../../scheduler/index.ts'
+import { type Json, omitEmpty, omitUnset } from '../../../api/manifests/json.ts'
+import { parseUnitName } from './names.ts'
+import type { Service } from './service.ts'
+
+/** Units of the machine itself, such as docker.service. All other services are those of the cluster. */
+const MACHINE_UNITS =
+  /^(?:docker|containerd|etcd2?|flanneld?|fleet|systemd-.*|dbus|network.*|time-sync|local-fs|remote-fs|multi-user|basic|sysinit|early-docker|cloud-.*|user-.*)\.[a-z]+$/
+
+/** The services of the cluster that a directive names, without doubles. */
+export const servicesNamedBy = ({ unit, name }: Service, directive: string): readonly string[] =>
+  [...new Set(unit.words(directive))].filter(
+    other => other.endsWith('.service') && other !== name.whole && !MACHINE_UNITS.test(other),
+  )
+
+type Dependencies = Pick<WorkloadSpec, 'dependsOn' | 'dependsOnOptional' | 'stopsWith'>
+
+/** Throws E_INVALID. */
+export const readDependencies = (service: Service): Dependencies => {
+  const named = (directive: string): readonly string[] => servicesNamedBy(service, directive)
+  const bound = named('BindsTo')
+  const required = new Set([...named('Requires'), ...named('Requisite'), ...bound])
+  const wanted = new Set(named('Wants'))
+  const awaited = named('After').filter(other => required.has(other) || wanted.has(other))
+  const workloads = (units: readonly string[]): readonly string[] =>
+    units.map(other => parseUnitName(other).workload)
+  return omitUnset({
+    dependsOn: workloads(awaited),
+    dependsOnOptional: workloads(awaited.filter(other => !required.has(other))),
+    stopsWith: workloads(bound),
+  })
+}
+
+export const writeDependencies = ({
+  dependsOn = [],
+  dependsOnOptional = [],
+  stopsWith = [],
+}: Dependencies): Json => {
+  const units = (names: readonly string[]): readonly string[] => names.map(other => `${other}.service`)
+  return omitEmpty<Json>({
+    Requires: units(
+      dependsOn.filter(other => !dependsOnOptional.includes(other) && !stopsWith.includes(other)),
+    ),
+    Wants: units(dependsOnOptional),
+    BindsTo: units(stopsWith),
+    After: units(dependsOn),
+  })
+}

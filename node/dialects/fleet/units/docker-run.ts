@@ -1,0 +1,217 @@
+/** `docker run …` in a unit, and the container that it asks for. Pure. */
+import type { ContainerSpec, PodTemplate, Port } from '../../../../scheduler/index.ts'
+import {
+  type DockerParts,
+  noParts,
+  parametersOf,
+  readParameter,
+} from '../../../api/manifests/docker-parameters.ts'
+import { omitUnset } from '../../../api/manifests/json.ts'
+import { parseMemory, parsePort } from '../../../api/manifests/quantities.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
+
+/** Short flags, and what they are called at length. */
+const SHORT: Readonly<Record<string, string>> = {
+  a: 'attach',
+  c: 'cpu-shares',
+  d: 'detach',
+  e: 'env',
+  h: 'hostname',
+  i: 'interactive',
+  l: 'label',
+  m: 'memory',
+  p: 'publish',
+  t: 'tty',
+  u: 'user',
+  v: 'volume',
+  w: 'workdir',
+}
+
+/** Without a value. */
+const SWITCHES = new Set(['detach', 'interactive', 'tty', 'rm', 'privileged', 'sig-proxy', 'read-only'])
+/** Tutti does this itself, or has no equal for it. */
+const WITHOUT_EFFECT = new Set([
+  'detach',
+  'rm',
+  'sig-proxy',
+  'attach',
+  'cpu-shares',
+  'restart',
+  'interactive',
+])
+
+/** The parameters whose parts `readDockerRun` uses, or that need no effect. Another one would be accepted and then lost. */
+const PARAMETERS = new Set(
+  `volume ulimit device cap-add cap-drop security-opt group-add add-host workdir user hostname entrypoint label name log-driver
+  log-opt`.split(/\s+/),
+)
+
+type Run = {
+  readonly parts: DockerParts
+  readonly ports: Port[]
+  readonly flags: Set<string>
+  memoryBytes: number
+  network: string
+  /** The value of a variable of the unit, for `-e NAME`; null: the flag sets nothing. */
+  readonly lookUp: (name: string) => string | null
+}
+
+type Container = Pick<ContainerSpec, 'image' | 'command' | 'env' | 'ports' | 'resources'> &
+  Partial<ContainerSpec>
+export type DockerRun = { readonly container: Container; readonly pod: Partial<PodTemplate> }
+
+const readPort = (text: string, at: number): Port => {
+  const parsed = parsePort(text)
+  if (!parsed.ok) throw invalid(`-p of docker run ${parsed.message}`)
+  return { ...parsed.value, name: at === 0 ? 'http' : `port-${at + 1}` }
+}
+
+const takeFlag = (run: Run, name: string, value: string): void => {
+  if (WITHOUT_EFFECT.has(name)) return
+  switch (name) {
+    case 'publish':
+      run.ports.push(readPort(value, run.ports.length))
+      return
+    case 'env': {
+      const own = value.includes('=') ? null : run.lookUp(value)
+      if (value.includes('=') || own !== null)
+        readParameter(run.parts, name, own === null ? value : `${value}=${own}`)
+      return
+    }
+    case 'memory': {
+      const parsed = parseMemory(value)
+      if (!parsed.ok) throw invalid(`--memory of docker run ${parsed.message}`)
+      run.memoryBytes = parsed.value
+      return
+    }
+    case 'net':
+    case 'network':
+      run.network = value
+      return
+    case 'tty':
+    case 'privileged':
+    case 'read-only':
+      if (!/^(?:false|f|0)$/i.test(value)) run.flags.add(name)
+      return
+    default:
+      if (!PARAMETERS.has(name) || !readParameter(run.parts, name, value))
+        throw invalid({
+          message: `--${name} of docker run is not supported in a unit`,
+          try: 'a workload file (tutti help workload-file), or leave it out',
+        })
+  }
+}
+
+/** Old versions of Docker took these after a single dash. Today's rules would read `-link` as `-l ink`. */
+const SINGLE_DASH =
+  /^-(?:attach|cidfile|cpu-shares|cpuset|detach|dns|dns-search|entrypoint|env|env-file|expose|hostname|interactive|link|lxc-conf|memory|name|net|networking|privileged|publish|publish-all|rm|sig-proxy|tty|user|volume|volumes-from|workdir)(?:=|$)/
+
+/** What stands behind `docker run`. Throws E_INVALID. */
+export const readDockerRun = (words: readonly string[], lookUp: Run['lookUp']): DockerRun => {
+  const run: Run = { parts: noParts(), ports: [], flags: new Set(), memoryBytes: 0, network: '', lookUp }
+  let at = 0
+  while (words[at]?.startsWith('-')) {
+    const word = words[at++]!
+    const [, long, value] = /^--([^=]+)(?:=([\s\S]*))?$/.exec(word) ?? []
+    if (long !== undefined) {
+      takeFlag(run, long, value ?? (SWITCHES.has(long) ? 'true' : (words[at++] ?? '')))
+      continue
+    }
+    if (SINGLE_DASH.test(word))
+      throw invalid({
+        message: `docker run has no flag ${word.split('=', 1)[0]}`,
+        try: 'two dashes before a long flag',
+      })
+    // `-dit`, `-p80:80`, `-e A=1`
+    for (let letter = 1; letter < word.length; letter++) {
+      const name = SHORT[word[letter]!]
+      if (name === undefined) throw invalid(`docker run has no flag -${word[letter]}`)
+      if (SWITCHES.has(name)) {
+        takeFlag(run, name, 'true')
+        continue
+      }
+      takeFlag(run, name, word.slice(letter + 1).replace(/^=/, '') || (words[at++] ?? ''))
+      break
+    }
+  }
+  const image = words[at]
+  if (image === undefined) throw invalid('docker run needs an image')
+  const { parts, ports, flags, memoryBytes, network } = run
+  return {
+    container: {
+      image,
+      command: words.slice(at + 1),
+      env: parts.env,
+      ports,
+      resources: { cpuMillis: 0, memoryBytes },
+      ...omitUnset({
+        entrypoint: parts.entrypoint,
+        workingDir: parts.workingDir,
+        user: parts.user,
+        groups: parts.groups,
+        mounts: parts.mounts,
+        ulimits: parts.ulimits,
+        tty: flags.has('tty') && (true as const),
+        security: omitUnset({
+          privileged: flags.has('privileged') && (true as const),
+          readOnlyRootFilesystem: flags.has('read-only') && (true as const),
+          capAdd: parts.capAdd,
+          capDrop: parts.capDrop,
+          devices: parts.devices,
+          profiles: parts.profiles,
+        }),
+      }),
+    },
+    pod: omitUnset({
+      hostname: parts.hostname,
+      hostAliases: parts.hosts,
+      hostNamespaces: network === 'host' ? (['network'] as const) : [],
+      networks:
+        network === '' || network === 'host' || network === 'bridge' ? [] : [{ name: network, aliases: [] }],
+    }),
+  }
+}
+
+const portText = ({ container, host, protocol, hostAddress }: Port): string =>
+  `${hostAddress === undefined ? '' : `${hostAddress}:`}${host ?? ''}${host === null && hostAddress === undefined ? '' : ':'}${container}${protocol === 'tcp' ? '' : `/${protocol}`}`
+
+/** The shortest words that ask for it. */
+export const writeDockerRun = (container: ContainerSpec, pod: PodTemplate): readonly string[] => {
+  const {
+    image,
+    command,
+    env,
+    ports,
+    resources,
+    mounts = [],
+    security,
+    user,
+    tty,
+    entrypoint = [],
+  } = container
+  const flag = (name: string, value: string | null): readonly string[] =>
+    value === null ? [] : [`--${name}=${value}`]
+  const [network] = pod.networks ?? []
+  return [
+    '/usr/bin/docker',
+    'run',
+    ...Object.entries(env).flatMap(([name, value]) => ['-e', `${name}=${value}`]),
+    ...ports.flatMap(port => (port.internal ? [] : ['-p', portText(port)])),
+    ...mounts.flatMap(({ path, source, readOnly }) => {
+      const end = readOnly ? ':ro' : ''
+      if ('hostPath' in source) return ['-v', `${source.hostPath}:${path}${end}`]
+      if ('volume' in source) return ['-v', `${source.volume}:${path}${end}`]
+      return 'emptyDir' in source && !readOnly ? ['-v', path] : []
+    }),
+    ...(resources.memoryBytes ? flag('memory', String(resources.memoryBytes)) : []),
+    ...flag('user', user ?? null),
+    ...(tty ? ['-t'] : []),
+    ...(security?.privileged ? ['--privileged'] : []),
+    ...(security?.readOnlyRootFilesystem ? ['--read-only'] : []),
+    ...(pod.hostNamespaces?.includes('network') ? ['--net=host'] : flag('net', network?.name ?? null)),
+    ...entrypoint.map(word => `--entrypoint=${word}`),
+    ...parametersOf(container, pod).map(([name, value]) => `--${name}=${value}`),
+    image ?? '',
+    ...command,
+  ]
+}

@@ -1,0 +1,112 @@
+/** Unit files, and the workload that those of one service ask for together. Pure. */
+import type { WorkloadSpec } from '../../../../scheduler/index.ts'
+import { DocumentReader } from '../../../api/manifests/document-reader.ts'
+import { checkFields } from '../../../api/manifests/fields.ts'
+import { type JsonMap, mapOf } from '../../../api/manifests/json.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
+import { documentOf } from './document.ts'
+import { TRIGGER_FIELDS } from './fields.ts'
+import { readUnitFile } from './file.ts'
+import { parseUnitName, type UnitName } from './names.ts'
+import { Section } from './section.ts'
+import { linesOfSockets, startsTemplate } from './sockets.ts'
+import { checkTimer } from './timers.ts'
+import { UNITS } from './translation.ts'
+import { listWarnings } from './warnings.ts'
+
+/** Units that start a service: their section, and the field in it that names the service. */
+const TRIGGERS = { timer: ['Timer', 'Unit'], socket: ['Socket', 'Service'] } as const
+type TriggerType = keyof typeof TRIGGERS
+export const isTrigger = (type: string): type is TriggerType => Object.hasOwn(TRIGGERS, type)
+
+export type Unit = {
+  readonly name: UnitName
+  readonly document: JsonMap
+  /** The service that a timer or socket starts. Null: it is one itself. */
+  readonly starts: string | null
+}
+
+/** `document`: of a timer or socket. A socket with Accept=yes starts a template. */
+export const startedBy = (name: UnitName, type: TriggerType, { sections }: JsonMap): string => {
+  const [section, field] = TRIGGERS[type]
+  const lines = new Section(new DocumentReader(mapOf(sections, section)), name)
+  const other = lines.text(field)
+  if (other !== null) return other
+  return type === 'socket' && startsTemplate(lines) ? `${name.prefix}@.service` : `${name.workload}.service`
+}
+
+/** The service that takes the connections for a template: `echo@.service` becomes `echo.service`. Throws E_INVALID. */
+export const serviceOfTemplate = (
+  template: JsonMap,
+): { readonly name: UnitName; readonly document: JsonMap } => {
+  const { whole, prefix } = parseUnitName(String(template.name))
+  const lines = Object.values(mapOf(template.sections, 'Service')).flat()
+  if (lines.some(line => /%[iI]/.test(String(line).replaceAll('%%', ''))))
+    throw invalid({
+      message: `${whole} has %i, which is another one for each connection`,
+      try: 'the variables REMOTE_ADDR and REMOTE_PORT',
+    })
+  const name = parseUnitName(`${prefix}.service`)
+  return { name, document: { ...template, name: name.whole } }
+}
+
+/** Throws E_INVALID. */
+export const checkStarted = ({ whole }: UnitName, started: string): void => {
+  if (parseUnitName(started).type !== 'service')
+    throw invalid({ message: `${whole} may only start a service, got ${started}`, try: 'a .service unit' })
+}
+
+/** Throws E_INVALID. */
+export const unitOf = (name: UnitName, text: string): Unit => {
+  const document = documentOf(name.whole, 'launched', readUnitFile(text))
+  if (name.type === 'service') return { name, document, starts: null }
+  if (isTrigger(name.type)) {
+    const starts = startedBy(name, name.type, document)
+    checkStarted(name, starts)
+    return { name, document, starts }
+  }
+  throw invalid({
+    message: `${name.whole} is not supported: there are services, timers and sockets`,
+    try: 'for a mount, a volume (tutti help volumes)',
+  })
+}
+
+/** What the timers or the sockets of a service say together. Throws E_INVALID. */
+export const linesOfTriggers = (type: TriggerType, units: readonly Omit<Unit, 'starts'>[]): JsonMap => {
+  if (type === 'socket') return linesOfSockets(units)
+  const lines = new Map<string, readonly string[]>()
+  for (const { name, document } of units) {
+    const own = new DocumentReader(mapOf(document.sections, TRIGGERS[type][0]))
+    const section = new Section(own, name)
+    checkTimer(section)
+    for (const field of own.names()) lines.set(field, [...(lines.get(field) ?? []), ...section.list(field)])
+  }
+  return Object.fromEntries(lines)
+}
+
+/** The warnings about the section Unit of a timer or socket. Throws E_INVALID. */
+export const checkTrigger = ({ sections }: JsonMap): readonly string[] =>
+  checkFields(TRIGGER_FIELDS, { Unit: mapOf(sections, 'Unit') }).warnings
+
+/** The workload of a service with its timers and sockets, and what has no effect in them. Throws E_INVALID. */
+export const translateUnits = (
+  service: Unit,
+  triggers: readonly Unit[],
+): { readonly spec: WorkloadSpec; readonly warnings: readonly string[] } => {
+  const lines = Object.keys(TRIGGERS)
+    .filter(isTrigger)
+    .flatMap(type => {
+      const units = triggers.filter(({ name }) => name.type === type)
+      return units.length === 0 ? [] : [[type, linesOfTriggers(type, units)] as const]
+    })
+  const own = service.name.isTemplate ? serviceOfTemplate(service.document) : service
+  const { document, warnings } = checkFields(UNITS.fields, { ...own.document, ...Object.fromEntries(lines) })
+  return {
+    spec: UNITS.read(document, null),
+    warnings: [
+      ...warnings,
+      ...listWarnings(document),
+      ...triggers.flatMap(each => checkTrigger(each.document)),
+    ],
+  }
+}

@@ -1,0 +1,164 @@
+/** Units whose commands run on the node itself. What systemd does around a command, a shell script does here (script/). Pure. */
+import { constants } from 'node:os'
+import type { ContainerSpec } from '../../../../scheduler/index.ts'
+import { omitUnset } from '../../../api/manifests/json.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
+import { type Command, type Commands, readCommands } from './commands.ts'
+import { assertAtMost, ExpansionBudget, UNIT_LIMITS } from './limits.ts'
+import { formatConditions } from './script/conditions.ts'
+import { formatEnvironment } from './script/environment.ts'
+import { formatLifecycle, type Lifecycle } from './script/lifecycle.ts'
+import { directoryPathsOf, directoryVariablesOf, formatSetup } from './script/setup.ts'
+import { quote } from './script/shell.ts'
+import type { Section } from './section.ts'
+import { type Service, startTimeoutMsOf } from './service.ts'
+import { hasVariable, plainText, type Variables } from './words.ts'
+
+/** Set by the node or by the script, so only known when a command runs. */
+const RUNTIME_VARIABLES: ReadonlySet<string> = new Set(
+  'MAINPID SERVICE_RESULT EXIT_CODE EXIT_STATUS HOME USER LOGNAME PATH'.split(' '),
+)
+
+/** sysexits.h, from exit code 64 on. */
+const SYSEXITS = `USAGE DATAERR NOINPUT NOUSER NOHOST UNAVAILABLE SOFTWARE OSERR OSFILE CANTCREAT IOERR TEMPFAIL PROTOCOL NOPERM CONFIG`
+/** LSB, from exit code 0 on. */
+const LSB_EXITS =
+  'SUCCESS FAILURE INVALIDARGUMENT NOTIMPLEMENTED NOPERMISSION NOTINSTALLED NOTCONFIGURED NOTRUNNING'
+const SIGNALS: ReadonlyMap<string, number> = new Map(Object.entries(constants.signals))
+/** A shell reports death by a signal as 128 and its number. */
+const EXIT_CODES: ReadonlyMap<string, number> = new Map([
+  ...LSB_EXITS.split(' ').map((name, at) => [name, at] as const),
+  ...SYSEXITS.split(' ').map((name, at) => [name, 64 + at] as const),
+  ...[...SIGNALS].flatMap(([name, number]) =>
+    [name, name.slice(3)].map(each => [each, 128 + number] as const),
+  ),
+])
+
+const readSuccessCodes = (service: Section): readonly number[] =>
+  service.words('SuccessExitStatus').map(word => {
+    const code = /^\d{1,3}$/.test(word) ? Number(word) : EXIT_CODES.get(word)
+    if (code !== undefined && code <= 255) return code
+    throw invalid(`SuccessExitStatus must be exit codes or signals such as 75 or SIGUSR1, got "${word}"`)
+  })
+
+/** As a shell names it. The shell cannot trap SIGKILL, and the node refuses a signal that does not exist. */
+const readStopSignal = (service: Section): string => {
+  const text = (service.text('KillSignal') ?? '').toUpperCase().replace(/^SIG/, '')
+  const [name = ''] =
+    [...SIGNALS].find(([each, number]) => each === `SIG${text}` || String(number) === text) ?? []
+  if (/^RTM(?:IN|AX)(?:[+-]\d{1,2})?$/.test(text)) return text
+  return name === '' || name === 'SIGKILL' ? 'TERM' : name.slice(3)
+}
+
+const readCleanup = (service: Section): Lifecycle['cleanup'] => {
+  const onlyAtStop = service.text('RuntimeDirectoryPreserve') === 'restart'
+  const isKept = !onlyAtStop && service.flag('RuntimeDirectoryPreserve')
+  return { paths: isKept ? [] : directoryPathsOf(service, 'Runtime'), onlyAtStop }
+}
+
+/** A service that crashes at once must not keep its node busy. */
+const CRASH_DELAY_MS_MIN = 1_000
+
+const readLifecycle = (unit: Service, commands: Commands): Lifecycle => {
+  const { service, restart, activation, isScheduled } = unit
+  const cleanup = readCleanup(service)
+  const hasEnd = commands.ExecStop.length + commands.ExecStopPost.length + cleanup.paths.length > 0
+  return {
+    commands,
+    isOneshot: unit.type === 'oneshot',
+    // Where a stop has nothing to undo, the pod may end. The run of a timer or connection must end.
+    remains: service.flag('RemainAfterExit') && hasEnd && !isScheduled && activation !== 'each',
+    hasEnvironmentFiles: service.list('EnvironmentFile').length > 0,
+    activation,
+    successCodes: readSuccessCodes(service),
+    startTimeoutMs: startTimeoutMsOf(service),
+    stopTimeoutMs: unit.stopMs,
+    stopSignal: readStopSignal(service),
+    cleanup,
+    crashRestart:
+      activation === null && (restart.mode === 'on-abort' || restart.mode === 'on-abnormal')
+        ? {
+            delayMs: Math.max(restart.delayMs, CRASH_DELAY_MS_MIN),
+            attemptsMax: restart.attemptsMax,
+            afterTimeout: restart.mode === 'on-abnormal' && startTimeoutMsOf(service) !== null,
+          }
+        : null,
+  }
+}
+
+const readWorkingDirectory = (
+  service: Section,
+): { readonly path: string | null; readonly isOptional: boolean } => {
+  const text = service.text('WorkingDirectory')
+  if (text !== null && /^-?~$/.test(text))
+    throw invalid({ message: `WorkingDirectory=${text} is not supported`, try: 'a path' })
+  return { path: text?.replace(/^-/, '') ?? null, isOptional: text?.startsWith('-') === true }
+}
+
+const readIdentity = (service: Section): Pick<ContainerSpec, 'user' | 'groups'> => {
+  const [user, group] = [service.text('User'), service.text('Group')]
+  return omitUnset({
+    user: group === null ? user : `${user ?? 0}:${group}`,
+    groups: service.words('SupplementaryGroups'),
+  })
+}
+
+const isPlain = ({ words, mayFail }: Command): boolean => !mayFail && !hasVariable(words)
+
+/** The hooks of a workload that another client wrote, which `write` shows as ExecStartPost and ExecStop. */
+const plainHook = ([only, ...others]: readonly Command[]): { readonly command: readonly string[] } | null =>
+  only !== undefined && others.length === 0 && isPlain(only) ? { command: only.words.map(plainText) } : null
+
+type HostCommand = {
+  readonly container: Pick<ContainerSpec, 'command'> & Partial<ContainerSpec>
+  /** The pod runs until it is stopped, although its commands have ended. */
+  readonly remains: boolean
+}
+
+/** Throws E_INVALID. */
+export const readHostCommand = (unit: Service, given: Variables): HostCommand => {
+  const { service, isWritten } = unit
+  const all = readCommands(service, {
+    ...given,
+    known: { ...directoryVariablesOf(service), ...given.known },
+    filesOverride: service.list('EnvironmentFile').length > 0,
+    atRuntime: RUNTIME_VARIABLES,
+    budget: new ExpansionBudget(),
+  })
+  const postStart = isWritten ? plainHook(all.ExecStartPost) : null
+  const preStop = isWritten ? plainHook(all.ExecStop) : null
+  const commands = { ...all, ...(postStart && { ExecStartPost: [] }), ...(preStop && { ExecStop: [] }) }
+  const lifecycle = readLifecycle(unit, commands)
+  const { head, body, hooks } = formatLifecycle(lifecycle)
+  const setup = formatSetup(service, { ...given.known, ...given.ofNode })
+  const { path, isOptional } = readWorkingDirectory(service)
+  // Hooks begin in `workingDir`, and the node refuses one that does not exist.
+  const entersItself = head.length > 0 || isOptional || setup.makesDirectories || setup.switchesUser
+  const directory = quote(path === null ? '/' : path.startsWith('/') ? path : `./${path}`)
+  const before = [...head, ...formatConditions(unit.unit), ...setup.lines]
+  const after = [
+    ...(entersItself ? [`cd ${directory} ${isOptional ? '2>/dev/null || cd /' : '|| exit'}`] : []),
+    ...formatEnvironment(service, Object.values(commands).flat()),
+    ...body,
+  ]
+  const [main] = commands.ExecStart
+  const isOnlyExec = before.length === 0 && after.length === 1 && after[0]!.startsWith('exec ')
+  const command = setup.switchesUser
+    ? ['/bin/sh', '-c', before.join('\n'), 'sh', after.join('\n')]
+    : isOnlyExec && main !== undefined && isPlain(main)
+      ? main.words.map(plainText)
+      : ['/bin/sh', '-c', [...before, ...after].join('\n')]
+  for (const word of command)
+    assertAtMost(Buffer.byteLength(word), UNIT_LIMITS.argumentBytes, 'bytes in one argument or in its script')
+  return {
+    container: {
+      command: service.flag('NoNewPrivileges') ? ['setpriv', '--no-new-privs', '--', ...command] : command,
+      ...(setup.switchesUser ? {} : readIdentity(service)),
+      ...omitUnset({
+        workingDir: entersItself ? null : (path ?? (isWritten ? null : '/')),
+        hooks: { ...hooks, ...omitUnset({ postStart, preStop }) },
+      }),
+    },
+    remains: lifecycle.remains,
+  }
+}

@@ -1,0 +1,168 @@
+/** Units of fleet, and the workload that each asks for. */
+import type { ContainerSpec, WorkloadSpec } from '../../../../scheduler/index.ts'
+import { fieldTable } from '../../../api/manifests/fields.ts'
+import { type Json, omitEmpty } from '../../../api/manifests/json.ts'
+import { byTextBefore, mergeRules } from '../../../api/manifests/merge.ts'
+import type { Translation } from '../../../api/manifests/rule.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
+import { readDependencies, writeDependencies } from './dependencies.ts'
+import { writeDockerRun } from './docker-run.ts'
+import { isOfEarlierRules, readByEarlierRules } from './earlier-rules.ts'
+import { UNIT_FIELDS } from './fields.ts'
+import { isGlobal, readPlace, writePlace } from './place.ts'
+import { GIVEN, NODE_INFO, readProgram, ULIMITS } from './program.ts'
+import { DEFAULTS, readService, type Service } from './service.ts'
+import { readSockets, writeSockets, writeStreams } from './sockets.ts'
+import { readTimer, writeTimer } from './timers.ts'
+import { listWarnings } from './warnings.ts'
+import { writeWords } from './words.ts'
+
+/** The delay of systemd stays the same. A service that fails at once must not keep its node busy, though. */
+const RESTART_MS_MAX = 1_000
+
+const policyOf = (
+  { restart: { mode }, activation }: Service,
+  image: string | null,
+): WorkloadSpec['restart']['policy'] => {
+  // The next connection starts it again.
+  if (mode === 'always' || activation !== null) return 'always'
+  if (mode === 'no' || mode === 'on-watchdog') return 'never'
+  // After a crash, the script of a command restarts it. A container has no script.
+  return mode === 'on-failure' || image !== null ? 'on-failure' : 'never'
+}
+
+const readUnit = (document: Json, current: WorkloadSpec | null): WorkloadSpec => {
+  const unit = readService(document)
+  const { name, fleet, restart } = unit
+  const schedule = readTimer(unit.timer)
+  const sockets = readSockets(unit.socket, unit.service)
+  const { container, pod, remains } = readProgram(unit)
+  const ends = (unit.type === 'oneshot' || schedule !== null) && unit.activation !== 'each' && !remains
+  return {
+    name: name.workload,
+    kind: isGlobal(fleet) ? 'global' : ends ? 'batch' : 'service',
+    count: 1,
+    pod: {
+      labels: {},
+      containers: [
+        {
+          name: current?.pod.containers[0]?.name ?? 'main',
+          health: null,
+          ...container,
+          ...(sockets === null ? {} : withSockets(container.image, sockets)),
+        },
+      ],
+      stopGraceMs: unit.stopMs,
+      ...pod,
+    },
+    // Units use files of their machine, so they stay on it.
+    place: { strategy: 'spread', spread: [], maxPerNode: null, rebalance: false, ...readPlace(fleet, name) },
+    restart: {
+      policy: policyOf(unit, container.image),
+      backoffMs: restart.delayMs,
+      backoffMsMax: Math.max(RESTART_MS_MAX, restart.delayMs),
+      attemptsMax: restart.attemptsMax,
+    },
+    update: { parallelism: 1, order: 'stop-first' },
+    ...readDependencies(unit),
+    ...(schedule === null ? {} : { schedule }),
+  }
+}
+
+const withSockets = (image: string | null, sockets: Partial<ContainerSpec>): Partial<ContainerSpec> => {
+  if (image === null) return sockets
+  throw invalid({ message: 'docker run takes no sockets of systemd', try: 'its flag -p, without the socket' })
+}
+
+/** `WHERE=%H` */
+const nodeVariablesOf = ({ envFrom = [] }: ContainerSpec): readonly string[] =>
+  envFrom.flatMap(source => {
+    if (!('podInfo' in source) || GIVEN.some(given => given.name === source.name)) return []
+    const specifier = Object.entries(NODE_INFO).find(([, info]) => info === source.podInfo)?.[0]
+    return specifier === undefined ? [] : [`${source.name}=%${specifier}`]
+  })
+
+const writeUnit = (spec: WorkloadSpec): Json => {
+  const { name, kind, pod, place, restart, schedule } = spec
+  const [container] = pod.containers
+  const whole = `${name}.service`
+  if (container === undefined) return { name: whole }
+  const { image, env, resources, limits = {}, stopSignal, hooks } = container
+  const seconds = (ms: number | undefined, usual: number): readonly string[] =>
+    ms === undefined || ms === usual ? [] : [`${ms / 1_000}s`]
+  const lines = (value: string | null | undefined): readonly string[] =>
+    value ? [value.replaceAll('%', '%%')] : []
+  const [user = '', group] = (container.user ?? '').split(':')
+  const hookLine = (hook: NonNullable<ContainerSpec['hooks']>['preStop']): readonly string[] =>
+    hook !== undefined && 'command' in hook ? [writeWords(hook.command)] : []
+  const own =
+    image === null
+      ? {
+          ExecStart: [writeWords(container.command)],
+          ExecStartPost: hookLine(hooks?.postStart),
+          ExecStop: hookLine(hooks?.preStop),
+          Environment: [
+            ...Object.entries(env).map(pair => writeWords([pair.join('=')]).replaceAll('$$', '$')),
+            ...nodeVariablesOf(container),
+          ],
+          User: lines(user),
+          Group: lines(group),
+          SupplementaryGroups: (container.groups ?? []).flatMap(lines),
+          ...writeStreams(container),
+          WorkingDirectory: lines(container.workingDir),
+          MemoryLimit: resources.memoryBytes ? [String(resources.memoryBytes)] : [],
+          CPUQuota: limits.cpuMillis ? [`${limits.cpuMillis / 10}%`] : [],
+          ...Object.fromEntries(
+            Object.entries(ULIMITS).map(([field, limit]) => {
+              const found = container.ulimits?.[limit]
+              return [
+                field,
+                found === undefined ? [] : [found.map(each => (each < 0 ? 'infinity' : each)).join(':')],
+              ]
+            }),
+          ),
+        }
+      : { ExecStart: [writeWords(writeDockerRun(container, pod), container.expandVariables)] }
+  return {
+    name: whole,
+    ...omitEmpty<Json>({ timer: writeTimer(schedule), socket: writeSockets(spec) }),
+    sections: omitEmpty<Json>({
+      Unit: writeDependencies(spec),
+      Service: omitEmpty<Json>({
+        ...own,
+        Type: kind === 'batch' && schedule === undefined ? ['oneshot'] : [],
+        Restart: restart.policy === 'never' ? [] : [restart.policy],
+        RestartSec: seconds(restart.backoffMs, DEFAULTS.restartMs),
+        StartLimitBurst: restart.attemptsMax === null ? [] : [String(restart.attemptsMax)],
+        TimeoutStopSec: seconds(pod.stopGraceMs, DEFAULTS.stopMs),
+        KillSignal: lines(stopSignal),
+      }),
+      'X-Fleet': omitEmpty<Json>({ ...writePlace(place), Global: kind === 'global' ? ['true'] : [] }),
+    }),
+  }
+}
+
+export const UNITS: Translation = {
+  name: 'fleet',
+  fields: UNIT_FIELDS,
+  rules: mergeRules({ 'sections.Service.Environment': byTextBefore('=') }),
+  read: (document, current) =>
+    current !== null && isOfEarlierRules(document)
+      ? readByEarlierRules(document, current, { read: readUnit, write: writeUnit })
+      : readUnit(document, current),
+  warningsOf: listWarnings,
+  write: writeUnit,
+}
+
+/** For a write that only takes something away. It must succeed for a stored unit whose directives are rejected today. */
+export const UNCHECKED_UNITS: Translation = {
+  ...UNITS,
+  fields: fieldTable({ '*': 'stored' }),
+  warningsOf: () => [],
+}
+
+/** Stores the document, and leaves the spec as it is. */
+export const UNCHANGED_UNITS: Translation = {
+  ...UNCHECKED_UNITS,
+  read: (document, current) => current ?? readUnit(document, null),
+}

@@ -1,0 +1,92 @@
+/** `kubectl --as`: an admin acts as another user, with the rights of that user. */
+import type { State } from '../../../../scheduler/index.ts'
+import type { AuditEvent } from '../../../api/audit-notes.ts'
+import type { Impersonate } from '../../../api/dialect.ts'
+import { omitUndefined, omitUnset } from '../../../api/manifests/json.ts'
+import { checkCaller } from '../../../api/requests/access.ts'
+import { authorOf } from '../../../api/requests/request.ts'
+import type { Clock } from '../../../async/clock.ts'
+import type { Failure } from '../../../diagnostics/errors.ts'
+import type { Caller } from '../../../peers/caller.ts'
+import { badRequest, forbidden } from '../errors.ts'
+import { kindNames } from '../kind.ts'
+import { decoded } from '../requests/refusal.ts'
+import { askedIn } from './authenticate.ts'
+import {
+  AUTHENTICATED,
+  accountOfCaller,
+  confined,
+  LOCAL_ADMIN,
+  rightsOfUser,
+  type User,
+  userOf,
+} from './rights.ts'
+
+const PREFIX = 'impersonate-'
+const EXTRA = `${PREFIX}extra-`
+const ANONYMOUS = 'system:anonymous'
+
+const KIND = kindNames('v1', 'User', { isNamespaced: false })
+
+type Deps = {
+  state(): State
+  readonly clock: Pick<Clock, 'wallMs'>
+  /** Records each refusal. */
+  note(event: AuditEvent): void
+}
+
+/** Every authenticated user is in one group more, and an account without given groups in those of all accounts. */
+const userFrom = (name: string, given: readonly string[]): User => {
+  const account = accountOfCaller({ name })
+  const groups = given.length === 0 && account !== null ? userOf(account).groups : given
+  const last = name === ANONYMOUS ? 'system:unauthenticated' : AUTHENTICATED
+  return { name, groups: groups.includes(last) ? groups : [...groups, last] }
+}
+
+const check = (caller: Caller, name: string): void => {
+  if (name === '')
+    throw badRequest('the headers Impersonate-… need an Impersonate-User, which is missing or empty')
+  // Some operations are for the unix socket only, and know its caller by the name.
+  if (name === LOCAL_ADMIN)
+    throw forbidden(KIND, name, 'it is the caller on the unix socket of a node, so nobody else acts as it')
+  const account = accountOfCaller({ name })
+  const plural = account === null ? KIND.plural : 'serviceaccounts'
+  const place = account === null ? 'at the cluster scope' : `in the namespace "${account.namespace}"`
+  try {
+    checkCaller(caller, 'act as another user', { role: 'admin', scope: 'cluster' })
+  } catch {
+    const why = `User "${caller.name}" cannot impersonate resource "${plural}" in API group "" ${place}`
+    throw forbidden({ ...KIND, plural }, account?.account ?? name, why)
+  }
+}
+
+export const impersonator =
+  ({ state, clock, note }: Deps): Impersonate =>
+  (caller, { url = '', headers, headersDistinct }) => {
+    if (!Object.keys(headers).some(header => header.startsWith(PREFIX))) return caller
+    const [name = ''] = headersDistinct[`${PREFIX}user`] ?? []
+    try {
+      check(caller, name)
+    } catch (thrown) {
+      const { message, code } = thrown as Failure
+      const event = { action: 'impersonate', target: `user/${name}`, detail: message, outcome: code }
+      note({ trail: 'tried', ...authorOf(caller), ...event })
+      throw thrown
+    }
+    const user = userFrom(name, headersDistinct[`${PREFIX}group`] ?? [])
+    const asked = askedIn(url.replace(/\?.*$/s, ''), accountOfCaller({ name })?.namespace ?? null)
+    const { via, from, name: by } = caller
+    const rights = confined(rightsOfUser(state(), user, { asked, nowMs: clock.wallMs() }), asked)
+    return { ...rights, name, via, from, impersonation: { by, groups: user.groups } }
+  }
+
+/** What a client says of the user beside its name and groups. Only the user itself asks for it. */
+export const sentIdentity = (
+  headers: Readonly<Record<string, string>>,
+): { readonly uid?: string; readonly extra?: Readonly<Record<string, readonly string[]>> } => {
+  const uid = headers[`${PREFIX}uid`]
+  const extra = Object.entries(headers)
+    .filter(([name]) => name.startsWith(EXTRA))
+    .map(([name, value]) => [decoded(name.slice(EXTRA.length)), value.split(', ')] as const)
+  return { ...omitUndefined({ uid }), ...omitUnset({ extra: Object.fromEntries(extra) }) }
+}

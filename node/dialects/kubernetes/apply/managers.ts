@@ -1,0 +1,148 @@
+/** Who has written which fields of an object: `metadata.managedFields`. */
+import { compareText } from '../../../../scheduler/index.ts'
+import { isMap, type Json, type JsonMap } from '../../../api/manifests/json.ts'
+import type { KubernetesObject, ManagedFields } from '../object.ts'
+import type { Schema } from '../schema/schema.ts'
+import { type Difference, differenceOf, emptyFields, type FieldPath, fieldsIn, SEPARATOR } from './fields.ts'
+
+/** A field that others lie below. */
+const SELF = '.'
+
+type Tree = { [key: string]: Tree }
+
+const treeOf = (paths: ReadonlySet<FieldPath>): JsonMap => {
+  const root: Tree = {}
+  const nodes = new Map<FieldPath, Tree>([['', root]])
+  const nodeAt = (path: FieldPath): Tree => {
+    const known = nodes.get(path)
+    if (known !== undefined) return known
+    const end = path.lastIndexOf(SEPARATOR)
+    const above = path.slice(0, Math.max(end, 0))
+    const parent = nodeAt(above)
+    // Before the others, as in the original server.
+    if (paths.has(above)) parent[SELF] = {}
+    const node: Tree = {}
+    parent[path.slice(end + 1)] = node
+    nodes.set(path, node)
+    return node
+  }
+  for (const path of [...paths].sort()) nodeAt(path)
+  return root
+}
+
+const pathsIn = (tree: Json | undefined): ReadonlySet<FieldPath> => {
+  const paths = new Set<FieldPath>()
+  const visit = (node: JsonMap, path: FieldPath): void => {
+    const children = Object.entries(node).filter(([key]) => key !== SELF)
+    if (path !== '' && (children.length === 0 || Object.hasOwn(node, SELF))) paths.add(path)
+    for (const [key, child] of children)
+      if (isMap(child)) visit(child, path === '' ? key : `${path}${SEPARATOR}${key}`)
+  }
+  if (isMap(tree)) visit(tree, '')
+  return paths
+}
+
+export type Manager = {
+  readonly name: string
+  /** `Apply`: it gave the whole of what it wants. `Update`: it changed something. */
+  readonly operation: 'Apply' | 'Update'
+  readonly apiVersion: string
+  readonly subresource: string
+  readonly time: string | undefined
+  readonly paths: ReadonlySet<FieldPath>
+}
+
+/** The oldest ones become one. */
+const UPDATERS_MAX = 10
+const OLD_UPDATERS = 'ancient-changes'
+
+export const managersOf = ({ metadata }: KubernetesObject): readonly Manager[] =>
+  (metadata.managedFields ?? []).map(entry => ({
+    name: entry.manager ?? '',
+    operation: entry.operation === 'Apply' ? 'Apply' : 'Update',
+    apiVersion: entry.apiVersion ?? '',
+    subresource: entry.subresource ?? '',
+    time: entry.time,
+    paths: pathsIn(entry.fieldsV1),
+  }))
+
+const entryOf = ({ name, operation, apiVersion, subresource, time, paths }: Manager): ManagedFields => ({
+  manager: name,
+  operation,
+  apiVersion,
+  ...(time === undefined ? {} : { time }),
+  fieldsType: 'FieldsV1',
+  fieldsV1: treeOf(paths),
+  ...(subresource === '' ? {} : { subresource }),
+})
+
+export const isSameManager = (a: Manager, b: Omit<Manager, 'paths' | 'time'>): boolean =>
+  a.name === b.name &&
+  a.operation === b.operation &&
+  a.subresource === b.subresource &&
+  (a.operation === 'Apply' || a.apiVersion === b.apiVersion)
+
+export const withManagers = (object: KubernetesObject, managers: readonly Manager[]): KubernetesObject => {
+  const { managedFields, ...metadata } = object.metadata
+  const kept = managers.filter(({ paths }) => paths.size > 0)
+  if (kept.length === 0) return { ...object, metadata }
+  return { ...object, metadata: { ...metadata, managedFields: limited(kept).toSorted(inOrder).map(entryOf) } }
+}
+
+/** Those that apply come first, then the oldest. */
+const inOrder = (a: Manager, b: Manager): number => compareText(keyOf(a), keyOf(b))
+
+const keyOf = ({ operation, time = '', name, apiVersion, subresource }: Manager): string =>
+  [operation, time, name, apiVersion, subresource].join(' ')
+
+const limited = (managers: readonly Manager[]): readonly Manager[] => {
+  const updaters = managers.filter(({ operation }) => operation === 'Update')
+  if (updaters.length <= UPDATERS_MAX) return managers
+  const sorted = updaters.toSorted((a, b) => ((a.time ?? '') < (b.time ?? '') ? -1 : 1))
+  const old = new Set(sorted.slice(0, updaters.length - UPDATERS_MAX + 1))
+  const last = [...old].at(-1)!
+  const paths = new Set([...old].flatMap(manager => [...manager.paths]))
+  return [...managers.filter(manager => !old.has(manager)), { ...last, name: OLD_UPDATERS, paths }]
+}
+
+/** Others no longer own what this write has changed or removed. */
+export const dispossessed = (manager: Manager, { changed, removed }: Difference): Manager => {
+  const paths = manager.paths.difference(changed).difference(removed)
+  return paths.size === manager.paths.size ? manager : { ...manager, paths }
+}
+
+export type Writer = {
+  readonly name: string
+  readonly time: string
+  /** `scale`: the write went there. Absent: to the object itself. */
+  readonly subresource?: string
+}
+
+/** The object with the fields that a create, update or patch has changed in the name of their writer. */
+export const trackUpdate = (
+  before: KubernetesObject | null,
+  after: KubernetesObject,
+  schema: Schema,
+  { name, time, subresource = '' }: Writer,
+): KubernetesObject => {
+  const sent = after.metadata.managedFields
+  // A client may reset them with an empty list, or edit them.
+  const isReset = sent !== undefined && (sent.length === 0 || (sent.length === 1 && !sent[0]!.operation))
+  const known = isReset ? [] : managersOf(sent === undefined && before !== null ? before : after)
+  // Nobody asked for managed fields yet.
+  if (known.length === 0 && before !== null) return withManagers(after, [])
+  const old = before === null ? emptyFields(schema) : fieldsIn(before as JsonMap, schema)
+  const difference = differenceOf(old, fieldsIn(after as JsonMap, schema))
+  if (difference.changed.size === 0 && difference.removed.size === 0) return withManagers(after, known)
+  const { apiVersion } = after
+  const own = { name: name || 'unknown', operation: 'Update', apiVersion, subresource } as const
+  const present = known.find(manager => isSameManager(manager, own))
+  const others = known
+    .filter(manager => manager !== present)
+    .map(manager => dispossessed(manager, difference))
+  const paths = (present?.paths ?? new Set<FieldPath>())
+    .difference(difference.removed)
+    .union(difference.changed)
+  const isWriter = difference.changed.size > 0
+  return withManagers(after, [...others, { ...own, paths, time: isWriter ? time : present?.time }])
+}

@@ -1,0 +1,112 @@
+/** Reads the body of a write: the bytes within a limit, and the document in them. */
+
+import { setImmediate } from 'node:timers/promises'
+import { isMap, type JsonMap } from '../../../api/manifests/json.ts'
+import type { ApiRequest } from '../../../api/requests/request.ts'
+import { badRequest, tooLarge, unsupportedMediaType } from '../errors.ts'
+import { apiVersionOf, type KindNames } from '../kind.ts'
+import { memoized } from '../memoized.ts'
+import { schemaOf } from '../schema/schema.ts'
+import { assertWithinLimits, decodeJson, duplicatesIn, parseJson } from './json.ts'
+
+/** As the original server has it. */
+const BODY_BYTES_MAX = 3 * 1024 * 1024
+
+/** The same for each attempt to answer a request. Throws 413. */
+export const bytesOf = async ({ headers, bytes }: Pick<ApiRequest, 'headers' | 'bytes'>): Promise<Buffer> => {
+  if (Number(headers['content-length'] ?? 0) > BODY_BYTES_MAX) throw tooLarge(BODY_BYTES_MAX)
+  return collect(bytes)
+}
+
+/** By the reader, because each attempt may have its own copy of the request. */
+const collect = memoized(async (bytes: ApiRequest['bytes']): Promise<Buffer> => {
+  const pieces: Uint8Array[] = []
+  let count = 0
+  for await (const piece of bytes()) {
+    count += piece.byteLength
+    if (count > BODY_BYTES_MAX) throw tooLarge(BODY_BYTES_MAX)
+    pieces.push(piece)
+  }
+  return Buffer.concat(pieces)
+})
+
+/** Decoding a larger body may take tens of milliseconds. */
+const LARGE_BODY_BYTES = 16 * 1024
+
+/** Call it after a pass over the body. For a large one, it lets heartbeats go out before the next pass. */
+export const pauseAfter = async ({ byteLength }: Buffer): Promise<void> => {
+  if (byteLength > LARGE_BODY_BYTES) await setImmediate()
+}
+
+/** `application/json` of `application/json; charset=utf-8`. */
+export const mediaTypeOf = ({ headers }: ApiRequest): string =>
+  (headers['content-type'] ?? '').split(';', 1)[0]!.trim().toLowerCase()
+
+/** JSON is YAML, and kubectl sends it for server-side apply. Its own parser is a hundred times faster. Throws an Error. */
+export const parseYamlOrJson = async (bytes: Buffer): Promise<unknown> => {
+  let value: unknown
+  try {
+    value = decodeJson(bytes)
+  } catch {
+    return (await import('./yaml.ts')).parseYaml(bytes)
+  }
+  assertWithinLimits(value)
+  const [duplicate] = duplicatesIn(bytes.toString())
+  if (duplicate !== undefined) throw new Error(`yaml: Map keys must be unique: ${duplicate}`)
+  return value
+}
+
+const PARSE_ERROR = "couldn't get version/kind; json parse error"
+
+/** Nearly all clients send JSON. The others are loaded when one needs them. */
+const PARSERS: Readonly<Record<string, (bytes: Buffer) => unknown>> = {
+  'application/json': bytes => {
+    try {
+      return parseJson(bytes)
+    } catch (thrown) {
+      throw new Error(`${PARSE_ERROR}: ${(thrown as Error).message}`, { cause: thrown })
+    }
+  },
+  'application/yaml': parseYamlOrJson,
+  'application/vnd.kubernetes.protobuf': async bytes =>
+    assertWithinLimits(await (await import('./protobuf/protobuf.ts')).parseProtobuf(bytes)),
+}
+
+/** The object in a body. Its `apiVersion` and `kind` may be absent. Throws 400 and 415. */
+export const documentIn = async (request: ApiRequest, bytes: Buffer, names: KindNames): Promise<JsonMap> => {
+  const map = await mapIn(request, bytes, names)
+  const { apiVersion = apiVersionOf(names), kind = names.kind } = map
+  if (apiVersion === apiVersionOf(names) && kind === names.kind) return { ...map, apiVersion, kind }
+  const [version = '', group = ''] = String(apiVersion).split('/').reverse()
+  const isKnown = (await schemaOf({ group, version, kind: String(kind) })) !== null
+  const why = isKnown
+    ? `converting (${version}.${kind}) to (${names.group.split('.', 1)[0] || 'core'}.${names.kind}): unknown conversion`
+    : `no kind "${kind}" is registered for version "${apiVersion}"`
+  throw badRequest(`${kind} in version "${version}" cannot be handled as a ${names.kind}: ${why}`)
+}
+
+/** The same of any `apiVersion`: each group has options of its own with the same fields. */
+export const mapIn = async (request: ApiRequest, bytes: Buffer, { kind }: KindNames): Promise<JsonMap> => {
+  const parse = PARSERS[mediaTypeOf(request) || 'application/json']
+  if (parse === undefined) throw unsupportedMediaType(Object.keys(PARSERS))
+  const unrecognized = (why: string): Error =>
+    badRequest(`the object provided is unrecognized (must be of type ${kind}): ${why} (${summary(bytes)})`)
+  let value: unknown
+  try {
+    value = (await parse(bytes)) ?? {}
+  } catch (thrown) {
+    throw unrecognized((thrown as Error).message)
+  }
+  await pauseAfter(bytes)
+  if (isMap(value)) return value
+  const type = Array.isArray(value) ? 'array' : typeof value
+  throw unrecognized(`${PARSE_ERROR}: json: cannot unmarshal ${type} into Go value of type struct`)
+}
+
+const SUMMARY_BYTES = 30
+
+const summary = (bytes: Buffer): string => {
+  if (bytes.byteLength === 0) return '<empty>'
+  const start = bytes.subarray(0, SUMMARY_BYTES).toString(bytes[0] === 0x7b ? 'utf8' : 'hex')
+  return bytes.byteLength > SUMMARY_BYTES ? `${start} ...` : start
+}

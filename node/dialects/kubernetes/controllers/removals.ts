@@ -1,0 +1,91 @@
+/**
+ * What clients have removed although the cluster keeps it: the object of a workload whose pods stay (`--cascade=orphan`), earlier revisions of a
+ * Deployment, and pods of a batch that have ended. A row of the state says so. No client sees it, and it goes with the workload.
+ */
+import type { ClusterObject, Pod, RowChange, State, Workload } from '../../../../scheduler/index.ts'
+import { WRITE_TIMEOUT_MS } from '../../../api/operations/operation.ts'
+import type { ApiRequest } from '../../../api/requests/request.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
+import type { KubernetesDeps } from '../deps.ts'
+import { memoized } from '../memoized.ts'
+import { manifestOf, writtenIn } from '../object.ts'
+import { kindOfWorkload } from './workloads.ts'
+
+const ROWS = 'removals'
+/** Other clients may remove something of the same workload meanwhile. */
+const ATTEMPTS_MAX = 8
+
+export type Removals = {
+  /** The object that the workload is. */
+  readonly object?: true
+  /** Of a Deployment: its ReplicaSets, too. */
+  readonly sets?: true
+  /** Of a Deployment: the numbers of revisions whose ReplicaSet is gone. */
+  readonly revisions?: readonly number[]
+  /** Ids of pods. */
+  readonly pods?: readonly string[]
+}
+
+const removalsIn = memoized((row: ClusterObject) => writtenIn(row) as Removals)
+
+const recorded = (row: ClusterObject | null | undefined): Removals => (row ? removalsIn(row) : {})
+
+const keyOf = (workload: string): string => `${ROWS}/${workload}`
+
+type Objects = Pick<State, 'objects'>
+
+export const removalsOf = ({ objects }: Objects, workload: string): Removals =>
+  recorded(objects.get(keyOf(workload)))
+
+/** Its object was removed, and its pods stay. */
+export const isOrphaning = (state: Objects, { spec }: Pick<Workload, 'spec'>): boolean =>
+  removalsOf(state, spec.name).object === true
+
+/** Its pods belong to nothing that a client sees. */
+export const hasLonePods = (state: Objects, workload: Workload): boolean => {
+  const { object, sets } = removalsOf(state, workload.spec.name)
+  return (kindOfWorkload(workload) === 'Deployment' ? sets : object) === true
+}
+
+export const isRemovedPod = (state: Objects, { id, workload }: Pick<Pod, 'id' | 'workload'>): boolean =>
+  removalsOf(state, workload).pods?.includes(id) === true
+
+export type RemovalChange = {
+  readonly workload: Workload
+  readonly before: Removals
+  readonly after: Removals
+}
+
+/** Null: the change is about something else, or went with the workload. */
+export const removalChangeOf = (state: State, change: RowChange): RemovalChange | null => {
+  if (change.table !== 'object') return null
+  const { before, after } = change
+  const { spec } = (after ?? before)!
+  const workload = spec.type === 'stored' && spec.kind === ROWS ? state.workloads.get(spec.name) : undefined
+  return workload === undefined ? null : { workload, before: recorded(before), after: recorded(after) }
+}
+
+const isConflict = (thrown: unknown): boolean => thrown instanceof Failure && thrown.code === 'E_CONFLICT'
+
+/** `change`: from what is removed to what is removed then. Called again when another client was faster. */
+export const noteRemoval = async (
+  { gateway, operations }: Pick<KubernetesDeps, 'gateway' | 'operations'>,
+  request: ApiRequest,
+  name: string,
+  change: (present: Removals) => Removals,
+): Promise<void> => {
+  for (let count = 1; ; count++) {
+    const row = gateway.state().objects.get(keyOf(name))
+    const manifest = manifestOf(change(recorded(row)))
+    const call = { ...request, requestId: `${request.requestId}.removal.${count}` }
+    const lock = row?.modifiedIndex ?? 0
+    const input = { kind: ROWS, name, labels: {}, manifest, lock, owner: `workload/${name}` }
+    try {
+      await operations.objects.put.run(call, input)
+      return
+    } catch (thrown) {
+      if (!isConflict(thrown) || count === ATTEMPTS_MAX) throw thrown
+      await gateway.read('linear', WRITE_TIMEOUT_MS)
+    }
+  }
+}

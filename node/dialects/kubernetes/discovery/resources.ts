@@ -1,0 +1,105 @@
+/** The kinds as clients discover them: the paths of each group, with the verbs that they take. */
+import { omitEmpty } from '../../../api/manifests/json.ts'
+import { apiVersionOf, type Kind, type Subresource } from '../kind.ts'
+
+export type Resource = {
+  /** `deployments`, or `deployments/scale`. */
+  readonly name: string
+  readonly kind: Kind
+  readonly verbs: readonly string[]
+  /** What another document it takes or returns. Null: the kind itself. */
+  readonly answers: NonNullable<Subresource['answers']> | null
+}
+
+/** With their subresources, each of which may have several verbs. */
+export const resourcesOf = (kind: Kind): readonly Resource[] => {
+  const subresources = Map.groupBy(kind.subresources ?? [], ({ name }) => name)
+  return [
+    { name: kind.plural, kind, verbs: verbsOf(kind), answers: null },
+    ...[...subresources].map(([name, routes]) => ({
+      name: `${kind.plural}/${name}`,
+      kind,
+      verbs: [...new Set(routes.map(({ verb }) => verb))].sort(),
+      answers: routes.find(({ answers }) => answers !== undefined)?.answers ?? null,
+    })),
+  ]
+}
+
+/** In alphabetical order. */
+export const verbsOf = ({ put, remove, answer, measure }: Kind): readonly string[] =>
+  answer
+    ? ['create']
+    : [
+        ...(put ? ['create'] : []),
+        ...(remove ? ['delete', 'deletecollection'] : []),
+        'get',
+        'list',
+        ...(put ? ['patch', 'update'] : []),
+        ...(measure ? [] : ['watch']),
+      ]
+
+export type GroupVersion = { readonly version: string; readonly kinds: readonly Kind[] }
+/** Its preferred version comes first. */
+export type Group = { readonly name: string; readonly versions: readonly GroupVersion[] }
+
+/** The core group, whose name is empty, included. */
+export const groupsOf = (kinds: readonly Kind[]): readonly Group[] =>
+  [...Map.groupBy(kinds, ({ group }) => group)].map(([name, members]) => ({
+    name,
+    versions: [...Map.groupBy(members, ({ version }) => version)]
+      .map(([version, own]) => ({ version, kinds: own }))
+      .sort((a, b) => (a.version < b.version ? 1 : -1)),
+  }))
+
+const commonFieldsOf = ({ shortNames, categories }: Kind) => omitEmpty({ shortNames, categories })
+
+/** `APIResourceList`: the first form that there was. */
+export const resourceList = ({ kinds }: GroupVersion): object => ({
+  kind: 'APIResourceList',
+  apiVersion: 'v1',
+  groupVersion: apiVersionOf(kinds[0]!),
+  resources: kinds.flatMap(resourcesOf).map(({ name, kind, verbs, answers }) => ({
+    name,
+    singularName: name === kind.plural ? kind.kind.toLowerCase() : '',
+    namespaced: kind.isNamespaced,
+    ...(answers ?? {}),
+    kind: answers?.kind ?? kind.kind,
+    verbs,
+    ...(name === kind.plural ? commonFieldsOf(kind) : {}),
+  })),
+})
+
+/** All groups in one answer. */
+export const aggregatedGroups = (groups: readonly Group[], apiVersion: string): object => ({
+  kind: 'APIGroupDiscoveryList',
+  apiVersion,
+  metadata: {},
+  items: groups.map(({ name, versions }) => ({
+    metadata: { ...(name === '' ? {} : { name }), creationTimestamp: null },
+    versions: versions.map(({ version, kinds }) => ({
+      version,
+      freshness: 'Current',
+      resources: kinds.map(aggregatedResource),
+    })),
+  })),
+})
+
+const aggregatedResource = (kind: Kind): object => {
+  const [own, ...subresources] = resourcesOf(kind)
+  const itself = { group: '', version: '', kind: kind.kind }
+  return {
+    resource: kind.plural,
+    responseKind: itself,
+    scope: kind.isNamespaced ? 'Namespaced' : 'Cluster',
+    singularResource: kind.kind.toLowerCase(),
+    verbs: own!.verbs,
+    ...commonFieldsOf(kind),
+    ...omitEmpty({
+      subresources: subresources.map(({ name, verbs, answers }) => ({
+        subresource: name.slice(kind.plural.length + 1),
+        responseKind: answers ?? itself,
+        verbs,
+      })),
+    }),
+  }
+}

@@ -1,0 +1,50 @@
+/** `priorityClassName`: pods get the number of their class. */
+import type { State } from '../../../../scheduler/index.ts'
+import type { JsonMap } from '../../../api/manifests/json.ts'
+import { DIALECT } from '../object.ts'
+
+/** The classes of Kubernetes go higher than Tutti's priorities. */
+const PRIORITY_MAX = 1_000_000
+const OF_THE_SYSTEM = new Set(['system-cluster-critical', 'system-node-critical'])
+
+const ROWS = 'priorityclasses/'
+
+type Rows = Pick<State, 'objects'>
+type PriorityClass = { readonly value?: number; readonly globalDefault?: boolean }
+
+/** Null: there is no such class. */
+export const priorityOfClass = ({ objects }: Rows, name: string): number | null => {
+  if (OF_THE_SYSTEM.has(name)) return PRIORITY_MAX
+  const text = objects.get(ROWS + name)?.manifests?.[DIALECT]
+  if (text === undefined) return null
+  const { value = 0 } = JSON.parse(text) as PriorityClass
+  return Math.max(-PRIORITY_MAX, Math.min(PRIORITY_MAX, value))
+}
+
+/** The class of pods that name none: of several, the one with the lowest number. Null: there is none. */
+const globalDefault = (state: Rows): string | null => {
+  const names = [...state.objects]
+    .filter(([key, { manifests }]) => {
+      if (!key.startsWith(ROWS)) return false
+      return (JSON.parse(manifests?.[DIALECT] ?? '{}') as PriorityClass).globalDefault === true
+    })
+    .map(([key]) => key.slice(ROWS.length))
+  const numberOf = (name: string): number => priorityOfClass(state, name) ?? 0
+  return names.toSorted((a, b) => numberOf(a) - numberOf(b))[0] ?? null
+}
+
+/**
+ * `spec` and `before`: of the pod or template; `before` is empty for a new one. Without its class, it loses the number as well. One that
+ * never had a class gets no default later: that would replace its pods.
+ */
+export const withClassPriority = (state: Rows, spec: JsonMap, before: JsonMap): JsonMap => {
+  const { priority, ...others } = spec
+  const isNew = Object.keys(before).length === 0
+  const takesDefault = isNew ? priority === undefined : Boolean(before.priorityClassName)
+  const name = spec.priorityClassName || (takesDefault ? globalDefault(state) : null)
+  if (name) {
+    const own = priorityOfClass(state, String(name))
+    return own === null ? spec : { ...others, priorityClassName: name, priority: own }
+  }
+  return before.priorityClassName && priority === before.priority ? others : spec
+}

@@ -1,0 +1,26 @@
+/** For kinds whose objects are several rows: each request changes all of them, or none. */
+import { together } from '../../../api/operations/operation.ts'
+import type { KubernetesDeps } from '../deps.ts'
+import type { Kind, WriteInput } from '../kind.ts'
+
+/** `isOneRow`: the write changes a single row, which needs no further care. */
+export const asOne = (
+  deps: Pick<KubernetesDeps, 'gateway'>,
+  kind: Kind,
+  isOneRow: (input: WriteInput) => boolean = () => false,
+): Kind => {
+  const { put, remove } = kind
+  return {
+    ...kind,
+    ...(put && {
+      put: async input =>
+        input.isDryRun || isOneRow(input)
+          ? put(input)
+          : (await together(deps, input.request, () => put(input))).result,
+    }),
+    ...(remove && {
+      remove: async input =>
+        input.isDryRun ? remove(input) : (await together(deps, input.request, () => remove(input))).result,
+    }),
+  }
+}

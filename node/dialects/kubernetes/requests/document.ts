@@ -1,0 +1,82 @@
+/** From the body of a request to an object whose fields have the right types. */
+
+import type { JsonMap } from '../../../api/manifests/json.ts'
+import type { ApiRequest } from '../../../api/requests/request.ts'
+import { bytesOf, documentIn, mediaTypeOf } from '../bodies/body.ts'
+import { duplicatesIn } from '../bodies/json.ts'
+import { checkPodSize } from '../checks/pod-size.ts'
+import { FIELDS_NAMED_MAX, TypeMismatch, typed } from '../checks/typed.ts'
+import { badRequest, invalid } from '../errors.ts'
+import type { KindNames } from '../kind.ts'
+import type { KubernetesObject } from '../object.ts'
+import { schemaOf } from '../schema/schema.ts'
+import type { WriteOptions } from './options.ts'
+
+export type ReadDocument = {
+  readonly object: KubernetesObject
+  /** For the client. */
+  readonly warnings: readonly string[]
+}
+
+type Validation = WriteOptions['fieldValidation']
+
+/** Throws 400, 413 and 415. */
+export const readDocument = async (
+  request: ApiRequest,
+  names: KindNames,
+  validation: Validation,
+): Promise<ReadDocument> => {
+  const bytes = await bytesOf(request)
+  const document = await documentIn(request, bytes, names)
+  checkPodSize(document)
+  const isJson = ['', 'application/json'].includes(mediaTypeOf(request))
+  const duplicates = validation === 'Ignore' || !isJson ? [] : duplicatesIn(bytes.toString())
+  return checked(document, names, { validation, duplicates }, why =>
+    badRequest(`${names.kind} in version "${names.version}" cannot be handled as a ${names.kind}: ${why}`),
+  )
+}
+
+/** The result of a patch. Throws 422. */
+export const checkPatched = (
+  document: JsonMap,
+  names: KindNames,
+  validation: Validation,
+): Promise<ReadDocument> =>
+  checked(document, names, { validation, duplicates: [] }, why =>
+    invalid({ ...names, group: '', kind: '' }, '', [
+      { reason: 'FieldValueInvalid', field: 'patch', message: `Invalid value: ${why}` },
+    ]),
+  )
+
+type CheckOptions = {
+  readonly validation: Validation
+  readonly duplicates: readonly string[]
+}
+
+/** Without the status: it is output, and may say more than the schema knows. */
+const checked = async (
+  { status, ...document }: JsonMap,
+  names: KindNames,
+  { validation, duplicates }: CheckOptions,
+  refusal: (why: string) => Error,
+): Promise<ReadDocument> => {
+  const schema = await schemaOf(names)
+  if (schema === null) return { object: objectOf(document), warnings: [] }
+  try {
+    const { document: fit, unknown } = typed(document, schema)
+    const problems = [
+      ...duplicates.map(path => `duplicate field "${path}"`),
+      ...unknown.map(path => `unknown field "${path}"`),
+    ].slice(0, FIELDS_NAMED_MAX)
+    if (validation === 'Strict' && problems.length > 0)
+      throw refusal(`strict decoding error: ${problems.join(', ')}`)
+    return { object: objectOf(fit), warnings: validation === 'Warn' ? problems : [] }
+  } catch (thrown) {
+    throw thrown instanceof TypeMismatch ? refusal(thrown.message) : thrown
+  }
+}
+
+const objectOf = (document: JsonMap): KubernetesObject => {
+  const metadata = (document.metadata ?? {}) as KubernetesObject['metadata']
+  return { ...document, metadata: { ...metadata, name: metadata.name ?? '' } } as KubernetesObject
+}

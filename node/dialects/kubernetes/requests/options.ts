@@ -1,0 +1,75 @@
+/** What a write's query says about how to write. */
+import type { ApiRequest } from '../../../api/requests/request.ts'
+import {
+  forbiddenField,
+  invalidValue,
+  notSupported,
+  problemsIn,
+  required,
+  tooLong,
+} from '../checks/problems.ts'
+import { invalid } from '../errors.ts'
+import type { FieldProblem } from '../kind.ts'
+
+export type WriteOptions = {
+  /** All is checked, and nothing is written. */
+  readonly isDryRun: boolean
+  /** Who writes: `kubectl-client-side-apply`. */
+  readonly manager: string
+  /** What becomes of fields that the kind does not have. */
+  readonly fieldValidation: 'Ignore' | 'Warn' | 'Strict'
+  /** Only for server-side apply: takes the fields of other managers. Null: not given. */
+  readonly force: boolean | null
+}
+
+const MANAGER_BYTES_MAX = 128
+const FIELD_VALIDATIONS = ['Ignore', 'Warn', 'Strict'] as const
+
+/** `kind`: `CreateOptions`. `isApply`: of a server-side apply. Throws 422. */
+export const writeOptionsOf = (
+  request: ApiRequest,
+  kind: 'CreateOptions' | 'UpdateOptions' | 'PatchOptions',
+  isApply = false,
+): WriteOptions => {
+  const { query, parameters, headers } = request
+  const { fieldManager = '', fieldValidation = 'Warn', force } = query
+  const validation = FIELD_VALIDATIONS.find(name => name === (fieldValidation || 'Warn'))
+  const isForced = kind === 'PatchOptions' && !isApply && force !== undefined
+  const problems = problemsIn(
+    isApply && fieldManager === '' && required('fieldManager', 'is required for apply patch'),
+    isForced && forbiddenField('force', 'may not be specified for non-apply patch'),
+    managerProblems(fieldManager),
+    dryRunProblems(parameters.dryRun ?? []),
+    !validation && notSupported('fieldValidation', fieldValidation, ['', 'Ignore', 'Strict', 'Warn']),
+  )
+  if (problems.length > 0) throw invalidOptions(kind, problems)
+  return {
+    isDryRun: (parameters.dryRun ?? []).length > 0,
+    manager: fieldManager || managerOf(headers['user-agent'] ?? ''),
+    fieldValidation: validation!,
+    force: force === undefined ? null : force === 'true' || force === '1' || force === '',
+  }
+}
+
+export const invalidOptions = (kind: string, problems: readonly FieldProblem[]): Error =>
+  invalid({ group: 'meta.k8s.io', version: 'v1', kind, plural: '', isNamespaced: false }, '', problems)
+
+export const dryRunProblems = (values: readonly string[]): readonly FieldProblem[] =>
+  values.every(value => value === 'All') ? [] : [notSupported('dryRun', values, ['All'])]
+
+const UNPRINTABLE = /[\p{C}\p{Zl}\p{Zp}]|(?! )\p{Zs}/u
+
+const managerProblems = (manager: string): readonly FieldProblem[] => {
+  if (Buffer.byteLength(manager) > MANAGER_BYTES_MAX) return [tooLong('fieldManager', MANAGER_BYTES_MAX)]
+  const found = UNPRINTABLE.exec(manager)
+  if (found === null) return []
+  const code = found[0].codePointAt(0)!.toString(16).toUpperCase().padStart(4, '0')
+  return [invalidValue('fieldManager', manager, `invalid character U+${code} (at position ${found.index})`)]
+}
+
+/** A client without a name of its own is known by its program: `kubectl` of `kubectl/v1.32.4 (linux/amd64)`. */
+const managerOf = (userAgent: string): string =>
+  [...userAgent.split('/', 1)[0]!]
+    .filter(character => !UNPRINTABLE.test(character))
+    .join('')
+    .slice(0, MANAGER_BYTES_MAX)

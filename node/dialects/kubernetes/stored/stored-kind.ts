@@ -1,0 +1,190 @@
+/** Kinds whose objects Tutti only keeps. The document of the client is all there is. */
+import {
+  type ClusterObject,
+  DEFAULT_NAMESPACE,
+  inNamespace,
+  isSame,
+  namespaceOf,
+  type State,
+} from '../../../../scheduler/index.ts'
+import { type Json, type JsonMap, omitUndefined } from '../../../api/manifests/json.ts'
+import {
+  CLUSTER_OPERATOR,
+  CLUSTER_VIEWER,
+  OPERATOR,
+  VIEWER,
+  WRITE_TIMEOUT_MS,
+} from '../../../api/operations/operation.ts'
+import type { ApiRequest } from '../../../api/requests/request.ts'
+import type { Handler } from '../../../api/requests/route.ts'
+import { bytesOf, documentIn } from '../bodies/body.ts'
+import type { KubernetesDeps } from '../deps.ts'
+import { modified } from '../errors.ts'
+import {
+  apiVersionOf,
+  type Column,
+  changesOfRows,
+  type Kind,
+  type KindNames,
+  partVerbs,
+  type Subresource,
+} from '../kind.ts'
+import { type KubernetesObject, type Metadata, manifestOf, writtenIn } from '../object.ts'
+import { patchOf } from '../patches/patch.ts'
+import { answerTo } from '../requests/answer.ts'
+import { existing, namespaceOfRequest } from '../requests/namespace.ts'
+import { writeOptionsOf } from '../requests/options.ts'
+import { readHandlers } from '../requests/read.ts'
+import { indexOfVersion, isSameVersion, timeOf, withOutput } from '../row-metadata.ts'
+
+/** `implied`: what the cluster has said for want of a status. A patch leaves that in. */
+const withoutImplied = (status: JsonMap, implied: Json = {}): JsonMap =>
+  Object.fromEntries(
+    Object.entries(status).filter(([name, value]) => !isSame(value, (implied as JsonMap)[name])),
+  )
+
+const statusSubresources = (
+  deps: KubernetesDeps,
+  kind: Kind,
+  meaningOf?: StoredKind['meaningOf'],
+): readonly Subresource[] => {
+  const { gateway, operations, clock } = deps
+
+  const write =
+    (
+      optionsKind: 'UpdateOptions' | 'PatchOptions',
+      read: (request: ApiRequest) => Promise<Revise>,
+    ): Handler =>
+    async (request, params) => {
+      const namespace = namespaceOfRequest(request, kind, params)
+      const { isDryRun } = writeOptionsOf(request, optionsKind)
+      const answer = answerTo(request, kind, deps)
+      const revise = await read(request)
+      const before = existing(await gateway.read('linear', WRITE_TIMEOUT_MS), kind, namespace, params.name!)
+      const name = rowNameOf(kind, namespace ?? '', params.name!)
+      const { metadata, ...revised } = revise(before)
+      const written = writtenIn(gateway.state().objects.get(`${kind.plural}/${name}`))
+      const implied = written.status === undefined ? before.status : undefined
+      const status = withoutImplied((revised.status ?? {}) as JsonMap, implied)
+      const { resourceVersion } = (metadata ?? {}) as Partial<Metadata>
+      const version = before.metadata.resourceVersion!
+      if (resourceVersion && !isSameVersion(resourceVersion, version)) throw modified(kind, params.name!)
+      if (isDryRun) return answer({ ...before, status }, { status: 200, warnings: [] })
+      await operations.objects.put.run(request, {
+        kind: kind.plural,
+        name,
+        labels: before.metadata.labels ?? {},
+        manifest: manifestOf({ ...written, status }),
+        ...meaningOf?.(written as JsonMap),
+        lock: indexOfVersion(version),
+      })
+      const after = existing(gateway.state(), kind, namespace, params.name!)
+      return answer(after, { status: 200, warnings: [] })
+    }
+
+  const update = write('UpdateOptions', async request => {
+    const document = await documentIn(request, await bytesOf(request), kind)
+    return () => document
+  })
+  const patch = write('PatchOptions', async request => {
+    const options = writeOptionsOf(request, 'PatchOptions')
+    return patchOf(request, { kind, options, time: timeOf(clock.wallMs()) })
+  })
+  return partVerbs('status', kind.access, { get: readHandlers(deps, kind).get, update, patch })
+}
+
+/** The document whose status the client wants. */
+type Revise = (before: KubernetesObject) => JsonMap
+
+export type StoredKind = KindNames & {
+  readonly columns?: readonly Column[]
+  /** For the client that writes one: why it has no effect. Absent: it has one, or needs none. */
+  readonly warning?: string
+  /** Absent: nothing beyond the schema. */
+  readonly withDefaults?: NonNullable<Kind['withDefaults']>
+  readonly problemsOf?: NonNullable<Kind['problemsOf']>
+  /** Clients write its status by itself. */
+  readonly hasStatus?: true
+  /** Until a client has written one. Absent: none. */
+  statusOf?(object: KubernetesObject, state: State): KubernetesObject['status'] | undefined
+  /** What the document means for the cluster. Absent: nothing. */
+  meaningOf?(document: JsonMap): Meaning
+  /** For the client that writes one. Absent: nothing. */
+  warningsOf?(document: JsonMap, state: State): readonly string[]
+  /** Fields that the row has apart from the document. Absent: none. */
+  fieldsOf?(row: ClusterObject): JsonMap
+  /** Rejects the document, or calls `write`, which is null in a dry run. Absent: every document is written. */
+  admit?(
+    deps: KubernetesDeps,
+    input: { readonly request: ApiRequest; readonly row: StoredRow; readonly document: JsonMap },
+    write: (() => Promise<unknown>) | null,
+  ): Promise<void>
+  /** Absent: `objects.put`. */
+  write?(request: ApiRequest, row: StoredRow, document: KubernetesObject): Promise<unknown>
+}
+
+type Meaning = Pick<StoredRow, 'sites' | 'siteClass' | 'policy'>
+type StoredRow = Parameters<KubernetesDeps['operations']['objects']['put']['run']>[1]
+
+/** Objects without a namespace have a plain name in the state, as those of the default one. */
+export const rowNameOf = (kind: KindNames, namespace: string, name: string): string =>
+  kind.isNamespaced ? inNamespace(namespace, name) : name
+
+export const storedKind = (deps: KubernetesDeps, stored: StoredKind): Kind => {
+  const { gateway, operations } = deps
+  const { warning, statusOf, fieldsOf, meaningOf, warningsOf, hasStatus, columns = [], ...others } = stored
+  const { write = operations.objects.put.run, admit, ...names } = others
+  const { plural, isNamespaced } = names
+
+  const objectOf = (state: State, row: ClusterObject): KubernetesObject => {
+    const document = { metadata: metadataIn(row), ...writtenIn(row) } as KubernetesObject
+    const object = { ...document, ...fieldsOf?.(row), apiVersion: apiVersionOf(names), kind: names.kind }
+    const metadata = withOutput(state, document.metadata, row, plural)
+    const status = (hasStatus ? document.status : undefined) ?? statusOf?.(object, state)
+    return { ...object, metadata, ...omitUndefined({ status }) } as KubernetesObject
+  }
+  /** Of one that a client of another API has written. */
+  const metadataIn = ({ spec: { name, labels } }: ClusterObject): Metadata => ({
+    name: name.slice(name.indexOf('/') + 1),
+    ...(isNamespaced ? { namespace: namespaceOf(name) } : {}),
+    ...(labels ? { labels } : {}),
+  })
+  const isOwn = ({ spec }: ClusterObject): boolean => spec.type === 'stored' && spec.kind === plural
+
+  const kind: Kind = {
+    ...names,
+    columns,
+    access: isNamespaced
+      ? { read: VIEWER, write: OPERATOR }
+      : { read: CLUSTER_VIEWER, write: CLUSTER_OPERATOR },
+    *list(state, namespace) {
+      for (const row of state.objects.values())
+        if (isOwn(row) && (namespace === null || namespaceOf(row.spec.name) === namespace))
+          yield objectOf(state, row)
+    },
+    get(state, namespace, name) {
+      const row = state.objects.get(`${plural}/${rowNameOf(names, namespace, name)}`)
+      return row === undefined ? null : objectOf(state, row)
+    },
+    changes: (state, entry) =>
+      changesOfRows(entry, 'object', row => (isOwn(row) ? objectOf(state, row) : null)),
+    async put({ request, document, lock, isDryRun }) {
+      const { name, namespace = DEFAULT_NAMESPACE, labels = {} } = document.metadata
+      const rowName = rowNameOf(names, namespace, name)
+      // Clients write the status by itself.
+      const { status } = hasStatus ? writtenIn(gateway.state().objects.get(`${plural}/${rowName}`)) : {}
+      const manifest = manifestOf({ ...document, ...omitUndefined({ status }) })
+      const row = { kind: plural, name: rowName, labels, manifest, lock, ...meaningOf?.(document) }
+      const save = isDryRun ? null : () => write(request, row, document)
+      await (admit === undefined ? save?.() : admit(deps, { request, row, document }, save))
+      return [...(warning === undefined ? [] : [warning]), ...(warningsOf?.(document, gateway.state()) ?? [])]
+    },
+    async remove({ request, object: { metadata }, isDryRun }) {
+      const name = rowNameOf(names, metadata.namespace ?? DEFAULT_NAMESPACE, metadata.name)
+      // Some kinds also show objects that nobody has written.
+      const isKept = gateway.state().objects.has(`${plural}/${name}`)
+      if (!isDryRun && isKept) await operations.objects.remove.run(request, { kind: plural, name })
+    },
+  }
+  return hasStatus ? { ...kind, subresources: statusSubresources(deps, kind, meaningOf) } : kind
+}

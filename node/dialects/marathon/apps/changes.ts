@@ -1,0 +1,213 @@
+/** What clients do with apps, as changes of a deployment. */
+import type { Workload } from '../../../../scheduler/index.ts'
+import type { DialectDeps } from '../../../api/dialect.ts'
+import { assertEnforceable } from '../../../api/manifests/fields.ts'
+import { isMap, type Json, type JsonMap, mapOf } from '../../../api/manifests/json.ts'
+import { shownDocument } from '../../../api/manifests/rule.ts'
+import { ownName } from '../../../api/requests/access.ts'
+import type { ApiRequest } from '../../../api/requests/request.ts'
+import { conflict, Failure, invalid } from '../../../diagnostics/errors.ts'
+import { appOfWorkload, workloadOfApp } from '../../../marathon-names.ts'
+import type { Change } from '../deployments/change.ts'
+import type { SavedDocument } from '../deployments/view.ts'
+import { withHostNetwork } from '../host-network.ts'
+import { assertDocumentSize } from '../limits.ts'
+import { PODS } from '../pods/translation.ts'
+import { reviewApp, reviewPod } from '../review.ts'
+import { servicePortsOf, withDefaults } from './defaults.ts'
+import { receivedApp } from './received.ts'
+import { APPS, dependencyPath, pathOf } from './translation.ts'
+import { findVersion } from './versions.ts'
+
+export const appBody = (body: unknown): JsonMap => {
+  if (isMap(body)) return body
+  throw invalid('the body must be an app, as a JSON object')
+}
+
+/** It has several containers, or was made as a pod. */
+export const isPod = ({ spec, manifests }: Workload): boolean =>
+  spec.kind !== 'batch' && (spec.pod.containers.length > 1 || manifests?.[PODS.name] !== undefined)
+
+/** What ends by itself, or only describes runs, is no app. */
+export const isApp = (workload: Workload): boolean => workload.spec.kind !== 'batch' && !isPod(workload)
+
+/** For the way back. */
+export const savedDocument = (workload: Workload): SavedDocument => {
+  const translation = isPod(workload) ? PODS : APPS
+  return { dialect: translation.name, document: shownDocument(translation, workload) as JsonMap }
+}
+
+export const noApp = (id: string): Failure => new Failure('E_NOT_FOUND', `App '${id}' does not exist`)
+
+/**
+ * Whether `id` is the id of the workload. The workload's name does not tell, because `/a/b/c` and `/a/b.c` give the same name. A bound caller
+ * may leave out its namespace.
+ */
+export const hasId = (row: Workload, id: string, { caller }: Pick<ApiRequest, 'caller'>): boolean => {
+  const own = appOfWorkload(row)
+  if (own === id) return true
+  return caller.namespace !== null && (own === `/${caller.namespace}${id}` || row.spec.pod.marathonId === id)
+}
+
+/** Throws E_NOT_FOUND. */
+export const findApp = (
+  { gateway }: DialectDeps,
+  request: Pick<ApiRequest, 'caller'>,
+  text: string,
+): Workload => {
+  const id = `/${text.split('/').filter(Boolean).join('/')}`
+  const state = gateway.state()
+  const row = state.workloads.get(ownName(workloadOfApp(id), request.caller))
+  if (row === undefined || !isApp(row) || !hasId(row, id, request)) throw noApp(id)
+  return row
+}
+
+/** An app that an earlier version stored with a setting that is rejected now can still be scaled. */
+const isScalingOnly = (sent: JsonMap): boolean =>
+  Object.keys(sent).every(name => name === 'id' || name === 'instances')
+
+/** Exactly one of each pair counts: an update that has one removes the other. */
+const RIVALS = [
+  ['cmd', 'args'],
+  ['ports', 'portDefinitions'],
+] as const
+
+/** An update replaces fields as a whole. */
+const updated = (present: JsonMap, update: JsonMap): JsonMap => {
+  const merged: Record<string, Json> = { ...present, ...update }
+  for (const [one, other] of RIVALS) {
+    if (update[one] != null && update[other] == null) delete merged[other]
+    if (update[other] != null && update[one] == null) delete merged[one]
+  }
+  for (const [name, value] of Object.entries(merged)) if (value === null) delete merged[name]
+  return merged
+}
+
+export const changesOf = (deps: DialectDeps, request: ApiRequest) => {
+  const { gateway, operations } = deps
+  const whole = (id: string): string => ownName(workloadOfApp(pathOf(id)), request.caller)
+
+  /** The app that a write to `id` replaces. Throws E_CONFLICT if something else has its workload's name. */
+  const appAt = (id: string): Workload | undefined => {
+    const row = gateway.state().workloads.get(whole(id))
+    if (row === undefined) return undefined
+    // An app stays writable after another client has added a container.
+    const isWritable = isApp(row) || (row.spec.kind !== 'batch' && row.manifests?.[APPS.name] !== undefined)
+    if (isWritable && hasId(row, pathOf(id), request)) return row
+    const kind = isWritable ? 'app' : isPod(row) ? 'pod' : 'job'
+    throw conflict({
+      message: `the ${kind} ${appOfWorkload(row)} already has the workload name ${row.spec.name}, which ${pathOf(id)} needs`,
+      try: 'choose another id',
+    })
+  }
+
+  /** By service port, the workload that has it. Includes the apps that this request has planned so far. */
+  let portOwners: Map<number, string> | undefined
+  const listPortOwners = (): Map<number, string> =>
+    new Map(
+      [...gateway.state().workloads.values()]
+        .filter(each => each.manifests?.[APPS.name] !== undefined)
+        .flatMap(each =>
+          servicePortsOf(shownDocument(APPS, each) as JsonMap).map(port => [port, each.spec.name] as const),
+        ),
+    )
+
+  const complete = (app: JsonMap, name: string, before: JsonMap | null): JsonMap => {
+    portOwners ??= listPortOwners()
+    const owners = portOwners
+    const used = { has: (port: number) => (owners.get(port) ?? name) !== name }
+    const id = pathOf(String(app.id))
+    const dependencies = Array.isArray(app.dependencies)
+      ? app.dependencies.map(each => dependencyPath(String(each), id))
+      : []
+    const completed = withDefaults(
+      { ...receivedApp(app), id, ...(dependencies.length === 0 ? {} : { dependencies }) },
+      { used, before },
+    )
+    for (const port of servicePortsOf(completed)) owners.set(port, name)
+    return completed
+  }
+
+  /** `document`: without the defaults. `sent`: the fields that the client has sent; null for a document that was stored before. */
+  const put = (document: JsonMap, sent: JsonMap | null, lock: number | null = null): Change => {
+    const name = whole(String(document.id ?? ''))
+    const row = appAt(String(document.id ?? ''))
+    const before = row === undefined ? null : (shownDocument(APPS, row) as JsonMap)
+    assertDocumentSize(document, before)
+    const completed = complete(document, name, before)
+    if (sent !== null && !isScalingOnly(sent)) assertEnforceable(reviewApp(completed))
+    const input = {
+      name,
+      document: sent === null ? completed : withHostNetwork(completed, sent, before),
+      translation: APPS,
+      lock,
+      hasCommands: true,
+    } as const
+    const isScaling = row !== undefined && row.spec.count !== (document.instances ?? 1)
+    const action = row === undefined ? 'start' : isScaling ? 'scale' : 'restart'
+    return { name, action, act: call => operations.workloads.applyDocument.run(call, input) }
+  }
+
+  const putPod = (document: JsonMap, isRestored: boolean): Change => {
+    const id = pathOf(String(document.id ?? ''))
+    const name = whole(id)
+    const row = gateway.state().workloads.get(name)
+    const before = row === undefined ? null : (shownDocument(PODS, row) as JsonMap)
+    assertDocumentSize(document, before)
+    if (!isRestored) assertEnforceable(reviewPod(document))
+    const input = {
+      name,
+      document: { ...(isRestored ? document : withHostNetwork(document, document, before)), id },
+      translation: PODS,
+      lock: null,
+      hasCommands: true,
+    } as const
+    const isScaling = row !== undefined && row.spec.count !== (mapOf(document.scaling).instances ?? 1)
+    return {
+      name,
+      action: row === undefined ? 'start' : isScaling ? 'scale' : 'restart',
+      act: call => operations.workloads.applyDocument.run(call, input),
+    }
+  }
+
+  return {
+    putPod: (document: JsonMap): Change => putPod(document, false),
+    restore: ({ dialect, document }: SavedDocument): Change =>
+      dialect === PODS.name ? putPod(document, true) : put(document, null),
+    create(document: JsonMap): Change {
+      const name = whole(String(document.id ?? ''))
+      const row = gateway.state().workloads.get(name)
+      if (row !== undefined) throw conflict(`An app with id [${appOfWorkload(row)}] already exists.`)
+      return put(document, document, 0)
+    },
+    put: (document: JsonMap): Change => put(document, document),
+    /** `isPartial`: what it lacks stays as it is. A `version` brings an earlier one back. */
+    update(id: string, update: JsonMap, isPartial: boolean): Change {
+      const { version, ...fields } = update
+      const row = appAt(id)
+      if (row === undefined) return put({ ...fields, id }, fields, 0)
+      const shown = shownDocument(APPS, row) as JsonMap
+      if (typeof version === 'string' && Object.keys(fields).every(name => name === 'id')) {
+        const former = findVersion(row, version)
+        if (former === null) throw new Failure('E_NOT_FOUND', `App '${id}' has no version ${version}`)
+        return put(shownDocument(APPS, former) as JsonMap, null)
+      }
+      return put({ ...(isPartial ? updated(shown, fields) : fields), id: shown.id ?? id }, fields)
+    },
+    scale: ({ spec: { name } }: Workload, count: number): Change => ({
+      name,
+      action: 'scale',
+      act: call => operations.workloads.scale.run(call, { name, count }),
+    }),
+    restart: ({ spec: { name } }: Workload): Change => ({
+      name,
+      action: 'restart',
+      act: call => operations.workloads.restart.run(call, { name }),
+    }),
+    remove: ({ spec: { name } }: Workload): Change => ({
+      name,
+      action: 'stop',
+      act: call => operations.workloads.remove.run(call, { name }),
+    }),
+  }
+}

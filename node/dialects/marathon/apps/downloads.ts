@@ -1,0 +1,44 @@
+/** `fetch`: files that are there when a task starts. Pure. */
+import type { Download } from '../../../../scheduler/index.ts'
+import type { DocumentReader } from '../../../api/manifests/document-reader.ts'
+import { type JsonMap, omitEmpty } from '../../../api/manifests/json.ts'
+import { checkedAddress } from '../../../api/manifests/sandbox.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
+
+/** As in Mesos, a plain path and `file://localhost/…` are files of the node too. Throws E_INVALID. */
+const addressOf = (uri: string, list: string): string => {
+  const [, path] = /^(?:file:(?:\/\/(?:localhost)?)?)?(\/[^/].*)$/is.exec(uri) ?? []
+  // Mesos takes the path as it is. A valid escape is kept, so that an address reads back the same.
+  if (path !== undefined) return `file://${path.replace(/[\s#?\\]|%(?![\da-f]{2})/gi, encodeURIComponent)}`
+  if (!/^file:/i.test(uri)) return checkedAddress(uri, list)
+  throw invalid(
+    `${list} has the address "${uri}"; a file of the node has three slashes, as in file:///srv/app.tgz`,
+  )
+}
+
+/** `name`: of the list in the document. Old clients have only addresses, in `uris`. */
+export const readDownloads = (document: DocumentReader, name: string): readonly Download[] => [
+  ...(name === 'fetch' && document.maps('fetch').length === 0
+    ? document.texts('uris').map(url => ({ url: addressOf(url, 'uris') }))
+    : []),
+  ...document.maps(name).map(each => {
+    const path = each.text('destPath', '') || each.text('outputFile', '')
+    return {
+      url: addressOf(each.text('uri'), name),
+      ...(path === '' ? {} : { name: path }),
+      ...(each.flag('executable') ? { isExecutable: true as const } : {}),
+      ...(each.value('extract') === false ? { isKept: true as const } : {}),
+    }
+  }),
+]
+
+export const writeDownloads = (downloads: readonly Download[] = []): readonly JsonMap[] =>
+  downloads.map(
+    ({ url, name, isExecutable, isKept }) =>
+      omitEmpty({
+        uri: url,
+        destPath: name ?? null,
+        executable: isExecutable ?? null,
+        extract: isKept ? false : null,
+      }) as JsonMap,
+  )

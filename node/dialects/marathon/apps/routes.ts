@@ -1,0 +1,158 @@
+/** `/v2/apps`: apps, their tasks and their versions. An id may have slashes, so one route takes all that is below. */
+import type { Workload } from '../../../../scheduler/index.ts'
+import type { DialectDeps } from '../../../api/dialect.ts'
+import { isMap, type JsonMap } from '../../../api/manifests/json.ts'
+import { shownDocument } from '../../../api/manifests/rule.ts'
+import { json, type Reply } from '../../../api/requests/reply.ts'
+import type { ApiRequest } from '../../../api/requests/request.ts'
+import { type Route, route } from '../../../api/requests/route.ts'
+import { warningHeader } from '../../../api/requests/warnings.ts'
+import { Failure, invalid } from '../../../diagnostics/errors.ts'
+import { appOfWorkload } from '../../../marathon-names.ts'
+import type { Change } from '../deployments/change.ts'
+import { type Deployed, deploy, deployedReply } from '../deployments/deploy.ts'
+import { withoutHostNetwork } from '../host-network.ts'
+import { assertAppCount } from '../limits.ts'
+import { killTasks, tasksReply } from '../tasks/routes.ts'
+import { appBody, changesOf, findApp, isApp } from './changes.ts'
+import { selectorOf } from './selector.ts'
+import { tasksOf } from './tasks.ts'
+import { APPS } from './translation.ts'
+import { findVersion, versionsOf } from './versions.ts'
+import { viewApp } from './view.ts'
+
+/** `apps.tasks`, `app.lastTaskFailure`. */
+export const embedOf = ({ parameters }: ApiRequest, ...always: readonly string[]): ReadonlySet<string> => {
+  const asked = (parameters.embed ?? []).map(text => text.replace(/^(?:group\.)?apps?\./, ''))
+  return new Set([...always, ...asked, ...(asked.includes('failures') ? ['tasks', 'lastTaskFailure'] : [])])
+}
+
+/** What stands behind the id: `restart`, `tasks`, `tasks/ID`, `versions`, `versions/TIME`. */
+const BELOW = /^(.*?)\/(restart|tasks|versions)(?:\/([^/]+))?\/?$/
+
+type Place = { readonly id: string; readonly part: string | null; readonly item: string | null }
+
+const placeOf = (path: string): Place => {
+  const [, id = path, part = null, item = null] = BELOW.exec(path) ?? []
+  return { id, part, item }
+}
+
+export const appRoutes = (deps: DialectDeps): readonly Route[] => {
+  const { gateway, operations } = deps
+  const { workloads } = operations
+  const all = async (request: ApiRequest): Promise<readonly Workload[]> =>
+    (await workloads.list.run(request, undefined)).filter(isApp)
+  const deployOne = (request: ApiRequest, plan: () => Change): Promise<Deployed> =>
+    deploy(deps, request, () => [plan()])
+
+  const list = async (request: ApiRequest, group = '/'): Promise<Reply> => {
+    const { cmd, id, label } = request.query
+    const matches = label === undefined ? () => true : selectorOf(label)
+    const embed = embedOf(request)
+    const found = (await all(request)).filter(workload => {
+      const app = appOfWorkload(workload)
+      if (id !== undefined && !app.includes(id)) return false
+      const line = (shownDocument(APPS, workload) as JsonMap).cmd
+      if (cmd !== undefined && !(typeof line === 'string' && line.includes(cmd))) return false
+      return matches(workload.spec.pod.labels) && `${app}/`.startsWith(group)
+    })
+    return json({ apps: found.map(workload => viewApp(gateway.state(), workload, embed)) })
+  }
+
+  const read = async (request: ApiRequest, { '*': path = '' }: Readonly<Record<string, string>>) => {
+    if (path.endsWith('/*') || path === '*') return list(request, `/${path.slice(0, -1).replace(/^\/+/, '')}`)
+    const { id, part, item } = placeOf(path)
+    const workload = findApp(deps, request, id)
+    if (part === null) {
+      const embed = embedOf(request, 'tasks', 'deployments', 'lastTaskFailure')
+      return json({ app: viewApp(gateway.state(), workload, embed) })
+    }
+    if (part === 'tasks') return tasksReply(request, tasksOf(gateway.state(), workload))
+    if (part !== 'versions') throw invalid(`there is no GET for ${part}`)
+    if (item === null) return json({ versions: versionsOf(workload) })
+    const version = findVersion(workload, item)
+    if (version === null)
+      throw new Failure('E_NOT_FOUND', `App '${appOfWorkload(workload)}' has no version ${item}`)
+    return json({
+      ...withoutHostNetwork(shownDocument(APPS, version) as JsonMap),
+      version: new Date(item).toISOString(),
+    })
+  }
+
+  const change = async (request: ApiRequest, { '*': path = '' }: Readonly<Record<string, string>>) => {
+    const body = appBody(await request.body())
+    const isPartial = request.method === 'PATCH' || !/^false$/i.test(request.query.partialUpdate ?? '')
+    let isNew = false
+    const deployed = await deployOne(request, () => {
+      const planned = changesOf(deps, request).update(`/${path}`, body, isPartial)
+      isNew = planned.action === 'start'
+      return planned
+    })
+    return deployedReply(deployed, isNew ? 201 : 200)
+  }
+
+  const changeAll = async (request: ApiRequest) => {
+    const body = await request.body()
+    if (!Array.isArray(body) || !body.every(isMap)) throw invalid('the body must be a list of apps')
+    assertAppCount(body)
+    const isPartial = request.method === 'PATCH' || !/^false$/i.test(request.query.partialUpdate ?? '')
+    const deployed = await deploy(deps, request, () => {
+      const changes = changesOf(deps, request)
+      return body.map(app => changes.update(String(app.id ?? ''), app, isPartial))
+    })
+    return deployedReply(deployed)
+  }
+
+  const access = workloads.applyDocument.access
+  return [
+    route('GET', '/v2/apps', workloads.list.access, request => list(request)),
+    route('POST', '/v2/apps', access, async request => {
+      const body = appBody(await request.body())
+      let name = ''
+      const { deploymentId, warnings } = await deployOne(request, () => {
+        const planned = changesOf(deps, request).create(body)
+        name = planned.name
+        return planned
+      })
+      const workload = gateway.state().workloads.get(name)
+      const app = workload === undefined ? body : viewApp(gateway.state(), workload, new Set(['tasks']))
+      const reply = json({ ...app, deployments: [{ id: deploymentId }] }, 201)
+      const location = `/v2/apps${String(app.id)}`
+      const headers = { ...reply.headers, location, 'marathon-deployment-id': deploymentId }
+      return { ...reply, headers: { ...headers, ...warningHeader(warnings) } }
+    }),
+    route('PUT', '/v2/apps', access, changeAll),
+    route('PATCH', '/v2/apps', access, changeAll),
+    route('GET', '/v2/apps/*', workloads.get.access, read),
+    route('PUT', '/v2/apps/*', access, change),
+    route('PATCH', '/v2/apps/*', access, change),
+    route('POST', '/v2/apps/*', workloads.restart.access, async (request, { '*': path = '' }) => {
+      const { id, part } = placeOf(path)
+      if (part !== 'restart') throw invalid('only /restart takes POST below an app')
+      return deployedReply(
+        await deployOne(request, () => changesOf(deps, request).restart(findApp(deps, request, id))),
+      )
+    }),
+    route('DELETE', '/v2/apps/*', workloads.remove.access, async (request, { '*': path = '' }) => {
+      const { id, part, item } = placeOf(path)
+      const workload = findApp(deps, request, id)
+      if (part === null)
+        return deployedReply(await deployOne(request, () => changesOf(deps, request).remove(workload)))
+      if (part !== 'tasks') throw invalid(`there is no DELETE for ${part}`)
+      const tasks = tasksOf(gateway.state(), workload)
+      const { host } = request.query
+      const node =
+        host === undefined ? null : [...gateway.state().nodes.values()].find(each => each.name === host)
+      const wanted = tasks.filter(
+        task =>
+          (item === null || task.id === item) &&
+          (host === undefined || task.host === host || task.slaveId === node?.id),
+      )
+      if (item !== null && wanted.length === 0)
+        throw new Failure('E_NOT_FOUND', `Task '${item}' does not exist`)
+      const deployed = await killTasks(deps, request, wanted)
+      if (deployed !== null) return deployedReply(deployed)
+      return json(item === null ? { tasks: wanted } : { task: wanted[0] })
+    }),
+  ]
+}

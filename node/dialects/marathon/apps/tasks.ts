@@ -1,0 +1,92 @@
+/** The pods of an app as its tasks. Pure. */
+import {
+  isEnded,
+  isRestarting,
+  type Pod,
+  type PodState,
+  podsOfWorkload,
+  type State,
+  type Workload,
+} from '../../../../scheduler/index.ts'
+import type { JsonMap } from '../../../api/manifests/json.ts'
+import { shownDocument } from '../../../api/manifests/rule.ts'
+import { appOfWorkload, taskOf } from '../../../marathon-names.ts'
+import { servicePortsOf } from './defaults.ts'
+import { APPS } from './translation.ts'
+import { versionAt } from './versions.ts'
+
+const STATES: Readonly<Record<PodState, string>> = {
+  assigned: 'TASK_STAGING',
+  preparing: 'TASK_STAGING',
+  starting: 'TASK_STARTING',
+  running: 'TASK_RUNNING',
+  stopping: 'TASK_KILLING',
+  succeeded: 'TASK_FINISHED',
+  failed: 'TASK_FAILED',
+  stopped: 'TASK_KILLED',
+  lost: 'TASK_LOST',
+}
+
+/** While it waits for a restart, nothing answers. */
+export const taskStatusOf = (pod: Pick<Pod, 'state' | 'containers'>): string =>
+  isRestarting(pod) ? 'TASK_STAGING' : STATES[pod.state]
+
+export const iso = (ms: number): string => new Date(ms).toISOString()
+
+export type Task = ReturnType<typeof viewTask>
+
+export const viewTask = (state: State, workload: Workload, pod: Pod) => {
+  const appId = appOfWorkload(workload)
+  const node = state.nodes.get(pod.node)
+  const startedAtMs = Math.max(0, ...pod.containers.map(each => each.startedAtMs ?? 0))
+  const id = taskOf(appId, pod)
+  const hasCheck = pod.health !== 'none' && pod.state === 'running'
+  const checkCount = 1 + Object.keys(workload.spec.pod.containers[0]?.extraHealth ?? {}).length
+  return {
+    id,
+    appId,
+    slaveId: pod.node,
+    // Clients connect to it.
+    host: node?.address ?? '',
+    state: taskStatusOf(pod),
+    ports: pod.ports.map(({ host }) => host),
+    servicePorts: servicePortsOf(shownDocument(APPS, workload) as JsonMap),
+    ipAddresses: [{ ipAddress: pod.address ?? node?.address ?? '', protocol: 'IPv4' }],
+    stagedAt: iso(pod.createdAtMs),
+    ...(startedAtMs === 0 ? {} : { startedAt: iso(startedAtMs) }),
+    version: versionAt(workload, pod.generation),
+    localVolumes: [],
+    ...(hasCheck
+      ? {
+          // Nodes report one verdict for all checks together.
+          healthCheckResults: Array.from({ length: checkCount }, () => ({
+            alive: pod.health === 'healthy',
+            consecutiveFailures: pod.health === 'unhealthy' ? 1 : 0,
+            firstSuccess: pod.readyAtMs === undefined ? null : iso(pod.readyAtMs),
+            lastFailure: null,
+            lastSuccess: pod.readyAtMs === undefined ? null : iso(pod.readyAtMs),
+            lastFailureCause: null,
+            instanceId: id.replace(/\._app\.\d+$/, ''),
+          })),
+        }
+      : {}),
+  }
+}
+
+/** Those that have not ended. */
+export const tasksOf = (state: State, workload: Workload): readonly Task[] =>
+  livingPods(state, workload.spec.name).map(pod => viewTask(state, workload, pod))
+
+export const livingPods = (state: State, name: string): readonly Pod[] =>
+  podsOfWorkload(state, name).filter(pod => !isEnded(pod.state))
+
+/** The last one that has failed. Null: none is known. */
+export const lastFailureOf = (state: State, workload: Workload): JsonMap | null => {
+  const failed = podsOfWorkload(state, workload.spec.name)
+    .filter(pod => pod.state === 'failed' || pod.state === 'lost')
+    .sort((a, b) => b.stateChangedAtMs - a.stateChangedAtMs)[0]
+  if (failed === undefined) return null
+  const { id, appId, host, slaveId, state: status, version } = viewTask(state, workload, failed)
+  const timestamp = iso(failed.stateChangedAtMs)
+  return { appId, host, message: failed.reason ?? '', slaveId, state: status, taskId: id, timestamp, version }
+}

@@ -1,0 +1,244 @@
+/** Apps of Marathon, and the workload that each asks for. */
+import type { ContainerSpec, WorkloadSpec } from '../../../../scheduler/index.ts'
+import { bareName, inNamespace, namespaceOf } from '../../../../scheduler/index.ts'
+import { readDockerSettings, writeDockerSettings } from '../../../api/manifests/docker-settings.ts'
+import { DocumentReader } from '../../../api/manifests/document-reader.ts'
+import { type Json, type JsonMap, omitDefault, omitEmpty, omitUnset } from '../../../api/manifests/json.ts'
+import { byFields, byValue, mergeRules } from '../../../api/manifests/merge.ts'
+import { isLine } from '../../../api/manifests/parameters.ts'
+import type { Translation } from '../../../api/manifests/rule.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
+import { appOfWorkload, workloadOfApp } from '../../../marathon-names.ts'
+import { warnOfOwnNetwork } from '../host-network.ts'
+import { assertAtMost, ID_LENGTH_MAX } from '../limits.ts'
+import { reviewApp } from '../review.ts'
+import { declaredPortsOf, readHealth, readReadiness, writeHealth, writeReadiness } from './checks.ts'
+import { readConstraints, writeConstraints } from './constraints.ts'
+import { readDownloads, writeDownloads } from './downloads.ts'
+import { APP_FIELDS } from './fields.ts'
+import { networkModeOf, readPorts, writePorts } from './ports.ts'
+import { MEGABYTE, plainEnv, readLimits, secretEnv, writeLimits, writeSecretEnv } from './program.ts'
+import { isSingleInstance } from './received.ts'
+import { readUnreachable, readUpdate, writeUnreachable, writeUpdate } from './strategies.ts'
+import {
+  nameOfSecret,
+  readVolumes,
+  secretAt,
+  sourceOfSecret,
+  withNamed,
+  writeSecrets,
+  writeVolumes,
+} from './volumes.ts'
+
+const SECOND = 1_000
+const MILLIS = 1_000
+const USUAL = { cpus: 1, mem: 128, backoff: 1, backoffMax: 300, containerName: 'main' } as const
+
+const readApp = (document: Json, current: WorkloadSpec | null): WorkloadSpec => {
+  const app = new DocumentReader(document)
+  const id = pathOf(app.text('id'))
+  const docker = app.map('container').map('docker')
+  const image = docker.textOrNull('image')
+  const hasImage = image !== null
+  const parameters = readDockerSettings(docker, 'container.docker.parameters', {
+    isPrivileged: docker.flag('privileged'),
+    hasHostNetwork: app.flag('hostNetwork'),
+  })
+  const count = app.number('instances', 1)
+  const labels = app.textMap('labels')
+  if (count > 1 && isSingleInstance(labels))
+    throw invalid({
+      message: `instances must be 0 or 1, got ${count}`,
+      why: 'the app has the label MARATHON_SINGLE_INSTANCE_APP',
+      try: 'remove the label, if several may run',
+    })
+  const network = networkModeOf(app) === 'container' ? app.maps('networks')[0]?.text('name', '') : ''
+  const isOnNode = hasImage ? parameters.pod.hostNamespaces?.includes('network') === true : !network
+  const checks = readHealth(app, readPorts(app, hasImage), isOnNode)
+  const readiness = readReadiness(app, checks.ports)
+  const downloads = readDownloads(app, 'fetch')
+  const container: ContainerSpec = {
+    name: current?.pod.containers[0]?.name ?? USUAL.containerName,
+    image,
+    ...readCommand(app, hasImage, parameters.entrypoint),
+    env: { ...plainEnv(app.map('env')), ...parameters.env },
+    resources: {
+      cpuMillis: Math.round(app.number('cpus', USUAL.cpus) * MILLIS),
+      memoryBytes: Math.round(app.number('mem', USUAL.mem) * MEGABYTE),
+    },
+    limits: readLimits(app.map('resourceLimits')),
+    ...checks,
+    ...parameters.container,
+    ...(readiness === undefined ? {} : { readiness }),
+    ...omitUnset({
+      downloads,
+      envFrom: secretEnv(app.map('env'), app),
+      user: app.text('user', '') || parameters.user,
+      tty: app.flag('tty') && (true as const),
+      pullPolicy: docker.flag('forcePullImage') && ('always' as const),
+      mounts: [...readVolumes(app, hasImage, downloads.length > 0), ...parameters.mounts],
+      registryCredentials: docker.has('pullConfig')
+        ? [secretAt(sourceOfSecret(app, docker.map('pullConfig').text('secret'))).config]
+        : [],
+    }),
+  }
+  const name = workloadOfApp(id)
+  const dependsOn = readDependencies(app, name)
+  const unreachable = readUnreachable(app)
+  return {
+    name,
+    // Only other clients know workloads with a pod on each node.
+    kind: current?.kind === 'global' ? 'global' : 'service',
+    count,
+    pod: {
+      labels,
+      containers: [container],
+      marathonId: id,
+      ...parameters.pod,
+      ...(app.has('taskKillGracePeriodSeconds')
+        ? { stopGraceMs: app.number('taskKillGracePeriodSeconds') * SECOND }
+        : {}),
+    },
+    place: { strategy: 'spread', spread: [], maxPerNode: null, ...readConstraints(app.value('constraints')) },
+    restart: {
+      policy: 'always',
+      backoffMs: app.number('backoffSeconds', USUAL.backoff) * SECOND,
+      backoffMsMax: app.number('maxLaunchDelaySeconds', USUAL.backoffMax) * SECOND,
+      attemptsMax: null,
+    },
+    update: readUpdate(app, 'upgradeStrategy'),
+    ...(dependsOn.length === 0 ? {} : { dependsOn }),
+    ...(unreachable === undefined ? {} : { unreachable }),
+    ...(network ? { networks: [{ name: network, aliases: [] }] } : {}),
+  }
+}
+
+/** No regular expression for all of it: one that takes the parts together tries them in too many ways. */
+const isPart = (part: string): boolean =>
+  /^[a-z0-9.-]+$/.test(part) && part.split('.').every(word => word !== '' && !/^-|-$/.test(word))
+
+/** With its slash. Throws E_INVALID. */
+export const pathOf = (id: string): string => {
+  assertAtMost('id', id.length, 'characters', ID_LENGTH_MAX)
+  const parts = id.split('/').filter(Boolean)
+  if (parts.length > 0 && parts.every(isPart)) return `/${parts.join('/')}`
+  throw invalid(
+    `id must have names of small letters, digits, dashes and dots between slashes, such as /prod/db, got "${id}"`,
+  )
+}
+
+/** A shell runs `cmd`. An image keeps its own program for `args`. */
+const readCommand = (
+  app: DocumentReader,
+  hasImage: boolean,
+  entrypoint: readonly string[],
+): Pick<ContainerSpec, 'command' | 'entrypoint'> => {
+  const line = app.textOrNull('cmd')
+  const args = app.texts('args')
+  if (line !== null && args.length > 0) throw invalid('an app has either cmd or args, not both')
+  const own = entrypoint.length === 0 ? {} : { entrypoint }
+  if (!hasImage) return { command: line === null ? args : ['/bin/sh', '-c', line], ...own }
+  if (line !== null) return { entrypoint: ['/bin/sh', '-c'], command: [line] }
+  return { command: args, ...own }
+}
+
+/** `/prod/db`, or `db` and `../db` as seen from the group. */
+export const dependencyPath = (text: string, id: string): string => {
+  if (text.startsWith('/')) return pathOf(text)
+  assertAtMost('a dependency', text.length, 'characters', ID_LENGTH_MAX)
+  const parts = id.split('/').slice(0, -1)
+  for (const part of text.split('/')) {
+    if (part === '..') parts.pop()
+    else if (part !== '.' && part !== '') parts.push(part)
+  }
+  return pathOf(parts.join('/'))
+}
+
+const readDependencies = (app: DocumentReader, name: string): readonly string[] =>
+  app.texts('dependencies').map(text => {
+    const other = workloadOfApp(dependencyPath(text, app.text('id')))
+    if (namespaceOf(other) === namespaceOf(name)) return bareName(other)
+    throw invalid({
+      message: `the dependency ${text} is in another group at the top`,
+      why: 'an app waits for those of its own namespace, which is the first part of the id',
+    })
+  })
+
+const writeApp = (spec: WorkloadSpec): Json => {
+  const { name, count, pod, place, restart, update, dependsOn = [], unreachable, kind } = spec
+  const [container] = pod.containers
+  const id = appOfWorkload({ spec })
+  if (container === undefined) return { id }
+  const { image, resources, readiness, mounts, security } = container
+  const ports = declaredPortsOf(container)
+  const seconds = (ms: number, usual: number) => omitDefault(ms / SECOND, usual)
+  const isHost = image === null
+  const [credentials] = container.registryCredentials ?? []
+  const [network] = spec.networks ?? []
+  const { portMappings, ...hostPorts } = writePorts(ports, isHost) as {
+    readonly portMappings?: readonly JsonMap[]
+  }
+  const docker = omitEmpty({
+    image,
+    forcePullImage: container.pullPolicy === 'always' ? true : null,
+    privileged: security?.privileged ?? null,
+    pullConfig: credentials === undefined ? null : { secret: nameOfSecret(credentials) },
+    parameters: writeDockerSettings(container, pod),
+  })
+  return {
+    id,
+    ...omitEmpty<Json>({
+      ...writeCommand(container),
+      env: { ...container.env, ...writeSecretEnv(container) },
+      secrets: writeSecrets(container),
+      instances: kind === 'global' ? null : omitDefault(count, 1),
+      cpus: omitDefault(resources.cpuMillis / MILLIS, USUAL.cpus),
+      mem: omitDefault(resources.memoryBytes / MEGABYTE, USUAL.mem),
+      resourceLimits: writeLimits(container.limits),
+      user: container.user ?? null,
+      tty: container.tty ?? null,
+      labels: pod.labels,
+      container: omitEmpty<Json>({
+        docker,
+        portMappings: portMappings ?? null,
+        volumes: writeVolumes(mounts),
+      }),
+      networks: network ? [{ name: network.name }] : isHost || ports.length > 0 ? null : [{}],
+      hostNetwork: pod.hostNamespaces?.includes('network') || null,
+      ...hostPorts,
+      fetch: writeDownloads(container.downloads),
+      constraints: writeConstraints(place),
+      healthChecks: writeHealth(container),
+      readinessChecks: writeReadiness(readiness),
+      backoffSeconds: seconds(restart.backoffMs, USUAL.backoff),
+      maxLaunchDelaySeconds: seconds(restart.backoffMsMax, USUAL.backoffMax),
+      taskKillGracePeriodSeconds: pod.stopGraceMs === undefined ? null : pod.stopGraceMs / SECOND,
+      upgradeStrategy: writeUpdate(update, count),
+      unreachableStrategy: writeUnreachable(unreachable),
+      dependencies: dependsOn.map(other => `/${inNamespace(namespaceOf(name), other)}`),
+    }),
+  }
+}
+
+const writeCommand = (container: ContainerSpec): JsonMap =>
+  isLine(container) ? { cmd: container.command.at(-1)! } : { args: container.command }
+
+export const APPS: Translation = {
+  name: 'marathon',
+  fields: APP_FIELDS,
+  rules: mergeRules({
+    fetch: byFields('uri'),
+    'container.docker.parameters': byFields('key', 'value'),
+    args: 'atomic',
+    constraints: byValue,
+    healthChecks: 'atomic',
+    readinessChecks: 'atomic',
+  }),
+  read: readApp,
+  write: writeApp,
+  warningsOf: document => [
+    ...reviewApp(document).warnings,
+    ...warnOfOwnNetwork(document as JsonMap, readApp(document, null), 'set container.docker.network to HOST'),
+  ],
+  mend: withNamed,
+}

@@ -1,0 +1,56 @@
+/** An app as clients see it: its document with the defaults, and how it is. Pure. */
+import { isReady, type State, type Workload } from '../../../../scheduler/index.ts'
+import type { JsonMap } from '../../../api/manifests/json.ts'
+import { shownDocument } from '../../../api/manifests/rule.ts'
+import { openDeployments } from '../deployments/view.ts'
+import { withoutHostNetwork } from '../host-network.ts'
+import { withDefaults } from './defaults.ts'
+import { lastFailureOf, livingPods, tasksOf } from './tasks.ts'
+import { APPS } from './translation.ts'
+import { configuredAt, versionOf } from './versions.ts'
+
+const NOTHING: ReadonlySet<number> = new Set()
+
+/** What it runs by, with its version. */
+export const appOf = (workload: Workload): JsonMap => ({
+  ...withDefaults(withoutHostNetwork(shownDocument(APPS, workload) as JsonMap), {
+    used: NOTHING,
+    before: null,
+  }),
+  version: versionOf(workload),
+  versionInfo: { lastScalingAt: versionOf(workload), lastConfigChangeAt: configuredAt(workload) },
+})
+
+/** `embed`: `tasks`, `deployments`, `lastTaskFailure`, `taskStats`, `readiness`. */
+export const viewApp = (state: State, workload: Workload, embed: ReadonlySet<string>): JsonMap => {
+  const pods = livingPods(state, workload.spec.name)
+  const running = pods.filter(pod => pod.state === 'running')
+  const deployments = openDeployments(state).filter(({ names }) => names.includes(workload.spec.name))
+  const failure = embed.has('lastTaskFailure') ? lastFailureOf(state, workload) : null
+  return {
+    ...appOf(workload),
+    ...(workload.stopped ? { instances: 0 } : {}),
+    tasksStaged: pods.length - running.length,
+    tasksRunning: running.length,
+    tasksHealthy: running.filter(pod => pod.health === 'healthy').length,
+    tasksUnhealthy: running.filter(pod => pod.health === 'unhealthy').length,
+    deployments: deployments.map(({ id }) => ({ id })),
+    ...(embed.has('tasks') ? { tasks: tasksOf(state, workload) as unknown as JsonMap[] } : {}),
+    ...(failure === null ? {} : { lastTaskFailure: failure }),
+    ...(embed.has('readiness')
+      ? {
+          readinessCheckResults: running.map(pod => ({
+            name: 'readiness',
+            taskId: pod.id,
+            ready: isReady(pod),
+          })),
+        }
+      : {}),
+    ...(embed.has('taskStats') ? { taskStats: statsOf(pods.length, running.length) } : {}),
+  }
+}
+
+const statsOf = (staged: number, running: number): JsonMap => {
+  const counts = { staged: staged - running, running, healthy: running, unhealthy: 0 }
+  return { totalSummary: { stats: { counts } } }
+}

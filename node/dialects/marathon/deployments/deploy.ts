@@ -1,0 +1,193 @@
+/**
+ * Changes workloads as one deployment: all of them in one entry of the log, under a lock until their pods are as wanted. The leader lets them
+ * go on step by step.
+ */
+import {
+  type DeploymentAction,
+  dependenciesOf,
+  type State,
+  type Workload,
+} from '../../../../scheduler/index.ts'
+import type { DialectDeps } from '../../../api/dialect.ts'
+import { isMap, type JsonMap } from '../../../api/manifests/json.ts'
+import { together } from '../../../api/operations/operation.ts'
+import { json, type Reply } from '../../../api/requests/reply.ts'
+import type { ApiRequest } from '../../../api/requests/request.ts'
+import { warningHeader } from '../../../api/requests/warnings.ts'
+import { conflict } from '../../../diagnostics/errors.ts'
+import { appOfWorkload } from '../../../marathon-names.ts'
+import { isPod, savedDocument } from '../apps/changes.ts'
+import { versionOf } from '../apps/versions.ts'
+import type { Change } from './change.ts'
+import { hasDeploymentEnded, unlock } from './unlock.ts'
+import { type DeploymentRecord, KIND, planOf } from './view.ts'
+
+export type Deployed = {
+  readonly deploymentId: string
+  readonly version: string
+  /** Fields of the documents that have no effect. */
+  readonly warnings: readonly string[]
+}
+
+type Plan = () => readonly Change[] | Promise<readonly Change[]>
+
+type Begun = {
+  readonly record: DeploymentRecord
+  readonly steps: readonly (readonly DeploymentAction[])[]
+  readonly names: readonly string[]
+  readonly warnings: readonly string[]
+}
+
+export const deployedReply = ({ warnings, ...deployed }: Deployed, status = 200): Reply => {
+  const reply = json(deployed, status)
+  const headers = { ...reply.headers, 'marathon-deployment-id': deployed.deploymentId }
+  return {
+    ...reply,
+    headers: { ...headers, ...warningHeader(warnings) },
+  }
+}
+
+const warningsIn = (result: unknown): readonly string[] =>
+  isMap(result) && Array.isArray(result.warnings) ? result.warnings : []
+
+/** Each further attempt needs another overridden deployment to end at that very moment. */
+const ATTEMPTS_MAX = 8
+
+/** `plan` looks at the state itself, because it runs again when another write comes first. */
+export const deploy = async (deps: DialectDeps, request: ApiRequest, plan: Plan): Promise<Deployed> => {
+  for (let attempt = 1; ; attempt++) {
+    // The log remembers the refusal under the id of the attempt before.
+    const requestId = attempt === 1 ? request.requestId : `${request.requestId}.again${attempt}`
+    try {
+      return await deployOnce(deps, { ...request, requestId }, plan)
+    } catch (thrown) {
+      if (!hasDeploymentEnded(thrown) || attempt === ATTEMPTS_MAX) throw thrown
+    }
+  }
+}
+
+const deployOnce = async (deps: DialectDeps, request: ApiRequest, plan: Plan): Promise<Deployed> => {
+  const { gateway, operations, randomId } = deps
+  const id = uuidOf(randomId())
+  const { result } = await together(deps, request, async () => {
+    const { record, steps, names, warnings } = await begin(deps, request, plan)
+    if (names.length > 0)
+      await operations.objects.put.run(
+        { ...request, requestId: `${request.requestId}.deployment` },
+        {
+          kind: KIND,
+          name: id,
+          labels: {},
+          manifest: { dialect: 'marathon', text: JSON.stringify(record) },
+          lock: 0,
+          deployment: { steps, step: 0 },
+        },
+      )
+    return { version: record.version, only: names.length === 1 ? names[0] : undefined, warnings }
+  })
+  const row = result.only === undefined ? undefined : gateway.state().workloads.get(result.only)
+  const version = row === undefined ? result.version : versionOf(row)
+  return { deploymentId: id, version, warnings: result.warnings }
+}
+
+/** What `deploy` would do. Nothing changes. */
+export const previewDeployment = async (
+  deps: DialectDeps,
+  request: ApiRequest,
+  plan: Plan,
+): Promise<JsonMap> => {
+  let planned: JsonMap | null = null
+  const end = new Error('the end of a dry run')
+  await together(deps, request, async () => {
+    const { record, steps, names } = await begin(deps, request, plan)
+    const open = { ...record, id: uuidOf(deps.randomId()), names, deployment: { steps, step: 0 } }
+    planned = planOf(deps.gateway.state(), open)
+    // What was written together is forgotten.
+    throw end
+  }).catch(thrown => {
+    if (thrown !== end) throw thrown
+  })
+  return planned ?? {}
+}
+
+/** Changes the workloads. The caller keeps the steps, in the same entry of the log. */
+const begin = async (deps: DialectDeps, request: ApiRequest, plan: Plan): Promise<Begun> => {
+  const { gateway, operations, clock } = deps
+  const changes = await plan()
+  const names = new Set<string>()
+  for (const { name } of changes) {
+    if (names.has(name))
+      throw conflict({
+        message: `two ids in the request name the workload ${name}`,
+        why: 'below the first group, a slash and a dot in an id give the same name',
+        try: 'list each app once, or rename one',
+      })
+    names.add(name)
+  }
+  // Now, because the changes change this state.
+  const old = new Map(
+    [...names].flatMap(name => {
+      const row = gateway.state().workloads.get(name)
+      return row === undefined ? [] : [[name, facts(row)] as const]
+    }),
+  )
+  await unlock(deps, request, names)
+  const warnings: string[] = []
+  for (const [at, change] of changes.entries())
+    warnings.push(...warningsIn(await change.act({ ...request, requestId: `${request.requestId}.${at}` })))
+  const steps = stepsOf(gateway.state(), changes)
+  for (const { workload: name, action } of steps.slice(1).flat())
+    if (action === 'restart')
+      await operations.workloads.steer.run(
+        { ...request, requestId: `${request.requestId}.hold.${name}` },
+        { name, action: 'pause' },
+      )
+  const now = (name: string) => {
+    const row = gateway.state().workloads.get(name)
+    return row === undefined ? old.get(name) : facts(row)
+  }
+  const record: DeploymentRecord = {
+    version: new Date(clock.wallMs()).toISOString(),
+    ids: Object.fromEntries([...names].map(name => [name, now(name)?.id ?? `/${name}`])),
+    pods: [...names].filter(name => now(name)?.isPod),
+    before: Object.fromEntries([...names].map(name => [name, old.get(name)?.document ?? null])),
+  }
+  return { record, steps, names: [...names], warnings }
+}
+
+const facts = (row: Workload) => ({
+  id: appOfWorkload(row),
+  isPod: isPod(row),
+  document: savedDocument(row),
+})
+
+/** Those that others depend on come first, and what is removed goes at the end. */
+const stepsOf = (state: State, changes: readonly Change[]): readonly (readonly DeploymentAction[])[] => {
+  const kept = new Map(changes.filter(({ action }) => action !== 'stop').map(change => [change.name, change]))
+  const levels = new Map<string, number>()
+  const levelOf = (name: string): number => {
+    const known = levels.get(name)
+    if (known !== undefined) return known
+    // The log refuses circles.
+    levels.set(name, 0)
+    const row = state.workloads.get(name)
+    const others = row === undefined ? [] : dependenciesOf(row).filter(other => kept.has(other))
+    const level = Math.max(-1, ...others.map(levelOf)) + 1
+    levels.set(name, level)
+    return level
+  }
+  const steps: DeploymentAction[][] = []
+  for (const { name, action } of kept.values()) {
+    const level = levelOf(name)
+    steps[level] = [...(steps[level] ?? []), { workload: name, action }]
+  }
+  const stopped = changes.filter(({ action }) => action === 'stop')
+  if (stopped.length > 0) steps.push(stopped.map(({ name, action }) => ({ workload: name, action })))
+  return steps
+}
+
+/** Clients expect this form. */
+const uuidOf = (id: string): string => {
+  const digits = id.replace(/[^0-9a-f]/gi, '').toLowerCase()
+  return digits.length < 32 ? id : digits.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*$/, '$1-$2-$3-$4-$5')
+}

@@ -1,0 +1,44 @@
+/** `/v2/deployments`: what is under way, and the way back. */
+
+import type { DialectDeps } from '../../../api/dialect.ts'
+import { isOwn } from '../../../api/requests/access.ts'
+import { empty, json } from '../../../api/requests/reply.ts'
+import { type Route, route } from '../../../api/requests/route.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
+import { changesOf } from '../apps/changes.ts'
+import { deploy, deployedReply } from './deploy.ts'
+import { isForced, rewriteDeployment } from './unlock.ts'
+import { openDeployment, openDeployments, viewDeployment } from './view.ts'
+
+export const deploymentRoutes = (deps: DialectDeps): readonly Route[] => {
+  const { gateway, operations } = deps
+  const { workloads } = operations
+  return [
+    route('GET', '/v2/deployments', workloads.list.access, ({ caller }) => {
+      const state = gateway.state()
+      const own = openDeployments(state).filter(({ names }) => names.every(name => isOwn(name, caller)))
+      return json(own.map(open => viewDeployment(state, open)))
+    }),
+    route('DELETE', '/v2/deployments/:id', workloads.apply.access, async (request, { id = '' }) => {
+      const row = [...gateway.state().objects.values()].find(each => openDeployment(each)?.id === id)
+      const open = row === undefined ? null : openDeployment(row)
+      if (row === undefined || open === null || !open.names.every(name => isOwn(name, request.caller)))
+        throw new Failure('E_NOT_FOUND', `DeploymentPlan ${id} does not exist`)
+      if (isForced(request)) {
+        // The leader lets the pods go on that waited, and forgets it.
+        await rewriteDeployment(deps, request, row, open, { ...open.deployment, isCancelled: true })
+        return empty(202)
+      }
+      const forced = { ...request, query: { ...request.query, force: 'true' } }
+      const back = await deploy(deps, forced, () =>
+        Object.entries(open.before).flatMap(([name, saved]) => {
+          const changes = changesOf(deps, request)
+          if (saved !== null) return [changes.restore(saved)]
+          const present = gateway.state().workloads.get(name)
+          return present === undefined ? [] : [changes.remove(present)]
+        }),
+      )
+      return deployedReply(back)
+    }),
+  ]
+}

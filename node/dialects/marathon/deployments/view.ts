@@ -1,0 +1,97 @@
+/** Deployments that are under way. Pure. */
+import {
+  type ClusterObject,
+  type Deployment,
+  type DeploymentAction,
+  deploymentOf,
+  type State,
+} from '../../../../scheduler/index.ts'
+import type { JsonMap } from '../../../api/manifests/json.ts'
+import { appOfWorkload } from '../../../marathon-names.ts'
+
+export const KIND = 'deployment'
+
+/** Kept beside the steps, for the way back. */
+export type DeploymentRecord = {
+  /** When it began, which names it. */
+  readonly version: string
+  /** What clients call the workloads. Those that are gone have no other name. */
+  readonly ids: Readonly<Record<string, string>>
+  /** Those that are pods, not apps. */
+  readonly pods: readonly string[]
+  /** The documents before it. Null: there was none. */
+  readonly before: Readonly<Record<string, SavedDocument | null>>
+}
+
+export type SavedDocument = { readonly dialect: string; readonly document: JsonMap }
+
+export type OpenDeployment = DeploymentRecord & {
+  readonly id: string
+  readonly names: readonly string[]
+  readonly deployment: Deployment
+}
+
+const ACTIONS: Readonly<Record<DeploymentAction['action'], string>> = {
+  start: 'Start',
+  stop: 'Stop',
+  scale: 'Scale',
+  restart: 'Restart',
+}
+
+export const openDeployment = (row: ClusterObject): OpenDeployment | null => {
+  const deployment = deploymentOf(row)
+  const text = row.manifests?.marathon
+  if (deployment === null || text === undefined) return null
+  const names = deployment.steps.flat().map(({ workload }) => workload)
+  return {
+    ...(JSON.parse(text) as DeploymentRecord),
+    id: row.spec.name.replace(/^.*\//, ''),
+    names,
+    deployment,
+  }
+}
+
+export const openDeployments = ({ objects }: Pick<State, 'objects'>): readonly OpenDeployment[] =>
+  [...objects.values()].flatMap(row => openDeployment(row) ?? [])
+
+const actionsOf = (
+  { ids, pods }: OpenDeployment,
+  { workloads }: Pick<State, 'workloads'>,
+  actions: readonly DeploymentAction[],
+): readonly JsonMap[] =>
+  actions.map(({ workload, action }) => {
+    const row = workloads.get(workload)
+    const id = ids[workload] ?? (row ? appOfWorkload(row) : `/${workload}`)
+    return pods.includes(workload)
+      ? { action: `${ACTIONS[action]}Pod`, pod: id }
+      : { action: `${ACTIONS[action]}Application`, app: id }
+  })
+
+/** As in `deployment_info`. */
+export const planOf = (state: Pick<State, 'workloads'>, open: OpenDeployment): JsonMap => ({
+  id: open.id,
+  version: open.version,
+  original: { id: '/', apps: [], groups: [], dependencies: [], version: open.version },
+  target: { id: '/', apps: [], groups: [], dependencies: [], version: open.version },
+  steps: open.deployment.steps.map(step => ({ actions: actionsOf(open, state, step) })),
+})
+
+export const currentStepOf = (state: Pick<State, 'workloads'>, open: OpenDeployment): JsonMap => ({
+  actions: actionsOf(open, state, open.deployment.steps[open.deployment.step] ?? []),
+})
+
+export const viewDeployment = (state: Pick<State, 'workloads'>, open: OpenDeployment): JsonMap => {
+  const { steps, step } = open.deployment
+  const idsOf = (names: readonly string[]) => [...new Set(names)].map(name => open.ids[name] ?? `/${name}`)
+  const { actions } = currentStepOf(state, open) as { readonly actions: readonly JsonMap[] }
+  return {
+    id: open.id,
+    version: open.version,
+    affectedApps: idsOf(open.names.filter(name => !open.pods.includes(name))),
+    affectedPods: idsOf(open.pods),
+    steps: steps.map(each => ({ actions: actionsOf(open, state, each) })),
+    currentActions: actions.map(action => ({ ...action, readinessCheckResults: [] })),
+    currentStep: step + 1,
+    totalSteps: steps.length,
+  }
+}

@@ -1,0 +1,105 @@
+/** `/v2/pods`. What stands behind `::` asks for a part of a pod. */
+import type { PodId, Workload } from '../../../../scheduler/index.ts'
+import type { DialectDeps } from '../../../api/dialect.ts'
+import type { JsonMap } from '../../../api/manifests/json.ts'
+import { shownDocument } from '../../../api/manifests/rule.ts'
+import { together } from '../../../api/operations/operation.ts'
+import { ownName } from '../../../api/requests/access.ts'
+import { empty, json, type Reply } from '../../../api/requests/reply.ts'
+import type { ApiRequest } from '../../../api/requests/request.ts'
+import { type Route, route } from '../../../api/requests/route.ts'
+import { warningHeader } from '../../../api/requests/warnings.ts'
+import { conflict, Failure, invalid } from '../../../diagnostics/errors.ts'
+import { appOfWorkload, instanceOf, workloadOfApp } from '../../../marathon-names.ts'
+import { appBody, changesOf, hasId, isPod } from '../apps/changes.ts'
+import { livingPods } from '../apps/tasks.ts'
+import { pathOf } from '../apps/translation.ts'
+import { findVersion, versionsOf } from '../apps/versions.ts'
+import { type Deployed, deploy } from '../deployments/deploy.ts'
+import { withoutHostNetwork } from '../host-network.ts'
+import { PODS } from './translation.ts'
+import { podOf, viewInstance, viewPod } from './view.ts'
+
+const PLACE = /^(.*?)(?:::(status|versions|instances)(?:\/(.+))?)?$/
+
+export const podRoutes = (deps: DialectDeps): readonly Route[] => {
+  const { gateway, operations } = deps
+  const { workloads, containers } = operations
+  const all = async (request: ApiRequest): Promise<readonly Workload[]> =>
+    (await workloads.list.run(request, undefined)).filter(isPod)
+  const find = ({ caller }: ApiRequest, text: string): Workload => {
+    const id = pathOf(text)
+    const row = gateway.state().workloads.get(ownName(workloadOfApp(id), caller))
+    if (row === undefined || !isPod(row) || !hasId(row, id, { caller }))
+      throw new Failure('E_NOT_FOUND', `Pod '${id}' does not exist`)
+    return row
+  }
+  const deployed = (workload: Workload, { deploymentId, warnings }: Deployed, status: number): Reply => {
+    const reply = json(podOf(workload), status)
+    const headers = { ...reply.headers, 'marathon-deployment-id': deploymentId }
+    return { ...reply, headers: { ...headers, ...warningHeader(warnings) } }
+  }
+
+  const kill = async (request: ApiRequest, workload: Workload, ids: readonly string[]) => {
+    const app = appOfWorkload(workload)
+    const killed = livingPods(gateway.state(), workload.spec.name).filter(({ id }) =>
+      ids.includes(instanceOf(app, id)),
+    )
+    await together(deps, request, async () => {
+      for (const { id } of killed)
+        await containers.removePod.run(
+          { ...request, requestId: `${request.requestId}.${id}` },
+          { pod: id as PodId },
+        )
+    })
+    return killed.map(pod => viewInstance(gateway.state(), workload, pod))
+  }
+
+  const access = workloads.applyDocument.access
+  return [
+    route('GET', '/v2/pods', workloads.list.access, async request => json((await all(request)).map(podOf))),
+    route('POST', '/v2/pods', access, async request => {
+      const body = appBody(await request.body())
+      const name = ownName(workloadOfApp(pathOf(String(body.id ?? ''))), request.caller)
+      const done = await deploy(deps, request, () => {
+        if (gateway.state().workloads.has(name))
+          throw conflict(`An app or pod with id [${pathOf(String(body.id))}] already exists.`)
+        return [changesOf(deps, request).putPod(body)]
+      })
+      return deployed(gateway.state().workloads.get(name)!, done, 201)
+    }),
+    route('GET', '/v2/pods/*', workloads.list.access, async (request, { '*': path = '' }) => {
+      const [, id = '', part, item] = PLACE.exec(path) ?? []
+      if (id === '' && part === 'status')
+        return json((await all(request)).map(workload => viewPod(gateway.state(), workload)))
+      const workload = find(request, id)
+      if (part === undefined) return json(podOf(workload))
+      if (part === 'status') return json(viewPod(gateway.state(), workload))
+      if (part === 'instances') throw invalid('instances are shown by ::status')
+      if (item === undefined) return json(versionsOf(workload))
+      const version = findVersion(workload, item)
+      if (version === null) throw new Failure('E_NOT_FOUND', `Pod '${id}' has no version ${item}`)
+      return json({ ...withoutHostNetwork(shownDocument(PODS, version) as JsonMap), version: item })
+    }),
+    route('PUT', '/v2/pods/*', access, async (request, { '*': path = '' }) => {
+      const body = appBody(await request.body())
+      const { spec } = find(request, path)
+      const done = await deploy(deps, request, () => [
+        changesOf(deps, request).putPod({ ...body, id: pathOf(path) }),
+      ])
+      return deployed(gateway.state().workloads.get(spec.name)!, done, 200)
+    }),
+    route('DELETE', '/v2/pods/*', workloads.remove.access, async (request, { '*': path = '' }) => {
+      const [, id = '', part, item] = PLACE.exec(path) ?? []
+      const workload = find(request, id)
+      if (part === 'instances') {
+        const body = item === undefined ? await request.body() : [item]
+        if (!Array.isArray(body)) throw invalid('the body must be a list of instance ids')
+        const killed = await kill(request, workload, body.map(String))
+        return json(item === undefined ? killed : killed[0])
+      }
+      const { deploymentId } = await deploy(deps, request, () => [changesOf(deps, request).remove(workload)])
+      return { ...empty(202), headers: { 'marathon-deployment-id': deploymentId } }
+    }),
+  ]
+}

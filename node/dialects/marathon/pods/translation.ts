@@ -1,0 +1,161 @@
+/** Pods of Marathon: several containers that share a network and volumes. */
+import { isSame, type WorkloadSpec } from '../../../../scheduler/index.ts'
+import { DocumentReader } from '../../../api/manifests/document-reader.ts'
+import { isMap, type Json, type JsonMap, mapOf, omitDefault, omitEmpty } from '../../../api/manifests/json.ts'
+import { byFields, byValue, mergeRules } from '../../../api/manifests/merge.ts'
+import type { Translation } from '../../../api/manifests/rule.ts'
+import { appOfWorkload, workloadOfApp } from '../../../marathon-names.ts'
+import { readConstraints, writeConstraints } from '../apps/constraints.ts'
+import { readUnreachable, readUpdate, writeUnreachable, writeUpdate } from '../apps/strategies.ts'
+import { pathOf } from '../apps/translation.ts'
+import { withNamed, writeSecrets } from '../apps/volumes.ts'
+import { warnOfOwnNetwork } from '../host-network.ts'
+import { reviewPod } from '../review.ts'
+import { readPodContainer, writePodContainer, writePodVolumes } from './containers.ts'
+import { POD_FIELDS } from './fields.ts'
+
+const SECOND = 1_000
+const USUAL = { backoff: 1, backoffMax: 300 } as const
+
+const readPod = (document: Json, current: WorkloadSpec | null): WorkloadSpec => {
+  const pod = new DocumentReader(document)
+  const id = pathOf(pod.text('id'))
+  const scheduling = pod.map('scheduling')
+  const backoff = scheduling.map('backoff')
+  const unreachable = readUnreachable(scheduling)
+  const graces = pod
+    .maps('containers')
+    .map(container => container.map('lifecycle').number('killGracePeriodSeconds', 0) * SECOND)
+  const network = pod.maps('networks')[0]?.text('name', '')
+  return {
+    name: workloadOfApp(id),
+    kind: current?.kind === 'global' ? 'global' : 'service',
+    count: pod.map('scaling').number('instances', 1),
+    pod: {
+      labels: pod.textMap('labels'),
+      containers: pod.maps('containers').map(container => readPodContainer(container, pod)),
+      marathonId: id,
+      ...(pod.flag('hostNetwork') ? { hostNamespaces: ['network' as const] } : {}),
+      ...(Math.max(0, ...graces) > 0 ? { stopGraceMs: Math.max(...graces) } : {}),
+    },
+    place: {
+      strategy: 'spread',
+      spread: [],
+      maxPerNode: null,
+      ...readConstraints(
+        scheduling
+          .map('placement')
+          .maps('constraints')
+          .map(each => [
+            each.text('fieldName'),
+            each.text('operator'),
+            ...(each.has('value') ? [each.text('value')] : []),
+          ]),
+      ),
+    },
+    restart: {
+      policy: 'always',
+      backoffMs: backoff.number('backoff', USUAL.backoff) * SECOND,
+      backoffMsMax: backoff.number('maxLaunchDelay', USUAL.backoffMax) * SECOND,
+      attemptsMax: null,
+    },
+    update: readUpdate(scheduling, 'upgrade'),
+    ...(unreachable === undefined ? {} : { unreachable }),
+    ...(network ? { networks: [{ name: network, aliases: [] }] } : {}),
+  }
+}
+
+const writePod = (spec: WorkloadSpec): Json => {
+  const { count, pod, place, restart, update, unreachable, kind, networks = [] } = spec
+  const seconds = (ms: number, usual: number) => omitDefault(ms / SECOND, usual)
+  const [network] = networks
+  const containers = pod.containers.map(writePodContainer)
+  const [first, ...others] = containers
+  const grace: JsonMap =
+    pod.stopGraceMs === undefined ? {} : { lifecycle: { killGracePeriodSeconds: pod.stopGraceMs / SECOND } }
+  return {
+    id: appOfWorkload({ spec }),
+    ...omitEmpty<Json>({
+      labels: pod.labels,
+      containers: first === undefined ? [] : [{ ...first, ...grace }, ...others],
+      volumes: writePodVolumes(pod.containers),
+      secrets: Object.assign({}, ...pod.containers.map(writeSecrets)) as JsonMap,
+      networks: network === undefined ? null : [{ name: network.name }],
+      hostNetwork: pod.hostNamespaces?.includes('network') || null,
+      scaling: omitEmpty<Json>({ instances: kind === 'global' ? null : omitDefault(count, 1) }),
+      scheduling: omitEmpty<Json>({
+        placement: omitEmpty<Json>({
+          constraints: writeConstraints(place).map(constraint => {
+            const [fieldName, operator, value] = constraint as readonly string[]
+            return omitEmpty<Json>({
+              fieldName: fieldName!,
+              operator: operator!,
+              value: value ?? null,
+            }) as JsonMap
+          }),
+        }),
+        backoff: omitEmpty<Json>({
+          backoff: seconds(restart.backoffMs, USUAL.backoff),
+          maxLaunchDelay: seconds(restart.backoffMsMax, USUAL.backoffMax),
+        }),
+        upgrade: writeUpdate(update, count),
+        unreachableStrategy: writeUnreachable(unreachable),
+      }),
+    }),
+  }
+}
+
+/**
+ * Variables and the user of a whole pod hold for all of its containers. Once other clients have changed them for one, each has its own.
+ * `written` has all of them below the containers.
+ */
+const withOwn = (merged: Json, written: Json): Json => {
+  if (!isMap(merged) || !isMap(written)) return merged
+  const { environment = {}, user = null, ...rest } = merged
+  const shared = Object.entries(mapOf(environment))
+  const present = new Map(listOf(written.containers).map(each => [mapOf(each).name, mapOf(each)]))
+  const isShared = [...present.values()].every(
+    each =>
+      shared.every(([name, value]) => isSame(mapOf(each.environment)[name], value) || isMap(value)) &&
+      (user === null || each.user !== undefined),
+  )
+  if (isShared) return merged
+  const containers = listOf(merged.containers).map(each => {
+    const container = mapOf(each)
+    const now = present.get(container.name) ?? {}
+    const own = Object.fromEntries(
+      shared.flatMap(([name]) => {
+        const value = mapOf(now.environment)[name]
+        return value === undefined ? [] : [[name, value]]
+      }),
+    )
+    return {
+      ...container,
+      environment: { ...own, ...mapOf(container.environment) },
+      ...(now.user === undefined ? {} : { user: now.user }),
+    }
+  })
+  return { ...rest, containers }
+}
+
+const listOf = (value: Json | undefined): readonly Json[] => (Array.isArray(value) ? value : [])
+
+export const PODS: Translation = {
+  name: 'marathon-pod',
+  fields: POD_FIELDS,
+  rules: mergeRules({
+    'containers[].artifacts': byFields('uri'),
+    'scheduling.placement.constraints': byValue,
+  }),
+  read: readPod,
+  write: writePod,
+  warningsOf: document => [
+    ...reviewPod(document).warnings,
+    ...warnOfOwnNetwork(
+      document as JsonMap,
+      readPod(document, null),
+      'create the pod with the mode host in networks',
+    ),
+  ],
+  mend: (merged, written) => withNamed(withOwn(merged, written), written),
+}

@@ -1,0 +1,162 @@
+/**
+ * What an executor is told, made from the rows of its tasks. So it goes on after any death: a new stream begins with what the executor cannot
+ * know yet.
+ */
+import type { RowChange, State } from '../../../../scheduler/index.ts'
+import type { DialectDeps } from '../../../api/dialect.ts'
+import type { JsonMap } from '../../../api/manifests/json.ts'
+import { createFanIn } from '../../../async/stream.ts'
+import { agentInfo } from '../operator/agents.ts'
+import { executorMessages } from './messages.ts'
+import {
+  type ExecutorRow,
+  type Found,
+  idOf,
+  isLive,
+  read,
+  TASK,
+  type TaskRow,
+  tasksOfExecutor,
+} from './rows.ts'
+import { hasEnded } from './statuses.ts'
+
+/** What it has, as it tells when it subscribes. */
+export type Known = {
+  readonly taskIds: ReadonlySet<string>
+  /** Of statuses that it has no acknowledgement for. */
+  readonly uuids: ReadonlySet<string>
+}
+
+const SHUTDOWN: JsonMap = { type: 'SHUTDOWN' }
+
+const acknowledged = ({ info }: TaskRow, uuid: string): JsonMap => ({
+  type: 'ACKNOWLEDGED',
+  acknowledged: { task_id: { value: idOf(info, 'task_id') }, uuid },
+})
+
+const uuidsOf = (statuses: readonly JsonMap[]): readonly string[] =>
+  statuses.flatMap(({ uuid, source }) =>
+    typeof uuid === 'string' && source === 'SOURCE_EXECUTOR' ? [uuid] : [],
+  )
+
+const launched = (rows: readonly TaskRow[]): readonly JsonMap[] => {
+  const groups = Map.groupBy(rows, row => row.group ?? idOf(row.info, 'task_id'))
+  return [...groups.values()].map(group =>
+    group[0]!.group === undefined
+      ? { type: 'LAUNCH', launch: { task: group[0]!.info } }
+      : { type: 'LAUNCH_GROUP', launch_group: { task_group: { tasks: group.map(({ info }) => info) } } },
+  )
+}
+
+const killed = ({ info, killPolicy }: TaskRow): JsonMap => ({
+  type: 'KILL',
+  kill: {
+    task_id: { value: idOf(info, 'task_id') },
+    ...(killPolicy === undefined ? {} : { kill_policy: killPolicy }),
+  },
+})
+
+class Tasks {
+  readonly #name: string
+  readonly #sent: Set<string>
+  /** By task: the policy that it was sent last. */
+  readonly #killed = new Map<string, string>()
+  readonly #waiting: Set<string>
+  #isStopping = false
+
+  constructor(name: string, { taskIds, uuids }: Known) {
+    this.#name = name
+    this.#sent = new Set(taskIds)
+    this.#waiting = new Set(uuids)
+  }
+
+  /** Of a task that is there, or was until now. */
+  #newsOf(row: TaskRow, isGone: boolean): readonly JsonMap[] {
+    const id = idOf(row.info, 'task_id')
+    const uuids = uuidsOf(isGone ? row.statuses : row.statuses.slice(0, row.acknowledgedCount))
+    const done = uuids.filter(uuid => this.#waiting.delete(uuid)).map(uuid => acknowledged(row, uuid))
+    for (const uuid of uuidsOf(row.statuses.slice(row.acknowledgedCount)))
+      if (!isGone) this.#waiting.add(uuid)
+    const policy = JSON.stringify(row.killPolicy ?? {})
+    if (!row.isKilled || this.#killed.get(id) === policy || isGone || hasEnded(row)) return done
+    this.#killed.set(id, policy)
+    return [...done, killed(row)]
+  }
+
+  #news(rows: readonly TaskRow[]): readonly JsonMap[] {
+    const fresh = rows.filter(row => !this.#sent.has(idOf(row.info, 'task_id')) && row.statuses.length === 0)
+    for (const { info } of fresh) this.#sent.add(idOf(info, 'task_id'))
+    return [...launched(fresh), ...rows.flatMap(row => this.#newsOf(row, false))]
+  }
+
+  #end(state: State): readonly JsonMap[] {
+    if (this.#isStopping || isLive(state, this.#name)) return []
+    this.#isStopping = true
+    return [SHUTDOWN]
+  }
+
+  all(state: State): readonly JsonMap[] {
+    const rows = tasksOfExecutor(state, { name: this.#name }).map(({ row }) => row)
+    return [...this.#news(rows), ...this.#end(state)]
+  }
+
+  after(changes: readonly RowChange[], state: State): readonly JsonMap[] {
+    const rows: TaskRow[] = []
+    const gone: TaskRow[] = []
+    let mayEnd = false
+    for (const { table, before, after } of changes) {
+      if (table === 'pod') mayEnd ||= (after ?? before)?.workload === this.#name
+      if (table === 'workload') mayEnd ||= (after ?? before)?.spec.name === this.#name
+      if (table !== 'object') continue
+      const object = after ?? before
+      if (object?.spec.type !== 'stored' || object.spec.kind !== TASK) continue
+      const { row } = read<TaskRow>(object)
+      if (row.executor === this.#name) (after === null ? gone : rows).push(row)
+    }
+    const newest = new Map(rows.map(row => [idOf(row.info, 'task_id'), row]))
+    return [
+      ...this.#news([...newest.values()]),
+      ...gone.flatMap(row => this.#newsOf(row, true)),
+      ...(mayEnd ? this.#end(state) : []),
+    ]
+  }
+}
+
+/** Ends with the signal. */
+export async function* executorEvents(
+  deps: DialectDeps,
+  { name, row }: Found<ExecutorRow>,
+  known: Known,
+  signal: AbortSignal,
+): AsyncGenerator<JsonMap> {
+  const { gateway } = deps
+  const messages = executorMessages(deps).messagesTo(name, signal)
+  const agent = [...gateway.state().nodes.values()].find(({ id }) => id === row.agentId)
+  yield {
+    type: 'SUBSCRIBED',
+    subscribed: {
+      executor_info: { ...row.info, framework_id: row.framework.id ?? {} },
+      framework_info: row.framework,
+      agent_info: agent === undefined ? { id: { value: row.agentId }, hostname: '' } : agentInfo(agent),
+    },
+  }
+  const tasks = new Tasks(name, known)
+
+  async function* fromRows(): AsyncGenerator<JsonMap> {
+    const state = gateway.state()
+    const fromIndex = state.index + 1
+    yield* tasks.all(state)
+    for await (const entry of gateway.entries({ fromIndex, follow: true, signal }))
+      yield* 'type' in entry ? tasks.all(gateway.state()) : tasks.after(entry.changes, gateway.state())
+  }
+
+  async function* fromFramework(): AsyncGenerator<JsonMap> {
+    for await (const { data } of messages) yield { type: 'MESSAGE', message: { data } }
+  }
+
+  const merged = createFanIn<JsonMap>(signal)
+  merged.add(fromRows())
+  merged.add(fromFramework())
+  merged.seal()
+  yield* merged.values
+}

@@ -1,0 +1,195 @@
+/**
+ * Starts tasks in executors, and an executor with its first task on an agent. Launches with one executor id take turns: they choose its name,
+ * and add up its resources. Those that wait share the next entry of the log.
+ */
+import { GROUP_COMMANDS_MAX, inNamespace, type State } from '../../../../scheduler/index.ts'
+import type { DialectDeps } from '../../../api/dialect.ts'
+import { TOKEN_VARIABLE } from '../../../api/http/process-listener.ts'
+import { assertEnforceable } from '../../../api/manifests/fields.ts'
+import { type JsonMap, mapOf } from '../../../api/manifests/json.ts'
+import { submit, together } from '../../../api/operations/operation.ts'
+import type { ApiRequest } from '../../../api/requests/request.ts'
+import { conflict, invalid } from '../../../diagnostics/errors.ts'
+import { reservedEntries } from '../reservations/entries.ts'
+import { frameworkKey } from '../scheduler/frameworks.ts'
+import { isUncertain } from '../scheduler/uncertain.ts'
+import { workloadOfTask } from '../tasks/names.ts'
+import { reviewLaunch } from '../tasks/review.ts'
+import { type Extracted, extractSecrets, storeSecrets } from '../tasks/secrets.ts'
+import type { TaskKeeper } from '../tasks/task.ts'
+import { agentEndpoints } from './endpoint.ts'
+import { DIALECT, EXECUTOR, type ExecutorRow, type Found, findExecutor, idOf } from './rows.ts'
+import { createExecutorToken } from './tokens.ts'
+import { executorSpec, resourcesOf } from './workload.ts'
+import { putTask, resizeExecutor } from './writes.ts'
+
+/** Of one name, on any nodes and one after the other. */
+const RUNS_MAX = 1_000
+
+/** Beside one for each task: four that start an executor, or one that changes its resources. */
+const LAUNCH_COMMANDS_MAX = 4
+
+type Launch = {
+  readonly request: ApiRequest
+  readonly framework: JsonMap
+  /** Of the executor. */
+  readonly info: JsonMap
+  readonly agentId: string
+  readonly tasks: readonly JsonMap[]
+  /** Of the executor. */
+  readonly secrets: Omit<Extracted, 'programs'>
+  /** With the workload of the executor. */
+  readonly done: PromiseWithResolvers<string>
+}
+
+const executorKeyOf = ({ framework, info, agentId }: Launch) => ({
+  framework: idOf(framework, 'id'),
+  executorId: idOf(info, 'executor_id'),
+  agentId,
+})
+
+/** How many of them fit into one entry; at least the first one. */
+const countOfEntry = (waiting: readonly Launch[]): number => {
+  let commands = 0
+  const count = waiting.findIndex(({ tasks }) => {
+    commands += tasks.length + LAUNCH_COMMANDS_MAX
+    return commands > GROUP_COMMANDS_MAX
+  })
+  return count < 0 ? waiting.length : Math.max(1, count)
+}
+
+export const executorLauncher = (deps: DialectDeps): TaskKeeper['launch'] => {
+  const { gateway, operations, vault, randomId } = deps
+  const endpointOf = agentEndpoints(deps)
+  /** By framework and executor id, while one of its launches is written. */
+  const queues = new Map<string, Launch[]>()
+
+  const freeName = (state: State, framework: string, executorId: string): string => {
+    const name = workloadOfTask(framework, executorId)
+    for (let run = 1; run <= RUNS_MAX; run++) {
+      const candidate = run === 1 ? name : `${name}-${run}`
+      if (!state.workloads.has(candidate)) return candidate
+    }
+    throw conflict(`${name} has run too often: remove ended ones`)
+  }
+
+  const startExecutor = async (
+    request: ApiRequest,
+    { framework, info, agentId, tasks, secrets }: Launch,
+    endpoint: string,
+  ): Promise<string> => {
+    const namespace = idOf(framework, 'id')
+    const name = freeName(gateway.state(), namespace, idOf(info, 'executor_id'))
+    const { token, secretHash } = createExecutorToken(name)
+    const bare = `${name.slice(name.indexOf('/') + 1)}.executor-token`
+    const secret = inNamespace(namespace, bare)
+    const resources = resourcesOf([info, ...tasks])
+    const spec = executorSpec({ name, info, framework, agentId, endpoint, secret: bare, resources })
+    const key = frameworkKey(namespace)
+    await operations.workloads.apply.run(request, {
+      spec,
+      keepsCount: false,
+      checkIndex: 0,
+      ...(gateway.state().objects.has(key) ? { owner: key } : {}),
+    })
+    const owner = `workload/${name}`
+    const data = await vault.seal(secret, { [TOKEN_VARIABLE]: Buffer.from(token) })
+    const config = { type: 'config', secret: true, name: secret, data } as const
+    await submit(deps, request, { type: 'object/Put', spec: config, checkIndex: 0, owner })
+    await storeSecrets(deps, request, name, secrets)
+    const row: ExecutorRow = { framework, info, agentId, secretHash }
+    const manifest = { dialect: DIALECT, text: JSON.stringify(row) }
+    await operations.objects.put.run(request, { kind: EXECUTOR, name, labels: {}, manifest, lock: 0, owner })
+    return name
+  }
+
+  /** Returns the executor of each. */
+  const write = async (request: ApiRequest, launches: readonly Launch[]): Promise<readonly string[]> => {
+    const executors: string[] = []
+    const grown = new Map<string, Found<ExecutorRow>>()
+    for (const launch of launches) {
+      const { agentId, tasks } = launch
+      const place = executorKeyOf(launch)
+      const found = findExecutor(gateway.state(), place)
+      if (found !== null) grown.set(found.name, found)
+      const executor =
+        found?.name ?? (await startExecutor(request, launch, await endpointOf(launch.request, agentId)))
+      const group = tasks.length > 1 ? { group: idOf(tasks[0]!, 'task_id') } : {}
+      for (const task of tasks) {
+        const row = { executor, info: task, statuses: [], acknowledgedCount: 0, ...group }
+        await putTask(deps, request, workloadOfTask(place.framework, idOf(task, 'task_id')), row, null)
+      }
+      executors.push(executor)
+    }
+    for (const executor of grown.values()) await resizeExecutor(deps, request, executor)
+    return executors
+  }
+
+  /** Never throws. After a refusal, each is tried alone. */
+  const settle = async (launches: readonly Launch[]): Promise<void> => {
+    // A launch that comes again may have other company. The lock of a task's row keeps it from starting twice.
+    const request = { ...launches[0]!.request, requestId: randomId() }
+    try {
+      const { result } = await together(deps, request, () => write(request, launches))
+      for (const [at, { done }] of launches.entries()) done.resolve(result[at]!)
+    } catch (thrown) {
+      for (const launch of launches)
+        if (launches.length === 1 || isUncertain(thrown)) launch.done.reject(thrown)
+        else await settle([launch])
+    }
+  }
+
+  const enqueue = async (launch: Launch): Promise<void> => {
+    const { framework, executorId } = executorKeyOf(launch)
+    const key = `${framework} ${executorId}`
+    const known = queues.get(key)
+    if (known !== undefined) return void known.push(launch)
+    const waiting = [launch]
+    queues.set(key, waiting)
+    while (waiting.length > 0) await settle(waiting.splice(0, countOfEntry(waiting)))
+    queues.delete(key)
+  }
+
+  return async (request, framework, asked) => {
+    if (asked.some(({ resources }) => reservedEntries(resources).some(({ disk }) => disk !== undefined)))
+      throw invalid({
+        message: 'a task with an executor of its own cannot have a persistent volume',
+        why: 'it runs in the pod of its executor',
+        try: 'the volume in the resources of the executor',
+      })
+    const executor = executorOfTasks(asked)
+    const agentId = idOf(asked[0]!, 'agent_id')
+    const {
+      programs: [info = {}],
+      ...secrets
+    } = extractSecrets([executor], `executor ${agentId} ${idOf(executor, 'executor_id')}`)
+    const tasks = asked.map(task => ({ ...task, executor: info }))
+    assertEnforceable(reviewLaunch(tasks))
+    const launch = {
+      request,
+      framework,
+      info,
+      agentId,
+      tasks,
+      secrets,
+      done: Promise.withResolvers<string>(),
+    }
+    // Before its turn, so that no other launch waits for the agent.
+    if (findExecutor(gateway.state(), executorKeyOf(launch)) === null) await endpointOf(request, agentId)
+    void enqueue(launch)
+    return [await launch.done.promise]
+  }
+}
+
+const executorOfTasks = (tasks: readonly JsonMap[]): JsonMap => {
+  const infos = tasks.map(task => mapOf(task, 'executor'))
+  const ids = new Set(infos.map(info => idOf(info, 'executor_id')))
+  const [first = {}] = infos
+  if (ids.size !== 1 || ids.has(''))
+    throw invalid({
+      message: 'the tasks of a group must have one executor',
+      why: `they have ${ids.size} executor ids`,
+      try: 'the same executor in each of them, with an executor_id',
+    })
+  return first
+}

@@ -1,0 +1,179 @@
+/** `POST /api/v1/executor`: what executors call on their node, and what nodes ask each other about them. */
+
+import type { DialectDeps } from '../../../api/dialect.ts'
+import { type JsonMap, mapOf, mapsOf } from '../../../api/manifests/json.ts'
+import { OPERATOR, together } from '../../../api/operations/operation.ts'
+import { isOwn } from '../../../api/requests/access.ts'
+import { empty, json, type Reply } from '../../../api/requests/reply.ts'
+import type { ApiRequest } from '../../../api/requests/request.ts'
+import { type Route, route } from '../../../api/requests/route.ts'
+import { withHeartbeats } from '../../../async/stream.ts'
+import { Failure, invalid, notFound } from '../../../diagnostics/errors.ts'
+import { readWhole } from '../messages/body.ts'
+import { EXECUTOR_BODY_MIB_MAX } from '../messages/limits.ts'
+import { ACCEPTED, contentTypeOf, readMessage, recordOf, writeMessage } from '../messages/messages.ts'
+import { isEndStatus } from '../scheduler/statuses.ts'
+import { untilCertain } from '../scheduler/uncertain.ts'
+import { ENDPOINT_PATH, ownEndpoint } from './endpoint.ts'
+import { executorEvents } from './events.ts'
+import { type ExecutorMessage, executorMessages, TO_EXECUTOR_PATH, TO_FRAMEWORK_PATH } from './messages.ts'
+import { type ExecutorRow, executorNamed, type Found, findExecutor, findTask, idOf, isLive } from './rows.ts'
+import { hasEnded } from './statuses.ts'
+import { EXECUTOR_PATH, executorOfCaller } from './tokens.ts'
+import { putTask, resizeExecutor } from './writes.ts'
+
+/** Of an idle stream, so that both ends know that the other one is there. */
+const HEARTBEAT_MS = 15_000
+
+/** The signal of a request ends with its client. */
+async function* recordsOf(
+  events: AsyncIterable<JsonMap>,
+  accept: string | undefined,
+): AsyncGenerator<Uint8Array> {
+  for await (const event of events) yield recordOf(writeMessage('executor.Event', event, accept))
+}
+
+const checkForwarded = ({ isForwarded, path }: ApiRequest): void => {
+  if (!isForwarded) throw new Failure('E_FORBIDDEN', `only nodes of the cluster may call ${path}`)
+}
+
+export const executorRoutes = (deps: DialectDeps): readonly Route[] => {
+  const { gateway, clock, node } = deps
+  const messages = executorMessages(deps)
+
+  const executorOf = (request: ApiRequest, call: JsonMap): Found<ExecutorRow> => {
+    const framework = idOf(call, 'framework_id')
+    const executorId = idOf(call, 'executor_id')
+    const own = executorOfCaller(request.caller)
+    const state = gateway.state()
+    const found =
+      own === null
+        ? findExecutor(state, { framework, executorId, agentId: node.id })
+        : executorNamed(state, own)
+    const isNamed =
+      found !== null &&
+      idOf(found.row.framework, 'id') === framework &&
+      idOf(found.row.info, 'executor_id') === executorId &&
+      isOwn(found.name, request.caller)
+    if (isNamed) return found
+    throw notFound({
+      message: `the executor ${executorId} of the framework ${framework} is not known here`,
+      why: 'framework_id and executor_id must be those of its environment',
+      try: 'MESOS_FRAMEWORK_ID and MESOS_EXECUTOR_ID',
+    })
+  }
+
+  const takeStatus = async (
+    request: ApiRequest,
+    executor: Found<ExecutorRow>,
+    update: JsonMap,
+  ): Promise<void> => {
+    const given = mapOf(update, 'status')
+    const taskId = idOf(given, 'task_id')
+    const uuid = given.uuid ?? update.uuid
+    if (taskId === '' || typeof given.state !== 'string' || typeof uuid !== 'string')
+      throw invalid({ message: 'update.status must have a task_id, a state and a uuid' })
+    const status = {
+      ...given,
+      uuid,
+      source: 'SOURCE_EXECUTOR',
+      timestamp: given.timestamp ?? update.timestamp ?? clock.wallMs() / 1_000,
+      agent_id: { value: executor.row.agentId },
+      executor_id: { value: idOf(executor.row.info, 'executor_id') },
+    }
+    const write = async (): Promise<void> => {
+      const found = findTask(gateway.state(), idOf(executor.row.framework, 'id'), taskId)
+      // A status that comes again is known, and one of a forgotten task was acknowledged.
+      if (found === null || found.row.executor !== executor.name || hasEnded(found.row)) return
+      if (found.row.statuses.some(each => each.uuid === uuid)) return
+      const row = { ...found.row, statuses: [...found.row.statuses, status] }
+      await putTask(deps, request, found.name, row, found.object)
+      if (isEndStatus(status)) await resizeExecutor(deps, request, executor)
+    }
+    // Known executors report a task as failed when a call is refused.
+    await untilCertain(clock, request.signal, () => together(deps, request, write))
+  }
+
+  const subscribe = async (request: ApiRequest, call: JsonMap): Promise<Reply> => {
+    const executor = executorOf(request, call)
+    if (!isLive(gateway.state(), executor.name))
+      throw new Failure('E_CONFLICT', {
+        message: `the executor ${idOf(call, 'executor_id')} has ended`,
+        why: 'its tasks are lost, so another process cannot go on with them',
+      })
+    const asked = mapOf(call, 'subscribe')
+    const updates = mapsOf(asked.unacknowledged_updates)
+    for (const [at, update] of updates.entries())
+      await takeStatus({ ...request, requestId: `${request.requestId}.${at}` }, executor, update)
+    const known = {
+      taskIds: new Set(mapsOf(asked.unacknowledged_tasks).map(task => idOf(task, 'task_id'))),
+      uuids: new Set(updates.map(update => String(mapOf(update, 'status').uuid ?? update.uuid))),
+    }
+    const accept = request.headers.accept
+    const events = withHeartbeats(
+      executorEvents(deps, executor, known, request.signal),
+      { type: 'HEARTBEAT' },
+      HEARTBEAT_MS,
+      clock,
+    )
+    return {
+      status: 200,
+      headers: {
+        'content-type': contentTypeOf(accept),
+        'mesos-stream-id': deps.randomId(),
+      },
+      body: recordsOf(events, accept),
+    }
+  }
+
+  const answer = async (request: ApiRequest): Promise<Reply> => {
+    const call = readMessage(
+      'executor.Call',
+      await readWhole(request, EXECUTOR_BODY_MIB_MAX),
+      request.headers['content-type'],
+    )
+    switch (call.type) {
+      case 'SUBSCRIBE':
+        return subscribe(request, call)
+      case 'UPDATE':
+        await takeStatus(request, executorOf(request, call), mapOf(call, 'update'))
+        return ACCEPTED
+      case 'MESSAGE': {
+        const { row } = executorOf(request, call)
+        await messages.toFramework(request, {
+          framework: idOf(row.framework, 'id'),
+          executorId: idOf(row.info, 'executor_id'),
+          agentId: row.agentId,
+          data: String(mapOf(call, 'message').data ?? ''),
+        })
+        return ACCEPTED
+      }
+      case 'HEARTBEAT':
+        return ACCEPTED
+      default:
+        throw invalid({
+          message: `type must be a call of an executor, got ${JSON.stringify(call.type)}`,
+          why: 'it takes SUBSCRIBE, UPDATE, MESSAGE and HEARTBEAT',
+        })
+    }
+  }
+
+  /** From another node, which has checked it. */
+  const take = (to: 'executor' | 'framework') => async (request: ApiRequest) => {
+    checkForwarded(request)
+    const message = (await request.body()) as ExecutorMessage
+    if (!isOwn(`${message.framework}/`, request.caller))
+      throw new Failure('E_FORBIDDEN', `${message.framework} is not a framework of the caller`)
+    return empty(messages.deliverHere(to, message) ? 202 : 204)
+  }
+
+  return [
+    route('POST', EXECUTOR_PATH, OPERATOR, answer),
+    route('POST', ENDPOINT_PATH, OPERATOR, async request => {
+      checkForwarded(request)
+      return json({ endpoint: await ownEndpoint(deps) })
+    }),
+    route('POST', TO_EXECUTOR_PATH, OPERATOR, take('executor')),
+    route('POST', TO_FRAMEWORK_PATH, OPERATOR, take('framework')),
+  ]
+}

@@ -1,0 +1,121 @@
+/**
+ * The messages of Mesos and their fields, read from a table on first use.
+ *
+ * `TaskInfo: name 1 string!, resources 4 Resource[], limits 15 Value.Scalar{}` is a message: the name, number and type of each field.
+ * `!`: required. `[]`: a list. `{}`: a map by text. `=5`: the default. `enum DrainState: UNKNOWN 0` is an enum.
+ * A type is looked up beside the fields first, then in each message around them. A dot at its start: only in the whole table.
+ */
+import type { Json } from '../../../api/manifests/json.ts'
+import { CALL_FIELDS } from './call-fields.ts'
+import { COMMON_FIELDS } from './common-fields.ts'
+
+export type Message = { readonly type: 'message'; readonly fields: readonly Field[] }
+
+export type Enum = {
+  readonly type: 'enum'
+  readonly numbers: ReadonlyMap<string, number>
+  readonly names: ReadonlyMap<number, string>
+}
+
+export type WholeNumber = { readonly type: 'whole'; readonly min: number; readonly max: number }
+
+export type ValueType =
+  | { readonly type: 'string' | 'bytes' | 'bool' }
+  | { readonly type: 'double'; readonly mayBeInfinite?: true }
+  | WholeNumber
+  | Enum
+  | Message
+
+export type Field = {
+  readonly name: string
+  readonly number: number
+  readonly form: 'required' | 'optional' | 'list' | 'map'
+  readonly value: ValueType
+  /** Null: none. */
+  readonly usual: Json
+}
+
+const SCALARS: Readonly<Record<string, ValueType>> = {
+  string: { type: 'string' },
+  bytes: { type: 'bytes' },
+  bool: { type: 'bool' },
+  double: { type: 'double' },
+  limit: { type: 'double', mayBeInfinite: true },
+  int32: { type: 'whole', min: -(2 ** 31), max: 2 ** 31 - 1 },
+  uint32: { type: 'whole', min: 0, max: 2 ** 32 - 1 },
+  int64: { type: 'whole', min: -(2 ** 63), max: 2 ** 63 },
+  uint64: { type: 'whole', min: 0, max: 2 ** 64 },
+}
+
+const FORMS = { '!': 'required', '[]': 'list', '{}': 'map', '': 'optional' } as const
+
+/** A message or an enum as it stands in the table. */
+type Entry = { readonly name: string; readonly isEnum: boolean; readonly parts: readonly string[] }
+
+const entriesOf = (table: string): readonly Entry[] =>
+  table
+    .trim()
+    .replaceAll(',\n ', ',')
+    .split('\n')
+    .map(line => {
+      const [title = '', parts = ''] = line.split(':')
+      const name = title.replace('enum ', '')
+      return { name, isEnum: name !== title, parts: parts.split(',').filter(part => part !== '') }
+    })
+
+const enumOf = (parts: readonly string[]): Enum => {
+  const numbers = parts.map((part): [string, number] => {
+    const [name = '', number] = part.trim().split(' ')
+    return [name, Number(number)]
+  })
+  return { type: 'enum', numbers: new Map(numbers), names: new Map(numbers.map(([name, n]) => [n, name])) }
+}
+
+const compile = (table: string): ReadonlyMap<string, ValueType> => {
+  const types = new Map<string, ValueType>(Object.entries(SCALARS))
+  const messages: (Entry & { readonly fields: Field[] })[] = []
+  for (const entry of entriesOf(table)) {
+    const fields: Field[] = []
+    types.set(entry.name, entry.isEnum ? enumOf(entry.parts) : { type: 'message', fields })
+    if (!entry.isEnum) messages.push({ ...entry, fields })
+  }
+  for (const { name, parts, fields } of messages) {
+    fields.push(...parts.map(part => fieldOf(part, wanted => typeFrom(types, name, wanted))))
+    // The order in which protobuf libraries write them.
+    fields.sort((a, b) => a.number - b.number)
+  }
+  return types
+}
+
+const typeFrom = (types: ReadonlyMap<string, ValueType>, message: string, wanted: string): ValueType => {
+  const around = wanted.startsWith('.') ? [] : message.split('.')
+  for (let depth = around.length; depth >= 0; depth -= 1) {
+    const found = types.get([...around.slice(0, depth), wanted.replace(/^\./, '')].join('.'))
+    if (found !== undefined) return found
+  }
+  throw new Error(`${message} has a field of the unknown type ${wanted}`)
+}
+
+const fieldOf = (part: string, typeOf: (name: string) => ValueType): Field => {
+  const match = /^ ?(\w+) (\d+) ([\w.]+)(!|\[\]|\{\}|)(?:=(.+))?$/.exec(part)
+  if (match === null) throw new Error(`no field of a message: ${part}`)
+  const [, name = '', number, type = '', form, usual] = match
+  const value = typeOf(type)
+  const isText = value.type === 'string' || value.type === 'enum'
+  return {
+    name,
+    number: Number(number),
+    form: FORMS[form as keyof typeof FORMS],
+    value,
+    usual: usual === undefined ? null : isText ? usual : (JSON.parse(usual) as Json),
+  }
+}
+
+let compiled: ReadonlyMap<string, ValueType> | null = null
+
+export const messageNamed = (name: string): Message => {
+  compiled ??= compile(COMMON_FIELDS + CALL_FIELDS.trimStart())
+  const found = compiled.get(name)
+  if (found?.type !== 'message') throw new Error(`no such message: ${name}`)
+  return found
+}

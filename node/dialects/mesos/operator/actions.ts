@@ -1,0 +1,63 @@
+/** Calls of operators that change something, and the operation behind each. */
+
+import type { DialectDeps } from '../../../api/dialect.ts'
+import { type JsonMap, mapOf } from '../../../api/manifests/json.ts'
+import { together } from '../../../api/operations/operation.ts'
+import { invalid, notFound } from '../../../diagnostics/errors.ts'
+import { reservationChanges } from '../reservations/changes.ts'
+import { entriesOf, volumesIn } from '../reservations/entries.ts'
+import { FRAMEWORK_KIND, findFramework, frameworkName } from '../scheduler/frameworks.ts'
+import type { Action } from './action.ts'
+import { maintenanceOf } from './maintenance.ts'
+import { shareActions } from './shares.ts'
+import type { Viewer } from './view.ts'
+
+const agentOf = (call: JsonMap): { readonly name: string } => ({ name: String(mapOf(call.agent_id).value) })
+
+export const actionsOf = (deps: DialectDeps, viewer: Viewer): Readonly<Record<string, Action>> => {
+  const { gateway, operations } = deps
+  const { nodes, objects } = operations
+  const maintenance = maintenanceOf(deps)
+  const reservations = reservationChanges(deps)
+  return {
+    ...shareActions(deps),
+    UPDATE_MAINTENANCE_SCHEDULE: maintenance.updateSchedule,
+    START_MAINTENANCE: maintenance.start,
+    STOP_MAINTENANCE: maintenance.stop,
+    RESERVE_RESOURCES: (request, call) =>
+      reservations.reserve(request, agentOf(call).name, {
+        entries: entriesOf(call.resources),
+        offered: null,
+      }),
+    UNRESERVE_RESOURCES: (request, call) =>
+      reservations.unreserve(request, agentOf(call).name, entriesOf(call.resources)),
+    CREATE_VOLUMES: (request, call) =>
+      reservations.createVolumes(request, agentOf(call).name, volumesIn(call.volumes)),
+    DESTROY_VOLUMES: (request, call) =>
+      reservations.destroyVolumes(request, agentOf(call).name, volumesIn(call.volumes)),
+    /** Pods have their own time to stop, so `max_grace_period` has no effect. */
+    DRAIN_AGENT(request, call) {
+      if (call.mark_gone === true)
+        throw invalid({
+          message: 'a drained agent cannot be marked as gone by itself',
+          try: 'DRAIN_AGENT without mark_gone, then stop the node, then MARK_AGENT_GONE',
+        })
+      return nodes.drain.run(request, agentOf(call))
+    },
+    DEACTIVATE_AGENT: (request, call) => nodes.set.run(request, { ...agentOf(call), cordoned: true }),
+    REACTIVATE_AGENT: (request, call) =>
+      together(deps, request, async () => {
+        await nodes.activate.run(request, agentOf(call))
+        await nodes.set.run(request, { ...agentOf(call), cordoned: false })
+      }),
+    MARK_AGENT_GONE: (request, call) => nodes.remove.run(request, { ...agentOf(call), isForced: false }),
+    async TEARDOWN(request, call) {
+      const id = String(mapOf(call.framework_id).value)
+      if (findFramework(gateway.state(), id) === null)
+        throw notFound({ message: `there is no framework ${id}`, try: 'GET_FRAMEWORKS' })
+      viewer.record(id)
+      await objects.remove.run(request, { kind: FRAMEWORK_KIND, name: frameworkName(id) })
+      viewer.record(id)
+    },
+  }
+}

@@ -1,0 +1,96 @@
+/** Nodes as agents. Pure. */
+import {
+  DEFAULT_TENANT,
+  type Node,
+  type Offer,
+  podsOfNode,
+  type Resources,
+  type State,
+  tenantOf,
+} from '../../../../scheduler/index.ts'
+import type { JsonMap } from '../../../api/manifests/json.ts'
+import { MESOS_VERSION } from '../messages/messages.ts'
+import { listOf, portsOfAgent } from './resources.ts'
+import type { ClusterView } from './view.ts'
+
+const NANOS_PER_MS = 1_000_000
+
+export const timeOf = (atMs: number): JsonMap => ({ nanoseconds: atMs * NANOS_PER_MS })
+
+/** Mesos' name for the workloads of all who have no share of their own. */
+export const roleOfTenant = (tenant: string): string => (tenant === DEFAULT_TENANT ? '*' : tenant)
+
+export const sumOf = (amounts: readonly Resources[]): Resources => ({
+  cpuMillis: amounts.reduce((sum, { cpuMillis }) => sum + cpuMillis, 0),
+  memoryBytes: amounts.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0),
+})
+
+/** Of all workloads, by role. Those of Tutti's own have the role of their namespace. */
+export const usedOn = (state: State, { id }: Node): readonly JsonMap[] => {
+  const roles = Map.groupBy(podsOfNode(state, id), pod => roleOfTenant(tenantOf(state, pod.workload)))
+  return [...roles].flatMap(([role, pods]) => listOf(sumOf(pods.map(({ resources }) => resources)), role))
+}
+
+export const totalOf = ({ capacity }: Node): readonly JsonMap[] => [...listOf(capacity), portsOfAgent()]
+
+export const offeredBy = (offers: readonly Offer[]): readonly JsonMap[] =>
+  [...Map.groupBy(offers, ({ role }) => role)].flatMap(([role, some]) =>
+    listOf(sumOf(some.map(({ resources }) => resources)), role),
+  )
+
+/** It gets offers. */
+export const isActive = ({ state, schedulable, cordoned }: Node): boolean =>
+  state === 'alive' && schedulable && cordoned !== true
+
+/** The port of the API, which is that of the master and of the agent. */
+export const portOf = ({ apiAddress }: Pick<Node, 'apiAddress'>): number =>
+  Number(/:(\d+)$/.exec(apiAddress ?? '')?.[1] ?? 0)
+
+export const pidOf = (program: 'master' | 'slave(1)', node: Node): string =>
+  `${program}@${node.address.includes(':') ? `[${node.address}]` : node.address}:${portOf(node)}`
+
+export const attributesOf = ({ name, labels }: Node): Readonly<Record<string, string>> => ({
+  name,
+  ...labels,
+})
+
+export const agentInfo = (node: Node): JsonMap => ({
+  id: { value: node.id },
+  hostname: node.address,
+  port: portOf(node),
+  resources: totalOf(node),
+  attributes: Object.entries(attributesOf(node)).map(([name, value]) => ({
+    name,
+    type: 'TEXT',
+    text: { value },
+  })),
+})
+
+const drainOf = (node: Node, state: State): JsonMap =>
+  node.schedulable
+    ? {}
+    : {
+        drain_info: {
+          state: podsOfNode(state, node.id).length > 0 ? 'DRAINING' : 'DRAINED',
+          config: { mark_gone: false },
+        },
+      }
+
+export const viewAgent = (
+  { state, frameworks }: Pick<ClusterView, 'state' | 'frameworks'>,
+  node: Node,
+): JsonMap => {
+  const offers = frameworks.flatMap(framework => framework.offers).filter(offer => offer.node === node.id)
+  return {
+    agent_info: agentInfo(node),
+    active: node.state === 'alive',
+    deactivated: !isActive(node),
+    version: MESOS_VERSION,
+    pid: pidOf('slave(1)', node),
+    registered_time: timeOf(node.joinedAtMs ?? 0),
+    total_resources: totalOf(node),
+    allocated_resources: usedOn(state, node),
+    offered_resources: offeredBy(offers),
+    ...drainOf(node, state),
+  }
+}

@@ -1,0 +1,151 @@
+/** Maintenance: a machine in the schedule is drained when its maintenance begins, and takes pods again when it ends. */
+import type { Node, State } from '../../../../scheduler/index.ts'
+import type { DialectDeps } from '../../../api/dialect.ts'
+import type { JsonMap } from '../../../api/manifests/json.ts'
+import { mapOf, mapsOf } from '../../../api/manifests/json.ts'
+import { together } from '../../../api/operations/operation.ts'
+import type { ApiRequest } from '../../../api/requests/request.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
+import { membersOf } from './view.ts'
+
+const KIND = 'maintenance'
+const NAME = 'schedule'
+const DIALECT = 'mesos'
+
+export const scheduleOf = ({ objects }: State): JsonMap => {
+  const text = objects.get(`${KIND}/${NAME}`)?.manifests?.[DIALECT]
+  return text === undefined ? {} : (JSON.parse(text) as JsonMap)
+}
+
+const machinesOf = (schedule: JsonMap): readonly JsonMap[] =>
+  mapsOf(schedule.windows).flatMap(window => mapsOf(window.machine_ids))
+
+const shown = ({ hostname, ip }: JsonMap): string => String(hostname ?? ip ?? '')
+
+/** Several nodes may run on one machine. */
+const nodesOf = (state: State, { hostname, ip }: JsonMap): readonly Node[] =>
+  membersOf(state).filter(
+    ({ name, address }) =>
+      (hostname === undefined || hostname === name || hostname === address) &&
+      (ip === undefined || ip === address),
+  )
+
+/** The window of the schedule that the node's machine is in. Null: none is planned. */
+export const unavailabilityOf = (state: State, node: Node): JsonMap | null => {
+  for (const window of mapsOf(scheduleOf(state).windows))
+    for (const machine of mapsOf(window.machine_ids))
+      if (nodesOf(state, machine).includes(node)) return mapOf(window.unavailability)
+  return null
+}
+
+const isDown = (state: State, machine: JsonMap): boolean => {
+  const nodes = nodesOf(state, machine)
+  return nodes.length > 0 && nodes.every(({ schedulable }) => !schedulable)
+}
+
+const isSame = (a: JsonMap, b: JsonMap): boolean => a.hostname === b.hostname && a.ip === b.ip
+
+export const statusOf = (state: State): JsonMap => {
+  const machines = machinesOf(scheduleOf(state))
+  const down = machines.filter(machine => isDown(state, machine))
+  return {
+    draining_machines: machines.filter(machine => !down.includes(machine)).map(id => ({ id })),
+    down_machines: down,
+  }
+}
+
+const checkSchedule = (state: State, schedule: JsonMap): void => {
+  const machines = machinesOf(schedule)
+  for (const [at, machine] of machines.entries()) {
+    if (nodesOf(state, machine).length === 0 || shown(machine) === '')
+      throw invalid({
+        message: `no node runs on the machine "${shown(machine)}"`,
+        why: 'a machine has the name of a node, or its address',
+        try: 'GET_AGENTS, which lists the addresses as hostname',
+      })
+    if (machines.findIndex(other => isSame(other, machine)) !== at)
+      throw invalid(`the machine "${shown(machine)}" is in the schedule twice`)
+  }
+  const lost = machinesOf(scheduleOf(state)).find(
+    machine => isDown(state, machine) && !machines.some(other => isSame(other, machine)),
+  )
+  if (lost !== undefined)
+    throw invalid({
+      message: `the machine "${shown(lost)}" is down for maintenance, and must stay in the schedule`,
+      try: 'STOP_MAINTENANCE first',
+    })
+}
+
+const without = (schedule: JsonMap, machines: readonly JsonMap[]): JsonMap => ({
+  windows: mapsOf(schedule.windows)
+    .map(window => ({
+      ...window,
+      machine_ids: mapsOf(window.machine_ids).filter(id => !machines.some(machine => isSame(machine, id))),
+    }))
+    .filter(({ machine_ids }) => machine_ids.length > 0),
+})
+
+export const maintenanceOf = (deps: DialectDeps) => {
+  const { gateway, operations } = deps
+
+  const put = (request: ApiRequest, schedule: JsonMap) =>
+    operations.objects.put.run(request, {
+      kind: KIND,
+      name: NAME,
+      labels: {},
+      lock: null,
+      manifest: { dialect: DIALECT, text: JSON.stringify(schedule) },
+    })
+
+  /** All machines must be as `isReady` says. */
+  const change = (
+    request: ApiRequest,
+    call: unknown,
+    { isReady, why }: { isReady(state: State, machine: JsonMap): boolean; readonly why: string },
+    act: (machines: readonly JsonMap[], nodes: readonly Node[]) => Promise<void>,
+  ) =>
+    together(deps, request, async () => {
+      const state = gateway.state()
+      const machines = mapsOf(mapOf(call).machines)
+      const wrong = machines.find(machine => !isReady(state, machine))
+      if (wrong !== undefined) throw invalid(`the machine "${shown(wrong)}" ${why}`)
+      await act(
+        machines,
+        machines.flatMap(machine => nodesOf(state, machine)),
+      )
+    })
+
+  const isScheduled = (state: State, machine: JsonMap): boolean =>
+    machinesOf(scheduleOf(state)).some(other => isSame(other, machine))
+
+  return {
+    updateSchedule: (request: ApiRequest, call: unknown) =>
+      together(deps, request, async () => {
+        const schedule = mapOf(call, 'schedule')
+        checkSchedule(gateway.state(), schedule)
+        await put(request, schedule)
+      }),
+    start: (request: ApiRequest, call: unknown) =>
+      change(
+        request,
+        call,
+        { isReady: isScheduled, why: 'is not in the maintenance schedule' },
+        async (_machines, nodes) => {
+          for (const { id } of nodes) await operations.nodes.drain.run(request, { name: id })
+        },
+      ),
+    stop: (request: ApiRequest, call: unknown) =>
+      change(
+        request,
+        call,
+        {
+          isReady: (state, machine) => isScheduled(state, machine) && isDown(state, machine),
+          why: 'is not down for maintenance',
+        },
+        async (machines, nodes) => {
+          for (const { id } of nodes) await operations.nodes.activate.run(request, { name: id })
+          await put(request, without(scheduleOf(gateway.state()), machines))
+        },
+      ),
+  }
+}

@@ -1,0 +1,67 @@
+/** The events that lead from one view of a framework or an agent to the next. Pure. */
+import type { Node, State } from '../../../../scheduler/index.ts'
+import type { JsonMap } from '../../../api/manifests/json.ts'
+import { viewAgent } from './agents.ts'
+import type { FrameworkView, TaskView } from './framework-view.ts'
+import { viewFramework, viewTask } from './state.ts'
+import type { ClusterView } from './view.ts'
+
+const taskNews = (before: TaskView | undefined, task: TaskView): readonly JsonMap[] => {
+  const { framework, statuses } = task
+  // A framework may give a new task the id of an old one.
+  const isKnown =
+    before !== undefined && (before.statuses[0]?.uuid ?? statuses[0]?.uuid) === statuses[0]?.uuid
+  const added = { task: viewTask({ ...task, state: 'TASK_STAGING', statuses: [] }) }
+  return [
+    ...(isKnown ? [] : [{ type: 'TASK_ADDED', task_added: added }]),
+    ...statuses.slice(isKnown ? before.statuses.length : 0).map(status => ({
+      type: 'TASK_UPDATED',
+      task_updated: { framework_id: { value: framework }, status, state: status.state! },
+    })),
+  ]
+}
+
+/** Null: there is none. */
+export const frameworkNews = (
+  state: State,
+  before: FrameworkView | null,
+  after: FrameworkView | null,
+): readonly JsonMap[] => {
+  if (after === null)
+    return before === null
+      ? []
+      : [
+          {
+            type: 'FRAMEWORK_REMOVED',
+            framework_removed: { framework_info: { user: '', name: before.id, ...before.info } },
+          },
+        ]
+  const known = new Map(before?.tasks.map(task => [task.id, task]))
+  const framework = viewFramework({ state }, after)
+  const isSame = before?.modifiedIndex === after.modifiedIndex && before.isConnected === after.isConnected
+  return [
+    ...(before === null ? [{ type: 'FRAMEWORK_ADDED', framework_added: { framework } }] : []),
+    ...(before === null || isSame ? [] : [{ type: 'FRAMEWORK_UPDATED', framework_updated: { framework } }]),
+    ...after.tasks.flatMap(task => taskNews(known.get(task.id), task)),
+  ]
+}
+
+export const agentNews = (
+  view: Pick<ClusterView, 'state' | 'frameworks'>,
+  before: readonly Node[],
+  after: readonly Node[],
+): readonly JsonMap[] => {
+  const isIn = (nodes: readonly Node[]) => {
+    const ids = new Set(nodes.map(({ id }) => id))
+    return ({ id }: Node): boolean => ids.has(id)
+  }
+  const [isKnown, isLeft] = [isIn(before), isIn(after)]
+  return [
+    ...before
+      .filter(node => !isLeft(node))
+      .map(({ id }) => ({ type: 'AGENT_REMOVED', agent_removed: { agent_id: { value: id } } })),
+    ...after
+      .filter(node => !isKnown(node))
+      .map(node => ({ type: 'AGENT_ADDED', agent_added: { agent: viewAgent(view, node) } })),
+  ]
+}

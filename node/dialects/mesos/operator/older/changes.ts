@@ -1,0 +1,122 @@
+/** The older endpoints that change something. Each is a call of the v1 API with another body. */
+
+import type { Json, JsonMap } from '../../../../api/manifests/json.ts'
+import { CLUSTER_OPERATOR } from '../../../../api/operations/operation.ts'
+import type { ApiRequest } from '../../../../api/requests/request.ts'
+import { type Method, type Params, type Route, route } from '../../../../api/requests/route.ts'
+import { invalid, messageOf } from '../../../../diagnostics/errors.ts'
+import { readWhole } from '../../messages/body.ts'
+import { OPERATOR_BODY_MIB_MAX } from '../../messages/limits.ts'
+import { parseJson, readMessage, requireCallBody } from '../../messages/messages.ts'
+import type { Action } from '../action.ts'
+import type { AskLeader } from '../leader.ts'
+
+const DONE = { status: 200, headers: {}, body: '' } as const
+
+type Change = {
+  readonly type: string
+  readonly method: Method
+  readonly paths: readonly string[]
+  /** What the call says, from the request. */
+  read(request: ApiRequest, params: Params): Promise<JsonMap>
+}
+
+const bodyOf = async (request: ApiRequest): Promise<Json> => ((await request.body()) ?? {}) as Json
+
+const formOf = async (request: ApiRequest): Promise<URLSearchParams> =>
+  new URLSearchParams(Buffer.from(await readWhole(request, OPERATOR_BODY_MIB_MAX)).toString())
+
+const both = (path: string): readonly string[] => [path, `/master${path}`]
+
+/** `slaveId=ID&resources=[…]`. `name`: of the list. */
+const readList =
+  (name: string) =>
+  async (request: ApiRequest): Promise<JsonMap> => {
+    const form = await formOf(request)
+    const agent = form.get('slaveId')
+    if (agent === null)
+      throw invalid({ message: 'slaveId is missing', try: `the body slaveId=ID&${name}=[…]` })
+    return { agent_id: { value: agent }, [name]: listOf(name, form.get(name)) }
+  }
+
+const listOf = (name: string, text: string | null): Json => {
+  try {
+    return parseJson(text ?? '')
+  } catch (thrown) {
+    throw invalid({ message: `${name} is no list in JSON`, why: messageOf(thrown), cause: thrown })
+  }
+}
+
+const CHANGES: readonly Change[] = [
+  {
+    type: 'TEARDOWN',
+    method: 'POST',
+    paths: ['/master/teardown'],
+    async read(request) {
+      const id = (await formOf(request)).get('frameworkId')
+      if (id === null) throw invalid({ message: 'the framework is missing', try: 'the body frameworkId=ID' })
+      return { framework_id: { value: id } }
+    },
+  },
+  { type: 'RESERVE_RESOURCES', method: 'POST', paths: ['/master/reserve'], read: readList('resources') },
+  { type: 'UNRESERVE_RESOURCES', method: 'POST', paths: ['/master/unreserve'], read: readList('resources') },
+  { type: 'CREATE_VOLUMES', method: 'POST', paths: ['/master/create-volumes'], read: readList('volumes') },
+  { type: 'DESTROY_VOLUMES', method: 'POST', paths: ['/master/destroy-volumes'], read: readList('volumes') },
+  {
+    type: 'START_MAINTENANCE',
+    method: 'POST',
+    paths: ['/master/machine/down'],
+    read: async request => ({ machines: await bodyOf(request) }),
+  },
+  {
+    type: 'STOP_MAINTENANCE',
+    method: 'POST',
+    paths: ['/master/machine/up'],
+    read: async request => ({ machines: await bodyOf(request) }),
+  },
+  {
+    type: 'UPDATE_MAINTENANCE_SCHEDULE',
+    method: 'POST',
+    paths: ['/master/maintenance/schedule'],
+    read: async request => ({ schedule: await bodyOf(request) }),
+  },
+  {
+    type: 'UPDATE_WEIGHTS',
+    method: 'PUT',
+    paths: both('/weights'),
+    read: async request => ({ weight_infos: await bodyOf(request) }),
+  },
+  {
+    type: 'SET_QUOTA',
+    method: 'POST',
+    paths: both('/quota'),
+    read: async request => ({ quota_request: await bodyOf(request) }),
+  },
+  {
+    type: 'REMOVE_QUOTA',
+    method: 'DELETE',
+    paths: both('/quota/*'),
+    read: async (_request, { '*': role = '' }) => ({ role }),
+  },
+]
+
+export const changeRoutes = (
+  actions: Readonly<Record<string, Action>>,
+  askLeader: AskLeader,
+): readonly Route[] =>
+  CHANGES.flatMap(({ type, method, paths, read }) => {
+    const action = actions[type]
+    if (action === undefined) return []
+    const part = type.toLowerCase()
+    const act = async (request: ApiRequest, params: Params) => {
+      const text = JSON.stringify({ type, [part]: await read(request, params) })
+      await action(request, requireCallBody(readMessage('master.Call', Buffer.from(text), undefined)))
+      return DONE
+    }
+    return paths.map(path =>
+      route(method, path, CLUSTER_OPERATOR, (request, params) =>
+        // The leader keeps the history of frameworks.
+        type === 'TEARDOWN' ? askLeader(request, () => act(request, params)) : act(request, params),
+      ),
+    )
+  })

@@ -1,0 +1,158 @@
+/** Agents, frameworks and tasks as the endpoints from before the v1 API have them: ids are texts, and resources are sums. Pure. */
+import { type Node, reservationsOf, type State } from '../../../../../scheduler/index.ts'
+import { type Json, type JsonMap, mapOf, mapsOf, omitEmpty } from '../../../../api/manifests/json.ts'
+import { MESOS_VERSION } from '../../messages/messages.ts'
+import { resourceOf } from '../../reservations/entries.ts'
+import { entriesOn } from '../../reservations/offered.ts'
+import { hasCapability, rolesOf } from '../../scheduler/frameworks.ts'
+import { offerOf } from '../../scheduler/offers.ts'
+import { attributesOf, isActive, offeredBy, pidOf, portOf, sumOf, totalOf, usedOn } from '../agents.ts'
+import type { FrameworkView, TaskView } from '../framework-view.ts'
+import { resourcesOf, summedOf } from '../resources.ts'
+import { allocatedTo, executorsOf, isUnreachable } from '../state.ts'
+import type { ClusterView } from '../view.ts'
+
+const SECOND = 1_000
+
+const labelsOf = (value: unknown): readonly JsonMap[] => mapsOf(mapOf(value).labels)
+
+const statusOf = ({ state, timestamp, healthy, labels, container_status }: JsonMap): JsonMap => ({
+  state: state ?? '',
+  timestamp: timestamp ?? 0,
+  ...(healthy === undefined ? {} : { healthy }),
+  ...omitEmpty<Json>({ labels: labelsOf(labels), container_status: container_status ?? null }),
+})
+
+/** The lists of ports and labels must be there, because known tools read them without a check. */
+const discoveryOf = (discovery: Json | undefined): JsonMap =>
+  discovery === undefined ? {} : { discovery: { ports: { ports: [] }, ...mapOf(discovery) } }
+
+export const taskDocument = ({ framework, id, info, statuses, state, agent }: TaskView): JsonMap => {
+  const [first] = resourcesOf(info)
+  return {
+    id,
+    name: String(info.name ?? id),
+    framework_id: framework,
+    executor_id: String(mapOf(mapOf(info.executor).executor_id).value ?? ''),
+    slave_id: agent,
+    state,
+    resources: summedOf(resourcesOf(info)),
+    role: String(mapOf(first?.allocation_info).role ?? '*'),
+    statuses: statuses.map(statusOf),
+    ...omitEmpty<Json>({ labels: labelsOf(info.labels), container: info.container ?? null }),
+    ...discoveryOf(info.discovery),
+  }
+}
+
+/** With the fields of `/state-summary` only. */
+export const frameworkSummary = (framework: FrameworkView): JsonMap => {
+  const { id, info, isConnected } = framework
+  return {
+    id,
+    name: String(info.name ?? id),
+    used_resources: summedOf(allocatedTo(framework)),
+    offered_resources: summedOf(offeredBy(framework.offers)),
+    capabilities: mapsOf(info.capabilities).map(({ type }) => type ?? ''),
+    hostname: String(info.hostname ?? ''),
+    webui_url: String(info.webui_url ?? ''),
+    active: isConnected,
+    connected: isConnected,
+    recovered: false,
+  }
+}
+
+export const frameworkDocument = ({ state }: ClusterView, framework: FrameworkView): JsonMap => {
+  const { info, tasks, offers, registeredAtMs } = framework
+  const some = (isMeant: (task: TaskView) => boolean) => tasks.filter(isMeant).map(taskDocument)
+  const roles = rolesOf(info)
+  return {
+    ...frameworkSummary(framework),
+    user: String(info.user ?? ''),
+    failover_timeout: Number(info.failover_timeout ?? 0),
+    checkpoint: info.checkpoint === true,
+    registered_time: registeredAtMs / SECOND,
+    unregistered_time: 0,
+    ...(info.principal === undefined ? {} : { principal: info.principal }),
+    resources: summedOf([...allocatedTo(framework), ...offeredBy(offers)]),
+    ...(hasCapability(info, 'MULTI_ROLE') ? { roles } : { role: roles[0]! }),
+    tasks: some(task => !task.hasEnded && !isUnreachable(task)),
+    unreachable_tasks: some(isUnreachable),
+    completed_tasks: some(({ hasEnded }) => hasEnded),
+    offers: offers
+      .filter(({ node }) => state.nodes.has(node))
+      .map(offer => offerDocument(offerOf(state, offer))),
+    executors: executorsOf(framework).map(({ executor_info, agent_id }) => ({
+      ...executorDocument(mapOf(executor_info)),
+      slave_id: String(mapOf(agent_id).value),
+    })),
+    ...omitEmpty<Json>({ labels: labelsOf(info.labels) }),
+  }
+}
+
+const offerDocument = ({ id, framework_id, agent_id, resources }: JsonMap): JsonMap => ({
+  id: String(mapOf(id).value),
+  framework_id: String(mapOf(framework_id).value),
+  slave_id: String(mapOf(agent_id).value),
+  resources: summedOf(mapsOf(resources)),
+})
+
+const executorDocument = (info: JsonMap): JsonMap => ({
+  executor_id: String(mapOf(info.executor_id).value ?? ''),
+  name: String(info.name ?? ''),
+  framework_id: String(mapOf(info.framework_id).value ?? ''),
+  command: mapOf(info.command),
+  resources: summedOf(resourcesOf(info)),
+})
+
+/** By role. */
+const reservedOf = (state: State, { id }: Node): readonly (readonly [string, readonly JsonMap[]])[] =>
+  [...Map.groupBy(entriesOn(state, id), ({ role }) => role)].map(([role, entries]) => [
+    role,
+    entries.map(entry => resourceOf(entry, false)),
+  ])
+
+const unreservedOf = (state: State, node: Node): readonly JsonMap[] => {
+  const { cpuMillis, memoryBytes } = sumOf(reservationsOf(state).get(node.id)?.parts ?? [])
+  const { capacity } = node
+  return totalOf({
+    ...node,
+    capacity: { cpuMillis: capacity.cpuMillis - cpuMillis, memoryBytes: capacity.memoryBytes - memoryBytes },
+  })
+}
+
+export const agentDocument = ({ state, frameworks }: ClusterView, node: Node): JsonMap => {
+  const offers = frameworks.flatMap(framework => framework.offers).filter(offer => offer.node === node.id)
+  return {
+    id: node.id,
+    hostname: node.address,
+    port: portOf(node),
+    attributes: attributesOf(node),
+    pid: pidOf('slave(1)', node),
+    registered_time: (node.joinedAtMs ?? 0) / SECOND,
+    resources: summedOf(totalOf(node)),
+    used_resources: summedOf(usedOn(state, node)),
+    offered_resources: summedOf(offeredBy(offers)),
+    reserved_resources: Object.fromEntries(
+      reservedOf(state, node).map(([role, resources]) => [role, summedOf(resources)]),
+    ),
+    unreserved_resources: summedOf(unreservedOf(state, node)),
+    active: node.state === 'alive',
+    deactivated: !isActive(node),
+    version: MESOS_VERSION,
+    capabilities: [],
+  }
+}
+
+/** With whole resources, as `/slaves` has them. */
+export const agentInFull = (view: ClusterView, node: Node): JsonMap => {
+  const offers = view.frameworks
+    .flatMap(framework => framework.offers)
+    .filter(offer => offer.node === node.id)
+  return {
+    ...agentDocument(view, node),
+    reserved_resources_full: Object.fromEntries(reservedOf(view.state, node)),
+    unreserved_resources_full: unreservedOf(view.state, node),
+    used_resources_full: usedOn(view.state, node),
+    offered_resources_full: offeredBy(offers),
+  }
+}

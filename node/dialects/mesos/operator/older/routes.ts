@@ -1,0 +1,124 @@
+/** The endpoints from before the v1 API, which monitoring tools still read. */
+import type { DialectDeps } from '../../../../api/dialect.ts'
+import type { Json, JsonMap } from '../../../../api/manifests/json.ts'
+import { CLUSTER_VIEWER, VIEWER } from '../../../../api/operations/operation.ts'
+import { checkCaller } from '../../../../api/requests/access.ts'
+import { json } from '../../../../api/requests/reply.ts'
+import { type ApiRequest, numberOf } from '../../../../api/requests/request.ts'
+import { type Route, route } from '../../../../api/requests/route.ts'
+import { AGENT_STATE_PATH, executorOfCaller } from '../../executor/tokens.ts'
+import type { TaskView } from '../framework-view.ts'
+import type { AskLeader } from '../leader.ts'
+import { scheduleOf, statusOf } from '../maintenance.ts'
+import { leaderRow, ownRow, versionInfo } from '../master.ts'
+import { metricsOf } from '../metrics.ts'
+import { quotasOf, weightsOf } from '../shares.ts'
+import type { Viewer } from '../view.ts'
+import { agentState, containersOf, stateForExecutor } from './agent.ts'
+import { taskDocument } from './documents.ts'
+import {
+  agentsDocument,
+  frameworksDocument,
+  type Masters,
+  rolesDocument,
+  stateDocument,
+  summaryDocument,
+} from './state.ts'
+
+/** As Mesos has it. */
+const TASKS_COUNT = 100
+const COUNT_MAX = 1_000_000
+
+/** `state` has the paths `/state`, `/state.json`, `/master/state` and `/master/state.json`. */
+export const pathsOf = (name: string): readonly string[] =>
+  ['', '/master'].flatMap(folder => [`${folder}/${name}`, `${folder}/${name}.json`])
+
+/** What containers of this node use. */
+const STATISTICS = [
+  ...['/containers', '/slave(1)/containers'],
+  ...['/monitor/statistics', '/monitor/statistics.json'],
+  ...['/slave(1)/monitor/statistics', '/slave(1)/monitor/statistics.json'],
+]
+
+const firstAtOf = ({ statuses }: TaskView): number => Number(statuses[0]?.timestamp ?? 0)
+
+export const olderRoutes = (deps: DialectDeps, viewer: Viewer, askLeader: AskLeader): readonly Route[] => {
+  const { clock, node } = deps
+
+  const masters = (): Masters => ({
+    self: ownRow(deps),
+    leader: leaderRow(deps),
+    startedAtMs: clock.wallMs() - (clock.monotonicMs() - node.startedAtMs),
+  })
+
+  const tasks = (request: ApiRequest): JsonMap => {
+    const { task_id, framework_id, order } = request.query
+    const limits = { min: 0, max: COUNT_MAX }
+    const first = numberOf(request, 'offset', limits) ?? 0
+    // A known client asks for all by -1.
+    const count =
+      request.query.limit === '-1' ? COUNT_MAX : (numberOf(request, 'limit', limits) ?? TASKS_COUNT)
+    const direction = order === 'asc' ? 1 : -1
+    const { frameworks, completed } = viewer.withMarathon()
+    const found = [...frameworks, ...completed]
+      .filter(({ id }) => framework_id === undefined || id === framework_id)
+      .flatMap(framework => framework.tasks)
+      .filter(({ id }) => task_id === undefined || id === task_id)
+      .sort((a, b) => direction * (firstAtOf(a) - firstAtOf(b)))
+    return { tasks: found.slice(first, first + count).map(taskDocument) }
+  }
+
+  const documents: Readonly<Record<string, (request: ApiRequest) => JsonMap>> = {
+    state: () => stateDocument(viewer.withMarathon(), masters()),
+    'state-summary': () => summaryDocument(viewer.withMarathon(), masters()),
+    slaves: ({ query: { slave_id } }) =>
+      agentsDocument(viewer.cluster(), ({ id }) => slave_id === undefined || id === slave_id),
+    frameworks: ({ query: { framework_id } }) =>
+      frameworksDocument(
+        viewer.withMarathon(),
+        ({ id }) => framework_id === undefined || id === framework_id,
+      ),
+    roles: () => rolesDocument(viewer.cluster()),
+    tasks,
+  }
+
+  const local: Readonly<Record<string, () => Json | Promise<Json>>> = {
+    '/version': versionInfo,
+    '/metrics/snapshot': () => metricsOf(deps, viewer),
+    ...Object.fromEntries(
+      ['', '/master'].flatMap(folder => [
+        [`${folder}/weights`, () => weightsOf(deps.gateway.state())],
+        [`${folder}/quota`, () => quotasOf(deps.gateway.state())],
+      ]),
+    ),
+    '/master/maintenance/schedule': () => scheduleOf(deps.gateway.state()),
+    '/master/maintenance/status': () => statusOf(deps.gateway.state()),
+    '/slave(1)/state': () => agentState(deps, viewer.cluster(), masters().startedAtMs),
+    '/slave(1)/state.json': () => agentState(deps, viewer.cluster(), masters().startedAtMs),
+    ...Object.fromEntries(STATISTICS.map(path => [path, () => containersOf(deps, viewer.cluster())])),
+  }
+
+  /** Executors may ask for the state, and get that of their agent. */
+  const answer = (documentOf: (request: ApiRequest) => JsonMap) => async (request: ApiRequest) => {
+    if (executorOfCaller(request.caller) !== null) return json(stateForExecutor(deps))
+    checkCaller(request.caller, 'read the state of the cluster', CLUSTER_VIEWER)
+    return askLeader(request, () => json(documentOf(request)))
+  }
+
+  const healthy = () => ({ status: 200, headers: {}, body: '' })
+  return [
+    ...Object.entries(documents).flatMap(([name, documentOf]) =>
+      pathsOf(name).map(path =>
+        route('GET', path, path === AGENT_STATE_PATH ? VIEWER : CLUSTER_VIEWER, answer(documentOf)),
+      ),
+    ),
+    ...Object.entries(local).map(([path, documentOf]) =>
+      route('GET', path, CLUSTER_VIEWER, async () => json(await documentOf())),
+    ),
+    // Without a redirect: each node is a master.
+    route('GET', '/master/redirect', CLUSTER_VIEWER, healthy),
+    ...['/health', '/master/health'].map(path =>
+      route('GET', path, { role: 'viewer', scope: 'any' }, healthy),
+    ),
+  ]
+}

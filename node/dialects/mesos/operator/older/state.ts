@@ -1,0 +1,108 @@
+/** The large documents of the older endpoints. Pure. */
+import { type Node, tenantsOf } from '../../../../../scheduler/index.ts'
+import type { JsonMap } from '../../../../api/manifests/json.ts'
+import { rolesOf } from '../../scheduler/frameworks.ts'
+import { isActive, pidOf, roleOfTenant } from '../agents.ts'
+import type { FrameworkView, TaskView } from '../framework-view.ts'
+import { flagsOf, masterInfo, versionInfo } from '../master.ts'
+import { listOf, summedOf } from '../resources.ts'
+import { type ClusterView, membersOf } from '../view.ts'
+import { agentDocument, agentInFull, frameworkDocument, frameworkSummary } from './documents.ts'
+
+const SECOND = 1_000
+/** Those that the summary counts. */
+const STATES = [
+  ...['TASK_STAGING', 'TASK_STARTING', 'TASK_RUNNING', 'TASK_KILLING', 'TASK_FINISHED', 'TASK_KILLED'],
+  ...['TASK_FAILED', 'TASK_LOST', 'TASK_ERROR', 'TASK_UNREACHABLE'],
+]
+
+export type Masters = {
+  readonly self: Node
+  /** Null: there is none now. */
+  readonly leader: Node | null
+  readonly startedAtMs: number
+}
+
+export const frameworksDocument = (
+  view: ClusterView,
+  isMeant: (framework: FrameworkView) => boolean = () => true,
+): JsonMap => ({
+  frameworks: view.frameworks.filter(isMeant).map(framework => frameworkDocument(view, framework)),
+  completed_frameworks: view.completed.filter(isMeant).map(framework => ({
+    ...frameworkDocument(view, framework),
+    unregistered_time: framework.unregisteredAtMs / SECOND,
+  })),
+  unregistered_frameworks: [],
+})
+
+export const agentsDocument = (view: ClusterView, isMeant: (node: Node) => boolean): JsonMap => ({
+  slaves: view.agents.filter(isMeant).map(node => agentInFull(view, node)),
+  recovered_slaves: [],
+})
+
+export const stateDocument = (view: ClusterView, { self, leader, startedAtMs }: Masters): JsonMap => {
+  const { state, agents } = view
+  const activeCount = agents.filter(isActive).length
+  const deadCount = membersOf(state).length - agents.length
+  return {
+    ...versionInfo(),
+    start_time: startedAtMs / SECOND,
+    elected_time: startedAtMs / SECOND,
+    id: self.id,
+    pid: pidOf('master', self),
+    hostname: self.address,
+    capabilities: ['AGENT_UPDATE', 'AGENT_DRAINING'],
+    activated_slaves: activeCount,
+    deactivated_slaves: agents.length - activeCount,
+    unreachable_slaves: deadCount,
+    ...(leader === null ? {} : { leader: pidOf('master', leader), leader_info: masterInfo(leader) }),
+    cluster: state.cluster?.name ?? '',
+    flags: flagsOf(state, self),
+    slaves: agents.map(node => agentDocument(view, node)),
+    recovered_slaves: [],
+    ...frameworksDocument(view),
+    orphan_tasks: [],
+  }
+}
+
+const countsOf = (tasks: readonly TaskView[]): JsonMap =>
+  Object.fromEntries(STATES.map(name => [name, tasks.filter(({ state }) => state === name).length]))
+
+export const summaryDocument = (view: ClusterView, { self }: Pick<Masters, 'self'>): JsonMap => {
+  const tasks = view.frameworks.flatMap(framework => framework.tasks)
+  return {
+    hostname: self.address,
+    cluster: view.state.cluster?.name ?? '',
+    slaves: view.agents.map(node => {
+      const own = tasks.filter(({ agent }) => agent === node.id)
+      return {
+        ...agentDocument(view, node),
+        ...countsOf(own),
+        framework_ids: [...new Set(own.map(({ framework }) => framework))],
+      }
+    }),
+    frameworks: view.frameworks.map(framework => ({
+      ...frameworkSummary(framework),
+      ...countsOf(framework.tasks),
+      slave_ids: [...new Set(framework.tasks.map(({ agent }) => agent))],
+    })),
+  }
+}
+
+export const rolesDocument = ({ state, frameworks }: ClusterView): JsonMap => ({
+  roles: tenantsOf(state).map(({ name: tenant, weight, guarantee, limit, used }) => {
+    const name = roleOfTenant(tenant)
+    const quota = {
+      role: name,
+      guarantee: guarantee === undefined ? {} : summedOf(listOf(guarantee)),
+      limit: limit === undefined ? {} : summedOf(listOf(limit)),
+    }
+    return {
+      name,
+      weight,
+      ...(guarantee === undefined && limit === undefined ? {} : { quota }),
+      resources: summedOf(listOf(used)),
+      frameworks: frameworks.filter(({ info }) => rolesOf(info).includes(name)).map(({ id }) => id),
+    }
+  }),
+})

@@ -1,0 +1,53 @@
+/** Calls of operators that only read. */
+import type { DialectDeps } from '../../../api/dialect.ts'
+import type { JsonMap } from '../../../api/manifests/json.ts'
+import type { ApiRequest } from '../../../api/requests/request.ts'
+import { fileQuestions } from './files.ts'
+import { scheduleOf, statusOf } from './maintenance.ts'
+import { flagsOf, masterInfo, ownRow, versionInfo } from './master.ts'
+import { metricsOf } from './metrics.ts'
+import { quotasOf, weightsOf } from './shares.ts'
+import { getAgents, getExecutors, getFrameworks, getRoles, getState, getTasks } from './state.ts'
+import type { Viewer } from './view.ts'
+
+/** Returns the response without its type. */
+export type Question = (request: ApiRequest, call: JsonMap) => JsonMap | Promise<JsonMap>
+
+export const questionsOf = (deps: DialectDeps, viewer: Viewer): Readonly<Record<string, Question>> => {
+  const { gateway, clock, node } = deps
+  const startedAtSeconds = (): number => (clock.wallMs() - (clock.monotonicMs() - node.startedAtMs)) / 1_000
+  return {
+    ...fileQuestions(deps),
+    GET_HEALTH: () => ({ get_health: { healthy: true } }),
+    GET_VERSION: () => ({ get_version: { version_info: versionInfo() } }),
+    GET_FLAGS: () => {
+      const flags = Object.entries(flagsOf(gateway.state(), ownRow(deps)))
+      return { get_flags: { flags: flags.map(([name, value]) => ({ name, value })) } }
+    },
+    GET_LOGGING_LEVEL: () => ({ get_logging_level: { level: 0 } }),
+    async GET_METRICS() {
+      const metrics = Object.entries(await metricsOf(deps, viewer))
+      return { get_metrics: { metrics: metrics.map(([name, value]) => ({ name, value })) } }
+    },
+    GET_MASTER: () => ({
+      get_master: {
+        master_info: masterInfo(ownRow(deps)),
+        start_time: startedAtSeconds(),
+        elected_time: startedAtSeconds(),
+      },
+    }),
+    GET_STATE: () => ({ get_state: getState(viewer.withMarathon()) }),
+    GET_AGENTS: () => ({ get_agents: getAgents(viewer.cluster()) }),
+    GET_FRAMEWORKS: () => ({ get_frameworks: getFrameworks(viewer.withMarathon()) }),
+    GET_EXECUTORS: () => ({ get_executors: getExecutors(viewer.cluster()) }),
+    GET_OPERATIONS: () => ({ get_operations: {} }),
+    GET_TASKS: () => ({ get_tasks: getTasks(viewer.withMarathon()) }),
+    GET_MAINTENANCE_SCHEDULE: () => ({
+      get_maintenance_schedule: { schedule: scheduleOf(gateway.state()) },
+    }),
+    GET_MAINTENANCE_STATUS: () => ({ get_maintenance_status: { status: statusOf(gateway.state()) } }),
+    GET_WEIGHTS: () => ({ get_weights: { weight_infos: weightsOf(gateway.state()) } }),
+    GET_QUOTA: () => ({ get_quota: { status: quotasOf(gateway.state()) } }),
+    GET_ROLES: () => ({ get_roles: getRoles(viewer.cluster()) }),
+  }
+}

@@ -1,0 +1,123 @@
+/** Responses with what the cluster runs: tasks, frameworks, executors, roles. Pure. */
+import { tenantsOf } from '../../../../scheduler/index.ts'
+import { type Json, type JsonMap, mapOf, omitEmpty } from '../../../api/manifests/json.ts'
+import { rolesOf } from '../scheduler/frameworks.ts'
+import { offerOf } from '../scheduler/offers.ts'
+import { offeredBy, roleOfTenant, timeOf, viewAgent } from './agents.ts'
+import type { FrameworkView, TaskView } from './framework-view.ts'
+import { listOf, resourcesOf } from './resources.ts'
+import type { ClusterView } from './view.ts'
+
+/** Of `TaskInfo`, which `Task` has too. */
+const SAME_FIELDS = ['labels', 'discovery', 'container', 'health_check', 'kill_policy', 'limits'] as const
+
+export const viewTask = ({ framework, id, info, statuses, state, agent }: TaskView): JsonMap => {
+  const last = statuses.at(-1)
+  const same = SAME_FIELDS.map(name => [name, info[name] ?? null] as const)
+  return {
+    name: String(info.name ?? id),
+    task_id: { value: id },
+    framework_id: { value: framework },
+    agent_id: { value: agent },
+    state,
+    ...omitEmpty<Json>({
+      executor_id: mapOf(info.executor).executor_id ?? null,
+      resources: resourcesOf(info),
+      statuses,
+      status_update_state: last?.state ?? null,
+      status_update_uuid: last?.uuid ?? null,
+      user: mapOf(info.command).user ?? null,
+      ...Object.fromEntries(same),
+    }),
+  }
+}
+
+const tasksIn = (frameworks: readonly FrameworkView[]): readonly TaskView[] =>
+  frameworks.flatMap(({ tasks }) => tasks)
+
+export const isUnreachable = ({ state }: TaskView): boolean => state === 'TASK_UNREACHABLE'
+
+export const getTasks = ({ frameworks, completed }: ClusterView): JsonMap => {
+  const tasks = tasksIn([...frameworks, ...completed])
+  const some = (isMeant: (task: TaskView) => boolean) => tasks.filter(isMeant).map(viewTask)
+  return {
+    tasks: some(task => !task.hasEnded && !isUnreachable(task)),
+    unreachable_tasks: some(isUnreachable),
+    completed_tasks: some(({ hasEnded }) => hasEnded),
+  }
+}
+
+const roleOf = ({ info }: FrameworkView): string => rolesOf(info)[0] ?? '*'
+
+/** Of its tasks that have not ended. */
+export const allocatedTo = (framework: FrameworkView): readonly JsonMap[] =>
+  framework.tasks
+    .filter(({ hasEnded }) => !hasEnded)
+    .flatMap(({ info }) => resourcesOf(info))
+    .map(resource => ({ allocation_info: { role: roleOf(framework) }, ...resource }))
+
+export const viewFramework = (view: Pick<ClusterView, 'state'>, framework: FrameworkView): JsonMap => ({
+  framework_info: { user: '', name: framework.id, ...framework.info },
+  active: framework.isConnected,
+  connected: framework.isConnected,
+  recovered: false,
+  registered_time: timeOf(framework.registeredAtMs),
+  reregistered_time: timeOf(framework.registeredAtMs),
+  offers: framework.offers
+    .filter(({ node }) => view.state.nodes.has(node))
+    .map(each => offerOf(view.state, each)),
+  allocated_resources: allocatedTo(framework),
+  offered_resources: offeredBy(framework.offers),
+})
+
+export const getFrameworks = (view: ClusterView): JsonMap => ({
+  frameworks: view.frameworks.map(framework => viewFramework(view, framework)),
+  completed_frameworks: view.completed.map(framework => ({
+    ...viewFramework(view, framework),
+    unregistered_time: timeOf(framework.unregisteredAtMs),
+  })),
+})
+
+/** Those that frameworks bring themselves, and that have work. */
+export const executorsOf = ({ id, tasks }: FrameworkView): readonly JsonMap[] => {
+  const found = new Map<string, JsonMap>()
+  for (const { info, agent, hasEnded } of tasks) {
+    const { executor } = info
+    if (hasEnded || executor === undefined) continue
+    const name = String(mapOf(mapOf(executor).executor_id).value ?? '')
+    found.set(`${agent} ${name}`, {
+      executor_info: { ...mapOf(executor), framework_id: { value: id } },
+      agent_id: { value: agent },
+    })
+  }
+  return [...found.values()]
+}
+
+export const getExecutors = ({ frameworks }: ClusterView): JsonMap => ({
+  executors: frameworks.flatMap(executorsOf),
+})
+
+export const getAgents = (view: ClusterView): JsonMap => ({
+  agents: view.agents.map(node => viewAgent(view, node)),
+})
+
+export const getState = (view: ClusterView): JsonMap => ({
+  get_tasks: getTasks(view),
+  get_executors: getExecutors(view),
+  get_frameworks: getFrameworks(view),
+  get_agents: getAgents(view),
+})
+
+/** Whoever has a share of the cluster, or a framework. */
+export const getRoles = ({ state, frameworks }: ClusterView): JsonMap => ({
+  roles: tenantsOf(state).map(({ name: tenant, weight, used }) => {
+    const name = roleOfTenant(tenant)
+    const members = frameworks.filter(({ info }) => rolesOf(info).includes(name))
+    return {
+      name,
+      weight,
+      frameworks: members.map(({ id }) => ({ value: id })),
+      resources: listOf(used, name),
+    }
+  }),
+})

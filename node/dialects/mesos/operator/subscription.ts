@@ -1,0 +1,123 @@
+/** The events that operators subscribe to. The leader sends them, because only it knows which schedulers are connected. */
+import { namespaceOf, type RowChange } from '../../../../scheduler/index.ts'
+import type { DialectDeps } from '../../../api/dialect.ts'
+import type { JsonMap } from '../../../api/manifests/json.ts'
+import type { ApiRequest } from '../../../api/requests/request.ts'
+import { createNotifier, pause } from '../../../async/stream.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
+import { recordOf, writeMessage } from '../messages/messages.ts'
+import type { FrameworkView } from './framework-view.ts'
+import { agentNews, frameworkNews } from './news.ts'
+import { getState } from './state.ts'
+import type { Viewer } from './view.ts'
+
+/** As Mesos. */
+const HEARTBEAT_MS = 15_000
+/** Schedulers come and go, and some statuses come with time alone. */
+const LOOK_MS = 1_000
+/** Changes come in bursts. */
+const GATHER_MS = 20
+/** After the death of a leader there is a new one within a second. */
+const LEADER_WITHIN_MS = 10_000
+
+const frameworkOf = (change: RowChange): string | null => {
+  if (change.table === 'pod') return namespaceOf((change.after ?? change.before)!.workload)
+  if (change.table === 'workload' || change.table === 'object')
+    return namespaceOf((change.after ?? change.before)!.spec.name)
+  return null
+}
+
+type Changes = {
+  /** Namespaces with changes since the last call. Null: any may have changed. */
+  take(): ReadonlySet<string> | null
+  next(): Promise<void>
+}
+
+const followChanges = ({ gateway, clock, log }: DialectDeps, signal: AbortSignal): Changes => {
+  const notifier = createNotifier()
+  let changed = new Set<string>()
+  let hasGap = false
+  const follow = async (): Promise<void> => {
+    const fromIndex = gateway.state().index + 1
+    for await (const entry of gateway.entries({ fromIndex, follow: true, signal })) {
+      if ('type' in entry) hasGap = true
+      else for (const change of entry.changes) changed.add(frameworkOf(change) ?? '')
+      notifier.notify()
+    }
+  }
+  follow().catch(thrown => log.error('changes for operators not read', { error: thrown }))
+  return {
+    take() {
+      const taken = hasGap ? null : changed
+      hasGap = false
+      changed = new Set()
+      return taken
+    },
+    async next() {
+      const cancel = clock.after(LOOK_MS, notifier.notify)
+      signal.addEventListener('abort', notifier.notify)
+      await notifier.next()
+      signal.removeEventListener('abort', notifier.notify)
+      cancel()
+      await pause(clock, GATHER_MS, signal)
+    },
+  }
+}
+
+/** Throws E_NO_LEADER. */
+export const subscribe = async (
+  deps: DialectDeps,
+  viewer: Viewer,
+  { signal, headers }: ApiRequest,
+): Promise<AsyncIterable<Uint8Array>> => {
+  const { offers: book, clock } = deps
+  await Promise.race([book.opened, pause(clock, LEADER_WITHIN_MS, signal)])
+  if (!book.isOpen)
+    throw new Failure('E_NO_LEADER', { message: 'the cluster has no leader now', try: 'again in a moment' })
+  const record = (event: JsonMap): Uint8Array => recordOf(writeMessage('master.Event', event, headers.accept))
+  return eventsOf(deps, viewer, signal, record)
+}
+
+async function* eventsOf(
+  deps: DialectDeps,
+  viewer: Viewer,
+  signal: AbortSignal,
+  record: (event: JsonMap) => Uint8Array,
+): AsyncGenerator<Uint8Array> {
+  const { offers: book, clock } = deps
+  const ended = new AbortController()
+  const changes = followChanges(deps, AbortSignal.any([signal, ended.signal]))
+  try {
+    const first = viewer.cluster()
+    const known = new Map<string, FrameworkView>(first.frameworks.map(each => [each.id, each]))
+    let { agents } = first
+    yield record({
+      type: 'SUBSCRIBED',
+      subscribed: { get_state: getState(first), heartbeat_interval_seconds: HEARTBEAT_MS / 1_000 },
+    })
+    yield record({ type: 'HEARTBEAT' })
+    let sentAtMs = clock.monotonicMs()
+    while (!signal.aborted && book.isOpen) {
+      await changes.next()
+      const changed = changes.take()
+      const members = viewer.agents()
+      const events = [...agentNews({ state: deps.gateway.state(), frameworks: [] }, agents, members)]
+      agents = members
+      for (const id of new Set([...viewer.frameworkIds(), ...known.keys()])) {
+        const before = known.get(id) ?? null
+        const isSame = before !== null && before.isConnected === book.isSeeking(id)
+        if (changed !== null && isSame && !changed.has(id)) continue
+        const after = viewer.framework(id)
+        events.push(...frameworkNews(deps.gateway.state(), before, after))
+        if (after === null) known.delete(id)
+        else known.set(id, after)
+      }
+      if (events.length === 0 && clock.monotonicMs() - sentAtMs >= HEARTBEAT_MS)
+        events.push({ type: 'HEARTBEAT' })
+      if (events.length > 0) sentAtMs = clock.monotonicMs()
+      for (const event of events) yield record(event)
+    }
+  } finally {
+    ended.abort()
+  }
+}

@@ -1,0 +1,125 @@
+/** What the cluster runs, as operators of Mesos see it: agents, frameworks and their tasks, taken at one moment. */
+import { compareText, type Node, namespaceOf, type State } from '../../../../scheduler/index.ts'
+import type { DialectDeps } from '../../../api/dialect.ts'
+import { mapOf } from '../../../api/manifests/json.ts'
+import { FRAMEWORK_KIND, frameworkKey, infoOf } from '../scheduler/frameworks.ts'
+import { isEndStatus } from '../scheduler/statuses.ts'
+import { idOfTask, rowsOf } from '../tasks/document.ts'
+import { statusesOf } from '../tasks/statuses.ts'
+import type { Task, TaskKeeper } from '../tasks/task.ts'
+import type { FrameworkView, TaskView } from './framework-view.ts'
+import { type CompletedFramework, historyOf } from './history.ts'
+import { viewMarathon } from './marathon.ts'
+
+export type ClusterView = {
+  readonly state: State
+  /** Nodes that have contact, by name. */
+  readonly agents: readonly Node[]
+  readonly frameworks: readonly FrameworkView[]
+  readonly completed: readonly CompletedFramework[]
+}
+
+const viewTask = ({ framework, id, info, statuses }: Omit<Task, 'acknowledgedCount'>): TaskView => {
+  const last = statuses.at(-1)
+  return {
+    framework,
+    id,
+    info,
+    statuses,
+    state: String(last?.state ?? 'TASK_STAGING'),
+    agent: String(mapOf(info.agent_id).value ?? ''),
+    hasEnded: isEndStatus(last),
+  }
+}
+
+/** Their frameworks need them no more, but people may. */
+const forgottenTasks = (state: State, framework: string, nowMs: number): readonly TaskView[] =>
+  rowsOf(state, framework).flatMap(found =>
+    found.document.tasks
+      .filter(info => found.document.forgotten.includes(idOfTask(info)))
+      .map(info =>
+        viewTask({ framework, id: idOfTask(info), info, statuses: statusesOf(state, found, info, nowMs) }),
+      ),
+  )
+
+export type Viewer = {
+  cluster(): ClusterView
+  /** With the apps of Marathon's API as one more framework. */
+  withMarathon(): ClusterView
+  /** Updates the history. Call it before and after a framework is removed. */
+  record(id: string): void
+  /** Updates the history, before a task that has ended is forgotten. */
+  recordEnd(task: Task): void
+  agents(): readonly Node[]
+  frameworkIds(): readonly string[]
+  /** Null: there is none. */
+  framework(id: string): FrameworkView | null
+}
+
+export const createViewer = (
+  { gateway, offers: book, clock, node }: Pick<DialectDeps, 'gateway' | 'offers' | 'clock' | 'node'>,
+  keepers: readonly TaskKeeper[],
+): Viewer => {
+  const history = historyOf(gateway)
+  const read = (id: string): FrameworkView | null => {
+    const state = gateway.state()
+    const row = state.objects.get(frameworkKey(id))
+    const info = infoOf(row)
+    if (row === undefined || info === null) return null
+    return {
+      id,
+      info,
+      registeredAtMs: row.createdAtMs ?? 0,
+      modifiedIndex: row.modifiedIndex,
+      isConnected: book.isSeeking(id),
+      tasks: [
+        ...keepers.flatMap(keeper => keeper.tasksOf(state, id)).map(viewTask),
+        ...forgottenTasks(state, id, clock.wallMs()),
+      ],
+      offers: book.offersOf(id),
+    }
+  }
+  const frameworkIds = (): readonly string[] =>
+    [...gateway.state().objects.values()].flatMap(({ spec }) =>
+      spec.type === 'stored' && spec.kind === FRAMEWORK_KIND ? [namespaceOf(spec.name)] : [],
+    )
+  const framework = (id: string): FrameworkView | null => {
+    const view = read(id)
+    if (view === null) history.complete(id, clock.wallMs())
+    else history.observe(view)
+    return view
+  }
+  const cluster = (): ClusterView => {
+    const state = gateway.state()
+    const frameworks = [...new Set([...frameworkIds(), ...history.knownIds])]
+      .map(framework)
+      .filter(found => found !== null)
+    return { state, agents: agentsOf(state), frameworks, completed: history.completed }
+  }
+  return {
+    framework,
+    frameworkIds,
+    agents: () => agentsOf(gateway.state()),
+    cluster,
+    withMarathon() {
+      const view = cluster()
+      const marathon = viewMarathon(view.state, view.state.nodes.get(node.id as Node['id'])?.address ?? '')
+      return marathon === null ? view : { ...view, frameworks: [...view.frameworks, marathon] }
+    },
+    record(id) {
+      framework(id)
+      // Frameworks that timed out are noticed here, so that none is remembered for ever.
+      for (const known of history.knownIds)
+        if (!gateway.state().objects.has(frameworkKey(known))) history.complete(known, clock.wallMs())
+    },
+    recordEnd(task) {
+      if (!history.observeEnd(viewTask(task))) framework(task.framework)
+    },
+  }
+}
+
+export const membersOf = ({ nodes }: State): readonly Node[] =>
+  [...nodes.values()].filter(node => node.state !== 'left').sort((a, b) => compareText(a.name, b.name))
+
+/** As with Mesos, an agent without contact is none until it comes back. */
+const agentsOf = (state: State): readonly Node[] => membersOf(state).filter(node => node.state === 'alive')

@@ -1,0 +1,144 @@
+/** Reserves resources of nodes for roles, and gives them back. */
+import {
+  type Node,
+  type NodeId,
+  RESERVATION,
+  type Resources,
+  reservationKey,
+  reservedOn,
+  type State,
+  unusedOn,
+  unusedParts,
+  volumeKey,
+} from '../../../../scheduler/index.ts'
+import type { DialectDeps } from '../../../api/dialect.ts'
+import { together } from '../../../api/operations/operation.ts'
+import type { ApiRequest } from '../../../api/requests/request.ts'
+import { conflict, notFound } from '../../../diagnostics/errors.ts'
+import { type Entry, minus, partsOf, plus, volumeOf, withoutVolume, withVolume } from './entries.ts'
+import { entriesOn, freeDiskOf, manifestOf } from './offered.ts'
+
+const agentOf = ({ nodes }: State, id: string): Node => {
+  const node = nodes.get(id as NodeId)
+  if (node !== undefined && node.state !== 'left') return node
+  throw notFound({ message: `there is no agent ${id}`, try: 'GET_AGENTS' })
+}
+
+/** Throws E_CONFLICT. */
+const checkRoom = (name: string, wanted: number, free: number, node: Node): void => {
+  if (wanted <= free) return
+  throw conflict({
+    message: `${node.name} cannot reserve ${wanted} ${name}`,
+    why: `only ${Math.max(0, free)} are free there`,
+    try: 'less, or another agent',
+  })
+}
+
+const MIB = 1024 ** 2
+const sumOf = (entries: readonly Entry[], name: string): number =>
+  entries.reduce((sum, entry) => sum + (entry.name === name ? entry.value : 0), 0)
+
+/** On the node. `offered`: what the offers of a framework have that is not reserved. Null: for an operator. */
+const checkFree = (
+  state: State,
+  node: Node,
+  { entries, offered }: { readonly entries: readonly Entry[]; readonly offered: Resources | null },
+): void => {
+  const used = reservedOn(state, node)
+  const reserved = unusedOn(state, node.id)
+  const free = offered ?? {
+    cpuMillis: node.capacity.cpuMillis - used.cpuMillis - reserved.cpuMillis,
+    memoryBytes: node.capacity.memoryBytes - used.memoryBytes - reserved.memoryBytes,
+  }
+  checkRoom('cpus', sumOf(entries, 'cpus'), free.cpuMillis / 1_000, node)
+  checkRoom('mem', sumOf(entries, 'mem'), free.memoryBytes / MIB, node)
+  checkRoom('disk', sumOf(entries, 'disk'), freeDiskOf(state, node), node)
+}
+
+/** Tasks that run may not lose their room. */
+const checkUnused = (state: State, node: Node, entries: readonly Entry[]): void => {
+  const unused = new Map(unusedParts(state, node.id).map(part => [part.role, part]))
+  for (const { role, cpuMillis, memoryBytes } of partsOf(entries)) {
+    const left = unused.get(role)
+    if (left === undefined || (cpuMillis <= left.cpuMillis && memoryBytes <= left.memoryBytes)) continue
+    throw conflict({
+      message: `tasks of the role ${role} use what is reserved on ${node.name}`,
+      try: 'again when they have ended',
+    })
+  }
+}
+
+/** `also`: what else belongs to the log entry of a change. */
+export const reservationChanges = (
+  deps: Pick<DialectDeps, 'gateway' | 'operations'>,
+  also: (call: ApiRequest) => Promise<void> = async () => undefined,
+) => {
+  const { gateway, operations } = deps
+
+  /** Runs again when another write comes first. */
+  const change = (
+    request: ApiRequest,
+    agent: string,
+    next: (state: State, node: Node) => readonly Entry[] | Promise<readonly Entry[]>,
+  ): Promise<unknown> =>
+    together(deps, request, async () => {
+      const state = gateway.state()
+      const node = agentOf(state, agent)
+      const entries = await next(state, node)
+      const row = { kind: RESERVATION, name: node.id }
+      if (entries.length === 0) await operations.objects.remove.run(request, row)
+      else
+        await operations.objects.put.run(request, {
+          ...row,
+          labels: {},
+          lock: state.objects.get(reservationKey(node.id))?.modifiedIndex ?? 0,
+          manifest: manifestOf(entries),
+          reserved: partsOf(entries),
+        })
+      await also(request)
+    })
+
+  return {
+    /** `offered`: what a framework may reserve. Null: whatever is free. */
+    reserve: (
+      request: ApiRequest,
+      agent: string,
+      { entries, offered }: { readonly entries: readonly Entry[]; readonly offered: Resources | null },
+    ) =>
+      change(request, agent, (state, node) => {
+        checkFree(state, node, { entries, offered })
+        return entries.reduce(plus, entriesOn(state, node.id))
+      }),
+    unreserve: (request: ApiRequest, agent: string, entries: readonly Entry[]) =>
+      change(request, agent, (state, node) => {
+        const left = entries.reduce(minus, entriesOn(state, node.id))
+        checkUnused(state, node, entries)
+        return left
+      }),
+    /** Each volume is one of the cluster, on this node. */
+    createVolumes: (request: ApiRequest, agent: string, volumes: readonly Entry[]) =>
+      change(request, agent, async (state, node) => {
+        const entries = volumes.reduce(withVolume, entriesOn(state, node.id))
+        for (const volume of volumes)
+          await operations.volumes.create.run(request, {
+            name: volumeOf(node.id, volume),
+            on: node.id,
+            isShared: false,
+          })
+        return entries
+      }),
+    /** With their files. */
+    async destroyVolumes(request: ApiRequest, agent: string, volumes: readonly Entry[]) {
+      const node = agentOf(gateway.state(), agent)
+      volumes.reduce(withoutVolume, entriesOn(gateway.state(), node.id))
+      for (const volume of volumes) {
+        const name = volumeOf(node.id, volume)
+        const own = { ...request, requestId: `${request.requestId}.${name}` }
+        // Somebody may have removed it by itself.
+        if (gateway.state().objects.has(volumeKey(name)))
+          await operations.volumes.remove.run(own, { name, isForced: false })
+      }
+      await change(request, agent, state => volumes.reduce(withoutVolume, entriesOn(state, node.id)))
+    },
+  }
+}

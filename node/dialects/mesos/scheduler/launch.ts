@@ -1,0 +1,232 @@
+/** ACCEPT: tasks take the room of offers. */
+import type { Offer, Resources } from '../../../../scheduler/index.ts'
+import type { DialectDeps } from '../../../api/dialect.ts'
+import { type JsonMap, mapOf, mapsOf } from '../../../api/manifests/json.ts'
+import type { ApiRequest } from '../../../api/requests/request.ts'
+import { pause } from '../../../async/stream.ts'
+import { failureOf, hasCode } from '../../../diagnostics/errors.ts'
+import { findExecutor, idOf } from '../executor/rows.ts'
+import { historyOf } from '../operator/history.ts'
+import { checkVolumes } from '../reservations/offered.ts'
+import { reviewLaunch } from '../tasks/review.ts'
+import type { TaskKeeper } from '../tasks/task.ts'
+import { hasCapability, rolesOf } from './frameworks.ts'
+import { isChange, type Operations } from './operations.ts'
+import type { Session } from './session.ts'
+import { isUncertain, RETRY_MS } from './uncertain.ts'
+
+/** As Mesos has it. */
+const REFUSE_SECONDS = 5
+const REFUSE_SECONDS_MAX = 365 * 86_400
+const MIB = 1024 ** 2
+
+/** Tasks that start together, in one pod where there are several. */
+type Launch = readonly JsonMap[]
+
+export const idsOf = (value: unknown): readonly string[] => mapsOf(value).map(id => String(id.value))
+
+export const refusedUntilMs = (filters: unknown, nowMs: number): number => {
+  const seconds = Number(mapOf(filters).refuse_seconds ?? REFUSE_SECONDS)
+  return nowMs + 1_000 * Math.min(REFUSE_SECONDS_MAX, Math.max(0, seconds))
+}
+
+const launchesOf = (operations: readonly JsonMap[]): readonly Launch[] =>
+  operations.flatMap(({ type, launch, launch_group }): readonly Launch[] => {
+    if (type === 'LAUNCH') return mapsOf(mapOf(launch).task_infos).map(task => [task])
+    if (type !== 'LAUNCH_GROUP') return []
+    const { executor } = mapOf(launch_group)
+    return [
+      mapsOf(mapOf(launch_group, 'task_group').tasks).map(task => ({
+        ...task,
+        ...(executor === undefined ? {} : { executor }),
+      })),
+    ]
+  })
+
+const amountOf = (info: JsonMap): Resources => {
+  const sum = (name: string): number =>
+    mapsOf(info.resources)
+      .filter(resource => resource.name === name)
+      .reduce((total, resource) => total + Number(mapOf(resource.scalar).value ?? 0), 0)
+  return { cpuMillis: Math.round(sum('cpus') * 1_000), memoryBytes: Math.round(sum('mem') * MIB) }
+}
+
+const together = (amounts: readonly Resources[]): Resources => ({
+  cpuMillis: amounts.reduce((sum, { cpuMillis }) => sum + cpuMillis, 0),
+  memoryBytes: amounts.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0),
+})
+
+type Room = { -readonly [Name in keyof Resources]: Resources[Name] }
+
+/** A task can't take what is on another node. */
+const roomsOf = (offers: readonly Offer[]): ReadonlyMap<string, Room> =>
+  new Map(
+    [...Map.groupBy(offers, ({ node }) => node)].map(([node, own]) => [
+      node,
+      { ...together(own.map(({ resources }) => resources)) },
+    ]),
+  )
+
+export const countTasks = ({ operations }: JsonMap): number => launchesOf(mapsOf(operations)).flat().length
+
+/** Returns the warnings about its tasks. */
+export type Launcher = (
+  request: ApiRequest,
+  session: Session,
+  framework: string,
+  accept: JsonMap,
+) => Promise<readonly string[]>
+
+export const createLauncher = (
+  deps: DialectDeps,
+  keepers: readonly TaskKeeper[],
+  operations: Operations,
+): Launcher => {
+  const { offers: book, gateway, clock, log } = deps
+
+  /** Of a task that was never started, and may run elsewhere. */
+  const droppedIn = ({ info }: Session): string =>
+    hasCapability(info, 'PARTITION_AWARE') ? 'TASK_DROPPED' : 'TASK_LOST'
+
+  const refuse = (session: Session, launch: Launch, status: JsonMap): void => {
+    historyOf(gateway).countRefused(String(status.state), launch.length)
+    for (const { task_id, agent_id } of launch)
+      session.send({
+        update: {
+          status: {
+            task_id: task_id!,
+            ...(agent_id === undefined ? {} : { agent_id }),
+            source: 'SOURCE_MASTER',
+            timestamp: clock.wallMs() / 1_000,
+            ...status,
+          },
+        },
+      })
+  }
+
+  /** On their way to the log. */
+  const starting = new Set<string>()
+  const keyOf = (framework: string, task: JsonMap): string => `${framework} ${mapOf(task.task_id).value}`
+
+  const isKnown = (framework: string, launch: Launch): boolean =>
+    launch.every(task =>
+      keepers.some(keeper => keeper.find(gateway.state(), framework, String(mapOf(task.task_id).value))),
+    )
+
+  const isStarted = (framework: string, launch: Launch): boolean =>
+    launch.some(task => starting.has(keyOf(framework, task))) || isKnown(framework, launch)
+
+  /** Asks again while the outcome is not known. A task that may run must not be refused. */
+  const launchOnce = async (
+    request: ApiRequest,
+    session: Session,
+    keeper: TaskKeeper,
+    launch: Launch,
+  ): Promise<readonly string[]> => {
+    for (let isRepeated = false; ; isRepeated = true)
+      try {
+        return await keeper.launch(request, session.info, launch)
+      } catch (thrown) {
+        // An earlier attempt may have reached the log meanwhile.
+        if ((isRepeated || isUncertain(thrown)) && isKnown(idOf(session.info, 'id'), launch)) return []
+        if (!isUncertain(thrown) || session.isOver) throw thrown
+        await pause(clock, RETRY_MS, request.signal)
+      }
+  }
+
+  /** An executor takes room with its first task on an agent. `executors`: those of this call, which gets another one. */
+  const neededBy = (framework: string, launch: Launch, executors: Set<string>): Resources => {
+    const [task = {}] = launch
+    const executor = mapOf(task.executor)
+    const place = { framework, executorId: idOf(executor, 'executor_id'), agentId: idOf(task, 'agent_id') }
+    const key = `${place.agentId} ${place.executorId}`
+    const isNew =
+      Object.keys(mapOf(executor.command)).length > 0 &&
+      !executors.has(key) &&
+      findExecutor(gateway.state(), place) === null
+    if (isNew) executors.add(key)
+    return together([...launch, ...(isNew ? [executor] : [])].map(amountOf))
+  }
+
+  const start = async (
+    request: ApiRequest,
+    session: Session,
+    launch: Launch,
+    { offer, needed }: { readonly offer: Offer; readonly needed: Resources },
+  ): Promise<void> => {
+    const keeper = keepers.find(each => launch.every(task => each.takes(task)))
+    const tell = book.accept(offer, needed)
+    const keys = launch.map(task => keyOf(offer.framework, task))
+    for (const key of keys) starting.add(key)
+    let workloads: readonly string[] = []
+    try {
+      if (keeper === undefined) throw new Error('a task needs a command, a container or an executor')
+      checkVolumes(gateway.state(), offer.node, launch, rolesOf(session.info))
+      workloads = await launchOnce(request, session, keeper, launch)
+    } catch (thrown) {
+      if (isUncertain(thrown)) return
+      const { message, why, hint } = failureOf(thrown)
+      log.debug('task refused', { reason: message })
+      const invalid = launch.length > 1 ? 'REASON_TASK_GROUP_INVALID' : 'REASON_TASK_INVALID'
+      refuse(session, launch, {
+        ...(hasCode(thrown, 'E_UNREACHABLE')
+          ? { state: droppedIn(session), reason: 'REASON_AGENT_DISCONNECTED' }
+          : { state: 'TASK_ERROR', reason: invalid }),
+        message: [message, why, hint].filter(Boolean).join(': '),
+      })
+    } finally {
+      for (const key of keys) starting.delete(key)
+      tell(workloads)
+    }
+  }
+
+  return async (request, session, framework, accept) => {
+    const asked = mapsOf(accept.operations)
+    const launches = launchesOf(asked)
+    const offers = book.take(framework, idsOf(accept.offer_ids))
+    if (offers === null || offers.length === 0) {
+      // A client that has lost the answer sends its call again.
+      for (const launch of launches.filter(each => !isStarted(framework, each)))
+        refuse(session, launch, {
+          state: droppedIn(session),
+          reason: 'REASON_INVALID_OFFERS',
+          message: 'Task launched with invalid offers: Offer is no longer valid',
+        })
+      operations.refuse(session, asked)
+      return []
+    }
+    // Without a pause between `take` and `accept`, in which others could be offered the room.
+    const release = asked.some(isChange)
+      ? await operations.run(request, { session, offers }, asked)
+      : () => undefined
+    const rooms = roomsOf(offers)
+    const executors = new Set<string>()
+    const started: Promise<void>[] = []
+    for (const [number, launch] of launches.entries()) {
+      const needed = neededBy(framework, launch, executors)
+      const offer = offers.find(({ node }) => launch.every(task => mapOf(task.agent_id).value === node))
+      const room = offer && rooms.get(offer.node)
+      if (!room || needed.cpuMillis > room.cpuMillis || needed.memoryBytes > room.memoryBytes) {
+        refuse(session, launch, {
+          state: 'TASK_ERROR',
+          reason: 'REASON_TASK_INVALID',
+          message:
+            offer === undefined
+              ? 'Task uses an agent that is not the one of the offers'
+              : 'Task uses more resources than the offers have',
+        })
+        continue
+      }
+      room.cpuMillis -= needed.cpuMillis
+      room.memoryBytes -= needed.memoryBytes
+      const own = { ...request, requestId: `${request.requestId}.${number}` }
+      started.push(start(own, session, launch, { offer, needed }))
+    }
+    release()
+    // They come to the log together, because writes that wait share an entry.
+    await Promise.all(started)
+    const rest = offers.map(offer => ({ ...offer, resources: rooms.get(offer.node)! }))
+    book.refuse(rest, refusedUntilMs(accept.filters, clock.wallMs()))
+    return launches.flatMap(launch => reviewLaunch(launch).warnings)
+  }
+}

@@ -1,0 +1,76 @@
+/** Offers as Mesos' clients read them. */
+import type { Node, Offer, Pod, State } from '../../../../scheduler/index.ts'
+import type { JsonMap } from '../../../api/manifests/json.ts'
+import { executorsOf, idOf, isLive } from '../executor/rows.ts'
+import { resourceOf } from '../reservations/entries.ts'
+import { freeDiskOf, offeredEntries } from '../reservations/offered.ts'
+import { hasCapability } from './frameworks.ts'
+
+const MIB = 1024 ** 2
+/** As Mesos offers them. */
+const [PORT_MIN, PORT_MAX] = [31_000, 32_000]
+
+/** Others compare resources as a whole, and would find none without a role among those with one. */
+const knowsSeveralRoles = (info: JsonMap): boolean =>
+  hasCapability(info, 'MULTI_ROLE') || Array.isArray(info.roles)
+
+/** `info`: of the framework that gets the offer. Absent: an operator gets it. */
+export const offerOf = (state: State, offer: Offer, info?: JsonMap): JsonMap => {
+  const node = state.nodes.get(offer.node) as Node
+  const { reserved = { cpuMillis: 0, memoryBytes: 0 } } = offer
+  const cpuMillis = offer.resources.cpuMillis - reserved.cpuMillis
+  const memoryBytes = offer.resources.memoryBytes - reserved.memoryBytes
+  const disk = freeDiskOf(state, node)
+  const isRefined = info !== undefined && hasCapability(info, 'RESERVATION_REFINEMENT')
+  const allocation =
+    info === undefined || knowsSeveralRoles(info) ? { allocation_info: { role: offer.role } } : {}
+  const unreserved = isRefined ? allocation : { role: '*', ...allocation }
+  const scalar = (name: string, value: number): JsonMap => ({
+    name,
+    type: 'SCALAR',
+    scalar: { value },
+    ...unreserved,
+  })
+  return {
+    id: { value: offer.id },
+    framework_id: { value: offer.framework },
+    agent_id: { value: node.id },
+    hostname: node.address,
+    url: urlOf(node),
+    ...allocation,
+    resources: [
+      ...(cpuMillis > 0 ? [scalar('cpus', cpuMillis / 1_000)] : []),
+      ...(memoryBytes > 0 ? [scalar('mem', Math.floor(memoryBytes / MIB))] : []),
+      ...(disk > 0 ? [scalar('disk', disk)] : []),
+      { name: 'ports', type: 'RANGES', ranges: { range: freePorts(state, node) }, ...unreserved },
+      ...offeredEntries(state, offer).map(entry => ({ ...resourceOf(entry, isRefined), ...allocation })),
+    ],
+    attributes: Object.entries({ name: node.name, ...node.labels }).map(([name, value]) => ({
+      name,
+      type: 'TEXT',
+      text: { value },
+    })),
+    executor_ids: executorsOf(state, offer.framework)
+      .filter(({ name, row }) => row.agentId === node.id && isLive(state, name))
+      .map(({ row }) => ({ value: idOf(row.info, 'executor_id') })),
+  }
+}
+
+/** Clients take the address of their tasks from it. */
+const urlOf = ({ address, apiAddress }: Node): JsonMap => {
+  const port = Number(/:(\d+)$/.exec(apiAddress ?? '')?.[1] ?? 0)
+  return { scheme: 'https', address: { hostname: address, ip: address, port }, path: '/slave(1)' }
+}
+
+const freePorts = (state: State, { id }: Node): readonly JsonMap[] => {
+  const pods = [...(state.podsByNode.get(id) ?? [])].map(pod => state.pods.get(pod) as Pod)
+  const taken = new Set(pods.flatMap(({ ports }) => ports.map(({ host }) => host)))
+  const ranges: { begin: number; end: number }[] = []
+  for (let port = PORT_MIN; port <= PORT_MAX; port++) {
+    if (taken.has(port)) continue
+    const last = ranges.at(-1)
+    if (last?.end === port - 1) last.end = port
+    else ranges.push({ begin: port, end: port })
+  }
+  return ranges
+}

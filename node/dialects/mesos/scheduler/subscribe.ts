@@ -1,0 +1,137 @@
+/** SUBSCRIBE and UPDATE_FRAMEWORK: the calls that register a framework and set what it wants. */
+import { createHash } from 'node:crypto'
+import { isSame } from '../../../../scheduler/index.ts'
+import type { DialectDeps } from '../../../api/dialect.ts'
+import { checkFields, fieldTable } from '../../../api/manifests/fields.ts'
+import { type JsonMap, mapOf } from '../../../api/manifests/json.ts'
+import { stateToChange } from '../../../api/operations/operation.ts'
+import type { ApiRequest } from '../../../api/requests/request.ts'
+import type { Answer } from '../../../api/requests/route.ts'
+import { warningHeader } from '../../../api/requests/warnings.ts'
+import { Failure, invalid } from '../../../diagnostics/errors.ts'
+import { idOf } from '../executor/rows.ts'
+import { forwardMessages } from '../executor/scheduler-calls.ts'
+import { contentTypeOf, recordOf, requireCallBody, writeMessage } from '../messages/messages.ts'
+import { masterInfo, ownRow } from '../operator/master.ts'
+import type { Viewer } from '../operator/view.ts'
+import { parseOfferConstraints } from './constraints.ts'
+import { checkId, frameworkKey, REMOVED, rolesOf, rowOf } from './frameworks.ts'
+import { STREAM_ID } from './leader.ts'
+import { HEARTBEAT_MS } from './session.ts'
+import type { Connected, Sessions, Settings } from './sessions.ts'
+
+const FRAMEWORK_FIELDS = fieldTable({
+  framework_info: 'stored',
+  'framework_info.offer_filters': { warned: 'offers have no minimum size; decline those that are too small' },
+})
+
+/** As in Mesos, a role has no whitespace or control characters. */
+const ROLE = /^[^\s\p{Cc}]{1,255}$/u
+const ASSIGNED_ID = /^mesos-[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/
+/** The fields that UPDATE_FRAMEWORK may not change, with their defaults. */
+const IMMUTABLE_FIELDS = { principal: '', user: '', checkpoint: false } as const
+
+/** Derived from the request, so that an attempt that is repeated on another leader registers the same framework. */
+const assignId = ({ caller, requestId }: ApiRequest): string => {
+  const hash = createHash('sha256').update(`${caller.name} ${requestId}`).digest('hex')
+  return `mesos-${hash.slice(0, 32).replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')}`
+}
+
+/** `body`: `Subscribe` or `UpdateFramework`. Throws E_INVALID. */
+const parseSettings = (body: JsonMap, id: string): Settings & { readonly warnings: readonly string[] } => {
+  const info = { ...mapOf(body.framework_info), id: { value: id } }
+  const roles = rolesOf(info)
+  const wrong = roles.find(role => !ROLE.test(role))
+  if (wrong !== undefined)
+    throw invalid(
+      `the role ${JSON.stringify(wrong.slice(0, 100))} must have 1 to 255 characters and no whitespace`,
+    )
+  return {
+    info,
+    suppressed: Array.isArray(body.suppressed_roles) ? body.suppressed_roles.map(String) : [],
+    admits: parseOfferConstraints(mapOf(body.offer_constraints), roles),
+    warnings: checkFields(FRAMEWORK_FIELDS, { framework_info: info }).warnings,
+  }
+}
+
+/** Clients expect a chunked response. */
+async function* streamOf(record: Uint8Array): AsyncGenerator<Uint8Array> {
+  yield record
+}
+
+export const createSubscriber = (deps: DialectDeps, sessions: Sessions, viewer: Viewer) => {
+  const { offers: book, operations, randomId } = deps
+
+  /** The cluster knows every framework to which it has assigned an id, until it is removed. */
+  const wasRemoved = async (request: ApiRequest, id: string): Promise<boolean> =>
+    !(await stateToChange(deps, request)).objects.has(frameworkKey(id)) &&
+    (ASSIGNED_ID.test(id) || viewer.cluster().completed.some(framework => framework.id === id))
+
+  return {
+    async subscribe(
+      request: ApiRequest,
+      call: JsonMap,
+      callWarnings: readonly string[],
+    ): Promise<{ readonly framework: string; readonly reply: Answer }> {
+      const body = requireCallBody(call)
+      if (request.headers[STREAM_ID])
+        throw invalid("Subscribe calls should not include the 'Mesos-Stream-Id' header")
+      const [asked, other] = new Set(
+        [idOf(mapOf(body.framework_info), 'id'), idOf(call, 'framework_id')].filter(Boolean),
+      )
+      if (other !== undefined) throw invalid('framework_id differs from subscribe.framework_info.id')
+      const id = asked === undefined ? assignId(request) : checkId(asked)
+      const { warnings, ...settings } = parseSettings(body, id)
+      const { accept } = request.headers
+      const streamId = randomId()
+      const headers = {
+        'content-type': contentTypeOf(accept),
+        [STREAM_ID]: streamId,
+        ...warningHeader([...callWarnings, ...warnings]),
+      }
+      if (asked !== undefined && (await wasRemoved(request, id))) {
+        const error = recordOf(writeMessage('scheduler.Event', { type: 'ERROR', ...REMOVED }, accept))
+        return { framework: id, reply: { status: 200, headers, body: streamOf(error) } }
+      }
+      const write = { ...request, requestId: `${request.requestId}.${streamId}` }
+      await operations.objects.put.run(write, rowOf(id, settings.info, streamId))
+      // A session on a node that has just lost its leadership would never get an offer, nor end.
+      if (!book.isOpen) throw new Failure('E_NO_LEADER', 'the leader has changed')
+      const subscribed = {
+        framework_id: { value: id },
+        heartbeat_interval_seconds: HEARTBEAT_MS / 1_000,
+        master_info: masterInfo(ownRow(deps)),
+      }
+      const session = sessions.open(request, streamId, settings, { subscribed })
+      void forwardMessages(deps, id, request.signal, event => session.send(event))
+      return { framework: id, reply: { status: 200, headers, body: session.read() } }
+    },
+
+    /** Returns the warnings. */
+    async update(
+      request: ApiRequest,
+      id: string,
+      body: JsonMap,
+      { session }: Connected,
+    ): Promise<readonly string[]> {
+      if (idOf(mapOf(body.framework_info), 'id') !== id)
+        throw invalid('update_framework.framework_info.id must be the same as framework_id')
+      const { warnings, info, suppressed, admits } = parseSettings(body, id)
+      for (const [name, usual] of Object.entries(IMMUTABLE_FIELDS))
+        if (!isSame(info[name] ?? usual, session.info[name] ?? usual))
+          throw invalid(`the ${name} of a framework cannot be changed`)
+      const roles = rolesOf(info)
+      const foreign = suppressed.find(role => !roles.includes(role))
+      if (foreign !== undefined)
+        throw invalid(`suppressed_roles names the role ${foreign}, which the framework lacks`)
+      // The lock keeps an update from reviving a framework that is being removed.
+      const lock = (await stateToChange(deps, request)).objects.get(frameworkKey(id))?.modifiedIndex
+      if (lock === undefined) throw invalid('Framework cannot be found')
+      await operations.objects.put.run(request, { ...rowOf(id, info, session.id), lock })
+      if (sessions.find(id)?.session !== session) return warnings
+      session.info = info
+      book.update(id, { roles, suppressed, admits })
+      return warnings
+    },
+  }
+}

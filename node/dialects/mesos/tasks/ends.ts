@@ -1,0 +1,170 @@
+/** How a task has ended, from the rows of its workload and pod. Pure. */
+import {
+  type ContainerStatus,
+  isEnded,
+  type Node,
+  type Pod,
+  podsOfWorkload,
+  type State,
+  type Workload,
+} from '../../../../scheduler/index.ts'
+import type { JsonMap } from '../../../api/manifests/json.ts'
+import { hasCapability, type TaskDocument, type TaskRow } from './document.ts'
+
+/** A task that finds no place on its node within this time has ended. */
+export const PLACE_WITHIN_MS = 20_000
+
+/** `name`: that of the state, or a change of a running task. */
+export type Status = {
+  readonly name: string
+  readonly atMs: number
+  readonly message?: string
+  readonly reason?: string
+  readonly healthy?: boolean
+  readonly source?: 'SOURCE_MASTER' | 'SOURCE_AGENT'
+}
+
+export type Subject = TaskRow & {
+  readonly state: State
+  readonly info: JsonMap
+  /** The first one. What the cluster may start after it is not the task. */
+  readonly pod: Pod | null
+  readonly container: ContainerStatus | undefined
+  readonly nowMs: number
+}
+
+/** Pods of an earlier workload with this name may still be there. */
+export const podOfTask = (state: State, row: Workload): Pod | null =>
+  podsOfWorkload(state, row.spec.name)
+    .filter(({ createdIndex }) => createdIndex > row.createdIndex)
+    .reduce<Pod | null>((first, pod) => (first && first.createdIndex <= pod.createdIndex ? first : pod), null)
+
+/** All its programs have ended by themselves. Its node may not have said so of the pod yet. */
+export const isDone = ({ state, containers }: Pod): boolean =>
+  state === 'succeeded' ||
+  state === 'failed' ||
+  (state === 'running' && containers.length > 0 && containers.every(each => each.state === 'exited'))
+
+export const hasStarted = ({ state, containers }: Pod): boolean =>
+  state === 'lost' ? containers.length > 0 : state !== 'assigned' && state !== 'preparing'
+
+export const hasRun = ({ state, containers }: Pod, container: ContainerStatus | undefined): boolean => {
+  if (state === 'running' && containers.length <= 1) return true
+  if (container === undefined) return state === 'running' || state === 'succeeded'
+  return container.startedAtMs !== undefined || container.exitCode !== null || container.state === 'running'
+}
+
+const exitWords = (code: number | null | undefined): string =>
+  code == null ? 'Command terminated with an unknown status' : `Command exited with status ${code}`
+
+const lostAs = (document: TaskDocument, name: 'TASK_GONE' | 'TASK_DROPPED'): string =>
+  hasCapability(document, 'PARTITION_AWARE') ? name : 'TASK_LOST'
+
+/** Without contact, so that its pod may still run. Null: it has contact, or the pod has ended. */
+export const silentNodeOf = ({ state, pod }: Subject): Node | null => {
+  const node = pod === null || isEnded(pod.state) ? undefined : state.nodes.get(pod.node)
+  return node?.state === 'dead' ? node : null
+}
+
+/** Once the framework knows it, the node ends the pod as soon as it has contact again. */
+const lostWith = ({ name, stateChangedAtMs }: Node): Status => ({
+  name: 'TASK_LOST',
+  atMs: stateChangedAtMs,
+  message: `node ${name} has no contact with the cluster`,
+  reason: 'REASON_AGENT_REMOVED',
+  source: 'SOURCE_MASTER',
+})
+
+/** Null: it has not ended. */
+export const endOf = (subject: Subject): Status | null => {
+  const { row, document, pod, container } = subject
+  if (pod === null) return endWithoutPod(subject)
+  const { reason: why } = pod
+  const atMs = container?.endedAtMs ?? pod.stateChangedAtMs
+  const finished = { name: 'TASK_FINISHED', atMs, message: exitWords(0) }
+  // In a group, each task ends by itself.
+  if (!isEnded(pod.state)) {
+    if (container?.state === 'exited' && container.exitCode === 0 && pod.state === 'running') return finished
+    const node = silentNodeOf(subject)
+    return node === null || hasCapability(document, 'PARTITION_AWARE') ? null : lostWith(node)
+  }
+  switch (pod.state) {
+    case 'succeeded':
+      return finished
+    case 'failed':
+      if (container?.exitCode === 0) return finished
+      if (row.spec.pod.containers.length > 1 && why !== null && !why.startsWith(`${container?.name}:`))
+        return { name: 'TASK_KILLED', atMs, message: `Another task of the group has failed: ${why}` }
+      return failureOf(subject, pod, atMs)
+    case 'stopped':
+      if (row.stopped)
+        return { name: 'TASK_KILLED', atMs, message: 'Command terminated with signal Terminated' }
+      return {
+        name: lostAs(document, 'TASK_GONE'),
+        atMs,
+        message: why ?? 'the pod was stopped',
+        reason: 'REASON_CONTAINER_PREEMPTED',
+        source: 'SOURCE_AGENT',
+      }
+    default:
+      return {
+        name: lostAs(document, hasRun(pod, container) ? 'TASK_GONE' : 'TASK_DROPPED'),
+        atMs,
+        message: why ?? 'the node is lost',
+        reason: 'REASON_AGENT_REMOVED',
+        source: 'SOURCE_MASTER',
+      }
+  }
+}
+
+const failureOf = ({ row, container }: Subject, pod: Pod, atMs: number): Status => {
+  const common = { name: 'TASK_FAILED', atMs }
+  const why = pod.reason ?? ''
+  // On a busy machine it may not even have begun.
+  const { activeDeadlineMs } = row.spec.pod
+  if (activeDeadlineMs !== undefined && pod.stateChangedAtMs - pod.createdAtMs >= activeDeadlineMs)
+    return {
+      ...common,
+      message: `Max completion time exceeded: ${why}`,
+      reason: 'REASON_MAX_COMPLETION_TIME_REACHED',
+    }
+  if (!hasRun(pod, container))
+    return {
+      ...common,
+      message: `Failed to launch container: ${why}`,
+      reason: 'REASON_CONTAINER_LAUNCH_FAILED',
+      source: 'SOURCE_AGENT',
+    }
+  if (container?.outOfMemory)
+    return {
+      ...common,
+      message: `Memory limit exceeded: ${why}`,
+      reason: 'REASON_CONTAINER_LIMITATION_MEMORY',
+      source: 'SOURCE_AGENT',
+    }
+  const code = container?.exitCode
+  if (code != null || why === '') return { ...common, message: exitWords(code) }
+  // No exit of its own: its check has ended it.
+  return { ...common, message: why, ...(pod.health === 'unhealthy' ? { healthy: false } : {}) }
+}
+
+const endWithoutPod = ({ row, document, nowMs }: Subject): Status | null => {
+  const changedAtMs = row.modifiedAtMs ?? nowMs
+  if (row.stopped)
+    return {
+      name: 'TASK_KILLED',
+      atMs: changedAtMs,
+      message: 'Killed before delivery to the agent',
+      reason: 'REASON_TASK_KILLED_DURING_LAUNCH',
+      source: 'SOURCE_MASTER',
+    }
+  const [waiting] = row.pending
+  if (waiting === undefined || nowMs - waiting.sinceMs < PLACE_WITHIN_MS) return null
+  return {
+    name: lostAs(document, 'TASK_DROPPED'),
+    atMs: waiting.sinceMs + PLACE_WITHIN_MS,
+    message: waiting.reason,
+    reason: 'REASON_INVALID_OFFERS',
+    source: 'SOURCE_MASTER',
+  }
+}

@@ -1,0 +1,250 @@
+/** Tasks of frameworks that are workloads of their own. */
+import {
+  isEnded,
+  type Node,
+  type NodeId,
+  namespaceOf,
+  type State,
+  type Workload,
+} from '../../../../scheduler/index.ts'
+import type { DialectDeps } from '../../../api/dialect.ts'
+import { DocumentReader } from '../../../api/manifests/document-reader.ts'
+import { assertEnforceable } from '../../../api/manifests/fields.ts'
+import { type JsonMap, mapOf, mapsOf } from '../../../api/manifests/json.ts'
+import type { Translation } from '../../../api/manifests/rule.ts'
+import { together } from '../../../api/operations/operation.ts'
+import { isOwn } from '../../../api/requests/access.ts'
+import type { ApiRequest, Caller } from '../../../api/requests/request.ts'
+import { Failure, hasCode, invalid } from '../../../diagnostics/errors.ts'
+import { frameworkKey } from '../scheduler/frameworks.ts'
+import {
+  documentOf,
+  idOfTask,
+  newDocument,
+  rowOfTask,
+  rowsOf,
+  type TaskDocument,
+  type TaskRow,
+} from './document.ts'
+import { isDone, podOfTask } from './ends.ts'
+import { workloadOfTask } from './names.ts'
+import { hasOwnExecutor, reviewLaunch } from './review.ts'
+import { extractSecrets, storeSecrets } from './secrets.ts'
+import { isEnd, nameOfStatus, statusesOf } from './statuses.ts'
+import type { Task, TaskKeeper } from './task.ts'
+import { graceMsOf, TASKS } from './translation.ts'
+
+/** Ended tasks of a framework whose output people may still want to see. */
+const KEPT_MAX = 50
+/** Of all frameworks. Some programs are another framework at each start. */
+const KEPT_IN_ALL_MAX = 1_000
+/** Writes of others between reading a row and changing it. */
+const ATTEMPTS_MAX = 8
+
+/** An acknowledgement never changes the spec, even if this version translates the document differently than the one that stored it. */
+const STORED_TASKS: Translation = {
+  ...TASKS,
+  read: (document, current) => current ?? TASKS.read(document, null),
+}
+
+/** In Mesos, the tasks of a group are in the networks of their default executor. */
+const withExecutorNetworks = (task: JsonMap): JsonMap => {
+  const networks = mapsOf(mapOf(task.executor, 'container').network_infos).flatMap(({ name }) =>
+    name ? [{ name }] : [],
+  )
+  if (networks.length === 0) return task
+  const container = mapOf(task.container)
+  return {
+    ...task,
+    container: {
+      type: 'MESOS',
+      ...container,
+      network_infos: [...mapsOf(container.network_infos), ...networks],
+    },
+  }
+}
+
+/** With an id of its own for each write of a request. */
+const callOf = ({ caller, signal, requestId }: ApiRequest, part: string) => ({
+  caller,
+  signal,
+  requestId: `${requestId}.${part}`,
+})
+
+/** The names of workloads that are only kept for people, the newest first. */
+const forgottenRows = (state: State, caller: Caller): readonly string[] =>
+  [...state.workloads.values()]
+    .filter(row => {
+      const document = documentOf(row)
+      const isForgotten = document?.tasks.every(info => document.forgotten.includes(idOfTask(info)))
+      return isForgotten === true && isOwn(row.spec.name, caller)
+    })
+    .sort((a, b) => b.modifiedIndex - a.modifiedIndex)
+    .map(({ spec }) => spec.name)
+
+/** `node`: its row, on which they depend, too. */
+type View = { readonly nodeId: NodeId; readonly node: Node | undefined; readonly tasks: readonly Task[] }
+
+export const workloadTasks = (deps: DialectDeps): TaskKeeper => {
+  const { gateway, clock } = deps
+  const { containers, workloads } = deps.operations
+
+  /** Each change of a pod gives its workload a new row. */
+  const views = new WeakMap<Workload, View>()
+
+  /** Those that have not been forgotten. */
+  const tasksIn = (state: State, found: TaskRow): readonly Task[] => {
+    const { row, document } = found
+    const known = views.get(row)
+    if (known !== undefined && known.node === state.nodes.get(known.nodeId)) return known.tasks
+    const framework = namespaceOf(row.spec.name)
+    const tasks = document.tasks.flatMap((info): readonly Task[] => {
+      const id = idOfTask(info)
+      if (document.forgotten.includes(id)) return []
+      const acknowledgedCount = document.acknowledged[id]?.length ?? 0
+      return [
+        { framework, id, info, statuses: statusesOf(state, found, info, clock.wallMs()), acknowledgedCount },
+      ]
+    })
+    const nodeId = podOfTask(state, row)?.node
+    if (nodeId !== undefined) views.set(row, { nodeId, node: state.nodes.get(nodeId), tasks })
+    return tasks
+  }
+
+  /** `change` returns null when there is nothing to write. It sees the newest document each time. */
+  const rewrite = async (
+    request: ApiRequest,
+    { framework, id }: Task,
+    part: string,
+    change: (found: TaskRow) => TaskDocument | null,
+  ): Promise<void> => {
+    for (let attempt = 1; ; attempt++) {
+      const found = rowOfTask(gateway.state(), framework, id)
+      const document = found === null ? null : change(found)
+      if (found === null || document === null) return
+      const { row } = found
+      const input = {
+        name: row.spec.name,
+        translation: STORED_TASKS,
+        document: document as unknown as JsonMap,
+        lock: row.modifiedIndex,
+        ...(row.stopped || isOver(found, document) ? { stopped: true as const } : {}),
+      }
+      try {
+        await workloads.applyDocument.run(callOf(request, `${part}.${id}.${attempt}`), input)
+        return
+      } catch (thrown) {
+        if (!hasCode(thrown, 'E_CONFLICT') || attempt === ATTEMPTS_MAX) throw thrown
+      }
+    }
+  }
+
+  /** The framework knows that it has ended, and no pod has done its work. So none may start later. */
+  const isOver = ({ row }: TaskRow, { tasks, acknowledged, forgotten }: TaskDocument): boolean => {
+    const pod = podOfTask(gateway.state(), row)
+    if (pod !== null && isDone(pod)) return false
+    return tasks.map(idOfTask).every(id => forgotten.includes(id) || (acknowledged[id] ?? []).some(isEnd))
+  }
+
+  const remove = (request: ApiRequest, name: string) =>
+    workloads.remove.run(callOf(request, `remove.${name}`), { name })
+
+  return {
+    takes: info =>
+      !hasOwnExecutor(info) &&
+      [info.command, info.container].some(each => Object.keys(mapOf(each)).length > 0),
+
+    tasksOf: (state, framework) => rowsOf(state, framework).flatMap(found => tasksIn(state, found)),
+
+    find(state, framework, id) {
+      const found = rowOfTask(state, framework, id)
+      return found === null ? null : (tasksIn(state, found).find(task => task.id === id) ?? null)
+    },
+
+    async launch(request, framework, asked) {
+      const [first, ...others] = asked
+      const namespace = String(mapOf(framework.id).value ?? '')
+      if (first === undefined) throw invalid('a launch needs at least one task')
+      const name = workloadOfTask(namespace, idOfTask(first))
+      const owner = frameworkKey(namespace)
+      const { programs: tasks, ...secrets } = extractSecrets(
+        [withExecutorNetworks(first), ...others],
+        `task ${name}`,
+      )
+      assertEnforceable(reviewLaunch(tasks))
+      await together(deps, callOf(request, `launch.${name}`), async () => {
+        for (const id of tasks.map(idOfTask)) {
+          const found = rowOfTask(gateway.state(), namespace, id)
+          if (found === null) continue
+          if (!found.document.forgotten.includes(id))
+            throw new Failure('E_INVALID', {
+              message: `the task ${id} exists already`,
+              try: 'a new task_id for each launch',
+            })
+          await remove(request, found.row.spec.name)
+        }
+        await workloads.applyDocument.run(callOf(request, `apply.${name}`), {
+          name,
+          translation: TASKS,
+          document: newDocument(framework, tasks) as unknown as JsonMap,
+          lock: 0,
+          // It goes with its framework.
+          owner: frameworkKey(namespace),
+          hasCommands: true,
+          ...(gateway.state().objects.has(owner) ? { owner } : {}),
+        })
+        await storeSecrets(deps, callOf(request, `secrets.${name}`), name, secrets)
+      })
+      return [name]
+    },
+
+    async kill(request, { framework, id }, policy) {
+      const state = gateway.state()
+      const found = rowOfTask(state, framework, id)
+      if (found === null || found.row.stopped) return
+      const pod = podOfTask(state, found.row)
+      if (pod !== null && isEnded(pod.state)) return
+      const { name } = found.row.spec
+      const graceMs = graceMsOf(new DocumentReader(policy))
+      await containers.stop.run(callOf(request, `stop.${name}`), { name, graceMs })
+    },
+
+    acknowledge(request, task) {
+      const status = task.statuses[task.acknowledgedCount]
+      return rewrite(request, task, `acknowledge${task.acknowledgedCount}`, ({ document }) => {
+        const known = document.acknowledged[task.id] ?? []
+        // Another node may have written it meanwhile.
+        if (status === undefined || known.length !== task.acknowledgedCount) return null
+        const acknowledged = { ...document.acknowledged, [task.id]: [...known, nameOfStatus(status)] }
+        return { ...document, acknowledged }
+      })
+    },
+
+    async forget(request, task) {
+      const mark = () =>
+        rewrite(request, task, 'forget', ({ document }) =>
+          document.forgotten.includes(task.id)
+            ? null
+            : { ...document, forgotten: [...document.forgotten, task.id] },
+        )
+      const found = rowOfTask(gateway.state(), task.framework, task.id)
+      if (found === null) return
+      const { row, document } = found
+      const isLast = document.tasks
+        .map(idOfTask)
+        .every(id => id === task.id || document.forgotten.includes(id))
+      if (!isLast) return mark()
+      const pod = podOfTask(gateway.state(), row)
+      // Nothing is left to see of it, or its framework is gone.
+      if (pod === null || !(isEnded(pod.state) || isDone(pod))) {
+        await remove(request, row.spec.name)
+        return
+      }
+      const kept = forgottenRows(gateway.state(), request.caller)
+      const own = kept.filter(name => namespaceOf(name) === task.framework)
+      for (const old of new Set([...own.slice(KEPT_MAX - 1), ...kept.slice(KEPT_IN_ALL_MAX - 1)]))
+        await remove(request, old)
+      await mark()
+    },
+  }
+}

@@ -1,0 +1,62 @@
+/** Metrics for Prometheus, and the list of nodes that it is to ask. */
+import type { Dialect, DialectDeps } from '../../api/dialect.ts'
+import { CLUSTER_VIEWER } from '../../api/operations/operation.ts'
+import { viewInputOf } from '../../api/operations/view-input.ts'
+import { json, type Reply } from '../../api/requests/reply.ts'
+import { certificateFamilies } from './certificates.ts'
+import { policyFamilies, reloadFamilies } from './enforcement.ts'
+import { actorFamilies, apiFamilies, gossipFamilies, programFamilies, raftFamilies } from './own.ts'
+import { CONTENT_TYPE, metricsText } from './text.ts'
+import { clusterFamilies, containerFamilies, machineFamilies } from './work.ts'
+import { workloadCounts } from './workload-counts.ts'
+
+export const metricsDialect = (deps: DialectDeps): Dialect => ({
+  name: 'metrics',
+  freshness: 'client',
+  owns: ({ path }) => path === '/metrics' || path.startsWith('/metrics/'),
+  errorReply: ({ message }, _request, status) => textReply(`${message}\n`, status),
+  mount(routes) {
+    routes.add({ method: 'GET', path: '/metrics', access: CLUSTER_VIEWER, handler: () => measure(deps) })
+    routes.add({
+      method: 'GET',
+      path: '/metrics/targets',
+      access: CLUSTER_VIEWER,
+      handler: () => json(targets(deps)),
+    })
+  },
+})
+
+const textReply = (body: string, status = 200): Reply => ({
+  status,
+  headers: { 'content-type': CONTENT_TYPE },
+  body,
+})
+
+const measure = async (deps: DialectDeps): Promise<Reply> => {
+  const use = await deps.stats()
+  const isLeading = deps.consensus.status().role === 'leader'
+  const certificates = isLeading ? await certificateFamilies(deps.gateway.state(), deps) : []
+  const input = viewInputOf(deps)
+  const isLeader = input.status.role === 'leader'
+  return textReply(
+    metricsText([
+      ...programFamilies(input, deps.loopLagMs()),
+      ...raftFamilies(input),
+      ...gossipFamilies(input),
+      ...reloadFamilies(input.state, deps.node.id),
+      ...actorFamilies(deps.actors()),
+      ...apiFamilies(deps.requestCounts()),
+      ...machineFamilies(use),
+      ...containerFamilies(input, use),
+      ...(isLeader ? policyFamilies(input.state) : []),
+      ...(isLeader ? clusterFamilies(input, workloadCounts(input.state)) : []),
+      ...certificates,
+    ]),
+  )
+}
+
+/** As Prometheus' `http_sd_configs` reads it. Nodes that join are asked, too. */
+const targets = ({ gateway }: DialectDeps): readonly unknown[] =>
+  [...gateway.state().nodes.values()].flatMap(({ name, state, apiAddress }) =>
+    state === 'left' || apiAddress === null ? [] : [{ targets: [apiAddress], labels: { node: name } }],
+  )

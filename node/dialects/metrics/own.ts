@@ -1,0 +1,112 @@
+/** What this node tells of itself: its program, Raft, gossip, actors and API. */
+import type { ActorStatus } from '../../actor/actor.ts'
+import type { ViewInput } from '../../api/operations/view-input.ts'
+import { DURATION_BOUNDS, type RequestCounts } from '../../api/requests/counts.ts'
+import { nameOfNode } from '../../api/requests/names.ts'
+import { type Family, familiesOf, figure } from './text.ts'
+
+const seconds = (ms: number | null | undefined): number | null => (ms == null ? null : ms / 1_000)
+
+export const programFamilies = (
+  { self, uptimeMs, nowMs }: ViewInput,
+  loopLagMs: number,
+): readonly Family[] => {
+  const { user, system } = process.cpuUsage()
+  return [
+    ...familiesOf([self], ({ version, runtime }) => ({ version, runtime }), [
+      ['tutti_build_info', 'The version of the node, as labels. Always 1.', () => 1],
+    ]),
+    figure(
+      'process_cpu_seconds_total',
+      'Processor time that the node has used.',
+      (user + system) / 1_000_000,
+    ),
+    figure('process_resident_memory_bytes', 'Memory that the node uses.', process.memoryUsage.rss()),
+    figure('process_start_time_seconds', 'When the node started, since 1970.', (nowMs - uptimeMs) / 1_000),
+    figure('tutti_loop_delay_seconds', 'The longest recent delay of the event loop.', seconds(loopLagMs)),
+  ]
+}
+
+export const raftFamilies = ({ status, state }: ViewInput): readonly Family[] => [
+  figure('tutti_raft_is_leader', 'Whether this node leads.', status.role === 'leader'),
+  figure('tutti_raft_has_quorum', 'Whether writes are possible, as this node knows.', status.hasQuorum),
+  figure('tutti_raft_term', 'The term. It grows with each election.', status.term),
+  figure('tutti_raft_last_index', 'The last entry of this log.', status.lastIndex),
+  figure('tutti_raft_commit_index', 'The last entry that is committed.', status.commitIndex),
+  figure('tutti_raft_applied_index', 'The last entry that the state has.', status.appliedIndex),
+  figure('tutti_raft_voters', 'How many nodes vote.', status.voters.length),
+  figure('tutti_raft_state_age_seconds', 'How old this state may be.', seconds(status.ageMs)),
+  figure(
+    'tutti_raft_write_seconds',
+    'The usual duration of a write to the log.',
+    seconds(status.writes?.usualMs),
+  ),
+  figure(
+    'tutti_raft_write_worst_seconds',
+    'The longest recent write to the log.',
+    seconds(status.writes?.worstMs),
+  ),
+  figure('tutti_raft_is_stopped', 'Whether a disk error has stopped Raft here.', status.fatal !== null),
+  ...familiesOf(status.followers, ({ id }) => ({ follower: nameOfNode(state, id) }), [
+    [
+      'tutti_raft_follower_missing_entries',
+      'By how many entries a node trails. The leader tells.',
+      ({ match }) => Math.max(0, status.lastIndex - match),
+    ],
+  ]),
+]
+
+export const gossipFamilies = ({ members, connected, missing }: ViewInput): readonly Family[] => [
+  ...familiesOf(['alive', 'suspect', 'dead', 'left'], state => ({ state }), [
+    [
+      'tutti_gossip_members',
+      'Members by their state, as this node sees them.',
+      wanted => [...members.values()].filter(({ state }) => state === wanted).length,
+    ],
+  ]),
+  figure('tutti_peers_connected', 'Nodes with a connection to this one.', connected.size),
+  figure('tutti_peers_missing', 'Nodes to which there should be a connection, and is none.', missing.size),
+]
+
+/** `agent/web.2/main` belongs to `agent`. Each pod has some, so they are added up. */
+export const actorFamilies = (actors: readonly ActorStatus[]): readonly Family[] => {
+  const groups = [...Map.groupBy(actors, ({ path }) => path.split('/').find(part => part !== '') ?? path)]
+  const sumOf = (own: readonly ActorStatus[], name: 'mailbox' | 'droppedCount' | 'restartCount'): number =>
+    own.reduce((sum, each) => sum + each[name], 0)
+  return familiesOf(groups, ([actor]) => ({ actor }), [
+    ['tutti_actor_waiting_messages', 'Messages in mailboxes.', ([, own]) => sumOf(own, 'mailbox')],
+    [
+      'tutti_actor_dropped_messages_total',
+      'Messages that found a full mailbox.',
+      ([, own]) => sumOf(own, 'droppedCount'),
+    ],
+    ['tutti_actor_restarts_total', 'Restarts after a crash.', ([, own]) => sumOf(own, 'restartCount')],
+  ])
+}
+
+export const apiFamilies = ({ byResult, durations }: RequestCounts): readonly Family[] => [
+  ...familiesOf([...byResult], ([result]) => labelsOfResult(result), [
+    ['tutti_api_requests_total', 'Requests that this node has answered.', ([, count]) => count],
+  ]),
+  {
+    name: 'tutti_api_request_duration_seconds',
+    type: 'histogram',
+    help: 'How long requests took.',
+    samples: [
+      ...DURATION_BOUNDS.map((bound, at) => ({
+        suffix: '_bucket',
+        labels: { le: String(bound) },
+        value: durations.within[at] ?? 0,
+      })),
+      { suffix: '_bucket', labels: { le: '+Inf' }, value: durations.count },
+      { suffix: '_sum', value: durations.sum },
+      { suffix: '_count', value: durations.count },
+    ],
+  },
+]
+
+/** `GET 200` */
+const labelsOfResult = (result: string) => {
+  const [method = '', code = ''] = result.split(' ')
+  return { method, code }
+}

@@ -1,0 +1,88 @@
+/** What a node tells of the pods: those that it runs, and on the leader all workloads and nodes. */
+import { type NodeId, type Pod, podsOfNode, slotKey } from '../../../scheduler/index.ts'
+import type { ViewInput } from '../../api/operations/view-input.ts'
+import type { ContainerUse, NodeUse } from '../../peers/stats-message.ts'
+import { type Family, familiesOf, figure } from './text.ts'
+import type { WorkloadCounts } from './workload-counts.ts'
+
+const coresOf = (millis: number | null): number | null => (millis === null ? null : millis / 1_000)
+
+export const machineFamilies = ({ machine }: NodeUse): readonly Family[] => [
+  figure('tutti_machine_cpu_used_cores', 'Cores in use on the machine.', coresOf(machine.cpuMillis)),
+  figure('tutti_machine_cpu_cores', 'Cores of the machine.', coresOf(machine.cpuTotalMillis)),
+  figure('tutti_machine_memory_used_bytes', 'Memory in use on the machine.', machine.memoryBytes),
+  figure('tutti_machine_memory_bytes', 'Memory of the machine.', machine.memoryTotalBytes),
+  figure('tutti_disk_used_bytes', 'Use of the disk with the data directory.', machine.diskBytes),
+  figure('tutti_disk_bytes', 'Size of the disk with the data directory.', machine.diskTotalBytes),
+]
+
+type Used = { readonly pod: Pod; readonly use: ContainerUse }
+
+/** Of each slot the newest: while an update starts pods first, two of a slot run here, and they would be one series with two values. */
+const podsHere = ({ state, self }: ViewInput): readonly Pod[] => [
+  ...new Map(
+    podsOfNode(state, self.id as NodeId).map(pod => [slotKey(pod.workload, pod.slot), pod]),
+  ).values(),
+]
+
+/** Each container of this node. */
+export const containerFamilies = (input: ViewInput, { containers }: NodeUse): readonly Family[] => {
+  const live = podsHere(input)
+  const byId = new Map<string, Pod>(live.map(pod => [pod.id, pod]))
+  const used = containers.flatMap((use): readonly Used[] => {
+    const pod = byId.get(use.pod)
+    return pod === undefined ? [] : [{ pod, use }]
+  })
+  const labelsOf = ({ pod, use }: Used) => ({ ...labelsOfPod(pod), container: use.container })
+  return [
+    ...familiesOf(used, labelsOf, [
+      ['tutti_container_cpu_used_cores', 'Cores in use.', ({ use }) => coresOf(use.cpuMillis)],
+      ['tutti_container_memory_bytes', 'Memory in use.', ({ use }) => use.memoryBytes],
+      ['tutti_container_memory_limit_bytes', 'The memory limit.', ({ use }) => use.memoryLimitBytes],
+      ['tutti_container_received_bytes_total', 'Received by network.', ({ use }) => use.receivedBytes],
+      ['tutti_container_sent_bytes_total', 'Sent by network.', ({ use }) => use.sentBytes],
+      ['tutti_container_read_bytes_total', 'Read from disks.', ({ use }) => use.readBytes],
+      ['tutti_container_written_bytes_total', 'Written to disks.', ({ use }) => use.writtenBytes],
+      [
+        'tutti_container_accepted_connections_total',
+        'Connections that the pod has accepted.',
+        ({ use }) => use.acceptedConnections ?? null,
+      ],
+      ['tutti_container_processes', 'Processes in the container.', ({ use }) => use.processes],
+    ]),
+    ...familiesOf(live, labelsOfPod, [
+      ['tutti_pod_restarts_total', 'Restarts of containers in the pod.', ({ restarts }) => restarts],
+    ]),
+  ]
+}
+
+const labelsOfPod = ({ workload, slot }: Pod) => ({ workload, pod: slotKey(workload, slot) })
+
+/** Of the whole cluster. Only the leader tells it, so that it is not there once for each node. */
+export const clusterFamilies = (
+  { state }: ViewInput,
+  workloads: readonly WorkloadCounts[],
+): readonly Family[] => {
+  const nodes = [...state.nodes.values()]
+  return [
+    ...familiesOf(workloads, ({ name }) => ({ workload: name }), [
+      ['tutti_workload_wanted_pods', 'Pods that should run.', ({ wanted }) => wanted],
+      ['tutti_workload_healthy_pods', 'Pods that are ready.', ({ healthy }) => healthy],
+      ['tutti_workload_pending_pods', 'Pods that wait for a node.', ({ pending }) => pending],
+      ['tutti_workload_failing_pods', 'Pods that do not stay up.', ({ failing }) => failing],
+      ['tutti_workload_version', 'The version. It grows with each update.', ({ version }) => version],
+    ]),
+    ...familiesOf(['alive', 'dead'], state => ({ state }), [
+      [
+        'tutti_nodes',
+        'Nodes by their state.',
+        wanted => nodes.filter(({ state }) => state === wanted).length,
+      ],
+    ]),
+    figure(
+      'tutti_nodes_drained',
+      'Nodes that get no new pods.',
+      nodes.filter(node => node.state === 'alive' && !node.schedulable).length,
+    ),
+  ]
+}

@@ -1,0 +1,49 @@
+/** The route that keeps a view up to date. */
+
+import type { DialectDeps } from '../../../api/dialect.ts'
+import { VIEWER } from '../../../api/operations/operation.ts'
+import { viewInputOf } from '../../../api/operations/view-input.ts'
+import { jsonLines } from '../../../api/requests/reply.ts'
+import { type ApiRequest, flagOf } from '../../../api/requests/request.ts'
+import { type Route, route } from '../../../api/requests/route.ts'
+import { createNotifier, pause } from '../../../async/stream.ts'
+import { prepareTimes } from '../schedules/views.ts'
+import { createLiveView } from './changes.ts'
+import type { LiveUpdate } from './schema.ts'
+
+/** Faster than that, nobody sees a change. */
+const PAUSE_MS = 100
+/** Gossip and the freshness of the state change without an entry in the log. A reader also learns that the node still answers. */
+const BEAT_MS = 1_000
+
+export const liveRoutes = (deps: DialectDeps): readonly Route[] => [
+  route('GET', '/live', VIEWER, request => jsonLines(updates(deps, request, flagOf(request, 'follow')))),
+]
+
+async function* updates(
+  deps: DialectDeps,
+  { caller, signal }: Pick<ApiRequest, 'caller' | 'signal'>,
+  follow: boolean,
+): AsyncGenerator<LiveUpdate> {
+  const { gateway, clock } = deps
+  const look = createLiveView(caller)
+  const notifier = createNotifier()
+  const unsubscribe = gateway.subscribe(notifier.notify)
+  try {
+    while (!signal.aborted) {
+      const changed = notifier.next()
+      await prepareTimes(gateway.state())
+      for (const update of look(viewInputOf(deps))) {
+        yield update
+        await new Promise(resolve => setImmediate(resolve))
+      }
+      if (!follow) return
+      await pause(clock, PAUSE_MS, signal)
+      const beat = new AbortController()
+      await Promise.race([changed, pause(clock, BEAT_MS - PAUSE_MS, AbortSignal.any([signal, beat.signal]))])
+      beat.abort()
+    }
+  } finally {
+    unsubscribe()
+  }
+}

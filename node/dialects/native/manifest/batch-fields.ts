@@ -1,0 +1,104 @@
+/** The fields of a workload file about batches and their schedules. */
+import { z } from 'zod'
+import type { Schedule, WorkloadSpec } from '../../../../scheduler/index.ts'
+import { omitUndefined } from '../../../api/manifests/json.ts'
+import { isInterval, parseDuration, parseInterval } from '../../../api/manifests/quantities.ts'
+import { joinCron } from '../../../schedules/expressions.ts'
+import { type Complaint, flag, loose, read, textOrList, whole } from './readers.ts'
+import { COUNT_MAX } from './service-fields.ts'
+
+const RUNS_KEPT_MAX = 1_000
+/** As Kubernetes keeps them. */
+const KEEP_DEFAULT = { succeeded: 3, failed: 1 }
+
+const keepShape = {
+  succeeded: whole(0, RUNS_KEPT_MAX).optional(),
+  failed: whole(0, RUNS_KEPT_MAX).optional(),
+}
+
+const scheduleShape = {
+  cron: textOrList(loose).optional(),
+  interval: loose.optional(),
+  initialDelay: read(parseDuration).optional(),
+  delay: read(parseInterval).optional(),
+  after: textOrList(loose).optional(),
+  timeZone: loose.optional(),
+  startWithin: read(parseInterval).optional(),
+  overlap: z.enum(['allow', 'skip', 'replace']).optional(),
+  suspended: flag,
+  keep: z.strictObject(keepShape).optional(),
+}
+
+export const batchShape = {
+  parallelism: whole(1, COUNT_MAX).optional(),
+  activeDeadline: read(parseInterval).optional(),
+  ttlAfterEnd: read(parseDuration).optional(),
+  schedule: z
+    .preprocess(
+      value =>
+        typeof value === 'string' ? (isInterval(value) ? { interval: value } : { cron: value }) : value,
+      z.strictObject(scheduleShape),
+    )
+    .optional(),
+  parameters: z.record(z.string(), loose.nullable()).optional(),
+}
+
+type BatchFields = z.infer<z.ZodObject<typeof batchShape>>
+type Batch = Pick<
+  WorkloadSpec,
+  'parallelism' | 'activeDeadlineMs' | 'ttlAfterEndMs' | 'schedule' | 'parameters'
+>
+
+export const completeBatch = ({ schedule, ...fields }: BatchFields, complain: Complain): Batch =>
+  omitUndefined({
+    parallelism: fields.parallelism,
+    activeDeadlineMs: fields.activeDeadline,
+    ttlAfterEndMs: fields.ttlAfterEnd,
+    schedule: schedule && (completeSchedule(schedule, complain) ?? undefined),
+    parameters: fields.parameters,
+  })
+
+type ScheduleFields = NonNullable<BatchFields['schedule']>
+type Complain = (path: readonly string[], complaint: Complaint) => void
+
+/** Null: it is wrong, or there is none. */
+const completeTimes = (
+  { cron, interval, after, initialDelay, delay }: ScheduleFields,
+  complain: Complain,
+): Schedule | null => {
+  const delays = omitUndefined({ initialDelayMs: initialDelay, delayMs: delay })
+  const isBeside = cron !== undefined || Object.keys(delays).length > 0
+  if (after !== undefined && interval === undefined && !isBeside) return { after }
+  if (after !== undefined || (interval === undefined && !isBeside)) {
+    complain(['schedule'], {
+      message: 'needs one of cron, interval, initialDelay, delay and after, and nothing beside after',
+    })
+    return null
+  }
+  const calendar = cron === undefined ? {} : { cron: joinCron(cron) }
+  if (interval === undefined) return { ...calendar, ...delays }
+  if (!isBeside) return { interval }
+  // `PT1H30M` is `1h30m`.
+  const parsed = parseInterval(/^PT[\dHMS]+$/.test(interval) ? interval.slice(2).toLowerCase() : interval)
+  if (parsed.ok) return { ...calendar, ...delays, intervalMs: parsed.value }
+  complain(['schedule', 'interval'], {
+    message: `counts from the run before when cron, initialDelay or delay stands beside it, so it must be a duration such as 1h, got "${interval}"`,
+  })
+  return null
+}
+
+const completeSchedule = (fields: ScheduleFields, complain: Complain): Schedule | null => {
+  const times = completeTimes(fields, complain)
+  if (times === null) return null
+  const { startWithin, overlap, keep } = fields
+  return {
+    ...times,
+    ...omitUndefined({
+      timeZone: fields.timeZone,
+      startWithinMs: startWithin,
+      overlap: overlap === 'skip' ? undefined : overlap,
+      suspended: fields.suspended,
+      keep: keep && { ...KEEP_DEFAULT, ...omitUndefined(keep) },
+    }),
+  }
+}

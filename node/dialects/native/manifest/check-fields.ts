@@ -1,0 +1,122 @@
+/** Health checks and hooks of a container, as a workload file has them, and what becomes of them in a spec. */
+import { z } from 'zod'
+import type { HealthCheck, Hook, Port } from '../../../../scheduler/index.ts'
+import { omitUndefined } from '../../../api/manifests/json.ts'
+import { nearest } from '../../../api/manifests/nearest.ts'
+import { parseDuration, parseInterval, shown } from '../../../api/manifests/quantities.ts'
+import { as, type Complaint, command, filled, flag, name, namesOf, read, whole } from './readers.ts'
+
+const path = z.string().regex(/^\/[\x21-\x7e]*$/, 'must be a path that begins with /')
+/** A port of the container by its name or by its number inside the container. */
+const portReference = z.union([name, whole(0, 65_535)])
+
+const httpShape = {
+  path,
+  port: portReference.optional(),
+  tls: flag,
+  headers: namesOf(/^[\w!#$%&'*+.^`|~-]{1,128}$/, 'a name of a header').optional(),
+}
+const grpcShape = { port: portReference.optional(), service: z.string().max(256).optional() }
+
+export const check = z.strictObject({
+  http: z.union([path, z.strictObject(httpShape)]).optional(),
+  tcp: z.union([z.literal(true), portReference]).optional(),
+  grpc: z.union([z.literal(true), portReference, z.strictObject(grpcShape)]).optional(),
+  exec: command.optional(),
+  port: portReference.optional(),
+  interval: read(parseInterval).optional(),
+  timeout: read(parseInterval).optional(),
+  startPeriod: read(parseDuration).optional(),
+  threshold: whole(1, 100).optional(),
+  initialDelay: read(parseDuration).optional(),
+  successThreshold: whole(1, 100).optional(),
+  onFailure: z.enum(['restart', 'report']).optional(),
+  delaysReadiness: z.boolean().optional(),
+})
+type CheckFields = z.infer<typeof check>
+type HttpFields = z.infer<z.ZodObject<typeof httpShape>>
+
+const hookShape = {
+  exec: command.optional(),
+  http: z.union([path, z.strictObject({ path, port: portReference.optional() })]).optional(),
+  sleep: read(parseInterval).optional(),
+}
+/** A text or a list is a command. */
+export const hook = as(
+  'command',
+  z.preprocess(
+    value => (typeof value === 'string' || Array.isArray(value) ? { exec: value } : value),
+    z.strictObject(hookShape),
+  ),
+)
+type HookFields = z.infer<typeof hook>
+
+type Asked = string | number | undefined
+
+const portOf = (ports: readonly Port[], asked: Asked): Port | Complaint => {
+  const found =
+    asked === undefined ? ports[0] : ports.find(each => each.name === asked || each.container === asked)
+  if (found !== undefined) return found
+  if (asked === undefined) return { message: 'needs a port, and the container declares none' }
+  const guess = nearest(
+    String(asked),
+    ports.map(each => each.name),
+  )
+  const message = `names port ${shown(asked)}, which the container does not declare`
+  return guess === null ? { message } : { message, guess }
+}
+
+const CHECKS = ['http', 'tcp', 'exec', 'grpc'] as const
+
+const onlyOne = <Kind extends string>(
+  fields: Readonly<Partial<Record<Kind, unknown>>>,
+  kinds: readonly Kind[],
+): Kind | Complaint => {
+  const [kind, ...more] = kinds.filter(each => fields[each] !== undefined)
+  if (kind !== undefined && more.length === 0) return kind
+  const all = kinds.join(', ').replace(/, (\w+)$/, ' and $1')
+  return { message: `must have one of ${all}, got ${kind ? [kind, ...more].join(' and ') : 'none'}` }
+}
+
+export const completeCheck = (fields: CheckFields, ports: readonly Port[]): HealthCheck | Complaint => {
+  const kind = onlyOne(fields, CHECKS)
+  if (typeof kind === 'object') return kind
+  const { initialDelay = 0, successThreshold = 1 } = fields
+  const timing = {
+    intervalMs: fields.interval ?? 1000,
+    timeoutMs: fields.timeout ?? 2000,
+    startPeriodMs: fields.startPeriod ?? 10_000,
+    threshold: fields.threshold ?? 3,
+    ...(initialDelay === 0 ? {} : { initialDelayMs: initialDelay }),
+    ...(successThreshold === 1 ? {} : { successThreshold }),
+    ...(fields.onFailure === 'report' ? { onFailure: fields.onFailure } : {}),
+    ...(fields.delaysReadiness === false ? { delaysReadiness: false as const } : {}),
+  }
+  if (kind === 'exec') return { ...timing, type: 'exec', command: fields.exec ?? [] }
+  const http: HttpFields | undefined = typeof fields.http === 'string' ? { path: fields.http } : fields.http
+  const grpc = typeof fields.grpc === 'object' ? fields.grpc : { port: numbered(fields.grpc) }
+  const port = portOf(ports, http?.port ?? numbered(fields.tcp) ?? grpc.port ?? fields.port)
+  if ('message' in port) return port
+  if (kind === 'tcp') return { ...timing, type: 'tcp', port: port.name }
+  if (kind === 'grpc') return { ...timing, type: 'grpc', port: port.name, service: grpc.service ?? '' }
+  const { path, tls, headers }: HttpFields = http ?? { path: '/' }
+  return {
+    ...timing,
+    type: 'http',
+    path,
+    port: port.name,
+    ...omitUndefined({ tls, headers: filled(headers) }),
+  }
+}
+
+const numbered = (port: true | Asked): Asked => (port === true ? undefined : port)
+
+export const completeHook = (fields: HookFields, ports: readonly Port[]): Hook | Complaint => {
+  const kind = onlyOne(fields, ['exec', 'http', 'sleep'])
+  if (typeof kind === 'object') return kind
+  if (fields.exec !== undefined) return { command: fields.exec }
+  if (fields.sleep !== undefined) return { sleepMs: fields.sleep }
+  const http = typeof fields.http === 'string' ? { path: fields.http, port: undefined } : fields.http
+  const port = portOf(ports, http?.port)
+  return 'message' in port ? port : { port: port.name, path: http?.path ?? '/' }
+}

@@ -1,0 +1,153 @@
+/** Mounts and variables from elsewhere, as a workload file has them: the source stands beside the path, not in a map of its own. */
+import { z } from 'zod'
+import type { EnvSource, FileSource, Mount, MountSource } from '../../../../scheduler/index.ts'
+import { parseMount } from '../../../api/manifests/docker-flags.ts'
+import { omitUndefined } from '../../../api/manifests/json.ts'
+import { parseMemory } from '../../../api/manifests/quantities.ts'
+import { as, flag, loose, matching, namesOf, read, shorthand } from './readers.ts'
+
+const FILES_MAX = 253
+const SOURCES_MAX = 1000
+const inContainer = matching(/^\/[^\0]{0,1023}$/, 'a path that begins with /')
+/** Relative for a command of the host: it begins in the pod's working folder. The spec is checked for that. */
+const mountPath = matching(/^[^\0]{1,1024}$/, 'a path')
+/** Of a volume or a config, perhaps with a namespace. */
+const objectName = matching(/^[A-Za-z0-9][\w.:@/-]{0,316}$/, 'a name of letters, digits and _ . -')
+const configKind = z.enum(['config', 'secret'])
+const podInfoName = matching(/^\S{1,600}$/, 'pod info such as pod.name or node.address')
+
+/** Octal digits, as `chmod` takes them. A number in JSON could mean either. */
+export const mode = as(
+  'word',
+  read<number>(value => {
+    const digits = typeof value === 'string' ? /^(?:0o?)?([0-7]{3,4})$/.exec(value)?.[1] : undefined
+    return digits === undefined
+      ? { ok: false, message: 'must be permissions in quotes, such as "0444"' }
+      : { ok: true, value: Number.parseInt(digits, 8) }
+  }),
+)
+
+/** One of several whose files are in one folder. */
+const fileSourceShape = {
+  config: objectName.optional(),
+  kind: configKind.optional(),
+  keys: namesOf(/^[\w.-]{1,253}$/, 'a key of a config').optional(),
+  mode: mode.optional(),
+  user: loose.optional(),
+  optional: flag,
+  podInfo: z.record(z.string().max(FILES_MAX), podInfoName).optional(),
+  texts: z.record(z.string().max(FILES_MAX), z.string()).optional(),
+}
+const fileSource = z
+  .preprocess(
+    value => (typeof value === 'string' ? { config: value } : value),
+    z.strictObject(fileSourceShape),
+  )
+  .transform((fields, context): FileSource => {
+    const message = problemOf(fields, ['config', 'podInfo'])
+    if (message === null) return filesOf(fields)
+    context.addIssue({ code: 'custom', message })
+    return z.NEVER
+  })
+
+const mountShape = {
+  path: mountPath,
+  volume: objectName.optional(),
+  perSlot: flag,
+  emptyDir: matching(/^[\w.-]{1,63}$/, 'a name of letters, digits and dashes').optional(),
+  memory: read(parseMemory).optional(),
+  options: z.array(loose).min(1).optional(),
+  hostPath: inContainer.optional(),
+  create: z.enum(['file', 'directory']).optional(),
+  ...fileSourceShape,
+  projected: z.array(fileSource).min(1).max(SOURCES_MAX).optional(),
+  subPath: loose.optional(),
+  readOnly: flag,
+  propagation: z.enum(['host-to-container', 'bidirectional']).optional(),
+}
+type Fields = z.infer<z.ZodObject<typeof mountShape>>
+type FileFields = z.infer<z.ZodObject<typeof fileSourceShape>>
+
+/** What a source may have beside its name. */
+const SOURCES = {
+  volume: ['perSlot'],
+  emptyDir: ['memory', 'options'],
+  hostPath: ['create'],
+  config: ['kind', 'keys', 'mode', 'user', 'optional'],
+  podInfo: ['texts'],
+  projected: [],
+} as const satisfies Partial<Record<keyof Fields, readonly (keyof Fields)[]>>
+type SourceName = keyof typeof SOURCES
+const SOURCE_NAMES = Object.keys(SOURCES) as readonly SourceName[]
+
+const problemOf = (fields: Partial<Fields>, names = SOURCE_NAMES): string | null => {
+  const named = names.filter(name => fields[name] !== undefined)
+  const [source] = named
+  if (source === undefined || named.length > 1)
+    return `must have one of ${names.join(', ').replace(/, (\w+)$/, ' and $1')}, got ${named.join(' and ') || 'none'}`
+  const stray = SOURCE_NAMES.filter(name => name !== source)
+    .flatMap(name => SOURCES[name].map(option => [option, name] as const))
+    .find(([option]) => fields[option] !== undefined)
+  return stray === undefined ? null : `has ${stray[0]}, which belongs to a ${stray[1]}`
+}
+
+const sourceOf = (fields: Fields): MountSource => {
+  const { volume, perSlot, emptyDir, memory, options, hostPath, create, projected } = fields
+  if (volume !== undefined) return omitUndefined({ volume, perSlot })
+  if (emptyDir !== undefined) return omitUndefined({ emptyDir, memoryBytes: memory, options })
+  if (hostPath !== undefined) return omitUndefined({ hostPath, create })
+  return projected === undefined ? filesOf(fields) : { projected }
+}
+
+const filesOf = ({
+  config,
+  podInfo = {},
+  texts,
+  kind,
+  keys,
+  mode,
+  user,
+  optional,
+}: FileFields): FileSource =>
+  config === undefined
+    ? omitUndefined({ podInfo, texts })
+    : omitUndefined({ config, kind, keys, mode, user, optional })
+
+export const mount = z
+  .preprocess(
+    shorthand((value): ReturnType<typeof parseMount> => parseMount(value)),
+    z.strictObject(mountShape),
+  )
+  .transform((fields, context): Mount => {
+    const message = problemOf(fields)
+    if (message !== null) {
+      context.addIssue({ code: 'custom', message })
+      return z.NEVER
+    }
+    const { path, subPath, readOnly, propagation } = fields
+    return omitUndefined({ path, source: sourceOf(fields), subPath, readOnly, propagation })
+  })
+
+const envFromShape = {
+  name: matching(/^[A-Za-z_][\w.-]{0,255}$/, 'a variable name').optional(),
+  podInfo: podInfoName.optional(),
+  config: objectName.optional(),
+  kind: configKind.optional(),
+  key: loose.optional(),
+  prefix: loose.optional(),
+  optional: flag,
+}
+
+export const envSource = z
+  .preprocess(value => (typeof value === 'string' ? { config: value } : value), z.strictObject(envFromShape))
+  .transform(({ name, podInfo, config, kind, key, prefix, optional }, context): EnvSource => {
+    if (podInfo !== undefined && name !== undefined && config === undefined) return { name, podInfo }
+    if (config !== undefined && podInfo === undefined && (key === undefined || name !== undefined))
+      return omitUndefined({ name, prefix, config, kind, key, optional })
+    const message =
+      key !== undefined && name === undefined
+        ? 'must have the name of the variable that gets the key'
+        : 'must have either a config, or a name and podInfo'
+    context.addIssue({ code: 'custom', message })
+    return z.NEVER
+  })

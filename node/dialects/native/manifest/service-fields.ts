@@ -1,0 +1,229 @@
+/** How clients reach a workload, in a workload file: the fields of `service`, and the service that they make. */
+import { z } from 'zod'
+import type { Port, ServicePort, ServiceSpec, WorkloadSpec } from '../../../../scheduler/index.ts'
+import { omitUndefined } from '../../../api/manifests/json.ts'
+import { type Parsed, parseInterval, parsePort, shown } from '../../../api/manifests/quantities.ts'
+import type { ContainerFields } from './container-fields.ts'
+import {
+  as,
+  type Complaint,
+  filled,
+  flag,
+  matching,
+  name,
+  parseWhole,
+  read,
+  shorthand,
+  whole,
+} from './readers.ts'
+
+const PORT_MAX = 65_535
+const PORTS_MAX = 64
+export const COUNT_MAX = 100_000
+/** As long as a person needs to come back after a break. */
+const SLEEP_AFTER_MS_DEFAULT = 600_000
+
+const PORT_NAME = /^[a-z][a-z0-9-]{0,62}$/
+
+/** Tools that fill in variables leave the quotes around numbers. Null: it is none. */
+const portNumber = (value: unknown): number | null => {
+  const parsed = parseWhole(value, { least: 1, most: PORT_MAX })
+  return parsed.ok ? parsed.value : null
+}
+
+const parseTarget = (value: unknown): Parsed<number | string> => {
+  const number = portNumber(value)
+  if (number !== null) return { ok: true, value: number }
+  return typeof value === 'string' && PORT_NAME.test(value)
+    ? { ok: true, value }
+    : { ok: false, message: `must be the number or name of a port of the pod, got ${shown(value)}` }
+}
+
+/** Null: any free one. */
+const parsePublished = (value: unknown): Parsed<number | null> => {
+  const number = portNumber(value)
+  if (number !== null || value === null || value === true || value === 'true')
+    return { ok: true, value: number }
+  const message = `must be a port from 1 to ${PORT_MAX}, or true for any free one, got ${shown(value)}`
+  return { ok: false, message }
+}
+
+const parseServicePort = (value: unknown): Parsed<Readonly<Record<string, unknown>>> => {
+  const parsed = parsePort(value)
+  if (!parsed.ok) return parsed
+  const { container, host, protocol, hostAddress } = parsed.value
+  if (hostAddress !== undefined)
+    return {
+      ok: false,
+      message: `is open on all addresses of every node; for ${hostAddress} alone, write it in the ports of the container`,
+    }
+  const published = host === null ? {} : { published: host }
+  if (container > 0) return { ok: true, value: { target: container, protocol, ...published } }
+  return host === null
+    ? { ok: false, message: 'must be a port from 1 to 65535, got 0' }
+    : { ok: true, value: { port: host, protocol, ...published } }
+}
+
+const servicePortShape = {
+  name: name.optional(),
+  port: whole(1, PORT_MAX).optional(),
+  target: as('word', read(parseTarget)).optional(),
+  published: read(parsePublished).optional(),
+  protocol: z.enum(['tcp', 'udp']).optional(),
+}
+const servicePort = z.preprocess(shorthand(parseServicePort), z.strictObject(servicePortShape))
+
+export const serviceFields = z.strictObject({
+  ports: z
+    .preprocess(
+      value => (typeof value === 'string' || typeof value === 'number' ? [value] : value),
+      z.array(servicePort).max(PORTS_MAX),
+    )
+    .optional(),
+  address: matching(/^(?:none|\d{1,3}(?:\.\d{1,3}){3})$/, 'an IPv4 address, or none').optional(),
+  affinity: read(parseInterval).optional(),
+  balance: z.enum(['round-robin', 'least-connections']).optional(),
+  localOnly: flag,
+  publishNotReady: flag,
+  proxyProtocol: flag,
+})
+export type ServiceFields = z.infer<typeof serviceFields>
+type PortFields = z.infer<typeof servicePort>
+
+/** `3`, or `0..3` for a workload that has no pods while nobody uses it. */
+export const countField = read<{ readonly most: number; readonly sleeps: boolean }>(value => {
+  const [, least, most] = typeof value === 'string' ? (/^(\d+)\s?\.\.\s?(\d+)$/.exec(value) ?? []) : []
+  const plain = parseWhole(most ?? value, { least: most === undefined ? 0 : 1, most: COUNT_MAX })
+  if (plain.ok && (most === undefined || least === '0'))
+    return { ok: true, value: { most: plain.value, sleeps: most !== undefined } }
+  return {
+    ok: false,
+    message:
+      most === undefined
+        ? `must be a whole number from 0 to ${COUNT_MAX}, got ${shown(value)}`
+        : `must begin with 0 as a range, such as 0..3: pods that sleep while nobody uses them, got ${shown(value)}`,
+  }
+})
+
+/** The containers, with the ports that only the service names: without a port of its node, no other node may reach the pod. */
+export const withServicePorts = (
+  containers: readonly ContainerFields[],
+  { ports = [] }: Pick<ServiceFields, 'ports'>,
+): readonly ContainerFields[] => {
+  const [only, ...others] = containers.filter(({ role }) => role === undefined)
+  if (only === undefined || others.length > 0) return containers
+  // A command without ports is told one, which the service takes.
+  if (!only.image && only.ports === undefined) return containers
+  const declared = containers.flatMap(container => container.ports ?? [])
+  const isDeclared = (target: number, protocol: string): boolean =>
+    declared.some(port => [target, 0].includes(port.container) && (port.protocol ?? 'tcp') === protocol)
+  const missing = new Map<string, { readonly container: number; readonly protocol: 'tcp' | 'udp' }>()
+  for (const { port, target = port, protocol = 'tcp' } of ports)
+    if (typeof target === 'number' && !isDeclared(target, protocol))
+      missing.set(`${target}/${protocol}`, { container: target, protocol })
+  if (missing.size === 0) return containers
+  const all = [...(only.ports ?? []), ...missing.values()]
+  return containers.map(container => (container === only ? { ...only, ports: all } : container))
+}
+
+export type Complain = (path: readonly (string | number)[], complaint: Complaint) => void
+
+/** `ports` are those of the pod. */
+export const completeService = (
+  fields: ServiceFields,
+  ports: readonly Port[],
+  complain: Complain,
+): ServiceSpec | undefined => {
+  const taken = new Set((fields.ports ?? []).flatMap(port => port.name ?? []))
+  const freeName = (wanted: string): string => {
+    for (let count = 1; ; count++) {
+      const next = count === 1 ? wanted : `${wanted}-${count}`
+      if (taken.has(next)) continue
+      taken.add(next)
+      return next
+    }
+  }
+  const numbers = new Set<string>()
+  const completed = (fields.ports ?? []).flatMap((port, at): readonly ServicePort[] => {
+    const target = targetOf(port, ports)
+    if ('message' in target) {
+      complain(['service', 'ports', at], target)
+      return []
+    }
+    const { targetPort, declared } = target
+    const { protocol = 'tcp', published } = port
+    // As `-p 8080:80 -p 8081:80`: one port of the pod, and two of the service.
+    const isTaken = port.port === undefined && numbers.has(`${target.number}/${protocol}`)
+    const number = isTaken && typeof published === 'number' ? published : target.number
+    numbers.add(`${number}/${protocol}`)
+    return [
+      {
+        name: port.name ?? freeName(declared.name),
+        port: number,
+        targetPort,
+        protocol,
+        ...(port.published === undefined ? {} : { nodePort: port.published }),
+      },
+    ]
+  })
+  return filled(
+    omitUndefined({
+      ports: filled(completed),
+      address: fields.address,
+      sessionAffinityMs: fields.affinity,
+      balance: fields.balance === 'round-robin' ? undefined : fields.balance,
+      localOnly: fields.localOnly,
+      publishNotReady: fields.publishNotReady,
+      sendsProxyHeader: fields.proxyProtocol,
+    }),
+  )
+}
+
+type Target = {
+  readonly number: number
+  readonly targetPort: number | string
+  readonly declared: Port
+}
+
+const targetOf = (fields: PortFields, ports: readonly Port[]): Target | Complaint => {
+  const { port, target = port, protocol = 'tcp' } = fields
+  if (target === undefined) return { message: 'needs a port: the one that clients use' }
+  const own = ports.filter(each => each.protocol === protocol)
+  const declared =
+    own.find(each => each.name === target || each.container === target) ??
+    // A command listens where it is told to, so its port has only a name.
+    (typeof target === 'number' ? own.find(each => each.container === 0) : undefined)
+  if (declared === undefined)
+    return { message: `leads to port ${shown(target)}, which no container has among its ports` }
+  const number = port ?? (typeof target === 'number' ? target : declared.container)
+  if (number === 0) return { message: 'needs a port: the one that clients use' }
+  return {
+    number,
+    targetPort: declared.container === 0 ? declared.name : target,
+    declared,
+  }
+}
+
+type SleepFields = {
+  readonly count?: { readonly sleeps: boolean } | undefined
+  readonly sleepAfter?: number | undefined
+}
+
+/** A connection to its service wakes a sleeping workload. So the service has all ports of the pod, unless the file names some. */
+export const completeSleep = (
+  { count, sleepAfter }: SleepFields,
+  { service, ports }: { readonly service: ServiceSpec | undefined; readonly ports: readonly Port[] },
+): Pick<WorkloadSpec, 'service' | 'sleepAfterMs'> => {
+  if (!count?.sleeps && sleepAfter === undefined) return omitUndefined({ service })
+  const open = ports.filter(({ container, internal }) => container > 0 && !internal)
+  const own = open.map(({ name, container, protocol }) => ({
+    name,
+    port: container,
+    targetPort: container,
+    protocol,
+  }))
+  return {
+    service: { ...service, ports: service?.ports ?? own },
+    sleepAfterMs: sleepAfter ?? SLEEP_AFTER_MS_DEFAULT,
+  }
+}

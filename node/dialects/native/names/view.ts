@@ -1,0 +1,85 @@
+/** What DNS answers pods of a workload. Pure. */
+import {
+  DEFAULT_NAMESPACE,
+  hasSeparateNetworks,
+  type NodeId,
+  namedNetworks,
+  namespaceOf,
+  type State,
+  slotKey,
+} from '../../../../scheduler/index.ts'
+import { isOwn } from '../../../api/requests/access.ts'
+import { notFound } from '../../../diagnostics/errors.ts'
+import { answer, type DnsQuery, type DnsRecord } from '../../../network/dns/answer.ts'
+import { type Asker, type Names, namesOf, plain } from '../../../network/dns/names.ts'
+import { networkView } from '../../../network/view.ts'
+import type { Caller } from '../../../peers/caller.ts'
+import type { NameView } from './schema.ts'
+
+type Asked = DnsQuery & {
+  /** A workload. Null: any other pod of the caller's namespace. */
+  readonly from: string | null
+}
+
+/** Throws E_NOT_FOUND with the reason. A caller of one namespace finds nothing of others. */
+export const answerView = (
+  state: State,
+  self: string,
+  asked: Asked,
+  caller: Pick<Caller, 'namespace'>,
+): readonly NameView[] => {
+  const { name, from, type } = asked
+  const view = networkView(state, self as NodeId)
+  const hasAddresses = [...state.nodes.values()].some(({ network }) => network?.pods === 'addresses')
+  if (view === null || !hasAddresses)
+    throw notFound({
+      message: `no pod asks for ${name} in this cluster`,
+      why: 'its pods have only ports of their nodes, and names lead to addresses of pods',
+      try: 'tutti doctor',
+    })
+  const names = namesOf({
+    ...view,
+    services: view.services.filter(service => isOwn(service.name, caller)),
+    pods: view.pods.filter(pod => isOwn(pod.workload, caller)),
+  })
+  const asker = askerOf(state, from, caller)
+  const found = answer(names, { name, type }, asker)
+  if (found.type === 'found') return found.records.map(record => recordView(names, record))
+  if (found.type === 'unknown') {
+    const domain = plain(name)
+    const service = names.services.get(`${domain}.${asker.namespace}`) ?? names.services.get(domain)
+    throw notFound({
+      message: `${name} leads nowhere`,
+      why:
+        service === undefined
+          ? `nothing has that name for pods of the namespace ${asker.namespace}`
+          : `no pod of ${service.name} is ready`,
+      try: service === undefined ? 'tutti services' : `tutti services ${service.name}`,
+    })
+  }
+  throw notFound({
+    message: `${found.name} is no name of the cluster`,
+    why: 'pods get the answer of the name servers in /etc/resolv.conf of their node',
+    try: 'tutti services',
+  })
+}
+
+const askerOf = (state: State, from: string | null, caller: Pick<Caller, 'namespace'>): Asker => {
+  if (from === null) return { namespace: caller.namespace ?? DEFAULT_NAMESPACE, networks: [] }
+  const workload = state.workloads.get(from)
+  if (workload === undefined)
+    throw notFound({ message: `there is no workload ${from}`, try: 'tutti workloads' })
+  return {
+    namespace: namespaceOf(from),
+    networks: namedNetworks(workload.spec).map(({ name }) => name),
+    ...(workload.spec.pod.keepContainers ? { isContainer: true } : {}),
+    ...(hasSeparateNetworks(workload.spec) ? { isSeparate: true } : {}),
+  }
+}
+
+const recordView = (names: Names, { name, type, data, ttl }: DnsRecord): NameView => {
+  const value = typeof data === 'string' ? data : `${data.target}:${data.port}`
+  const pod = names.pods.get(value)
+  const owner = pod === undefined ? names.addresses.get(value)?.name : slotKey(pod.workload, pod.slot)
+  return { name, type, value, ttlSeconds: ttl, owner: owner ?? null }
+}

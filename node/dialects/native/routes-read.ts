@@ -1,0 +1,92 @@
+/** Reading routes. Each answers with a list of views of one moment. */
+
+import type { DialectDeps } from '../../api/dialect.ts'
+import { ADMIN, CLUSTER_VIEWER, VIEWER } from '../../api/operations/operation.ts'
+import { raftView } from '../../api/operations/raft-view.ts'
+import { type ViewInput, viewInputOf } from '../../api/operations/view-input.ts'
+import { type Access, isOwn, ownName } from '../../api/requests/access.ts'
+import { json } from '../../api/requests/reply.ts'
+import { flagOf } from '../../api/requests/request.ts'
+import type { Handler, Route } from '../../api/requests/route.ts'
+import type { Caller } from '../../peers/caller.ts'
+import { listOf } from './list.ts'
+import { prepareTimes } from './schedules/views.ts'
+import type { ActorView, VersionView } from './schema.ts'
+import { checkTarget } from './target.ts'
+import { tokensView } from './view-access.ts'
+import { digestView, membersView, nodesView, statusView } from './view-cluster.ts'
+import { explainSettings, explainView } from './view-explain.ts'
+import { podsView, workloadsView, workloadView } from './view-workloads.ts'
+import { callOf } from './write.ts'
+
+export const readRoutes = (deps: DialectDeps): readonly Route[] => {
+  const { operations, node, actors } = deps
+  const get = (path: string, access: Access, handler: Handler): Route => ({
+    method: 'GET',
+    path,
+    access,
+    handler,
+  })
+  const list = (
+    path: string,
+    access: Access,
+    view: (input: ViewInput, caller: Caller) => readonly unknown[],
+  ): Route =>
+    get(path, access, ({ caller }) => {
+      const input = viewInputOf(deps)
+      return json(listOf(input, view(input, caller)))
+    })
+  return [
+    list('/status', CLUSTER_VIEWER, input => [statusView(input)]),
+    list('/nodes', CLUSTER_VIEWER, nodesView),
+    list('/members', CLUSTER_VIEWER, membersView),
+    list('/raft', CLUSTER_VIEWER, input => [raftView(input)]),
+    get('/digest', CLUSTER_VIEWER, async () => {
+      const input = viewInputOf(deps)
+      return json(listOf(input, [await digestView(input, deps.clock)]))
+    }),
+    list('/actors', CLUSTER_VIEWER, () =>
+      actors().map(actor => ({ ...actor, node: node.name }) satisfies ActorView),
+    ),
+    list('/version', { role: 'viewer', scope: 'any' }, () => [
+      { node: node.name, version: node.version, runtime: node.runtime } satisfies VersionView,
+    ]),
+    list('/tokens', ADMIN, tokensView),
+    get('/workloads', VIEWER, async ({ caller }) => {
+      await prepareTimes(deps.gateway.state())
+      const input = viewInputOf(deps)
+      const own = workloadsView(input).filter(({ name }) => isOwn(name, caller))
+      return json(listOf(input, own))
+    }),
+    get('/pods', VIEWER, request => {
+      const input = viewInputOf(deps)
+      const { caller, query } = request
+      const workload = query.workload === undefined ? null : ownName(query.workload, caller)
+      const pods = podsView(input, { workload, isAll: flagOf(request, 'all') })
+      return json(
+        listOf(
+          input,
+          pods.filter(pod => isOwn(pod.workload, caller)),
+        ),
+      )
+    }),
+    get('/workloads/:name', operations.workloads.get.access, async (request, { name = '' }) => {
+      const workload = await operations.workloads.get.run(callOf(request), { name })
+      await prepareTimes({ workloads: new Map([[name, workload]]) })
+      const input = viewInputOf(deps)
+      return json(listOf(input, [workloadView(input, workload)]))
+    }),
+    get('/explain/:target', VIEWER, async ({ caller }, { target = '' }) => {
+      await prepareTimes(deps.gateway.state())
+      const input = viewInputOf(deps)
+      checkTarget(input.state, target, caller)
+      const view = explainView(input.state, target, input.nowMs)
+      const sentences = [...view.sentences, ...(await explainSettings(deps, input, target))]
+      return json(listOf(input, [{ ...view, sentences }]))
+    }),
+    get('/doctor', operations.cluster.diagnose.access, async request => {
+      const found = await operations.cluster.diagnose.run(callOf(request), undefined)
+      return json(listOf(viewInputOf(deps), found))
+    }),
+  ]
+}

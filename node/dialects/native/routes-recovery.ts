@@ -1,0 +1,40 @@
+/** Routes for backups, for recovery from a lost quorum, and for members that lost their log. */
+import type { DialectDeps } from '../../api/dialect.ts'
+import { viewInputOf } from '../../api/operations/view-input.ts'
+import { json, jsonLines } from '../../api/requests/reply.ts'
+import { fieldsOf } from '../../api/requests/request.ts'
+import { type Route, route } from '../../api/requests/route.ts'
+import { listOf } from './list.ts'
+import type { RecoveryResult, RecoveryView } from './schema.ts'
+import { callOf } from './write.ts'
+
+export const recoveryRoutes = (deps: DialectDeps): readonly Route[] => {
+  const { recovery } = deps.operations
+  return [
+    route('POST', '/readmission', recovery.readmit.access, async request => {
+      const fields = await fieldsOf(request, ['node'])
+      return jsonLines(await recovery.readmit.run(callOf(request), { member: fields.value('node') }))
+    }),
+    route('GET', '/backup', recovery.backUp.access, async request =>
+      jsonLines(await recovery.backUp.run(callOf(request), undefined)),
+    ),
+    route('GET', '/recovery', recovery.survivors.access, async request => {
+      const found = await recovery.survivors.run(callOf(request), undefined)
+      const survivors = found.survivors.map(survivor => ({ ...survivor, trouble: survivor.error }))
+      return json(listOf(viewInputOf(deps), [{ ...found, survivors } satisfies RecoveryView]))
+    }),
+    route('POST', '/recovery', recovery.recover.access, async request => {
+      await fieldsOf(request, [])
+      const { index, changed, term, backupPath } = await recovery.recover.run(callOf(request), undefined)
+      const { self } = viewInputOf(deps)
+      return json({
+        apiVersion: 'tutti/v1',
+        index,
+        changed,
+        message: `${self.name} recovered the cluster from entry ${index} of term ${term}`,
+        backupPath,
+        keptIn: backupPath,
+      } satisfies RecoveryResult)
+    }),
+  ]
+}

@@ -1,0 +1,47 @@
+/** Schedules and their runs as people and programs see them. */
+import { isSuspended, nextRunMs, type Run, type State, type Workload } from '../../../../scheduler/index.ts'
+import { isoTime } from '../../../api/operations/view-input.ts'
+import { loadCalendar, nextTime } from '../../../schedules/calendar.ts'
+import type { TemplateView } from '../schema.ts'
+import type { RunView } from './schema.ts'
+
+const PAUSE_AFTER = 10
+
+/** Computes the next times, so that the views have them. New ones take half a millisecond each, so other work gets its turn. */
+export const prepareTimes = async ({ workloads }: Pick<State, 'workloads'>): Promise<void> => {
+  const timed = [...workloads.values()].filter(({ runs }) => runs?.decidedMs !== undefined)
+  await loadCalendar(timed.map(({ spec }) => spec.schedule))
+  for (const [number, workload] of timed.entries()) {
+    nextRunMs(workload, nextTime)
+    if (number % PAUSE_AFTER === PAUSE_AFTER - 1) await new Promise(resolve => setImmediate(resolve))
+  }
+}
+
+const isoOrNull = (atMs: number | null | undefined): string | null => (atMs == null ? null : isoTime(atMs))
+
+/** Null: the workload has pods of its own. */
+export const templateView = (workload: Workload): TemplateView | null => {
+  const { spec, runs } = workload
+  if (spec.schedule === undefined && spec.parameters === undefined) return null
+  const last = runs?.recent.findLast(run => run.workload !== undefined)
+  const byItself = isSuspended(workload) ? 'suspended' : 'scheduled'
+  return {
+    state: spec.schedule === undefined ? 'manual' : byItself,
+    nextRunAt: isoOrNull(nextRunMs(workload, nextTime)),
+    lastRun: last ? { name: last.workload!, state: last.state } : null,
+  }
+}
+
+export const runsView = ({ runs }: Workload): readonly RunView[] =>
+  (runs?.recent ?? []).map(runView).reverse()
+
+const runView = (run: Run): RunView => ({
+  name: run.workload ?? null,
+  state: run.state,
+  dueAt: isoOrNull(run.dueAtMs),
+  at: isoTime(run.atMs),
+  endedAt: isoOrNull(run.endedAtMs),
+  reason: run.reason ?? null,
+  times: run.times ?? 1,
+  parameters: run.parameters ?? null,
+})

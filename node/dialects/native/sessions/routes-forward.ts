@@ -1,0 +1,71 @@
+/** Routes that connect to a port of a pod. Each request carries one TCP connection. */
+import { isEnded, type Pod } from '../../../../scheduler/index.ts'
+import type { DialectDeps } from '../../../api/dialect.ts'
+import { createForwardNotes } from '../../../api/operations/forward-notes.ts'
+import { SESSION_ACCESS } from '../../../api/operations/sessions.ts'
+import { listed, nameOfNode } from '../../../api/requests/names.ts'
+import { json } from '../../../api/requests/reply.ts'
+import { fieldsOf } from '../../../api/requests/request.ts'
+import { type Route, route } from '../../../api/requests/route.ts'
+import { conflict, type Failure, invalidField, notFound } from '../../../diagnostics/errors.ts'
+import type { SessionRequest } from '../../../runtime/session.ts'
+import { podTarget } from '../target.ts'
+import { checkUpgrade, openFrames, podOf } from './routes.ts'
+import type { ForwardView } from './schema.ts'
+
+const PORT_MAX = 65_535
+
+type Port = Pick<Extract<SessionRequest, { readonly type: 'port-forward' }>, 'port' | 'container'>
+
+export const forwardRoutes = (deps: DialectDeps): readonly Route[] => {
+  const access = SESSION_ACCESS['port-forward']
+  const note = createForwardNotes(deps)
+  return [
+    route('GET', '/forward/:target', access, (request, { target = '' }) => {
+      const pod = podOf(deps, request, target)
+      if (isEnded(pod.state)) throw hasEnded(target)
+      const state = deps.gateway.state()
+      return json({
+        pod: pod.id,
+        name: `${pod.workload}.${pod.slot}`,
+        node: nameOfNode(state, pod.node),
+        port: portIn(pod, request.query.port).port,
+        isOnePod: podTarget(state, target).isOnePod,
+      } satisfies ForwardView)
+    }),
+    route('POST', '/forward/:target', access, async (request, { target = '' }) => {
+      checkUpgrade(request, 'tutti port-forward')
+      const port = (await fieldsOf(request, ['port'])).value('port')
+      const pod = podOf(deps, request, target)
+      return openFrames({ ...deps, note }, request, {
+        type: 'port-forward',
+        pod: pod.id,
+        ...portIn(pod, port),
+      })
+    }),
+  ]
+}
+
+/** A declared port belongs to the container that declares it. Any other is looked for in the first one. */
+const portIn = ({ ports, ...pod }: Pod, asked: unknown): Port => {
+  const name = typeof asked === 'number' ? String(asked) : asked
+  if (typeof name !== 'string' || name === '')
+    throw invalidField('port', 'port must be a number, or the name of a port')
+  if (/^\d+$/.test(name)) {
+    const port = Number(name)
+    if (port < 1 || port > PORT_MAX) throw invalidField('port', `port must be a number from 1 to ${PORT_MAX}`)
+    return { port, container: ports.find(each => each.container === port)?.owner ?? null }
+  }
+  const named = ports.find(each => each.name === name)
+  if (named === undefined)
+    throw notFound({
+      message: `${pod.workload}.${pod.slot} has no port "${name}"`,
+      why: ports.length === 0 ? 'it declares none' : `it declares ${listed(ports.map(each => each.name))}`,
+      facts: { port: name },
+    })
+  // Without a port of its own the container listens on the one that was reserved for it.
+  return { port: named.container === 0 ? named.host : named.container, container: named.owner }
+}
+
+const hasEnded = (target: string): Failure =>
+  conflict({ message: `no pod of ${target} runs now`, try: `tutti explain ${target}` })

@@ -1,0 +1,89 @@
+/** Routes for one-off commands: the session that is the command's whole life, and a signal for Ctrl-C. */
+import type { Duplex } from 'node:stream'
+import type { DialectDeps } from '../../../api/dialect.ts'
+import type { DocumentReader } from '../../../api/manifests/document-reader.ts'
+import { omitUndefined } from '../../../api/manifests/json.ts'
+import { admitOneOff, type OneOffInput } from '../../../api/operations/one-off/admit.ts'
+import { openOneOff } from '../../../api/operations/one-off/session.ts'
+import { OPERATOR } from '../../../api/operations/operation.ts'
+import { openSessionFor, SESSION_ACCESS } from '../../../api/operations/sessions.ts'
+import { fieldsOf } from '../../../api/requests/request.ts'
+import { type Route, route } from '../../../api/requests/route.ts'
+import type { Clock } from '../../../async/clock.ts'
+import { invalid } from '../../../diagnostics/errors.ts'
+import { specOf } from '../routes-workloads.ts'
+import { callOf, written } from '../write.ts'
+import { encodeFrame } from './frames.ts'
+import { carry, checkUpgrade, podOf } from './routes.ts'
+
+const LIKE_FIELDS = ['like', 'name', 'container', 'command', 'entrypoint', 'env', 'user', 'workingDir']
+
+/** Only a write finds out that the client of a silent command is gone. It also keeps proxies from closing the idle connection. */
+const HEARTBEAT_MS = 3_000
+const HEARTBEAT = encodeFrame({ type: 'data', stream: 'stdout', bytes: new Uint8Array() })
+
+export const oneOffRoutes = (deps: DialectDeps): readonly Route[] => [
+  route('POST', '/one-off', OPERATOR, async request => {
+    checkUpgrade(request, 'tutti run --like')
+    const fields = await fieldsOf(request, [...LIKE_FIELDS, 'spec', 'stdin', 'tty'])
+    const input = {
+      source: await readSource(fields),
+      hasInput: fields.flag('stdin'),
+      tty: fields.flag('tty'),
+    }
+    const admitted = await admitOneOff(deps, callOf(request), input)
+    return {
+      status: 101,
+      headers: {},
+      // The command starts only after the reply, so a client that got none may safely ask another node.
+      async connect(connection) {
+        const stopHeartbeat = startHeartbeat(connection, deps.clock)
+        await carry(openOneOff(deps, admitted), connection).finally(stopHeartbeat)
+      },
+    }
+  }),
+  route('POST', '/signal/:target', SESSION_ACCESS.signal, async (request, { target = '' }) => {
+    const fields = await fieldsOf(request, ['signal', 'container'])
+    const signal = fields.text('signal')
+    const pod = podOf(deps, request, target)
+    const { containers = [] } = deps.gateway.state().workloads.get(pod.workload)?.spec.pod ?? {}
+    const container = fields.textOrNull('container') ?? containers.find(({ role }) => !role)?.name ?? null
+    const session = await openSessionFor(deps, request, { type: 'signal', pod: pod.id, container, signal })
+    for await (const _ of session.frames);
+    return written({
+      index: deps.gateway.state().index,
+      changed: false,
+      message: `${signal} sent to ${target}`,
+    })
+  }),
+]
+
+const readSource = async (fields: DocumentReader): Promise<OneOffInput['source']> => {
+  if (fields.has('spec')) {
+    const stray = LIKE_FIELDS.find(name => fields.has(name))
+    if (stray !== undefined) throw invalid(`${stray} cannot be combined with spec`)
+    return { spec: await specOf(fields.value('spec')) }
+  }
+  return {
+    like: fields.text('like'),
+    name: fields.text('name'),
+    container: fields.textOrNull('container'),
+    command: fields.texts('command'),
+    env: fields.textMap('env'),
+    ...omitUndefined({
+      entrypoint: fields.has('entrypoint') ? fields.texts('entrypoint') : undefined,
+      user: fields.textOrNull('user') ?? undefined,
+      workingDir: fields.textOrNull('workingDir') ?? undefined,
+    }),
+  }
+}
+
+/** Returns what stops it. */
+const startHeartbeat = (connection: Duplex, clock: Clock): (() => void) => {
+  const beat = (): void => {
+    if (connection.writable && connection.writableLength === 0) connection.write(HEARTBEAT)
+    cancel = clock.after(HEARTBEAT_MS, beat)
+  }
+  let cancel = clock.after(HEARTBEAT_MS, beat)
+  return () => cancel()
+}

@@ -1,0 +1,76 @@
+/** A terminal in a container for web pages, which can open nothing but a WebSocket. */
+import type { Duplex } from 'node:stream'
+import type { DialectDeps } from '../../../api/dialect.ts'
+import { handshake } from '../../../api/http/websocket/handshake.ts'
+import { type WebSocket, webSocketOn } from '../../../api/http/websocket/socket.ts'
+import { openSessionFor, SESSION_ACCESS } from '../../../api/operations/sessions.ts'
+import { type Route, route } from '../../../api/requests/route.ts'
+import { failureOf } from '../../../diagnostics/errors.ts'
+import type { Session } from '../../../runtime/session.ts'
+import { podOf } from './routes.ts'
+import { TERMINAL_PROTOCOL, type TerminalEnd, type TerminalSize } from './schema.ts'
+
+/** The best shell that the image has. */
+const SHELL = ['sh', '-c', 'command -v bash >/dev/null && exec bash; exec sh']
+const SIZE_BYTES_MAX = 256
+
+export const terminalRoutes = (deps: DialectDeps): readonly Route[] => [
+  route('GET', '/terminal/:target', SESSION_ACCESS.exec, async (request, { target = '' }) => {
+    const { headers } = handshake(request, [TERMINAL_PROTOCOL])
+    const command = request.parameters.command ?? SHELL
+    const session = await openSessionFor(deps, request, {
+      type: 'exec',
+      pod: podOf(deps, request, target).id,
+      container: request.query.container ?? null,
+      command,
+      env: { TERM: 'xterm-256color' },
+      tty: true,
+    })
+    return { status: 101, headers, connect: connection => carry(session, connection) }
+  }),
+]
+
+/** Binary messages are input and output. Texts are JSON: the size of the window from the page, and the end of the session to it. */
+const carry = async (session: Session, connection: Duplex): Promise<void> => {
+  const socket = webSocketOn(connection)
+  void takeInput(socket, session)
+    .catch(() => undefined)
+    .then(() => session.close())
+  connection.once('close', () => session.close())
+  const end = (how: TerminalEnd) => socket.send(Buffer.from(JSON.stringify(how)), 'text')
+  try {
+    for await (const frame of session.frames) {
+      if (frame.type === 'data') await socket.send(frame.bytes, 'binary')
+      if (frame.type === 'exit') await end({ code: frame.code })
+    }
+  } catch (thrown) {
+    await end({ code: null, error: failureOf(thrown).message })
+  } finally {
+    session.close()
+    socket.close()
+  }
+}
+
+const takeInput = async ({ parts }: WebSocket, session: Session): Promise<void> => {
+  let size = ''
+  for await (const { bytes, isText, isFirst, isLast } of parts) {
+    if (!isText) {
+      if (bytes.length > 0) await session.write({ type: 'data', stream: 'stdin', bytes })
+      continue
+    }
+    size = ((isFirst ? '' : size) + Buffer.from(bytes).toString()).slice(0, SIZE_BYTES_MAX)
+    const asked = isLast ? sizeOf(size) : null
+    if (asked !== null) await session.write({ type: 'resize', ...asked })
+  }
+}
+
+/** Null: it is no size. */
+const sizeOf = (text: string): TerminalSize | null => {
+  try {
+    const { columns, rows } = JSON.parse(text) as Partial<TerminalSize>
+    const isSize = (value: unknown): value is number => Number.isInteger(value) && (value as number) > 0
+    return isSize(columns) && isSize(rows) && columns < 65_536 && rows < 65_536 ? { columns, rows } : null
+  } catch {
+    return null
+  }
+}

@@ -1,0 +1,120 @@
+/** The pods that a target means, now and as the state moves on. */
+import {
+  findTarget,
+  isEnded,
+  isWantedSlot,
+  namespaceOf,
+  type Pod,
+  type PodId,
+  podsOfWorkload,
+  type State,
+  slotKey,
+} from '../../../scheduler/index.ts'
+import { nearestWorkload, nodeNamed } from '../../api/requests/names.ts'
+import { type Failure, notFound } from '../../diagnostics/errors.ts'
+import type { Caller } from '../../peers/caller.ts'
+
+export type PodTarget = {
+  /** The pods that the target means in a state. */
+  pods(state: State): readonly Pod[]
+  /** Whether it names one pod for good: nothing more can come once that has ended. */
+  readonly isOnePod: boolean
+}
+
+/** Throws E_NOT_FOUND with a guess. */
+export const podTarget = (state: State, text: string): PodTarget => {
+  const target = findTarget(state, text)
+  if (target === null) throw unknownTarget(state, text)
+  if (target.type === 'pod') {
+    const pod = state.pods.get(target.id as PodId)!
+    return { pods: () => [pod], isOnePod: true }
+  }
+  const { workload, slot, node } = target
+  if (slot !== null && !isSlot(state, workload, slot)) throw unknownTarget(state, text)
+  const nodeId = node === null ? null : nodeNamed(state, node).id
+  const isMeant = (pod: Pod): boolean =>
+    (slot === null || pod.slot === slot) && (nodeId === null || pod.node === nodeId)
+  return { pods: now => currentPods(now, workload).filter(isMeant), isOnePod: false }
+}
+
+/** The same for logs: each pod that a slot of a batch has had did a part of its work. */
+export const logTarget = (state: State, text: string): PodTarget => {
+  const target = podTarget(state, text)
+  if (target.isOnePod) return target
+  const isShown = (now: State, pod: Pod): boolean => pod.workload !== text || !isScaledAway(now, pod)
+  const current = (now: State): readonly Pod[] => target.pods(now).filter(pod => isShown(now, pod))
+  return { ...target, pods: now => [...new Set(current(now).flatMap(pod => attemptsOf(now, pod)))] }
+}
+
+/** Its last output is shown only to those who name its slot, or when no slot is left. */
+const isScaledAway = ({ workloads }: State, pod: Pod): boolean => {
+  const workload = workloads.get(pod.workload)
+  if (pod.state !== 'stopped' || workload === undefined || workload.spec.kind !== 'service') return false
+  return workload.spec.count > 0 && !isWantedSlot(workload, pod.slot)
+}
+
+/** The same for `--previous`: a pod without an ended run stands for its predecessor, which a deploy, a move or a failure has ended. */
+export const previousTarget = (state: State, text: string): PodTarget => {
+  const target = podTarget(state, text)
+  return {
+    ...target,
+    pods: now => [...new Set(target.pods(now).map(pod => findPredecessor(now, pod) ?? pod))],
+  }
+}
+
+const findPredecessor = (state: State, pod: Pod): Pod | undefined => {
+  if (isEnded(pod.state) || pod.restarts > 0 || pod.containers.some(({ exitCode }) => Boolean(exitCode)))
+    return undefined
+  const sinceIndex = state.workloads.get(pod.workload)?.createdIndex ?? 0
+  return [...(state.podsBySlot.get(slotKey(pod.workload, pod.slot)) ?? [])]
+    .map(id => state.pods.get(id)!)
+    .filter(other => isEnded(other.state) && other.createdIndex >= sinceIndex)
+    .findLast(other =>
+      other.containers.some(({ runtimeId, startedAtMs }) => runtimeId !== null || startedAtMs !== undefined),
+    )
+}
+
+/** A lost pod cannot be asked. */
+const attemptsOf = (state: State, pod: Pod): readonly Pod[] =>
+  state.workloads.get(pod.workload)?.spec.kind === 'batch'
+    ? [...(state.podsBySlot.get(slotKey(pod.workload, pod.slot)) ?? [])]
+        .map(id => state.pods.get(id)!)
+        .filter(other => other === pod || (other.generation === pod.generation && other.state !== 'lost'))
+    : [pod]
+
+/** A node is in no namespace: throws E_NOT_FOUND when one who is bound to a namespace names one, or nothing. */
+export const checkTarget = (state: State, text: string, { namespace }: Caller): void => {
+  if (namespace === null) return
+  for (const pod of podTarget(state, text).pods(state))
+    if (namespaceOf(pod.workload) !== namespace) throw unknownTarget(state, text)
+}
+
+/** Of each slot its live pods, or its last one when none lives. */
+const currentPods = (state: State, workload: string): readonly Pod[] => {
+  const bySlot = Map.groupBy(podsOfWorkload(state, workload), pod => pod.slot)
+  return [...bySlot.values()].flatMap(pods => {
+    const live = pods.filter(pod => !isEnded(pod.state))
+    return live.length > 0 ? live : pods.slice(-1)
+  })
+}
+
+const isSlot = (state: State, name: string, slot: number): boolean => {
+  if (state.podsBySlot.has(slotKey(name, slot))) return true
+  const workload = state.workloads.get(name)
+  return workload !== undefined && workload.spec.kind !== 'global' && isWantedSlot(workload, slot)
+}
+
+/** Guesses among workloads, slots and nodes; `more` is what else it could have been. */
+export const unknownTarget = (state: State, text: string, more = ''): Failure => {
+  const nodes = [...state.nodes.values()].filter(node => node.state !== 'left').map(node => node.name)
+  const slots = [...state.podsBySlot.keys()]
+  const namespace = namespaceOf(text)
+  const others = [...slots.filter(slot => namespaceOf(slot) === namespace), ...nodes]
+  const guess = nearestWorkload(text, state, others)
+  return notFound({
+    message: `there is no "${text}"`,
+    why: `it is neither a workload, nor a slot such as web.2, nor a pod on a node such as web@ash, nor a pod id${more}`,
+    try: guess === null ? 'tutti ps' : `did you mean "${guess}"?`,
+    facts: { target: text, ...(guess === null ? {} : { guess }) },
+  })
+}

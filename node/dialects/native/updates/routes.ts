@@ -1,0 +1,46 @@
+/** Routes for versions of workloads and for their updates. */
+import type { RolloutAction } from '../../../../scheduler/index.ts'
+import type { DialectDeps } from '../../../api/dialect.ts'
+import { viewInputOf } from '../../../api/operations/view-input.ts'
+import { json } from '../../../api/requests/reply.ts'
+import { fieldsOf } from '../../../api/requests/request.ts'
+import { type Route, route } from '../../../api/requests/route.ts'
+import { invalidField } from '../../../diagnostics/errors.ts'
+import { listOf } from '../list.ts'
+import { callOf, written } from '../write.ts'
+import { historyView } from './history-view.ts'
+import type { RolloutRequest } from './schema.ts'
+
+export const updateRoutes = (deps: DialectDeps): readonly Route[] => {
+  const { workloads } = deps.operations
+  return [
+    route('GET', '/workloads/:name/history', workloads.get.access, async (request, { name = '' }) => {
+      const workload = await workloads.get.run(callOf(request), { name })
+      const input = viewInputOf(deps)
+      const { role, namespace } = request.caller
+      // As for the audit trail.
+      const mayAudit = role === 'admin' && namespace === null
+      const nameOf = (who: string): string | null =>
+        mayAudit ? (input.state.tokens.get(who.replace(/^token\//, ''))?.name ?? who) : null
+      return json(listOf(input, historyView(workload, nameOf)))
+    }),
+    route('POST', '/workloads/:name/rollout', workloads.steer.access, async (request, { name = '' }) => {
+      const fields = await fieldsOf(request, ['action'] satisfies (keyof RolloutRequest)[])
+      const action = fields.text('action', '')
+      if (!isAction(action))
+        throw invalidField('action', `action must be one of ${Object.keys(TOLD).join(', ')}`)
+      const result = await workloads.steer.run(callOf(request), { name, action })
+      const told = result.changed ? TOLD[action] : 'is paused already'
+      return written({ ...result, message: `${result.name} ${told}` })
+    }),
+  ]
+}
+
+const TOLD: Readonly<Record<RolloutAction, string>> = {
+  pause: 'is paused: its update replaces no more pods',
+  resume: 'is resumed: its update goes on',
+  abort: 'goes back to the version before',
+  promote: 'is promoted: its update goes on',
+}
+
+const isAction = (text: string): text is RolloutAction => Object.hasOwn(TOLD, text)

@@ -1,0 +1,140 @@
+/** Describes what an apply did, or would do. */
+import {
+  attributeGuess,
+  isSame,
+  type PlanChange,
+  reviewSiteLabels,
+  type State,
+  slotKey,
+  type WorkloadSpec,
+} from '../../../scheduler/index.ts'
+import { countReplaced, type PlannedApply } from '../../api/operations/dry-run.ts'
+import { unguardedNote } from '../../api/operations/networks/unguarded.ts'
+import { formatSiteWarnings } from '../../api/operations/services/site-admission.ts'
+import type { Applied } from '../../api/operations/workloads.ts'
+import { nameOfNode } from '../../api/requests/names.ts'
+import type { WriteResult } from './schema.ts'
+
+const LINES_MAX = 50
+
+/** Names the fields that differ. */
+type ChangesOf = (before: WorkloadSpec, after: WorkloadSpec) => readonly string[]
+
+/** `state`: after the change. */
+export const appliedText = (
+  { changed, name, before, spec, notes }: Applied,
+  state: State,
+  changesOf: ChangesOf,
+): string => {
+  if (!changed) return `${name}: no changes`
+  const replaced = countReplaced(state, name)
+  const verb = before === null ? 'created' : before.stopped ? 'started' : 'changed'
+  return [
+    `${name} ${verb}: ${countText(spec)}`,
+    ...(before === null ? [] : changesOf(before.spec, spec)),
+    ...(isSame(before?.spec.service, spec.service) ? [] : openPortsOf(state, name)),
+    ...(replaced > 0 ? [replacementText(replaced, spec)] : []),
+    ...guessesOf(spec, state),
+    ...(spec.allowFrom === undefined ? [] : unguardedNote(state)),
+    ...notes,
+  ].join('\n')
+}
+
+/** What a client needs in order to pin a workload, even if it may not list nodes. */
+export const plannedPlacement = ({
+  spec,
+  after,
+  plan,
+}: PlannedApply): NonNullable<WriteResult['placement']> => {
+  const engines = [...after.nodes.values()].filter(
+    ({ state, runtime }) => state !== 'left' && runtime !== 'process',
+  )
+  const starts = (plan?.changes ?? []).flatMap(change =>
+    change.type === 'start' && change.pod.workload === spec.name ? [nameOfNode(after, change.pod.node)] : [],
+  )
+  return {
+    nodes: [...new Set(starts)],
+    hasPodAddresses: engines.length > 0 && engines.every(({ network }) => network?.pods === 'addresses'),
+  }
+}
+
+export const plannedText = (
+  { changed, spec, before, after, plan }: PlannedApply,
+  changesOf: ChangesOf,
+): string => {
+  const { name } = spec
+  if (!changed) return `${name}: no changes`
+  const replaced = countReplaced(after, name)
+  const lines = [
+    ...(before === null ? [] : changesOf(before.spec, spec)),
+    ...guessesOf(spec, after),
+    ...formatSiteWarnings(reviewSiteLabels(spec)),
+    ...(replaced === 0 ? [] : [`${replacementText(replaced, spec)}; first:`]),
+    ...(plan?.changes ?? []).flatMap(change => lineOf(after, change, name)),
+  ]
+  const shown =
+    lines.length > LINES_MAX ? [...lines.slice(0, LINES_MAX), `and ${lines.length - LINES_MAX} more`] : lines
+  return [`${name} would be ${before === null ? 'created' : 'changed'}`, ...shown].join('\n')
+}
+
+/** Some of them may have been chosen just now. */
+const openPortsOf = (state: State, name: string): readonly string[] => {
+  const { spec, assigned } = state.workloads.get(name) ?? {}
+  const ports = (spec?.service?.ports ?? []).flatMap(port => {
+    const number = port.nodePort ?? assigned?.nodePorts?.[port.name]
+    return number === undefined ? [] : [`${number}${port.protocol === 'udp' ? '/udp' : ''}`]
+  })
+  return ports.length === 0 ? [] : [`open on every node: ${ports.join(', ')}`]
+}
+
+const countText = ({ kind, count, schedule, parameters }: WorkloadSpec): string => {
+  if (kind === 'global') return 'one pod on each matching node'
+  const pods = `${count} ${count === 1 ? 'pod' : 'pods'}`
+  return schedule || parameters ? `${pods} in each run` : `${pods} wanted`
+}
+
+const replacementText = (count: number, { update }: WorkloadSpec): string => {
+  const { parallelism, parallelismPercent, order, canary, blueGreen } = update
+  const pods = count === 1 ? '1 pod is' : `${count} pods are`
+  if (blueGreen) return `${pods} replaced when the new ones beside them are promoted`
+  const pace = parallelismPercent === undefined ? String(parallelism) : `${parallelismPercent}%`
+  const first = canary === undefined ? '' : `; after ${canary}, the update waits to be promoted`
+  return `${pods} replaced, ${pace} at a time (${order})${first}`
+}
+
+/** Warns of constraints on labels that no node has. They are valid, and probably misspelt. */
+const guessesOf = ({ place }: WorkloadSpec, state: State): readonly string[] =>
+  place.constraints.flatMap(({ attribute }, at) => {
+    const guess = attributeGuess(attribute, state.nodes.values())
+    return guess === null
+      ? []
+      : [`place.constraints[${at}]: no node has a label ${attribute} — did you mean ${guess}?`]
+  })
+
+const lineOf = (state: State, change: PlanChange, name: string): readonly string[] => {
+  switch (change.type) {
+    case 'start': {
+      const { workload, slot, node } = change.pod
+      return workload === name ? [`start ${slotKey(workload, slot)} on ${nameOfNode(state, node)}`] : []
+    }
+    case 'stop':
+    case 'lose': {
+      const pod = state.pods.get(change.pod)
+      return pod?.workload === name
+        ? [`stop ${slotKey(name, pod.slot)} on ${nameOfNode(state, pod.node)}: ${change.reason}`]
+        : []
+    }
+    case 'sleep':
+      return change.workload === name ? [`${name} would fall asleep, because nobody uses it`] : []
+    // The pods that follow from these are in the same list.
+    case 'rollout':
+    case 'batch':
+    case 'run':
+    case 'move':
+      return []
+    case 'pend':
+      return change.workload === name
+        ? change.slots.map(({ slot, reason }) => `${slotKey(name, slot)} would wait: ${reason}`)
+        : []
+  }
+}
