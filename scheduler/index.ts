@@ -16,6 +16,16 @@ export { DOWN_AFTER_MS_DEFAULT, SteadyCount } from './autoscale/steady.ts'
 export { progressOf as progressOfBatch } from './batch/progress.ts'
 export { canonicalText, compareText, isSame } from './canonical.ts'
 export { freeOn, reservedOn, resourceRequestsOf } from './capacity.ts'
+export type * from './cluster-autoscaler/model.ts'
+export { isOpen as isOpenRequest, withAnswer } from './cluster-autoscaler/requests.ts'
+export {
+  COOL_DOWN_MS_DEFAULT,
+  IDLE_MS_DEFAULT,
+  START_MS_DEFAULT,
+  whyNoMachines,
+} from './cluster-autoscaler/settings.ts'
+export { type MachineStatus, machineStatusOf } from './cluster-autoscaler/status.ts'
+export { type HookCall, MachineKeeper, type MachineStep } from './cluster-autoscaler/steps.ts'
 export {
   type ConfigRow,
   configKind,
@@ -34,16 +44,6 @@ export { hashText } from './hash.ts'
 export { weakenedBy } from './isolation.ts'
 export { nextSilenceMs, STOP_GRACE_MS, silenceOfEndMs } from './lease.ts'
 export { canTransition, isEnded, isReady, isRestarting } from './lifecycle.ts'
-export type * from './machines/model.ts'
-export { isOpen as isOpenRequest, withAnswer } from './machines/requests.ts'
-export {
-  COOL_DOWN_MS_DEFAULT,
-  IDLE_MS_DEFAULT,
-  START_MS_DEFAULT,
-  whyNoMachines,
-} from './machines/settings.ts'
-export { type MachineStatus, machineStatusOf } from './machines/status.ts'
-export { type HookCall, MachineKeeper, type MachineStep } from './machines/steps.ts'
 export type * from './model/access.ts'
 export type * from './model/audit.ts'
 export type * from './model/autoscale.ts'
@@ -228,6 +228,7 @@ export {
   takeChanges,
 } from './state/tables.ts'
 export { KEEP_PODS_MS, podsKeptMsOf, stoppedWords } from './stopped-node.ts'
+export { hasVanished, VANISH_MS_MAX } from './termination-notice.ts'
 export {
   type HealthTimes,
   IMAGE_HEALTH_LABEL,
@@ -248,7 +249,6 @@ export {
 export { findSyntaxProblem } from './validate/site-rules.ts'
 export { sameTemplate, validateSpec } from './validate/spec.ts'
 export { isHostAddress } from './validate/texts.ts'
-export { hasVanished, VANISH_MS_MAX } from './vanishing.ts'
 export {
   hasSlotVolumes,
   isUnnamedVolume,

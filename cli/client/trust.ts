@@ -2,7 +2,7 @@
 import { X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
 import { connect, type DetailedPeerCertificate, type TLSSocket } from 'node:tls'
-import { isEndorsed } from '../../node/authority/endorsement.ts'
+import { isEndorsed } from '../../node/ca/endorsement.ts'
 import { Failure } from '../../node/diagnostics/errors.ts'
 import { textOf } from '../../node/transport/host-port.ts'
 

@@ -2,7 +2,7 @@
  * The commands of the log. Their proposer sets times and random ids, so `apply` is deterministic. `scheduler/README.md`
  * says how to add one.
  */
-import type { MachineRequest, MachineSettings } from '../machines/model.ts'
+import type { MachineRequest, MachineSettings } from '../cluster-autoscaler/model.ts'
 import type { Cluster, Grant, Role, TokenKind } from '../model/access.ts'
 import type { Actor, Note } from '../model/audit.ts'
 import type { BatchStep } from '../model/batch.ts'

@@ -2,8 +2,8 @@
 
 import { batchPhrase, whyRemoved } from '../batch/words.ts'
 import { isSame } from '../canonical.ts'
+import { machinePhrases } from '../cluster-autoscaler/phrases.ts'
 import { isEnded } from '../lifecycle.ts'
-import { machinePhrases } from '../machines/phrases.ts'
 import type { Token } from '../model/access.ts'
 import type { Meta } from '../model/meta.ts'
 import type { NetworkFailures } from '../model/network.ts'

@@ -1,7 +1,7 @@
 /** The server's certificate. It is issued once the cluster's key is known, and renewed after two thirds of its lifetime. */
 import type { Cluster } from '../../../scheduler/index.ts'
 import type { Clock } from '../../async/clock.ts'
-import { type Issued, issue } from '../../authority/authority.ts'
+import { type Issued, issue } from '../../ca/cluster-ca.ts'
 import type { Log } from '../../diagnostics/log.ts'
 
 /** Timers stop while the machine is suspended, so the expiry is checked this often. */

@@ -5,7 +5,7 @@
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import type { Cluster, State } from '../../../scheduler/index.ts'
 import type { Clock } from '../../async/clock.ts'
-import { sessionKeyOf } from '../../authority/session-key.ts'
+import { sessionKeyOf } from '../../ca/session-key.ts'
 import { Failure } from '../../diagnostics/errors.ts'
 import { type Caller, isGrant, isRole } from '../../peers/caller.ts'
 

@@ -16,8 +16,8 @@ import {
   servicesOf,
   sitesOf,
 } from '../../../scheduler/index.ts'
+import { type CertificateReport, createCertificateReporter } from '../../acme/report.ts'
 import type { Clock } from '../../async/clock.ts'
-import { type CertificateReport, createCertificateReporter } from '../../certificates/report.ts'
 import { invalid } from '../../diagnostics/errors.ts'
 import { siteHost } from '../manifests/site-names.ts'
 import { isOwn } from '../requests/access.ts'

@@ -1,8 +1,8 @@
 /** The validity of the certificate of each hostname, whether it is ordered or uploaded. */
 import { type State, sitesByHost, sitesOf } from '../../../scheduler/index.ts'
+import { findUploadedCertificate } from '../../acme/names.ts'
+import { type CertificateReport, createCertificateReporter } from '../../acme/report.ts'
 import type { DialectDeps } from '../../api/dialect.ts'
-import { findUploadedCertificate } from '../../certificates/names.ts'
-import { type CertificateReport, createCertificateReporter } from '../../certificates/report.ts'
 import { type Family, familiesOf } from './text.ts'
 
 const toSeconds = (atMs: number | null): number | null => (atMs === null ? null : atMs / 1_000)

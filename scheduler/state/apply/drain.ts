@@ -2,7 +2,7 @@
 
 import { isDrainOverridden } from '../../drain-override.ts'
 import type { Node } from '../../model/node.ts'
-import { VANISH_MS_MAX } from '../../vanishing.ts'
+import { VANISH_MS_MAX } from '../../termination-notice.ts'
 import type { Command, Refusal } from '../commands.ts'
 import { isOldEntry } from '../protocol.ts'
 import type { Tables } from '../tables.ts'

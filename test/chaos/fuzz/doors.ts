@@ -2,7 +2,7 @@
 import * as assert from 'uvu/assert'
 import { createAuthenticator } from '../../../node/api/logins/auth.ts'
 import { createLogins } from '../../../node/api/logins/logins.ts'
-import { readAccountToken } from '../../../node/authority/account-token.ts'
+import { readAccountToken } from '../../../node/ca/account-token.ts'
 import { Failure } from '../../../node/diagnostics/errors.ts'
 import { silentLog } from '../../../node/diagnostics/log.ts'
 import { decode, encode, FRAME_BYTES_MAX } from '../../../node/encoding/codec.ts'

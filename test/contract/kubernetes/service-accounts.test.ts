@@ -1,7 +1,7 @@
 /** Service accounts: their tokens, what bindings let them do, and who may write such bindings. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { readAccountToken, signAccountToken } from '../../../node/authority/account-token.ts'
+import { readAccountToken, signAccountToken } from '../../../node/ca/account-token.ts'
 import { type Answer, ask, type Door } from '../../harness/api/client.ts'
 import { bearer, closeAll, type House, house } from '../../harness/api/house.ts'
 

@@ -2,8 +2,8 @@
 import { X509Certificate } from 'node:crypto'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { CERTIFICATE_LIFE_MS, issue } from '../../../node/authority/authority.ts'
-import { isEndorsed } from '../../../node/authority/endorsement.ts'
+import { CERTIFICATE_LIFE_MS, issue } from '../../../node/ca/cluster-ca.ts'
+import { isEndorsed } from '../../../node/ca/endorsement.ts'
 import { generateCluster } from '../../../node/membership/generate-cluster.ts'
 import { pinOf } from '../../../node/membership/token.ts'
 

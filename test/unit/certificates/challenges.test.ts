@@ -1,7 +1,7 @@
 /** Which HTTP-01 tokens a follower takes for the cluster's own. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { CHALLENGE_KIND, challengeNameOf, createTokenCheck } from '../../../node/certificates/challenges.ts'
+import { CHALLENGE_KIND, challengeNameOf, createTokenCheck } from '../../../node/acme/challenges.ts'
 import { apiWorld, nodeFacts } from '../../harness/api/world.ts'
 
 test('a follower that lags catches up before it passes a token on, with few barriers for many requests', async () => {

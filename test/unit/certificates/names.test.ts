@@ -1,7 +1,7 @@
 /** Which secret serves a hostname when sites of several namespaces name one. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { findCertificate, hostsToCertify } from '../../../node/certificates/names.ts'
+import { findCertificate, hostsToCertify } from '../../../node/acme/names.ts'
 import type { Site } from '../../../scheduler/index.ts'
 import { World } from '../scheduler/fixtures.ts'
 

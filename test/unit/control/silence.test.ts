@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createActorSystem } from '../../../node/actor/system.ts'
-import { silenceActor } from '../../../node/control/silence.actor.ts'
+import { silenceActor } from '../../../node/control/fencing.actor.ts'
 import { silentLog } from '../../../node/diagnostics/log.ts'
 import type { Command, State, UnreachablePolicy } from '../../../scheduler/index.ts'
 import { prng } from '../../harness/prng.ts'

@@ -12,10 +12,10 @@ import {
   isApproved,
   isDnsProviderName,
   parseDnsSettings,
-} from '../../../certificates/dns/providers.ts'
-import { coversHost, findDefect, formatWrongHost, parseValues } from '../../../certificates/key-pair.ts'
-import { secretNameOf } from '../../../certificates/names.ts'
-import { EXTERNAL_ACCOUNT, validateExternalAccount } from '../../../certificates/settings.ts'
+} from '../../../acme/dns/providers.ts'
+import { coversHost, findDefect, formatWrongHost, parseValues } from '../../../acme/key-pair.ts'
+import { secretNameOf } from '../../../acme/names.ts'
+import { EXTERNAL_ACCOUNT, validateExternalAccount } from '../../../acme/settings.ts'
 import { conflict, invalid } from '../../../diagnostics/errors.ts'
 import { checkCaller } from '../../requests/access.ts'
 import { ADMIN, type Call, type OperationDeps, submit } from '../operation.ts'

@@ -3,7 +3,7 @@
  * versions store them in the namespace `default`, so access control keeps them from the callers that are bound to that namespace.
  */
 import { inNamespace, namespaceOf, type PodTemplate, type WorkloadSpec } from '../../../../scheduler/index.ts'
-import { ACCOUNT, AUTHORITY, secretNameOf } from '../../../certificates/names.ts'
+import { ACCOUNT, AUTHORITY, secretNameOf } from '../../../acme/names.ts'
 import { checkCaller } from '../../requests/access.ts'
 import type { Caller } from '../../requests/request.ts'
 import { configReferencesOf } from './config-references.ts'

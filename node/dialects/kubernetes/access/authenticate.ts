@@ -8,7 +8,7 @@ import {
   isAccountToken,
   readAccountToken,
   TOKEN_ISSUER,
-} from '../../../authority/account-token.ts'
+} from '../../../ca/account-token.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
 import { uidOf } from '../row-metadata.ts'
 import { accountRow, boundRights, confined, userOf } from './rights.ts'

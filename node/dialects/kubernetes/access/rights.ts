@@ -10,7 +10,7 @@ import {
   namespaceOf,
   type State,
 } from '../../../../scheduler/index.ts'
-import { accountUserName } from '../../../authority/account-token.ts'
+import { accountUserName } from '../../../ca/account-token.ts'
 import type { Caller } from '../../../peers/caller.ts'
 import { memoized } from '../memoized.ts'
 import { type KubernetesObject, writtenIn } from '../object.ts'

@@ -1,6 +1,6 @@
 /** The ConfigMap with the certificate of the cluster's authority, which every namespace has. */
 import type { Cluster } from '../../../../scheduler/index.ts'
-import { authorityPem } from '../../../authority/authority.ts'
+import { authorityPem } from '../../../ca/cluster-ca.ts'
 import { hasNamespace, isTerminating, namespaceNames } from '../cluster/namespaces.ts'
 import type { KubernetesDeps } from '../deps.ts'
 import type { Kind } from '../kind.ts'

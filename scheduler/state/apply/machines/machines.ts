@@ -1,6 +1,6 @@
 /** What the cluster may ask of its operator's hook, and what it has asked for. */
 import { isSame } from '../../../canonical.ts'
-import { whyNoMachines, whyNoRequests } from '../../../machines/settings.ts'
+import { whyNoMachines, whyNoRequests } from '../../../cluster-autoscaler/settings.ts'
 import type { Command, Refusal } from '../../commands.ts'
 import { setCluster, type Tables } from '../../tables.ts'
 import { refuse } from '../step.ts'

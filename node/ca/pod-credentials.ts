@@ -1,7 +1,7 @@
 /** What a pod needs to call the API: a token of its service account, and the certificate by which it knows the server. */
 import type { Cluster } from '../../scheduler/index.ts'
 import { type AccountClaims, signAccountToken, TOKEN_ISSUER } from './account-token.ts'
-import { authorityPem } from './authority.ts'
+import { authorityPem } from './cluster-ca.ts'
 
 /** The token ends with the pod, so it is never renewed. */
 export const issuePodCredentials = (
