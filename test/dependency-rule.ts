@@ -76,9 +76,6 @@ const API = [
   'node/network/sites/rules/validate.ts',
 ]
 
-/** Folders of `node/api/` that every dialect uses. The others are dialects. */
-export const SHARED_BY_DIALECTS = ['requests', 'manifests', 'gateway', 'logins', 'operations', 'http']
-
 /** The floors of a node, from the ground up. A file imports from its own entry and those before it. */
 export const FLOORS: readonly (readonly string[])[] = [
   [...EDGES, 'node/lifecycle/close-in-order.ts', 'node/membership/generate-cluster.ts', 'node/measures/'],
@@ -88,7 +85,7 @@ export const FLOORS: readonly (readonly string[])[] = [
   ['node/data-directory/', 'node/acme/', 'node/stats/', 'node/presence/', 'node/images/'],
   ['node/api/manifests/', 'node/api/requests/', 'node/api/audit-notes.ts', 'node/api/deps.ts'],
   ['node/api/gateway/', 'node/api/logins/', 'node/api/operations/', 'node/api/dialect.ts', 'node/api/http/'],
-  ['node/api/', 'node/recovery/', 'node/'],
+  ['node/api/', 'node/dialects/', 'node/recovery/', 'node/'],
 ]
 
 /** Who may import what. */
@@ -198,8 +195,15 @@ export const RULES: readonly Rule[] = [
     from: 'node/api/',
     may: API,
     node: 'all',
-    npm: ['find-my-way', 'rfc6902', 'tar-stream', 'yaml', 'zod'],
+    npm: ['find-my-way', 'tar-stream', 'yaml', 'zod'],
     why: 'the API reaches the rest of the node through interfaces',
+  },
+  {
+    from: 'node/dialects/',
+    may: [...API, 'node/api/'],
+    node: 'all',
+    npm: ['rfc6902', 'tar-stream', 'yaml', 'zod'],
+    why: 'a dialect translates requests into the operations of the API',
   },
   {
     from: 'node/ca/',

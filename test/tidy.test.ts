@@ -5,7 +5,7 @@ import { dirname, join, normalize } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { FLOORS, ROOMS, RULES, type Rule, SHARED_BY_DIALECTS } from './dependency-rule.ts'
+import { FLOORS, ROOMS, RULES, type Rule } from './dependency-rule.ts'
 import { TIER_PATHS, tierOf } from './harness/runner/tiers.ts'
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url))
@@ -82,9 +82,9 @@ const offence = (file: string, specifier: string, rule: Rule): string | null => 
 }
 
 const isStrangerDialect = (file: string, target: string): boolean => {
-  const dialectOf = (path: string) => /^node\/api\/([^/]+)\//.exec(path)?.[1]
+  const dialectOf = (path: string) => /^node\/dialects\/([^/]+)\//.exec(path)?.[1]
   const [own, other] = [dialectOf(file), dialectOf(target)]
-  return own !== undefined && other !== undefined && own !== other && !SHARED_BY_DIALECTS.includes(other)
+  return own !== undefined && other !== undefined && own !== other
 }
 
 test('the walk finds the project', () => {
