@@ -5,7 +5,6 @@ import { registryConfigsOf } from '../agent/assignments/registry-configs.ts'
 import { createLogsOf } from '../agent/logs.ts'
 import { isPortRefused } from '../agent/prober.ts'
 import { createLocalSessions } from '../agent/sessions.ts'
-import { createApi } from '../api/api.ts'
 import type { ApiDeps, RuntimeHealth } from '../api/deps.ts'
 import type { ApiServer } from '../api/http/server.ts'
 import type { AssembledNode } from '../assemble.ts'
@@ -19,6 +18,7 @@ import type { DetectedRuntime } from '../runtime/detect.ts'
 import type { Runtime } from '../runtime/runtime.ts'
 import { textOf } from '../transport/host-port.ts'
 import type { Transport } from '../transport/transport.ts'
+import { createApi } from './create-api.ts'
 
 export type ApiParts = Pick<
   ApiDeps,

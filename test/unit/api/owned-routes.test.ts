@@ -1,10 +1,10 @@
 /** A request for a route reaches it only if its API owns such requests, and no API before it does. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { createApi } from '../../../node/api/api.ts'
 import type { Dialect, DialectFactory } from '../../../node/api/dialect.ts'
 import type { Route } from '../../../node/api/requests/route.ts'
 import { DIALECTS } from '../../../node/dialects/dialects.ts'
+import { createApi } from '../../../node/lifecycle/create-api.ts'
 import { optionsFor } from '../../harness/api/house.ts'
 import { apiWorld } from '../../harness/api/world.ts'
 
