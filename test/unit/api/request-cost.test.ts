@@ -56,7 +56,10 @@ const workOf = async (
   })
   try {
     const count = await countCalls(act)
-    const translations = translators.reduce((sum, [file, name]) => sum + count(`node/api/${file}`, name), 0)
+    const translations = translators.reduce(
+      (sum, [file, name]) => sum + count(`node/dialects/${file}`, name),
+      0,
+    )
     const checks =
       count('scheduler/validate/spec.ts', 'validateSpec') -
       count('scheduler/state/apply/workloads.ts', 'applyWorkload')
