@@ -6,20 +6,18 @@ import { takesNewPods } from '../capacity.ts'
 import type { Resources } from '../model/container.ts'
 import type { NodeId } from '../model/node.ts'
 import { namespaceOf } from '../namespace.ts'
-import { type Amount, add, NOTHING, subtract } from '../share/amount.ts'
-import { lastStarts, useByNamespace } from '../share/namespace-use.ts'
 import { shareSteps } from '../share/share-out.ts'
-import type { Share, ShareInput, Taker, Tenant } from '../share/tenant.ts'
-import { startsByTenant, tenantOfRole, tenantsOf } from '../share/tenants.ts'
+import type { Share } from '../share/tenant.ts'
+import { startsByTenant } from '../share/tenants.ts'
 import type { State } from '../state/state.ts'
 import { podsOfWorkload } from '../state/tables.ts'
-import { endingOn } from './ending-pods.ts'
 import { heldRoom } from './held-room.ts'
 import { newOffers } from './new-offers.ts'
-import { isRefused, keyOf, type Offer, type Seeker, type Standing } from './offer.ts'
+import { keyOf, type Offer, type Seeker, type Standing } from './offer.ts'
 import type { Offered } from './place.ts'
-import { reservationIndexOf, reservationsOf, usedVolumes } from './reservations.ts'
-import { FreeRoom, freeOn } from './room.ts'
+import { reservationIndexOf, usedVolumes } from './reservations.ts'
+import { FreeRoom } from './room.ts'
+import { buildShareInput } from './share-input.ts'
 import { UnusedRoom } from './unused-room.ts'
 import { type WaitingPods, waitingPods } from './waiting-pods.ts'
 
@@ -34,8 +32,6 @@ type Acceptance = Offer & {
 const OFFER_MS_MAX = 60_000
 /** Offers that others wait for. */
 const WANTED_OFFER_MS_MAX = 2_000
-/** So long, the next task of a framework is expected to be like its last one. */
-const NEEDS_MS = 10_000
 /** Of a cycle, in one call: some milliseconds. */
 const STEPS_MAX = 4
 
@@ -255,40 +251,18 @@ export class OfferBook {
 
   /** Null: nothing is free. */
   #begin(standing: Standing, waiting: WaitingPods): Cycle | null {
-    const { state, nodes, nowMs, seed } = standing
-    const open = this.#freeNodes(standing)
-    if (open.length === 0) return null
-    const tenants = tenantsOf(state)
-    const used = this.#usedBy(state)
-    const total = { cpuMillis: 0, memoryBytes: 0 }
-    for (const { capacity } of nodes.nodes) add(total, capacity)
-    const takers = [
-      ...this.#frameworkTakers(standing, used),
-      ...this.#podTakers(nowMs, waiting, tenants, used),
-    ]
-    const steps = shareSteps({ total, nodes: open, tenants: this.#withOffers(tenants), takers, seed })
-    return { steps, waiting }
+    const input = buildShareInput(standing, this.#roomIn(standing), {
+      seekers: this.#seekers,
+      held: [...this.#offers.values(), ...this.#accepted],
+      waiting,
+      awaited: this.#awaited,
+      unused: this.#unused,
+    })
+    return input === null ? null : { steps: shareSteps(input), waiting }
   }
 
   #roomIn({ state, nodes }: Standing): FreeRoom {
     return new FreeRoom(state, nodes, [...this.#accepted, ...this.#offers.values()])
-  }
-
-  #freeNodes(standing: Standing): ShareInput['nodes'] {
-    const { state, nodes } = standing
-    const room = this.#roomIn(standing)
-    const ending = endingOn(state)
-    return nodes.nodes.flatMap(({ id }) => {
-      if (!takesNewPods(state.nodes.get(id))) return []
-      const { free } = room.on(id)
-      if (free.cpuMillis <= 0 || free.memoryBytes <= 0) return []
-      const later = ending.get(id)
-      if (later === undefined) return [{ id, free }]
-      const freeLater = freeOn(nodes, id)
-      add(freeLater, later)
-      for (const part of reservationsOf(state).get(id)?.parts ?? []) subtract(freeLater, part)
-      return [{ id, free, freeLater }]
-    })
   }
 
   #makeOffers(standing: Standing, { waiting }: Cycle, shares: readonly Share[]): void {
@@ -317,79 +291,5 @@ export class OfferBook {
       else made.set(offer.framework, [offer])
     }
     for (const [framework, offers] of made) this.#seekers.get(framework)?.listener({ type: 'offers', offers })
-  }
-
-  /** One for each role of each framework. */
-  #frameworkTakers(standing: Standing, used: ReadonlyMap<string, Resources>): readonly Taker[] {
-    const takers: Taker[] = []
-    const starts = lastStarts(standing.state)
-    for (const [framework, seeker] of this.#seekers) {
-      const last = starts.get(framework)
-      const isRecent = last !== undefined && standing.nowMs - last.atMs < NEEDS_MS
-      const { roles, suppressed, refused } = seeker
-      for (const [key, { untilMs }] of refused) if (untilMs <= standing.nowMs) refused.delete(key)
-      for (const role of roles)
-        if (!suppressed.has(role))
-          takers.push({
-            id: `${framework} ${role}`,
-            tenant: tenantOfRole(role),
-            used: used.get(framework) ?? NOTHING,
-            awaits: this.#awaited.get(`${framework} ${role}`),
-            ...(isRecent ? { needs: last.resources } : {}),
-            refuses: (node, resources) => isRefused(seeker, standing, { role, node, resources }),
-          })
-    }
-    return takers
-  }
-
-  #podTakers(
-    nowMs: number,
-    waiting: WaitingPods,
-    tenants: readonly Tenant[],
-    used: ReadonlyMap<string, Resources>,
-  ): readonly Taker[] {
-    return [...waiting].map(([tenant, pods]) => {
-      const own = { ...(tenants.find(({ name }) => name === tenant)?.used ?? NOTHING) }
-      for (const [framework, { roles }] of this.#seekers)
-        if (roles.some(role => tenantOfRole(role) === tenant)) subtract(own, used.get(framework) ?? NOTHING)
-      return {
-        id: tenant,
-        tenant,
-        used: own,
-        waiting: pods,
-        awaits: this.#awaited.get(tenant),
-        refuses: node => this.#unused.has(tenant, node, nowMs),
-      }
-    })
-  }
-
-  /** What the frameworks that seek offers have, with their offers. */
-  #usedBy(state: State): ReadonlyMap<string, Resources> {
-    const known = useByNamespace(state)
-    const used = new Map(
-      [...this.#seekers.keys()].map(framework => [framework, { ...NOTHING, ...known.get(framework) }]),
-    )
-    for (const { framework, resources } of [...this.#offers.values(), ...this.#accepted]) {
-      const sum = used.get(framework)
-      if (sum !== undefined) add(sum, resources)
-    }
-    return used
-  }
-
-  #withOffers(tenants: readonly Tenant[]): readonly Tenant[] {
-    const offered = new Map<string, Amount>()
-    for (const { role, resources } of [...this.#offers.values(), ...this.#accepted]) {
-      const tenant = tenantOfRole(role)
-      const sum = offered.get(tenant) ?? { ...NOTHING }
-      add(sum, resources)
-      offered.set(tenant, sum)
-    }
-    const known = tenants.map(tenant => {
-      const more = offered.get(tenant.name)
-      offered.delete(tenant.name)
-      if (more) add(more, tenant.used)
-      return more ? { ...tenant, used: more } : tenant
-    })
-    return [...known, ...[...offered].map(([name, used]) => ({ name, weight: 1, used }))]
   }
 }
