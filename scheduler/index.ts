@@ -207,6 +207,8 @@ export { departedOf } from './state/departed.ts'
 export { digestOf, digestSteps } from './state/digest.ts'
 export { eventsOf } from './state/events.ts'
 export { type Fork, forkOf, TRIED_INDEX } from './state/fork.ts'
+export * from './state/node-reports.ts'
+export * from './state/plan-changes.ts'
 export {
   checkProtocol,
   newPartOf,

@@ -5,7 +5,7 @@
 import { isEnded, isOwner, isReady } from '../lifecycle.ts'
 import type { Pod } from '../model/pod.ts'
 import { isDrained, isMisplaced, isOutdated } from '../replacement.ts'
-import type { PlanChange } from '../state/commands.ts'
+import type { PlanChange } from '../state/plan-changes.ts'
 import type { State } from '../state/state.ts'
 import { podsOfSlot } from '../state/tables.ts'
 import { type Balance, balanceOf, probationEnds } from './balance.ts'

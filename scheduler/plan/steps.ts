@@ -6,7 +6,7 @@ import { balanceSteps } from '../balance/steps.ts'
 import { batchSteps } from '../batch/steps.ts'
 import { rolloutSteps } from '../rollout/steps.ts'
 import { type NextTime, runSteps } from '../schedule/steps.ts'
-import type { PlanChange } from '../state/commands.ts'
+import type { PlanChange } from '../state/plan-changes.ts'
 import type { State } from '../state/state.ts'
 import type { PlanMemory } from './memory.ts'
 

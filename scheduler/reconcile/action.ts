@@ -1,7 +1,7 @@
 /** The actions that reconcile wants. Placement then finds nodes for the starts. */
 import type { NodeId } from '../model/node.ts'
 import type { PodId } from '../model/pod.ts'
-import type { PlanChange } from '../state/commands.ts'
+import type { PlanChange } from '../state/plan-changes.ts'
 
 export type ReconcileAction =
   | {

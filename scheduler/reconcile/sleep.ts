@@ -3,7 +3,7 @@ import { isOwner, isReady } from '../lifecycle.ts'
 import { isResting, wantedSlots } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
 import { isOutdated } from '../replacement.ts'
-import type { PlanChange } from '../state/commands.ts'
+import type { PlanChange } from '../state/plan-changes.ts'
 import type { State } from '../state/state.ts'
 import { podsOfSlot } from '../state/tables.ts'
 

@@ -1,7 +1,7 @@
 /** Decides about the runs that are due. */
 import type { DueRun, Runs, Schedule, ScheduleTime } from '../model/schedule.ts'
 import type { Workload } from '../model/workload.ts'
-import type { PlanChange } from '../state/commands.ts'
+import type { PlanChange } from '../state/plan-changes.ts'
 import type { State } from '../state/state.ts'
 import { delayedRunMs, hasCalendar } from './delays.ts'
 import { overdueTimes } from './overdue.ts'

@@ -5,54 +5,15 @@
 import type { MachineRequest, MachineSettings } from '../cluster-autoscaler/model.ts'
 import type { Cluster, Grant, Role, TokenKind } from '../model/access.ts'
 import type { Actor, Note } from '../model/audit.ts'
-import type { BatchStep } from '../model/batch.ts'
-import type { ContainerStatus } from '../model/container.ts'
 import type { Labels } from '../model/meta.ts'
-import type { ClusterNetwork, NodeNetwork } from '../model/network.ts'
-import type { Capacity, DiskProblem, NodeId, RuntimeKind, Taint } from '../model/node.ts'
+import type { ClusterNetwork } from '../model/network.ts'
+import type { DiskProblem, NodeId, Taint } from '../model/node.ts'
 import type { ObjectSpec } from '../model/object.ts'
-import type { Health, Pod, PodId, PodState } from '../model/pod.ts'
-import type { RolloutAction, RolloutStep } from '../model/rollout.ts'
-import type { DueRun } from '../model/schedule.ts'
-import type { PendingSlot, WorkloadSpec } from '../model/workload.ts'
-
-/** What a node registers when it joins or restarts. */
-export type NodeRegistration = {
-  readonly id: NodeId
-  readonly name: string
-  readonly address: string
-  readonly peerAddress: string
-  readonly apiAddress: string | null
-  readonly labels: Labels
-  readonly capacity: Capacity
-  readonly runtime: RuntimeKind
-  /** As in its row. */
-  readonly runsCommands?: boolean
-  readonly portRange: readonly [number, number]
-  readonly version: string
-  /** The protocol that its program speaks (protocol.ts). Absent: 1. */
-  readonly protocol?: number
-  /** Absent: as in its row. */
-  readonly network?: NodeNetwork
-  /** As in its row. */
-  readonly attributes?: Labels
-}
-
-/** A node's report about one of its pods. Reports about pods that have ended, or run on other nodes, are ignored. */
-export type PodReport = {
-  readonly id: PodId
-  readonly state: PodState
-  readonly health: Health
-  readonly restarts: number
-  readonly reason: string | null
-  readonly containers: readonly ContainerStatus[]
-  /** As in the pod's row. */
-  readonly failures?: number
-  /** As in the pod's row. */
-  readonly blockedPorts?: readonly string[]
-  /** As in the pod's row. */
-  readonly address?: string
-}
+import type { PodId } from '../model/pod.ts'
+import type { RolloutAction } from '../model/rollout.ts'
+import type { WorkloadSpec } from '../model/workload.ts'
+import type { NodeRegistration, PodReport } from './node-reports.ts'
+import type { Plan } from './plan-changes.ts'
 
 /** A client's document. It replaces the one that the row has of this dialect. */
 export type Manifest = {
@@ -60,43 +21,6 @@ export type Manifest = {
   readonly dialect: string
   /** JSON. */
   readonly text: string
-}
-
-/** One step of a plan. `apply` refuses the whole plan if one step does not fit the present state. */
-export type PlanChange =
-  /** `pod.state` is `assigned`; ports are already chosen. Needs: workload at that generation, slot without a live owner, node alive and schedulable, ports free, resources left. */
-  | {
-      readonly type: 'start'
-      readonly pod: Omit<Pod, 'createdIndex' | 'modifiedIndex' | 'resources' | 'volumes' | 'resumes'>
-    }
-  /** `gaveWayTo`, `stopGraceMs`: as in the row of the pod. */
-  | {
-      readonly type: 'stop'
-      readonly pod: PodId
-      readonly reason: string
-      readonly gaveWayTo?: string
-      readonly stopGraceMs?: number
-    }
-  /** Needs: the pod's node is dead or left. */
-  | { readonly type: 'lose'; readonly pod: PodId; readonly reason: string }
-  /** Needs: nobody has used the workload since. */
-  | { readonly type: 'sleep'; readonly workload: string; readonly usedAtMs: number }
-  | { readonly type: 'pend'; readonly workload: string; readonly slots: readonly PendingSlot[] }
-  // Decisions about whole workloads. They have plans of their own (plan/steps.ts).
-  | { readonly type: 'rollout'; readonly workload: string; readonly step: RolloutStep }
-  | { readonly type: 'batch'; readonly workload: string; readonly step: BatchStep }
-  /** A time of its schedule has come, or what it runs after has succeeded. */
-  | { readonly type: 'run'; readonly workload: string; readonly run: DueRun }
-  /** The pod gives way to another one of its slot on this node. Null: it stays after all. */
-  | { readonly type: 'move'; readonly pod: PodId; readonly to: NodeId | null }
-
-/** Changes in one plan. It keeps log entries small, and the next plan continues. */
-export const PLAN_CHANGES_MAX = 1_000
-
-export type Plan = {
-  /** Index of the state that the plan was computed on. Rows it relies on must not be newer. */
-  readonly basedOnIndex: number
-  readonly changes: readonly PlanChange[]
 }
 
 type SingleCommand = { readonly atMs: number } & (

@@ -1,5 +1,5 @@
 /** Marks a pod that gives way to another one of its slot for a more even load, or lets it stay after all. */
-import type { PlanChange } from '../../commands.ts'
+import type { PlanChange } from '../../plan-changes.ts'
 import { type Tables, updatePod } from '../../tables.ts'
 import type { ApplyContext } from '../step.ts'
 

@@ -1,5 +1,5 @@
 /** Applies the steps of workloads that a plan contains (plan/steps.ts). The plan was checked before. */
-import type { PlanChange } from '../../commands.ts'
+import type { PlanChange } from '../../plan-changes.ts'
 import type { Tables } from '../../tables.ts'
 import type { ApplyContext } from '../step.ts'
 import { stepBatch } from './batch.ts'
