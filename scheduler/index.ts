@@ -202,7 +202,7 @@ export {
   versionOfRows,
 } from './state/changes.ts'
 export * from './state/commands.ts'
-export { hasKubernetesConfigs, usersOfConfig } from './state/config-users.ts'
+export { hasLiveConfigs, usersOfConfig } from './state/config-users.ts'
 export { departedOf } from './state/departed.ts'
 export { digestOf, digestSteps } from './state/digest.ts'
 export { eventsOf } from './state/events.ts'

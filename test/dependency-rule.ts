@@ -23,7 +23,7 @@ const EDGES = [
   'node/files/atomic-write.ts',
   'node/encoding/row-id.ts',
   'node/runtime/session.ts',
-  'node/marathon-names.ts',
+  'node/dialects/marathon/names.ts',
   'node/measures/heap-growth.ts',
   'node/measures/sliding-max.ts',
   'node/files/unix-socket.ts',

@@ -6,13 +6,13 @@ import { isEnded, type NodeId, type Pod, type PodId, versionOfRows } from '../..
 import type { ActorContext, ActorRef, Behavior, SpawnOptions } from '../actor/actor.ts'
 import type { Consensus } from '../consensus/consensus.ts'
 import { messageOf, unreachable } from '../diagnostics/errors.ts'
+import type { IssueCredentials } from '../dialects/kubernetes/pods/service-account.ts'
 import type { PodGuard } from '../runtime/pod-guard.ts'
 import type { ContainerState, PodKey, Runtime, RuntimeEvent } from '../runtime/runtime.ts'
 import { shareQueries } from '../runtime/shared-queries.ts'
 import { keyIdOf, podKeyOf } from './assignments/assignments.ts'
 import { areContainersKept, type HolderOf, holdersIn, isContainerOf } from './assignments/holders.ts'
 import type { ConfigReader } from './assignments/resolve.ts'
-import type { IssueCredentials } from './assignments/service-account.ts'
 import { revisionToRun } from './assignments/template.ts'
 import {
   type LeasedPod,

@@ -12,11 +12,11 @@ import {
   whyNotDrainable,
 } from '../../scheduler/index.ts'
 import type { ActorContext, Behavior } from '../actor/actor.ts'
+import { pipeEnd } from '../actor/pipe-end.ts'
 import type { Consensus } from '../consensus/consensus.ts'
 import { diskProblemOf } from '../membership/metadata/disk-latency.ts'
 import { AutoDrain, type NodeCondition } from './health/auto-drain.ts'
 import { healthOfAll } from './health/health-of-all.ts'
-import { pipeEnd } from './pipe-end.ts'
 
 export type AutoDrainDeps = {
   readonly consensus: Pick<Consensus, 'state' | 'status' | 'submit'>

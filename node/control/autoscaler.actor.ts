@@ -14,9 +14,9 @@ import {
   type WorkloadSpec,
 } from '../../scheduler/index.ts'
 import type { ActorContext, Behavior } from '../actor/actor.ts'
+import { pipeEnd } from '../actor/pipe-end.ts'
 import type { Consensus } from '../consensus/consensus.ts'
 import { messageOf } from '../diagnostics/errors.ts'
-import { pipeEnd } from './pipe-end.ts'
 
 export type AutoscalerDeps = {
   readonly consensus: Pick<Consensus, 'state' | 'status' | 'submit'>

@@ -4,8 +4,8 @@
  */
 import { type Node, nextSilenceMs, podsOfNode, type State, versionOfRows } from '../../scheduler/index.ts'
 import type { ActorContext, Behavior } from '../actor/actor.ts'
+import { pipeEnd } from '../actor/pipe-end.ts'
 import type { Consensus } from '../consensus/consensus.ts'
-import { pipeEnd } from './pipe-end.ts'
 
 export type SilenceDeps = { readonly consensus: Pick<Consensus, 'state' | 'submit' | 'subscribe'> }
 

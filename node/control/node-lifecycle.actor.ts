@@ -12,10 +12,10 @@ import {
   zoneLossMsOf,
 } from '../../scheduler/index.ts'
 import type { ActorContext, ActorRef, Behavior } from '../actor/actor.ts'
+import { pipeEnd } from '../actor/pipe-end.ts'
 import type { Consensus, ConsensusStatus } from '../consensus/consensus.ts'
 import { MassFailureDelay } from './mass-failure.ts'
 import { type NodeObservation, type NodeStateChange, nodeStateChanges, zoneOf } from './node-lifecycle.ts'
-import { pipeEnd } from './pipe-end.ts'
 import type { QuorumKeeperMessage } from './quorum-keeper.actor.ts'
 
 export type NodeLifecycleDeps = {

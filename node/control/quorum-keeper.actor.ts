@@ -2,11 +2,11 @@
 import type { Member } from '../../gossip/index.ts'
 import { type Node, regionOf } from '../../scheduler/index.ts'
 import type { ActorContext, Behavior } from '../actor/actor.ts'
+import { pipeEnd } from '../actor/pipe-end.ts'
 import type { Consensus, ConsensusStatus, Follower } from '../consensus/consensus.ts'
 import { diskMsOf } from '../membership/metadata/disk-latency.ts'
 import { ContactHistory } from './contact.ts'
 import { staleAfterMs, zoneOf } from './node-lifecycle.ts'
-import { pipeEnd } from './pipe-end.ts'
 import {
   chooseVoters,
   KEEPER_POLICY,

@@ -1,8 +1,8 @@
 /** On the leader: declares nodes dead at the time when their machines were to vanish, without waiting for a silence. */
 import { hasVanished, type Node, type State, versionOfRows } from '../../scheduler/index.ts'
 import type { ActorContext, Behavior } from '../actor/actor.ts'
+import { pipeEnd } from '../actor/pipe-end.ts'
 import type { Consensus } from '../consensus/consensus.ts'
-import { pipeEnd } from './pipe-end.ts'
 
 export type VanishingDeps = { readonly consensus: Pick<Consensus, 'state' | 'submit' | 'subscribe'> }
 

@@ -23,7 +23,7 @@ type Rows = Pick<State, 'workloads' | 'objects'>
  * Whether a change of a config leaves the pods running, as in Kubernetes. Only references with a `kind` count, which is how that API writes
  * them: a native workload that kubectl has labelled also has a manifest. The runs of a CronJob have only their owner's.
  */
-export const hasKubernetesConfigs = (
+export const hasLiveConfigs = (
   { workloads }: Pick<State, 'workloads'>,
   { spec, manifests, owner }: Workload,
 ): boolean => {
@@ -116,7 +116,7 @@ export const workloadsWithKeys = (
     (container, user, workload) =>
       usesOf(container).some(
         use =>
-          !(updatesInPlace && use.kind !== undefined && hasKubernetesConfigs(state, workload)) &&
+          !(updatesInPlace && use.kind !== undefined && hasLiveConfigs(state, workload)) &&
           configOfPod(state, user, use)?.spec.name === name &&
           (use.isOptional || !isNew) &&
           (use.keys === null || use.keys.some(key => keys.has(key))),

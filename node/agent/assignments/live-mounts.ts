@@ -1,7 +1,7 @@
 /** Which mounts follow their configs while the container runs. As in Kubernetes, a mount with a `subPath` does not. Pure. */
 import {
   type FileSource,
-  hasKubernetesConfigs,
+  hasLiveConfigs,
   type Mount,
   type Pod,
   type State,
@@ -23,5 +23,5 @@ export const followsConfigs = (
   { workload }: Pick<Pod, 'workload'>,
 ): boolean => {
   const row = state.workloads.get(workload)
-  return row !== undefined && hasKubernetesConfigs(state, row)
+  return row !== undefined && hasLiveConfigs(state, row)
 }

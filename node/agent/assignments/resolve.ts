@@ -13,17 +13,21 @@ import {
   volumeNameOf,
 } from '../../../scheduler/index.ts'
 import { Failure, messageOf } from '../../diagnostics/errors.ts'
+import { linkVariables } from '../../dialects/docker/containers/link-variables.ts'
+import {
+  type AccountSources,
+  accountAccess,
+  missingAccount,
+} from '../../dialects/kubernetes/pods/service-account.ts'
+import { serviceVariables } from '../../dialects/kubernetes/pods/service-variables.ts'
+import { marathonVariables } from '../../dialects/marathon/variables.ts'
 import type { MountedFile, RunMount, VolumeOptions } from '../../runtime/pod-sandbox.ts'
 import { portVariables } from '../../runtime/port-variables.ts'
 import type { ContainerRun } from '../../runtime/runtime.ts'
 import { type RunSource, runOf } from './assignments.ts'
-import { linkVariables } from './link-variables.ts'
 import { followsConfigs, liveConfigsOf } from './live-mounts.ts'
-import { marathonVariables } from './marathon-variables.ts'
 import { podInfoOf } from './pod-info.ts'
 import { registryConfigsOf } from './registry-configs.ts'
-import { type AccountSources, accountAccess, missingAccount } from './service-account.ts'
-import { serviceVariables } from './service-variables.ts'
 import { startVariables } from './start-variables.ts'
 import { expand, expandAll, type Variable, type Variables } from './variables.ts'
 

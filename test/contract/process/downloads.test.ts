@@ -9,7 +9,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { systemClock } from '../../../node/async/clock.ts'
 import { silentLog } from '../../../node/diagnostics/log.ts'
-import { SANDBOX_DIRECTORY } from '../../../node/marathon-names.ts'
+import { DOWNLOADS_EMPTY_DIR } from '../../../node/dialects/marathon/names.ts'
 import { createDockerRuntime } from '../../../node/runtime/docker/docker.ts'
 import { createProcessRuntime } from '../../../node/runtime/process/process.ts'
 import type { Runtime } from '../../../node/runtime/runtime.ts'
@@ -91,7 +91,7 @@ test('a file of the node is unpacked like any other, a command finds it by MESOS
   const downloads = [{ url: `file://${directory}/files/app.tgz` }]
   const mount = {
     path: '/text',
-    source: { type: 'empty', name: SANDBOX_DIRECTORY },
+    source: { type: 'empty', name: DOWNLOADS_EMPTY_DIR },
     subPath: 'app/text',
   } as const
   for (const [image, runtime] of runtimes) {

@@ -27,7 +27,7 @@ const FROM_OTHER_SERVER = /^kube-api-access-[a-z0-9]{5}$/
 
 const TOKEN_MOUNT: JsonMap = { name: TOKEN_VOLUME, mountPath: TOKEN_PATH, readOnly: true }
 
-/** The files that `node/agent/assignments/service-account.ts` makes. */
+/** The files that `node/dialects/kubernetes/pods/service-account.ts` makes. */
 const TOKEN_FILES: JsonMap = {
   name: TOKEN_VOLUME,
   projected: {

@@ -3,7 +3,7 @@ import type { ContainerSpec, HealthCheck, Port } from '../../../../scheduler/ind
 import type { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import { type Json, type JsonMap, omitDefault, omitEmpty } from '../../../api/manifests/json.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
-import { checkPortName } from '../../../marathon-names.ts'
+import { checkPortName } from '../names.ts'
 
 const SECOND = 1_000
 const HEALTH = { grace: 300, interval: 60, timeout: 20, failures: 3 } as const

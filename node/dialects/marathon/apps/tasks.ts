@@ -10,7 +10,7 @@ import {
 } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import { shownDocument } from '../../../api/manifests/rule.ts'
-import { appOfWorkload, taskOf } from '../../../marathon-names.ts'
+import { appOfWorkload, taskOf } from '../names.ts'
 import { servicePortsOf } from './defaults.ts'
 import { APPS } from './translation.ts'
 import { versionAt } from './versions.ts'

@@ -5,7 +5,7 @@ import type { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import { isMap, type Json, type JsonMap, mapOf } from '../../../api/manifests/json.ts'
 import { wholePath } from '../../../api/manifests/sandbox.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
-import { SANDBOX_DIRECTORY } from '../../../marathon-names.ts'
+import { DOWNLOADS_EMPTY_DIR } from '../names.ts'
 
 /** `db/password` is one key of a secret, and `password` the whole of one with a single value. */
 export const secretAt = (source: string): { readonly config: string; readonly key: string } => {
@@ -75,7 +75,7 @@ export const readVolumes = (
         .join('/')
       return {
         path,
-        source: { emptyDir: SANDBOX_DIRECTORY },
+        source: { emptyDir: DOWNLOADS_EMPTY_DIR },
         ...(subPath === '' ? {} : { subPath }),
         ...access,
       }
@@ -119,7 +119,7 @@ export const writeVolumes = (mounts: readonly Mount[] = []): readonly JsonMap[] 
     const common = readOnly ? { containerPath, mode: 'RO' } : { containerPath }
     if ('hostPath' in source) return [{ ...common, hostPath: source.hostPath }]
     if ('config' in source) return [{ containerPath, secret: nameOfSecret(source.config, subPath) }]
-    if ('emptyDir' in source && source.emptyDir === SANDBOX_DIRECTORY)
+    if ('emptyDir' in source && source.emptyDir === DOWNLOADS_EMPTY_DIR)
       return [{ ...common, hostPath: subPath ?? '.' }]
     if (!('volume' in source)) return []
     if (!source.perSlot) return [{ ...common, external: { name: source.volume } }]

@@ -7,7 +7,7 @@ import {
   type State,
 } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
-import { appOfWorkload } from '../../../marathon-names.ts'
+import { appOfWorkload } from '../names.ts'
 
 export const KIND = 'deployment'
 

@@ -9,11 +9,11 @@ import {
   type Workload,
 } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
-import { appOfWorkload, instanceOf, taskOf } from '../../../marathon-names.ts'
 import { isApp, isPod } from '../apps/changes.ts'
 import { type Task, taskStatusOf, viewTask } from '../apps/tasks.ts'
 import { appOf } from '../apps/view.ts'
 import { currentStepOf, openDeployment, planOf } from '../deployments/view.ts'
+import { appOfWorkload, instanceOf, taskOf } from '../names.ts'
 
 export type MarathonEvent = JsonMap & { readonly eventType: string }
 

@@ -2,10 +2,10 @@
 import { isReady, type Pod, type State, type Workload } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import { shownDocument } from '../../../api/manifests/rule.ts'
-import { appOfWorkload, instanceOf } from '../../../marathon-names.ts'
 import { iso, livingPods, taskStatusOf } from '../apps/tasks.ts'
 import { versionOf } from '../apps/versions.ts'
 import { withoutHostNetwork } from '../host-network.ts'
+import { appOfWorkload, instanceOf } from '../names.ts'
 import { withPodDefaults } from './defaults.ts'
 import { PODS } from './translation.ts'
 

@@ -7,10 +7,10 @@ import type { ApiRequest } from '../../../api/requests/request.ts'
 import { fieldsOf } from '../../../api/requests/request.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
-import { instanceOf } from '../../../marathon-names.ts'
 import { changesOf, isApp } from '../apps/changes.ts'
 import { type Task, tasksOf } from '../apps/tasks.ts'
 import { type Deployed, deploy, deployedReply } from '../deployments/deploy.ts'
+import { instanceOf } from '../names.ts'
 
 /** Load balancers of old times want a line for each port: the app, its service port, and where its tasks are. */
 export const tasksReply = ({ headers }: ApiRequest, tasks: readonly Task[]): Reply => {

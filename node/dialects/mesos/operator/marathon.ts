@@ -7,7 +7,7 @@ import {
   type State,
   type Workload,
 } from '../../../../scheduler/index.ts'
-import { appOfWorkload, taskOf } from '../../../marathon-names.ts'
+import { appOfWorkload, taskOf } from '../../marathon/names.ts'
 import type { FrameworkView, TaskView } from './framework-view.ts'
 import { listOf } from './resources.ts'
 

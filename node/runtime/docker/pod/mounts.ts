@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path'
 import { extract } from 'tar-stream'
 import { DOWNLOADS_FOLDER } from '../../../../scheduler/index.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
-import { SANDBOX_DIRECTORY } from '../../../marathon-names.ts'
+import { DOWNLOADS_EMPTY_DIR } from '../../../dialects/marathon/names.ts'
 import { downloadAll } from '../../downloads.ts'
 import type { KnownEngine } from '../../engine/abilities.ts'
 import type { MountedFile, MountedFiles, RunMount } from '../../pod-sandbox.ts'
@@ -175,7 +175,7 @@ export const createMounts = (parts: {
       for (const [position, mount] of (run.mounts ?? []).entries()) {
         const { source, path: Target, readOnly: ReadOnly = false } = mount
         mounts.push(
-          folder !== null && source.type === 'empty' && source.name === SANDBOX_DIRECTORY
+          folder !== null && source.type === 'empty' && source.name === DOWNLOADS_EMPTY_DIR
             ? { Type: 'bind', Source: await within(await realpath(folder), mount), Target, ReadOnly }
             : await provideOne(run, mount, position),
         )

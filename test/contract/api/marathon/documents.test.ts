@@ -1,9 +1,9 @@
 /** What apps, pods and jobs get for their documents, and what clients read back. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { marathonVariables } from '../../../../node/agent/assignments/marathon-variables.ts'
 import type { JsonMap } from '../../../../node/api/manifests/json.ts'
 import { APPS } from '../../../../node/dialects/marathon/apps/translation.ts'
+import { marathonVariables } from '../../../../node/dialects/marathon/variables.ts'
 import { closeAll } from '../../../harness/api/house.ts'
 import { AT_MS } from '../../../harness/api/world.ts'
 import { type Call, expectStatus, startMarathon } from './marathon-api.ts'

@@ -6,8 +6,8 @@ import {
   type ServicePort,
   type State,
   servicesOf,
-} from '../../../scheduler/index.ts'
-import type { RunSource } from './assignments.ts'
+} from '../../../../scheduler/index.ts'
+import type { RunSource } from '../../../agent/assignments/assignments.ts'
 
 type Variables = Readonly<Record<string, string>>
 

@@ -9,10 +9,10 @@ import {
   inNamespace,
   namespaceOf,
   type State,
-} from '../../../scheduler/index.ts'
-import type { RunMount } from '../../runtime/pod-sandbox.ts'
-import type { ContainerRun } from '../../runtime/runtime.ts'
-import { ownNameOf, type RunSource } from './assignments.ts'
+} from '../../../../scheduler/index.ts'
+import { ownNameOf, type RunSource } from '../../../agent/assignments/assignments.ts'
+import type { RunMount } from '../../../runtime/pod-sandbox.ts'
+import type { ContainerRun } from '../../../runtime/runtime.ts'
 
 const DIRECTORY = '/var/run/secrets/kubernetes.io/serviceaccount'
 /** Programs may run as any user. The files are in memory, and only in the containers of this pod. */

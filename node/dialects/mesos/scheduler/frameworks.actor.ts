@@ -2,10 +2,10 @@
  * On the leader: keeps the share of frameworks whose schedulers have just gone, because most of them come back after the death of a node. Removes
  * those that have been away for too long, with all that they run.
  */
-import type { ClusterObject, OfferBook, State, Stored } from '../../scheduler/index.ts'
-import type { ActorContext, Behavior } from '../actor/actor.ts'
-import type { Consensus } from '../consensus/consensus.ts'
-import { pipeEnd } from './pipe-end.ts'
+import type { ClusterObject, OfferBook, State, Stored } from '../../../../scheduler/index.ts'
+import type { ActorContext, Behavior } from '../../../actor/actor.ts'
+import { pipeEnd } from '../../../actor/pipe-end.ts'
+import type { Consensus } from '../../../consensus/consensus.ts'
 
 export type FrameworksDeps = {
   readonly consensus: Pick<Consensus, 'state' | 'status' | 'submit'>

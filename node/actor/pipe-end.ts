@@ -1,6 +1,7 @@
 /** Work of an actor that may fail, because the next check begins it again. */
-import type { ActorContext } from '../actor/actor.ts'
+
 import { messageOf } from '../diagnostics/errors.ts'
+import type { ActorContext } from './actor.ts'
 
 /** Sends `done` when the work has ended. A failure is only noted in the log, as `failure` with these facts. */
 export const pipeEnd = <Message>(

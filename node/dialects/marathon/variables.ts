@@ -1,7 +1,7 @@
 /** What the containers of a Marathon app, and of a run of a Chronos job, learn about it. Pure. */
 import { type ContainerSpec, DOWNLOADS_FOLDER, type State, type Workload } from '../../../scheduler/index.ts'
-import { checkPortName, taskOf } from '../../marathon-names.ts'
-import type { RunSource } from './assignments.ts'
+import type { RunSource } from '../../agent/assignments/assignments.ts'
+import { checkPortName, taskOf } from './names.ts'
 
 const LENGTH_MAX = 512
 const MEGABYTE = 1_024 * 1_024

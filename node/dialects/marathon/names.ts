@@ -1,5 +1,5 @@
 /** How clients of Marathon call workloads and their pods. Pure. */
-import { inNamespace, isNamespace, type Pod, type Workload } from '../scheduler/index.ts'
+import { inNamespace, isNamespace, type Pod, type Workload } from '../../../scheduler/index.ts'
 
 /** `/prod/db/mysql` is `prod/db.mysql`: its first part is the namespace. */
 export const workloadOfApp = (id: string): string => {
@@ -21,7 +21,7 @@ export const taskOf = (app: string, { id, containers }: Pick<Pod, 'id' | 'contai
 export const checkPortName = (port: number): string => `check-${port}`
 
 /** In a container with downloads, a mount of the `emptyDir` with this name shows the folder of the downloads. */
-export const SANDBOX_DIRECTORY = 'mesos.sandbox'
+export const DOWNLOADS_EMPTY_DIR = 'mesos.sandbox'
 
 export const instanceOf = (app: string, pod: string): string =>
   `${app.slice(1).replaceAll('/', '_')}.instance-${pod}`

@@ -5,10 +5,10 @@ import {
   nextOfDeployment,
   type State,
   type UntimedCommand,
-} from '../../scheduler/index.ts'
-import type { ActorContext, Behavior } from '../actor/actor.ts'
-import type { Consensus } from '../consensus/consensus.ts'
-import { pipeEnd } from './pipe-end.ts'
+} from '../../../../scheduler/index.ts'
+import type { ActorContext, Behavior } from '../../../actor/actor.ts'
+import { pipeEnd } from '../../../actor/pipe-end.ts'
+import type { Consensus } from '../../../consensus/consensus.ts'
 
 export type DeployerDeps = { readonly consensus: Pick<Consensus, 'state' | 'status' | 'submit'> }
 

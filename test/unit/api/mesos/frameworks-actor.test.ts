@@ -1,13 +1,13 @@
 /** Frameworks whose schedulers don't come back are removed, with all that they run. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { createActorSystem } from '../../../node/actor/system.ts'
-import { frameworksActor } from '../../../node/control/frameworks.actor.ts'
-import { silentLog } from '../../../node/diagnostics/log.ts'
-import type { Command } from '../../../scheduler/index.ts'
-import { prng } from '../../harness/prng.ts'
-import { virtualClock } from '../../harness/virtual-clock.ts'
-import { spec as specOf, World } from '../scheduler/fixtures.ts'
+import { createActorSystem } from '../../../../node/actor/system.ts'
+import { silentLog } from '../../../../node/diagnostics/log.ts'
+import { frameworksActor } from '../../../../node/dialects/mesos/scheduler/frameworks.actor.ts'
+import type { Command } from '../../../../scheduler/index.ts'
+import { prng } from '../../../harness/prng.ts'
+import { virtualClock } from '../../../harness/virtual-clock.ts'
+import { spec as specOf, World } from '../../scheduler/fixtures.ts'
 
 const STEP_MS = 1_000
 const KEY = 'framework/f1/framework'

@@ -1,8 +1,8 @@
 /** What `docker run --link` tells a container of another one. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { linkVariables, variablesOfLink } from '../../../node/agent/assignments/link-variables.ts'
-import type { State, Workload } from '../../../scheduler/index.ts'
+import { linkVariables, variablesOfLink } from '../../../../node/dialects/docker/containers/link-variables.ts'
+import type { State, Workload } from '../../../../scheduler/index.ts'
 
 const exposed = (...ports: readonly string[]) =>
   ports.map(text => {

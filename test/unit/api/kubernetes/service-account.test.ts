@@ -1,10 +1,10 @@
 /** Which pods get what it takes to call the API of their node. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { RunSource } from '../../../node/agent/assignments/assignments.ts'
-import { accountAccess } from '../../../node/agent/assignments/service-account.ts'
-import { variablesOfService } from '../../../node/agent/assignments/service-variables.ts'
-import type { PodTemplate, State } from '../../../scheduler/index.ts'
+import type { RunSource } from '../../../../node/agent/assignments/assignments.ts'
+import { accountAccess } from '../../../../node/dialects/kubernetes/pods/service-account.ts'
+import { variablesOfService } from '../../../../node/dialects/kubernetes/pods/service-variables.ts'
+import type { PodTemplate, State } from '../../../../scheduler/index.ts'
 
 const DIRECTORY = '/var/run/secrets/kubernetes.io/serviceaccount'
 const NETWORK = { pods: '10.80.0.0/14', services: '10.84.0.0/16' }

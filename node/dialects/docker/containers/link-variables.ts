@@ -11,8 +11,8 @@ import {
   podsOfWorkload,
   revisionOf,
   type State,
-} from '../../../scheduler/index.ts'
-import type { RunSource } from './assignments.ts'
+} from '../../../../scheduler/index.ts'
+import type { RunSource } from '../../../agent/assignments/assignments.ts'
 
 type Exposed = { readonly container: number; readonly protocol: string }
 
