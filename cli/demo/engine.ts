@@ -1,6 +1,6 @@
 /** Whether the demo can use Docker: an engine that answers, and the sample's image on it. */
 import { request } from 'node:http'
-import { usualSockets } from '../../node/runtime/engine/usual-sockets.ts'
+import { usualSockets } from '../../node/runtime/engine/default-sockets.ts'
 import type { DemoRuntime } from './demo-node.ts'
 
 export const SAMPLE_IMAGE = 'nginx:1.27-alpine'

@@ -31,7 +31,7 @@ const killAll = async (directory: string): Promise<void> => {
 
 /**
  * A node names its files on its command line: one that `tutti chaos` has killed starts again by itself. A pod's environment names the pod
- * (node/runtime/process/family.ts), or it works below the directory. A person's shell may work there too, but has a PATH and names no pod.
+ * (node/runtime/process/process-tree.ts), or it works below the directory. A person's shell may work there too, but has a PATH and names no pod.
  */
 const processesOf = (directory: string): number[] => {
   const pods = new Set(foldersIn(directory).flatMap(node => foldersIn(`${directory}/${node}/pods`)))

@@ -6,7 +6,7 @@ import type { Failure } from '../diagnostics/errors.ts'
 export const REFUSALS_TOLD = 2
 
 /**
- * `8094/tcp`, and whatever else the failure says is taken (`node/runtime/taken-ports.ts`). Of an E_PORT_IN_USE that doesn't say which one it is: all of
+ * `8094/tcp`, and whatever else the failure says is taken (`node/runtime/ports-in-use.ts`). Of an E_PORT_IN_USE that doesn't say which one it is: all of
  * the pod.
  */
 export const blockedPortsOf = ({ facts }: Failure, ports: readonly PodPort[]): readonly string[] => {

@@ -10,7 +10,6 @@ import { messageOf } from '../diagnostics/errors.ts'
 import type { Log } from '../diagnostics/log.ts'
 import { writeDurably } from '../files/atomic-write.ts'
 import { socketPath } from '../files/paths.ts'
-import { unavailable } from './docker/client.ts'
 import {
   type EngineAddress,
   type EngineEnvironment,
@@ -19,12 +18,13 @@ import {
   isLocalEngine,
   requestOptionsOf,
 } from './engine/address.ts'
-import { sharesFilesWithEngine } from './engine/own-container.ts'
-import { chosenSocket, usualSockets } from './engine/usual-sockets.ts'
+import { unavailable } from './engine/client.ts'
+import { sharesFilesWithEngine } from './engine/containerized-node.ts'
+import { chosenSocket, usualSockets } from './engine/default-sockets.ts'
 import type { GuardOptions } from './guard/guard-process.ts'
 import { withHostCommands } from './host-commands.ts'
 import { openImageRecords } from './images/records.ts'
-import { createKeptLogs, type KeptLogs } from './logs/kept-logs.ts'
+import { createKeptLogs, type KeptLogs } from './logs/retained-logs.ts'
 import type { PodNetwork } from './pod-network.ts'
 import type { HostEnvironment } from './process/spawn.ts'
 import type { Runtime } from './runtime.ts'
@@ -127,8 +127,8 @@ const ping = (engine: EngineAddress): Promise<string | null> =>
 const dockerRuntime = async (address: EngineAddress, options: DetectOptions): Promise<DetectedRuntime> => {
   const { clock, directory, log } = options
   const { createDockerRuntime } = await import('./docker/docker.ts')
-  const { describeEngine } = await import('./engine/abilities.ts')
-  const { connectEngine } = await import('./docker/client.ts')
+  const { describeEngine } = await import('./docker/engine-info.ts')
+  const { connectEngine } = await import('./engine/client.ts')
   const engine = await connectEngine(address)
   const { capacity, attributes, imageDirectory } = await describeEngine(engine).finally(() => engine.close())
   const isLocal = isLocalEngine(address)

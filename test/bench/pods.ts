@@ -2,8 +2,9 @@
  * How long one command takes to start many pods on a host whose pods have addresses of their own. The peer is as many containers, made and
  * started through the same engine's own API with the concurrency that suits it best, on its default bridge.
  */
-import { connectEngine, type Engine } from '../../node/runtime/docker/client.ts'
+
 import { LABEL } from '../../node/runtime/docker/containers.ts'
+import { connectEngine, type Engine } from '../../node/runtime/engine/client.ts'
 import { LabCluster } from '../chaos/cluster.ts'
 import type { Host } from '../chaos/host.ts'
 import { until } from '../harness/run-command.ts'

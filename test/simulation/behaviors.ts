@@ -1,5 +1,5 @@
 /** The behaviour of virtual containers. During faults some fail to start, crash or become unhealthy. Afterwards all are healthy. */
-import { type BehaviorOf, idOf, steadyBehavior } from '../../node/runtime/fake-host.ts'
+import { type BehaviorOf, idOf, steadyBehavior } from '../../node/runtime/fake/host.ts'
 import type { Prng } from '../harness/prng.ts'
 
 const isBatch = (workload: string): boolean => workload.startsWith('cron')

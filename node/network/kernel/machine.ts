@@ -2,7 +2,7 @@
 import { accessSync, constants } from 'node:fs'
 import { createServer, isIPv4, type Server } from 'node:net'
 import { messageOf } from '../../diagnostics/errors.ts'
-import { isInContainer, seesEngine } from '../../runtime/engine/own-container.ts'
+import { isInContainer, seesEngine } from '../../runtime/engine/containerized-node.ts'
 import { TUNNEL } from './names.ts'
 import { hasLink } from './proc.ts'
 import { PROGRAM_FOLDERS, type RunProgram } from './programs.ts'

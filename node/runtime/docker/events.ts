@@ -7,9 +7,9 @@ import type Dockerode from 'dockerode'
 import type { Clock } from '../../async/clock.ts'
 import { pause } from '../../async/stream.ts'
 import { failureOf } from '../../diagnostics/errors.ts'
+import { jsonLines } from '../engine/calls.ts'
+import { type Engine, unavailable } from '../engine/client.ts'
 import type { ContainerKey } from '../runtime.ts'
-import { jsonLines } from './calls.ts'
-import { type Engine, unavailable } from './client.ts'
 import { isKept, keyOfLabels, LABEL, ownerFilter } from './containers.ts'
 
 /** `starved`: the container wanted more memory than it may have; the engine says so before or after its end. */

@@ -1,9 +1,9 @@
 /** What the node takes from the configuration of an image: its HEALTHCHECK, and the ports of its EXPOSE. */
 import type { ContainerCreateOptions } from 'dockerode'
 import { withImagePort } from '../../../scheduler/index.ts'
+import { request } from '../engine/calls.ts'
+import { type Engine, failureOfRefusal, isStatus } from '../engine/client.ts'
 import type { ContainerRun, ImageFacts, ImageHealth } from '../runtime.ts'
-import { request } from './calls.ts'
-import { type Engine, failureOfRefusal, isStatus } from './client.ts'
 import { LABEL } from './containers.ts'
 
 /** Times are in nanoseconds. */

@@ -1,10 +1,10 @@
 /** Makes containers and starts them. What the engine refuses to start leaves nothing behind. */
 import type { ContainerCreateOptions } from 'dockerode'
 import { Failure, failureOf } from '../../diagnostics/errors.ts'
-import type { KnownEngine } from '../engine/abilities.ts'
-import type { Endings } from '../engine/endings.ts'
-import { inspectContainer } from './calls.ts'
-import { type Engine, EngineRefusal, failureOfRefusal, isInitMissing, isNameTaken } from './client.ts'
+import { inspectContainer } from '../engine/calls.ts'
+import { type Engine, EngineRefusal, failureOfRefusal, isInitMissing, isNameTaken } from '../engine/client.ts'
+import type { KnownEngine } from './engine-info.ts'
+import type { Endings } from './teardown.ts'
 
 const START_DEADLINE_MS = 60_000
 

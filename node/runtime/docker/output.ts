@@ -2,11 +2,11 @@
 import type { Readable } from 'node:stream'
 import type { Clock } from '../../async/clock.ts'
 import { Failure } from '../../diagnostics/errors.ts'
-import { lacksBeginning, unknownLoss } from '../logs/engine-loss.ts'
+import { inspectContainer, isPodman, request } from '../engine/calls.ts'
+import type { Engine } from '../engine/client.ts'
+import { lacksBeginning, unknownLoss } from '../logs/rotation-loss.ts'
 import { lastOf } from '../logs/text-lines.ts'
 import type { LogLine, Runtime } from '../runtime.ts'
-import { inspectContainer, isPodman, request } from './calls.ts'
-import type { Engine } from './client.ts'
 import {
   firstLook,
   framedLines,

@@ -1,9 +1,9 @@
 /** The runs of a kept container. The engine has one output for all of them: here each gets its part. */
 import type { ContainerInfo, ContainerInspectInfo } from 'dockerode'
+import { inspectContainer } from '../engine/calls.ts'
+import type { Engine } from '../engine/client.ts'
 import { lastOf } from '../logs/text-lines.ts'
 import type { LogLine, Runtime } from '../runtime.ts'
-import { inspectContainer } from './calls.ts'
-import type { Engine } from './client.ts'
 import { isKept, startedAtMsOf } from './containers.ts'
 import { logsFrom } from './output.ts'
 

@@ -1,11 +1,9 @@
 /** What the engine says of containers, as states of the contract. */
 import type { ContainerInfo, ContainerInspectInfo } from 'dockerode'
 import type { Clock } from '../../async/clock.ts'
-import type { KnownEngine } from '../engine/abilities.ts'
-import type { Endings } from '../engine/endings.ts'
+import { inspectContainer } from '../engine/calls.ts'
+import { type Engine, failureOfRefusal, isStatus } from '../engine/client.ts'
 import type { ContainerKey, ContainerState } from '../runtime.ts'
-import { inspectContainer } from './calls.ts'
-import { type Engine, failureOfRefusal, isStatus } from './client.ts'
 import {
   exitedState,
   isKept,
@@ -16,9 +14,11 @@ import {
   runningState,
   startedAtMsOf,
 } from './containers.ts'
+import type { KnownEngine } from './engine-info.ts'
 import { type EngineNews, wasStarved } from './events.ts'
 import { hasLostSandbox } from './pod/sandbox.ts'
 import { probeOf } from './probe.ts'
+import type { Endings } from './teardown.ts'
 
 type StatesParts = {
   readonly engine: Engine

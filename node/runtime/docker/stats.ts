@@ -1,10 +1,10 @@
 /** What containers use now, in one look at each: the engine would otherwise wait a second for a second look. */
 import type { ContainerInfo, ContainerStats as EngineStats } from 'dockerode'
-import { type Transferred, transferredBy } from '../connections.ts'
+import { type Engine, isStatus } from '../engine/client.ts'
+import { type Transferred, transferredBy } from '../host/connections.ts'
 import type { ContainerStats } from '../runtime.ts'
-import { type Engine, isStatus } from './client.ts'
+import { type GroupUse, groupUseOf } from './cgroup-stats.ts'
 import { isLive, keyOfLabels, LABEL } from './containers.ts'
-import { type GroupUse, groupUseOf } from './group-use.ts'
 import { pidOf, processOf } from './pod/connections.ts'
 
 const NANOS_PER_MILLI = 1_000_000

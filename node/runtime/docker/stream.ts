@@ -3,7 +3,7 @@
  * too long for the engine (Docker cuts at 16 KiB, Podman at 8); only the last part ends with a line feed.
  */
 import { pipeline, type Readable, Transform } from 'node:stream'
-import type { StampedRecord } from '../logs/engine-loss.ts'
+import type { StampedRecord } from '../logs/rotation-loss.ts'
 import { LineCutter } from '../logs/text-lines.ts'
 import type { LogLine } from '../runtime.ts'
 

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { messageOf } from '../../diagnostics/errors.ts'
 import type { Log } from '../../diagnostics/log.ts'
 import type { ContainerKey, LogLine, Runtime } from '../runtime.ts'
-import { encodeLine, linesIn } from './kept-logs.ts'
+import { encodeLine, linesIn } from './retained-logs.ts'
 import { lastOf } from './text-lines.ts'
 
 export type ArchiveLimits = {

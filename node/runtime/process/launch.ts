@@ -2,7 +2,7 @@
 import { constants } from 'node:os'
 import { Failure } from '../../diagnostics/errors.ts'
 import type { ContainerRun } from '../runtime.ts'
-import { type HostAbilities, trial } from './abilities.ts'
+import { type HostAbilities, trial } from './host-features.ts'
 import type { ProcessIdentity } from './identity.ts'
 import type { MountPoint, ProcessRecord } from './record.ts'
 import { asUser, type RunUser } from './user.ts'

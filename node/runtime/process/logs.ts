@@ -5,7 +5,6 @@
 import { join } from 'node:path'
 import type { Clock } from '../../async/clock.ts'
 import { mergeOrdered, pause } from '../../async/stream.ts'
-import { lostLines } from '../logs/kept-logs.ts'
 import {
   countLines,
   endOf,
@@ -16,6 +15,7 @@ import {
   trim,
 } from '../logs/output-file.ts'
 import { noteTime, OutputTimes } from '../logs/output-times.ts'
+import { lostLines } from '../logs/retained-logs.ts'
 import { LineCutter, lastOf } from '../logs/text-lines.ts'
 import type { LogLine } from '../runtime.ts'
 

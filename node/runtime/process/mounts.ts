@@ -5,9 +5,9 @@
 import { lstat, mkdir, readFile, realpath, rm, stat, symlink, writeFile } from 'node:fs/promises'
 import { dirname, isAbsolute, join, normalize, resolve, sep } from 'node:path'
 import { Failure } from '../../diagnostics/errors.ts'
+import type { PodDirectories } from '../host/pod-directories.ts'
 import type { MountedFiles, RunMount } from '../pod-sandbox.ts'
 import type { ContainerRun } from '../runtime.ts'
-import type { PodDirectories } from './pod-directories.ts'
 import type { FoundProcess, MountPoint } from './record.ts'
 import type { RunUser } from './user.ts'
 

@@ -8,8 +8,8 @@ import { Failure, messageOf } from '../../diagnostics/errors.ts'
 import { checksummedJson, parseChecksummedJson } from '../../files/atomic-write.ts'
 import type { HostPort } from '../pod-network.ts'
 import type { ContainerKey, ContainerState, PodKey } from '../runtime.ts'
-import type { Lineage } from './family.ts'
 import { isAlive, type ProcessIdentity, parseStat } from './identity.ts'
+import type { Lineage } from './process-tree.ts'
 import type { RunUser } from './user.ts'
 
 /** A mount of a command. */

@@ -5,11 +5,11 @@ import { delimiter, join, resolve } from 'node:path'
 import { Failure } from '../../diagnostics/errors.ts'
 import { portVariables } from '../port-variables.ts'
 import type { ContainerRun } from '../runtime.ts'
-import { DEFAULT_PATH } from './abilities.ts'
+import { DEFAULT_PATH } from './host-features.ts'
 import { identify, type ProcessIdentity } from './identity.ts'
-import { openForCommand, releaseInput } from './sessions/input.ts'
-import { redirections, withSockets } from './sockets/hand-over.ts'
+import { redirections, withSockets } from './sockets/listen-fds.ts'
 import type { ListeningSocket } from './sockets/sockets.ts'
+import { openForCommand, releaseInput } from './stdin-pipe.ts'
 
 /** The only variables of the node's own environment that a process may see. */
 export type HostEnvironment = {

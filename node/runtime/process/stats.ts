@@ -1,7 +1,7 @@
 /** What the processes of a container use, from /proc. They share the machine's network and limits, so those are not told. */
 import { readFile } from 'node:fs/promises'
 import type { ContainerKey, ContainerStats } from '../runtime.ts'
-import type { ProcessRow } from './family.ts'
+import type { ProcessRow } from './process-tree.ts'
 
 /** The kernel reports times in this unit on all machines, whatever its own clock. */
 const TICK_MS = 10

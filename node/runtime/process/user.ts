@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process'
 import { Failure, messageOf } from '../../diagnostics/errors.ts'
 import type { ContainerRun } from '../runtime.ts'
-import type { HostAbilities } from './abilities.ts'
+import type { HostAbilities } from './host-features.ts'
 
 export type RunUser = {
   readonly uid: number

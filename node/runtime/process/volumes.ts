@@ -6,8 +6,8 @@ import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { extract, type Headers, pack } from 'tar-fs'
 import { Failure, messageOf } from '../../diagnostics/errors.ts'
+import { volumeFolder } from '../host/pod-directories.ts'
 import type { VolumeStore } from '../pod-sandbox.ts'
-import { volumeFolder } from './pod-directories.ts'
 
 const MEASURE_DEADLINE_MS = 10_000
 /** Names of volumes have their first dots written otherwise, so none begins like these. */

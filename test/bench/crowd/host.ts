@@ -3,8 +3,8 @@ import { systemClock } from '../../../node/async/clock.ts'
 import type { StartOptions } from '../../../node/config.ts'
 import { startNode } from '../../../node/main.ts'
 import type { DetectedRuntime } from '../../../node/runtime/detect.ts'
-import { createFakeRuntime } from '../../../node/runtime/fake.ts'
-import { FakeHost, steadyBehavior } from '../../../node/runtime/fake-host.ts'
+import { createFakeRuntime } from '../../../node/runtime/fake/fake.ts'
+import { FakeHost, steadyBehavior } from '../../../node/runtime/fake/host.ts'
 
 export type HostOrder = {
   readonly nodes: readonly {

@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { ApiDeps } from '../../../node/api/deps.ts'
-import { playedSession } from '../../../node/runtime/sessions/played.ts'
+import { playedSession } from '../../../node/runtime/sessions/scripted-session.ts'
 import {
   type ContainerStatus,
   isOneOff,

@@ -3,7 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { connect } from '../../../cli/client/http.ts'
 import { SESSION_PROTOCOL } from '../../../node/dialects/native/sessions/schema.ts'
-import { playedSession } from '../../../node/runtime/sessions/played.ts'
+import { playedSession } from '../../../node/runtime/sessions/scripted-session.ts'
 import { closeAll, house } from '../../harness/api/house.ts'
 import { spec } from '../../harness/api/world.ts'
 

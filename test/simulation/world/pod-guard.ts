@@ -1,6 +1,6 @@
 /** The guard of a virtual machine's pods. It outlives the node program, as the real one does, and uses its rules. */
 
-import type { FakeHost } from '../../../node/runtime/fake-host.ts'
+import type { FakeHost } from '../../../node/runtime/fake/host.ts'
 import { LeaseWatch } from '../../../node/runtime/guard/lease-watch.ts'
 import type { PodGuard } from '../../../node/runtime/pod-guard.ts'
 import type { Timeline } from '../timeline.ts'

@@ -1,7 +1,7 @@
 /** Health checks of virtual containers. The answer takes a moment of the machine's time. */
 import type { Prober } from '../../../node/agent/prober.ts'
 import type { Clock } from '../../../node/async/clock.ts'
-import type { FakeHost } from '../../../node/runtime/fake-host.ts'
+import type { FakeHost } from '../../../node/runtime/fake/host.ts'
 
 const ANSWER_MS = 3
 

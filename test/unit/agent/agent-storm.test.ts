@@ -1,6 +1,6 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { steadyBehavior } from '../../../node/runtime/fake-host.ts'
+import { steadyBehavior } from '../../../node/runtime/fake/host.ts'
 import { isEnded, type PodId } from '../../../scheduler/index.ts'
 import { AgentWorld, containerSpec, workloadSpec } from '../../harness/agent-world.ts'
 import { type Prng, prng } from '../../harness/prng.ts'

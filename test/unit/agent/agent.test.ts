@@ -1,6 +1,6 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { steadyBehavior } from '../../../node/runtime/fake-host.ts'
+import { steadyBehavior } from '../../../node/runtime/fake/host.ts'
 import { AgentWorld, containerSpec, workloadSpec } from '../../harness/agent-world.ts'
 
 const check = {

@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Prober } from '../../../node/agent/prober.ts'
-import { steadyBehavior } from '../../../node/runtime/fake-host.ts'
+import { steadyBehavior } from '../../../node/runtime/fake/host.ts'
 import { type ContainerSpec, type HealthCheck, isReady } from '../../../scheduler/index.ts'
 import { AgentWorld, containerSpec, workloadSpec } from '../../harness/agent-world.ts'
 

@@ -2,7 +2,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { endContainers } from '../../../node/agent/end-containers.ts'
 import { silentLog } from '../../../node/diagnostics/log.ts'
-import { createFakeRuntime } from '../../../node/runtime/fake.ts'
+import { createFakeRuntime } from '../../../node/runtime/fake/fake.ts'
 import { AgentWorld, workloadSpec } from '../../harness/agent-world.ts'
 
 test('a node that is no member any more ends its containers, and keeps nothing of their pods', async () => {

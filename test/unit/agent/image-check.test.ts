@@ -1,7 +1,7 @@
 /** The HEALTHCHECK of an image: for which workloads it runs, with which times, and what a failure does. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { steadyBehavior } from '../../../node/runtime/fake-host.ts'
+import { steadyBehavior } from '../../../node/runtime/fake/host.ts'
 import type { ImageFacts } from '../../../node/runtime/runtime.ts'
 import { type HealthCheck, isReady, type WorkloadSpec } from '../../../scheduler/index.ts'
 import { AgentWorld, containerSpec, workloadSpec } from '../../harness/agent-world.ts'

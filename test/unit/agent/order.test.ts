@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { endingBefore } from '../../../node/agent/pod-order.ts'
-import { type BehaviorOf, steadyBehavior } from '../../../node/runtime/fake-host.ts'
+import { type BehaviorOf, steadyBehavior } from '../../../node/runtime/fake/host.ts'
 import type { Runtime } from '../../../node/runtime/runtime.ts'
 import type { ContainerSpec } from '../../../scheduler/index.ts'
 import { AgentWorld, containerSpec, workloadSpec } from '../../harness/agent-world.ts'

@@ -4,7 +4,7 @@ import { createLocalSessions, SESSIONS_MAX } from '../../../node/agent/sessions.
 import { Failure } from '../../../node/diagnostics/errors.ts'
 import type { ContainerKey } from '../../../node/runtime/runtime.ts'
 import type { Session, SessionRequest } from '../../../node/runtime/session.ts'
-import { playedSession } from '../../../node/runtime/sessions/played.ts'
+import { playedSession } from '../../../node/runtime/sessions/scripted-session.ts'
 import type { Pod, PodId } from '../../../scheduler/index.ts'
 import { apiWorld, spec } from '../../harness/api/world.ts'
 

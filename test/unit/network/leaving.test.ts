@@ -1,7 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { endTrafficOf } from '../../../node/network/leaving.ts'
-import { countIn, countServing } from '../../../node/runtime/connections.ts'
+import { countIn, countServing } from '../../../node/runtime/host/connections.ts'
 import type { NodeId, Pod, PodId, Workload } from '../../../scheduler/index.ts'
 import { containerSpec, workloadSpec } from '../../harness/agent-world.ts'
 import { virtualClock } from '../../harness/virtual-clock.ts'

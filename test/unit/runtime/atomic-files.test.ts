@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { swapFiles } from '../../../node/runtime/atomic-files.ts'
+import { swapFiles } from '../../../node/runtime/host/atomic-files.ts'
 
 type Texts = Readonly<Record<string, string>>
 

@@ -1,8 +1,8 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Session } from '../../../node/runtime/session.ts'
-import { playedSession } from '../../../node/runtime/sessions/played.ts'
 import { createReaders } from '../../../node/runtime/sessions/readers.ts'
+import { playedSession } from '../../../node/runtime/sessions/scripted-session.ts'
 import { virtualClock } from '../../harness/virtual-clock.ts'
 
 const { signal } = new AbortController()

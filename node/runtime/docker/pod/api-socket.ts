@@ -5,9 +5,9 @@
 import { basename, join } from 'node:path'
 import { pack } from 'tar-stream'
 import { MOUNTED_SOCKET, sharedSocketFolder } from '../../../files/paths.ts'
+import type { Engine } from '../../engine/client.ts'
 import type { RunMount } from '../../pod-sandbox.ts'
 import type { ContainerRun } from '../../runtime.ts'
-import type { Engine } from '../client.ts'
 
 const ARCHIVE_DEADLINE_MS = 30_000
 

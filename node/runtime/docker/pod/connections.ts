@@ -2,9 +2,9 @@
 import { readFile } from 'node:fs/promises'
 import type { ContainerInfo } from 'dockerode'
 import type { PodPort } from '../../../../scheduler/index.ts'
-import { connectionsOf } from '../../connections.ts'
-import { inspectContainer } from '../calls.ts'
-import type { Engine } from '../client.ts'
+import { inspectContainer } from '../../engine/calls.ts'
+import type { Engine } from '../../engine/client.ts'
+import { connectionsOf } from '../../host/connections.ts'
 import { innerPort, isSandbox } from '../containers.ts'
 import { PROGRAM_NAME } from './program-image.ts'
 

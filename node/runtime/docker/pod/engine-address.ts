@@ -1,6 +1,6 @@
 /** The IP address that a pod sees as its own: that in the network of the cluster, else the one that the engine gave it. */
-import { inspectContainer } from '../calls.ts'
-import type { Engine } from '../client.ts'
+import { inspectContainer } from '../../engine/calls.ts'
+import type { Engine } from '../../engine/client.ts'
 import type { Host } from '../create-options.ts'
 
 /** `fallback`: where the pod has no network of its own. */

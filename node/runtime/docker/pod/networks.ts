@@ -1,10 +1,10 @@
 /** Networks of the engine, in which its pods find each other by name. Each exists as long as a container is in it. */
 import type { ContainerCreateOptions, ContainerInfo } from 'dockerode'
 import { compareText, isInternalOnly, type PodNetwork } from '../../../../scheduler/index.ts'
+import { inspectContainer } from '../../engine/calls.ts'
+import { type Engine, isStatus } from '../../engine/client.ts'
 import type { PodSandbox } from '../../pod-sandbox.ts'
 import type { PodKey } from '../../runtime.ts'
-import { inspectContainer } from '../calls.ts'
-import { type Engine, isStatus } from '../client.ts'
 import { LABEL } from '../containers.ts'
 
 const DEADLINE_MS = 30_000

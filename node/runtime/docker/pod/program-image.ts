@@ -1,7 +1,7 @@
 /** The image of the program that holds a pod's namespaces. It is made on the engine itself: no registry is asked. */
 import { Readable } from 'node:stream'
 import { pack } from 'tar-stream'
-import { type Engine, isStatus } from '../client.ts'
+import { type Engine, isStatus } from '../../engine/client.ts'
 import { PROGRAMS } from './program.ts'
 
 const IMPORT_DEADLINE_MS = 60_000

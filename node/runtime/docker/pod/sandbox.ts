@@ -6,13 +6,11 @@ import { existsSync } from 'node:fs'
 import type { ContainerCreateOptions, ContainerInfo } from 'dockerode'
 import type { Dns, PodNetwork } from '../../../../scheduler/index.ts'
 import { Failure, failureOf } from '../../../diagnostics/errors.ts'
-import type { KnownEngine } from '../../engine/abilities.ts'
-import type { Endings } from '../../engine/endings.ts'
+import { listContainers } from '../../engine/calls.ts'
+import type { Engine } from '../../engine/client.ts'
 import type { PodPlace } from '../../pod-network.ts'
 import type { PodSandbox } from '../../pod-sandbox.ts'
 import type { ContainerRun, PodKey } from '../../runtime.ts'
-import { listContainers } from '../calls.ts'
-import type { Engine } from '../client.ts'
 import {
   isKept,
   isLive,
@@ -24,12 +22,14 @@ import {
   sandboxNameOf,
 } from '../containers.ts'
 import { publishing } from '../create-options.ts'
+import type { KnownEngine } from '../engine-info.ts'
 import type { Launcher } from '../launch.ts'
+import type { Endings } from '../teardown.ts'
+import { addressLabels, type OwnAddresses } from './cluster-address.ts'
+import type { PresentPlaces } from './current-addresses.ts'
+import { aliasesIn, dnsOf, nameFilesOf, nameMounts } from './dns-files.ts'
 import type { Mounts } from './mounts.ts'
-import { aliasesIn, dnsOf, nameFilesOf, nameMounts } from './name-files.ts'
 import { createNetworks, isWithoutNetwork } from './networks.ts'
-import { addressLabels, type OwnAddresses } from './own-address.ts'
-import type { PresentPlaces } from './present-places.ts'
 import type { ProgramImage } from './program-image.ts'
 
 /** Of links to come, as engines do: programs would ask for addresses of a kind that leads nowhere. */

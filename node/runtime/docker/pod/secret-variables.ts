@@ -4,9 +4,9 @@
  */
 import type { ContainerCreateOptions } from 'dockerode'
 import { Failure } from '../../../diagnostics/errors.ts'
+import { createVolume, inspectContainer } from '../../engine/calls.ts'
+import { type Engine, isStatus } from '../../engine/client.ts'
 import type { ContainerKey, ContainerRun } from '../../runtime.ts'
-import { createVolume, inspectContainer } from '../calls.ts'
-import { type Engine, isStatus } from '../client.ts'
 import type { Mounts } from './mounts.ts'
 import { PROGRAM_FOLDER, PROGRAM_NAME, PROGRAM_TAG } from './program-image.ts'
 import type { VolumeContainers } from './volume-containers.ts'

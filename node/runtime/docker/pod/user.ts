@@ -1,8 +1,8 @@
 /** The settings that depend on the image's user: `runAsNonRoot`, and a group without a user. Follows the kubelet's `verifyRunAsNonRoot`. */
 import type { ContainerCreateOptions } from 'dockerode'
 import { Failure } from '../../../diagnostics/errors.ts'
+import type { Engine } from '../../engine/client.ts'
 import type { ContainerRun } from '../../runtime.ts'
-import type { Engine } from '../client.ts'
 
 /** Adds the image's user where the container names only a group. Throws E_COMMAND_INVALID if the container must not run as that user. */
 export const resolveUser = async (

@@ -2,9 +2,9 @@
 import { Readable } from 'node:stream'
 import type { Container } from 'dockerode'
 import { extract, type Header, pack } from 'tar-stream'
+import { type Engine, isStatus } from '../../engine/client.ts'
 import type { RunMount } from '../../pod-sandbox.ts'
 import type { ContainerRun } from '../../runtime.ts'
-import { type Engine, isStatus } from '../client.ts'
 import { SHARED_FOLDER } from './program-image.ts'
 import type { VolumeContainers } from './volume-containers.ts'
 

@@ -1,13 +1,13 @@
 /** Containers of the node's own program, which give access to volumes and keep those in memory alive. */
 import type Dockerode from 'dockerode'
 import type { ContainerCreateOptions } from 'dockerode'
-import type { KnownEngine } from '../../engine/abilities.ts'
-import type { Endings } from '../../engine/endings.ts'
+import { listContainers } from '../../engine/calls.ts'
+import type { Engine } from '../../engine/client.ts'
 import type { PodKey } from '../../runtime.ts'
-import { listContainers } from '../calls.ts'
-import type { Engine } from '../client.ts'
 import { isLive, LABEL, ownerFilter, podFilter, podLabels, podNameIn } from '../containers.ts'
+import type { KnownEngine } from '../engine-info.ts'
 import type { Launcher } from '../launch.ts'
+import type { Endings } from '../teardown.ts'
 import { type ProgramImage, SHARED_FOLDER } from './program-image.ts'
 
 export type OpenVolume = {

@@ -1,7 +1,7 @@
 /** The connection to a container's own command. */
 import type { Duplex, Readable } from 'node:stream'
-import { request } from '../calls.ts'
-import type { Engine } from '../client.ts'
+import { request } from '../../engine/calls.ts'
+import type { Engine } from '../../engine/client.ts'
 
 const PARAMETERS = {
   all: 'stdin=1&stdout=1&stderr=1',

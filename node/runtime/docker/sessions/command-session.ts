@@ -1,8 +1,8 @@
 /** Sessions with the commands of a container: another one beside its own, or its own. */
 import type { Clock } from '../../../async/clock.ts'
+import { inspectContainer } from '../../engine/calls.ts'
+import type { Engine } from '../../engine/client.ts'
 import type { Session, SessionRequest } from '../../session.ts'
-import { inspectContainer } from '../calls.ts'
-import type { Engine } from '../client.ts'
 import { isKept } from '../containers.ts'
 import { presentRunOf } from '../runs.ts'
 import { attachStream } from './attach-stream.ts'

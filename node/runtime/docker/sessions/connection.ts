@@ -1,10 +1,10 @@
 /** A session over a connection that the engine has handed over: raw bytes with a terminal, else its own frames. */
 import type { Duplex, Readable } from 'node:stream'
 import type { Clock } from '../../../async/clock.ts'
+import { EngineRefusal } from '../../engine/client.ts'
 import type { Frame, Session } from '../../session.ts'
 import { dataFrames, streamFrames } from '../../sessions/frames.ts'
 import { endTerminalInput, writeInput } from '../../sessions/input.ts'
-import { EngineRefusal } from '../client.ts'
 import { framesOf } from '../stream.ts'
 
 /** The engine accepts a size only when the command runs, which is some time after it has accepted the command. */

@@ -4,7 +4,7 @@
  */
 import { PassThrough, type Readable } from 'node:stream'
 import type { Clock } from '../../../async/clock.ts'
-import type { Engine } from '../client.ts'
+import type { Engine } from '../../engine/client.ts'
 import { attachStream } from './attach-stream.ts'
 
 /** A client attaches right after the start. */

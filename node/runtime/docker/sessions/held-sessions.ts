@@ -3,10 +3,10 @@
  * engine's log rotates and replaces what is not UTF-8, and a container is removed with its pod's volumes as soon as it ends.
  */
 import type { Clock } from '../../../async/clock.ts'
+import { inspectContainer } from '../../engine/calls.ts'
+import { type Engine, isStatus } from '../../engine/client.ts'
 import type { ContainerKey, ContainerRun } from '../../runtime.ts'
 import type { Session, SessionRequest } from '../../session.ts'
-import { inspectContainer } from '../calls.ts'
-import { type Engine, isStatus } from '../client.ts'
 import { attachStream } from './attach-stream.ts'
 import { connectionSession } from './connection.ts'
 

@@ -6,7 +6,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { fstatSync, readdirSync } from 'node:fs'
 import type { SocketFile } from '../../../../scheduler/index.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
-import type { HostAbilities } from '../abilities.ts'
+import type { HostAbilities } from '../host-features.ts'
 import { lookUpUser } from '../user.ts'
 
 export type OpenSocket = {

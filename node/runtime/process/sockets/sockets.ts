@@ -5,7 +5,7 @@
 import type { PodPort } from '../../../../scheduler/index.ts'
 import type { Clock } from '../../../async/clock.ts'
 import type { ContainerRun } from '../../runtime.ts'
-import type { HostAbilities } from '../abilities.ts'
+import type { HostAbilities } from '../host-features.ts'
 import { isHandedOver, portInUse } from '../ports.ts'
 import { createPortSockets } from './port-sockets.ts'
 import { type OpenSocket, openSocketFile, socketInUse } from './socket-files.ts'

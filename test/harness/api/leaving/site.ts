@@ -1,7 +1,7 @@
 /** Two nodes that serve all APIs, and a count of all that is open for their clients. */
 import { DIALECTS } from '../../../../node/dialects/dialects.ts'
 import { dataFrames } from '../../../../node/runtime/sessions/frames.ts'
-import { type Play, playedSession } from '../../../../node/runtime/sessions/played.ts'
+import { type Play, playedSession } from '../../../../node/runtime/sessions/scripted-session.ts'
 import { isEnded } from '../../../../scheduler/index.ts'
 import type { Prng } from '../../prng.ts'
 import { ask } from '../client.ts'

@@ -1,6 +1,6 @@
 /** A namespace with one of everything, made through every API. All its names begin with `crimson`, and all its contents have the canary. */
 import { DIALECTS } from '../../../../node/dialects/dialects.ts'
-import { playedSession } from '../../../../node/runtime/sessions/played.ts'
+import { playedSession } from '../../../../node/runtime/sessions/scripted-session.ts'
 import {
   type ClusterObject,
   HOST_CLAIM,

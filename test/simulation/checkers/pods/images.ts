@@ -2,7 +2,7 @@
  * A pod runs the very images that the log named when it was made, on whichever node. Cleaning a disk removes no image that a pod of
  * the machine needs.
  */
-import { imageOf } from '../../../../node/runtime/fake-images.ts'
+import { imageOf } from '../../../../node/runtime/fake/images.ts'
 import { isEnded, type Pod, revisionOf, type State } from '../../../../scheduler/index.ts'
 import type { Machine } from '../../world/machine.ts'
 import type { Check } from '../checker.ts'

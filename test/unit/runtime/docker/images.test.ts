@@ -4,12 +4,12 @@ import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type Engine, EngineRefusal } from '../../../../node/runtime/docker/client.ts'
-import { createImages } from '../../../../node/runtime/docker/images.ts'
+import { createPullProgress } from '../../../../node/runtime/docker/images/pull.ts'
+import { createImages } from '../../../../node/runtime/docker/images/store.ts'
+import { findImageDirectory } from '../../../../node/runtime/docker/images/store-directory.ts'
+import { type Engine, EngineRefusal } from '../../../../node/runtime/engine/client.ts'
 import { findAuth } from '../../../../node/runtime/images/credentials.ts'
 import { digestFor, exactName, isFromRegistry, registryOf } from '../../../../node/runtime/images/name.ts'
-import { createPullProgress } from '../../../../node/runtime/images/pull.ts'
-import { findImageDirectory } from '../../../../node/runtime/images/store-directory.ts'
 
 const story = suite<{ directory: string }>('images')
 

@@ -1,8 +1,8 @@
 import { Readable } from 'node:stream'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { Engine } from '../../../../node/runtime/docker/client.ts'
 import { presentRunOf, rememberFormerEnd } from '../../../../node/runtime/docker/runs.ts'
+import type { Engine } from '../../../../node/runtime/engine/client.ts'
 
 const NEVER = '0001-01-01T00:00:00Z'
 const at = (seconds: number): string => new Date(seconds * 1_000).toISOString()

@@ -17,7 +17,7 @@ import type { Header } from 'tar-stream'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { Failure } from '../../../../node/diagnostics/errors.ts'
-import { playArchive, playExtract } from '../../../../node/runtime/process/files.ts'
+import { playArchive, playExtract } from '../../../../node/runtime/process/sessions/files.ts'
 import type { Frame } from '../../../../node/runtime/session.ts'
 import { packed, unpacked } from '../../../harness/tar.ts'
 

@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { SessionRequest } from '../../../../../node/runtime/session.ts'
-import { playedSession } from '../../../../../node/runtime/sessions/played.ts'
+import { playedSession } from '../../../../../node/runtime/sessions/scripted-session.ts'
 import type { ContainerStatus } from '../../../../../scheduler/index.ts'
 import { ask } from '../../../../harness/api/client.ts'
 import { bearer, closeAll, house } from '../../../../harness/api/house.ts'

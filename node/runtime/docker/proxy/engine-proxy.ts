@@ -1,0 +1,79 @@
+/** Passes requests of clients on to the engine, and its answers back, both as they come. */
+import { Agent, type IncomingMessage, request as requestPlain } from 'node:http'
+import { request as requestSecure, Agent as SecureAgent } from 'node:https'
+import { Readable } from 'node:stream'
+import { pipeline } from 'node:stream/promises'
+import { messageOf } from '../../../diagnostics/errors.ts'
+import { type EngineAddress, requestOptionsOf } from '../../engine/address.ts'
+import { unavailable } from '../../engine/client.ts'
+import type { EngineAnswer, EngineProxy, EngineRequest } from '../../engine-proxy.ts'
+import { openBuildSession } from './build-session.ts'
+
+/** They say how two programs talk, and not what. */
+const ABOUT_THE_CONNECTION = new Set(['connection', 'keep-alive', 'transfer-encoding', 'upgrade'])
+
+type Versions = { readonly oldest: number; readonly newest: number }
+
+/** `41` of `1.41`. */
+const minorOf = (version: string | undefined, otherwise: number): number =>
+  Number(/^1\.(\d+)$/.exec(version ?? '')?.[1] ?? otherwise)
+
+export const createEngineProxy = (address: EngineAddress): EngineProxy & { close(): void } => {
+  const isPlain = address.tls === null
+  const agent = isPlain ? new Agent({ keepAlive: true }) : new SecureAgent({ keepAlive: true })
+  let known: Promise<Versions> | null = null
+
+  const send = ({ method, path, headers = {}, body, signal }: EngineRequest): Promise<IncomingMessage> =>
+    new Promise((resolve, reject) => {
+      const length = body instanceof Uint8Array ? { 'content-length': String(body.byteLength) } : {}
+      const options = { ...requestOptionsOf(address), agent, method, path, signal }
+      const outgoing = (isPlain ? requestPlain : requestSecure)({
+        ...options,
+        headers: { host: 'engine', ...headers, ...length },
+      })
+      outgoing.once('response', resolve)
+      outgoing.once('error', thrown => reject(unavailable(address.text, messageOf(thrown), thrown)))
+      if (body === undefined || body instanceof Uint8Array) outgoing.end(body)
+      // An engine may answer before it has read everything. Then nobody needs the rest.
+      else pipeline(Readable.from(body, { objectMode: false }), outgoing).catch(() => outgoing.destroy())
+    })
+
+  const askVersions = async (signal: AbortSignal): Promise<Versions> => {
+    const answer = await send({ method: 'GET', path: '/version', signal })
+    const chunks: Buffer[] = []
+    for await (const chunk of answer) chunks.push(chunk as Buffer)
+    const { ApiVersion, MinAPIVersion } = JSON.parse(Buffer.concat(chunks).toString()) as {
+      readonly ApiVersion?: string
+      readonly MinAPIVersion?: string
+    }
+    return { oldest: minorOf(MinAPIVersion, 0), newest: minorOf(ApiVersion, 25) }
+  }
+
+  /** An engine may be replaced by a newer one while the node runs. */
+  const versionsNow = async (signal: AbortSignal): Promise<Versions> => {
+    known ??= askVersions(signal)
+    try {
+      return await known
+    } catch (thrown) {
+      known = null
+      throw thrown
+    }
+  }
+
+  return {
+    async ask(request): Promise<EngineAnswer> {
+      const { oldest, newest } = await versionsNow(request.signal)
+      const minor = Math.max(oldest, Math.min(newest, minorOf(request.version, newest)))
+      const answer = await send({ ...request, path: `/v1.${minor}${request.path}` }).catch(thrown => {
+        known = null
+        throw thrown
+      })
+      const headers = Object.entries(answer.headers).flatMap(([name, value]) =>
+        value === undefined || ABOUT_THE_CONNECTION.has(name) ? [] : [[name, [value].flat().join(', ')]],
+      )
+      return { status: answer.statusCode ?? 0, headers: Object.fromEntries(headers), body: answer }
+    },
+    openBuildSession: (secrets, signal) => openBuildSession(address, secrets, signal),
+    close: () => agent.destroy(),
+  }
+}

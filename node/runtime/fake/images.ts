@@ -1,0 +1,57 @@
+/** The images of a virtual host. Each takes a gigabyte of its disk. */
+import type { ContainerSpec } from '../../../scheduler/index.ts'
+import type { ImageNeighbours, ImageStore } from '../image-store.ts'
+import { exactName } from '../images/name.ts'
+
+const IMAGE_BYTES = 1_000_000_000
+
+type Named = Pick<ContainerSpec, 'image' | 'imageDigest'>
+
+export const imageOf = ({ image, imageDigest }: Named): string => exactName(image ?? '', imageDigest)
+
+export class FakeImages implements Pick<ImageStore, 'removeUnused'> {
+  readonly #countMax: number
+  readonly #isUsed: (name: string) => boolean
+  /** The least recently used first. */
+  readonly #names = new Set<string>()
+  makeRoom: ImageNeighbours['makeRoom'] = async () => false
+  onRemoved: (name: string) => void = () => undefined
+
+  /** `isUsed`: a container has the image, so an engine would not remove it. */
+  constructor(countMax: number, isUsed: (name: string) => boolean) {
+    this.#countMax = countMax
+    this.#isUsed = isUsed
+  }
+
+  /** As `measure` of `node/images/room.ts` wants it. */
+  room() {
+    const freeBytes = Math.max(0, this.#countMax - this.#names.size) * IMAGE_BYTES
+    return { freeBytes, totalBytes: this.#countMax * IMAGE_BYTES, freeFiles: 1, totalFiles: 0 }
+  }
+
+  has(image: Named): boolean {
+    return this.#names.has(imageOf(image))
+  }
+
+  async pull(image: Named): Promise<void> {
+    if (!this.has(image)) await this.makeRoom({ isFull: false })
+    this.#names.delete(imageOf(image))
+    this.#names.add(imageOf(image))
+  }
+
+  async removeUnused({
+    isWanted,
+    isEnough,
+  }: Parameters<ImageStore['removeUnused']>[0]): Promise<readonly string[]> {
+    const removed: string[] = []
+    for (const name of this.#names) {
+      if (isWanted(name)) continue
+      if (await isEnough()) break
+      if (this.#isUsed(name)) continue
+      this.#names.delete(name)
+      this.onRemoved(name)
+      removed.push(name)
+    }
+    return removed
+  }
+}

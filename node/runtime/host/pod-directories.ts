@@ -1,0 +1,190 @@
+/**
+ * The directories behind mounts: of volumes, which outlive the pods, and of one pod, on disk or in memory. In memory means on a
+ * tmpfs of the machine, which the node's user alone can read.
+ */
+import { createHash } from 'node:crypto'
+import { chmod, chown, lstat, mkdir, readdir, readFile, rm, rmdir, statfs, writeFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { Failure } from '../../diagnostics/errors.ts'
+import type { MountedFile } from '../pod-sandbox.ts'
+import { safeName } from '../process/record.ts'
+import type { ContainerKey } from '../runtime.ts'
+import { swapFiles } from './atomic-files.ts'
+
+type Owner = { readonly uid: number; readonly gid: number }
+type PodKey = Omit<ContainerKey, 'container'>
+
+type Content = { readonly files: readonly MountedFile[]; readonly owner: Owner | null }
+
+const TMPFS_MAGIC = 0x01_02_19_94
+/** Every container of the pod may write there, whoever it runs as. The directories above let no other user in. */
+const SHARED_MODE = 0o777
+
+export const volumeFolder = (directory: string, name: string): string =>
+  join(directory, 'volumes', safeName(name))
+
+export type PodDirectories = {
+  /** Made when missing. An empty one belongs to `owner` from then on. */
+  volume(name: string, owner: Owner | null): Promise<string>
+  /** Shared by the containers of the pod. */
+  empty(key: PodKey, name: string, isInMemory: boolean): Promise<string>
+  /** The files of one mount of a container, in memory. Those of an earlier run are replaced. `isLive`: as in `MountedFiles`. */
+  files(
+    key: ContainerKey,
+    position: number,
+    content: Content & { readonly isLive?: true | undefined },
+  ): Promise<string>
+  /** Replaces them atomically, inside the directory that the running container has mounted. */
+  update(key: ContainerKey, position: number, content: Content): Promise<void>
+  /** The text of one of them. Throws when it is not there. */
+  read(key: ContainerKey, position: number, name: string): Promise<string>
+  /** Removes the files of a container. */
+  forget(key: ContainerKey): Promise<void>
+  close(key: PodKey): Promise<void>
+  /** Ids of the pods that have something to close. */
+  pods(): Promise<readonly string[]>
+}
+
+/** Names the place in memory, for those who remove the whole data directory. No link: a copy of the directory would follow it. */
+const MEMORY_FILE = '.memory'
+
+/** `memoryBases`: where a tmpfs may be, best first. `findVolume`: the directory of a volume. */
+export const createPodDirectories = (
+  directory: string,
+  {
+    memoryBases = usualMemoryBases,
+    findVolume = async (name: string) => volumeFolder(directory, name),
+  }: { memoryBases?: () => readonly string[]; findVolume?: (name: string) => Promise<string> } = {},
+): PodDirectories => {
+  const onDisk = (key: PodKey): string => join(directory, 'shared', safeName(key.pod))
+  const ownName = `tutti-${createHash('sha256').update(directory).digest('hex').slice(0, 16)}`
+  const inMemory = (base: string, key: PodKey): string => join(base, ownName, safeName(key.pod))
+
+  const noteMemory = async (path: string): Promise<void> => {
+    const file = join(directory, 'shared', MEMORY_FILE)
+    if ((await readFile(file, 'utf8').catch(() => null)) === path) return
+    await mkdir(join(directory, 'shared'), { recursive: true, mode: 0o700 })
+    await writeFile(file, path, { mode: 0o600 })
+  }
+
+  const memoryOf = async (key: PodKey): Promise<string> => {
+    for (const base of memoryBases()) {
+      if (!(await isTmpfs(base))) continue
+      const top = join(base, ownName)
+      const isMade = await mkdir(top, { recursive: true, mode: 0o700 }).then(
+        () => true,
+        () => false,
+      )
+      // In a directory that all users share, another one may have been faster.
+      if (!isMade || !(await isPrivate(top))) continue
+      // What is in memory itself has nobody who would remove the note.
+      if (!directory.startsWith(`${base}/`)) await noteMemory(top)
+      return inMemory(base, key)
+    }
+    throw new Failure('E_COMMAND_INVALID', {
+      message: 'This node has no place for files in memory.',
+      why: `none of ${memoryBases().join(', ')} is a tmpfs that the node may write to`,
+      try: 'mount a tmpfs on /dev/shm',
+    })
+  }
+
+  const filesOf = async (key: ContainerKey, position: number): Promise<string> =>
+    join(await memoryOf(key), `files-${safeName(key.container)}`, String(position))
+
+  return {
+    async volume(name, owner) {
+      const folder = await findVolume(name)
+      await mkdir(folder, { recursive: true, mode: 0o755 })
+      if (owner !== null && (await readdir(folder)).length === 0) await chown(folder, owner.uid, owner.gid)
+      return folder
+    },
+    async empty(key, name, isInMemory) {
+      const folder = join(isInMemory ? await memoryOf(key) : onDisk(key), `empty-${safeName(name)}`)
+      const made = await mkdir(folder, { recursive: true, mode: 0o700 })
+      if (made !== undefined) await chmod(folder, SHARED_MODE)
+      return folder
+    },
+    async files(key, position, content) {
+      const folder = await filesOf(key, position)
+      await removeAll(folder)
+      await mkdir(folder, { recursive: true, mode: 0o700 })
+      await (content.isLive ? swapIn(folder, content) : writeFiles(folder, content))
+      await chmod(folder, 0o555)
+      return folder
+    },
+    async update(key, position, content) {
+      const folder = await filesOf(key, position)
+      // Only root writes to a directory without the permission.
+      if (process.getuid?.() === 0) return swapIn(folder, content)
+      await chmod(folder, 0o755)
+      await swapIn(folder, content).finally(() => chmod(folder, 0o555))
+    },
+    read: async (key, position, name) => readFile(join(await filesOf(key, position), safeFile(name)), 'utf8'),
+    async forget(key) {
+      for (const base of memoryBases())
+        await removeAll(join(inMemory(base, key), `files-${safeName(key.container)}`))
+    },
+    async close(key) {
+      await removeAll(onDisk(key))
+      for (const base of memoryBases()) {
+        await removeAll(inMemory(base, key))
+        // Only when no other pod has something there.
+        await rmdir(join(base, ownName)).catch(() => undefined)
+      }
+    },
+    async pods() {
+      const places = [join(directory, 'shared'), ...memoryBases().map(base => join(base, ownName))]
+      const names = await Promise.all(places.map(place => readdir(place).catch(() => [])))
+      return [...new Set(names.flat())].filter(name => name !== MEMORY_FILE).map(decodeURIComponent)
+    },
+  }
+}
+
+const writeFiles = async (folder: string, { files, owner }: Content): Promise<void> => {
+  for (const { name, bytes, mode } of files) {
+    const path = join(folder, safeFile(name))
+    await mkdir(dirname(path), { recursive: true, mode: 0o755 })
+    await writeFile(path, bytes, { mode: 0o600 })
+    await chmod(path, mode)
+    if (owner !== null) await chown(path, owner.uid, owner.gid)
+  }
+}
+
+const swapIn = (folder: string, content: Content): Promise<void> =>
+  swapFiles(folder, content.files, version => writeFiles(version, content))
+
+/** Best first. Another one may be chosen after a new login, so all are looked at when a pod is closed. */
+const usualMemoryBases = (): readonly string[] => {
+  const uid = process.getuid?.() ?? 0
+  return uid === 0 ? ['/run', '/dev/shm'] : [`/run/user/${uid}`, '/dev/shm']
+}
+
+const isTmpfs = async (path: string): Promise<boolean> =>
+  (await statfs(path).catch(() => null))?.type === TMPFS_MAGIC
+
+const isPrivate = async (path: string): Promise<boolean> => {
+  const found = await lstat(path)
+  return found.isDirectory() && found.uid === process.getuid?.() && (found.mode & 0o077) === 0
+}
+
+/** It may be in a directory of its own. */
+const safeFile = (name: string): string => {
+  const parts = name.split('/')
+  if (parts.every(part => !['', '.', '..'].includes(part)) && !name.includes('\0')) return name
+  throw new Failure('E_COMMAND_INVALID', `${JSON.stringify(name)} is no name for a file.`)
+}
+
+/** A directory that may not be written to keeps all users but root from removing what is in it. */
+const removeAll = async (folder: string): Promise<void> => {
+  const remove = () => rm(folder, { recursive: true, force: true, maxRetries: 3 })
+  try {
+    await remove()
+  } catch {
+    const entries = await readdir(folder, { recursive: true, withFileTypes: true })
+    const folders = entries
+      .filter(entry => entry.isDirectory())
+      .map(entry => join(entry.parentPath, entry.name))
+    for (const path of [folder, ...folders]) await chmod(path, 0o700)
+    await remove()
+  }
+}

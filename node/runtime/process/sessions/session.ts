@@ -1,0 +1,189 @@
+/** What a session does with a process and its folder. */
+import { execFile } from 'node:child_process'
+import { join } from 'node:path'
+import type { Clock } from '../../../async/clock.ts'
+import { pause } from '../../../async/stream.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
+import { endOf, keptOutputOf, OutputReader } from '../../logs/output-file.ts'
+import type { ContainerKey, RuntimeEvent } from '../../runtime.ts'
+import type { Frame, Session, SessionRequest } from '../../session.ts'
+import { noEngine, noPort, notRunning, worksAfterEnd, wrongPause } from '../../sessions/failures.ts'
+import { forwardTo } from '../../sessions/forward.ts'
+import { dataFrames } from '../../sessions/frames.ts'
+import { listFrames, listOf } from '../../sessions/process-list.ts'
+import { type Play, playedSession } from '../../sessions/scripted-session.ts'
+import { variablesOf } from '../exec.ts'
+import type { HostAbilities } from '../host-features.ts'
+import { isAlive } from '../identity.ts'
+import { joining } from '../launch.ts'
+import { FOLLOW_INTERVAL_MS, fileOf, STREAMS } from '../logs.ts'
+import type { Families, Lineage } from '../process-tree.ts'
+import { type FoundProcess, type ProcessRecord, readExitCode } from '../record.ts'
+import { openForCaller, passInput } from '../stdin-pipe.ts'
+import { type FoundUser, lookUpUser } from '../user.ts'
+import { openCommand } from './command.ts'
+import { playArchive, playExtract } from './files.ts'
+import { playSteering } from './signals.ts'
+
+/** Null: as the container. */
+const userOf = async (user: string | undefined, abilities: HostAbilities): Promise<FoundUser | null> => {
+  if (user === undefined) return null
+  if (abilities.isRoot && abilities.find('setpriv') !== null) return lookUpUser(user, abilities)
+  throw new Failure(
+    'E_INVALID',
+    {
+      message: `the command cannot run as ${user}`,
+      why: 'this pod is a process of the machine, whose commands run as the user of the node',
+      try: 'leave the user out',
+    },
+    { facts: { user } },
+  )
+}
+
+/** The folder of the machine that shows what the container has at the path, and the path in there. */
+const placeOf = (
+  { places = [] }: ProcessRecord,
+  work: string,
+  path: string,
+): [root: string, path: string] => {
+  const asked = path.startsWith('/') ? path : join(work, path)
+  const place = places.findLast(({ target }) => `${asked}/`.startsWith(`${target}/`))
+  return place === undefined ? [work, path] : [place.source, asked.slice(place.target.length)]
+}
+
+export type SessionOptions = {
+  readonly clock: Clock
+  readonly signal: AbortSignal
+  readonly abilities: HostAbilities
+  readonly families: Families
+  readonly lineage: Lineage
+  readonly tell: (event: RuntimeEvent) => void
+}
+
+const notPrivileged = ({ podName }: ContainerKey): Failure =>
+  new Failure('E_INVALID', {
+    message: `no command in ${podName} can have more rights than the pod`,
+    why: 'it is a process of the machine, on a node without an engine',
+    try: 'the same without --privileged',
+  })
+
+export const openSession = async (
+  found: FoundProcess,
+  request: SessionRequest,
+  { clock, signal, abilities, families, lineage, tell }: SessionOptions,
+): Promise<Session> => {
+  const { record, folder, identity, state } = found
+  const { key, address, ports } = record
+  const work = join(folder, 'work')
+  const isRunning = () => identity !== null && isAlive(identity)
+  switch (request.type) {
+    case 'exec': {
+      if (identity === null || state.state !== 'running') throw notRunning(key)
+      if (request.privileged === true) throw notPrivileged(key)
+      if (state.isPaused) throw wrongPause(key, true)
+      const user = await userOf(request.user, abilities)
+      const enter = joining(user === null ? record : { ...record, user }, identity, abilities)
+      const env = { ...(await variablesOf(identity)), ...user?.variables }
+      const root = record.isApart === true ? `/proc/${identity.pid}/root` : ''
+      const start = record.workingFolder ?? work
+      return openCommand(request, { folder: start, root, enter, env, clock, signal })
+    }
+    case 'attach': {
+      // A client may attach just after a short command has ended.
+      if (!isRunning() && !worksAfterEnd(request)) throw notRunning(key)
+      const exitCode = () => readExitCode(folder)
+      return playedSession(
+        await playOutput(folder, { fromStart: request.fromStart, clock, isRunning, exitCode }),
+        signal,
+      )
+    }
+    case 'archive':
+      return playedSession(await playArchive(...placeOf(record, work, request.path)), signal)
+    case 'extract':
+      return playedSession(await playExtract(...placeOf(record, work, request.path)), signal)
+    case 'debug':
+      throw noEngine(key)
+    case 'processes': {
+      if (!isRunning()) throw notRunning(key)
+      const [members = []] = await families.members([lineage])
+      // The supervisor is the node's, not the container's.
+      const pids = new Set(members.map(({ pid }) => pid).filter(pid => pid !== identity?.pid))
+      return playedSession(await playProcesses(request.psArgs, pids, abilities), signal)
+    }
+    case 'signal':
+    case 'pause':
+    case 'unpause':
+      return playedSession(await playSteering(found, request, { families, lineage, tell }), signal)
+    case 'port-forward':
+      // Other ports of the machine are not the pod's.
+      if (!Object.values(ports).includes(request.port)) throw noPort(key, request.port, Object.values(ports))
+      return forwardTo({ address, port: request.port, asked: request.port, podName: key.podName }, signal)
+  }
+}
+
+const DEADLINE_MS = 10_000
+const OUTPUT_BYTES_MAX = 16 * 1024 * 1024
+
+/** The machine's `ps`, cut down to the processes of the container. */
+const playProcesses = async (
+  psArgs: string,
+  pids: ReadonlySet<number>,
+  { find, toolPath }: Pick<HostAbilities, 'find' | 'toolPath'>,
+): Promise<Play> => {
+  const refuse = (why: string, hint: string): Failure =>
+    new Failure(
+      'E_INVALID',
+      { message: 'the processes cannot be listed', why, try: hint },
+      { facts: { psArgs } },
+    )
+  const program = find('ps')
+  if (program === null) throw refuse('the node has no program ps', 'install procps there')
+  const args = psArgs.split(/\s+/).filter(word => word !== '')
+  const output = await new Promise<string>((done, failed) => {
+    const options = { timeout: DEADLINE_MS, maxBuffer: OUTPUT_BYTES_MAX, env: { PATH: toolPath }, cwd: '/' }
+    execFile(program, args, options, (error, stdout, stderr) => {
+      if (error === null) return done(stdout)
+      const [first = ''] = stderr.trim().split('\n')
+      failed(refuse(first || error.message, 'other arguments for ps, such as aux'))
+    })
+  })
+  const list = listOf(output, pids)
+  if (list === null) throw refuse('ps shows no column PID', 'arguments with that column, such as -o pid,args')
+  return () => listFrames(list)
+}
+
+type AttachOptions = {
+  readonly fromStart: boolean
+  readonly clock: Clock
+  readonly isRunning: () => boolean
+  /** Null when it is not known. */
+  readonly exitCode: () => Promise<number | null>
+}
+
+/** The output as bytes, as it comes, and the input if the command takes any. */
+const playOutput = async (
+  folder: string,
+  { fromStart, clock, isRunning, exitCode }: AttachOptions,
+): Promise<Play> => {
+  const readers = await Promise.all(
+    STREAMS.map(async stream => {
+      const path = fileOf(folder, stream)
+      const position = fromStart ? 0 : (await endOf(path, await keptOutputOf(path))).end
+      return { stream, output: new OutputReader(path, position) }
+    }),
+  )
+  return async function* (input, signal): AsyncGenerator<Frame> {
+    const pipe = openForCaller(folder)
+    if (pipe === null) yield { type: 'end', stream: 'stdin' }
+    else void passInput(input, pipe, signal)
+    for (let isLast = false; !isLast && !signal.aborted; ) {
+      // Asked before reading: what was written before the end is still read after it.
+      isLast = !isRunning()
+      for (const { stream, output } of readers)
+        for await (const next of output.read()) if (!('lostCount' in next)) yield* dataFrames(stream, next)
+      if (!isLast) await pause(clock, FOLLOW_INTERVAL_MS, signal)
+    }
+    for (const stream of STREAMS) yield { type: 'end', stream }
+    yield { type: 'exit', code: await exitCode() }
+  }
+}

@@ -1,0 +1,50 @@
+/** Signals to the command of a container, and pauses of all its processes. */
+import { rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { Failure } from '../../../diagnostics/errors.ts'
+import type { RuntimeEvent } from '../../runtime.ts'
+import type { SessionRequest } from '../../session.ts'
+import { notRunning, wrongPause } from '../../sessions/failures.ts'
+import { type Play, playDone } from '../../sessions/scripted-session.ts'
+import { findSignal } from '../launch.ts'
+import type { Families, Lineage } from '../process-tree.ts'
+import { type FoundProcess, PAUSED_FILE } from '../record.ts'
+
+const PAUSE_DEADLINE_MS = 1_000
+
+export type Steering = {
+  readonly families: Families
+  readonly lineage: Lineage
+  readonly tell: (event: RuntimeEvent) => void
+}
+
+export const playSteering = async (
+  { record: { key }, folder, state }: Pick<FoundProcess, 'record' | 'folder' | 'state'>,
+  request: Extract<SessionRequest, { readonly type: 'signal' | 'pause' | 'unpause' }>,
+  { families, lineage, tell }: Steering,
+): Promise<Play> => {
+  if (state.state !== 'running') throw notRunning(key)
+  if (request.type === 'signal') {
+    const number = findSignal(request.signal)
+    if (number === null) throw new Failure('E_INVALID', `Invalid signal: ${request.signal}`)
+    if (!(await families.signalCommand(lineage, number))) throw notRunning(key)
+    return playDone
+  }
+  const isPaused = request.type === 'pause'
+  if (isPaused === (state.isPaused === true)) throw wrongPause(key, isPaused)
+  if (isPaused) await pause(folder, families, lineage)
+  else await resume(folder, families, lineage)
+  tell({ type: 'paused', key, isPaused })
+  return playDone
+}
+
+/** The file comes first and goes last: a node that dies in between leaves nothing stopped that counts as running. */
+const pause = async (folder: string, families: Families, lineage: Lineage): Promise<void> => {
+  await writeFile(join(folder, PAUSED_FILE), 'paused\n')
+  await families.pause(lineage, PAUSE_DEADLINE_MS)
+}
+
+export const resume = async (folder: string, families: Families, lineage: Lineage): Promise<void> => {
+  await families.resume(lineage)
+  await rm(join(folder, PAUSED_FILE), { force: true })
+}

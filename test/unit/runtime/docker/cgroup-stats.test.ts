@@ -1,0 +1,54 @@
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { groupUseOf } from '../../../../node/runtime/docker/cgroup-stats.ts'
+
+const ID = 'c0ffee'.repeat(10)
+const kernel =
+  (files: Readonly<Record<string, string>>) =>
+  async (path: string): Promise<string> =>
+    files[path] ?? ''
+
+const USE = {
+  cpuMs: 1_500,
+  memoryBytes: 3_000,
+  memoryLimitBytes: 65_536,
+  readBytes: 7,
+  writtenBytes: 9,
+  processes: 2,
+}
+
+test('the figures of a container are those of its group, also when its programs have groups of their own', async () => {
+  const group = `/sys/fs/cgroup/system.slice/docker-${ID}.scope`
+  const read = kernel({
+    '/proc/7/cgroup': `0::/system.slice/docker-${ID}.scope/init.scope\n`,
+    [`${group}/cpu.stat`]: 'usage_usec 1500000\nuser_usec 1\n',
+    [`${group}/memory.current`]: '4000\n',
+    [`${group}/memory.stat`]: 'anon 5\ninactive_file 1000\n',
+    [`${group}/memory.max`]: '65536\n',
+    [`${group}/io.stat`]: '8:0 rbytes=3 wbytes=9 rios=1\n8:16 rbytes=4 wbytes=0 rios=1\n',
+    [`${group}/pids.current`]: '2\n',
+  })
+  assert.equal(await groupUseOf(7, ID, read), USE)
+})
+
+test('with version 1 of control groups, each controller has its own tree', async () => {
+  const at = (controller: string): string => `/sys/fs/cgroup/${controller}/docker/${ID}`
+  const read = kernel({
+    '/proc/7/cgroup': `5:pids:/docker/${ID}\n4:blkio:/docker/${ID}\n3:memory:/docker/${ID}\n2:cpu,cpuacct:/docker/${ID}\n0::/\n`,
+    [`${at('cpuacct')}/cpuacct.usage`]: '1500000000\n',
+    [`${at('memory')}/memory.usage_in_bytes`]: '4000\n',
+    [`${at('memory')}/memory.stat`]: 'inactive_file 1\ntotal_inactive_file 1000\n',
+    [`${at('memory')}/memory.limit_in_bytes`]: '65536\n',
+    [`${at('blkio')}/blkio.throttle.io_service_bytes_recursive`]:
+      '8:0 Read 7\n8:0 Write 9\n8:0 Total 16\nTotal 16\n',
+    [`${at('pids')}/pids.current`]: '2\n',
+  })
+  assert.equal(await groupUseOf(7, ID, read), USE)
+})
+
+test('the process of another container or machine has no figures', async () => {
+  assert.is(await groupUseOf(7, ID, kernel({ '/proc/7/cgroup': '0::/user.slice\n' })), null)
+  assert.is(await groupUseOf(7, ID, kernel({})), null)
+})
+
+test.run()

@@ -1,0 +1,40 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { connectEngine } from '../../../../node/runtime/engine/client.ts'
+
+test('the parameters of a call arrive whole, whoever puts them into the address', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'tutti-dial-'))
+  const socket = join(directory, 'engine.sock')
+  const asked: string[] = []
+  const server = createServer((request, reply) => {
+    asked.push(request.url ?? '')
+    reply.end('[]')
+  })
+  await new Promise<void>(done => void server.listen(socket, done))
+  const engine = await connectEngine(socket)
+  try {
+    await new Promise(done =>
+      engine.docker.modem.dial(
+        { path: '/system/df?type=volume', method: 'GET', statusCodes: { 200: true } },
+        done,
+      ),
+    )
+    await engine.docker.listContainers({ all: true })
+    await engine.docker.listContainers()
+    assert.equal(asked.slice(1), [
+      '/v1.25/system/df?type=volume',
+      '/v1.25/containers/json?all=true',
+      '/v1.25/containers/json',
+    ])
+  } finally {
+    engine.close()
+    server.close()
+    rmSync(directory, { recursive: true })
+  }
+})
+
+test.run()
