@@ -15,7 +15,7 @@ export type Rule = {
 }
 
 const CORES = ['raft/index.ts', 'gossip/index.ts', 'scheduler/index.ts']
-/** From the ground up, as in `FLOORS`. */
+/** Basic modules that most folders of node/ may import. `layers.ts` has the order of the folders. */
 const EDGES = [
   'node/async/clock.ts',
   'node/diagnostics/errors.ts',
@@ -74,18 +74,6 @@ const API = [
   'node/network/dns/answer.ts',
   'node/network/dns/names.ts',
   'node/network/sites/rules/validate.ts',
-]
-
-/** The floors of a node, from the ground up. A file imports from its own entry and those before it. */
-export const FLOORS: readonly (readonly string[])[] = [
-  [...EDGES, 'node/lifecycle/close-in-order.ts', 'node/membership/generate-cluster.ts', 'node/measures/'],
-  ['node/lifecycle/uncaught-exceptions.ts', 'node/schedules/', 'node/transport/', 'node/runtime/'],
-  ['node/config.ts', 'node/consensus/', 'node/peers/', 'node/chaos/', 'node/membership/', 'node/secrets/'],
-  ['node/agent/', 'node/autoscale/', 'node/network/', 'node/volumes/', 'node/ca/', 'node/control/'],
-  ['node/data-directory/', 'node/acme/', 'node/stats/', 'node/presence/', 'node/images/'],
-  ['node/api/manifests/', 'node/api/requests/', 'node/api/audit-notes.ts', 'node/api/deps.ts'],
-  ['node/api/gateway/', 'node/api/logins/', 'node/api/operations/', 'node/api/dialect.ts', 'node/api/http/'],
-  ['node/api/', 'node/dialects/', 'node/recovery/', 'node/'],
 ]
 
 /** Who may import what. */

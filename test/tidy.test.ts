@@ -5,8 +5,9 @@ import { dirname, join, normalize } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { FLOORS, ROOMS, RULES, type Rule } from './dependency-rule.ts'
+import { ROOMS, RULES, type Rule } from './dependency-rule.ts'
 import { TIER_PATHS, tierOf } from './harness/runner/tiers.ts'
+import { findLayerViolations, LAYERS } from './layers.ts'
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url))
 const TOP_LEVEL = [
@@ -51,6 +52,8 @@ const filesImportedBy = (file: string): string[] =>
   importsOf(file)
     .filter(specifier => specifier.startsWith('.'))
     .map(specifier => normalize(join(dirname(file), specifier)))
+
+const IMPORTS = new Map(FILES.map(file => [file, filesImportedBy(file)]))
 
 const ruleFor = (file: string): Rule | undefined =>
   RULES.filter(rule => file.startsWith(rule.from)).sort((a, b) => b.from.length - a.from.length)[0]
@@ -150,28 +153,42 @@ test('packages in the older module format are loaded late by their default only'
 })
 
 test('there are no import cycles', () => {
-  const graph = new Map(FILES.map(file => [file, filesImportedBy(file)]))
   const done = new Set<string>()
   const cycles: string[] = []
   const visit = (file: string, path: readonly string[]): void => {
     if (path.includes(file)) return void cycles.push([...path.slice(path.indexOf(file)), file].join(' → '))
     if (done.has(file)) return
-    for (const next of graph.get(file) ?? []) visit(next, [...path, file])
+    for (const next of IMPORTS.get(file) ?? []) visit(next, [...path, file])
     done.add(file)
   }
   for (const file of FILES) visit(file, [])
   assert.equal(cycles, [])
 })
 
-test('no import runs upwards in node/', () => {
-  const floors = FLOORS.flat()
-  const floorOf = (file: string): number => floors.findIndex(floor => file.startsWith(floor))
-  const upwards = FILES.filter(file => file.startsWith('node/')).flatMap(file =>
-    filesImportedBy(file)
-      .filter(target => floorOf(target) > floorOf(file))
-      .map(target => `${file} → ${target}`),
+test('every file is in a layer, and imports from no higher one', () => {
+  const violations = Object.entries(LAYERS).flatMap(([root, layers]) =>
+    findLayerViolations(root, layers, IMPORTS),
   )
-  assert.equal(upwards, [])
+  assert.equal(violations, [])
+})
+
+test('the layer check catches planted violations', () => {
+  const imports = new Map([
+    ['app/low/deep/a.ts', ['app/low/b.ts', 'app/high/c.ts', 'app/loose.ts', 'other/high/c.ts']],
+    ['app/loose.ts', ['app/low/b.ts', 'app/main.ts']],
+    ['app/high/c.ts', ['app/low/b.ts', 'app/loose.ts']],
+    ['app/unlisted/d.ts', []],
+    ['app/main.ts', ['app/high/c.ts']],
+  ])
+  assert.equal(findLayerViolations('app/', ['low/', '*', 'removed/', 'high/', 'main.ts'], imports), [
+    'app/unlisted/ is in no layer',
+    'app/removed/ has no source file',
+    'app/low/deep/a.ts imports app/high/c.ts from a higher layer',
+    'app/low/deep/a.ts imports app/loose.ts from a higher layer',
+    'app/loose.ts imports app/main.ts from a higher layer',
+  ])
+  assert.equal(findLayerViolations('app/low/', [], imports), ['app/low/deep/ is in no layer'])
+  assert.equal(findLayerViolations('app/high/', [], imports), ['app/high/* is in no layer'])
 })
 
 test('cores and actors use no ambient time, dice or IO', () => {
