@@ -4,8 +4,8 @@ import { endContainers } from '../agent/end-containers.ts'
 import type { Clock } from '../async/clock.ts'
 import type { Consensus } from '../consensus/consensus.ts'
 import type { Log } from '../diagnostics/log.ts'
-import { moveAway, submitted } from '../presence/move-away.ts'
 import type { Runtime } from '../runtime/runtime.ts'
+import { moveAway, submitted } from './move-away.ts'
 
 export type LeavingDeps = {
   readonly id: NodeId
