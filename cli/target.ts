@@ -8,7 +8,7 @@ import {
   isNamespace,
   namespaceOf,
   parseTarget,
-} from '../scheduler/namespace.ts'
+} from '../scheduler/names/namespace.ts'
 import { type ArgumentSpec, argument, type CommandContext } from './command.ts'
 
 /** For commands that connect to one container. */

@@ -1,6 +1,7 @@
 /** How deployments go on. Pure: the leader submits what comes out. */
-import { isEnded, isReady } from './lifecycle.ts'
+
 import type { Deployment, DeploymentAction } from './model/deployment.ts'
+import { isEnded, isReady } from './model/lifecycle.ts'
 import type { ClusterObject } from './model/object.ts'
 import { wantedSlots } from './model/slots.ts'
 import type { Workload } from './model/workload.ts'

@@ -1,5 +1,19 @@
 /** All that other folders may import: the replicated state, its commands, and the functions that plan changes. */
 
+export { apply, skipEntry } from './apply/apply.ts'
+export { NOTES_MAX } from './apply/audit/notes.ts'
+export { checkJoinToken } from './apply/cluster/join-token.ts'
+export { type Fork, forkOf, TRIED_INDEX } from './apply/fork.ts'
+export { GROUP_COMMANDS_MAX } from './apply/group.ts'
+export {
+  checkProtocol,
+  newPartOf,
+  olderMembers,
+  PROTOCOL,
+  protocolLevel,
+  protocolOf,
+} from './apply/protocol.ts'
+export { versionBefore } from './apply/workloads/history.ts'
 export {
   countWithin,
   cpuOf,
@@ -13,37 +27,13 @@ export {
 } from './autoscale/desired.ts'
 export { Growth, machineAheadMs } from './autoscale/growth.ts'
 export { DOWN_AFTER_MS_DEFAULT, SteadyCount } from './autoscale/steady.ts'
-export { progressOf as progressOfBatch } from './batch/progress.ts'
-export { canonicalText, compareText, isSame } from './canonical.ts'
-export { freeOn, reservedOn, resourceRequestsOf } from './capacity.ts'
-export type * from './cluster-autoscaler/model.ts'
 export { isOpen as isOpenRequest, withAnswer } from './cluster-autoscaler/requests.ts'
-export {
-  COOL_DOWN_MS_DEFAULT,
-  IDLE_MS_DEFAULT,
-  START_MS_DEFAULT,
-  whyNoMachines,
-} from './cluster-autoscaler/settings.ts'
 export { type MachineStatus, machineStatusOf } from './cluster-autoscaler/status.ts'
 export { type HookCall, MachineKeeper, type MachineStep } from './cluster-autoscaler/steps.ts'
-export {
-  type ConfigRow,
-  configKind,
-  configOfPod,
-  findConfig,
-  registryConfigOfPod,
-  withKind,
-} from './configs.ts'
-export { reusablePodOf } from './container-reuse.ts'
-export { dependenciesOf } from './dependencies.ts'
 export { deploymentOf, nextOfDeployment } from './deployments.ts'
-export { isDrainOverridden } from './drain-override.ts'
+export { eventsOf } from './events/events.ts'
 export { explain } from './explain/explain.ts'
 export type * from './explain/explanation.ts'
-export { hashText } from './hash.ts'
-export { weakenedBy } from './isolation.ts'
-export { nextSilenceMs, STOP_GRACE_MS, silenceOfEndMs } from './lease.ts'
-export { canTransition, isEnded, isReady, isRestarting } from './lifecycle.ts'
 export type * from './model/access.ts'
 export type * from './model/audit.ts'
 export type * from './model/autoscale.ts'
@@ -53,6 +43,8 @@ export type * from './model/container.ts'
 export { DOWNLOADS_FOLDER } from './model/container.ts'
 export type * from './model/deployment.ts'
 export { DOCKER_OPTIONS } from './model/docker-options.ts'
+export { canTransition, isEnded, isReady, isRestarting } from './model/lifecycle.ts'
+export type * from './model/machines.ts'
 export type * from './model/meta.ts'
 export type * from './model/mount.ts'
 export type * from './model/network.ts'
@@ -61,12 +53,12 @@ export type * from './model/object.ts'
 export type * from './model/placement.ts'
 export type * from './model/pod.ts'
 export { ADDRESS_VARIABLE, isPodInfo, POD_INFO } from './model/pod-info.ts'
-export type * from './model/policy.ts'
 export type * from './model/rollout.ts'
 export type * from './model/schedule.ts'
 export type * from './model/security.ts'
-export type * from './model/service.ts'
-export type * from './model/site.ts'
+export type * from './model/services/policy.ts'
+export type * from './model/services/service.ts'
+export type * from './model/services/site.ts'
 export { isTemplate, isWantedSlot, wantedSlots } from './model/slots.ts'
 export type * from './model/volume.ts'
 export type * from './model/workload.ts'
@@ -79,85 +71,29 @@ export {
   isWorkloadName,
   namespaceOf,
   parseTarget,
-} from './namespace.ts'
+} from './names/namespace.ts'
+export { filledName } from './names/pod-names.ts'
 export { OfferBook } from './offers/book.ts'
 export type { Offer, OfferEvent } from './offers/offer.ts'
-export {
-  RESERVATION,
-  reservationKey,
-  reservationsOf,
-  unusedOn,
-  unusedParts,
-} from './offers/reservations.ts'
-export { isOneOff, ONE_OFF_LABEL } from './one-off.ts'
-export { compilePattern } from './pattern.ts'
 export { attributeGuess } from './place/attributes.ts'
 export { CANDIDATES_KEPT_MAX } from './place/decision.ts'
-export { diskWords } from './place/disk.ts'
-export { hasHostCommands } from './place/match.ts'
 export { place } from './place/place.ts'
 export type * from './place/placement.ts'
 export { whyNotDrainable } from './plan/drain-check.ts'
 export { PlanMemory } from './plan/memory.ts'
 export { PENDING_KEPT_MAX } from './plan/pending.ts'
 export { plan, planPods } from './plan/plan.ts'
-export { filledName } from './pod-names.ts'
-export { lossesOf, probationLeftMs } from './probation.ts'
+export { canonicalText, compareText, isSame } from './primitives/canonical.ts'
+export { hashText } from './primitives/hash.ts'
+export { compilePattern } from './primitives/pattern.ts'
 export type * from './reconcile/action.ts'
+export { watchedUntilMs } from './reconcile/min-ready.ts'
+export { isGivenUp } from './reconcile/new-pod.ts'
 export { whyUpdateWaits } from './reconcile/prior-work.ts'
 export { nextDueMs, reconcile } from './reconcile/reconcile.ts'
 export { FINISH_MS_MAX } from './reconcile/slot-actions.ts'
-export { watchedUntilMs } from './reconcile/trial.ts'
 export { countWanted, type SlotEnd, slotEndsOf } from './reconcile/wanted.ts'
-export { regionOf } from './regions/region.ts'
-export { isMisplaced, isOutdated, revisionOf } from './replacement.ts'
-export { isOverdue } from './rollout/rules.ts'
-export { isGivenUp } from './rollout/slot.ts'
-export { isSuspended, type NextTime, nextRunMs } from './schedule/steps.ts'
-export { HOST_CLAIM, HOST_SHARE, hostObjectName, isHostSharedWith } from './services/host-claims.ts'
-export {
-  findAddedHosts,
-  findHostConflict,
-  findHostNamespaces,
-  findHostOverlaps,
-  findShadowingSites,
-  sitesByHost,
-  wildcardOf,
-} from './services/hostnames.ts'
-export {
-  asksForImagePort,
-  IMAGE_PORT_LABELS,
-  listeningPortsOf,
-  SITE_PORT_DEFAULT,
-  withImagePort,
-} from './services/image-port.ts'
-export { reviewSiteLabels, sitesInLabels } from './services/label-sites.ts'
-export { type NamedPod, namedPodOf, namedPodsOf } from './services/named-pods.ts'
-export { NODE_PORTS } from './services/node-ports.ts'
-export {
-  enforcesInternal,
-  hasSeparateNetworks,
-  isInternalOnly,
-  NAMELESS_NETWORK,
-  namedNetworks,
-  podNetworks,
-  SEPARATE_NETWORKS_LABEL,
-} from './services/pod-networks.ts'
-export { type Allowed, findPolicyGaps, type PodPolicy, podPoliciesOf } from './services/policies.ts'
-export { isAllowed, type PolicyLookup, policyLookupOf } from './services/policy-lookup.ts'
-export {
-  hasPathPatterns,
-  LITERAL_PATH,
-  looksLikePattern,
-  readIngress,
-} from './services/proxies/ingress-sites.ts'
-export {
-  escapeReplacement,
-  findRedirectTarget,
-  groupReference,
-  ingressPatternOf,
-  ORIGIN_PATTERN,
-} from './services/proxies/site-rules.ts'
+export { NODE_PORTS } from './rules/network/node-ports.ts'
 export {
   addressOfNumber,
   apiAddressOf,
@@ -172,12 +108,110 @@ export {
   parseRange,
   subnetOf,
   whyNoNetwork,
-} from './services/ranges.ts'
+} from './rules/network/ranges.ts'
+export { freeOn, reservedOn, resourceRequestsOf } from './rules/nodes/capacity.ts'
+export { diskWords } from './rules/nodes/disk.ts'
+export { isDrainOverridden } from './rules/nodes/drain-override.ts'
+export {
+  COOL_DOWN_MS_DEFAULT,
+  IDLE_MS_DEFAULT,
+  START_MS_DEFAULT,
+  whyNoMachines,
+} from './rules/nodes/machine-settings.ts'
+export { hasHostCommands } from './rules/nodes/match.ts'
+export { lossesOf, probationLeftMs } from './rules/nodes/probation.ts'
+export { regionOf } from './rules/nodes/region.ts'
+export { VOTERS_MAX_CHOICES, VOTERS_MAX_DEFAULT } from './rules/nodes/voters.ts'
+export {
+  REGION_LOSS_MS_DEFAULT,
+  regionLossMsOf,
+  ZONE_LOSS_MS_DEFAULT,
+  ZONE_LOSS_MS_MAX,
+  zoneLossMsOf,
+} from './rules/nodes/zone-loss.ts'
+export { reusablePodOf } from './rules/pods/container-reuse.ts'
+export { nextSilenceMs, STOP_GRACE_MS, silenceOfEndMs } from './rules/pods/lease.ts'
+export { isMisplaced, isOutdated, revisionOf } from './rules/pods/replacement.ts'
+export { KEEP_PODS_MS, podsKeptMsOf, stoppedWords } from './rules/pods/stopped-node.ts'
+export { hasVanished, VANISH_MS_MAX } from './rules/pods/termination-notice.ts'
+export { isSuspended, type NextTime, nextRunMs } from './rules/schedule/steps.ts'
+export { progressOf as progressOfBatch } from './rules/workloads/batch-progress.ts'
+export { hasLiveConfigs, usersOfConfig } from './rules/workloads/config-users.ts'
+export {
+  type ConfigRow,
+  configKind,
+  configOfPod,
+  findConfig,
+  registryConfigOfPod,
+  withKind,
+} from './rules/workloads/configs.ts'
+export { dependenciesOf } from './rules/workloads/dependencies.ts'
+export { weakenedBy } from './rules/workloads/isolation.ts'
+export { isOneOff, ONE_OFF_LABEL } from './rules/workloads/one-off.ts'
+export {
+  enforcesInternal,
+  hasSeparateNetworks,
+  isInternalOnly,
+  NAMELESS_NETWORK,
+  namedNetworks,
+  podNetworks,
+  SEPARATE_NETWORKS_LABEL,
+} from './rules/workloads/pod-networks.ts'
+export { isOverdue } from './rules/workloads/rollout.ts'
+export {
+  hasSlotVolumes,
+  isUnnamedVolume,
+  volumeKey,
+  volumeNameOf,
+  volumesOfNode,
+  volumesOfOthers,
+} from './rules/workloads/volumes.ts'
+export {
+  asksForImagePort,
+  IMAGE_PORT_LABELS,
+  listeningPortsOf,
+  SITE_PORT_DEFAULT,
+  withImagePort,
+} from './services/image-port.ts'
+export { type NamedPod, namedPodOf, namedPodsOf } from './services/named-pods.ts'
+export { type Allowed, findPolicyGaps, type PodPolicy, podPoliciesOf } from './services/policy/policies.ts'
+export { isAllowed, type PolicyLookup, policyLookupOf } from './services/policy/policy-lookup.ts'
+export {
+  hasPathPatterns,
+  LITERAL_PATH,
+  looksLikePattern,
+  readIngress,
+} from './services/proxies/ingress-sites.ts'
+export {
+  escapeReplacement,
+  findRedirectTarget,
+  groupReference,
+  ingressPatternOf,
+  ORIGIN_PATTERN,
+} from './services/proxies/site-rules.ts'
 export { isServing, selectedPods } from './services/selected.ts'
 export { type Endpoint, placesOf, type ServiceMember, type ServiceView } from './services/service-view.ts'
 export { servicesOf } from './services/services.ts'
-export { hasOwnController, portOfSite, type SiteView, sitesOf, sitesOfSpec } from './services/sites.ts'
+export { HOST_CLAIM, HOST_SHARE, hostObjectName, isHostSharedWith } from './services/sites/host-claims.ts'
+export {
+  findAddedHosts,
+  findHostConflict,
+  findHostNamespaces,
+  findHostOverlaps,
+  findShadowingSites,
+  sitesByHost,
+  wildcardOf,
+} from './services/sites/hostnames.ts'
+export { reviewSiteLabels, sitesInLabels } from './services/sites/label-sites.ts'
+export { hasOwnController, portOfSite, type SiteView, sitesOf, sitesOfSpec } from './services/sites/sites.ts'
 export { type Part, partsOf } from './share/parts.ts'
+export {
+  RESERVATION,
+  reservationKey,
+  reservationsOf,
+  unusedOn,
+  unusedParts,
+} from './share/reservations.ts'
 export { shareOut, shareSteps } from './share/share-out.ts'
 export type * from './share/tenant.ts'
 export {
@@ -189,12 +223,7 @@ export {
   tenantOfRole,
   tenantsOf,
 } from './share/tenants.ts'
-export { NOTES_MAX } from './state/apply/audit-notes.ts'
-export { GROUP_COMMANDS_MAX } from './state/apply/group.ts'
-export { versionBefore } from './state/apply/history.ts'
-export { checkJoinToken } from './state/apply/join-token.ts'
-export { apply, skipEntry } from './state/apply.ts'
-export { CHAIN_START, headOf, recordOf } from './state/audit/trail.ts'
+export { CHAIN_START, headOf, recordOf } from './state/audit-trail.ts'
 export {
   ChangeLog,
   type EntryChanges,
@@ -202,21 +231,10 @@ export {
   versionOfRows,
 } from './state/changes.ts'
 export * from './state/commands.ts'
-export { hasLiveConfigs, usersOfConfig } from './state/config-users.ts'
 export { departedOf } from './state/departed.ts'
 export { digestOf, digestSteps } from './state/digest.ts'
-export { eventsOf } from './state/events.ts'
-export { type Fork, forkOf, TRIED_INDEX } from './state/fork.ts'
 export * from './state/node-reports.ts'
 export * from './state/plan-changes.ts'
-export {
-  checkProtocol,
-  newPartOf,
-  olderMembers,
-  PROTOCOL,
-  protocolLevel,
-  protocolOf,
-} from './state/protocol.ts'
 export { membersWithoutKeys } from './state/secret-keys.ts'
 export { restoreState, snapshotOf } from './state/snapshot.ts'
 export type * from './state/state.ts'
@@ -229,8 +247,6 @@ export {
   slotKey,
   takeChanges,
 } from './state/tables.ts'
-export { KEEP_PODS_MS, podsKeptMsOf, stoppedWords } from './stopped-node.ts'
-export { hasVanished, VANISH_MS_MAX } from './termination-notice.ts'
 export {
   type HealthTimes,
   IMAGE_HEALTH_LABEL,
@@ -251,19 +267,3 @@ export {
 export { findSyntaxProblem } from './validate/site-rules.ts'
 export { sameTemplate, validateSpec } from './validate/spec.ts'
 export { isHostAddress } from './validate/texts.ts'
-export {
-  hasSlotVolumes,
-  isUnnamedVolume,
-  volumeKey,
-  volumeNameOf,
-  volumesOfNode,
-  volumesOfOthers,
-} from './volumes.ts'
-export { VOTERS_MAX_CHOICES, VOTERS_MAX_DEFAULT } from './voters.ts'
-export {
-  REGION_LOSS_MS_DEFAULT,
-  regionLossMsOf,
-  ZONE_LOSS_MS_DEFAULT,
-  ZONE_LOSS_MS_MAX,
-  zoneLossMsOf,
-} from './zone-loss.ts'

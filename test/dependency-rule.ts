@@ -82,7 +82,7 @@ export const RULES: readonly Rule[] = [
   { from: 'gossip/', may: [], node: ['assert'], npm: [], why: 'a core is pure and knows no other room' },
   { from: 'scheduler/', may: [], node: ['assert'], npm: [], why: 'a core is pure and knows no other room' },
   {
-    from: 'scheduler/state/audit/trail.ts',
+    from: 'scheduler/state/audit-trail.ts',
     may: ['scheduler/'],
     node: ['assert', 'crypto'],
     npm: [],
@@ -255,8 +255,8 @@ export const RULES: readonly Rule[] = [
     from: 'cli/',
     may: [
       'scheduler/index.ts',
-      'scheduler/namespace.ts',
-      'scheduler/services/ranges.ts',
+      'scheduler/names/namespace.ts',
+      'scheduler/rules/network/ranges.ts',
       'node/dialects/native/schema.ts',
       'node/dialects/native/schema-access.ts',
       'node/dialects/native/schema-configs.ts',

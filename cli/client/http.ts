@@ -3,7 +3,7 @@ import type { IncomingMessage, RequestOptions } from 'node:http'
 import type { Duplex, Readable } from 'node:stream'
 import { ERRORS, type ErrorCode, Failure } from '../../node/diagnostics/errors.ts'
 import { type HostPort, textOf } from '../../node/transport/host-port.ts'
-import { isLoopback } from '../../scheduler/services/ranges.ts'
+import { isLoopback } from '../../scheduler/rules/network/ranges.ts'
 
 export type Address =
   | { readonly type: 'unix'; readonly path: string }

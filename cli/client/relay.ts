@@ -5,7 +5,7 @@ import type { Duplex } from 'node:stream'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { ERRORS, Failure, failureOf } from '../../node/diagnostics/errors.ts'
-import { isLoopback } from '../../scheduler/services/ranges.ts'
+import { isLoopback } from '../../scheduler/rules/network/ranges.ts'
 import { ask, type HttpRequest, type Opened, type Target } from './http.ts'
 
 /** Of a request that goes on with another protocol. */

@@ -1,6 +1,6 @@
 /** Which batches follow which, for the terminal and the dashboard. Pure. */
 import type { WorkloadView } from '../../node/dialects/native/schema.ts'
-import { inNamespace, namespaceOf } from '../../scheduler/namespace.ts'
+import { inNamespace, namespaceOf } from '../../scheduler/names/namespace.ts'
 
 export type Job = {
   readonly workload: WorkloadView

@@ -1,5 +1,5 @@
 /**
- * Renews the leases of this node's pods, and tells the agent which have run out (`scheduler/lease.ts`). A node has contact from when it
+ * Renews the leases of this node's pods, and tells the agent which have run out (`scheduler/rules/pods/lease.ts`). A node has contact from when it
  * began a linearizable read, if that shows the node as alive.
  */
 import type { NodeId, PodId, PodLease } from '../../scheduler/index.ts'

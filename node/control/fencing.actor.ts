@@ -1,6 +1,6 @@
 /**
  * On the leader: counts how long each node without contact has been silent, and writes it to the log as far as pods wait for it. Their
- * leases run out meanwhile (`scheduler/lease.ts`).
+ * leases run out meanwhile (`scheduler/rules/pods/lease.ts`).
  */
 import { type Node, nextSilenceMs, podsOfNode, type State, versionOfRows } from '../../scheduler/index.ts'
 import type { ActorContext, Behavior } from '../actor/actor.ts'

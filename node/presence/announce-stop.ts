@@ -1,5 +1,5 @@
 /**
- * A stopping node has that written to the log, so that its pods are kept for it (`scheduler/stopped-node.ts`). Its own disk is not needed.
+ * A stopping node has that written to the log, so that its pods are kept for it (`scheduler/rules/pods/stopped-node.ts`). Its own disk is not needed.
  * Nothing is kept if its pods end too. If the write fails, the stop looks like a death.
  */
 import { KEEP_PODS_MS, type NodeId, type State } from '../../scheduler/index.ts'

@@ -2,7 +2,7 @@
  * Expects a load that keeps growing to go on. Machines take a while to start, so they are asked for by the load that there will be then. Only
  * where the cluster may ask for machines.
  */
-import type { MachineRequest, Machines } from '../cluster-autoscaler/model.ts'
+import type { MachineRequest, Machines } from '../model/machines.ts'
 
 const SEEN_MS = 20_000
 /** In a row, each higher than the one before. */

@@ -1,10 +1,11 @@
 /** What the search for moves needs to know of all pods. The leader keeps it from plan to plan. */
-import { compareText } from '../canonical.ts'
+
 import type { Workload } from '../model/workload.ts'
 import { NodeTable } from '../place/rows/node-table.ts'
-import { probationLeftMs } from '../probation.ts'
+import { compareText } from '../primitives/canonical.ts'
+import { probationLeftMs } from '../rules/nodes/probation.ts'
 import type { State } from '../state/state.ts'
-import { RestlessPods } from './restless.ts'
+import { RestlessPods } from './unsettled-pods.ts'
 
 export type Balance = {
   readonly nodes: NodeTable

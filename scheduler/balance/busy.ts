@@ -1,10 +1,10 @@
 /** Whether the cluster has other things to do than to even out the load: pods wait for a place, start, or are updated. */
-import { isEnded } from '../lifecycle.ts'
+import { isEnded } from '../model/lifecycle.ts'
 import type { Pod } from '../model/pod.ts'
-import { isOutdated } from '../replacement.ts'
+import { isOutdated } from '../rules/pods/replacement.ts'
 import type { State } from '../state/state.ts'
 import { podsOfSlot, podsOfWorkload } from '../state/tables.ts'
-import type { RestlessPods } from './restless.ts'
+import type { RestlessPods } from './unsettled-pods.ts'
 
 /** A pod that has waited or started for longer than this holds up no moves. */
 const BUSY_MS = 30_000

@@ -6,10 +6,10 @@ import type { NodeId } from '../model/node.ts'
 import type { Pod } from '../model/pod.ts'
 import type { Workload } from '../model/workload.ts'
 import { byValue } from '../place/constraints.ts'
-import { attributeOf } from '../place/match.ts'
 import { STRATEGY_WEIGHT } from '../place/scores.ts'
-import { repellingTaint } from '../place/taints.ts'
-import { hasRegions, regionRankOf } from '../regions/ranks.ts'
+import { attributeOf } from '../rules/nodes/match.ts'
+import { hasRegions, regionRankOf } from '../rules/nodes/region-ranks.ts'
+import { repellingTaint } from '../rules/nodes/taints.ts'
 import type { Loads } from './loads.ts'
 
 /** `key`: the number of the first key that differs; the lowest is the most important. */

@@ -1,12 +1,12 @@
 /** The load of each node, counted as if all present moves were done. Updated with each new move. */
-import { isEnded } from '../lifecycle.ts'
+import { isEnded } from '../model/lifecycle.ts'
 import type { Node, NodeId } from '../model/node.ts'
 import type { Pod } from '../model/pod.ts'
-import { attributeOf } from '../place/match.ts'
 import type { NodeTable } from '../place/rows/node-table.ts'
+import { attributeOf } from '../rules/nodes/match.ts'
 import type { State } from '../state/state.ts'
 import { podsOfSlot, slotKey } from '../state/tables.ts'
-import type { RestlessPods } from './restless.ts'
+import type { RestlessPods } from './unsettled-pods.ts'
 
 export class Loads {
   readonly nodes: readonly Node[]

@@ -1,10 +1,10 @@
 /** Which pods may move for a more even load, or back to their region: ready ones of services without volumes or kept containers, while nothing else happens to their workload. */
-import { isEnded, isOwner, isReady } from '../lifecycle.ts'
+import { isEnded, isOwner, isReady } from '../model/lifecycle.ts'
 import type { Pod } from '../model/pod.ts'
 import { isResting, isWantedSlot } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
-import { hasRegions } from '../regions/ranks.ts'
-import { isMisplaced, isOutdated } from '../replacement.ts'
+import { hasRegions } from '../rules/nodes/region-ranks.ts'
+import { isMisplaced, isOutdated } from '../rules/pods/replacement.ts'
 import type { State } from '../state/state.ts'
 import { podsOfWorkload } from '../state/tables.ts'
 

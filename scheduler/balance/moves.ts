@@ -1,8 +1,8 @@
 /** Chooses the next pods that move for a more even load: a few at a time, and only while the cluster has nothing else to do. */
 import type { Pod } from '../model/pod.ts'
 import type { Workload } from '../model/workload.ts'
-import { wishersFor } from '../place/pod-places.ts'
-import { isSelected } from '../place/selector.ts'
+import { wishersFor } from '../rules/pods/pod-places.ts'
+import { isSelected } from '../rules/pods/selector.ts'
 import type { PlanChange } from '../state/plan-changes.ts'
 import type { State } from '../state/state.ts'
 import { type Balance, balanceOf } from './balance.ts'

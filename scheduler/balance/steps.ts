@@ -2,9 +2,9 @@
  * Calls off moves that can't succeed or that something else has overtaken. The old pod then stays, and a successor that has started ends.
  * New moves come after all other plans (moves.ts).
  */
-import { isEnded, isOwner, isReady } from '../lifecycle.ts'
+import { isEnded, isOwner, isReady } from '../model/lifecycle.ts'
 import type { Pod } from '../model/pod.ts'
-import { isDrained, isMisplaced, isOutdated } from '../replacement.ts'
+import { isDrained, isMisplaced, isOutdated } from '../rules/pods/replacement.ts'
 import type { PlanChange } from '../state/plan-changes.ts'
 import type { State } from '../state/state.ts'
 import { podsOfSlot } from '../state/tables.ts'
@@ -12,8 +12,8 @@ import { type Balance, balanceOf, probationEnds } from './balance.ts'
 import { busyUntilMs } from './busy.ts'
 import { mayRebalance } from './movable.ts'
 import { newMoves } from './moves.ts'
-import type { RestlessPods } from './restless.ts'
 import { Targets } from './targets.ts'
+import type { RestlessPods } from './unsettled-pods.ts'
 
 /** A successor that is not ready after this time is given up. */
 const MOVE_MS_MAX = 300_000

@@ -1,20 +1,21 @@
 /** How many more machines the pods need that wait for room. Tries their placement on imagined machines. */
-import { resourceRequestsOf } from '../capacity.ts'
-import { isEnded } from '../lifecycle.ts'
+
 import type { Resources } from '../model/container.ts'
+import { isEnded } from '../model/lifecycle.ts'
 import type { Labels } from '../model/meta.ts'
 import type { Node, NodeId } from '../model/node.ts'
 import type { PodId } from '../model/pod.ts'
 import { isResting } from '../model/slots.ts'
 import type { WorkloadSpec } from '../model/workload.ts'
 import { place } from '../place/place.ts'
+import { withinLimits } from '../plan/fair-starts.ts'
 import type { StartAction } from '../reconcile/action.ts'
 import { startsOf } from '../reconcile/reconcile.ts'
-import { regionOf } from '../regions/region.ts'
-import { withinLimits } from '../share/starts.ts'
+import { resourceRequestsOf } from '../rules/nodes/capacity.ts'
+import { ELASTIC } from '../rules/nodes/machine-settings.ts'
+import { regionOf } from '../rules/nodes/region.ts'
 import type { State } from '../state/state.ts'
 import { podsOfNode, slotKey } from '../state/tables.ts'
-import { ELASTIC } from './settings.ts'
 
 /** Machines of one region that are on their way. */
 export type Expected = { readonly count: number; readonly region?: string | undefined }

@@ -1,11 +1,12 @@
 /** Machines that could go: what they run fits elsewhere. */
-import { compareText } from '../canonical.ts'
-import { reservedOn, takesNewPods } from '../capacity.ts'
-import { isEnded } from '../lifecycle.ts'
+
 import type { Resources } from '../model/container.ts'
+import { isEnded } from '../model/lifecycle.ts'
 import type { Node, NodeId } from '../model/node.ts'
+import { isNeededForStandby } from '../place/standby.ts'
 import { whyNotDrainable } from '../plan/drain-check.ts'
-import { isNeededForStandby } from '../regions/standby.ts'
+import { compareText } from '../primitives/canonical.ts'
+import { reservedOn, takesNewPods } from '../rules/nodes/capacity.ts'
 import type { State } from '../state/state.ts'
 import { podsOfNode } from '../state/tables.ts'
 import { isElastic, isEmpty, withoutSpareWork } from './demand.ts'

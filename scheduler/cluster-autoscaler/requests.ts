@@ -1,10 +1,11 @@
 /** What has become of the requests for machines. */
+
+import { countText } from '../events/machine-phrases.ts'
+import type { MachineRequest, MachineSettings } from '../model/machines.ts'
 import type { Node, NodeId } from '../model/node.ts'
+import { cutText, REQUESTS_MAX, START_MS_DEFAULT } from '../rules/nodes/machine-settings.ts'
 import type { State } from '../state/state.ts'
 import { type Expected, isElastic } from './demand.ts'
-import type { MachineRequest, MachineSettings } from './model.ts'
-import { countText } from './phrases.ts'
-import { cutText, REQUESTS_MAX, START_MS_DEFAULT } from './settings.ts'
 
 const PAUSE_MS = 5_000
 const PAUSE_MS_MAX = 600_000

@@ -2,18 +2,24 @@
  * Decides when the cluster asks for machines, and when it gives them back. All that it has done is in the log, so a new leader goes on where
  * the last one has ended. Pure.
  */
-import { isSame } from '../canonical.ts'
+
+import { countText } from '../events/machine-phrases.ts'
 import type { Resources } from '../model/container.ts'
+import type { MachineRequest, Machines } from '../model/machines.ts'
 import type { Labels } from '../model/meta.ts'
 import type { Node, NodeId } from '../model/node.ts'
+import { isSame } from '../primitives/canonical.ts'
+import {
+  COOL_DOWN_MS_DEFAULT,
+  cutText,
+  IDLE_MS_DEFAULT,
+  START_MS_DEFAULT,
+} from '../rules/nodes/machine-settings.ts'
 import type { State } from '../state/state.ts'
 import { podsOfNode } from '../state/tables.ts'
 import { type Demand, demandOf, isElastic } from './demand.ts'
 import { idleNodes } from './idle.ts'
-import type { MachineRequest, Machines } from './model.ts'
-import { countText } from './phrases.ts'
 import { added, changed, expectedOf, isOpen, nextRequestMs, pauseMs, settled } from './requests.ts'
-import { COOL_DOWN_MS_DEFAULT, cutText, IDLE_MS_DEFAULT, START_MS_DEFAULT } from './settings.ts'
 
 /** What the operator's hook gets, as JSON. */
 export type HookCall = {

@@ -1,16 +1,17 @@
 /** Phrases for explanations. */
-import { endText } from '../batch/words.ts'
-import { isEnded, isRestarting } from '../lifecycle.ts'
+
+import { isEnded, isRestarting } from '../model/lifecycle.ts'
 import type { Node } from '../model/node.ts'
 import type { Pod, PodState } from '../model/pod.ts'
 import { isWantedSlot } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
-import { diskWords } from '../place/disk.ts'
-import { taintText } from '../place/taints.ts'
-import { lossesOf, probationLeftMs } from '../probation.ts'
+import { diskWords } from '../rules/nodes/disk.ts'
+import { lossesOf, probationLeftMs } from '../rules/nodes/probation.ts'
+import { taintText } from '../rules/nodes/taints.ts'
+import { podsKeptMsOf, stoppedWords } from '../rules/pods/stopped-node.ts'
+import { endText } from '../rules/workloads/batch-phrases.ts'
 import type { State } from '../state/state.ts'
 import { slotKey } from '../state/tables.ts'
-import { podsKeptMsOf, stoppedWords } from '../stopped-node.ts'
 
 /** `1 pod`, `3 pods`, `no pods`. */
 export const counted = (number: number, one: string): string =>

@@ -1,5 +1,5 @@
 /** Tokens and the cluster's own identity, as replicated state. */
-import type { Machines } from '../cluster-autoscaler/model.ts'
+import type { Machines } from './machines.ts'
 import type { Labels } from './meta.ts'
 import type { ClusterNetwork } from './network.ts'
 

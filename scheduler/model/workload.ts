@@ -6,8 +6,8 @@ import type { PlacePolicy } from './placement.ts'
 import type { PodNetwork, PodTemplate } from './pod.ts'
 import type { Rollout } from './rollout.ts'
 import type { Runs, Schedule } from './schedule.ts'
-import type { AssignedService, ServiceSpec } from './service.ts'
-import type { Site } from './site.ts'
+import type { AssignedService, ServiceSpec } from './services/service.ts'
+import type { Site } from './services/site.ts'
 
 /** `service` keeps `count` pods, `global` keeps one per matching node, `batch` runs `count` pods to completion. */
 export type WorkloadKind = 'service' | 'global' | 'batch'

@@ -2,10 +2,12 @@
  * The offers of the leader: free room of nodes that frameworks may take. The log has none of them, so a new leader begins with new ones.
  * While a framework thinks about an offer, its room is held, and counts as used by it.
  */
-import { takesNewPods } from '../capacity.ts'
+
 import type { Resources } from '../model/container.ts'
 import type { NodeId } from '../model/node.ts'
-import { namespaceOf } from '../namespace.ts'
+import { namespaceOf } from '../names/namespace.ts'
+import { takesNewPods } from '../rules/nodes/capacity.ts'
+import { reservationIndexOf, usedVolumes } from '../share/reservations.ts'
 import { shareSteps } from '../share/share-out.ts'
 import type { Share } from '../share/tenant.ts'
 import { startsByTenant } from '../share/tenants.ts'
@@ -15,7 +17,6 @@ import { heldRoom } from './held-room.ts'
 import { newOffers } from './new-offers.ts'
 import { keyOf, type Offer, type Seeker, type Standing } from './offer.ts'
 import type { Offered } from './place.ts'
-import { reservationIndexOf, usedVolumes } from './reservations.ts'
 import { FreeRoom } from './room.ts'
 import { buildShareInput } from './share-input.ts'
 import { UnusedRoom } from './unused-room.ts'

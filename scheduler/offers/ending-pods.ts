@@ -1,6 +1,7 @@
 /** What will come free on each node without a decision: that of tasks and jobs. Services stay. */
-import { isEnded } from '../lifecycle.ts'
+
 import type { Resources } from '../model/container.ts'
+import { isEnded } from '../model/lifecycle.ts'
 import type { NodeId } from '../model/node.ts'
 import type { Pod, PodId } from '../model/pod.ts'
 import { type Amount, add, NOTHING, subtract } from '../share/amount.ts'

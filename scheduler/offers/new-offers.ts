@@ -1,11 +1,12 @@
 /** Makes offers of the shares of frameworks, and of what is reserved for their roles. */
-import { takesNewPods } from '../capacity.ts'
+
 import type { NodeId } from '../model/node.ts'
+import { takesNewPods } from '../rules/nodes/capacity.ts'
 import { add as addTo, fits, NOTHING } from '../share/amount.ts'
 import { isWorthOffering } from '../share/free-nodes.ts'
+import { reservationIndexOf, reservationsOf, usedVolumes } from '../share/reservations.ts'
 import type { Share } from '../share/tenant.ts'
 import { isRefused, keyOf, type Offer, type Seeker, type Standing } from './offer.ts'
-import { reservationIndexOf, reservationsOf, usedVolumes } from './reservations.ts'
 import { FreeRoom } from './room.ts'
 
 type NewOffer = Omit<Offer, 'id'>

@@ -3,8 +3,8 @@ import type { Resources } from '../model/container.ts'
 import type { Node, NodeId } from '../model/node.ts'
 import type { NodeTable } from '../place/rows/node-table.ts'
 import { fits } from '../share/amount.ts'
+import { reservationIndexOf } from '../share/reservations.ts'
 import type { State } from '../state/state.ts'
-import { reservationIndexOf } from './reservations.ts'
 
 export type Offer = {
   readonly id: string

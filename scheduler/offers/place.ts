@@ -1,13 +1,14 @@
 /** Places new pods beside the offers that frameworks have not answered yet. */
-import { resourceRequestsOf } from '../capacity.ts'
+
 import type { Held } from '../place/columns.ts'
 import { type PlaceOptions, place } from '../place/place.ts'
 import type { Placed, Placements, Unplaced } from '../place/placement.ts'
 import type { StartAction } from '../reconcile/action.ts'
+import { resourceRequestsOf } from '../rules/nodes/capacity.ts'
+import { hasReservedRoom, reservationsOf } from '../share/reservations.ts'
 import { tenantOf } from '../share/tenants.ts'
 import type { State } from '../state/state.ts'
 import { type HeldRoom, heldFromTenant } from './held-room.ts'
-import { hasReservedRoom, reservationsOf } from './reservations.ts'
 
 /** The room is that of offers without an answer, of accepted ones whose tasks have no pod yet, and of shares. */
 export type Offered = HeldRoom & {

@@ -2,10 +2,10 @@
 import type { Resources } from '../model/container.ts'
 import type { NodeId } from '../model/node.ts'
 import type { NodeTable } from '../place/rows/node-table.ts'
-import { leftForStandby } from '../regions/standby.ts'
+import { leftForStandby } from '../place/standby.ts'
 import { type Amount, add, fits, subtract } from '../share/amount.ts'
+import { reservationsOf, unusedParts } from '../share/reservations.ts'
 import type { State } from '../state/state.ts'
-import { reservationsOf, unusedParts } from './reservations.ts'
 
 export const freeOn = (nodes: NodeTable, id: NodeId): Amount => {
   const row = nodes.rowOf.get(id)

@@ -1,15 +1,16 @@
 /** Builds the input of one fair-sharing cycle: the free resources of each node, and the frameworks and pods that compete for them. */
-import { takesNewPods } from '../capacity.ts'
+
 import type { Resources } from '../model/container.ts'
 import type { NodeId } from '../model/node.ts'
+import { takesNewPods } from '../rules/nodes/capacity.ts'
 import { type Amount, add, NOTHING, subtract } from '../share/amount.ts'
 import { lastStarts, useByNamespace } from '../share/namespace-use.ts'
+import { reservationsOf } from '../share/reservations.ts'
 import type { ShareInput, Taker, Tenant } from '../share/tenant.ts'
 import { tenantOfRole, tenantsOf } from '../share/tenants.ts'
 import type { State } from '../state/state.ts'
 import { endingOn } from './ending-pods.ts'
 import { isRefused, type Offer, type Seeker, type Standing } from './offer.ts'
-import { reservationsOf } from './reservations.ts'
 import { type FreeRoom, freeOn } from './room.ts'
 import type { UnusedRoom } from './unused-room.ts'
 import type { WaitingPods } from './waiting-pods.ts'

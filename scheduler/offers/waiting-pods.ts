@@ -1,11 +1,12 @@
 /** Pods of users' own workloads that wait for room. */
-import { declaredPorts, resourceRequestsOf } from '../capacity.ts'
+
 import type { WorkloadSpec } from '../model/workload.ts'
-import { namespaceOf } from '../namespace.ts'
+import { namespaceOf } from '../names/namespace.ts'
+import { declaredPorts, resourceRequestsOf } from '../rules/nodes/capacity.ts'
+import { hasVolumes } from '../rules/workloads/volumes.ts'
 import type { WaitingPod } from '../share/tenant.ts'
 import { tenantOf } from '../share/tenants.ts'
 import type { State } from '../state/state.ts'
-import { hasVolumes } from '../volumes.ts'
 
 export type WaitingPods = ReadonlyMap<string, readonly WaitingPod[]>
 

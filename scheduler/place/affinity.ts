@@ -1,13 +1,13 @@
 /** Pods that belong near others or apart from them (`podAffinity`): a filter, and the share of soft wishes. */
 import type { PodAffinity } from '../model/placement.ts'
 import type { Workload } from '../model/workload.ts'
+import type { Phrase } from '../primitives/phrases.ts'
+import { nodeMatcher } from '../rules/nodes/match.ts'
+import type { Census } from '../rules/pods/pod-places.ts'
+import { isSelected, workloadIn } from '../rules/pods/selector.ts'
 import type { Check, Filter } from './check.ts'
 import type { NodeColumns } from './columns.ts'
 import { wording } from './constraints.ts'
-import { nodeMatcher } from './match.ts'
-import type { Phrase } from './phrases.ts'
-import type { Census } from './pod-places.ts'
-import { isSelected, workloadIn } from './selector.ts'
 
 /** A wish prepared for one workload. `fits` follows the pods that are placed meanwhile. */
 type Wish = { readonly affinity: PodAffinity; readonly census: Census; fits(row: number): boolean }

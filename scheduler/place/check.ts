@@ -1,7 +1,7 @@
 /** The types of filters, which rule nodes out. */
 
+import type { Phrase } from '../primitives/phrases.ts'
 import type { NodeColumns } from './columns.ts'
-import type { Phrase } from './phrases.ts'
 import type { PlacementRequest } from './request.ts'
 
 /** A filter prepared for one request. */

@@ -1,11 +1,11 @@
 /** Hard constraints as filters. Each is evaluated once for each distinct value of its attribute. */
 import type { Node } from '../model/node.ts'
 import type { Constraint } from '../model/placement.ts'
-import { isInRegions } from '../regions/ranks.ts'
+import { type Phrase, shortened } from '../primitives/phrases.ts'
+import { anyListOf, attributeOf, isForbidding, testOf } from '../rules/nodes/match.ts'
+import { isInRegions } from '../rules/nodes/region-ranks.ts'
 import { attributeGuess } from './attributes.ts'
 import type { Filter } from './check.ts'
-import { anyListOf, attributeOf, isForbidding, testOf } from './match.ts'
-import { type Phrase, shortened } from './phrases.ts'
 
 /** Of the values that a constraint names. */
 const VALUES_LENGTH_MAX = 100

@@ -1,8 +1,8 @@
 /** The record of how a node was chosen, or why none was. Its size is limited. */
 import type { Candidate } from '../model/pod.ts'
+import { count, shortened } from '../primitives/phrases.ts'
 import type { Check } from './check.ts'
 import type { NodeColumns } from './columns.ts'
-import { count, shortened } from './phrases.ts'
 import { compareRanked, type Ranked } from './scores.ts'
 
 /** Candidates in a decision, which is part of the log and of each snapshot. */

@@ -3,18 +3,18 @@
  * and what would help.
  */
 import type { Node, Taint } from '../model/node.ts'
-import { standbyChecks } from '../regions/standby.ts'
-import { enforcesInternal, isInternalOnly, podNetworks } from '../services/pod-networks.ts'
+import type { Phrase } from '../primitives/phrases.ts'
+import { canRun, lacksPermission, runtimeNeeds } from '../rules/nodes/match.ts'
+import { repellingTaint, taintText } from '../rules/nodes/taints.ts'
+import { enforcesInternal, isInternalOnly, podNetworks } from '../rules/workloads/pod-networks.ts'
 import { affinityChecks } from './affinity.ts'
 import type { Check, Filter } from './check.ts'
 import type { NodeColumns } from './columns.ts'
 import { alternativeChecks, constraintChecks, regionChecks } from './constraints.ts'
-import { canRun, lacksPermission, runtimeNeeds } from './match.ts'
-import type { Phrase } from './phrases.ts'
 import { hasDynamicPorts, publishedFixedPort, takenFixedPort } from './ports.ts'
 import type { PlacementRequest } from './request.ts'
 import { resourceChecks } from './resources.ts'
-import { repellingTaint, taintText } from './taints.ts'
+import { standbyChecks } from './standby.ts'
 
 const nodeCheck = (
   columns: NodeColumns,

@@ -1,10 +1,11 @@
 /** Stops pods first whose successors cannot start beside them, but only if a successor then has a place, and within budgets. */
-import { nodeOfReused } from '../container-reuse.ts'
-import { isEnded, isOwner } from '../lifecycle.ts'
+
+import { isEnded, isOwner } from '../model/lifecycle.ts'
 import { isResting, isWantedSlot } from '../model/slots.ts'
 import type { ReconcileAction, StartAction } from '../reconcile/action.ts'
 import type { Budgets } from '../reconcile/budget.ts'
-import { versionOfSlot } from '../rollout/slot-version.ts'
+import { nodeOfReused } from '../rules/pods/container-reuse.ts'
+import { versionOfSlot } from '../rules/slots/slot-version.ts'
 import type { State } from '../state/state.ts'
 import { podsOfSlot } from '../state/tables.ts'
 import { place } from './place.ts'

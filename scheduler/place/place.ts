@@ -3,17 +3,18 @@
  * small chunks, because many equal pods in a row fill nodes unevenly.
  */
 import assert from 'node:assert'
-import { compareText } from '../canonical.ts'
-import { reusablePodOf } from '../container-reuse.ts'
-import { isEnded } from '../lifecycle.ts'
+import { isEnded } from '../model/lifecycle.ts'
 import type { NodeId } from '../model/node.ts'
 import type { Candidate, Pod } from '../model/pod.ts'
-import { hasReservedRoom } from '../offers/reservations.ts'
+import { compareText } from '../primitives/canonical.ts'
 import type { StartAction } from '../reconcile/action.ts'
-import { versionOfSlot } from '../rollout/slot-version.ts'
+import { reusablePodOf } from '../rules/pods/container-reuse.ts'
+import { versionOfSlot } from '../rules/slots/slot-version.ts'
+import { hasReservedRoom } from '../share/reservations.ts'
 import type { State } from '../state/state.ts'
 import { podsOfSlot } from '../state/tables.ts'
 import { mayOpen } from './affinity.ts'
+import { BestRows } from './best-rows.ts'
 import type { NodeColumns } from './columns.ts'
 import { candidatesOf, refusalSentence } from './decision.ts'
 import {
@@ -32,7 +33,6 @@ import {
 import type { Feasibility, Placed, Placements, Unplaced } from './placement.ts'
 import { allocatePorts } from './ports.ts'
 import { placementRequestOf, requestInGeneration } from './request.ts'
-import { BestRows } from './rows/best-rows.ts'
 import { bestOf, compareRanked, type Ranking, rank } from './scores.ts'
 
 /** Pods of a workload in one turn. */

@@ -1,8 +1,8 @@
 /** Allocates the host ports of a pod on a node: fixed ones as declared, the others from the node's range. */
 
-import { portKey } from '../capacity.ts'
 import type { Port } from '../model/container.ts'
 import type { PodPort } from '../model/pod.ts'
+import { portKey } from '../rules/nodes/capacity.ts'
 import type { NodeColumns } from './columns.ts'
 
 const NONE: readonly PodPort[] = []

@@ -2,25 +2,32 @@
  * Pods of lower priority stop for a pod that fits nowhere: the lowest and fewest of one node. Each of them is needed for that, and gets another
  * place when there is one.
  */
-import { compareText } from '../canonical.ts'
-import { declaredPorts, fitsResources, nodesByAddress, portKey, resourceRequestsOf } from '../capacity.ts'
-import { isOwner } from '../lifecycle.ts'
+
 import type { Resources } from '../model/container.ts'
+import { isOwner } from '../model/lifecycle.ts'
 import type { Node, NodeId } from '../model/node.ts'
 import type { Pod, PodId, PodPort } from '../model/pod.ts'
 import { isWantedSlot } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
-import { unusedOn } from '../offers/reservations.ts'
+import { compareText } from '../primitives/canonical.ts'
 import type { ReconcileAction, StartAction } from '../reconcile/action.ts'
 import type { Budgets } from '../reconcile/budget.ts'
-import { standbyGraceOf } from '../regions/grace.ts'
-import { inGeneration } from '../replacement.ts'
+import {
+  declaredPorts,
+  fitsResources,
+  nodesByAddress,
+  portKey,
+  resourceRequestsOf,
+} from '../rules/nodes/capacity.ts'
+import { inGeneration } from '../rules/pods/replacement.ts'
+import { mustRunOnce } from '../rules/pods/stopped-node.ts'
+import { ownVolumes } from '../rules/workloads/volumes.ts'
+import { unusedOn } from '../share/reservations.ts'
 import type { State } from '../state/state.ts'
 import { podsOfNode, podsOfSlot, slotKey } from '../state/tables.ts'
-import { mustRunOnce } from '../stopped-node.ts'
-import { ownVolumes } from '../volumes.ts'
 import { fittingNodes } from './place.ts'
 import type { Placed, Unplaced } from './placement.ts'
+import { standbyGraceOf } from './standby-grace.ts'
 
 type Stop = Extract<ReconcileAction, { type: 'stop' }>
 /** What a pod takes of a node. */

@@ -2,7 +2,7 @@
  * Nodes on probation get new pods only when no other node fits: an unstable node is better than none. So `apply` does not check this
  * filter.
  */
-import { lossesOf, probationLeftMs } from '../probation.ts'
+import { lossesOf, probationLeftMs } from '../rules/nodes/probation.ts'
 import type { Check } from './check.ts'
 import type { NodeColumns } from './columns.ts'
 

@@ -1,10 +1,10 @@
 /** What a workload needs of its nodes, and the number of its pods on each. Updated with each placed pod. */
 import assert from 'node:assert'
-import { declaredPorts, resourceRequestsOf } from '../capacity.ts'
-import { hashText } from '../hash.ts'
 import type { Resources } from '../model/container.ts'
 import type { Workload } from '../model/workload.ts'
-import { inGeneration } from '../replacement.ts'
+import { hashText } from '../primitives/hash.ts'
+import { declaredPorts, resourceRequestsOf } from '../rules/nodes/capacity.ts'
+import { inGeneration } from '../rules/pods/replacement.ts'
 import type { State } from '../state/state.ts'
 import type { NodeColumns } from './columns.ts'
 import type { Declared } from './ports.ts'

@@ -1,6 +1,7 @@
 /** Filters for reserved CPU and memory. A pod that reserves none of a resource fits everywhere. */
+
+import { amount, cores } from '../primitives/phrases.ts'
 import type { Check, Filter } from './check.ts'
-import { amount, cores } from './phrases.ts'
 
 type Resource = {
   readonly demand: number

@@ -2,15 +2,15 @@
  * Ranks the rows that fit. The keys of the strategy are compared one after the other. Soft constraints are weighed against them. Each key
  * is a column of whole numbers, so the order is exact and equal on all machines. Lower is better.
  */
-import { hashNumbers, hashText } from '../hash.ts'
-import { hasRegions, regionRankOf } from '../regions/ranks.ts'
+import { hashNumbers, hashText } from '../primitives/hash.ts'
+import { attributeOf } from '../rules/nodes/match.ts'
+import { hasRegions, regionRankOf } from '../rules/nodes/region-ranks.ts'
+import { repellingTaint } from '../rules/nodes/taints.ts'
 import { slotKey } from '../state/tables.ts'
 import type { SoftWishes } from './affinity.ts'
 import type { NodeColumns } from './columns.ts'
 import { byValue } from './constraints.ts'
-import { attributeOf } from './match.ts'
 import type { PlacementRequest } from './request.ts'
-import { repellingTaint } from './taints.ts'
 
 /** A soft constraint with a higher weight outweighs the strategy. One with a lower weight decides between similar nodes. */
 export const STRATEGY_WEIGHT = 50

@@ -1,9 +1,9 @@
 /** Volumes in placement: a pod runs only on the node that has its volumes. Updated with each placed pod. */
-import { isEnded } from '../lifecycle.ts'
+import { isEnded } from '../model/lifecycle.ts'
 import type { NodeId } from '../model/node.ts'
 import type { WorkloadSpec } from '../model/workload.ts'
+import { nodesOfVolume, ownVolumes } from '../rules/workloads/volumes.ts'
 import type { State } from '../state/state.ts'
-import { nodesOfVolume, ownVolumes } from '../volumes.ts'
 import type { Check } from './check.ts'
 import type { NodeColumns } from './columns.ts'
 

@@ -1,11 +1,11 @@
 /** Checks before an automatic drain whether the pods of the node may leave it, and other nodes have capacity for them. */
-import { isOwner } from '../lifecycle.ts'
+import { isOwner } from '../model/lifecycle.ts'
 import type { NodeId } from '../model/node.ts'
 import { place } from '../place/place.ts'
 import type { StartAction } from '../reconcile/action.ts'
 import { Budgets } from '../reconcile/budget.ts'
-import { canRunAlongside } from '../replacement.ts'
-import { versionOfSlot } from '../rollout/slot-version.ts'
+import { canRunAlongside } from '../rules/pods/replacement.ts'
+import { versionOfSlot } from '../rules/slots/slot-version.ts'
 import type { State } from '../state/state.ts'
 import { podsOfNode, podsOfSlot, slotKey } from '../state/tables.ts'
 

@@ -3,18 +3,18 @@
  * nothing. Plans are the same without it.
  */
 import { type Balance, Turns } from '../balance/balance.ts'
-import { RestlessPods } from '../balance/restless.ts'
-import { OpenSlots } from '../batch/open-slots.ts'
+import { RestlessPods } from '../balance/unsettled-pods.ts'
 import type { NodeId } from '../model/node.ts'
 import type { Workload } from '../model/workload.ts'
 import { NodeTable } from '../place/rows/node-table.ts'
 import { PodCounts } from '../place/rows/pod-counts.ts'
 import type { Review } from '../reconcile/slot-actions.ts'
 import { SlotNeeds } from '../reconcile/slot-needs.ts'
+import { hasVolumes } from '../rules/workloads/volumes.ts'
 import type { ChangeLog, RowChange } from '../state/changes.ts'
 import type { State } from '../state/state.ts'
 import { podsOfNode } from '../state/tables.ts'
-import { hasVolumes } from '../volumes.ts'
+import { OpenSlots } from './open-slots.ts'
 
 /** A workload that needed nothing. It needs nothing until one of its rows or nodes changes, or the time comes. */
 type Rest = {

@@ -1,14 +1,15 @@
 /** Which slots wait, and why: the list in the row of each workload. */
-import { isSame } from '../canonical.ts'
-import { silenceWords, waitsForSilence } from '../lease.ts'
-import { isEnded, isOwner } from '../lifecycle.ts'
+
+import { isEnded, isOwner } from '../model/lifecycle.ts'
 import { isResting, isWantedSlot } from '../model/slots.ts'
 import type { PendingSlot, Workload } from '../model/workload.ts'
-import { isMisplaced, isOutdated } from '../replacement.ts'
+import { isSame } from '../primitives/canonical.ts'
+import { silenceWords, waitsForSilence } from '../rules/pods/lease.ts'
+import { isMisplaced, isOutdated } from '../rules/pods/replacement.ts'
+import { movedVolume, waitsForNode } from '../rules/workloads/volumes.ts'
 import type { PlanChange } from '../state/plan-changes.ts'
 import type { State } from '../state/state.ts'
 import { podsOfNode, podsOfSlot, slotKey } from '../state/tables.ts'
-import { movedVolume, waitsForNode } from '../volumes.ts'
 
 /** The lowest pending slots of each workload are listed. The others usually have the same reason. */
 export const PENDING_KEPT_MAX = 100

@@ -3,12 +3,12 @@
  * start from the new state. Each step must change the state so that it is not decided again.
  */
 import { balanceSteps } from '../balance/steps.ts'
-import { batchSteps } from '../batch/steps.ts'
-import { rolloutSteps } from '../rollout/steps.ts'
-import { type NextTime, runSteps } from '../schedule/steps.ts'
+import { type NextTime, runSteps } from '../rules/schedule/steps.ts'
 import type { PlanChange } from '../state/plan-changes.ts'
 import type { State } from '../state/state.ts'
+import { batchSteps } from './batch-steps.ts'
 import type { PlanMemory } from './memory.ts'
+import { rolloutSteps } from './rollout-steps.ts'
 
 export type StepOptions = {
   readonly nowMs: number

@@ -2,8 +2,8 @@
 import type { Unplaced } from '../place/placement.ts'
 import type { ReconcileAction } from '../reconcile/action.ts'
 import type { Budgets } from '../reconcile/budget.ts'
+import { movedVolume } from '../rules/workloads/volumes.ts'
 import type { State } from '../state/state.ts'
-import { movedVolume } from '../volumes.ts'
 import type { WaitingSlot } from './pending.ts'
 
 type Stop = Extract<ReconcileAction, { type: 'stop' }>

@@ -2,18 +2,18 @@
  * How many pods a workload may miss. Each pod that the cluster stops without need passes here: in updates, drains and moves, and to make
  * room. What users stop themselves does not.
  */
-import { isEnded, isOwner, isReady } from '../lifecycle.ts'
+import { isEnded, isOwner, isReady } from '../model/lifecycle.ts'
 import type { NodeId } from '../model/node.ts'
 import type { Pod, PodId } from '../model/pod.ts'
 import { isResting, wantedSlots } from '../model/slots.ts'
 import type { Workload, WorkloadSpec } from '../model/workload.ts'
-import { toleratesFailures } from '../rollout/rules.ts'
-import { failingPodOf } from '../rollout/slot.ts'
+import { mustHurry } from '../rules/pods/termination-notice.ts'
+import { nextStartOf } from '../rules/slots/next-start.ts'
+import { viewSlot } from '../rules/slots/slot-view.ts'
+import { toleratesFailures } from '../rules/workloads/rollout.ts'
 import type { State } from '../state/state.ts'
 import { podsOfNode, podsOfSlot, podsOfWorkload } from '../state/tables.ts'
-import { mustHurry } from '../termination-notice.ts'
-import { nextStartOf } from './next-start.ts'
-import { viewSlot } from './slot.ts'
+import { failingPodOf } from './new-pod.ts'
 import { wantedNodes } from './wanted.ts'
 
 /** A slot, or for a global workload its node. */

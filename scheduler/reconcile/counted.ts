@@ -1,13 +1,13 @@
 /** Services and batches: a pod in each wanted slot, on any node. */
 
-import { takeTurns } from '../batch/turns.ts'
-import { whyOver } from '../batch/words.ts'
-import { isOwner } from '../lifecycle.ts'
+import { isOwner } from '../model/lifecycle.ts'
 import type { Workload } from '../model/workload.ts'
-import { isOver } from '../rollout/rules.ts'
+import { whyOver } from '../rules/workloads/batch-phrases.ts'
+import { isOver } from '../rules/workloads/rollout.ts'
+import { hasVolumes } from '../rules/workloads/volumes.ts'
 import { PLAN_CHANGES_MAX } from '../state/plan-changes.ts'
-import { hasVolumes } from '../volumes.ts'
 import type { ReconcileAction } from './action.ts'
+import { takeTurns } from './batch-turns.ts'
 import { inOrder } from './in-order.ts'
 import { rollOut } from './rollout.ts'
 import { type Review, type SlotNeed, stopAction } from './slot-actions.ts'

@@ -2,11 +2,12 @@
  * The first pods of a workload wait until each workload that it depends on is ready, or has succeeded (prior-work.ts). Of workloads that are
  * stopped, those that depend on others end first. A workload with `stopsWith` has pods only while those workloads are up.
  */
-import { dependenciesOf, dependencyCircle } from '../dependencies.ts'
-import { isEnded, isOwner, isReady } from '../lifecycle.ts'
+
+import { isEnded, isOwner, isReady } from '../model/lifecycle.ts'
 import { wantedSlots } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
-import { inNamespace, namespaceOf } from '../namespace.ts'
+import { inNamespace, namespaceOf } from '../names/namespace.ts'
+import { dependenciesOf, dependencyCircle } from '../rules/workloads/dependencies.ts'
 import type { State } from '../state/state.ts'
 import { podsOfWorkload } from '../state/tables.ts'
 import { IMAGE_HEALTH_LABEL, isHealthRequired } from '../validate/image-health.ts'

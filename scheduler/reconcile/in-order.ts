@@ -2,11 +2,11 @@
  * Ordered workloads, such as databases with a first member: slots start from the lowest and stop from the highest, one at a time. As in
  * Kubernetes' StatefulSets.
  */
-import { isEnded, isReady } from '../lifecycle.ts'
+import { isEnded, isReady } from '../model/lifecycle.ts'
 import type { Workload } from '../model/workload.ts'
+import { nextStartOf } from '../rules/slots/next-start.ts'
 import { podsOfWorkload, slotKey } from '../state/tables.ts'
 import type { ReconcileAction, StartAction } from './action.ts'
-import { nextStartOf } from './next-start.ts'
 import type { Review, SlotNeed } from './slot-actions.ts'
 
 /** As `WorkloadNeeds`. */

@@ -2,11 +2,12 @@
  * Work that must have succeeded before a workload starts, or gets a new version: a migration. An update that begins while it runs waits for it,
  * and fails when it fails.
  */
-import { dependencyCircle } from '../dependencies.ts'
+
 import { isTemplate } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
-import { inNamespace, namespaceOf } from '../namespace.ts'
-import { isOutdated } from '../replacement.ts'
+import { inNamespace, namespaceOf } from '../names/namespace.ts'
+import { isOutdated } from '../rules/pods/replacement.ts'
+import { dependencyCircle } from '../rules/workloads/dependencies.ts'
 import type { State } from '../state/state.ts'
 import { countWanted, slotEndsOf } from './wanted.ts'
 

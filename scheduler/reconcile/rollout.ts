@@ -1,7 +1,8 @@
 /** Rolling updates: which outdated slots are replaced now, and how. */
-import { isReady } from '../lifecycle.ts'
+import { isReady } from '../model/lifecycle.ts'
 import type { Workload } from '../model/workload.ts'
-import { canRunAlongside, isDrained, isMisplaced, isOutdated } from '../replacement.ts'
+import { canRunAlongside, isDrained, isMisplaced, isOutdated } from '../rules/pods/replacement.ts'
+import { isPresent } from '../rules/slots/slot-view.ts'
 import {
   canaryCountOf,
   delayEndMs,
@@ -10,12 +11,11 @@ import {
   isHalted,
   parallelismOf,
   toleratedFailuresOf,
-} from '../rollout/rules.ts'
-import { failingPodOf } from '../rollout/slot.ts'
-import { movedVolume } from '../volumes.ts'
+} from '../rules/workloads/rollout.ts'
+import { movedVolume } from '../rules/workloads/volumes.ts'
 import type { StartAction } from './action.ts'
+import { failingPodOf } from './new-pod.ts'
 import { whyUpdateWaits } from './prior-work.ts'
-import { isPresent } from './slot.ts'
 import { type Review, type SlotNeed, startActionOf, startWhenDue, stopAction } from './slot-actions.ts'
 
 /**

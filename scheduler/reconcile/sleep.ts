@@ -1,8 +1,8 @@
 /** Puts workloads to sleep that nobody uses: they have no pods until the next connection to their service. */
-import { isOwner, isReady } from '../lifecycle.ts'
+import { isOwner, isReady } from '../model/lifecycle.ts'
 import { isResting, wantedSlots } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
-import { isOutdated } from '../replacement.ts'
+import { isOutdated } from '../rules/pods/replacement.ts'
 import type { PlanChange } from '../state/plan-changes.ts'
 import type { State } from '../state/state.ts'
 import { podsOfSlot } from '../state/tables.ts'

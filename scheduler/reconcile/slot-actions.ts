@@ -1,20 +1,27 @@
 /** The next actions for one slot, and its phase in a rolling update. */
-import { spanOf } from '../batch/words.ts'
-import { blockedText, isBlocked } from '../blocked-ports.ts'
-import { losesFiles, nodeOfReused } from '../container-reuse.ts'
-import { isReady } from '../lifecycle.ts'
+
+import { isReady } from '../model/lifecycle.ts'
 import type { Node } from '../model/node.ts'
 import type { Pod } from '../model/pod.ts'
 import type { Workload } from '../model/workload.ts'
-import { isOneOff } from '../one-off.ts'
-import { canRunAlongside, isDrained, isMisplaced, isOutdated, targetOfMove } from '../replacement.ts'
+import { blockedText, isBlocked } from '../rules/network/blocked-ports.ts'
+import { losesFiles, nodeOfReused } from '../rules/pods/container-reuse.ts'
+import {
+  canRunAlongside,
+  isDrained,
+  isMisplaced,
+  isOutdated,
+  targetOfMove,
+} from '../rules/pods/replacement.ts'
+import { lastStopMs } from '../rules/pods/termination-notice.ts'
+import { nextStartOf } from '../rules/slots/next-start.ts'
+import type { SlotView } from '../rules/slots/slot-view.ts'
+import { spanOf } from '../rules/workloads/batch-phrases.ts'
+import { isOneOff } from '../rules/workloads/one-off.ts'
+import { movedVolume } from '../rules/workloads/volumes.ts'
 import type { State } from '../state/state.ts'
-import { lastStopMs } from '../termination-notice.ts'
-import { movedVolume } from '../volumes.ts'
 import type { ReconcileAction, StartAction } from './action.ts'
-import { nextStartOf } from './next-start.ts'
-import type { SlotView } from './slot.ts'
-import { moveTrialEndMs, trialEndMs } from './trial.ts'
+import { moveTrialEndMs, trialEndMs } from './min-ready.ts'
 
 /**
  * `outdated`: the slot has an old pod, and its replacement has not begun. `moving`: it is being replaced, and the new pod is not ready yet.

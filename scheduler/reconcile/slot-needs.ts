@@ -3,16 +3,16 @@
  * workload costs a plan only what it has to do.
  */
 
-import { isBlocked } from '../blocked-ports.ts'
-import { isOwner } from '../lifecycle.ts'
+import { isOwner } from '../model/lifecycle.ts'
 import type { Node, NodeId } from '../model/node.ts'
 import type { Pod } from '../model/pod.ts'
 import { isResting, isWantedSlot, wantedSlots } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
-import { isMisplaced, isOutdated } from '../replacement.ts'
+import { isBlocked } from '../rules/network/blocked-ports.ts'
+import { isMisplaced, isOutdated } from '../rules/pods/replacement.ts'
+import { viewSlot } from '../rules/slots/slot-view.ts'
 import type { State } from '../state/state.ts'
 import { podsOfSlot, podsOfWorkload, slotKey } from '../state/tables.ts'
-import { viewSlot } from './slot.ts'
 import { needOf, type Review, type SlotNeed } from './slot-actions.ts'
 
 export class SlotNeeds {

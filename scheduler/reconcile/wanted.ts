@@ -1,16 +1,17 @@
 /** How many pods a workload should have now. */
-import { compareText } from '../canonical.ts'
-import { isEnded, isOwner } from '../lifecycle.ts'
+
+import { isEnded, isOwner } from '../model/lifecycle.ts'
 import type { Node } from '../model/node.ts'
 import type { Pod } from '../model/pod.ts'
 import { isResting, isWantedSlot } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
-import { nodeMatcher } from '../place/match.ts'
-import { repellingTaint } from '../place/taints.ts'
+import { compareText } from '../primitives/canonical.ts'
+import { nodeMatcher } from '../rules/nodes/match.ts'
+import { repellingTaint } from '../rules/nodes/taints.ts'
+import { nextStartOf } from '../rules/slots/next-start.ts'
+import { groupBySlot, viewSlot } from '../rules/slots/slot-view.ts'
 import type { State } from '../state/state.ts'
 import { podsOfNode, podsOfWorkload } from '../state/tables.ts'
-import { nextStartOf } from './next-start.ts'
-import { groupBySlot, viewSlot } from './slot.ts'
 
 /** Nodes that should run a pod of a global workload, by id. A taint against new pods does not end a running one. */
 export const wantedNodes = (state: State, workload: Pick<Workload, 'spec'>): readonly Node[] => {

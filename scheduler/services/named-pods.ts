@@ -1,16 +1,22 @@
 /** All pods with an address of their own: DNS answers by what it knows of the one that asks. Pure. */
-import { isSame } from '../canonical.ts'
-import { isEnded } from '../lifecycle.ts'
+
+import { isEnded } from '../model/lifecycle.ts'
 import type { Meta } from '../model/meta.ts'
 import type { NodeId } from '../model/node.ts'
 import type { Pod, PodId, PodNetwork, PodTemplate } from '../model/pod.ts'
 import type { Workload } from '../model/workload.ts'
-import { filledName } from '../pod-names.ts'
-import { revisionOf } from '../replacement.ts'
+import { filledName } from '../names/pod-names.ts'
+import { isSame } from '../primitives/canonical.ts'
+import { revisionOf } from '../rules/pods/replacement.ts'
+import {
+  hasSeparateNetworks,
+  isInternalOnly,
+  namedNetworks,
+  podNetworks,
+} from '../rules/workloads/pod-networks.ts'
 import { versionOfRows, writtenSince } from '../state/changes.ts'
 import type { State } from '../state/state.ts'
 import { isHostAddress } from '../validate/texts.ts'
-import { hasSeparateNetworks, isInternalOnly, namedNetworks, podNetworks } from './pod-networks.ts'
 
 export type NamedPod = {
   readonly pod: PodId

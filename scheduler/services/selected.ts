@@ -1,12 +1,12 @@
 /** Which pods a service leads to. */
-import { isOwner, isReady } from '../lifecycle.ts'
+import { isOwner, isReady } from '../model/lifecycle.ts'
 import type { Pod } from '../model/pod.ts'
-import type { Service, ServiceSpec } from '../model/service.ts'
+import type { Service, ServiceSpec } from '../model/services/service.ts'
 import type { Workload } from '../model/workload.ts'
-import { bareName, namespaceOf } from '../namespace.ts'
-import { testOf } from '../place/match.ts'
-import { isOutdated, revisionOf } from '../replacement.ts'
-import { isBesideOld } from '../rollout/rules.ts'
+import { bareName, namespaceOf } from '../names/namespace.ts'
+import { testOf } from '../rules/nodes/match.ts'
+import { isOutdated, revisionOf } from '../rules/pods/replacement.ts'
+import { isBesideOld } from '../rules/workloads/rollout.ts'
 import type { State } from '../state/state.ts'
 import { podsOfSlot, podsOfWorkload } from '../state/tables.ts'
 

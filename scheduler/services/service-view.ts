@@ -1,14 +1,15 @@
 /** What others need of a service: its addresses and ports, and the pods behind them. */
-import { compareText } from '../canonical.ts'
+
 import type { Port } from '../model/container.ts'
 import type { Node, NodeId } from '../model/node.ts'
 import type { Pod, PodId, PodNetwork, PodPort } from '../model/pod.ts'
-import type { AssignedService, Service, ServicePort, ServiceSpec } from '../model/service.ts'
-import { revisionOf } from '../replacement.ts'
+import type { AssignedService, Service, ServicePort, ServiceSpec } from '../model/services/service.ts'
+import { compareText } from '../primitives/canonical.ts'
+import { nodePortOf } from '../rules/network/node-ports.ts'
+import { isLoopback } from '../rules/network/ranges.ts'
+import { revisionOf } from '../rules/pods/replacement.ts'
 import type { State } from '../state/state.ts'
 import { listeningPortOf } from './image-port.ts'
-import { nodePortOf } from './node-ports.ts'
-import { isLoopback } from './ranges.ts'
 
 /** A place where one port of a service answers. One of `own` and `host` is given at least. */
 export type Endpoint = {

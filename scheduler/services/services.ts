@@ -2,16 +2,17 @@
  * All services of the cluster with the pods behind them, for proxies, kernel rules, DNS and APIs. Every node asks for them at each change.
  * So views are kept, and only those are made again whose rows have changed.
  */
-import { compareText, isSame } from '../canonical.ts'
+
 import type { NodeId } from '../model/node.ts'
 import type { ClusterObject } from '../model/object.ts'
-import type { Service } from '../model/service.ts'
+import type { Service } from '../model/services/service.ts'
 import type { Workload } from '../model/workload.ts'
+import { compareText, isSame } from '../primitives/canonical.ts'
+import { namedNetworks } from '../rules/workloads/pod-networks.ts'
 import { versionOfRows, writtenSince } from '../state/changes.ts'
 import type { State } from '../state/state.ts'
 import { podsOfNode, podsOfWorkload } from '../state/tables.ts'
 import { LabelIndex, SelectorIndex, selectionOf } from './label-index.ts'
-import { namedNetworks } from './pod-networks.ts'
 import { isServing, selectedPods } from './selected.ts'
 import { type ServiceView, viewOf } from './service-view.ts'
 

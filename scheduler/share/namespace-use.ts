@@ -1,8 +1,9 @@
 /** What the pods of each namespace have now, and what its newest one needs. */
-import { isEnded } from '../lifecycle.ts'
+
 import type { Resources } from '../model/container.ts'
+import { isEnded } from '../model/lifecycle.ts'
 import type { Pod, PodId } from '../model/pod.ts'
-import { namespaceOf } from '../namespace.ts'
+import { namespaceOf } from '../names/namespace.ts'
 import type { State } from '../state/state.ts'
 import { type Amount, add, NOTHING, subtract } from './amount.ts'
 import { followPods } from './pod-sums.ts'

@@ -1,7 +1,8 @@
 /** One call of `shareOut`: what is left, and what each taker has got so far. */
-import { hashText } from '../hash.ts'
+
 import type { Resources } from '../model/container.ts'
 import type { NodeId } from '../model/node.ts'
+import { hashText } from '../primitives/hash.ts'
 import { type Amount, add, fits, NOTHING } from './amount.ts'
 import { FreeNodes, isWorthOffering } from './free-nodes.ts'
 import { count, groupsOf, guaranteedRoomOf, roomOf } from './groups.ts'

@@ -1,9 +1,9 @@
 /** Which tenant a workload belongs to, and what each tenant has now. */
 
-import { compareText } from '../canonical.ts'
 import type { Resources } from '../model/container.ts'
 import type { ClusterObject, ShareSettings } from '../model/object.ts'
-import { DEFAULT_NAMESPACE, isWorkloadName, namespaceOf } from '../namespace.ts'
+import { DEFAULT_NAMESPACE, isWorkloadName, namespaceOf } from '../names/namespace.ts'
+import { compareText } from '../primitives/canonical.ts'
 import { Table } from '../state/changes.ts'
 import type { State } from '../state/state.ts'
 import { lastStarts, useByNamespace } from './namespace-use.ts'

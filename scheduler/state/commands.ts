@@ -2,9 +2,10 @@
  * The commands of the log. Their proposer sets times and random ids, so `apply` is deterministic. `scheduler/README.md`
  * says how to add one.
  */
-import type { MachineRequest, MachineSettings } from '../cluster-autoscaler/model.ts'
+
 import type { Cluster, Grant, Role, TokenKind } from '../model/access.ts'
 import type { Actor, Note } from '../model/audit.ts'
+import type { MachineRequest, MachineSettings } from '../model/machines.ts'
 import type { Labels } from '../model/meta.ts'
 import type { ClusterNetwork } from '../model/network.ts'
 import type { DiskProblem, NodeId, Taint } from '../model/node.ts'

@@ -1,6 +1,6 @@
 /** Digests of the state. Nodes compare them to find a replica that differs. */
-import { canonicalText, compareText } from '../canonical.ts'
-import { TextHash } from '../hash.ts'
+import { canonicalText, compareText } from '../primitives/canonical.ts'
+import { TextHash } from '../primitives/hash.ts'
 import { type SnapshotData, snapshotOf } from './snapshot.ts'
 import type { State } from './state.ts'
 

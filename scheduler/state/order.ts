@@ -1,8 +1,9 @@
 /** The order of rows in snapshots and tables. So a restored state iterates like the original. */
-import { compareText } from '../canonical.ts'
+
 import type { ClusterObject } from '../model/object.ts'
 import type { Pod } from '../model/pod.ts'
 import type { Workload } from '../model/workload.ts'
+import { compareText } from '../primitives/canonical.ts'
 
 type Age = Pick<Pod, 'createdIndex' | 'workload' | 'slot' | 'id'>
 

@@ -2,7 +2,7 @@
 import type { ContainerSpec } from '../model/container.ts'
 import type { EnvSource, Mount, MountSource } from '../model/mount.ts'
 import { isPodInfo, POD_INFO } from '../model/pod-info.ts'
-import { isNamespace } from '../namespace.ts'
+import { isNamespace } from '../names/namespace.ts'
 import { checkNumber, type Report, Seen } from './report.ts'
 import { checkAbsolutePath, checkReference, checkRelativePath, ENV_KEY } from './texts.ts'
 

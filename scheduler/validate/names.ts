@@ -1,6 +1,6 @@
 /** Names and labels of workloads, objects and pods. */
 import type { Labels } from '../model/meta.ts'
-import { isWorkloadName } from '../namespace.ts'
+import { isWorkloadName } from '../names/namespace.ts'
 import type { Problem, Report } from './report.ts'
 
 /** Of all labels of a row together. Kubernetes has the same limit for annotations, and Docker none. */

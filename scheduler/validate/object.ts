@@ -1,6 +1,7 @@
 /** What the spec of a cluster object must satisfy beyond its shape. The same checks run at the API and in `apply`. */
-import { canonicalText } from '../canonical.ts'
+
 import type { ObjectSpec } from '../model/object.ts'
+import { canonicalText } from '../primitives/canonical.ts'
 import { checkLabels, checkName } from './names.ts'
 import { checkNumber, type Problem, type Report } from './report.ts'
 import { checkService } from './service.ts'

@@ -1,7 +1,7 @@
 /** Where pods may run: constraints, spreading and tolerations. */
 import type { Constraint, ConstraintOperator, PlacePolicy, PodAffinity } from '../model/placement.ts'
-import { compilePattern } from '../pattern.ts'
-import { isWhole } from '../place/match.ts'
+import { compilePattern } from '../primitives/pattern.ts'
+import { isWhole } from '../rules/nodes/match.ts'
 import { ATTRIBUTE, LABEL_KEY } from './names.ts'
 import { checkNumber, type Report, Seen } from './report.ts'
 

@@ -1,6 +1,6 @@
 /** What the containers of a pod share: names, DNS, namespaces, kernel settings and times. */
 import type { PodNetwork, PodTemplate } from '../model/pod.ts'
-import { isWorkloadName } from '../namespace.ts'
+import { isWorkloadName } from '../names/namespace.ts'
 import { COUNT_MAX } from './place.ts'
 import { checkNumber, type Report, Seen } from './report.ts'
 import { checkReference, HOST_NAME, isAddress, isHostAddress } from './texts.ts'

@@ -2,8 +2,8 @@
 import type { Delays, Schedule } from '../model/schedule.ts'
 import { isTemplate } from '../model/slots.ts'
 import type { WorkloadSpec } from '../model/workload.ts'
-import { inNamespace, isWorkloadName, namespaceOf } from '../namespace.ts'
-import { hasCalendar, hasDelays } from '../schedule/delays.ts'
+import { inNamespace, isWorkloadName, namespaceOf } from '../names/namespace.ts'
+import { hasCalendar, hasDelays } from '../rules/schedule/delays.ts'
 import { checkNumber, type Report, Seen } from './report.ts'
 import { checkReference } from './texts.ts'
 

@@ -2,9 +2,9 @@
  * The syntax of site rules, as far as it can be checked without libraries: for workload files and for the readers of labels. `apply` does not
  * use it. The proxy's own validator also compiles patterns and address ranges. No message repeats a password, a hash or a header's value.
  */
-import type { BasicAuth, Cors, ForwardAuth, HeaderValues, SiteRule } from '../model/site.ts'
-import { isWorkloadName } from '../namespace.ts'
-import { isLoopback } from '../services/ranges.ts'
+import type { BasicAuth, Cors, ForwardAuth, HeaderValues, SiteRule } from '../model/services/site.ts'
+import { isWorkloadName } from '../names/namespace.ts'
+import { isLoopback } from '../rules/network/ranges.ts'
 
 /** Of one site. Every request passes all of them. */
 export const SITE_RULES_MAX = 50

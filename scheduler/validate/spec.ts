@@ -1,10 +1,11 @@
 /** What a workload's spec must satisfy beyond its shape. The same checks run at the API and in `apply`. */
-import { isSame } from '../canonical.ts'
-import { resourceRequestsOf } from '../capacity.ts'
+
 import type { PodTemplate } from '../model/pod.ts'
 import type { WorkloadSpec } from '../model/workload.ts'
-import { inNamespace, isWorkloadName, namespaceOf } from '../namespace.ts'
-import { volumeNameOf } from '../volumes.ts'
+import { inNamespace, isWorkloadName, namespaceOf } from '../names/namespace.ts'
+import { isSame } from '../primitives/canonical.ts'
+import { resourceRequestsOf } from '../rules/nodes/capacity.ts'
+import { volumeNameOf } from '../rules/workloads/volumes.ts'
 import { checkChange } from './change.ts'
 import { checkLabels, checkName } from './names.ts'
 import { COUNT_MAX, checkPlace } from './place.ts'

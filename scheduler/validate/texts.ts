@@ -1,5 +1,5 @@
 /** Paths, addresses and names that several fields have. */
-import { isWorkloadName } from '../namespace.ts'
+import { isWorkloadName } from '../names/namespace.ts'
 import type { Report } from './report.ts'
 
 /** As Linux has it. */

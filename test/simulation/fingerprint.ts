@@ -1,7 +1,7 @@
 /** A hash of the whole state. Its objects are immutable, so each is hashed once. */
 
-import { hashText } from '../../scheduler/hash.ts'
 import { headOf, type State } from '../../scheduler/index.ts'
+import { hashText } from '../../scheduler/primitives/hash.ts'
 
 const known = new WeakMap<object, number>()
 

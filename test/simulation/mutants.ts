@@ -82,7 +82,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'retry-applied-again',
-    file: 'scheduler/state/apply.ts',
+    file: 'scheduler/apply/apply.ts',
     find: 'if (first) return first',
     replace: '',
     why: 'a retry after a leader change takes effect twice (thesis §6.3)',
@@ -98,7 +98,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'local-dice-in-apply',
-    file: 'scheduler/state/apply/nodes.ts',
+    file: 'scheduler/apply/cluster/nodes.ts',
     find: 'stateChangedAtMs: isBack ? step.atMs : node.stateChangedAtMs',
     replace: 'stateChangedAtMs: isBack ? Math.random() : node.stateChangedAtMs',
     why: 'a state machine with other inputs than the log differs between nodes',
@@ -106,7 +106,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'stale-plan-applied',
-    file: 'scheduler/state/apply/plan.ts',
+    file: 'scheduler/apply/plan/plan.ts',
     find: 'if (refusal) return refusal',
     replace: "if (refusal && refusal.code !== 'E_STALE_PLAN') return refusal",
     why: 'a plan from an older state starts pods that already run or are no longer wanted (Nomad plan queue)',
@@ -293,7 +293,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'condition-not-checked',
-    file: 'scheduler/state/apply/workloads.ts',
+    file: 'scheduler/apply/workloads/workloads.ts',
     find: 'if (before && checkIndex > 0 && knownVersion(tables, before) <= checkIndex) return null',
     replace: 'if (before && checkIndex > 0) return null',
     why: 'of two clients that change the same version, the first update is lost, on all replicas alike',

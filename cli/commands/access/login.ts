@@ -2,7 +2,7 @@
 import { Failure } from '../../../node/diagnostics/errors.ts'
 import { parseToken } from '../../../node/membership/token.ts'
 import { textOf } from '../../../node/transport/host-port.ts'
-import { isLoopback } from '../../../scheduler/services/ranges.ts'
+import { isLoopback } from '../../../scheduler/rules/network/ranges.ts'
 import { clientFor } from '../../client/client-for.ts'
 import {
   CONTEXT_NAME,

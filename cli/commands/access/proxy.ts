@@ -1,7 +1,7 @@
 /** `tutti proxy`: the API on an address of this machine, for programs that know no tokens. */
 import { once } from 'node:events'
 import { hostPortOf } from '../../../node/transport/host-port.ts'
-import { isLoopback } from '../../../scheduler/services/ranges.ts'
+import { isLoopback } from '../../../scheduler/rules/network/ranges.ts'
 import { targetFor } from '../../client/client-for.ts'
 import { createRelay } from '../../client/relay.ts'
 import { type Command, type CommandContext, option, usage } from '../../command.ts'

@@ -1,7 +1,7 @@
 /** `tutti ui`: opens the dashboard, with a link that lets its reader in. */
 import { spawn } from 'node:child_process'
 import { textOf } from '../../../node/transport/host-port.ts'
-import { isLoopback } from '../../../scheduler/services/ranges.ts'
+import { isLoopback } from '../../../scheduler/rules/network/ranges.ts'
 import { apiAddressOf } from '../../client/api-address.ts'
 import { type Command, option } from '../../command.ts'
 import { span } from '../../output/time.ts'

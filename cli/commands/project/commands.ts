@@ -2,7 +2,7 @@
 
 import { Failure, hasCode } from '../../../node/diagnostics/errors.ts'
 import type { WorkloadView } from '../../../node/dialects/native/schema.ts'
-import { isNamespace } from '../../../scheduler/namespace.ts'
+import { isNamespace } from '../../../scheduler/names/namespace.ts'
 import { type Call, type Command, type CommandContext, option } from '../../command.ts'
 import { confirm } from '../../confirm.ts'
 import { DEPLOY_TIMEOUT_MS, DETACH_OPTION, report, type Written, waitForAll } from '../../output/report.ts'

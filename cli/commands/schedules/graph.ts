@@ -1,5 +1,5 @@
 /** `tutti graph`: which batches follow which. */
-import { bareName } from '../../../scheduler/namespace.ts'
+import { bareName } from '../../../scheduler/names/namespace.ts'
 import { inTime } from '../../batch/runs-text.ts'
 import { argument } from '../../command.ts'
 import { jobState, jobsOf, relatedJobs, treeOf } from '../../output/job-graph.ts'

@@ -1,9 +1,10 @@
 /** The host ports in use at each address. Read from the pods there when a placement asks for them. */
-import { blockedBy } from '../../blocked-ports.ts'
-import { portKey } from '../../capacity.ts'
-import { isEnded } from '../../lifecycle.ts'
+
+import { isEnded } from '../../model/lifecycle.ts'
 import type { PodPort } from '../../model/pod.ts'
-import { isLoopback } from '../../services/ranges.ts'
+import { blockedBy } from '../../rules/network/blocked-ports.ts'
+import { isLoopback } from '../../rules/network/ranges.ts'
+import { portKey } from '../../rules/nodes/capacity.ts'
 import type { NodeTable } from './node-table.ts'
 
 /** Nodes that share an address share this record. */

@@ -2,12 +2,13 @@
  * The nodes as columns, with what their pods reserve: one row for each member, and one array for each quantity. Made from the whole state,
  * and then kept up to date by row changes.
  */
-import { compareText, isSame } from '../../canonical.ts'
-import { reservedOn } from '../../capacity.ts'
-import { hashText } from '../../hash.ts'
-import { isEnded } from '../../lifecycle.ts'
+
+import { isEnded } from '../../model/lifecycle.ts'
 import type { Node, NodeId } from '../../model/node.ts'
 import type { Pod, PodId } from '../../model/pod.ts'
+import { compareText, isSame } from '../../primitives/canonical.ts'
+import { hashText } from '../../primitives/hash.ts'
+import { reservedOn } from '../../rules/nodes/capacity.ts'
 import type { RowChange } from '../../state/changes.ts'
 import type { State } from '../../state/state.ts'
 import { podsOfNode, podsOfWorkload } from '../../state/tables.ts'

@@ -1,10 +1,10 @@
 /** How many pods of one workload each node has: for limits, and for spreading. */
-import { isEnded } from '../../lifecycle.ts'
+import { isEnded } from '../../model/lifecycle.ts'
 import type { Node, NodeId } from '../../model/node.ts'
 import type { Pod } from '../../model/pod.ts'
 import type { Workload } from '../../model/workload.ts'
-import { isDrained, isMisplaced, isOutdated } from '../../replacement.ts'
-import { isOutOfReach } from '../../rollout/slot-version.ts'
+import { isDrained, isMisplaced, isOutdated } from '../../rules/pods/replacement.ts'
+import { isOutOfReach } from '../../rules/slots/slot-version.ts'
 import type { State } from '../../state/state.ts'
 import { podsOfWorkload } from '../../state/tables.ts'
 

@@ -1,5 +1,5 @@
 /** Sets of IPv4 addresses or ports, as integer intervals. Integers cannot become syntax of the packet filter. */
-import { numberOfAddress } from '../ranges.ts'
+import { numberOfAddress } from '../../rules/network/ranges.ts'
 
 /** Both ends are included. */
 export type Interval = { readonly first: number; readonly last: number }

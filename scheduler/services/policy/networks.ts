@@ -4,15 +4,15 @@
  * A pod connects to others before the state has its address. So separate networks are deny lists, enforced at both ends: each pod's own rules
  * are installed before it starts. An internal network is an allow list, which has the unreported addresses of the nodes where members start.
  */
-import { isEnded } from '../../lifecycle.ts'
+import { isEnded } from '../../model/lifecycle.ts'
 import type { Pod } from '../../model/pod.ts'
 import type { WorkloadSpec } from '../../model/workload.ts'
-import { namespaceOf } from '../../namespace.ts'
+import { namespaceOf } from '../../names/namespace.ts'
+import { gatewayOf, isLoopback, numberOfAddress } from '../../rules/network/ranges.ts'
+import { hasSeparateNetworks, isInternalOnly, podNetworks } from '../../rules/workloads/pod-networks.ts'
 import { versionOfRows, writtenSince } from '../../state/changes.ts'
 import type { State } from '../../state/state.ts'
 import { podsOfNode, podsOfWorkload } from '../../state/tables.ts'
-import { hasSeparateNetworks, isInternalOnly, podNetworks } from '../pod-networks.ts'
-import { gatewayOf, isLoopback, numberOfAddress } from '../ranges.ts'
 import type { Allowed } from './allowed.ts'
 import { type Interval, intersectIntervals, mergeIntervals, subtractIntervals } from './intervals.ts'
 import type { Ports } from './parse.ts'

@@ -1,9 +1,9 @@
 /** Translates Traefik's labels into sites. A router with a protection that Tutti cannot enforce becomes a site that denies requests. */
 import type { Labels } from '../../model/meta.ts'
-import type { SiteRule } from '../../model/site.ts'
+import type { SiteRule } from '../../model/services/site.ts'
 import { reviewSettings, type UnsupportedSetting } from '../../validate/settings.ts'
 import { SITE_RULES_MAX } from '../../validate/site-rules.ts'
-import { type Place, parseRule } from '../label-rule.ts'
+import { type Place, parseRule } from './label-rule.ts'
 import { isFalse, type LabelReading, type LabelSite, splitList, trimSlashes } from './places.ts'
 import { exceedsRulesLength, restrictsAccess, SITE_RULES_LENGTH_MAX, withRules } from './site-rules.ts'
 import { translateMiddleware } from './traefik-middlewares.ts'

@@ -2,8 +2,9 @@
  * Merges the routes of a workload's Traefik routers into sites. Traefik has a router for each scheme and chooses by priority. Tutti has one
  * site for both schemes, and chooses the most exact host and then the longest path. Where the two differ, the stricter result counts.
  */
-import { isSame } from '../../canonical.ts'
-import type { SiteRule } from '../../model/site.ts'
+
+import type { SiteRule } from '../../model/services/site.ts'
+import { isSame } from '../../primitives/canonical.ts'
 import { type LabelSite, placeKeyOf } from './places.ts'
 import { escapePattern, restrictsAccess, withRules } from './site-rules.ts'
 import { stripRuleOf } from './traefik-middlewares.ts'

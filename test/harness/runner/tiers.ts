@@ -65,7 +65,7 @@ export const TIER_PATHS: Readonly<Record<Tier, readonly string[]>> = {
     'test/contract/storage/failing-fsync.test.ts',
     'test/contract/storage/quota.test.ts',
     'test/unit/harness/install-released.test.ts',
-    'test/unit/scheduler/state/released-twin.test.ts',
+    'test/unit/scheduler/apply/released-twin.test.ts',
     // Real daemons.
     'test/contract/leave.test.ts',
     'test/contract/membership/intruders.test.ts',

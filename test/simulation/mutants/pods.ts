@@ -4,7 +4,7 @@ import type { Mutant } from './mutant.ts'
 export const POD_MUTANTS: readonly Mutant[] = [
   {
     name: 'volume-forgotten',
-    file: 'scheduler/volumes.ts',
+    file: 'scheduler/rules/workloads/volumes.ts',
     find: 'return [spec.node, spec.movingTo].filter(node => node != null)',
     replace: 'return []',
     why: 'a pod that starts on another node than its volume finds it empty',
@@ -31,7 +31,7 @@ export const POD_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'config-without-new-pods',
-    file: 'scheduler/state/apply/objects.ts',
+    file: 'scheduler/apply/objects/objects.ts',
     find: "if (workload.spec.kind !== 'batch' && !isResting(workload)) replacePods(tables, workload, step)",
     replace: 'void [isResting, replacePods, workload, step]',
     why: 'pods run on with a password that was changed',
@@ -49,7 +49,7 @@ export const POD_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'node-port-given-twice',
-    file: 'scheduler/state/apply/network/node-ports.ts',
+    file: 'scheduler/apply/network/node-ports.ts',
     find: 'of publishedPorts(tables, key))',
     replace: 'of [...publishedPorts(tables, key)].slice(0, 0))',
     why: 'clients of one service reach the pods of another',

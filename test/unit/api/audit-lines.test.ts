@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 import { auditLines } from '../../../node/dialects/native/audit-lines.ts'
 import type { AuditLine } from '../../../node/dialects/native/schema-access.ts'
 import type { State } from '../../../scheduler/index.ts'
-import { AUDIT_KEPT_MAX } from '../../../scheduler/state/audit/trail.ts'
+import { AUDIT_KEPT_MAX } from '../../../scheduler/state/audit-trail.ts'
 import { id, World } from '../scheduler/fixtures.ts'
 
 const BY = { who: 'local', from: null, node: id('ash') }

@@ -62,7 +62,7 @@ const workOf = async (
     )
     const checks =
       count('scheduler/validate/spec.ts', 'validateSpec') -
-      count('scheduler/state/apply/workloads.ts', 'applyWorkload')
+      count('scheduler/apply/workloads/workloads.ts', 'applyWorkload')
     return { linearReads, translations, checks }
   } finally {
     Object.assign(consensus, { barrier })

@@ -3,7 +3,7 @@
  * and its ports and resources are available. Only the pod's own node reports on it.
  */
 import { isWantedSlot, type Node, type Pod, type State, type Workload } from '../../../../scheduler/index.ts'
-import { nodeMatcher } from '../../../../scheduler/place/match.ts'
+import { nodeMatcher } from '../../../../scheduler/rules/nodes/match.ts'
 import type { Committed } from '../../history.ts'
 import type { Check } from '../checker.ts'
 

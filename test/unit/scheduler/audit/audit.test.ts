@@ -15,7 +15,7 @@ import {
   snapshotOf,
   type Trail,
 } from '../../../../scheduler/index.ts'
-import { AUDIT_KEPT_MAX } from '../../../../scheduler/state/audit/trail.ts'
+import { AUDIT_KEPT_MAX } from '../../../../scheduler/state/audit-trail.ts'
 import { id, nodeFacts, SECRET, spec, World } from '../fixtures.ts'
 
 const BY: Actor = { who: 'token/t9', from: '10.0.0.9', node: id('ash') }

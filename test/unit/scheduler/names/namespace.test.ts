@@ -1,7 +1,12 @@
 /** Names of workloads and namespaces, as the state has them. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { inNamespace, isNamespace, isWorkloadName, namespaceOf } from '../../../../scheduler/namespace.ts'
+import {
+  inNamespace,
+  isNamespace,
+  isWorkloadName,
+  namespaceOf,
+} from '../../../../scheduler/names/namespace.ts'
 import { spec, World } from '../fixtures.ts'
 
 const long = 'w'.repeat(253)

@@ -2,7 +2,6 @@
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { hashNumbers, hashText } from '../../../../scheduler/hash.ts'
 import {
   type Constraint,
   isEnded,
@@ -16,7 +15,8 @@ import {
   type Workload,
   type WorkloadSpec,
 } from '../../../../scheduler/index.ts'
-import { revisionOf } from '../../../../scheduler/replacement.ts'
+import { hashNumbers, hashText } from '../../../../scheduler/primitives/hash.ts'
+import { revisionOf } from '../../../../scheduler/rules/pods/replacement.ts'
 import { actions, specs, startCluster } from '../arbitrary.ts'
 import { storageActions, storedSpecs } from '../arbitrary-storage.ts'
 import { World } from '../fixtures.ts'

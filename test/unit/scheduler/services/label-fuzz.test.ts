@@ -2,9 +2,9 @@
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { parseRule } from '../../../../scheduler/services/label-rule.ts'
-import { sitesInLabels } from '../../../../scheduler/services/label-sites.ts'
 import { readIngress } from '../../../../scheduler/services/proxies/ingress-sites.ts'
+import { parseRule } from '../../../../scheduler/services/proxies/label-rule.ts'
+import { sitesInLabels } from '../../../../scheduler/services/sites/label-sites.ts'
 
 /** The slowest input takes a few dozen milliseconds. Quadratic work on these sizes takes many seconds. */
 const CPU_MS_MAX = 750

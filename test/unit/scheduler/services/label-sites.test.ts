@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { sitesOf } from '../../../../scheduler/index.ts'
-import { reviewSiteLabels, sitesInLabels } from '../../../../scheduler/services/label-sites.ts'
+import { reviewSiteLabels, sitesInLabels } from '../../../../scheduler/services/sites/label-sites.ts'
 import { World } from '../fixtures.ts'
 
 type Labels = Readonly<Record<string, string>>

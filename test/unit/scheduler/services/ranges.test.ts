@@ -13,7 +13,7 @@ import {
   parseRange,
   subnetOf,
   whyNoNetwork,
-} from '../../../../scheduler/services/ranges.ts'
+} from '../../../../scheduler/rules/network/ranges.ts'
 
 test('each node has a subnet of the pods’ range, and is its first address', () => {
   assert.is(nodeNumberMax(NETWORK_DEFAULT), 1_023)

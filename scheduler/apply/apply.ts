@@ -1,0 +1,208 @@
+/**
+ * The state machine: applies the entries of the log to the state. It is deterministic, so equal logs give equal states on all nodes. It
+ * checks the leader's plans and makes none.
+ */
+import assert from 'node:assert'
+import type { Command, Outcome, Refusal, Request } from '../state/commands.ts'
+import type { State } from '../state/state.ts'
+import { rememberRequest, type Tables, tablesOf } from '../state/tables.ts'
+import { appendAuditNotes } from './audit/notes.ts'
+import { recordCommand } from './audit/record.ts'
+import {
+  createToken,
+  initCluster,
+  revokeToken,
+  setRegionLoss,
+  setVoters,
+  setZoneLoss,
+} from './cluster/access.ts'
+import { activateNode, drainNode } from './cluster/drain.ts'
+import { fenceNode } from './cluster/fence.ts'
+import { setMachines, trackMachines } from './cluster/machines.ts'
+import { setNode } from './cluster/node-settings.ts'
+import {
+  joinNode,
+  leaveNode,
+  raiseProtocols,
+  setDisk,
+  setNodeState,
+  stopNode,
+  updateNode,
+} from './cluster/nodes.ts'
+import { shareKeys } from './cluster/share-keys.ts'
+import { deleteExpiredRows } from './expiry.ts'
+import { applyGroup, commandsOf } from './group.ts'
+import { setNetwork } from './network/ranges.ts'
+import { useWorkload } from './network/use.ts'
+import { putObject } from './objects/objects.ts'
+import { applyPlan } from './plan/plan.ts'
+import { markStatus } from './status.ts'
+import { type ApplyContext, refuse } from './step.ts'
+import { removePod } from './workloads/pods.ts'
+import { removeObject, removeWorkload } from './workloads/remove.ts'
+import { renameWorkload } from './workloads/rename.ts'
+import { reportPods } from './workloads/reports.ts'
+import { steerRollout } from './workloads/rollouts.ts'
+import { followRuns } from './workloads/run-results.ts'
+import { runWorkload } from './workloads/runs.ts'
+import {
+  applyWorkload,
+  autoscaleWorkload,
+  restartWorkload,
+  rollBackWorkload,
+  scaleWorkload,
+  stopWorkload,
+} from './workloads/workloads.ts'
+
+/** For a fork of the state (fork.ts), which has neither requests nor an audit trail. */
+export const tryCommand = (tables: Tables, command: Command): Refusal | null =>
+  runWhole(tables, { requestId: '', command }, { index: tables.index, atMs: command.atMs })
+
+/** Where in the log an entry stands. */
+export type EntryId = { readonly index: number; readonly term: number }
+
+/** For entries without a command, such as configuration changes. Entries come in order, each once. */
+export const skipEntry = (state: State, { index, term }: EntryId): void => {
+  const tables = tablesOf(state)
+  assert(index > tables.index, 'entries are applied in order, each once')
+  assert(term >= tables.term, 'terms never fall along the log')
+  tables.index = index
+  tables.term = term
+}
+
+/**
+ * Applies one command in place. A refused command changes only the table of requests and the audit trail. A repeated request gets the first
+ * outcome and changes nothing.
+ */
+export const apply = (state: State, request: Request, at: EntryId): Outcome => {
+  skipEntry(state, at)
+  const tables = tablesOf(state)
+  tables.recorder.begin(at.index, request.command.atMs)
+  const first = tables.requests.get(request.requestId)
+  if (first) return first
+  if (mayBeForgotten(tables, request)) return tooLate(at.index)
+  const { command, by } = request
+  const step = { index: at.index, atMs: command.atMs, ...(by === undefined ? {} : { by: by.who }) }
+  const refusal =
+    command.type === 'group/Apply'
+      ? applyGroup(tables, command, step, (each, at) => runWhole(tables, { ...request, command: each }, at))
+      : runWhole(tables, request, step)
+  if (!refusal && isRare(request.command)) deleteExpiredRows(tables, step.atMs)
+  const outcome: Outcome = refusal ? { ok: false, index: at.index, refusal } : { ok: true, index: at.index }
+  for (const each of commandsOf(command)) recordCommand(tables, { ...request, command: each }, outcome)
+  rememberRequest(tables, request.requestId, outcome)
+  return outcome
+}
+
+/**
+ * Whether this may be a retry whose first outcome is no longer stored. It must not be applied again. It looks like a late request, so both
+ * are refused. The refusal is not stored, so a new request may succeed.
+ */
+const mayBeForgotten = ({ forgottenIndex }: Tables, { afterIndex }: Request): boolean =>
+  afterIndex !== undefined && afterIndex < forgottenIndex
+
+const tooLate = (index: number): Outcome => ({
+  ok: false,
+  index,
+  refusal: refuse('E_TIMEOUT', 'the request is too old: its result is no longer stored'),
+})
+
+const isRare = ({ type }: Command): boolean => type !== 'plan/Apply' && type !== 'pod/Report'
+
+const runWhole = (tables: Tables, request: Request, step: ApplyContext): Refusal | null => {
+  const refusal = run(tables, request, step)
+  assert(!refusal || tables.recorder.recorded.length === 0, 'a refused command changes no row')
+  if (refusal) return refusal
+  followRuns(tables, step)
+  markStatus(tables)
+  return null
+}
+
+const run = (tables: Tables, { command, requestId }: Request, step: ApplyContext): Refusal | null => {
+  switch (command.type) {
+    case 'cluster/Init':
+      return initCluster(tables, command, step)
+    case 'cluster/SetVoters':
+      return setVoters(tables, command)
+    case 'cluster/SetZoneLoss':
+      return setZoneLoss(tables, command)
+    case 'cluster/SetRegionLoss':
+      return setRegionLoss(tables, command)
+    case 'cluster/SetMachines':
+      return setMachines(tables, command)
+    case 'cluster/TrackMachines':
+      return trackMachines(tables, command)
+    case 'cluster/Upgrade':
+      return raiseProtocols(tables, command)
+    case 'cluster/SetNetwork':
+      return setNetwork(tables, command)
+    case 'cluster/ShareKeys':
+      return shareKeys(tables, command)
+    case 'token/Create':
+      return createToken(tables, command)
+    case 'token/Revoke':
+      return revokeToken(tables, command)
+    case 'node/Join':
+      return joinNode(tables, command, step)
+    case 'node/Update':
+      return updateNode(tables, command, step)
+    case 'node/Stop':
+      return stopNode(tables, command, step)
+    case 'node/SetDisk':
+      return setDisk(tables, command, step)
+    case 'node/Verdict':
+      return setNodeState(tables, command, step)
+    case 'node/Fence':
+      return fenceNode(tables, command)
+    case 'node/Drain':
+      return drainNode(tables, command, step)
+    case 'node/Activate':
+      return activateNode(tables, command, step)
+    case 'node/Set':
+      return setNode(tables, command, step)
+    case 'node/Leave':
+      return leaveNode(tables, command, step)
+    case 'workload/Apply':
+      return applyWorkload(tables, command, step)
+    case 'workload/Scale':
+      return scaleWorkload(tables, command, step)
+    case 'workload/Autoscale':
+      return autoscaleWorkload(tables, command, step)
+    case 'workload/Stop':
+      return stopWorkload(tables, command, step)
+    case 'workload/Restart':
+      return restartWorkload(tables, command, step)
+    case 'workload/Rollback':
+      return rollBackWorkload(tables, command, step)
+    case 'workload/Rollout':
+      return steerRollout(tables, command, step)
+    case 'workload/Run':
+      return runWorkload(tables, command, step)
+    case 'workload/Use':
+      return useWorkload(tables, command)
+    case 'workload/Remove':
+      return removeWorkload(tables, command, step)
+    case 'workload/Rename':
+      return renameWorkload(tables, command, step)
+    case 'pod/Remove':
+      return removePod(tables, command, step)
+    case 'object/Put':
+      return putObject(tables, command, step)
+    case 'object/Remove':
+      return removeObject(tables, command, step)
+    case 'plan/Apply':
+      return applyPlan(tables, command, step)
+    case 'pod/Report':
+      return reportPods(tables, command, step)
+    case 'audit/Note':
+      return appendAuditNotes(tables, command, step, requestId)
+    case 'group/Apply':
+      return refuse('E_INVALID', 'a group has no groups in it')
+    default:
+      return unreachable(command)
+  }
+}
+
+const unreachable = (command: never): never => {
+  throw new assert.AssertionError({ message: `no function for command ${JSON.stringify(command)}` })
+}

@@ -1,0 +1,26 @@
+/** Audit events that nodes report, such as refused logins. */
+
+import type { Command, Refusal } from '../../state/commands.ts'
+import type { Tables } from '../../state/tables.ts'
+import { type ApplyContext, refuse } from '../step.ts'
+import { recordNote } from './record.ts'
+
+type TakeDown = Extract<Command, { type: 'audit/Note' }>
+
+/** In one command. A node with more events reports the number of the others. */
+export const NOTES_MAX = 32
+
+export const appendAuditNotes = (
+  tables: Tables,
+  { node, notes }: TakeDown,
+  step: ApplyContext,
+  requestId: string,
+): Refusal | null => {
+  if (notes.length > NOTES_MAX)
+    return refuse('E_INVALID', `at most ${NOTES_MAX} notes are taken down at once`, { notes: notes.length })
+  for (const note of notes)
+    if (note.trail !== 'done' && note.trail !== 'tried')
+      return refuse('E_INVALID', 'a note belongs to one of the trails')
+  for (const note of notes) recordNote(tables, note, { index: step.index, node, requestId })
+  return null
+}

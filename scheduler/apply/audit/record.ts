@@ -1,0 +1,159 @@
+/** Makes the record of the audit trail for each entry of the log: who sent it, from where, and the result. */
+
+import type { Actor, AuditRecord, Note } from '../../model/audit.ts'
+import type { NodeId } from '../../model/node.ts'
+import { append } from '../../state/audit-trail.ts'
+import type { Command, Outcome, Request } from '../../state/commands.ts'
+import { slotKey, type Tables } from '../../state/tables.ts'
+import { objectKey } from '../../validate/object.ts'
+
+const TEXT_LENGTH_MAX = 256
+
+/** Commands that the cluster itself decides on. They have events, and no audit records. */
+const OWN_COMMANDS: ReadonlySet<Command['type']> = new Set([
+  'plan/Apply',
+  'pod/Report',
+  'node/Verdict',
+  'node/SetDisk',
+  'node/Fence',
+  'audit/Note',
+  'cluster/SetNetwork',
+  'cluster/Upgrade',
+  'cluster/TrackMachines',
+  'workload/Use',
+  'workload/Autoscale',
+])
+
+/** Records one command with its result. `tables` already contain its changes. */
+export const recordCommand = (
+  tables: Tables,
+  { command, by, requestId }: Request,
+  outcome: Outcome,
+): void => {
+  if (OWN_COMMANDS.has(command.type)) return
+  // The trail begins with the first entry that names its sender. So all nodes begin at the same one, even if they started from
+  // different snapshots of a program without a trail.
+  if (by === undefined && tables.audit.done.next === 1) return
+  const [target, detail] = summaryOf(tables, command)
+  append(tables.audit, 'done', {
+    index: outcome.index,
+    atMs: command.atMs,
+    ...attributionOf(tables, command, by),
+    action: command.type,
+    target: cut(target),
+    detail: cut(detail),
+    outcome: outcome.ok ? 'ok' : outcome.refusal.code,
+    requestId,
+  })
+}
+
+/** Records an event that a node reports, such as a refused login. */
+export const recordNote = (
+  tables: Tables,
+  note: Note,
+  at: { readonly index: number; readonly node: string; readonly requestId: string },
+): void =>
+  append(tables.audit, note.trail, {
+    index: at.index,
+    atMs: note.seenAtMs,
+    who: cut(note.who),
+    name: tokenName(tables, note.who),
+    from: note.from === null ? null : cut(note.from),
+    node: nodeName(tables, at.node),
+    action: cut(note.action),
+    target: cut(note.target),
+    detail: cut(note.detail),
+    outcome: cut(note.outcome),
+    requestId: at.requestId,
+  })
+
+type Attribution = Pick<AuditRecord, 'who' | 'name' | 'from' | 'node'>
+
+/** Commands of the nodes themselves have no actor, and neither have entries of older programs. */
+const attributionOf = (tables: Tables, command: Command, by: Actor | undefined): Attribution => {
+  if (by !== undefined)
+    return {
+      who: cut(by.who),
+      name: tokenName(tables, by.who),
+      from: by.from === null ? null : cut(by.from),
+      node: nodeName(tables, by.node),
+    }
+  if (command.type === 'node/Join')
+    return {
+      who: `token/${cut(command.tokenId)}`,
+      name: tokenName(tables, `token/${command.tokenId}`),
+      from: command.node.peerAddress,
+      node: command.node.name,
+    }
+  if (command.type === 'node/Update' || command.type === 'cluster/Init')
+    return { who: 'node', name: null, from: null, node: command.node.name }
+  const node = command.type === 'node/Stop' ? nodeName(tables, command.id) : ''
+  return { who: 'node', name: null, from: null, node }
+}
+
+/** What the command changes, and a short detail. Never a field that may contain a secret of the user. */
+const summaryOf = (tables: Tables, command: Command): readonly [target: string, detail: string] => {
+  switch (command.type) {
+    case 'cluster/Init':
+      return ['cluster', `by node ${command.node.name}`]
+    case 'cluster/SetVoters':
+      return ['cluster', `at most ${command.votersMax} nodes vote`]
+    case 'cluster/SetMachines':
+      return [
+        'cluster',
+        command.settings ? `${command.settings.min} to ${command.settings.max} machines` : 'no machines',
+      ]
+    case 'cluster/ShareKeys':
+      return ['cluster', `the key of secrets, to ${Object.keys(command.sealed).length} nodes`]
+    case 'token/Create': {
+      const { id, kind, role, namespace } = command.token
+      return [`token/${id}`, kind === 'join' ? 'join' : `${role}${namespace ? ` in ${namespace}` : ''}`]
+    }
+    case 'token/Revoke':
+      return [`token/${command.id}`, '']
+    case 'node/Join':
+    case 'node/Update':
+      return [`node/${command.node.name}`, `version ${command.node.version}`]
+    case 'node/Stop':
+    case 'node/Drain':
+    case 'node/Activate':
+    case 'node/Set':
+    case 'node/Leave':
+      return [`node/${nodeName(tables, command.id)}`, '']
+    case 'workload/Apply':
+      return [`workload/${command.spec.name}`, `${command.spec.kind}, ${command.spec.count} wanted`]
+    case 'workload/Scale':
+      return [`workload/${command.name}`, `${command.count} wanted`]
+    case 'workload/Rollback':
+      return [`workload/${command.name}`, command.version === null ? '' : `to version ${command.version}`]
+    case 'workload/Rollout':
+      return [`workload/${command.name}`, command.action]
+    case 'workload/Run':
+      return [`workload/${command.name}`, '']
+    case 'workload/Rename':
+      return [`workload/${command.to}`, `from ${command.name}`]
+    case 'pod/Remove': {
+      const pod = tables.pods.get(command.id)
+      return [pod ? `pod/${slotKey(pod.workload, pod.slot)}` : `pod/${command.id}`, '']
+    }
+    case 'object/Put':
+      return [objectKey(command.spec), '']
+    case 'object/Remove':
+      return [command.key, '']
+    case 'workload/Stop':
+    case 'workload/Restart':
+    case 'workload/Remove':
+      return [`workload/${command.name}`, '']
+    default:
+      return ['', '']
+  }
+}
+
+const nodeName = (tables: Tables, id: string): string => tables.nodes.get(id as NodeId)?.name ?? cut(id)
+
+const tokenName = (tables: Tables, who: string): string | null =>
+  who.startsWith('token/') ? (tables.tokens.get(who.slice('token/'.length))?.name ?? null) : null
+
+/** Some texts come from outside, and may have any length. */
+const cut = (text: string): string =>
+  text.length <= TEXT_LENGTH_MAX ? text : `${text.slice(0, TEXT_LENGTH_MAX - 1)}…`

@@ -1,0 +1,208 @@
+/** Commands about members: join, update, stop, state changes and leave. */
+
+import type { Token } from '../../model/access.ts'
+import type { Labels } from '../../model/meta.ts'
+import type { Node, NodeId, NodeState } from '../../model/node.ts'
+import { isSame } from '../../primitives/canonical.ts'
+import { lossesAfter } from '../../rules/nodes/probation.ts'
+import { KEEP_PODS_MS_MAX } from '../../rules/pods/stopped-node.ts'
+import { hasVanished } from '../../rules/pods/termination-notice.ts'
+import { reservationKey } from '../../share/reservations.ts'
+import type { Command, Refusal } from '../../state/commands.ts'
+import { departedOf } from '../../state/departed.ts'
+import type { NodeRegistration } from '../../state/node-reports.ts'
+import { setCluster, type Tables } from '../../state/tables.ts'
+import { withNumber } from '../network/ranges.ts'
+import { checkProtocol, isOldEntry, protocolOf } from '../protocol.ts'
+import { type ApplyContext, refuse } from '../step.ts'
+import { checkJoinToken } from './join-token.ts'
+import { overrideLabels } from './label-overrides.ts'
+
+type Join = Extract<Command, { type: 'node/Join' }>
+type Update = Extract<Command, { type: 'node/Update' }>
+type SetState = Extract<Command, { type: 'node/Verdict' }>
+type Stop = Extract<Command, { type: 'node/Stop' }>
+type SetDisk = Extract<Command, { type: 'node/SetDisk' }>
+type Upgrade = Extract<Command, { type: 'cluster/Upgrade' }>
+type Leave = Extract<Command, { type: 'node/Leave' }>
+
+/** The row of a new member. The token's labels override those of the node, because an admin has set them. */
+export const nodeOf = (facts: NodeRegistration, grantedLabels: Labels, step: ApplyContext): Node => ({
+  ...facts,
+  labels: { ...facts.labels, ...grantedLabels },
+  grantedLabels,
+  state: 'alive',
+  schedulable: true,
+  joinedIndex: step.index,
+  modifiedIndex: step.index,
+  stateChangedAtMs: step.atMs,
+})
+
+const hasLeft = (node: Pick<Node, 'id' | 'name'>): Refusal =>
+  refuse('E_NODE_LEFT', `node ${node.name} has left the cluster; its identity is not admitted again`, {
+    node: node.id,
+    name: node.name,
+  })
+
+/** A member with its Raft log never joins again. Without the log it may vote twice in a term, so it must not return as a voter. */
+const lostLog = ({ id, name }: Pick<Node, 'id' | 'name'>): Refusal =>
+  refuse('E_LOG_LOST', `node ${name} is a member whose log was on its disk, and is there no more`, {
+    node: id,
+    name,
+  })
+
+export const findNode = (tables: Tables, id: NodeId): { node: Node } | { refusal: Refusal } => {
+  const departed = departedOf(tables, id)
+  if (departed) return { refusal: hasLeft(departed) }
+  const node = tables.nodes.get(id)
+  return node ? { node } : { refusal: refuse('E_NOT_FOUND', `there is no node ${id}`, { node: id }) }
+}
+
+/** Refuses names in use, incompatible protocols and invalid numbers. */
+export const checkRegistration = (tables: Tables, facts: NodeRegistration): Refusal | null => {
+  for (const other of tables.nodes.values()) {
+    if (other.state === 'left' || other.id === facts.id || other.name !== facts.name) continue
+    return refuse('E_NAME_TAKEN', `another node is named ${facts.name}`, { name: facts.name, node: other.id })
+  }
+  const protocol = checkProtocol(tables, facts)
+  if (protocol !== null) return protocol
+  const { cpuMillis, memoryBytes } = facts.capacity
+  const [first, last] = facts.portRange
+  if (!(cpuMillis >= 0 && memoryBytes >= 0))
+    return refuse('E_INVALID', 'a capacity is not negative', { cpuMillis, memoryBytes })
+  if (!(first >= 1 && first <= last && last <= 65_535))
+    return refuse('E_INVALID', `${first}-${last} is no range of ports`, { first, last })
+  return null
+}
+
+export const joinNode = (
+  tables: Tables,
+  { node: facts, tokenId, secretHash, atMs }: Join,
+  step: ApplyContext,
+): Refusal | null => {
+  const departed = departedOf(tables, facts.id)
+  if (departed) return hasLeft(departed)
+  const known = tables.nodes.get(facts.id)
+  if (known?.hasLog) return lostLog(known)
+  if (known) return change(tables, known, facts, step)
+  const token = tables.tokens.get(tokenId)
+  const refusal = checkJoinToken(token, secretHash, atMs) ?? checkRegistration(tables, facts)
+  if (refusal || !token) return refusal
+  if (token.usesLeft !== null) tables.tokens.set(tokenId, spend(token, token.usesLeft - 1, atMs))
+  const node = nodeOf(facts, token.labels, step)
+  const joined = isOldEntry(tables) ? node : { ...node, joinedAtMs: atMs }
+  tables.nodes.set(facts.id, withNumber(tables, joined))
+  return null
+}
+
+const spend = (token: Token, usesLeft: number, atMs: number): Token => ({
+  ...token,
+  usesLeft,
+  endedAtMs: usesLeft === 0 ? atMs : null,
+})
+
+export const updateNode = (tables: Tables, { node: facts }: Update, step: ApplyContext): Refusal | null => {
+  const found = findNode(tables, facts.id)
+  if ('refusal' in found) return found.refusal
+  const refusal = change(tables, found.node, facts, step)
+  if (refusal === null) noteLog(tables, facts.id)
+  return refusal
+}
+
+/** Leaves `modifiedIndex` as it is: the nodes themselves have not changed. */
+export const raiseProtocols = (tables: Tables, { protocol }: Upgrade): Refusal | null => {
+  for (const node of [...tables.nodes.values()])
+    if (node.state !== 'left' && protocolOf(node) < protocol) tables.nodes.set(node.id, { ...node, protocol })
+  return null
+}
+
+/** Leaves `modifiedIndex` as it is: the node itself has not changed. */
+const noteLog = (tables: Tables, id: NodeId): void => {
+  const node = tables.nodes.get(id)!
+  if (node.hasLog !== true) tables.nodes.set(id, { ...node, hasLog: true })
+}
+
+const running = ({ stopped: _stopped, silentMs: _silentMs, ...node }: Node): Node => node
+
+/** A program that starts after the end of its machine proves that there is one. */
+const withoutPastEnd = (node: Node, atMs: number): Node => {
+  if (!hasVanished(node, atMs)) return node
+  const { vanishes: _, ...rest } = node
+  return rest
+}
+
+/** A node that registers is alive. Pods that were lost with it stay lost. */
+const change = (tables: Tables, node: Node, facts: NodeRegistration, step: ApplyContext): Refusal | null => {
+  const refusal = checkRegistration(tables, facts)
+  if (refusal) return refusal
+  const labels = overrideLabels({ ...facts.labels, ...node.grantedLabels }, node.labelOverrides)
+  const changed: Node = { ...withoutPastEnd(running(node), step.atMs), ...facts, labels, state: 'alive' }
+  if (isSame(changed, node)) return null
+  const isBack = node.state !== 'alive'
+  tables.nodes.set(node.id, {
+    ...changed,
+    modifiedIndex: step.index,
+    stateChangedAtMs: isBack ? step.atMs : node.stateChangedAtMs,
+  })
+  return null
+}
+
+const enter = (tables: Tables, node: Node, state: NodeState, step: ApplyContext): void => {
+  tables.nodes.set(node.id, { ...node, state, modifiedIndex: step.index, stateChangedAtMs: step.atMs })
+}
+
+/** Changes nothing for a dead node, whose pods are lost already. */
+export const stopNode = (
+  tables: Tables,
+  { id, keepPodsMs, atMs }: Stop,
+  step: ApplyContext,
+): Refusal | null => {
+  const found = findNode(tables, id)
+  if ('refusal' in found) return found.refusal
+  if (!(Number.isInteger(keepPodsMs) && keepPodsMs >= 0 && keepPodsMs <= KEEP_PODS_MS_MAX))
+    return refuse('E_INVALID', `pods are kept for 0 to ${KEEP_PODS_MS_MAX} ms, not for ${keepPodsMs}`, {
+      keepPodsMs,
+    })
+  const { node } = found
+  if (node.state !== 'alive') return null
+  tables.nodes.set(id, { ...node, stopped: { atMs, keepPodsMs }, modifiedIndex: step.index })
+  return null
+}
+
+export const setDisk = (tables: Tables, { id, problem }: SetDisk, step: ApplyContext): Refusal | null => {
+  const found = findNode(tables, id)
+  if ('refusal' in found) return found.refusal
+  const { diskProblem, ...node } = found.node
+  if ((diskProblem ?? null) === problem) return null
+  const changed = problem === null ? node : { ...node, diskProblem: problem }
+  tables.nodes.set(id, { ...changed, modifiedIndex: step.index })
+  return null
+}
+
+export const setNodeState = (
+  tables: Tables,
+  { id, state, counted }: SetState,
+  step: ApplyContext,
+): Refusal | null => {
+  const found = findNode(tables, id)
+  if ('refusal' in found) return found.refusal
+  if (found.node.state === state) return null
+  const { node } = found
+  // A new node that has not registered yet may only be slow. A stopped one has not failed.
+  const isLoss = counted === true && state === 'dead' && node.hasLog === true && node.stopped === undefined
+  const losses = isLoss ? { losses: lossesAfter(node, step.atMs) } : {}
+  enter(tables, { ...(state === 'alive' ? running(node) : node), ...losses }, state, step)
+  return null
+}
+
+export const leaveNode = (tables: Tables, { id }: Leave, step: ApplyContext): Refusal | null => {
+  if (departedOf(tables, id)) return null
+  const node = tables.nodes.get(id)
+  if (!node) return refuse('E_NOT_FOUND', `there is no node ${id}`, { node: id })
+  // The next member may have its number.
+  const { sealedKeys, number: _, ...rest } = node
+  if (sealedKeys && tables.cluster) setCluster(tables, { ...tables.cluster, isSecretKeyOld: true })
+  enter(tables, rest, 'left', step)
+  tables.objects.delete(reservationKey(node.id))
+  return null
+}

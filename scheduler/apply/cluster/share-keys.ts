@@ -1,0 +1,35 @@
+/** Gives members the keys that encrypt secrets. Each node can read only its own copy, so the log and backups contain no key in clear. */
+import type { Command, Refusal } from '../../state/commands.ts'
+import { setCluster, type Tables } from '../../state/tables.ts'
+import { refuse } from '../step.ts'
+
+type ShareKeys = Extract<Command, { type: 'cluster/ShareKeys' }>
+
+const KEY = /^[0-9a-f]{16}$/
+/** Room for some hundred keys. */
+const SEALED_LENGTH_MAX = 16_384
+
+/** The first command of two that create a key wins. The sender of the other one then uses that key. */
+export const shareKeys = (
+  tables: Tables,
+  { key, before, sealed, recoveryKey }: ShareKeys,
+): Refusal | null => {
+  const { cluster } = tables
+  if (!cluster) return refuse('E_NOT_FOUND', 'there is no cluster yet')
+  const present = cluster.secretKey ?? null
+  if (present !== key && present !== before)
+    return refuse('E_CONFLICT', 'the key of secrets was changed by another node')
+  const texts = [...Object.values(sealed), recoveryKey?.text ?? '']
+  if (!KEY.test(key) || texts.some(text => text.length > SEALED_LENGTH_MAX))
+    return refuse('E_INVALID', 'this is no key for secrets')
+  const { isSecretKeyOld: _, ...rest } = cluster
+  const renewed = present === key ? cluster : { ...rest, secretKey: key }
+  if (renewed !== cluster || recoveryKey)
+    setCluster(tables, { ...renewed, ...(recoveryKey ? { recoveryKey } : {}) })
+  for (const node of [...tables.nodes.values()]) {
+    const text = sealed[node.id]
+    if (text === undefined || node.state === 'left' || node.sealedKeys?.key === key) continue
+    tables.nodes.set(node.id, { ...node, sealedKeys: { key, text } })
+  }
+  return null
+}

@@ -1,0 +1,36 @@
+/** Deletes expired tokens and nodes, and removed configs that nobody uses any more. It uses the command's time, so all nodes delete at the same index. */
+import type { Token } from '../model/access.ts'
+import type { Node } from '../model/node.ts'
+import { usersOfConfig } from '../rules/workloads/config-users.ts'
+import { DEPARTED_KEPT_MAX, type Tables } from '../state/tables.ts'
+
+const DAY_MS = 24 * 3_600_000
+/** For this time, an expired or revoked token still gives the reason of a refusal. */
+const ENDED_TOKEN_KEPT_MS = 7 * DAY_MS
+/** A node that has left stays listed for this time, and longer while the state has pods of it. */
+const LEFT_NODE_KEPT_MS = DAY_MS
+
+/** Reads all nodes, tokens and objects, so it runs only after rare commands. */
+export const deleteExpiredRows = (tables: Tables, atMs: number): void => {
+  for (const token of tables.tokens.values())
+    if (atMs - endOf(token) >= ENDED_TOKEN_KEPT_MS) tables.tokens.delete(token.id)
+  for (const [key, { isRemoved, spec }] of tables.objects)
+    if (isRemoved && usersOfConfig(tables, spec.name).length === 0) tables.objects.delete(key)
+  const isDue = (node: Node): boolean =>
+    node.state === 'left' && atMs - node.stateChangedAtMs >= LEFT_NODE_KEPT_MS
+  const due: Node[] = []
+  for (const node of tables.nodes.values()) if (isDue(node)) due.push(node)
+  if (due.length === 0) return
+  const inUse = new Set([...tables.pods.values()].map(pod => pod.node))
+  for (const { id, name } of due) {
+    if (inUse.has(id)) continue
+    tables.nodes.delete(id)
+    tables.departed.set(id, name)
+  }
+  for (const oldest of tables.departed.keys()) {
+    if (tables.departed.size <= DEPARTED_KEPT_MAX) break
+    tables.departed.delete(oldest)
+  }
+}
+
+const endOf = ({ endedAtMs, expiresAtMs }: Token): number => Math.min(endedAtMs ?? expiresAtMs, expiresAtMs)

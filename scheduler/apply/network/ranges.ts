@@ -1,0 +1,33 @@
+/** The cluster's ranges, and the number that gives each node its part of them. */
+import type { Node } from '../../model/node.ts'
+import { nodeNumberMax, whyNoNetwork } from '../../rules/network/ranges.ts'
+import type { Command, Refusal } from '../../state/commands.ts'
+import { setCluster, type Tables } from '../../state/tables.ts'
+import { refuse } from '../step.ts'
+import { assignAll } from './assign.ts'
+
+type SetNetwork = Extract<Command, { type: 'cluster/SetNetwork' }>
+
+/** Several members may send it when the last one has been upgraded. Only the first counts. */
+export const setNetwork = (tables: Tables, { network }: SetNetwork): Refusal | null => {
+  const { cluster } = tables
+  if (!cluster) return refuse('E_NOT_FOUND', 'there is no cluster yet')
+  if (cluster.network) return null
+  const problem = whyNoNetwork(network)
+  if (problem !== null) return refuse('E_INVALID', problem)
+  setCluster(tables, { ...cluster, network })
+  for (const node of [...tables.nodes.values()])
+    if (node.state !== 'left') tables.nodes.set(node.id, withNumber(tables, node))
+  assignAll(tables)
+  return null
+}
+
+/** The smallest free number. A node keeps its own. Beyond the range it has none, and its pods have only ports of the node. */
+export const withNumber = (tables: Tables, node: Node): Node => {
+  const network = tables.cluster?.network
+  if (!network || node.number !== undefined) return node
+  const taken = new Set([...tables.nodes.values()].map(({ number }) => number))
+  for (let number = 1; number <= nodeNumberMax(network); number++)
+    if (!taken.has(number)) return { ...node, number }
+  return node
+}

@@ -1,0 +1,88 @@
+/** Creating and changing cluster objects. */
+
+import type { Config } from '../../model/config.ts'
+import type { ClusterObject, ObjectSpec } from '../../model/object.ts'
+import { isResting } from '../../model/slots.ts'
+import { isSame } from '../../primitives/canonical.ts'
+import { pastSpecs, workloadsWithKeys } from '../../rules/workloads/config-users.ts'
+import type { Command, Refusal } from '../../state/commands.ts'
+import type { Tables } from '../../state/tables.ts'
+import { objectKey, validateObject } from '../../validate/object.ts'
+import { checkLock, checkManifest, checkOwner, createdMeta, documentsAfter, modifiedMeta } from '../meta.ts'
+import { assignObject } from '../network/assign.ts'
+import { type ApplyContext, refuse } from '../step.ts'
+import { replacePods } from '../workloads/workloads.ts'
+import { versionsAfter } from './config-versions.ts'
+import { checkHome, withHome } from './volumes.ts'
+
+type Put = Extract<Command, { type: 'object/Put' }>
+
+/** An equal object changes nothing. */
+export const putObject = (tables: Tables, command: Put, step: ApplyContext): Refusal | null => {
+  const { checkIndex, manifest } = command
+  const key = objectKey(command.spec)
+  const former = tables.objects.get(key)
+  const before = former?.isRemoved ? undefined : former
+  const spec = withHome(command.spec, before)
+  const refusal =
+    checkLock(tables, key, before, checkIndex) ??
+    checkSpec(spec, before) ??
+    checkHome(tables, spec) ??
+    checkManifest(manifest) ??
+    checkOwner(tables, key, command.owner)
+  if (refusal) return refusal
+  const wanted = { spec, ...documentsAfter(before ?? {}, command) }
+  if (before && isSame({ ...before, ...wanted }, before)) return null
+  const service = assignObject(tables, spec, before)
+  if ('refusal' in service) return service.refusal
+  const meta = before
+    ? { ...unassigned(before), ...modifiedMeta(tables, before, step) }
+    : createdMeta(tables, step)
+  tables.objects.set(key, { ...meta, ...wanted, ...versionsAfter(before, spec, step), ...service })
+  if (spec.type === 'config') replaceUsers(tables, { before: former, spec }, command, step)
+  return null
+}
+
+const unassigned = ({ assigned: _, ...object }: ClusterObject): ClusterObject => object
+
+const checkSpec = (spec: ObjectSpec, before: ClusterObject | undefined): Refusal | null => {
+  const problem = validateObject(spec)[0]
+  if (problem) return refuse('E_INVALID', `${problem.path}: ${problem.message}`, { path: problem.path })
+  if (before?.spec.type === 'config' && spec.type === 'config' && before.spec.secret !== spec.secret) {
+    const [was, wanted] = before.spec.secret ? ['a secret', 'a config'] : ['a config', 'a secret']
+    return refuse('E_INVALID', `${spec.name} is ${was} and cannot become ${wanted}: remove it first`, {
+      object: objectKey(spec),
+    })
+  }
+  const isFixed = before?.spec.type === 'config' && before.spec.immutable === true
+  if (!isFixed || isSame({ ...before.spec, labels: {} }, { ...spec, labels: {} })) return null
+  return refuse('E_INVALID', `${objectKey(spec)} is immutable: remove it first, or use another name`, {
+    object: objectKey(spec),
+  })
+}
+
+type ConfigWrite = {
+  readonly before: ClusterObject | undefined
+  readonly spec: Config & { readonly name: string }
+}
+
+/**
+ * New pods for the workloads that use what has changed. A batch runs once, with what it started with. Pods that wait for a missing config
+ * start with it.
+ */
+const replaceUsers = (
+  tables: Tables,
+  { before, spec: { name, data } }: ConfigWrite,
+  { updatesInPlace }: Put,
+  step: ApplyContext,
+): void => {
+  const former = before?.spec.type === 'config' ? before.spec.data : {}
+  const keys = new Set(Object.keys({ ...former, ...data }).filter(key => former[key] !== data[key]))
+  if (keys.size === 0) return
+  const change = { keys, isNew: before === undefined, updatesInPlace: updatesInPlace === true }
+  for (const workload of workloadsWithKeys(tables, name, change))
+    if (workload.spec.kind !== 'batch' && !isResting(workload)) replacePods(tables, workload, step)
+  // Pods of an earlier version may still run, and its template may return.
+  for (const workload of workloadsWithKeys(tables, name, change, pastSpecs))
+    tables.workloads.set(workload.spec.name, { ...workload, freshGeneration: workload.generation })
+}

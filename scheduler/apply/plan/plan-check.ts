@@ -1,0 +1,338 @@
+/**
+ * Checks the changes of a plan against the present state, each as if the earlier ones were done. Changes no row. If one change does not
+ * fit, the whole plan is refused.
+ */
+
+import type { BatchStep } from '../../model/batch.ts'
+import type { Resources } from '../../model/container.ts'
+import { canTransition, isEnded, isOwner } from '../../model/lifecycle.ts'
+import type { Node, NodeId } from '../../model/node.ts'
+import type { Pod, PodId } from '../../model/pod.ts'
+import type { DueRun } from '../../model/schedule.ts'
+import { isWantedSlot } from '../../model/slots.ts'
+import type { Workload } from '../../model/workload.ts'
+import { publishedPorts } from '../../rules/network/node-ports.ts'
+import {
+  declaredPorts,
+  fitsResources,
+  nodesByAddress,
+  portKey,
+  reservedOn,
+  resourceRequestsOf,
+} from '../../rules/nodes/capacity.ts'
+import { isStranded } from '../../rules/nodes/disk.ts'
+import { mayHoldLease } from '../../rules/pods/lease.ts'
+import { PodPlaces } from '../../rules/pods/pod-places.ts'
+import { canRunAlongside, inGeneration } from '../../rules/pods/replacement.ts'
+import { nodesOfVolume, ownVolumes } from '../../rules/workloads/volumes.ts'
+import type { Refusal } from '../../state/commands.ts'
+import type { Plan, PlanChange } from '../../state/plan-changes.ts'
+import { podsOfNode, podsOfSlot, slotKey, type Tables } from '../../state/tables.ts'
+import { refuse } from '../step.ts'
+import { whyUnfitStep } from '../workloads/batch.ts'
+import { whyUnfitRun } from '../workloads/runs.ts'
+import { lostSince } from './budget-recheck.ts'
+
+type NewPod = Extract<PlanChange, { type: 'start' }>['pod']
+type Facts = Refusal['facts']
+
+export class PlanCheck {
+  readonly #tables: Tables
+  readonly #basedOnIndex: number
+  readonly #lost = new Set<PodId>()
+  readonly #stopped = new Set<PodId>()
+  readonly #missing = new Map<string, Pod | undefined>()
+  readonly #startedIds = new Set<PodId>()
+  readonly #startedSlots = new Set<string>()
+  readonly #reserved = new Map<NodeId, Resources>()
+  /** Of workloads with a limit for each node, by workload and node. */
+  readonly #ownCounts = new Map<string, number>()
+  readonly #ports = new Map<string, Set<string>>()
+  #published: ReadonlyMap<string, string> | null = null
+  #volumeNodes: Map<string, Set<NodeId>> | null = null
+  #sharing: ReadonlyMap<string, readonly Node[]> | null = null
+  /** Where pods are, for workloads that keep apart. Null: none has asked. */
+  #places: PodPlaces | null = null
+  readonly #taken: (readonly [Workload, NodeId])[] = []
+
+  constructor(tables: Tables, plan: Plan) {
+    this.#tables = tables
+    this.#basedOnIndex = plan.basedOnIndex
+  }
+
+  /** Null when the change fits. The checks of the next changes then count it as done. */
+  check(change: PlanChange): Refusal | null {
+    switch (change.type) {
+      case 'start':
+        return this.#checkStart(change.pod)
+      case 'stop':
+        return this.#checkStop(change.pod)
+      case 'lose':
+        return this.#checkLoss(change.pod)
+      case 'sleep':
+        return this.#checkSleep(change.workload, change.usedAtMs)
+      case 'pend':
+      case 'rollout':
+        return this.#checkWorkload(change.workload)
+      case 'batch':
+        return this.#checkWorkload(change.workload) ?? this.#checkBatch(change.workload, change.step)
+      case 'run':
+        return this.#checkWorkload(change.workload) ?? this.#checkRun(change.workload, change.run)
+      case 'move':
+        return this.#checkMove(change.pod)
+    }
+  }
+
+  #stale(why: string, facts: Facts): Refusal {
+    return refuse('E_STALE_PLAN', why, {
+      ...facts,
+      basedOnIndex: this.#basedOnIndex,
+      index: this.#tables.index,
+    })
+  }
+
+  #checkWorkload(name: string): Refusal | null {
+    const workload = this.#tables.workloads.get(name)
+    if (!workload) return this.#stale(`workload ${name} is gone`, { workload: name })
+    return workload.modifiedIndex > this.#basedOnIndex
+      ? this.#stale(`workload ${name} has changed`, { workload: name, modifiedIndex: workload.modifiedIndex })
+      : null
+  }
+
+  #checkBatch(name: string, step: BatchStep): Refusal | null {
+    const why = whyUnfitStep(this.#tables, this.#tables.workloads.get(name)!, step)
+    return why === null ? null : this.#stale(why, { workload: name })
+  }
+
+  #checkRun(name: string, run: DueRun): Refusal | null {
+    const why = whyUnfitRun(this.#tables.workloads.get(name)!, run)
+    return why === null ? null : this.#stale(why, { workload: name })
+  }
+
+  #checkSleep(name: string, usedAtMs: number): Refusal | null {
+    const changed = this.#checkWorkload(name)
+    if (changed) return changed
+    const { usedAtMs: lastMs = 0 } = this.#tables.workloads.get(name)!
+    return lastMs > usedAtMs ? this.#stale(`workload ${name} is in use again`, { workload: name }) : null
+  }
+
+  #checkLoss(id: PodId): Refusal | null {
+    const pod = this.#tables.pods.get(id)
+    if (!pod || this.#lost.has(id) || !canTransition(pod.state, 'lost', 'leader'))
+      return this.#stale('the pod has ended', { pod: id })
+    const node = this.#tables.nodes.get(pod.node)!
+    if (node.state === 'alive' && !isStranded(pod, node))
+      return this.#stale(`node ${node.name} is alive`, { pod: id, node: node.id })
+    if (mayHoldLease(pod, node))
+      return this.#stale(`the pod may still run on node ${node.name}`, { pod: id, node: node.id })
+    this.#lost.add(id)
+    return null
+  }
+
+  #checkMove(id: PodId): Refusal | null {
+    const pod = this.#tables.pods.get(id)
+    if (!pod || !isOwner(pod)) return this.#stale('the pod has ended', { pod: id })
+    return this.#newerInSlot(pod.workload, pod.slot)
+  }
+
+  /** The other pods of the slot must not have changed since, because they may be the reason for the stop. */
+  #checkStop(id: PodId): Refusal | null {
+    const pod = this.#tables.pods.get(id)
+    if (!pod || isEnded(pod.state) || this.#lost.has(id)) return this.#stale('the pod has ended', { pod: id })
+    if (pod.desired === 'stopped' || this.#stopped.has(id))
+      return this.#stale('the pod is being stopped already', { pod: id })
+    const newer = this.#newerInSlot(pod.workload, pod.slot)
+    if (newer) return newer
+    const lost = lostSince(this.#tables, pod, this.#basedOnIndex, this.#missing)
+    if (lost) return this.#stale(`${slotKey(lost.workload, lost.slot)} is missing, too`, { pod: id })
+    this.#stopped.add(id)
+    return null
+  }
+
+  #newerInSlot(workload: string, slot: number): Refusal | null {
+    const newer = podsOfSlot(this.#tables, workload, slot).find(pod => pod.modifiedIndex > this.#basedOnIndex)
+    return newer
+      ? this.#stale(`slot ${slotKey(workload, slot)} has changed`, {
+          pod: newer.id,
+          modifiedIndex: newer.modifiedIndex,
+        })
+      : null
+  }
+
+  #checkStart(pod: NewPod): Refusal | null {
+    const facts = { pod: pod.id, slot: slotKey(pod.workload, pod.slot), node: pod.node }
+    const malformed = this.#checkShape(pod)
+    if (malformed) return refuse('E_INVALID', malformed, facts)
+    const changed = this.#checkWorkload(pod.workload)
+    if (changed) return changed
+    const present = this.#tables.workloads.get(pod.workload)!
+    const workload = inGeneration(present, pod.generation)
+    const node = this.#tables.nodes.get(pod.node)
+    if (present.stopped) return this.#stale(`workload ${pod.workload} is stopped`, facts)
+    if (present.isAsleep) return this.#stale(`workload ${pod.workload} is asleep`, facts)
+    if (present.batch?.end) return this.#stale(`the batch ${pod.workload} has ended`, facts)
+    if (pod.generation !== workload?.generation) return this.#stale('another generation is wanted', facts)
+    if (workload.spec.kind !== 'global' && !isWantedSlot(workload, pod.slot))
+      return this.#stale('the slot is not wanted', facts)
+    if (!node) return refuse('E_INVALID', 'a pod starts on a known node', facts)
+    const refusal =
+      this.#checkNode(node, facts) ??
+      this.#checkSlot(pod, workload, facts) ??
+      this.#checkVolumes(pod, workload, facts) ??
+      this.#checkApart(workload, node, facts) ??
+      this.#checkRoom(pod, workload, node, facts)
+    if (refusal) return refusal
+    if (this.#places === null) this.#taken.push([workload, node.id])
+    else this.#places.take(workload, this.#places.rowOf.get(node.id)!)
+    this.#startedIds.add(pod.id)
+    this.#startedSlots.add(facts.slot)
+    return null
+  }
+
+  #checkShape(pod: NewPod): string | null {
+    if (this.#tables.pods.has(pod.id) || this.#startedIds.has(pod.id)) return 'a pod id is used once'
+    if (pod.state !== 'assigned' || pod.desired !== 'running') return 'a new pod is assigned and wanted'
+    if (!Number.isInteger(pod.slot) || pod.slot < 1) return 'slots count from 1'
+    return null
+  }
+
+  #checkNode(node: Node, facts: Facts): Refusal | null {
+    if (node.state !== 'alive') return this.#stale(`node ${node.name} is ${node.state}`, facts)
+    if (!node.schedulable) return this.#stale(`node ${node.name} is drained`, facts)
+    return node.modifiedIndex > this.#basedOnIndex
+      ? this.#stale(`node ${node.name} has changed`, facts)
+      : null
+  }
+
+  #checkSlot(pod: NewPod, workload: Workload, facts: Facts): Refusal | null {
+    if (this.#startedSlots.has(slotKey(pod.workload, pod.slot)))
+      return this.#stale('the plan starts two pods in the slot', facts)
+    const newer = this.#newerInSlot(pod.workload, pod.slot)
+    if (newer) return newer
+    const live = podsOfSlot(this.#tables, pod.workload, pod.slot).filter(
+      other => !isEnded(other.state) && !this.#lost.has(other.id),
+    )
+    const isHeld = live.some(
+      other => this.#stopped.has(other.id) || !canRunAlongside(other, workload, this.#tables.nodes),
+    )
+    return isHeld || live.length > 1 ? this.#stale('the slot has a live owner', facts) : null
+  }
+
+  /** Each volume is on the node or on none yet, and no pod uses it elsewhere. */
+  #checkVolumes(pod: NewPod, { spec }: Workload, facts: Facts): Refusal | null {
+    const volumes = ownVolumes(this.#tables, spec, pod.slot)
+    if (volumes.length === 0) return null
+    this.#volumeNodes ??= this.#volumeUsers()
+    for (const name of volumes) {
+      const others = [...(this.#volumeNodes.get(name) ?? []), ...nodesOfVolume(this.#tables, name)]
+      if (others.some(node => node !== pod.node))
+        return this.#stale(`volume ${name} is on another node`, { ...facts, volume: name })
+    }
+    for (const name of volumes) this.#volumeNodes.set(name, new Set([pod.node]))
+    return null
+  }
+
+  #volumeUsers(): Map<string, Set<NodeId>> {
+    const users = new Map<string, Set<NodeId>>()
+    for (const { id, node, state, volumes = [] } of this.#tables.pods.values())
+      if (!isEnded(state) && !this.#lost.has(id))
+        for (const name of volumes) users.set(name, (users.get(name) ?? new Set()).add(node))
+    return users
+  }
+
+  #checkRoom(pod: NewPod, workload: Workload, node: Node, facts: Facts): Refusal | null {
+    const { kind, place, pod: template } = workload.spec
+    const isLimited = kind !== 'global' && place.maxPerNode !== null
+    const ownCount = isLimited ? this.#ownCountOn(node, pod.workload) : 0
+    if (isLimited && ownCount >= place.maxPerNode!)
+      return this.#stale(`node ${node.name} runs ${ownCount} pods of the workload already`, facts)
+    if (kind === 'global' && this.#hasOtherSlot(pod))
+      return this.#stale('the node has a pod of the workload', facts)
+    const demand = resourceRequestsOf(template)
+    const reserved = this.#reserved.get(node.id) ?? reservedOn(this.#tables, node)
+    if (!fitsResources(node.capacity, reserved, demand))
+      return this.#stale(`node ${node.name} has too few resources left`, facts)
+    const portProblem = this.#checkPorts(pod, workload, node, facts)
+    if (portProblem) return portProblem
+    for (const port of pod.ports) this.#portsAt(node.address).add(portKey(port))
+    if (isLimited) this.#ownCounts.set(`${pod.workload} ${node.id}`, ownCount + 1)
+    this.#reserved.set(node.id, {
+      cpuMillis: reserved.cpuMillis + demand.cpuMillis,
+      memoryBytes: reserved.memoryBytes + demand.memoryBytes,
+    })
+    return null
+  }
+
+  #checkApart({ spec }: Workload, node: Node, facts: Facts): Refusal | null {
+    for (const affinity of spec.place.podAffinity ?? []) {
+      if (!affinity.hard || affinity.atMost === undefined) continue
+      this.#places ??= this.#findPlaces()
+      const census = this.#places.censusOf(affinity, spec.name)
+      const domain = census.domains[this.#places.rowOf.get(node.id)!]
+      if (domain !== undefined && census.live(domain) > affinity.atMost)
+        return this.#stale(`node ${node.name} has pods near it that ${spec.name} keeps apart from`, facts)
+    }
+    return null
+  }
+
+  /** With the new pods that are checked already. */
+  #findPlaces(): PodPlaces {
+    const nodes = [...this.#tables.nodes.values()]
+    const places = new PodPlaces(this.#tables, nodes, new Map(nodes.map(({ id }, row) => [id, row])))
+    for (const [workload, id] of this.#taken) places.take(workload, places.rowOf.get(id)!)
+    return places
+  }
+
+  #hasOtherSlot(pod: NewPod): boolean {
+    const others = podsOfNode(this.#tables, pod.node).filter(other => other.workload === pod.workload)
+    return others.some(other => other.slot !== pod.slot && isOwner(other) && !this.#stopped.has(other.id))
+  }
+
+  #checkPorts(pod: NewPod, workload: Workload, node: Node, facts: Facts): Refusal | null {
+    const declared = declaredPorts(workload.spec.pod)
+    const isComplete = declared.every(({ port }, number) => {
+      const given = pod.ports[number]
+      return (
+        given?.name === port.name &&
+        given.protocol === port.protocol &&
+        given.host === (port.host ?? given.host)
+      )
+    })
+    if (!isComplete || declared.length !== pod.ports.length)
+      return refuse('E_INVALID', 'every declared port gets one host port', facts)
+    if (pod.ports.length === 0) return null
+    const keys = pod.ports.map(portKey)
+    this.#published ??= publishedPorts(this.#tables)
+    const shared = keys.find(key => this.#published!.has(key))
+    if (shared !== undefined)
+      return this.#stale(`port ${shared} leads to service ${this.#published.get(shared)}`, {
+        ...facts,
+        port: shared,
+      })
+    const taken = keys.find(
+      (key, number) => this.#portsAt(node.address).has(key) || keys.indexOf(key) !== number,
+    )
+    return taken
+      ? this.#stale(`port ${taken} of node ${node.name} is taken`, { ...facts, port: taken })
+      : null
+  }
+
+  #ownCountOn({ id }: Node, name: string): number {
+    return (
+      this.#ownCounts.get(`${name} ${id}`) ??
+      podsOfNode(this.#tables, id).filter(({ workload }) => workload === name).length
+    )
+  }
+
+  #portsAt(address: string): Set<string> {
+    const known = this.#ports.get(address)
+    if (known) return known
+    this.#sharing ??= nodesByAddress(this.#tables)
+    const taken = new Set<string>()
+    for (const node of this.#sharing.get(address) ?? [])
+      for (const pod of podsOfNode(this.#tables, node.id))
+        if (!this.#lost.has(pod.id)) for (const port of pod.ports) taken.add(portKey(port))
+    this.#ports.set(address, taken)
+    return taken
+  }
+}

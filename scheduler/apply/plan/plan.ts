@@ -1,0 +1,121 @@
+/** Applies plans: all changes of a plan, or none. */
+
+import type { PodId } from '../../model/pod.ts'
+import type { Revision, Workload } from '../../model/workload.ts'
+import { resourceRequestsOf } from '../../rules/nodes/capacity.ts'
+import { reusablePodOf } from '../../rules/pods/container-reuse.ts'
+import { leaseOf } from '../../rules/pods/lease.ts'
+import { inGeneration, revisionOf } from '../../rules/pods/replacement.ts'
+import { ownVolumes } from '../../rules/workloads/volumes.ts'
+import type { Command, Refusal } from '../../state/commands.ts'
+import { comparePods } from '../../state/order.ts'
+import type { PlanChange } from '../../state/plan-changes.ts'
+import { insertPod, type Tables, updatePod } from '../../state/tables.ts'
+import { bindVolumes } from '../objects/volumes.ts'
+import type { ApplyContext } from '../step.ts'
+import { retirePod } from '../workloads/pods.ts'
+import { PlanCheck } from './plan-check.ts'
+import { isWorkloadStep, takeStep } from './steps.ts'
+
+type ApplyPlan = Extract<Command, { type: 'plan/Apply' }>
+type Start = Extract<PlanChange, { type: 'start' }>
+type Stop = Extract<PlanChange, { type: 'stop' }>
+type Sleep = Extract<PlanChange, { type: 'sleep' }>
+type Pend = Extract<PlanChange, { type: 'pend' }>
+
+export const applyPlan = (tables: Tables, { plan }: ApplyPlan, step: ApplyContext): Refusal | null => {
+  const planCheck = new PlanCheck(tables, plan)
+  for (const change of plan.changes) {
+    const refusal = planCheck.check(change)
+    if (refusal) return refusal
+  }
+  // A lost pod may be the last with its template, which the next pod of the slot needs.
+  const starts = startsInOrder(plan.changes).map(({ pod }) => ({
+    pod,
+    version: inGeneration(tables.workloads.get(pod.workload)!, pod.generation)!,
+  }))
+  for (const change of plan.changes) if (change.type === 'sleep') sleep(tables, change)
+  for (const change of plan.changes) if (change.type === 'lose') lose(tables, change, step)
+  for (const change of plan.changes) if (change.type === 'stop') stop(tables, change, step)
+  for (const { pod, version } of starts) start(tables, pod, version, step)
+  bindVolumes(
+    tables,
+    starts.map(({ pod }) => pod.id),
+    step,
+  )
+  for (const change of plan.changes) if (change.type === 'pend') pend(tables, change)
+  for (const change of plan.changes) if (isWorkloadStep(change)) takeStep(tables, change, step)
+  return null
+}
+
+/** In the order of a snapshot. All have the index of this entry, so they are sorted by name. */
+const startsInOrder = (changes: readonly PlanChange[]): readonly Start[] =>
+  changes
+    .filter(change => change.type === 'start')
+    .sort((a, b) => comparePods({ ...a.pod, createdIndex: 0 }, { ...b.pod, createdIndex: 0 }))
+
+const stop = (
+  tables: Tables,
+  { pod: id, reason, gaveWayTo, stopGraceMs }: Stop,
+  step: ApplyContext,
+): void => {
+  const pod = tables.pods.get(id)!
+  retirePod(
+    tables,
+    gaveWayTo === undefined ? pod : { ...pod, gaveWayTo },
+    { reason, graceMs: stopGraceMs },
+    step,
+  )
+}
+
+const lose = (
+  tables: Tables,
+  { pod: id, reason }: { pod: PodId; reason: string },
+  step: ApplyContext,
+): void => {
+  const pod = tables.pods.get(id)!
+  updatePod(tables, { ...pod, state: 'lost', reason, modifiedIndex: step.index, stateChangedAtMs: step.atMs })
+}
+
+/** `version`: the workload with the template of the pod. */
+const start = (tables: Tables, pod: Start['pod'], version: Workload, step: ApplyContext): void => {
+  const { spec } = version
+  const keeper = reusablePodOf(tables, version, pod.slot)
+  const volumes = ownVolumes(tables, spec, pod.slot)
+  const lease = leaseOf(spec)
+  insertPod(tables, {
+    ...pod,
+    resources: resourceRequestsOf(spec.pod),
+    ...(volumes.length > 0 ? { volumes } : {}),
+    ...(keeper?.node === pod.node ? { resumes: keeper.resumes ?? keeper.id } : {}),
+    ...(lease === null ? {} : { lease }),
+    createdIndex: step.index,
+    modifiedIndex: step.index,
+  })
+  const present = tables.workloads.get(pod.workload)!
+  const { generation } = pod
+  const workload = keepRevision(present, { generation, pod: spec.pod, restart: spec.restart })
+  const isFirst = spec.dependsOn !== undefined && !workload.hasStarted
+  if (workload !== present || isFirst || workload.pending.some(({ slot }) => slot === pod.slot))
+    tables.workloads.set(pod.workload, {
+      ...workload,
+      pending: workload.pending.filter(({ slot }) => slot !== pod.slot),
+      ...(isFirst ? { hasStarted: true } : {}),
+    })
+}
+
+/** An older template is in the row as long as a pod has it. */
+const keepRevision = (workload: Workload, revision: Revision): Workload =>
+  revisionOf(workload, revision.generation) === null
+    ? { ...workload, past: [...workload.past, revision].sort((a, b) => a.generation - b.generation) }
+    : workload
+
+const sleep = (tables: Tables, { workload: name }: Sleep): void => {
+  tables.workloads.set(name, { ...tables.workloads.get(name)!, isAsleep: true })
+}
+
+/** Leaves `modifiedIndex` as it is, because no client has changed the workload. */
+const pend = (tables: Tables, { workload: name, slots }: Pend): void => {
+  const workload = tables.workloads.get(name)!
+  tables.workloads.set(name, { ...workload, pending: slots })
+}

@@ -1,0 +1,150 @@
+/**
+ * The protocols of the log. Members may speak two neighbouring ones, so a cluster can be upgraded node by node. What is new is used once all
+ * members understand it: `protocolLevel(state) >= 5`. Pure.
+ */
+import type { Node } from '../model/node.ts'
+import type { WorkloadSpec } from '../model/workload.ts'
+import { hasDelays } from '../rules/schedule/delays.ts'
+import { volumesOfOthers } from '../rules/workloads/volumes.ts'
+import { Table } from '../state/changes.ts'
+import type { CommandType, Refusal } from '../state/commands.ts'
+import type { State } from '../state/state.ts'
+
+/** The protocol of this program. Raise it with the first change after a release that older programs would not understand. */
+export const PROTOCOL = 5
+
+/** The first programs did not name their protocol. */
+export const protocolOf = ({ protocol }: { readonly protocol?: number }): number => protocol ?? 1
+
+type Roster = Pick<State, 'nodes'>
+
+/** The lowest protocol of all members, dead ones included. It never falls, because nodes with a lower one are not admitted. */
+export const protocolLevel = ({ nodes }: Roster): number => {
+  // Each entry of the log asks for it, and large clusters have thousands of nodes.
+  if (!(nodes instanceof Table)) return levelOf(nodes)
+  const known = levels.get(nodes)
+  if (known?.version === nodes.version) return known.level
+  const level = levelOf(nodes)
+  levels.set(nodes, { version: nodes.version, level })
+  return level
+}
+
+const levels = new WeakMap<Roster['nodes'], { readonly version: number; readonly level: number }>()
+
+const levelOf = (nodes: Roster['nodes']): number => {
+  let level = Number.POSITIVE_INFINITY
+  for (const node of nodes.values()) if (node.state !== 'left') level = Math.min(level, protocolOf(node))
+  return Number.isFinite(level) ? level : 1
+}
+
+/**
+ * Whether a member spoke protocol 2 when the entry was written. Nodes replay such entries after an upgrade, and must reach the same state as
+ * nodes that have a snapshot of the older program.
+ */
+export const isOldEntry = (state: Roster): boolean => protocolLevel(state) < 3
+
+type Proposal = {
+  readonly type: CommandType
+  readonly spec?: object
+  readonly withinMs?: number
+  readonly commands?: readonly Proposal[]
+}
+
+/** `what` is a noun phrase for the error message. */
+type NewPart = { readonly what: string; readonly protocol: number }
+
+/** The part of a command that needs the newest protocol. Null: every supported protocol has the whole command. */
+export const newPartOf = (command: Proposal): NewPart | null => {
+  const newest = partOfProtocol5(command)
+  if (newest !== null) return { what: newest, protocol: 5 }
+  const what = partOfProtocol4(command)
+  return what === null ? null : { what, protocol: 4 }
+}
+
+const partOfProtocol5 = ({ spec, commands = [] }: Proposal): string | null => {
+  for (const command of commands) {
+    const what = partOfProtocol5(command)
+    if (what !== null) return what
+  }
+  if (spec === undefined) return null
+  const { sites = [] } = spec as Partial<WorkloadSpec>
+  if (sites.some(site => site.rules ?? site.trustedProxies)) return 'rules of sites'
+  if (sites.some(site => site.pathPattern ?? site.isStringPrefix)) return 'path patterns of sites'
+  const containers = (spec as Partial<WorkloadSpec>).pod?.containers ?? []
+  if (containers.some(({ security }) => security?.runAsNonRoot)) return 'runAsNonRoot'
+  if (containers.some(({ extraHealth }) => extraHealth)) return 'several health checks'
+  if (containers.some(({ downloads = [] }) => downloads.some(({ url }) => url.startsWith('file:'))))
+    return 'downloads from files of the node'
+  if (containers.some(({ user }) => user?.startsWith(':'))) return 'a group without a user'
+  if (containers.some(({ mounts = [] }) => mounts.some(({ source }) => 'options' in source)))
+    return 'tmpfs options'
+  if (containers.some(({ dockerOptions }) => dockerOptions?.DeviceRequests)) return 'requests for GPUs'
+  const { networks = [], pod } = spec as Partial<WorkloadSpec>
+  if ([...networks, ...(pod?.networks ?? [])].some(({ internal }) => internal)) return 'internal networks'
+  return null
+}
+
+const partOfProtocol4 = (command: Proposal): string | null => {
+  if (command.type === 'group/Apply') return 'several changes at once'
+  if (command.type === 'cluster/SetRegionLoss') return 'a time to wait for lost regions'
+  if (command.type === 'cluster/SetMachines') return 'requests for machines'
+  if (command.withinMs !== undefined) return 'the time of a drain'
+  const { spec } = command
+  if (spec === undefined) return null
+  if ('sites' in spec) return 'sites'
+  if ('deployment' in spec) return 'deployments'
+  if (hasInContainer(spec, 'downloads')) return 'downloads'
+  if (hasVolumeOfOthers(spec)) return 'volumes of other namespaces'
+  if (hasInContainer(spec, 'socketActivation')) return 'sockets of the node'
+  if (hasRegions(spec)) return 'regions of workloads'
+  if ('share' in spec) return 'shares of the cluster'
+  if ('role' in spec || 'reserved' in spec) return 'frameworks of Mesos'
+  if (hasNewTimes(spec)) return 'such times in a schedule'
+  return 'allowFrom' in spec || 'policy' in spec ? 'rules about who may reach whom' : null
+}
+
+const hasInContainer = (spec: object, field: string): boolean => {
+  const { pod } = spec as { readonly pod?: { readonly containers?: readonly object[] } }
+  return pod?.containers?.some(container => field in container) === true
+}
+
+const hasRegions = (spec: object): boolean =>
+  'place' in spec && (spec as WorkloadSpec).place.regions !== undefined
+
+const hasVolumeOfOthers = (spec: object): boolean =>
+  'pod' in spec && volumesOfOthers((spec as WorkloadSpec).pod).length > 0
+
+const hasNewTimes = (spec: object): boolean => {
+  const { schedule } = spec as Pick<WorkloadSpec, 'schedule'>
+  if (schedule === undefined) return false
+  const cron = 'cron' in schedule ? schedule.cron : ''
+  return hasDelays(schedule) || /;|L-|(?:\S+\s+){5}\S/.test(cron)
+}
+
+/** The members that do not speak this protocol yet. */
+export const olderMembers = ({ nodes }: Roster, protocol: number): readonly Node[] =>
+  [...nodes.values()].filter(node => node.state !== 'left' && protocolOf(node) < protocol)
+
+type Claim = { readonly id: string; readonly protocol?: number }
+
+/** Why a node with this protocol cannot be a member now; null when it can. */
+export const checkProtocol = (state: Roster, claim: Claim): Refusal | null => {
+  const own = protocolOf(claim)
+  const level = protocolLevel(state)
+  const facts = { protocol: own, level }
+  if (own < level)
+    return {
+      code: 'E_VERSION',
+      message: `it speaks protocol ${own} and every member ${level} or newer, which it would not understand; install the version that the members run`,
+      facts,
+    }
+  for (const node of state.nodes.values()) {
+    if (node.state === 'left' || node.id === claim.id || own - protocolOf(node) <= 1) continue
+    return {
+      code: 'E_VERSION',
+      message: `it speaks protocol ${own} and node ${node.name} still ${protocolOf(node)}; only neighbours understand each other: upgrade one version at a time`,
+      facts: { ...facts, node: node.name },
+    }
+  }
+  return null
+}

@@ -1,0 +1,25 @@
+/** `statusIndex` of workloads: the last entry that changed one of their pods, pending slots or updates, let it sleep, or ended the batch. */
+import type { RowChange } from '../state/changes.ts'
+import type { Tables } from '../state/tables.ts'
+import { isOldEntry } from './protocol.ts'
+
+/** Reads the changes that the entry has made so far. */
+export const markStatus = (tables: Tables): void => {
+  const names = new Set(tables.recorder.recorded.flatMap(affectedWorkload))
+  if (names.size === 0 || isOldEntry(tables)) return
+  for (const name of names) {
+    const workload = tables.workloads.get(name)
+    if (workload) tables.workloads.set(name, { ...workload, statusIndex: tables.index })
+  }
+}
+
+const affectedWorkload = ({ table, before, after }: RowChange): string | [] => {
+  if (table === 'pod') return (after ?? before)!.workload
+  if (table !== 'workload' || !before || !after) return []
+  const isSame =
+    before.pending === after.pending &&
+    before.isAsleep === after.isAsleep &&
+    before.batch === after.batch &&
+    before.rollout === after.rollout
+  return isSame ? [] : after.spec.name
+}

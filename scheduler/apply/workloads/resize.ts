@@ -1,0 +1,70 @@
+/** Scales a workload. Scaling down removes slots so that the other pods stay evenly spread. */
+import { isOwner, isReady } from '../../model/lifecycle.ts'
+import type { Pod } from '../../model/pod.ts'
+import { wantedSlots } from '../../model/slots.ts'
+import type { Workload } from '../../model/workload.ts'
+import { attributeOf } from '../../rules/nodes/match.ts'
+import { podsOfSlot, type Tables } from '../../state/tables.ts'
+import { isOldEntry } from '../protocol.ts'
+
+/** The workload with another count. */
+export const resize = (tables: Tables, workload: Workload, count: number): Workload => {
+  const { excludedSlots: excluded = [], ...rest } = workload
+  const { spec } = workload
+  const resized = { ...rest, spec: { ...spec, count } }
+  const grownBy = count - spec.count
+  const left = grownBy >= 0 ? excluded.slice(grownBy) : gapsIn(keptSlots(tables, workload, count))
+  return left.length === 0 ? resized : { ...resized, excludedSlots: left }
+}
+
+/** The workload without this slot: its count falls by one, and no other slot changes. */
+export const excludeSlot = (workload: Workload, slot: number): Workload => {
+  const { excludedSlots: _former, ...rest } = workload
+  const excludedSlots = gapsIn(wantedSlots(workload).filter(other => other !== slot))
+  const spec = { ...workload.spec, count: workload.spec.count - 1 }
+  return { ...rest, spec, ...(excludedSlots.length > 0 ? { excludedSlots } : {}) }
+}
+
+const gapsIn = (slots: readonly number[]): readonly number[] => {
+  const kept = new Set(slots)
+  const highest = slots.reduce((high, slot) => Math.max(high, slot), 0)
+  const gaps: number[] = []
+  for (let slot = 1; slot < highest; slot++) if (!kept.has(slot)) gaps.push(slot)
+  return gaps
+}
+
+type Held = { readonly slot: number; readonly pod: Pod | undefined }
+
+const keptSlots = (tables: Tables, workload: Workload, count: number): readonly number[] => {
+  const slots = wantedSlots(workload)
+  const { kind, place, ordered } = workload.spec
+  if (kind !== 'service' || ordered || place.strategy !== 'spread' || isOldEntry(tables))
+    return slots.slice(0, count)
+  let order = slots.map((slot): Held => {
+    const owners = podsOfSlot(tables, workload.spec.name, slot).filter(isOwner)
+    return { slot, pod: owners.find(isReady) ?? owners[0] }
+  })
+  const labelOf = (key: string, { pod }: Held): string =>
+    pod === undefined ? '' : (attributeOf(tables.nodes.get(pod.node)!, key) ?? '')
+  // The first pod of each node, then the second of each, and so on. Then the same for each label. The most important label is last.
+  for (const key of ['node.id', ...place.spread.toReversed()])
+    order = inTurns(order, held => labelOf(key, held))
+  const serves = (pod: Pod): boolean => isReady(pod) && tables.nodes.get(pod.node)!.state === 'alive'
+  const rank = ({ pod }: Held): number => (pod === undefined ? 2 : serves(pod) ? 0 : 1)
+  return order
+    .toSorted((a, b) => rank(a) - rank(b))
+    .slice(0, count)
+    .map(({ slot }) => slot)
+}
+
+/** The first item of each group, then the second of each, and so on. */
+const inTurns = (order: readonly Held[], groupOf: (held: Held) => string): Held[] => {
+  const turns = new Map<string, number>()
+  const withTurn = order.map(held => {
+    const group = groupOf(held)
+    const turn = turns.get(group) ?? 0
+    turns.set(group, turn + 1)
+    return { held, turn }
+  })
+  return withTurn.sort((a, b) => a.turn - b.turn).map(({ held }) => held)
+}

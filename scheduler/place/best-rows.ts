@@ -1,0 +1,163 @@
+/**
+ * The rows that fit equal pods, best first. It chooses as `rank` does, and looks only at rows that have changed since the last pod. So one
+ * more pod costs no look at all nodes.
+ */
+
+import { attributeOf } from '../rules/nodes/match.ts'
+import { hasRegions, regionRankOf } from '../rules/nodes/region-ranks.ts'
+import type { Check } from './check.ts'
+import type { NodeColumns } from './columns.ts'
+import type { PlacementRequest } from './request.ts'
+import { compareRows, type RowCosts, RowHeap, rowCosts } from './rows/row-heap.ts'
+import { isAvoided, rowCostOf, tieOf } from './scores.ts'
+
+/**
+ * Rows that are equal for all keys before those of the strategy: the same taints, an equally good region, and the same labels to spread over.
+ * Checks that may open again have one result for all of them.
+ */
+type Kind = {
+  readonly isDoubted: boolean
+  readonly isAvoided: boolean
+  readonly regionRank: number
+  readonly values: readonly string[]
+}
+type KindRows = Kind & { readonly heap: RowHeap }
+
+type Options = {
+  readonly columns: NodeColumns
+  readonly request: PlacementRequest
+  readonly seed: number
+  /** Those that are not lasting. */
+  readonly checks: readonly Check[]
+  /** Such rows come last. */
+  readonly doubted: ReadonlySet<number>
+}
+
+export class BestRows {
+  readonly #columns: NodeColumns
+  /** A row that one of them refuses never fits again. */
+  readonly #closing: readonly Check[]
+  readonly #opening: readonly Check[]
+  readonly #costOf: (row: number) => number
+  readonly #of: RowCosts
+  readonly #kinds: readonly KindRows[]
+  readonly #kindOf: ReadonlyMap<number, KindRows>
+  readonly #labels: readonly string[]
+  /** For each of the labels: the pods of the workload by its value. */
+  readonly #counts: readonly Map<string, number>[]
+  /** As far as the list of taken rows was read. */
+  #seen: number
+
+  constructor(rows: readonly number[], { columns, request, seed, checks, doubted }: Options) {
+    this.#columns = columns
+    this.#closing = checks.filter(({ domainOf }) => domainOf === undefined)
+    this.#opening = checks.filter(({ domainOf }) => domainOf !== undefined)
+    this.#costOf = rowCostOf(request, columns)
+    this.#seen = columns.taken.length
+    this.#labels = request.workload.spec.place.spread
+    this.#counts = this.#labels.map(() => new Map())
+    if (this.#labels.length > 0)
+      for (const [row, count] of request.stayingCount.entries()) if (count > 0) this.#addToLabels(row, count)
+    this.#of = rowCosts(columns.nodes.length)
+    const { costs, ties } = this.#of
+    for (const row of rows) {
+      costs[row] = this.#costOf(row)
+      ties[row] = tieOf({ columns, request, seed }, row)
+    }
+    const kinds = this.#kindsOf(rows, request, doubted)
+    const kindOf = new Map<number, KindRows>()
+    this.#kinds = kinds.map(({ rows: own, ...kind }) => {
+      const kindRows = { ...kind, heap: new RowHeap(this.#of, own) }
+      if (kinds.length > 1) for (const row of own) kindOf.set(row, kindRows)
+      return kindRows
+    })
+    this.#kindOf = kindOf
+  }
+
+  #kindsOf(
+    rows: readonly number[],
+    request: PlacementRequest,
+    doubted: ReadonlySet<number>,
+  ): readonly (Kind & { readonly rows: readonly number[] })[] {
+    const { place } = request.workload.spec
+    // So it is in most clusters.
+    const isOneKind =
+      this.#labels.length === 0 &&
+      this.#opening.length === 0 &&
+      doubted.size === 0 &&
+      !hasRegions(place) &&
+      !this.#columns.hasTaints
+    if (isOneKind) return [{ isDoubted: false, isAvoided: false, regionRank: 0, values: [], rows }]
+    const kinds = new Map<string, Kind & { readonly rows: number[] }>()
+    for (const row of rows) {
+      const kind = {
+        isDoubted: doubted.has(row),
+        isAvoided: isAvoided(request, this.#columns, row),
+        regionRank: regionRankOf(place, this.#columns.nodes[row]!),
+        values: this.#labels.map(key => attributeOf(this.#columns.nodes[row]!, key) ?? ''),
+      }
+      const domains = this.#opening.map(({ domainOf }) => domainOf!(row))
+      const values = [...kind.values, ...domains]
+      const name = `${kind.isDoubted} ${kind.isAvoided} ${kind.regionRank} ${values.length > 0 ? JSON.stringify(values) : ''}`
+      const known = kinds.get(name)
+      if (known) known.rows.push(row)
+      else kinds.set(name, { ...kind, rows: [row] })
+    }
+    return [...kinds.values()]
+  }
+
+  /** Null: no row fits. */
+  next(): number | null {
+    this.#follow()
+    let best: KindRows | null = null
+    for (const kind of this.#kinds) {
+      const { heap } = kind
+      while (heap.first !== null && !fitsAll(this.#closing, heap.first)) heap.removeFirst()
+      if (heap.first === null || (best !== null && this.#compare(kind, best) >= 0)) continue
+      if (fitsAll(this.#opening, heap.first)) best = kind
+    }
+    return best === null ? null : best.heap.first
+  }
+
+  /** A pod of the workload was placed there. */
+  take(row: number): void {
+    this.#addToLabels(row, 1)
+  }
+
+  /** Pods of other workloads change rows, too. */
+  #follow(): void {
+    const { taken } = this.#columns
+    for (; this.#seen < taken.length; this.#seen++) {
+      const row = taken[this.#seen]!
+      const kind = this.#kinds.length === 1 ? this.#kinds[0] : this.#kindOf.get(row)
+      if (kind === undefined) continue
+      this.#of.costs[row] = this.#costOf(row)
+      kind.heap.update(row)
+    }
+  }
+
+  #addToLabels(row: number, count: number): void {
+    for (const [at, key] of this.#labels.entries()) {
+      const value = attributeOf(this.#columns.nodes[row]!, key) ?? ''
+      const counts = this.#counts[at]!
+      counts.set(value, (counts.get(value) ?? 0) + count)
+    }
+  }
+
+  #compare(a: KindRows, b: KindRows): number {
+    let difference =
+      Number(a.isDoubted) - Number(b.isDoubted) ||
+      Number(a.isAvoided) - Number(b.isAvoided) ||
+      a.regionRank - b.regionRank
+    for (let at = 0; difference === 0 && at < this.#counts.length; at++) {
+      const counts = this.#counts[at]!
+      difference = (counts.get(a.values[at]!) ?? 0) - (counts.get(b.values[at]!) ?? 0)
+    }
+    return difference || compareRows(this.#of, a.heap.first!, b.heap.first!)
+  }
+}
+
+const fitsAll = (checks: readonly Check[], row: number): boolean => {
+  for (const check of checks) if (!check.fits(row)) return false
+  return true
+}

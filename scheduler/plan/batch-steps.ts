@@ -1,0 +1,100 @@
+/** The next step of each batch: its beginning, its end, or its removal some time later. Kept containers are removed in the same way. */
+
+import type { BatchStep } from '../model/batch.ts'
+import { isEnded } from '../model/lifecycle.ts'
+import { isResting } from '../model/slots.ts'
+import type { Workload } from '../model/workload.ts'
+import { whyDependent } from '../reconcile/dependencies.ts'
+import { endOfKeptMs } from '../rules/slots/kept-end.ts'
+import { spanOf } from '../rules/workloads/batch-phrases.ts'
+import { type BatchProgress, type FailedSlot, progressOf } from '../rules/workloads/batch-progress.ts'
+import type { PlanChange } from '../state/plan-changes.ts'
+import type { State } from '../state/state.ts'
+import { slotKey } from '../state/tables.ts'
+import type { PlanMemory } from './memory.ts'
+
+/** In the reason of a failure, which must stay one readable line. */
+const FAILED_NAMED_MAX = 3
+
+/** `memory`: of the same state. */
+export const batchSteps = (state: State, nowMs: number, memory?: PlanMemory): readonly PlanChange[] => {
+  const steps: PlanChange[] = []
+  for (const workload of state.workloads.values()) {
+    const step =
+      workload.spec.kind === 'batch'
+        ? nextStep(state, workload, nowMs, memory)
+        : removalOfKept(state, workload, nowMs)
+    if (step !== null) steps.push({ type: 'batch', workload: workload.spec.name, step })
+  }
+  return steps
+}
+
+const removalOfKept = (state: State, workload: Workload, nowMs: number): BatchStep | null => {
+  const endedAtMs = workload.spec.ttlAfterEndMs === undefined ? null : endOfKeptMs(state, workload)
+  return endedAtMs !== null && isExpired(workload, endedAtMs, nowMs) ? { type: 'expire' } : null
+}
+
+const nextStep = (
+  state: State,
+  workload: Workload,
+  nowMs: number,
+  memory: PlanMemory | undefined,
+): BatchStep | null => {
+  const { batch } = workload
+  if (batch?.end) return isExpired(workload, batch.end.atMs, nowMs) ? { type: 'expire' } : null
+  if (isResting(workload)) return null
+  const { activeDeadlineMs = Number.POSITIVE_INFINITY, count } = workload.spec
+  if (batch === undefined) return whyDependent(state, workload) === null ? { type: 'begin' } : null
+  // Such a beginning comes from a wrong clock. Waiting for that deadline could take forever.
+  if (batch.startedAtMs - nowMs > activeDeadlineMs) return { type: 'begin' }
+  const isLate = nowMs - batch.startedAtMs >= activeDeadlineMs
+  if (!isLate && memory?.openSlotsOf(workload).hasAny(state)) return null
+  const progress = progressOf(state, workload)
+  const { succeededCount, failed } = progress
+  if (succeededCount === count) return { type: 'end', as: 'succeeded', succeededCount }
+  // A failed slot does not stop the others. Their work may be needed whatever became of it.
+  if (succeededCount + failed.length === count)
+    return { type: 'end', as: 'failed', succeededCount, reason: whyFailed(workload, failed) }
+  if (!isLate) return null
+  return { type: 'end', as: 'failed', succeededCount, reason: whyLate(workload, progress) }
+}
+
+/** An end further ahead than the time until removal comes from a wrong clock. */
+const isExpired = ({ spec }: Workload, endedAtMs: number, nowMs: number): boolean =>
+  spec.ttlAfterEndMs !== undefined && Math.abs(nowMs - endedAtMs) >= spec.ttlAfterEndMs
+
+/** When a batch reaches its deadline or is removed. Null: it waits for no time. */
+export const batchDueMs = (state: State, workload: Workload): number | null => {
+  const { batch, spec } = workload
+  if (spec.kind !== 'batch') {
+    const endedAtMs = spec.ttlAfterEndMs === undefined ? null : endOfKeptMs(state, workload)
+    return endedAtMs === null ? null : endedAtMs + spec.ttlAfterEndMs!
+  }
+  if (batch === undefined) return null
+  const fromMs = batch.end?.atMs ?? batch.startedAtMs
+  const waitMs = batch.end ? spec.ttlAfterEndMs : spec.activeDeadlineMs
+  return waitMs === undefined || (!batch.end && isResting(workload)) ? null : fromMs + waitMs
+}
+
+/** `job.3 has failed 4 times, at last: exited with code 1`, or `job.3, job.5 and 7 others have failed; job.3 4 times, at last: …`. */
+const whyFailed = ({ spec }: Workload, failed: readonly FailedSlot[]): string => {
+  const names = failed.slice(0, FAILED_NAMED_MAX).map(({ slot }) => slotKey(spec.name, slot))
+  const { attempts, last } = failed[0]!
+  const times = attempts === 1 ? '' : ` ${attempts} times`
+  const how = last.reason === null ? '' : `${attempts === 1 ? '' : ', at last'}: ${last.reason}`
+  if (failed.length === 1) return `${names[0]} has failed${times}${how}`
+  const otherCount = failed.length - names.length
+  const rest = otherCount === 0 ? names.pop() : otherCount === 1 ? '1 other' : `${otherCount} others`
+  const all = `${names.join(', ')} and ${rest} have failed`
+  return times + how === '' ? all : `${all}; ${slotKey(spec.name, last.slot)}${times}${how}`
+}
+
+/** A pod that never ran tells why the time was too short. */
+const whyLate = (workload: Workload, { succeededCount, failed, live }: BatchProgress): string => {
+  const { spec } = workload
+  const done = `its deadline of ${spanOf(spec.activeDeadlineMs!)} has passed, with ${succeededCount} of ${spec.count} succeeded`
+  if (failed.length > 0) return `${done}; ${whyFailed(workload, failed)}`
+  if (live === null || isEnded(live.state) || live.state === 'running') return done
+  const why = live.reason === null ? '' : ` (${live.reason})`
+  return `${done}; ${slotKey(spec.name, live.slot)} was still ${live.state}${why}`
+}

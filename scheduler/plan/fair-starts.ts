@@ -1,0 +1,108 @@
+/** New pods by the shares of their tenants: none beyond a limit, and where room is scarce, those with the lowest shares first. */
+
+import type { Resources } from '../model/container.ts'
+import type { NodeId } from '../model/node.ts'
+import { type Offered, placeBesideOffers } from '../offers/place.ts'
+import type { PlaceOptions } from '../place/place.ts'
+import type { Placements } from '../place/placement.ts'
+import { amount, cores } from '../primitives/phrases.ts'
+import type { StartAction } from '../reconcile/action.ts'
+import { resourceRequestsOf } from '../rules/nodes/capacity.ts'
+import { count, type Group, groupsOf } from '../share/groups.ts'
+import { shareOut } from '../share/share-out.ts'
+import { hasShares, tenantOf, tenantsOf } from '../share/tenants.ts'
+import type { State } from '../state/state.ts'
+
+const KEYS = ['cpuMillis', 'memoryBytes'] as const
+
+const requestOf = ({ workloads }: State, { workload }: StartAction): Resources => {
+  const spec = workloads.get(workload)?.spec
+  return spec ? resourceRequestsOf(spec.pod) : { cpuMillis: 0, memoryBytes: 0 }
+}
+
+/** Those that would exceed the limit of their tenant wait. A successor takes the place of its pod, and a framework has its room already. */
+export const withinLimits = (
+  state: State,
+  starts: readonly StartAction[],
+  offered: Offered | undefined,
+): readonly StartAction[] => {
+  if (starts.length === 0 || !hasShares(state)) return starts
+  const tenants = tenantsOf(state)
+  if (!tenants.some(({ limit }) => limit)) return starts
+  const groups = groupsOf({ tenants, takers: [] })
+  return starts.map(start => {
+    const group = groups.get(tenantOf(state, start.workload))
+    if (!group || start.waitsFor !== undefined) return start
+    const pod = requestOf(state, start)
+    const hasRoom = start.replaces || start.hasMadeRoom || offered?.isOwn(start.workload)
+    const waitsFor = hasRoom ? null : whyBeyond(groups, group, pod)
+    if (waitsFor !== null) return { ...start, waitsFor }
+    count(group, pod, pod)
+    return start
+  })
+}
+
+const whyBeyond = (groups: ReadonlyMap<string, Group>, tenant: Group, pod: Resources): string | null => {
+  for (let group: Group | null = tenant; group; group = group.parent) {
+    const { limit, used } = group
+    const key = limit && KEYS.find(each => pod[each] > 0 && used[each] + pod[each] > limit[each])
+    if (!limit || !key) continue
+    const [name] = [...groups].find(([, each]) => each === group) ?? ['']
+    const word = key === 'cpuMillis' ? `${cores(limit[key])} CPU` : `${amount(limit[key])} of memory`
+    return `${name} may have at most ${word} of the cluster`
+  }
+  return null
+}
+
+/** As `placeBesideOffers`. Where not all have room, pods that the shares allow come first. */
+export const placeByShares = (
+  state: State,
+  starts: readonly StartAction[],
+  options: PlaceOptions,
+  offered: Offered | undefined,
+): Placements => {
+  if (starts.length < 2 || !hasShares(state)) return placeBesideOffers(state, starts, options, offered)
+  const first = firstByShares(state, starts, options.seed, offered)
+  if (first.size === starts.length) return placeBesideOffers(state, starts, options, offered)
+  const { first: early = [], later = [] } = Object.groupBy(starts, start =>
+    first.has(start) ? 'first' : 'later',
+  )
+  const found = placeBesideOffers(state, early, options, offered)
+  // The others come with the next plan, which knows these pods.
+  if (found.placed.length > 0) return { ...found, isPartial: true }
+  const rest = placeBesideOffers(state, later, options, offered)
+  return { ...rest, unplaced: [...found.unplaced, ...rest.unplaced] }
+}
+
+/** As if all that is free were on one node. Urgent pods and tasks of frameworks don't wait for others. */
+const firstByShares = (
+  state: State,
+  starts: readonly StartAction[],
+  seed: number,
+  offered: Offered | undefined,
+): ReadonlySet<StartAction> => {
+  const total = { cpuMillis: 0, memoryBytes: 0 }
+  for (const node of state.nodes.values())
+    if (node.state === 'alive') for (const key of KEYS) total[key] += node.capacity[key]
+  const tenants = tenantsOf(state)
+  const free = { ...total }
+  for (const { used } of tenants) for (const key of KEYS) free[key] = Math.max(0, free[key] - used[key])
+  const isUrgent = ({ workload }: StartAction): boolean =>
+    offered?.isOwn(workload) || (state.workloads.get(workload)?.spec.priority ?? 0) > 0
+  const waiting = Map.groupBy(
+    starts.filter(start => !isUrgent(start)),
+    ({ workload }) => tenantOf(state, workload),
+  )
+  const takers = [...waiting].map(([tenant, own]) => ({
+    id: tenant,
+    tenant,
+    used: tenants.find(({ name }) => name === tenant)!.used,
+    waiting: own.map(start => requestOf(state, start)),
+  }))
+  const nodes = [{ id: 'all' as NodeId, free }]
+  const shares = shareOut({ total, nodes, tenants, takers, seed })
+  return new Set([
+    ...starts.filter(isUrgent),
+    ...shares.flatMap(({ taker, pod = 0 }) => waiting.get(taker)?.[pod] ?? []),
+  ])
+}

@@ -1,0 +1,35 @@
+/** The slots of a batch that have no result yet. A plan looks only at those whose pods have changed since the last one. */
+import { isWantedSlot, wantedSlots } from '../model/slots.ts'
+import type { Workload } from '../model/workload.ts'
+import { hasResult } from '../rules/workloads/batch-progress.ts'
+import type { State } from '../state/state.ts'
+import { podsOfSlot } from '../state/tables.ts'
+
+export class OpenSlots {
+  readonly workload: Workload
+  readonly #open: Set<number>
+  readonly #changed: Set<number>
+
+  /** For this row of the workload only. */
+  constructor(workload: Workload) {
+    this.workload = workload
+    this.#open = new Set(wantedSlots(workload))
+    this.#changed = new Set(this.#open)
+  }
+
+  /** A pod of the slot has changed. */
+  change(slot: number): void {
+    if (isWantedSlot(this.workload, slot)) this.#changed.add(slot)
+  }
+
+  hasAny(state: State): boolean {
+    const { generation, spec } = this.workload
+    for (const slot of this.#changed) {
+      const pods = podsOfSlot(state, spec.name, slot).filter(pod => pod.generation === generation)
+      if (hasResult(this.workload, pods)) this.#open.delete(slot)
+      else this.#open.add(slot)
+    }
+    this.#changed.clear()
+    return this.#open.size > 0
+  }
+}

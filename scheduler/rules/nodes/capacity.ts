@@ -1,0 +1,98 @@
+/** What a pod needs of a node, and what others have reserved there. Placement and the check of plans share it. */
+
+import type { Port, Resources } from '../../model/container.ts'
+import type { Node } from '../../model/node.ts'
+import type { Pod, PodPort, PodTemplate } from '../../model/pod.ts'
+import type { State } from '../../state/state.ts'
+import { podsOfNode } from '../../state/tables.ts'
+
+/**
+ * As in Kubernetes: the sum of the containers that run together. Init containers run one by one before them, beside the sidecars that are
+ * declared earlier, so a larger one counts instead.
+ */
+export const resourceRequestsOf = (template: Pick<PodTemplate, 'containers'>): Resources => {
+  const known = requests.get(template) ?? sumOf(template)
+  requests.set(template, known)
+  return known
+}
+
+/** Templates never change. */
+const requests = new WeakMap<Pick<PodTemplate, 'containers'>, Resources>()
+
+const sumOf = ({ containers }: Pick<PodTemplate, 'containers'>): Resources => {
+  const together = { cpuMillis: 0, memoryBytes: 0 }
+  const sidecars = { cpuMillis: 0, memoryBytes: 0 }
+  const most = { cpuMillis: 0, memoryBytes: 0 }
+  for (const { resources, role } of containers)
+    for (const key of ['cpuMillis', 'memoryBytes'] as const) {
+      if (role === 'sidecar') sidecars[key] += resources[key]
+      if (role === 'init') most[key] = Math.max(most[key], sidecars[key] + resources[key])
+      else together[key] += resources[key]
+    }
+  return {
+    cpuMillis: Math.max(together.cpuMillis, most.cpuMillis),
+    memoryBytes: Math.max(together.memoryBytes, most.memoryBytes),
+  }
+}
+
+/** Every port of the pod that takes one of the node, with the container that declares it, in order of declaration. */
+export const declaredPorts = (
+  template: PodTemplate,
+): readonly { readonly owner: string; readonly port: Port }[] =>
+  template.containers.flatMap(({ name, ports }) =>
+    ports.flatMap(port => (port.internal ? [] : [{ owner: name, port }])),
+  )
+
+export const portKey = ({ host, protocol }: Pick<PodPort, 'host' | 'protocol'>): string =>
+  `${host}/${protocol}`
+
+/** What the unfinished pods of a node reserve, except those for which `isGone` holds. */
+export const reservedOn = (
+  state: State,
+  node: Node,
+  isGone: (pod: Pod) => boolean = () => false,
+): Resources => {
+  let cpuMillis = 0
+  let memoryBytes = 0
+  for (const pod of podsOfNode(state, node.id)) {
+    if (isGone(pod)) continue
+    cpuMillis += pod.resources.cpuMillis
+    memoryBytes += pod.resources.memoryBytes
+  }
+  return { cpuMillis, memoryBytes }
+}
+
+/** What new pods may still reserve on a node. The machine may have shrunk since its pods came. */
+export const freeOn = (state: State, node: Node): Resources => {
+  const { cpuMillis, memoryBytes } = reservedOn(state, node)
+  return {
+    cpuMillis: Math.max(0, node.capacity.cpuMillis - cpuMillis),
+    memoryBytes: Math.max(0, node.capacity.memoryBytes - memoryBytes),
+  }
+}
+
+/** A pod that reserves none of a resource fits even if the resource is overcommitted. */
+export const fitsResources = (capacity: Resources, reserved: Resources, demand: Resources): boolean =>
+  (demand.cpuMillis === 0 || reserved.cpuMillis + demand.cpuMillis <= capacity.cpuMillis) &&
+  (demand.memoryBytes === 0 || reserved.memoryBytes + demand.memoryBytes <= capacity.memoryBytes)
+
+/** Members by address. Nodes that publish on the same address share its ports. */
+export const nodesByAddress = (state: State): ReadonlyMap<string, readonly Node[]> => {
+  const sharing = new Map<string, Node[]>()
+  for (const node of state.nodes.values()) {
+    const others = sharing.get(node.address)
+    if (others) others.push(node)
+    else sharing.set(node.address, [node])
+  }
+  return sharing
+}
+
+/** New pods may start there, also without a toleration. */
+export const takesNewPods = (node: Node | undefined): boolean =>
+  node !== undefined &&
+  node.state === 'alive' &&
+  node.schedulable &&
+  node.cordoned === undefined &&
+  node.stopped === undefined &&
+  node.diskProblem === undefined &&
+  !(node.taints ?? []).some(({ effect }) => effect !== 'prefer-no-schedule')

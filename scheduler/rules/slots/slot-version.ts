@@ -1,0 +1,60 @@
+/** Which version the next pod of a slot has. A slot that an update does not reach keeps its own, also when its pod is lost or must move. */
+
+import { versionBefore } from '../../apply/workloads/history.ts'
+import { isEnded, isOwner, isReady } from '../../model/lifecycle.ts'
+import type { Pod } from '../../model/pod.ts'
+import type { Workload } from '../../model/workload.ts'
+import type { State } from '../../state/state.ts'
+import { isBlocked } from '../network/blocked-ports.ts'
+import { whyGivenUp } from '../pods/lost-pods.ts'
+import { inGeneration, isDrained, isMisplaced, isOutdated } from '../pods/replacement.ts'
+import { isBesideOld, isHalted } from '../workloads/rollout.ts'
+import { movedVolume } from '../workloads/volumes.ts'
+
+/** The workload with the template for the slot. `pods`: all of the slot, oldest first. */
+export const versionOfSlot = (
+  state: State,
+  workload: Workload,
+  slot: number,
+  pods: readonly Pod[],
+): Workload => {
+  if (!isOutOfReach(workload, slot)) return workload
+  const owners = pods.filter(pod => isOwner(pod) && whyGivenUp(state, pod) === null)
+  const old = owners.filter(pod => isOutdated(pod, workload))
+  // The rules of updates leave such a pod alone (reconcile/rollout.ts).
+  if (old.length > 0 && !old.some(pod => mustLeave(state, workload, pod))) return workload
+  const fresh = owners.filter(pod => !isOutdated(pod, workload))
+  const isBeside = isBesideOld(workload)
+  // The update has reached the slot. In a blue-green update, the slot needs both versions.
+  if (!isBeside && (old.length > 0 ? fresh.some(isReady) : fresh.length > 0)) return workload
+  const last = old.at(-1) ?? lastToEnd(isBeside ? pods.filter(pod => isOutdated(pod, workload)) : pods)
+  if (last !== undefined && !isOutdated(last, workload)) return workload
+  return (last && inGeneration(workload, last.generation)) ?? lastGood(workload)
+}
+
+/** The update does not reach the slot now. A way back leads to a version that is known to be good, so it reaches every slot. */
+export const isOutOfReach = (workload: Workload, slot: number): boolean => {
+  const { rollout, spec } = workload
+  if (rollout === undefined || rollout.undoes !== undefined) return false
+  return slot <= (spec.update.partition ?? 0) || (rollout.state !== 'done' && isHalted(workload))
+}
+
+const mustLeave = (state: State, workload: Workload, pod: Pod): boolean => {
+  const node = state.nodes.get(pod.node)!
+  return isDrained(node) || isMisplaced(workload, node) || isBlocked(pod) || movedVolume(state, pod) !== null
+}
+
+/** Times decide after a rename, which changes `modifiedIndex` of all rows. Of pods that were lost together, the oldest version counts. */
+const lastToEnd = (pods: readonly Pod[]): Pod | undefined => {
+  const endOf = (pod: Pod): number => (isEnded(pod.state) ? pod.modifiedIndex : Number.MAX_SAFE_INTEGER)
+  const inOrder = pods.toSorted(
+    (a, b) => endOf(a) - endOf(b) || a.stateChangedAtMs - b.stateChangedAtMs || b.generation - a.generation,
+  )
+  return inOrder.at(-1)
+}
+
+/** For slots that have had no pod yet. */
+const lastGood = (workload: Workload): Workload => {
+  const version = workload.rollout?.isRestart ? null : versionBefore(workload)
+  return (version && inGeneration(workload, version.generation)) ?? workload
+}

@@ -1,0 +1,53 @@
+/** Phrases about batches for events and people. */
+import type { BatchEnd } from '../../model/batch.ts'
+import type { Workload } from '../../model/workload.ts'
+import type { Command } from '../../state/commands.ts'
+
+const UNITS = [
+  [86_400_000, 'days'],
+  [3_600_000, 'h'],
+  [60_000, 'min'],
+] as const
+
+/** `90 s`, `2.5 h`, `3 days`: in the largest unit of which there are two. */
+export const spanOf = (ms: number): string => {
+  const [unitMs, unit] = UNITS.find(([length]) => ms >= 2 * length) ?? [1_000, 's']
+  return `${Math.round((10 * ms) / unitMs) / 10} ${unit}`
+}
+
+/** Why its pods stop, and no other starts. */
+export const whyOver = ({ as, reason }: BatchEnd): string =>
+  reason === undefined ? `the batch has ${as}` : `the batch has ended: ${reason}`
+
+/** `job has succeeded after 62 s: 4 of 4 pods`; null: it has not ended. */
+export const endText = ({ spec, batch }: Workload): string | null => {
+  if (!batch?.end) return null
+  const { as, atMs, succeededCount, reason } = batch.end
+  const took = spanOf(Math.max(0, atMs - batch.startedAtMs))
+  return `${spec.name} has ${as} after ${took}: ${reason ?? `${succeededCount} of ${spec.count} pods`}`
+}
+
+/** What a step of the leader has done to a batch; null: nothing that people wait for. */
+export const batchPhrase = (
+  before: Workload,
+  after: Workload,
+): { readonly verb: string; readonly text: string } | null => {
+  const { batch, spec } = after
+  if (!batch?.end || before.batch?.end) return null
+  const { as, atMs, succeededCount, reason } = batch.end
+  const took = `after ${spanOf(Math.max(0, atMs - batch.startedAtMs))}`
+  return { verb: as, text: reason ?? `${succeededCount} of ${spec.count} pods, ${took}` }
+}
+
+/** Why the leader has removed a workload by itself; empty when a client did. */
+export const whyRemoved = ({ spec, batch, owner }: Workload, command: Command): string => {
+  if (command.type !== 'plan/Apply') return ''
+  const expired = command.plan.changes.flatMap(change =>
+    change.type === 'batch' && change.step.type === 'expire' ? [change.workload] : [],
+  )
+  if (spec.kind !== 'batch' && expired.includes(spec.name)) return 'it has ended, and was not to be kept'
+  if (batch?.end && expired.includes(spec.name))
+    return `it ${batch.end.as} ${spanOf(spec.ttlAfterEndMs ?? 0)} ago`
+  if (expired.some(name => owner === `workload/${name}`)) return ''
+  return batch?.end ? 'newer runs are kept' : 'the next run replaces it'
+}

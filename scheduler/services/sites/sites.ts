@@ -1,0 +1,194 @@
+/** All sites of the cluster, for the nodes that answer them. Of two for the same requests, the older one counts. */
+
+import type { Meta } from '../../model/meta.ts'
+import type { NodeId } from '../../model/node.ts'
+import type { ClusterObject } from '../../model/object.ts'
+import type { ServedSite } from '../../model/services/site.ts'
+import type { WorkloadSpec } from '../../model/workload.ts'
+import { bareName, inNamespace, namespaceOf } from '../../names/namespace.ts'
+import { compareText, isSame } from '../../primitives/canonical.ts'
+import { versionOfRows, writtenSince } from '../../state/changes.ts'
+import type { State } from '../../state/state.ts'
+import { listeningPortOf } from '../image-port.ts'
+import { type IngressSite, readIngress } from '../proxies/ingress-sites.ts'
+import type { LabelSite } from '../proxies/places.ts'
+import type { Endpoint, ServiceView } from '../service-view.ts'
+import { claimantOf, HOST_CLAIM, HOST_SHARE, isHostSharedWith } from './host-claims.ts'
+import { hasSiteLabels, sitesInLabels } from './label-sites.ts'
+
+export type SiteView = Omit<LabelSite, 'certificate'> & {
+  /** `workload/web`, `ingress/shop/web`: who has it. */
+  readonly owner: string
+  /** With its namespace, as the name of a `ServiceView`. */
+  readonly service: string
+  /** The key of the secret's object. Null: the cluster orders a certificate. */
+  readonly certificate: string | null
+  readonly createdIndex: number
+  /** Another namespace has claimed its hostname, so it gets no requests. It also has a `problem`. */
+  readonly isForeign?: true
+}
+
+type Known = {
+  readonly versions: { workloads: number; objects: number }
+  /** By owner. */
+  readonly sites: Map<string, readonly SiteView[]>
+  sorted: readonly SiteView[]
+}
+
+const knownOf = new WeakMap<State, Known>()
+
+/** The oldest first. The same list as before when nothing has changed in it. */
+export const sitesOf = (state: State): readonly SiteView[] => {
+  const known = knownOf.get(state) ?? {
+    versions: { workloads: -1, objects: -1 },
+    sites: new Map(),
+    sorted: [],
+  }
+  knownOf.set(state, known)
+  const { versions, sites } = known
+  const owners = (): readonly string[] => [...sites.keys()]
+  const workloads = writtenSince(state.workloads, versions.workloads, () =>
+    owners().flatMap(owner => (owner.startsWith(WORKLOAD) ? [owner.slice(WORKLOAD.length)] : [])),
+  )
+  const objects = writtenSince(state.objects, versions.objects, () =>
+    owners().filter(owner => !owner.startsWith(WORKLOAD)),
+  )
+  let isOther = false
+  const put = (owner: string, now: readonly SiteView[]): void => {
+    const before = sites.get(owner) ?? []
+    if ((now.length === 0 && before.length === 0) || isSame(before, now)) return
+    isOther = true
+    if (now.length === 0) sites.delete(owner)
+    else sites.set(owner, now)
+  }
+  for (const name of workloads) {
+    const row = state.workloads.get(name)
+    const own = (row === undefined ? [] : sitesOfSpec(row.spec)).map(site => ({
+      ...site,
+      service: bareName(name),
+    }))
+    put(
+      WORKLOAD + name,
+      row === undefined ? [] : own.map(site => viewOf(site, { owner: WORKLOAD + name, name, row })),
+    )
+  }
+  const changed = new Set(objects)
+  // A controller has come or gone, and the ingresses of its class with it.
+  if ([...changed].some(key => key.startsWith(CLASS)))
+    for (const [key, { spec }] of state.objects)
+      if (spec.type === 'stored' && spec.siteClass !== undefined) changed.add(key)
+  for (const key of changed) {
+    if (key.startsWith(`${HOST_CLAIM}/`) || key.startsWith(`${HOST_SHARE}/`)) isOther = true
+    const row = state.objects.get(key)
+    const own = row === undefined ? [] : sitesIn(state, row)
+    put(key, row === undefined ? [] : own.map(site => viewOf(site, { owner: key, name: row.spec.name, row })))
+  }
+  versions.workloads = versionOfRows(state.workloads)
+  versions.objects = versionOfRows(state.objects)
+  if (isOther)
+    known.sorted = markForeign(state, [...sites.values()].flat()).sort(
+      (a, b) => a.createdIndex - b.createdIndex || compareText(a.owner, b.owner),
+    )
+  return known.sorted
+}
+
+/** Sites also appear without the API's check, as after an automatic rollback, and shares can be withdrawn. */
+const markForeign = (state: State, sites: readonly SiteView[]): SiteView[] => {
+  const isClaimants = ({ host, service }: SiteView): boolean =>
+    claimantOf(state, host) === namespaceOf(service)
+  const claimed = new Set(sites.filter(isClaimants).map(({ host }) => host))
+  return sites.map(site =>
+    !claimed.has(site.host) ||
+    isClaimants(site) ||
+    isHostSharedWith(state, site.host, namespaceOf(site.service))
+      ? site
+      : { ...site, problem: 'the hostname belongs to another namespace', yields: true, isForeign: true },
+  )
+}
+
+type ServedPort = ServiceView['ports'][number]
+
+/**
+ * The port of the service that a site names, or that of its pods: labels of other programs name ports that no service has. `addressOf`: a node.
+ * Null: there is none.
+ */
+export const portOfSite = (
+  service: ServiceView | undefined,
+  { port }: Pick<SiteView, 'port'>,
+  addressOf: (node: NodeId) => string | undefined,
+): ServedPort | null => {
+  const known = service?.ports.find(
+    one => one.protocol === 'tcp' && (one.name === port || `${one.port}` === port),
+  )
+  if (known !== undefined || service === undefined || !/^\d{1,5}$/.test(port)) return known ?? null
+  const number = Number(port)
+  const endpoints = service.members.flatMap(
+    ({ pod, node, address, ports, exposedPorts }): readonly Endpoint[] => {
+      const own = address === null ? null : { address, port: listeningPortOf(exposedPorts, number) }
+      const published = ports.find(({ container, protocol }) => container === number && protocol === 'tcp')
+      const machine = addressOf(node)
+      const host = published && machine ? { address: machine, port: published.host } : null
+      return own === null && host === null ? [] : [{ pod, node, own, host }]
+    },
+  )
+  return { name: port, port: number, targetPort: number, protocol: 'tcp', nodePort: null, endpoints }
+}
+
+/** Where images of web servers listen. */
+const PORT_DEFAULT = 80
+
+/** Rows are immutable, and each draft of a write is a new state, so what is parsed from a row is cached by the row. */
+const labelSites = new WeakMap<WorkloadSpec, readonly LabelSite[]>()
+const ingressSites = new WeakMap<ClusterObject, readonly IngressSite[]>()
+
+/** The sites of a workload's `sites` field and of its labels. */
+export const sitesOfSpec = (spec: WorkloadSpec): readonly LabelSite[] => {
+  const { sites = [], labels = {}, pod, service } = spec
+  if (!hasSiteLabels(labels) && !hasSiteLabels(pod.labels)) return sites
+  const open = pod.containers.flatMap(({ ports }) => ports).filter(({ protocol }) => protocol === 'tcp')
+  const port = open[0]?.container || service?.ports?.[0]?.port || PORT_DEFAULT
+  const all = labelSites.get(spec) ?? [...sites, ...sitesInLabels({ ...pod.labels, ...labels }, port)]
+  labelSites.set(spec, all)
+  return all
+}
+
+const WORKLOAD = 'workload/'
+const CLASS = 'ingressclasses/'
+/** Of this program. */
+const OWN_CLASS = 'tutti'
+
+/** Whether an IngressClass hands the Ingresses of this class to another controller. */
+export const hasOwnController = ({ objects }: Pick<State, 'objects'>, siteClass = OWN_CLASS): boolean =>
+  siteClass !== OWN_CLASS && objects.has(CLASS + siteClass)
+
+const sitesIn = (state: State, row: ClusterObject): readonly ServedSite[] => {
+  const { spec } = row
+  if (spec.type !== 'stored' || spec.sites === undefined || hasOwnController(state, spec.siteClass)) return []
+  const sites = ingressSites.get(row) ?? readIngress(spec, readManifest(row)).sites
+  ingressSites.set(row, sites)
+  return sites
+}
+
+const readManifest = ({ manifests }: ClusterObject): unknown => {
+  try {
+    return JSON.parse(manifests?.kubernetes ?? '{}')
+  } catch {
+    // The log does not check manifests. One malformed row must not stop the sites of all others.
+    return {}
+  }
+}
+
+type Owner = {
+  readonly owner: string
+  /** With its namespace. */
+  readonly name: string
+  readonly row: Pick<Meta, 'createdIndex'>
+}
+
+const viewOf = ({ service, certificate, ...site }: ServedSite, { owner, name, row }: Owner): SiteView => ({
+  ...site,
+  owner,
+  service: inNamespace(namespaceOf(name), service),
+  certificate: certificate === undefined ? null : `config/${inNamespace(namespaceOf(name), certificate)}`,
+  createdIndex: row.createdIndex,
+})
