@@ -17,6 +17,12 @@ export type Room = {
 type WatchedDisk = { readonly path: string; readonly problem: DiskProblem }
 
 const CHECK_MS = 5_000
+/**
+ * Debounces the disk for images: it counts as full after this many checks in a row, `RECHECK_MS` apart. A pull or build that does not fit fills
+ * the disk for a moment and frees it when it fails, which must not keep other pods off the node.
+ */
+const IMAGES_FULL_CHECKS = 20
+const RECHECK_MS = 250
 /** With less, writes of the node itself may fail soon. */
 const FULL_BYTES = 64 * 1024 * 1024
 /** For small disks. */
@@ -63,6 +69,7 @@ export const watchDisks = (
     ...(images === null ? [] : [{ path: images, problem: 'images' } as const]),
   ]
   let reported: DiskProblem | null = null
+  let imagesFullCount = 0
   let isOver = false
   let cancel = (): void => undefined
   const checkAll = async (): Promise<void> => {
@@ -73,9 +80,13 @@ export const watchDisks = (
       return room !== null && isFull(room, problem === reported)
     })
     const problem = full?.problem ?? null
-    if (problem !== reported) onChange(problem)
-    reported = problem
-    cancel = clock.after(CHECK_MS, () => void checkAll())
+    imagesFullCount = problem === 'images' ? imagesFullCount + 1 : 0
+    const isUnconfirmed = problem === 'images' && reported === null && imagesFullCount < IMAGES_FULL_CHECKS
+    if (problem !== reported && !isUnconfirmed) {
+      reported = problem
+      onChange(problem)
+    }
+    cancel = clock.after(isUnconfirmed ? RECHECK_MS : CHECK_MS, () => void checkAll())
   }
   void checkAll()
   return () => {

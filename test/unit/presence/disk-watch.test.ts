@@ -6,6 +6,16 @@ import { virtualClock } from '../../harness/virtual-clock.ts'
 
 const MIB = 1024 * 1024
 const roomy: Room = { freeBytes: 1e12, totalBytes: 2e12, freeFiles: 1e6, totalFiles: 2e6 }
+const STEP_MS = 50
+
+/** In steps, because each check is scheduled when the previous one has resolved. */
+const advance = async (clock: ReturnType<typeof virtualClock>, ms: number): Promise<void> => {
+  for (let elapsedMs = 0; elapsedMs < ms; elapsedMs += STEP_MS) {
+    await new Promise(resolve => setImmediate(resolve))
+    clock.advance(STEP_MS)
+  }
+  await new Promise(resolve => setImmediate(resolve))
+}
 
 test('a disk is full below a limit, and usable again with twice as much space', () => {
   assert.is(isFull(roomy, false), false)
@@ -31,8 +41,7 @@ test('only changes are reported, for the first full disk', async () => {
   const end = watchDisks({ data: '/data', images: '/images', clock, measure }, problem => told.push(problem))
   const next = async (path: string, room: Room): Promise<void> => {
     rooms.set(path, room)
-    clock.advance(5_000)
-    await new Promise(resolve => setImmediate(resolve))
+    await advance(clock, 10_000)
   }
   await next('/data', roomy)
   await next('/images', { ...roomy, freeBytes: 0 })
@@ -43,6 +52,22 @@ test('only changes are reported, for the first full disk', async () => {
   end()
   await next('/data', { ...roomy, freeBytes: 0 })
   assert.equal(told, ['images', 'full', 'images', null])
+})
+
+test('a pull that keeps filling the disk for images and failing does not close the node to new pods', async () => {
+  const clock = virtualClock()
+  const startMs = clock.monotonicMs()
+  const reported: (DiskProblem | null)[] = []
+  // Each attempt frees its layers when it fails. The regular checks all fall into an attempt.
+  const measure = (path: string) => {
+    const isFilled = path === '/images' && (clock.monotonicMs() - startMs) % 5_000 < 4_000
+    return Promise.resolve(isFilled ? { ...roomy, freeBytes: 0 } : roomy)
+  }
+  const disks = { data: '/data', images: '/images', clock, measure }
+  const end = watchDisks(disks, problem => reported.push(problem))
+  await advance(clock, 30_000)
+  end()
+  assert.equal(reported, [])
 })
 
 test.run()
