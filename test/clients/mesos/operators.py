@@ -123,7 +123,10 @@ driver.removeQuota('eng')
 assert not driver.getQuota()['get_quota']['status'].get('infos')
 
 used = state['get_tasks']['tasks'][0]['agent_id']['value']
-[other, _] = [agent['agent_info'] for agent in agents if agent['agent_info']['id']['value'] != used]
+# A drained leader transfers leadership. That ends the event stream, and as in Mesos, a new stream does not replay events.
+leader = driver.getMaster()['get_master']['master_info']['id']
+assert leader in [agent['agent_info']['id']['value'] for agent in agents], leader
+other = next(agent['agent_info'] for agent in agents if agent['agent_info']['id']['value'] not in (used, leader))
 machine = dict(hostname=other['hostname'], ip=other['hostname'])
 driver.updateMaintenanceSchedule([dict(machine_ids=[machine], unavailability=dict(start=dict(nanoseconds=1)))])
 driver.startMaintenance([machine])
