@@ -1,8 +1,9 @@
 /** From what was said (addresses, token) to a client. */
 import type { Settings } from '../command.ts'
 import { readSecret } from '../settings.ts'
-import { Client, type ClientOptions } from './client.ts'
+import { Client } from './client.ts'
 import type { Target } from './http.ts'
+import type { ClientOptions } from './requester.ts'
 
 /** The token is read only when one of the addresses is not a local socket. */
 export const targetFor = ({ connect, token, authority }: Settings): Target => {

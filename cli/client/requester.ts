@@ -1,0 +1,121 @@
+/**
+ * Sends requests to the native API. A write carries one request id over all retries, so it is applied once. Lists give read-your-writes
+ * consistency, also when another node responds. `http.ts` is loaded by the first request, to keep startup fast.
+ */
+import { randomUUID } from 'node:crypto'
+import type { IncomingMessage } from 'node:http'
+import type { Duplex } from 'node:stream'
+import { Failure } from '../../node/diagnostics/errors.ts'
+import type { ListMeta } from '../../node/dialects/native/schema.ts'
+import { SESSION_PROTOCOL } from '../../node/dialects/native/sessions/schema.ts'
+import type { HttpRequest, Target } from './http.ts'
+
+export type Query = Readonly<Record<string, string | number | boolean | readonly string[] | null | undefined>>
+
+export type ClientOptions = {
+  readonly target: Target
+  /** Name of the node that shall answer; null: whichever is connected to. */
+  readonly node: string | null
+  readonly signal: AbortSignal
+  /** `local`, `linear` or `bounded:500ms` for every read; the node's default, `local`, when absent. */
+  readonly consistency?: string | null
+  /** Of the next write. Absent: each has a new one. */
+  readonly requestId?: string
+  /** Told of each list whose and how old it is. */
+  readonly onMeta?: (meta: ListMeta) => void
+}
+
+/** Items of a list; a single object, which some routes answer with, is a list of one. */
+const itemsOf = <Item>(body: unknown): readonly Item[] => {
+  const items = (body as { items?: unknown }).items
+  return Array.isArray(items) ? (items as Item[]) : [body as Item]
+}
+
+const metaOf = (body: unknown): ListMeta | null => (body as { meta?: ListMeta }).meta ?? null
+
+export const searchOf = (query: Query): string => {
+  const search = new URLSearchParams()
+  for (const [key, value] of Object.entries(query)) {
+    if (Array.isArray(value)) for (const each of value) search.append(key, each)
+    else if (value !== null && value !== undefined) search.set(key, String(value))
+  }
+  const text = search.toString()
+  return text === '' ? '' : `?${text}`
+}
+
+export class Requester {
+  readonly options: ClientOptions
+  /** The highest log index of any write. Clients derived by `Client.with` share it. */
+  readonly written: { index: number }
+
+  constructor(options: ClientOptions, written: { index: number }) {
+    this.options = options
+    this.written = written
+  }
+
+  async one<T>(path: string, query: Query = {}): Promise<T> {
+    const [item] = await this.list<T>(path, query)
+    if (item !== undefined) return item
+    throw new Failure('E_NOT_FOUND', `the node knows nothing about ${path}`)
+  }
+
+  async list<Item>(path: string, query: Query = {}): Promise<readonly Item[]> {
+    const { consistency, onMeta } = this.options
+    const read = (level: string | null | undefined): Promise<unknown> =>
+      this.exchange({ method: 'GET', path: this.path(path, { ...query, consistency: level }) })
+    const first = await read(consistency)
+    // The responding node may lag behind the node that accepted the last write.
+    const isBehind = (metaOf(first)?.index ?? this.written.index) < this.written.index
+    const body = isBehind ? await read('linear') : first
+    const meta = metaOf(body)
+    if (meta !== null) onMeta?.(meta)
+    return itemsOf<Item>(body)
+  }
+
+  async *lines<T>(path: string, query: Query): AsyncGenerator<T> {
+    const { readLines } = await import('./http.ts')
+    const { consistency } = this.options
+    const response = await this.send({ method: 'GET', path: this.path(path, { ...query, consistency }) })
+    try {
+      yield* readLines(response) as AsyncGenerator<T>
+    } finally {
+      response.destroy()
+    }
+  }
+
+  /** Upgrades the connection to the session protocol. */
+  async connect(route: string, body: unknown): Promise<Duplex> {
+    const { connect } = await import('./http.ts')
+    const { target, signal } = this.options
+    const path = this.path(route, {})
+    return connect(target, { method: 'POST', path, body, upgrade: SESSION_PROTOCOL, signal })
+  }
+
+  async write<T>(method: 'POST' | 'DELETE', path: string, body?: unknown, query: Query = {}): Promise<T> {
+    const headers = { 'tutti-request-id': this.options.requestId ?? randomUUID() }
+    const response = await this.exchange({
+      method,
+      path: this.path(path, query),
+      headers,
+      ...(method === 'POST' ? { body: body ?? {} } : {}),
+    })
+    const { index } = response as { index?: number }
+    this.written.index = Math.max(this.written.index, index ?? 0)
+    return itemsOf<T>(response)[0] as T
+  }
+
+  /** Returns the parsed JSON body of the response. */
+  async exchange(request: Omit<HttpRequest, 'signal'>): Promise<unknown> {
+    const { readJson } = await import('./http.ts')
+    return readJson(await this.send(request))
+  }
+
+  async send(request: Omit<HttpRequest, 'signal'>): Promise<IncomingMessage> {
+    const { send } = await import('./http.ts')
+    return send(this.options.target, { ...request, signal: this.options.signal })
+  }
+
+  path(route: string, query: Query): string {
+    return `/tutti/v1/${route}${searchOf({ ...query, node: this.options.node })}`
+  }
+}
