@@ -6,6 +6,7 @@ import type { Core } from './core.ts'
 import { disseminate, rumorAbout } from './core.ts'
 import {
   compareClaims,
+  contentOf,
   INCARNATION_LEAP_MAX,
   INCARNATION_MAX,
   isRunning,
@@ -119,6 +120,14 @@ function mergeClaimAboutSelf(core: Core, claim: Member, from: NodeId | null): vo
   })
   announceSelf(core)
   if (from !== null) sendSelf(core, from)
+}
+
+/** Changes this node's addresses or metadata. Raises the incarnation only if the content has changed. */
+export function updateSelf(core: Core, self: Member): void {
+  if (contentOf(self) === contentOf(core.self)) return
+  core.self = { ...self, incarnation: self.incarnation + 1 }
+  core.out.report({ type: 'member-changed', member: core.self })
+  announceSelf(core)
 }
 
 /** Sends this node's own claim to all members. */

@@ -1,32 +1,31 @@
 /** The protocol as one function: `step(input)` returns what to do. */
 import assert from 'node:assert'
 import { Awareness } from './awareness.ts'
-import { announceLeave, announceSelf, mergeRumor } from './claims.ts'
-import { type Core, disseminationOf, gossipRound, rumorsFor } from './core.ts'
+import { announceLeave, announceSelf, mergeRumor, updateSelf } from './claims.ts'
+import { type Core, disseminationOf, rumorsFor } from './core.ts'
 import { type Effects, Outbox, type Timer } from './effects.ts'
 import { FalseSuspicions } from './false-suspicions.ts'
 import type { Input } from './input.ts'
-import { contentOf, type Member, type NodeId } from './member.ts'
+import type { Member, NodeId } from './member.ts'
 import type { Message } from './message.ts'
 import { checkOptions, type Options } from './options.ts'
 import { Peers } from './peers.ts'
 import { Probes } from './probe.ts'
+import { admitMember, learnMembers } from './roster.ts'
+import { Rounds } from './rounds.ts'
 import { Rumors } from './rumors.ts'
 import { type SwimStatus, suspicionsOf } from './status.ts'
 import { endSuspicion, onDisconnect, publishConnectionRefused } from './suspicion.ts'
-import { askToJoin, onConnect, receiveSync, syncWithDead, syncWithLive } from './sync.ts'
+import { askToJoin, onConnect, receiveSync } from './sync.ts'
 
 const SEQUENCE_START_MAX = 2 ** 31
 
 export class Swim {
   readonly #core: Core
   readonly #probes: Probes
+  readonly #rounds: Rounds
   #phase: SwimStatus['phase'] = 'new'
   #hasJoined = false
-  /** Rounds that only run while they are needed, and are scheduled now. */
-  readonly #scheduled = new Set<Timer['type']>()
-  /** Rounds from before the last start carry another token. */
-  #token = 0
   #stalledMs = Number.NEGATIVE_INFINITY
 
   /** `random` returns 0 ≤ x < 1. The incarnation of `self` may be outdated: other members correct it. */
@@ -49,6 +48,7 @@ export class Swim {
       nextNumber: Math.floor(random() * SEQUENCE_START_MAX),
     }
     this.#probes = new Probes(this.#core)
+    this.#rounds = new Rounds(this.#core, this.#probes)
   }
 
   /** Synchronous and deterministic. Never throws for input from peers. The caller carries out all effects, in any order. */
@@ -61,8 +61,7 @@ export class Swim {
     else this.#stepStopped(input)
     if (this.#phase === 'running') {
       for (const id of core.probeSoon) if (core.peers.has(id)) this.#probes.begin(id)
-      if (core.rumors.needsRounds) this.#schedule('gossip-round')
-      if (core.peers.deadCount > 0) this.#schedule('reconnect-round')
+      this.#rounds.scheduleNeeded()
     }
     core.probeSoon.clear()
     return core.out.effects()
@@ -98,11 +97,11 @@ export class Swim {
         if (this.#phase !== 'expelled') this.#start()
         break
       case 'join':
-        this.#learn(input.members)
+        learnMembers(this.#core, input.members, false)
         break
       case 'admit':
         if (input.id === this.#core.self.id && this.#phase === 'expelled') this.#phase = 'new'
-        else this.#admit(input)
+        else admitMember(this.#core, input, false)
         break
       case 'expel':
         this.#expel(input.id)
@@ -145,17 +144,17 @@ export class Swim {
         this.#fire(input.timer)
         break
       case 'join':
-        this.#learn(input.members)
+        learnMembers(core, input.members, true)
         if (!this.#isJoined()) askToJoin(core)
         break
       case 'leave':
         this.#leave()
         break
       case 'setAddresses':
-        this.#renew({ ...core.self, addresses: [...input.addresses] })
+        updateSelf(core, { ...core.self, addresses: [...input.addresses] })
         break
       case 'setMetadata':
-        this.#renew({ ...core.self, metadata: { ...input.metadata } })
+        updateSelf(core, { ...core.self, metadata: { ...input.metadata } })
         break
       case 'setOptions':
         this.#setOptions(input.options)
@@ -177,7 +176,7 @@ export class Swim {
         this.#probes.unreachable(input.id)
         break
       case 'admit':
-        this.#admit(input)
+        admitMember(core, input, true)
         break
       case 'expel':
         this.#expel(input.id)
@@ -225,7 +224,10 @@ export class Swim {
     const isLate = this.#noteStall(timer)
     switch (timer.type) {
       case 'probe-round':
-        if (timer.token === this.#token) this.#startRound('probe-round', this.#probes.takeTurn())
+      case 'gossip-round':
+      case 'sync-round':
+      case 'reconnect-round':
+        this.#rounds.fire(timer, this.#isJoined())
         break
       case 'direct-timeout':
         this.#probes.directTimedOut(timer, isLate)
@@ -241,22 +243,6 @@ export class Swim {
         break
       case 'publish-refusal':
         publishConnectionRefused(core, timer)
-        break
-      case 'gossip-round':
-        if (timer.token !== this.#token) break
-        this.#scheduled.delete('gossip-round')
-        gossipRound(core)
-        break
-      case 'sync-round':
-        if (timer.token !== this.#token) break
-        if (this.#isJoined()) syncWithLive(core)
-        else askToJoin(core)
-        this.#startRound('sync-round', this.#syncDelayMs())
-        break
-      case 'reconnect-round':
-        if (timer.token !== this.#token) break
-        this.#scheduled.delete('reconnect-round')
-        syncWithDead(core)
         break
       default:
         unreachable(timer)
@@ -280,13 +266,11 @@ export class Swim {
     const core = this.#core
     const incarnation = core.self.incarnation + (this.#phase === 'left' ? 1 : 0)
     this.#phase = 'running'
-    this.#token = core.nextNumber++
-    this.#scheduled.clear()
+    this.#rounds.cancel()
     core.self = { ...core.self, state: 'alive', incarnation }
     announceSelf(core)
     askToJoin(core)
-    this.#startRound('probe-round', core.random() * core.options.probeIntervalMs)
-    this.#startRound('sync-round', this.#syncDelayMs())
+    this.#rounds.start(this.#isJoined())
   }
 
   #leave(): void {
@@ -297,43 +281,6 @@ export class Swim {
   #setOptions(options: Options): void {
     checkOptions(options)
     this.#core.options = options
-  }
-
-  /** Raises the incarnation only if the content has changed. */
-  #renew(self: Member): void {
-    if (contentOf(self) === contentOf(this.#core.self)) return
-    this.#core.self = { ...self, incarnation: self.incarnation + 1 }
-    this.#core.out.report({ type: 'member-changed', member: this.#core.self })
-    announceSelf(this.#core)
-  }
-
-  #learn(members: readonly Member[]): void {
-    const { peers, self, out } = this.#core
-    for (const member of members) {
-      if (member.id !== self.id && !peers.has(member.id) && member.state === 'alive') {
-        peers.set(member)
-        out.report({ type: 'member-alive', member, before: null })
-        continue
-      }
-      this.#admit(member)
-      mergeRumor(this.#core, { member, by: member.id }, null)
-    }
-  }
-
-  #admit(entry: Pick<Member, 'id' | 'addresses' | 'metadata'>): void {
-    const { peers, self, out, nowMs } = this.#core
-    if (entry.id === self.id || peers.has(entry.id)) return
-    const member: Member = {
-      id: entry.id,
-      incarnation: 0,
-      state: 'alive',
-      addresses: [...entry.addresses],
-      metadata: { ...entry.metadata },
-    }
-    peers.set(member)
-    // A new member is still starting. Before the own start, members may have run for long.
-    if (this.#phase === 'running') peers.noteArrival(entry.id, nowMs)
-    out.report({ type: 'member-alive', member, before: null })
   }
 
   #expel(id: NodeId): void {
@@ -354,7 +301,7 @@ export class Swim {
   /** Ends all probes and rumours. Timers that still run become outdated. */
   #stop(phase: 'left' | 'expelled'): void {
     this.#phase = phase
-    this.#token = this.#core.nextNumber++
+    this.#rounds.cancel()
     this.#probes.clear()
     this.#core.rumors.clear()
   }
@@ -366,31 +313,6 @@ export class Swim {
 
   #isJoined(): boolean {
     return this.#hasJoined || this.#core.peers.size === 0
-  }
-
-  #syncDelayMs(): number {
-    const { syncIntervalMs, probeIntervalMs } = this.#core.options
-    return this.#isJoined() ? this.#jitter(syncIntervalMs) : probeIntervalMs
-  }
-
-  /** Between 3/4 and 5/4, so that nodes that started together do not act at the same time. */
-  #jitter(ms: number): number {
-    return ms * (0.75 + this.#core.random() / 2)
-  }
-
-  #schedule(round: 'gossip-round' | 'reconnect-round'): void {
-    if (this.#scheduled.has(round)) return
-    this.#scheduled.add(round)
-    const { gossipIntervalMs, reconnectIntervalMs } = this.#core.options
-    this.#startRound(round, round === 'gossip-round' ? gossipIntervalMs : this.#jitter(reconnectIntervalMs))
-  }
-
-  #startRound(
-    type: 'probe-round' | 'gossip-round' | 'sync-round' | 'reconnect-round',
-    afterMs: number,
-  ): void {
-    const { out, nowMs } = this.#core
-    out.startTimer({ type, token: this.#token, dueMs: nowMs + afterMs }, nowMs)
   }
 }
 
