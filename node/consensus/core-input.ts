@@ -9,17 +9,12 @@ import type { RunningCore } from './running-core.ts'
 
 type CoreRequest = Extract<RaftRequest, { type: 'raft/Read' | 'raft/Configure' | 'raft/Transfer' }>
 
-export type RequestContext = {
-  readonly replies: PendingReplies
-  /** Why this node does not lead. */
-  readonly idleReason: string
-}
-
-/** Null: the core has nothing to do. */
+/** Null: the core has nothing to do. `idleReason`: why this node does not lead. */
 export const inputFor = (
   request: CoreRequest,
   running: RunningCore | null,
-  { replies, idleReason }: RequestContext,
+  replies: PendingReplies,
+  idleReason: string,
 ): Input | null => {
   const isLeader = running?.leaderTerm != null
   switch (request.type) {

@@ -22,8 +22,9 @@ import { idleStatus } from './raft-status.ts'
 import { encodeRequest, randomRequestId } from './request.ts'
 import type { LogStore, SnapshotStore } from './storage.ts'
 import { createStore } from './store.ts'
-import { type SubmitMessage, type SubmitSettings, submitActor } from './submit.actor.ts'
+import { submitActor } from './submit.actor.ts'
 import { tooLarge, tooLate } from './submit-failures.ts'
+import type { SubmitMessage, SubmitSettings } from './submit-protocol.ts'
 
 export type ConsensusOptions = Partial<RaftSettings> & { readonly submit?: Partial<SubmitSettings> }
 

@@ -4,28 +4,18 @@
  * again from the disk, while the store keeps its state.
  */
 import type { Fact, Input, Message, Ready, Status } from '../../raft/index.ts'
-import type { NodeId } from '../../scheduler/index.ts'
 import type { ActorContext, Behavior } from '../actor/actor.ts'
 import { type Failure, failureOf } from '../diagnostics/errors.ts'
-import type { ConsensusStatus, PeerId } from './consensus.ts'
-import { inputFor, type RequestContext } from './core-input.ts'
+import type { PeerId } from './consensus.ts'
+import { inputFor } from './core-input.ts'
 import { ackedEntriesLost } from './disk-failure.ts'
 import { EpochFilter, withEpoch } from './epochs/epoch-filter.ts'
-import { Fitness, stallText } from './measures/fitness.ts'
-import { ReplicaAge } from './measures/replica-age.ts'
+import { stallText } from './measures/fitness.ts'
+import { RaftMonitor } from './measures/raft-monitor.ts'
 import { PendingReplies } from './pending-replies.ts'
 import { GATHER_MS_MAX } from './proposal-batch.ts'
 import type { ProposeReply, RaftDeps, RaftMessage, ReplyTo } from './raft-protocol.ts'
-import {
-  contactTicks,
-  hasTransferee,
-  idleStatus,
-  isDeparted,
-  isOnlyVoter,
-  livingLeader,
-  StatusCache,
-  statusOf,
-} from './raft-status.ts'
+import { hasTransferee, isDeparted, isOnlyVoter } from './raft-status.ts'
 import { type RunningCore, startCore } from './running-core.ts'
 import { loadStartup, type Startup } from './startup.ts'
 import { TickScheduler } from './tick-scheduler.ts'
@@ -39,26 +29,20 @@ class RaftActor implements Behavior<RaftMessage> {
   #running: RunningCore | null = null
   #failure: Failure | null = null
   #stopGathering: (() => void) | null = null
-  readonly #statusCache = new StatusCache()
-  #isLeading = false
-  #knownLeader: { readonly leader: PeerId | null; readonly term: number } = { leader: null, term: 0 }
-  #replicaAge: ReplicaAge
-  readonly #fitness: Fitness
+  readonly #monitor: RaftMonitor
   readonly #tickScheduler: TickScheduler
   readonly #inputs: Input[] = []
   #isStepping = false
 
   constructor(deps: RaftDeps) {
     this.#deps = deps
-    const { core, tickMs } = deps.settings
-    this.#tickScheduler = new TickScheduler(tickMs)
-    this.#replicaAge = new ReplicaAge(core.electionTicksMax)
-    this.#fitness = new Fitness({ ...deps.settings, stallMs: (core.electionTicksMax * tickMs) / 2 })
+    this.#tickScheduler = new TickScheduler(deps.settings.tickMs)
+    this.#monitor = new RaftMonitor(deps)
     this.#epochs = new EpochFilter(deps)
   }
 
   start(ctx: ActorContext<RaftMessage>): void {
-    this.#deps.view.current = () => this.#statusCache.at(ctx.monotonicMs(), nowMs => this.#status(nowMs))
+    this.#deps.view.current = () => this.#monitor.status(ctx.monotonicMs(), this.#running, this.#failure)
     this.#load(ctx)
     this.#scheduleTick(ctx)
   }
@@ -106,7 +90,7 @@ class RaftActor implements Behavior<RaftMessage> {
       case 'raft/Read':
       case 'raft/Configure':
       case 'raft/Transfer':
-        return this.#step(inputFor(message, this.#running, this.#requestContext()), ctx)
+        return this.#step(inputFor(message, this.#running, this.#replies, this.#idleReason()), ctx)
       case 'raft/Recover':
         return this.#restart(this.#epochs.recover(message, this.#running, ctx), ctx)
       default:
@@ -149,10 +133,10 @@ class RaftActor implements Behavior<RaftMessage> {
   #stopCore(why: string): void {
     this.#running?.snapshots.close()
     this.#running = null
-    this.#statusCache.forget()
-    this.#fitness.forgetWrites()
+    this.#monitor.statusCache.forget()
+    this.#monitor.fitness.forgetWrites()
     this.#replies.abandon(why)
-    this.#reportLostLeadership()
+    this.#monitor.reportLostLeadership(this.#running)
   }
 
   /** The disk failed. Messages that depend on the failed write have not left, so the core can be discarded. */
@@ -193,8 +177,8 @@ class RaftActor implements Behavior<RaftMessage> {
     for (const fact of ready.facts) this.#onFact(running, fact, ctx)
     running.batch.note(ready)
     this.#replies.settle(ready.proposals, ready.reads)
-    this.#reportLostLeadership()
-    this.#statusCache.forget()
+    this.#monitor.reportLostLeadership(this.#running)
+    this.#monitor.statusCache.forget()
   }
 
   #persist(running: RunningCore, { persist }: Ready, ctx: ActorContext<RaftMessage>): void {
@@ -203,7 +187,7 @@ class RaftActor implements Behavior<RaftMessage> {
     const sinceMs = ctx.monotonicMs()
     const { sequence, ...write } = persist
     running.afterPersist.handed(sequence, persist.hardState?.term)
-    this.#fitness.writing(sinceMs)
+    this.#monitor.fitness.writing(sinceMs)
     ctx.pipe(
       this.#deps.logStore.write(write),
       () => ({ type: 'raft/Persisted', coreId, sequence, sinceMs }),
@@ -215,7 +199,7 @@ class RaftActor implements Behavior<RaftMessage> {
     const running = this.#running
     if (running === null) return
     this.#send(running, running.afterPersist.durable(sequence), ctx)
-    this.#fitness.written(sinceMs, ctx.monotonicMs(), !running.afterPersist.isWriting)
+    this.#monitor.fitness.written(sinceMs, ctx.monotonicMs(), !running.afterPersist.isWriting)
     this.#step({ type: 'persisted', sequence }, ctx)
   }
 
@@ -243,8 +227,7 @@ class RaftActor implements Behavior<RaftMessage> {
   #restart(work: Promise<void> | null, ctx: ActorContext<RaftMessage>): void {
     if (work === null) return
     this.#stopCore('the cluster was recovered')
-    // Commit indexes of the old epoch are meaningless in the new one.
-    this.#replicaAge = new ReplicaAge(this.#deps.settings.core.electionTicksMax)
+    this.#monitor.epochChanged()
     ctx.pipe(
       work,
       () => ({ type: 'raft/Load' }),
@@ -266,10 +249,7 @@ class RaftActor implements Behavior<RaftMessage> {
     const applied = running.applier.next()
     if (applied === null) return
     this.#step({ type: 'applied', index: applied.index }, ctx)
-    if (applied.term === running.leaderTerm && !this.#isLeading) {
-      this.#isLeading = true
-      this.#deps.listener.leading(true)
-    }
+    if (applied.term === running.leaderTerm) this.#monitor.reportLeadership()
     this.#deps.listener.settled(applied.settled)
     this.#queueApply(running, ctx)
     running.snapshots.takeWhenDue(ctx)
@@ -304,22 +284,8 @@ class RaftActor implements Behavior<RaftMessage> {
     if (fact.type === 'ackedEntriesLost') return this.#onDiskFailure(ackedEntriesLost(fact), ctx)
     if (fact.type === 'becameLeader') running.leaderTerm = fact.term
     if (fact.type === 'becameFollower') running.leaderTerm = null
-    if (fact.type === 'leaderChanged') this.#noteLeader(running.core.status())
+    if (fact.type === 'leaderChanged') this.#monitor.noteLeader(running.core.status())
     running.factLog.tell(fact, ctx)
-  }
-
-  /** Reports a loss of leadership. Winning it is reported when an entry of the own term is applied. */
-  #reportLostLeadership(): void {
-    if (!this.#isLeading || this.#running?.leaderTerm != null) return
-    this.#isLeading = false
-    this.#deps.listener.leading(false)
-  }
-
-  #noteLeader(status: Status): void {
-    const leader = livingLeader(status, this.#deps.settings.core.electionTicksMax)
-    if (leader === this.#knownLeader.leader && status.term === this.#knownLeader.term) return
-    this.#knownLeader = { leader, term: status.term }
-    this.#deps.listener.leaderChanged(leader, status.term)
   }
 
   /** Delivers the due ticks before any other message. */
@@ -328,28 +294,18 @@ class RaftActor implements Behavior<RaftMessage> {
     const dueMs = this.#tickScheduler.pass(nowMs)
     const lastMs = dueMs.at(-1)
     if (lastMs === undefined) return
-    const { tickMs, core } = this.#deps.settings
-    // Ticks are skipped until the next heartbeat is due. If that one is late, the silence began with the one before it.
-    const silentMs = nowMs - lastMs + core.heartbeatTicks * tickMs
-    const stalled = this.#fitness.ticked(nowMs, silentMs, this.#isLeading)
+    const stalled = this.#monitor.detectStall(nowMs, lastMs)
     const running = this.#running
     if (running === null) return
     running.soleVoterCheck.ask(ctx, (to, question) => this.#deps.send(to, withEpoch(question, running.epoch)))
     if (!running.soleVoterCheck.isOpen) this.#step({ type: 'tick', held: dueMs.length - 1 }, ctx)
-    for (const atMs of dueMs) this.#replicaAge.ticked(atMs)
+    for (const atMs of dueMs) this.#monitor.ticked(atMs)
     for (const _ of dueMs) running.batch.tick()
-    const status = this.#observe(running)
-    const isReluctant = this.#unfit(nowMs) !== null
+    const status = this.#monitor.observe(running)
+    const isReluctant = this.#monitor.unfit(nowMs) !== null
     if (isReluctant !== status.isReluctant) this.#step({ type: 'reluctance', isReluctant }, ctx)
     running.snapshots.forgetUnused(nowMs)
     if (stalled !== null && running.leaderTerm !== null) this.#handOver(stalled, status, ctx)
-  }
-
-  #observe({ core }: RunningCore): Status {
-    const status = core.status()
-    this.#noteLeader(status)
-    this.#replicaAge.heard(status.commitHeard, contactTicks(status, this.#isLeading))
-    return status
   }
 
   /** Sleeps through ticks that only count time. */
@@ -357,7 +313,7 @@ class RaftActor implements Behavior<RaftMessage> {
     const running = this.#running
     const isBusy = running === null || running.soleVoterCheck.isOpen || running.afterPersist.isWriting
     const ticks = isBusy ? 0 : running.core.idleTicks()
-    if (running !== null && ticks > 0) this.#observe(running)
+    if (running !== null && ticks > 0) this.#monitor.observe(running)
     this.#tickScheduler.rest(ticks, ctx)
   }
 
@@ -368,31 +324,7 @@ class RaftActor implements Behavior<RaftMessage> {
     this.#step({ type: 'transferLeadership', to: null }, ctx)
   }
 
-  #unfit(nowMs: number) {
-    const self = this.#deps.store.state().nodes.get(this.#deps.id as NodeId)
-    return this.#fitness.unfit(nowMs, self?.schedulable === false)
-  }
-
-  #requestContext(): RequestContext {
-    return { replies: this.#replies, idleReason: this.#idleReason() }
-  }
-
   #idleReason(): string {
     return this.#failure?.message ?? 'this node does not lead'
-  }
-
-  #status(nowMs: number): ConsensusStatus {
-    const { id, store, settings } = this.#deps
-    const appliedIndex = store.state().index
-    if (this.#running === null) return idleStatus(id, { appliedIndex, fatal: this.#failure?.message ?? null })
-    return statusOf(this.#running.core.status(), {
-      appliedIndex,
-      tickMs: settings.tickMs,
-      electionTicksMin: settings.core.electionTicksMin,
-      electionTicksMax: settings.core.electionTicksMax,
-      contactAgeMs: this.#replicaAge.ageMs(nowMs, appliedIndex),
-      writes: this.#fitness.times(nowMs),
-      unfit: this.#unfit(nowMs),
-    })
   }
 }

@@ -1,0 +1,92 @@
+/** Observes the Raft core for the rest of the node: reports changes of leadership, detects stalls, and builds the status. It outlives each core. */
+import type { Status } from '../../../raft/index.ts'
+import type { NodeId } from '../../../scheduler/index.ts'
+import type { Failure } from '../../diagnostics/errors.ts'
+import type { ConsensusStatus, PeerId, Unfit } from '../consensus.ts'
+import type { RaftDeps } from '../raft-protocol.ts'
+import { contactTicks, idleStatus, livingLeader, StatusCache, statusOf } from '../raft-status.ts'
+import type { RunningCore } from '../running-core.ts'
+import { Fitness } from './fitness.ts'
+import { ReplicaAge } from './replica-age.ts'
+
+export class RaftMonitor {
+  readonly fitness: Fitness
+  readonly statusCache = new StatusCache()
+  readonly #deps: RaftDeps
+  #isLeading = false
+  #knownLeader: { readonly leader: PeerId | null; readonly term: number } = { leader: null, term: 0 }
+  #replicaAge: ReplicaAge
+
+  constructor(deps: RaftDeps) {
+    this.#deps = deps
+    const { core, tickMs } = deps.settings
+    this.#replicaAge = new ReplicaAge(core.electionTicksMax)
+    this.fitness = new Fitness({ ...deps.settings, stallMs: (core.electionTicksMax * tickMs) / 2 })
+  }
+
+  /** Called when the leader has applied an entry of its own term. */
+  reportLeadership(): void {
+    if (this.#isLeading) return
+    this.#isLeading = true
+    this.#deps.listener.leading(true)
+  }
+
+  reportLostLeadership(running: RunningCore | null): void {
+    if (!this.#isLeading || running?.leaderTerm != null) return
+    this.#isLeading = false
+    this.#deps.listener.leading(false)
+  }
+
+  noteLeader(status: Status): void {
+    const leader = livingLeader(status, this.#deps.settings.core.electionTicksMax)
+    if (leader === this.#knownLeader.leader && status.term === this.#knownLeader.term) return
+    this.#knownLeader = { leader, term: status.term }
+    this.#deps.listener.leaderChanged(leader, status.term)
+  }
+
+  observe({ core }: RunningCore): Status {
+    const status = core.status()
+    this.noteLeader(status)
+    this.#replicaAge.heard(status.commitHeard, contactTicks(status, this.#isLeading))
+    return status
+  }
+
+  ticked(atMs: number): void {
+    this.#replicaAge.ticked(atMs)
+  }
+
+  /** Commit indexes of the old epoch are meaningless in the new one. */
+  epochChanged(): void {
+    this.#replicaAge = new ReplicaAge(this.#deps.settings.core.electionTicksMax)
+  }
+
+  /** `dueMs`: when the last tick was due. */
+  detectStall(nowMs: number, dueMs: number): 'disk' | 'loop' | null {
+    const { tickMs, core } = this.#deps.settings
+    // Ticks are skipped until the next heartbeat is due. If that one is late, the silence began with the one before it.
+    const silentMs = nowMs - dueMs + core.heartbeatTicks * tickMs
+    return this.fitness.ticked(nowMs, silentMs, this.#isLeading)
+  }
+
+  unfit(nowMs: number): Unfit | null {
+    const self = this.#deps.store.state().nodes.get(this.#deps.id as NodeId)
+    return this.fitness.unfit(nowMs, self?.schedulable === false)
+  }
+
+  status(nowMs: number, running: RunningCore | null, failure: Failure | null): ConsensusStatus {
+    return this.statusCache.at(nowMs, () => {
+      const { id, store, settings } = this.#deps
+      const appliedIndex = store.state().index
+      if (running === null) return idleStatus(id, { appliedIndex, fatal: failure?.message ?? null })
+      return statusOf(running.core.status(), {
+        appliedIndex,
+        tickMs: settings.tickMs,
+        electionTicksMin: settings.core.electionTicksMin,
+        electionTicksMax: settings.core.electionTicksMax,
+        contactAgeMs: this.#replicaAge.ageMs(nowMs, appliedIndex),
+        writes: this.fitness.times(nowMs),
+        unfit: this.unfit(nowMs),
+      })
+    })
+  }
+}
