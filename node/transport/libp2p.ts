@@ -3,7 +3,6 @@ import type { Connection } from '@libp2p/interface'
 import type { Clock } from '../async/clock.ts'
 import { Failure, messageOf } from '../diagnostics/errors.ts'
 import type { Log } from '../diagnostics/log.ts'
-import { ThrottledWarnings } from '../diagnostics/throttled-warnings.ts'
 import { PeerCalls } from './calls/peer-calls.ts'
 import { advertisedAddresses, hostPortOf, listenFailure, multiaddrOf } from './host-port.ts'
 import { IdleConnections } from './idle.ts'
@@ -14,9 +13,7 @@ import { Mail } from './mail.ts'
 import { PeerConnector } from './peer-connector.ts'
 import { RateLimits } from './rate-limits.ts'
 import type { Channel, PeerEvent, PeerId, Topic, Transport } from './transport.ts'
-
-/** One stream per channel, and one more while a broken one is replaced. */
-const CHANNEL_STREAMS_MAX = 4
+import { Violations } from './violations.ts'
 
 export type Libp2pOptions = {
   readonly privateKey: Uint8Array
@@ -51,6 +48,7 @@ export class Libp2pTransport implements Transport {
   readonly #parts: Parts
   readonly #budgets: RateLimits
   readonly #links: Links
+  readonly #violations: Violations
   readonly #reach: PeerConnector<Link>
   readonly #keepAlive: KeepAlive
   readonly #idle: IdleConnections<Link>
@@ -61,7 +59,6 @@ export class Libp2pTransport implements Transport {
   #node: Node | null = null
   #publish: ((topic: Topic, message: unknown) => void) | null = null
   #isStopped = false
-  #malformedCount = 0
   #droppedCount = 0
 
   constructor(options: Libp2pOptions, parts: Parts, self: PeerId) {
@@ -88,12 +85,8 @@ export class Libp2pTransport implements Transport {
       connectionTo: peer => this.#confirmed(peer),
       onRefused: peer => this.#emit({ type: 'disconnected', peer, cause: 'refused' }),
     })
-    const incidents = new ThrottledWarnings(log)
-    const onMalformed = (from: PeerId, reason: string) => {
-      this.#malformedCount += 1
-      log.debug('a peer broke the protocol', { from, reason })
-      incidents.note('a peer broke the protocol', { peer: from, nowMs: clock.monotonicMs() })
-    }
+    this.#violations = new Violations({ clock, log, limits: budgets, links: this.#links })
+    const { onMalformed, maySay, onNonMember } = this.#violations
     this.#keepAlive = new KeepAlive({
       clock,
       ping: peer => this.#ping(peer),
@@ -118,7 +111,9 @@ export class Libp2pTransport implements Transport {
         this.#keepAlive.received(peer)
         this.#idle.used(peer)
       },
-      maySay: (peer, channel, bytes) => this.#maySay(peer, channel, bytes),
+      isMember: connection => this.#links.of(connection)?.kind === 'member',
+      onNonMember,
+      maySay,
       onMalformed,
       onDropped: () => {
         this.#droppedCount += 1
@@ -131,23 +126,7 @@ export class Libp2pTransport implements Transport {
       visit: (address, signal) => this.#visit(address, signal),
       onMalformed,
     })
-    this.#onMalformed = onMalformed
-    this.#maySay = (peer, kind, bytes) => {
-      if (budgets.spend(peer, kind, bytes)) return true
-      incidents.note('a member is above its rate limit and disconnected for a while', {
-        peer,
-        nowMs: clock.monotonicMs(),
-      })
-      this.#links.member(peer)?.connection.abort(new Error('above the rate limit'))
-      return false
-    }
-    this.#onNonMember = peer =>
-      incidents.note('a non-member tried a protocol of members', { peer, nowMs: clock.monotonicMs() })
   }
-
-  readonly #onMalformed: (from: PeerId, reason: string) => void
-  readonly #onNonMember: (from: PeerId) => void
-  readonly #maySay: (from: PeerId, kind: Channel | Topic, bytes: number) => boolean
 
   async start(): Promise<void> {
     const { listen, log, privateKey } = this.#options
@@ -158,20 +137,7 @@ export class Libp2pTransport implements Transport {
       isMember: connection => this.#links.of(connection)?.kind === 'member',
     })
     node.addEventListener('connection:open', event => this.#links.opened(event.detail))
-    for (const { name, handle } of this.#mail.inbound()) {
-      await node.handle(
-        name,
-        (stream, connection) => {
-          if (this.#links.of(connection)?.kind !== 'member') {
-            this.#onNonMember(connection.remotePeer.toString())
-            return stream.abort(new Error('only for members'))
-          }
-          handle(stream, connection.remotePeer.toString())
-        },
-        { maxInboundStreams: CHANNEL_STREAMS_MAX, maxOutboundStreams: CHANNEL_STREAMS_MAX },
-      )
-    }
-    for (const { name, streamsMax, handle } of this.#calls.inbound()) {
+    for (const { name, streamsMax, handle } of [...this.#mail.inbound(), ...this.#calls.inbound()]) {
       await node.handle(name, handle, { maxInboundStreams: streamsMax, maxOutboundStreams: streamsMax })
     }
     try {
@@ -183,9 +149,9 @@ export class Libp2pTransport implements Transport {
     this.#node = node
     this.#publish = this.#parts.wirePubsub(node.services.gossip, {
       isAdmitted: peer => this.#links.admitted.has(peer),
-      maySay: (author, topic, bytes) => this.#maySay(author, topic, bytes),
+      maySay: this.#violations.maySay,
       handlers: this.#rumorHandlers,
-      onMalformed: this.#onMalformed,
+      onMalformed: this.#violations.onMalformed,
       log,
     })
     this.#reach.start()
@@ -250,7 +216,7 @@ export class Libp2pTransport implements Transport {
 
   counters(): TransportCounters {
     return {
-      malformed: this.#malformedCount,
+      malformed: this.#violations.malformedCount,
       dropped: this.#droppedCount,
       queuedBytes: this.#mail.queuedBytes(),
     }

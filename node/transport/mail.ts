@@ -1,5 +1,5 @@
 /** One-way messages over libp2p: an outbox per peer and channel outward, decoded frames to one handler inward. */
-import type { Stream } from '@libp2p/interface'
+import type { Connection, Stream } from '@libp2p/interface'
 import type { Clock } from '../async/clock.ts'
 import { Failure, messageOf } from '../diagnostics/errors.ts'
 import type { Log } from '../diagnostics/log.ts'
@@ -7,11 +7,13 @@ import { decode, encode, FRAME_BYTES_MAX } from '../encoding/codec.ts'
 import { frameOf } from './frames.ts'
 import type { Link } from './links.ts'
 import { Outbox } from './outbox.ts'
-import { closeSoftly, readFrames, writableOf } from './streams.ts'
+import { closeSoftly, readFrames, type StreamHandler, writableOf } from './streams.ts'
 import type { Channel, PeerId } from './transport.ts'
 
 export const CHANNELS: readonly Channel[] = ['raft', 'swim', 'propose']
 const STREAM_OPEN_MS_MAX = 5_000
+/** One stream per channel, and one more while a broken one is replaced. */
+const CHANNEL_STREAMS_MAX = 4
 
 const wireChannel = (channel: Channel): string => `/tutti/${channel}/1`
 
@@ -20,6 +22,8 @@ export type MailOptions = {
   readonly log: Log
   /** The confirmed connection to a member. */
   readonly linkTo: (peer: PeerId) => Link | null
+  readonly isMember: (connection: Connection) => boolean
+  readonly onNonMember: (from: PeerId) => void
   /** A message was sent to the peer, or came from it. */
   readonly onSent: (to: PeerId) => void
   readonly onHeard: (from: PeerId) => void
@@ -98,15 +102,22 @@ export class Mail {
     return outbox
   }
 
-  /** libp2p's handlers, one per channel, for streams that members opened. */
-  *inbound(): Iterable<{ readonly name: string; readonly handle: (stream: Stream, from: PeerId) => void }> {
-    for (const channel of CHANNELS) {
-      yield { name: wireChannel(channel), handle: (stream, from) => this.#receive(channel, stream, from) }
-    }
+  /** libp2p's handlers, one per channel. Only members may open these streams. */
+  inbound(): readonly StreamHandler[] {
+    return CHANNELS.map(channel => ({
+      name: wireChannel(channel),
+      streamsMax: CHANNEL_STREAMS_MAX,
+      handle: (stream, connection) => this.#receive(channel, stream, connection),
+    }))
   }
 
-  #receive(channel: Channel, stream: Stream, from: PeerId): void {
-    const { log, onHeard, maySay, onMalformed } = this.#options
+  #receive(channel: Channel, stream: Stream, connection: Connection): void {
+    const { log, isMember, onNonMember, onHeard, maySay, onMalformed } = this.#options
+    const from = connection.remotePeer.toString()
+    if (!isMember(connection)) {
+      onNonMember(from)
+      return stream.abort(new Error('only for members'))
+    }
     const stop = readFrames(stream, FRAME_BYTES_MAX, {
       onMalformed: reason => onMalformed(from, reason),
       onFrame: payload => {

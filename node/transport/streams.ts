@@ -2,10 +2,17 @@
  * libp2p streams as framed pipes and writables. Back-pressure goes by the `drain` event only (`onDrain()` works once
  * per stream), reading by `message` events (iterating buffers without bound).
  */
-import type { Stream, StreamMessageEvent } from '@libp2p/interface'
+import type { Connection, Stream, StreamMessageEvent } from '@libp2p/interface'
 import type { Pipe, PipeSink } from './calls/pipe.ts'
 import { FrameReader, frameOf } from './frames.ts'
 import type { Writable } from './outbox.ts'
+
+/** Handles the inbound streams of one libp2p protocol. `streamsMax`: concurrent streams per connection and direction. */
+export type StreamHandler = {
+  readonly name: string
+  readonly streamsMax: number
+  readonly handle: (stream: Stream, connection: Connection) => void
+}
 
 /** A stream that the other side does not close is aborted after this. */
 const CLOSE_MS_MAX = 10_000

@@ -30,6 +30,13 @@ export const encoded = (value: unknown): Uint8Array => {
   )
 }
 
+/** Serves an inbound pipe: `serveCall` or `acceptPipe`, bound to its handler. */
+export type PipeServer = (
+  pipe: Pipe,
+  caller: Pick<Call, 'from' | 'host'>,
+  on: { onMalformed(reason: string): void },
+) => void
+
 /** Answers one call. A second frame from the caller, or one that is no message, breaks it and is reported. */
 export const serveCall = (
   pipe: Pipe,

@@ -5,9 +5,9 @@ import { type ErrorCode, Failure, messageOf } from '../../diagnostics/errors.ts'
 import { FRAME_BYTES_MAX } from '../../encoding/codec.ts'
 import { GUEST_FRAME_BYTES_MAX } from '../guests.ts'
 import { hostOf, type Link, type Links } from '../links.ts'
-import { pipeOf } from '../streams.ts'
+import { pipeOf, type StreamHandler } from '../streams.ts'
 import type { Acceptor, CallOptions, PeerId, PipeKind, Protocol, Responder } from '../transport.ts'
-import { placeCall, serveCall } from './calls.ts'
+import { type PipeServer, placeCall, serveCall } from './calls.ts'
 import { acceptPipe, openPipe } from './openings.ts'
 import type { Pipe } from './pipe.ts'
 
@@ -17,7 +17,7 @@ const JOINS_MAX = 4
 /** Each may hold a window of bytes in either direction. */
 const SESSIONS_MAX = 64
 
-const PROTOCOLS: readonly Protocol[] = ['join', 'api']
+const PIPE_KINDS: readonly PipeKind[] = ['join', 'api', 'session']
 const wireProtocol = (kind: PipeKind): string => `/tutti/${kind}/1`
 const STREAMS_MAX: Readonly<Record<PipeKind, number>> = {
   join: JOINS_MAX,
@@ -43,8 +43,7 @@ export type PeerCallsOptions = {
 
 export class PeerCalls {
   readonly #options: PeerCallsOptions
-  readonly #responders = new Map<Protocol, Responder>()
-  #acceptor: Acceptor | null = null
+  readonly #servers = new Map<PipeKind, PipeServer>()
   /** Open connections to non-members by address, so that a second call reaches the same peer. */
   readonly #visits = new Map<string, Connection>()
 
@@ -53,11 +52,11 @@ export class PeerCalls {
   }
 
   onCall(protocol: Protocol, responder: Responder): void {
-    this.#responders.set(protocol, responder)
+    this.#servers.set(protocol, (pipe, caller, on) => serveCall(pipe, caller, responder, on))
   }
 
   onOpen(acceptor: Acceptor): void {
-    this.#acceptor = acceptor
+    this.#servers.set('session', (pipe, caller, on) => acceptPipe(pipe, caller, acceptor, on))
   }
 
   call(to: PeerId, protocol: Protocol, request: unknown, options: CallOptions): AsyncIterable<unknown> {
@@ -138,49 +137,23 @@ export class PeerCalls {
   }
 
   /** libp2p's handlers, one per protocol. Non-members may only open `join`. */
-  *inbound(): Iterable<{
-    readonly name: string
-    readonly streamsMax: number
-    readonly handle: (stream: Stream, connection: Connection) => void
-  }> {
-    for (const protocol of PROTOCOLS) {
-      yield {
-        name: wireProtocol(protocol),
-        streamsMax: STREAMS_MAX[protocol],
-        handle: (stream, connection) => this.#serve(protocol, stream, connection),
-      }
-    }
-    yield {
-      name: wireProtocol('session'),
-      streamsMax: STREAMS_MAX.session,
-      handle: (stream, connection) => this.#accept(stream, connection),
-    }
+  inbound(): readonly StreamHandler[] {
+    return PIPE_KINDS.map(kind => ({
+      name: wireProtocol(kind),
+      streamsMax: STREAMS_MAX[kind],
+      handle: (stream, connection) => this.#serve(kind, stream, connection),
+    }))
   }
 
-  #accept(stream: Stream, connection: Connection): void {
-    const { links, onMalformed } = this.#options
+  #serve(kind: PipeKind, stream: Stream, connection: Connection): void {
     const from = connection.remotePeer.toString()
-    const link = links.of(connection)
-    if (link?.kind !== 'member' || this.#acceptor === null) return stream.abort(new Error('not served'))
-    const pipe = pipeOf(stream, FRAME_BYTES_MAX, reason => onMalformed(from, reason))
+    const link = this.#options.links.of(connection)
+    const serve = this.#servers.get(kind)
+    const isAllowed = link !== undefined && (link.kind === 'member' || kind === 'join')
+    if (!isAllowed || serve === undefined) return stream.abort(new Error('not served'))
+    const onMalformed = (reason: string): void => this.#options.onMalformed(from, reason)
+    const pipe = pipeOf(stream, kind === 'join' ? GUEST_FRAME_BYTES_MAX : FRAME_BYTES_MAX, onMalformed)
     this.#holdWhileOpen(link, stream)
-    acceptPipe(pipe, { from, host: hostOf(connection) }, this.#acceptor, {
-      onMalformed: reason => onMalformed(from, reason),
-    })
-  }
-
-  #serve(protocol: Protocol, stream: Stream, connection: Connection): void {
-    const { links, onMalformed } = this.#options
-    const from = connection.remotePeer.toString()
-    const link = links.of(connection)
-    const responder = this.#responders.get(protocol)
-    const isAllowed = link !== undefined && (link.kind === 'member' || protocol === 'join')
-    if (!isAllowed || responder === undefined) return stream.abort(new Error('not served'))
-    const bytesMax = protocol === 'join' ? GUEST_FRAME_BYTES_MAX : FRAME_BYTES_MAX
-    const pipe = pipeOf(stream, bytesMax, reason => onMalformed(from, reason))
-    this.#holdWhileOpen(link, stream)
-    serveCall(pipe, { from, host: hostOf(connection) }, responder, {
-      onMalformed: reason => onMalformed(from, reason),
-    })
+    serve(pipe, { from, host: hostOf(connection) }, { onMalformed })
   }
 }

@@ -2,7 +2,7 @@
 
 import { Failure } from '../../diagnostics/errors.ts'
 import { decode, encode, FRAME_BYTES_MAX } from '../../encoding/codec.ts'
-import { placeCall, serveCall } from '../calls/calls.ts'
+import { type PipeServer, placeCall, serveCall } from '../calls/calls.ts'
 import { acceptPipe, openPipe } from '../calls/openings.ts'
 import type { Pipe } from '../calls/pipe.ts'
 import { CROSSING_MS } from '../dial-loop.ts'
@@ -12,23 +12,21 @@ import { QUEUE_BYTES_MAX } from '../outbox.ts'
 import { PeerConnector } from '../peer-connector.ts'
 import { RateLimits } from '../rate-limits.ts'
 import type {
-  Acceptor,
   CallOptions,
   Channel,
   PeerEvent,
   PeerId,
   PipeKind,
   Protocol,
-  Responder,
   Topic,
   Transport,
 } from '../transport.ts'
+import { JoinCalls } from './join-calls.ts'
 import type { MemoryTransportOptions, Switchboard } from './switchboard.ts'
 import type { EndOwner, MemoryConnection, Rumor } from './wire.ts'
 
 const PING_INTERVAL_MS = 3_000
 const PING_TIMEOUT_MS = 3_000
-const VISIT_IDLE_MS_MAX = 2_000
 const RUMORS_SEEN_MAX = 4_096
 const EARLY_DIALERS_MAX = 1_024
 
@@ -42,14 +40,13 @@ export class MemoryTransport implements Transport, EndOwner {
   readonly #budgets: RateLimits
   readonly #members = new Map<PeerId, MemoryConnection>()
   readonly #visitors = new Set<MemoryConnection>()
-  readonly #visits = new Map<string, MemoryConnection>()
+  readonly #joinCalls: JoinCalls
   /** Non-members that have dialled as members. They dial again when they are admitted. */
   readonly #earlyDialers = new Map<PeerId, MemoryTransport>()
   readonly #held = new Map<PeerId, { readonly channel: Channel; readonly payload: Uint8Array }[]>()
   readonly #messageHandlers = new Map<Channel, (from: PeerId, message: unknown) => void>()
   readonly #rumorHandlers = new Map<Topic, (from: PeerId, message: unknown) => void>()
-  readonly #responders = new Map<Protocol, Responder>()
-  #acceptor: Acceptor | null = null
+  readonly #servers = new Map<PipeKind, PipeServer>()
   readonly #peerHandlers: ((event: PeerEvent) => void)[] = []
   readonly #seen = new Set<string>()
   #admitted: ReadonlySet<PeerId> = new Set()
@@ -68,6 +65,11 @@ export class MemoryTransport implements Transport, EndOwner {
       close: end => end.close(),
     })
     this.#budgets = new RateLimits(network.air.clock)
+    this.#joinCalls = new JoinCalls({
+      clock: network.air.clock,
+      dial: (address, answer) => network.dial(this, address, null, answer),
+      isStopped: () => this.#isStopped,
+    })
     this.#reach = new PeerConnector({
       self: options.self,
       clock: network.air.clock,
@@ -94,7 +96,8 @@ export class MemoryTransport implements Transport, EndOwner {
     if (this.#address !== null) this.#network.unbind(this.#address, this)
     this.#reach.stop()
     this.#idle.stop()
-    for (const end of [...this.#members.values(), ...this.#visitors, ...this.#visits.values()]) end.close()
+    for (const end of [...this.#members.values(), ...this.#visitors, ...this.#joinCalls.connections()])
+      end.close()
   }
 
   addresses(): readonly string[] {
@@ -128,13 +131,14 @@ export class MemoryTransport implements Transport, EndOwner {
 
   onMessage: Transport['onMessage'] = (channel, handler) => void this.#messageHandlers.set(channel, handler)
   onPublished: Transport['onPublished'] = (topic, handler) => void this.#rumorHandlers.set(topic, handler)
-  onCall: Transport['onCall'] = (protocol, responder) => void this.#responders.set(protocol, responder)
+  onCall: Transport['onCall'] = (protocol, responder) =>
+    void this.#servers.set(protocol, (pipe, caller, on) => serveCall(pipe, caller, responder, on))
   missing: Transport['missing'] = () => this.#reach.missing()
   setAddresses: Transport['setAddresses'] = (...known) => this.#reach.setAddresses(...known)
   onPeer: Transport['onPeer'] = handler => void this.#peerHandlers.push(handler)
-  onOpen: Transport['onOpen'] = acceptor => {
-    this.#acceptor = acceptor
-  }
+  onOpen: Transport['onOpen'] = acceptor =>
+    void this.#servers.set('session', (pipe, caller, on) => acceptPipe(pipe, caller, acceptor, on))
+  callAddress: Transport['callAddress'] = (...call) => this.#joinCalls.call(...call)
 
   publish(topic: Topic, message: unknown): void {
     if (this.#address === null || this.#isStopped) return
@@ -169,33 +173,6 @@ export class MemoryTransport implements Transport, EndOwner {
       whom: to,
       open: async signal => (await this.#reach.wait(to, signal)).openPipe(protocol),
     })
-  }
-
-  /** Sends the request only when the value after the peer id is read. */
-  async *callAddress(
-    address: string,
-    protocol: 'join',
-    request: unknown,
-    options: CallOptions,
-  ): AsyncGenerator<unknown, void> {
-    const { clock } = this.#network.air
-    const startedAtMs = clock.monotonicMs()
-    const end = await this.#visit(address, options)
-    yield end.peer
-    const timeoutMs = Math.max(1, options.timeoutMs - (clock.monotonicMs() - startedAtMs))
-    try {
-      yield* placeCall({
-        clock,
-        options: { ...options, timeoutMs },
-        request,
-        whom: address,
-        open: async () => end.openPipe(protocol),
-      })
-    } finally {
-      clock.after(VISIT_IDLE_MS_MAX, () => {
-        if (end.callCount === 0) end.close()
-      })
-    }
   }
 
   open(to: PeerId, request: unknown, options: CallOptions): Promise<Pipe> {
@@ -286,7 +263,7 @@ export class MemoryTransport implements Transport, EndOwner {
   onClosed(end: MemoryConnection, cause: 'closed' | 'timeout'): void {
     const { peer } = end
     if (this.#visitors.delete(end)) this.#guests.left()
-    for (const [address, visit] of this.#visits) if (visit === end) this.#visits.delete(address)
+    this.#joinCalls.closed(end)
     if (this.#members.get(peer) !== end) return
     this.#members.delete(peer)
     const isIdle = this.#idle.isResting(end)
@@ -309,17 +286,11 @@ export class MemoryTransport implements Transport, EndOwner {
   onPipe(end: MemoryConnection, protocol: PipeKind, pipe: Pipe): void {
     this.#idle.used(end.peer)
     const isAllowed = end.options.kind === 'member' || protocol === 'join'
-    if (this.#isStopped || !isAllowed) return pipe.abort()
-    const caller = { from: end.peer, host: end.peer }
+    const serve = this.#servers.get(protocol)
+    if (this.#isStopped || !isAllowed || serve === undefined) return pipe.abort()
     const onMalformed = (reason: string) =>
       this.#options.log.warn('a peer broke the protocol', { from: end.peer, reason })
-    if (protocol === 'session') {
-      if (this.#acceptor === null) return pipe.abort()
-      return acceptPipe(pipe, caller, this.#acceptor, { onMalformed })
-    }
-    const responder = this.#responders.get(protocol)
-    if (responder === undefined) return pipe.abort()
-    serveCall(pipe, caller, responder, { onMalformed })
+    serve(pipe, { from: end.peer, host: end.peer }, { onMalformed })
   }
 
   #emit(event: PeerEvent): void {
@@ -349,34 +320,5 @@ export class MemoryTransport implements Transport, EndOwner {
   #missed(peer: PeerId, outcome: 'refused' | 'failed'): void {
     this.#held.delete(peer)
     this.#reach.missed(peer, outcome)
-  }
-
-  #visit(address: string, { timeoutMs, signal }: CallOptions): Promise<MemoryConnection> {
-    const known = this.#visits.get(address)
-    if (known?.isOpen === true) return Promise.resolve(known)
-    return new Promise((resolve, reject) => {
-      const refuse = (why: string, isRefused: boolean) =>
-        reject(
-          new Failure(
-            'E_UNREACHABLE',
-            { message: `no Tutti node answers at ${address}`, why },
-            { facts: { address, isRefused } },
-          ),
-        )
-      const cancel = this.#network.air.clock.after(timeoutMs, () => refuse('no answer in time', false))
-      signal?.addEventListener('abort', () => refuse('the call was cancelled', false), { once: true })
-      this.#network.dial(this, address, null, answer => {
-        cancel()
-        if (answer.type !== 'connected') {
-          return refuse(
-            answer.type === 'refused' ? 'connection refused' : 'no answer',
-            answer.type === 'refused',
-          )
-        }
-        if (this.#isStopped) answer.end.close()
-        else this.#visits.set(address, answer.end)
-        resolve(answer.end)
-      })
-    })
   }
 }
