@@ -254,7 +254,8 @@ export class OfferBook {
   #begin(standing: Standing, waiting: WaitingPods): Cycle | null {
     const input = buildShareInput(standing, this.#roomIn(standing), {
       seekers: this.#seekers,
-      held: [...this.#offers.values(), ...this.#accepted],
+      offers: this.#offers.values(),
+      accepted: this.#accepted,
       waiting,
       awaited: this.#awaited,
       unused: this.#unused,

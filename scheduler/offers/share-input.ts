@@ -3,8 +3,9 @@
 import type { Resources } from '../model/container.ts'
 import type { NodeId } from '../model/node.ts'
 import { takesNewPods } from '../rules/nodes/capacity.ts'
-import { type Amount, add, NOTHING, subtract } from '../share/amount.ts'
+import { add, NOTHING, subtract } from '../share/amount.ts'
 import { lastStarts, useByNamespace } from '../share/namespace-use.ts'
+import { usableOf } from '../share/offer-size.ts'
 import { reservationsOf } from '../share/reservations.ts'
 import type { ShareInput, Taker, Tenant } from '../share/tenant.ts'
 import { tenantOfRole, tenantsOf } from '../share/tenants.ts'
@@ -20,25 +21,46 @@ const NEEDS_MS = 10_000
 
 type Demand = {
   readonly seekers: ReadonlyMap<string, Seeker>
-  /** Outstanding offers, and accepted ones whose pods are not placed yet. Both count as used by their framework. */
-  readonly held: readonly Offer[]
+  /** Offers without a response. */
+  readonly offers: Iterable<Offer>
+  /** The resources of tasks whose pods are not placed yet. */
+  readonly accepted: Iterable<Offer>
   readonly waiting: WaitingPods
   /** By consumer: the node whose free resources are held back for its large pod or task. */
   readonly awaited: ReadonlyMap<string, NodeId>
   readonly unused: UnusedRoom
 }
 
+/** Resources that a framework holds without a pod. `counted` is the part that counts towards its share. */
+type Hold = { readonly offer: Offer; readonly counted: Resources }
+
 /** Returns null if no node has free resources. */
 export const buildShareInput = (standing: Standing, room: FreeRoom, demand: Demand): ShareInput | null => {
-  const { state, nowMs, seed } = standing
+  const { state, seed } = standing
   const nodes = freeNodes(standing, room)
   if (nodes.length === 0) return null
   const tenants = tenantsOf(state)
-  const used = useByFramework(state, demand)
   const total = { cpuMillis: 0, memoryBytes: 0 }
   for (const { capacity } of standing.nodes.nodes) add(total, capacity)
-  const takers = [...frameworkTakers(standing, demand, used), ...podTakers(nowMs, demand, tenants, used)]
-  return { total, nodes, tenants: withOffers(tenants, demand.held), takers, seed }
+  const holds = listHolds(state, demand, total)
+  const used = useByFramework(state, demand, holds)
+  const takers = [...frameworkTakers(standing, demand, used), ...podTakers(standing, demand, tenants)]
+  return { total, nodes, tenants: withHolds(tenants, holds), takers, seed }
+}
+
+/**
+ * An offer counts only as far as its framework can use it. An offer of one free CPU often includes most of the node's memory. If all of that
+ * counted until the framework responds, services would get whatever becomes free meanwhile, and they never give it back.
+ */
+const listHolds = (state: State, { offers, accepted }: Demand, total: Resources): readonly Hold[] => {
+  const starts = lastStarts(state)
+  const holds: Hold[] = []
+  for (const offer of accepted) holds.push({ offer, counted: offer.resources })
+  for (const offer of offers) {
+    const shape = starts.get(offer.framework)?.resources ?? NOTHING
+    holds.push({ offer, counted: usableOf(offer.resources, shape, total) })
+  }
+  return holds
 }
 
 const freeNodes = ({ state, nodes }: Standing, room: FreeRoom): ShareInput['nodes'] => {
@@ -84,43 +106,44 @@ const frameworkTakers = (
 }
 
 const podTakers = (
-  nowMs: number,
+  { state, nowMs }: Standing,
   { seekers, waiting, awaited, unused }: Demand,
   tenants: readonly Tenant[],
-  used: ReadonlyMap<string, Resources>,
 ): readonly Taker[] =>
   [...waiting].map(([tenant, pods]) => {
     const own = { ...(tenants.find(({ name }) => name === tenant)?.used ?? NOTHING) }
     for (const [framework, { roles }] of seekers)
-      if (roles.some(role => tenantOfRole(role) === tenant)) subtract(own, used.get(framework) ?? NOTHING)
+      if (roles.some(role => tenantOfRole(role) === tenant))
+        subtract(own, useByNamespace(state).get(framework) ?? NOTHING)
     const refuses = (node: NodeId): boolean => unused.has(tenant, node, nowMs)
     return { id: tenant, tenant, used: own, waiting: pods, awaits: awaited.get(tenant), refuses }
   })
 
-/** The resources that each subscribed framework uses, including its offers. */
-const useByFramework = (state: State, { seekers, held }: Demand): ReadonlyMap<string, Resources> => {
+/** What counts towards the share of each subscribed framework. */
+const useByFramework = (
+  state: State,
+  { seekers }: Demand,
+  holds: readonly Hold[],
+): ReadonlyMap<string, Resources> => {
   const known = useByNamespace(state)
   const used = new Map([...seekers.keys()].map(name => [name, { ...NOTHING, ...known.get(name) }]))
-  for (const { framework, resources } of held) {
-    const sum = used.get(framework)
-    if (sum !== undefined) add(sum, resources)
+  for (const { offer, counted } of holds) {
+    const sum = used.get(offer.framework)
+    if (sum !== undefined) add(sum, counted)
   }
   return used
 }
 
-const withOffers = (tenants: readonly Tenant[], held: readonly Offer[]): readonly Tenant[] => {
-  const offered = new Map<string, Amount>()
-  for (const { role, resources } of held) {
-    const tenant = tenantOfRole(role)
-    const sum = offered.get(tenant) ?? { ...NOTHING }
-    add(sum, resources)
-    offered.set(tenant, sum)
+const withHolds = (tenants: readonly Tenant[], holds: readonly Hold[]): readonly Tenant[] => {
+  const byName = new Map(tenants.map(tenant => [tenant.name, tenant]))
+  for (const [name, own] of Map.groupBy(holds, ({ offer }) => tenantOfRole(offer.role))) {
+    const tenant = byName.get(name) ?? { name, weight: 1, used: NOTHING }
+    const [used, counted] = [{ ...tenant.used }, { ...tenant.used }]
+    for (const hold of own) {
+      add(used, hold.offer.resources)
+      add(counted, hold.counted)
+    }
+    byName.set(name, { ...tenant, used, counted })
   }
-  const known = tenants.map(tenant => {
-    const more = offered.get(tenant.name)
-    offered.delete(tenant.name)
-    if (more) add(more, tenant.used)
-    return more ? { ...tenant, used: more } : tenant
-  })
-  return [...known, ...[...offered].map(([name, used]) => ({ name, weight: 1, used }))]
+  return [...byName.values()]
 }

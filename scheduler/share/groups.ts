@@ -49,7 +49,7 @@ export const groupsOf = ({
     groups.set(name, group)
     return group
   }
-  for (const { name, used } of tenants) count(groupOf(name), used, used)
+  for (const { name, used, counted = used } of tenants) count(groupOf(name), used, counted)
   for (const { tenant } of takers) groupOf(tenant)
   return groups
 }

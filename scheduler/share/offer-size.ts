@@ -32,9 +32,15 @@ export const pieceOf = (free: Resources, pieces: number, room: Resources): Resou
   memoryBytes: Math.min(Math.ceil(free.memoryBytes / pieces), room.memoryBytes),
 })
 
-/** What tasks of this shape can take of an offer: much memory is worth little with little CPU. */
-export const usableOf = (offer: Resources, { cpuMillis, memoryBytes }: Resources): Resources => {
-  if (cpuMillis === 0 || memoryBytes === 0) return offer
-  const tasks = Math.min(offer.cpuMillis / cpuMillis, offer.memoryBytes / memoryBytes)
+/**
+ * What tasks of this shape can take of an offer: much memory is worth little with little CPU. Tasks of unknown shape are assumed to have that of
+ * the cluster's `total`.
+ */
+export const usableOf = (offer: Resources, shape: Resources, total: Resources): Resources => {
+  const { cpuMillis, memoryBytes } = shape.cpuMillis > 0 || shape.memoryBytes > 0 ? shape : total
+  const tasks = Math.min(
+    cpuMillis > 0 ? offer.cpuMillis / cpuMillis : Number.MAX_VALUE,
+    memoryBytes > 0 ? offer.memoryBytes / memoryBytes : Number.MAX_VALUE,
+  )
   return { cpuMillis: tasks * cpuMillis, memoryBytes: tasks * memoryBytes }
 }

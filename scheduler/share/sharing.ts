@@ -166,7 +166,7 @@ export class Sharing {
   #give(asker: Asker, node: NodeId, resources: Resources): void {
     const { taker, last, pod } = asker
     this.#nodes.take(asker.at, resources)
-    const counted = taker.waiting ? resources : usableOf(resources, taker.needs ?? taker.used)
+    const counted = taker.waiting ? resources : usableOf(resources, taker.needs ?? taker.used, this.#total)
     add(asker.counted, counted)
     count(asker.group, resources, counted)
     if (taker.waiting) {

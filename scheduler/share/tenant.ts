@@ -15,6 +15,8 @@ export type Tenant = {
   readonly limit?: Resources
   /** What it has now, offers that it has not answered included. Without that of its parts. */
   readonly used: Resources
+  /** What counts towards its share: `used` without the part of those offers that its frameworks cannot use. Absent: `used`. */
+  readonly counted?: Resources
 }
 
 export type WaitingPod = Resources & {
@@ -26,6 +28,7 @@ export type WaitingPod = Resources & {
 export type Taker = {
   readonly id: string
   readonly tenant: string
+  /** With the usable part of its offers. */
   readonly used: Resources
   /** Pods that wait, the first one first: it takes room for them one by one. Absent: a framework, which is offered all that is free on a node. */
   readonly waiting?: readonly WaitingPod[]

@@ -5,6 +5,7 @@ import {
   type NodeId,
   OfferBook,
   type PlacePolicy,
+  type Pod,
   type PodId,
   plan,
   type RestartPolicy,
@@ -26,8 +27,16 @@ const onNode = (node: NodeId): PlacePolicy => ({
   maxPerNode: null,
 })
 
+type Scenario = {
+  readonly isWebFirst: boolean
+  /** How long a framework takes to respond to an offer. */
+  readonly responseMs: number
+  /** Each further task runs this much longer, up to a limit, so that tasks do not complete at the same moment. */
+  readonly staggerMs: number
+}
+
 /** Pods of each, in the mean of the last ten seconds. */
-const shares = (isWebFirst: boolean) => {
+const shares = ({ isWebFirst, responseMs, staggerMs }: Scenario) => {
   const world = new World().init('ash', 'birch', 'cedar')
   const book = new OfferBook()
   let count = 0
@@ -47,7 +56,7 @@ const shares = (isWebFirst: boolean) => {
       listener(event) {
         if (event.type !== 'offers') return
         for (const offer of event.offers)
-          after(30, () => {
+          after(responseMs, () => {
             const taken = book.take(framework, [offer.id])
             if (taken === null) return
             const size = Math.floor(offer.resources.cpuMillis / CPU_MILLIS)
@@ -71,6 +80,8 @@ const shares = (isWebFirst: boolean) => {
   const want = () => world.apply({ name: 'web', count: 30 }, { resources })
   if (isWebFirst) want()
   else after(3_000, want)
+  const durationMsOf = ({ workload }: Pod): number =>
+    TASK_MS + (Number(workload.split('/t')[1]) % 30) * staggerMs
   const seen = { web: 0, f1: 0, f2: 0 } as Record<string, number>
   let samples = 0
   const endMs = world.nowMs + 30_000
@@ -90,7 +101,7 @@ const shares = (isWebFirst: boolean) => {
     }
     for (const pod of world.live()) {
       if (pod.state === 'assigned') world.report(pod, { state: 'running', health: 'none' })
-      else if (pod.workload !== 'web' && world.nowMs - pod.stateChangedAtMs >= TASK_MS)
+      else if (pod.workload !== 'web' && world.nowMs - pod.stateChangedAtMs >= durationMsOf(pod))
         world.report(pod, { state: 'succeeded' })
     }
     if (endMs - world.nowMs > 10_000) continue
@@ -102,10 +113,15 @@ const shares = (isWebFirst: boolean) => {
 
 test('each gets a third, whoever comes first', () => {
   for (const isWebFirst of [true, false]) {
-    const { web, f1, f2 } = shares(isWebFirst)
+    const { web, f1, f2 } = shares({ isWebFirst, responseMs: 30, staggerMs: 0 })
     // Nobody can have a part of a task.
     for (const count of [web!, f1!, f2!]) assert.ok(Math.abs(count - 10) <= 1, `${count} of 10`)
   }
+})
+
+test('a workload gets no more than its third while slow frameworks hold offers', () => {
+  assert.is(shares({ isWebFirst: true, responseMs: 1_000, staggerMs: 100 }).web, 10)
+  assert.is(shares({ isWebFirst: false, responseMs: 1_800, staggerMs: 100 }).web, 10)
 })
 
 test.run()
