@@ -1,6 +1,6 @@
 /** An API that every node serves: its routes, and the form of its errors. Each dialect has a folder of its own. */
 import type { IncomingMessage } from 'node:http'
-import type { Workload } from '../../scheduler/index.ts'
+import type { Pod, Workload } from '../../scheduler/index.ts'
 import type { Failure } from '../diagnostics/errors.ts'
 import type { Caller } from '../peers/caller.ts'
 import type { Authenticate } from './logins/auth.ts'
@@ -14,6 +14,11 @@ export type DialectDeps = OperationDeps & {
   readonly operations: Operations
   /** The settings in a workload's documents of all dialects that have no effect. Absent: they are not listed. */
   listIgnoredSettings?(workload: Workload): Promise<readonly string[]>
+  /** The ids that Marathon gives to apps and tasks. Mesos lists the same tasks to operators and to Mesos-DNS. */
+  readonly appNames: {
+    appOfWorkload(workload: Workload): string
+    taskOf(app: string, pod: Pod): string
+  }
   /** `HOST:PORT` of this node for commands that run on it and know neither TLS nor tokens. Opened by the first call. Absent: there is none. */
   processAddress?(): Promise<string>
 }
@@ -40,6 +45,8 @@ export type Dialect = {
   readonly impersonate?: Impersonate
   /** Called once, before the server starts. */
   mount(routes: RouteTable): void
+  /** Called once, when this node is or becomes a voter. Loads code that would otherwise delay the first write or an election. */
+  preload?(): void
   /**
    * Further routes, for paths that no other route takes. They are added with the first request for one that this API owns. Absent: none.
    * Called again when it has thrown, which it may do only before the first route.

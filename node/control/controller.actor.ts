@@ -3,8 +3,6 @@ import type { Member, SuspicionStatus } from '../../gossip/index.ts'
 import type { OfferBook } from '../../scheduler/index.ts'
 import type { ActorContext, ActorRef, Behavior } from '../actor/actor.ts'
 import type { Consensus } from '../consensus/consensus.ts'
-import { deployerActor } from '../dialects/marathon/deployments/deployer.actor.ts'
-import { frameworksActor } from '../dialects/mesos/scheduler/frameworks.actor.ts'
 import { autoDrainActor } from './auto-drain.actor.ts'
 import { type AutoscalerDeps, autoscalerActor } from './autoscaler.actor.ts'
 import { silenceActor } from './fencing.actor.ts'
@@ -15,6 +13,12 @@ import { quorumKeeperActor } from './quorum-keeper.actor.ts'
 import type { KeeperPolicy } from './quorum-keeper.ts'
 import { vanishingActor } from './vanishing.actor.ts'
 import type { VoteReasons } from './vote-reasons.ts'
+
+/** The interface by which a dialect runs actors on the leader. */
+export type LeaderHooks = {
+  /** Actor factories by actor name. The actors start when this node becomes the leader, and stop when it loses leadership. */
+  readonly leaderActors?: Readonly<Record<string, () => Behavior<unknown>>>
+}
 
 export type ControllerDeps = {
   readonly id: string
@@ -28,6 +32,7 @@ export type ControllerDeps = {
   readonly seed: () => number
   /** Absent: nobody gets offers. */
   readonly offers?: OfferBook
+  readonly leaderHooks?: readonly LeaderHooks[]
   readonly policy?: Partial<KeeperPolicy>
   /** Absent: no workload scales itself. */
   readonly autoscaling?: Omit<AutoscalerDeps, 'consensus'>
@@ -75,19 +80,19 @@ const startAll = (deps: ControllerDeps, ctx: ActorContext<ControllerMessage>): L
   const autoDrain = ctx.spawn('auto-drain', () => autoDrainActor(deps))
   const silence = ctx.spawn('silence', () => silenceActor(deps))
   const vanishing = ctx.spawn('vanishing', () => vanishingActor(deps))
-  const deployer = ctx.spawn('deployer', () => deployerActor(deps))
-  const { id, consensus, autoscaling, offers, callHook } = deps
-  const frameworks =
-    offers === undefined ? [] : [ctx.spawn('frameworks', () => frameworksActor({ consensus, offers }))]
+  const { id, consensus, autoscaling, callHook, leaderHooks = [] } = deps
+  const contributed = leaderHooks
+    .flatMap(({ leaderActors = {} }) => Object.entries(leaderActors))
+    .map(([name, create]) => ctx.spawn(name, create))
   const autoscalers =
     autoscaling === undefined
       ? []
       : [ctx.spawn('autoscaler', () => autoscalerActor({ consensus, ...autoscaling }))]
   const machines =
     callHook === undefined ? [] : [ctx.spawn('machines', () => machinesActor({ id, consensus, callHook }))]
-  const always = [planner, quorumKeeper, nodeLifecycle, autoDrain, silence, vanishing, deployer]
+  const always = [planner, quorumKeeper, nodeLifecycle, autoDrain, silence, vanishing]
   return {
-    all: [...always, ...frameworks, ...autoscalers, ...machines],
+    all: [...always, ...contributed, ...autoscalers, ...machines],
     nodeLifecycle,
   }
 }

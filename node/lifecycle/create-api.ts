@@ -15,7 +15,7 @@ import { createLogins } from '../api/logins/logins.ts'
 import { createOperations } from '../api/operations/operations.ts'
 import { createRequestCounter } from '../api/requests/counts.ts'
 import { DIALECTS } from '../dialects/dialects.ts'
-import { workloadFile } from '../dialects/native/routes-workloads.ts'
+import { appOfWorkload, taskOf } from '../dialects/marathon/names.ts'
 import { listIgnoredSettings } from '../dialects/stored-settings.ts'
 import { createAnswerImage } from '../peers/answer-image.ts'
 import { noVolumes } from '../peers/answer-volume.ts'
@@ -39,6 +39,7 @@ export const createApi = (options: ApiOptions, deps: ApiDeps, factories = DIALEC
     ...operationDeps,
     operations: createOperations(operationDeps),
     listIgnoredSettings,
+    appNames: { appOfWorkload, taskOf },
     processAddress: () => server.listenForProcesses(),
   }
   const dialects = [first(dialectDeps), ...others.map(factory => factory(dialectDeps))] as const
@@ -65,7 +66,7 @@ export const createApi = (options: ApiOptions, deps: ApiDeps, factories = DIALEC
   const loadForVoter = (): void => {
     if (!consensus.status().voters.includes(node.id)) return
     unsubscribe()
-    void workloadFile()
+    for (const dialect of dialects) dialect.preload?.()
   }
   const unsubscribe = consensus.subscribe(loadForVoter)
   loadForVoter()

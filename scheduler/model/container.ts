@@ -70,8 +70,11 @@ export type Download = {
   readonly isKept?: true
 }
 
-/** Where a container with an image finds its downloads: as with Mesos, whose programs look there. */
+/** Where a container with an image finds its downloads. Stored specs and users' programs depend on this path. */
 export const DOWNLOADS_FOLDER = '/mnt/mesos/sandbox'
+
+/** In a container with downloads, the `emptyDir` with this name is the download folder. Stored specs contain the name. */
+export const DOWNLOADS_EMPTY_DIR = 'mesos.sandbox'
 
 /** A socket or pipe in the file system of the node. */
 export type SocketFile = {
@@ -163,7 +166,7 @@ export type ContainerSpec = {
   /** `nofile`: soft and hard limit. -1: unlimited. */
   readonly ulimits?: Readonly<Record<string, readonly [soft: number, hard: number]>>
   readonly security?: Security
-  /** Fields of HostConfig that only a Docker engine has; DOCKER_OPTIONS names them. */
+  /** `HostConfig` fields that only Docker Engine supports. DOCKER_OPTIONS lists them. */
   readonly dockerOptions?: Readonly<Record<string, unknown>>
 }
 

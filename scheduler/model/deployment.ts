@@ -1,4 +1,4 @@
-/** A change of several workloads, one step after the other, as clients of Marathon know it. */
+/** An ordered rollout of several workloads: each step starts when the previous one is complete. */
 
 export type DeploymentAction = {
   /** With its namespace. */

@@ -1,4 +1,4 @@
-/** The fields of Docker's HostConfig that `dockerOptions` may have. Everything else of it has a field of its own in the model. */
+/** The fields of Docker Engine's `HostConfig` that `dockerOptions` accepts. The model has dedicated fields for the others. */
 
 type Kind = 'number' | 'text' | 'switch' | 'list' | 'record'
 

@@ -11,7 +11,7 @@ export type EnvSource =
       readonly name?: string
       readonly prefix?: string
       readonly config: string
-      /** Only one of this kind, as clients of Kubernetes name it. Absent: any. */
+      /** Matches only a config of this kind. Absent: any kind. */
       readonly kind?: ConfigKind
       readonly key?: string
       /** A missing config or key is left out. Absent: the container waits for it. */
@@ -41,7 +41,7 @@ export type FileSource =
   /** Files in memory. `keys`: file names by the key of the config; absent: all keys, as they are called. */
   | {
       readonly config: string
-      /** Only one of this kind, as clients of Kubernetes name it. Absent: any. */
+      /** Matches only a config of this kind. Absent: any kind. */
       readonly kind?: ConfigKind
       readonly keys?: Readonly<Record<string, string>>
       /** Absent: 0o444, and 0o400 for a secret. */

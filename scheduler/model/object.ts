@@ -8,12 +8,12 @@ import type { AssignedService, Service } from './services/service.ts'
 import type { ServedSite } from './services/site.ts'
 import type { Volume } from './volume.ts'
 
-/** Kept for its clients only, as its manifest: a Docker network, a role, a disruption budget. */
+/** Kept for its clients only, as its manifest: a network, a role, a disruption budget. */
 export type Stored = {
   readonly type: 'stored'
   /** `network`, `role`: a name is unique among the objects of one kind. */
   readonly kind: string
-  /** Of a quota. Released versions kept only the document of Kubernetes' clients. */
+  /** The limits of a quota. Released versions stored them only in the manifest. */
   readonly quota?: Quota
   /** Of an ingress. */
   readonly sites?: readonly ServedSite[]
@@ -24,7 +24,7 @@ export type Stored = {
   readonly deployment?: Deployment
   /** Of a tenant: what it may have of the cluster. */
   readonly share?: ShareSettings
-  /** Of a framework of Mesos: the tenant that it takes resources for. */
+  /** The tenant for which a framework (an external scheduler) accepts offers. */
   readonly role?: string
   /** Of a framework with several: all of them. It may use what is reserved for any. */
   readonly roles?: readonly string[]

@@ -65,7 +65,7 @@ export type PodTemplate = {
   readonly serviceAccount?: string
   /** Also when the account says that pods get no token by themselves. Only with `serviceAccount`. */
   readonly serviceAccountToken?: true
-  /** `/prod/db`: what clients of Marathon call the workload. The containers get the variables that they expect. */
+  /** The workload's app id in a hierarchy of groups, such as `/prod/db`. Its containers get environment variables that describe the app. */
   readonly marathonId?: string
   /** The containers get variables with the addresses of the services in their namespace. */
   readonly serviceVariables?: true

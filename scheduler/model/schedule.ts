@@ -39,7 +39,7 @@ export type Schedule = (
   readonly keep?: { readonly succeeded: number; readonly failed: number }
 }
 
-/** As Kubernetes keeps them. */
+/** The history limits of a schedule without `keep`. */
 export const KEPT_RUNS_DEFAULT = { succeeded: 3, failed: 1 } as const
 
 /** `missed`: it could not begin in time. `skipped`: the one before was not over. */

@@ -17,6 +17,6 @@ export type Security = {
   readonly capAdd?: readonly string[]
   readonly capDrop?: readonly string[]
   readonly devices?: readonly Device[]
-  /** For seccomp, AppArmor and SELinux, as Docker's `SecurityOpt`. */
+  /** For seccomp, AppArmor and SELinux, in the format of Docker Engine's `SecurityOpt`. */
   readonly profiles?: readonly string[]
 }

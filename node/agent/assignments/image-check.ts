@@ -10,6 +10,7 @@ import {
   type Workload,
 } from '../../../scheduler/index.ts'
 import type { ImageHealth } from '../../runtime/runtime.ts'
+import type { PodHooks } from './pod-hooks.ts'
 
 export type ImageCheckPolicy = {
   /** Null: the image's check does not run. */
@@ -18,13 +19,12 @@ export type ImageCheckPolicy = {
   readonly isRequired: boolean
 }
 
-/** `startIntervalMs`: the time between probes until the first success. A check that has it follows Docker's schedule. */
+/** `startIntervalMs`: the time between probes until the first success. A check that has it follows the schedule of Docker Engine. */
 export type TimedCheck = HealthCheck & { readonly startIntervalMs?: number }
 
 type Written = Pick<Workload, 'spec' | 'manifests'>
 
-const NANOS_PER_MS = 1_000_000
-/** Docker's (daemon/health.go). */
+/** The defaults of Docker Engine (daemon/health.go). */
 const DEFAULTS = {
   intervalMs: 30_000,
   timeoutMs: 30_000,
@@ -35,17 +35,23 @@ const DEFAULTS = {
 /** The limit of all other checks. A timer overflows after 24 days. */
 const DURATION_MS_MAX = 86_400_000
 
-/** Compose files and `tutti run` ask by labels, and only report a failure. Swarm services have the check unless they turn it off. */
+/** A check that labels request (Compose files, `tutti run`) only reports a failure. A check that a dialect's hook requests restarts the container. */
 export const findImageCheckPolicy = (
   { workloads }: Pick<State, 'workloads'>,
   { workload: name, generation }: Pick<Pod, 'workload' | 'generation'>,
+  hooks: readonly PodHooks[],
 ): ImageCheckPolicy => {
   const workload = workloads.get(name)
   if (workload === undefined) return { check: null, isRequired: false }
   const written = findVersion(workload, generation)
   const { labels = {} } = written.spec
   const hasLabel = IMAGE_HEALTH_LABEL in labels
-  const times = hasLabel ? readImageHealthLabels(labels) : readSwarmTimes(written)
+  const times = hasLabel
+    ? readImageHealthLabels(labels)
+    : hooks.reduce<HealthTimes | null>(
+        (found, hook) => found ?? hook.imageCheckTimes?.(written) ?? null,
+        null,
+      )
   const check = times && { times, restarts: !hasLabel }
   return { check, isRequired: isHealthRequired(labels) }
 }
@@ -61,29 +67,7 @@ const findVersion = (workload: Workload, generation: number): Written => {
   )
 }
 
-type SwarmCheck = { readonly Test?: readonly string[] | null } & {
-  readonly [Name in 'Interval' | 'Timeout' | 'StartPeriod' | 'StartInterval' | 'Retries']?: number | null
-}
-
-/** Only the manifest tells `NONE` from a missing test. Null: the workload is no Swarm service, or has a `Test`. */
-const readSwarmTimes = ({ spec: { pod }, manifests }: Written): HealthTimes | null => {
-  // `docker service scale` also leaves a manifest on the workloads of Kubernetes and Marathon.
-  const isForeign = pod.serviceVariables ?? pod.serviceAccount ?? pod.marathonId
-  if (manifests?.swarm === undefined || isForeign !== undefined) return null
-  const check: SwarmCheck = JSON.parse(manifests.swarm).TaskTemplate?.ContainerSpec?.Healthcheck ?? {}
-  if (check.Test?.length) return null
-  const positive = (value: number | null | undefined): number => Math.max(0, Number(value) || 0)
-  const ms = (nanos: number | null | undefined): number => Math.ceil(positive(nanos) / NANOS_PER_MS)
-  return {
-    intervalMs: ms(check.Interval),
-    timeoutMs: ms(check.Timeout),
-    startPeriodMs: ms(check.StartPeriod),
-    startIntervalMs: ms(check.StartInterval),
-    threshold: positive(check.Retries),
-  }
-}
-
-/** Each time comes from the workload, else from the image, else from Docker's defaults. */
+/** Each time comes from the workload, else from the image, else from `DEFAULTS`. */
 export const buildImageCheck = (
   image: ImageHealth,
   { times, restarts }: NonNullable<ImageCheckPolicy['check']>,

@@ -13,19 +13,12 @@ import {
   volumeNameOf,
 } from '../../../scheduler/index.ts'
 import { Failure, messageOf } from '../../diagnostics/errors.ts'
-import { linkVariables } from '../../dialects/docker/containers/link-variables.ts'
-import {
-  type AccountSources,
-  accountAccess,
-  missingAccount,
-} from '../../dialects/kubernetes/pods/service-account.ts'
-import { serviceVariables } from '../../dialects/kubernetes/pods/service-variables.ts'
-import { marathonVariables } from '../../dialects/marathon/variables.ts'
 import type { MountedFile, RunMount, VolumeOptions } from '../../runtime/pod-sandbox.ts'
 import { portVariables } from '../../runtime/port-variables.ts'
 import type { ContainerRun } from '../../runtime/runtime.ts'
 import { type RunSource, runOf } from './assignments.ts'
 import { followsConfigs, liveConfigsOf } from './live-mounts.ts'
+import type { PodHooks } from './pod-hooks.ts'
 import { podInfoOf } from './pod-info.ts'
 import { registryConfigsOf } from './registry-configs.ts'
 import { startVariables } from './start-variables.ts'
@@ -41,9 +34,10 @@ export type Assignment =
   | { readonly type: 'ready'; readonly run: ContainerRun }
   | { readonly type: 'waits'; readonly reason: string; readonly trouble?: Trouble }
 
-export type Sources = Omit<AccountSources, 'state'> & {
+export type Sources = {
   readonly state: () => State
   readonly configs: ConfigReader
+  readonly podHooks: readonly PodHooks[]
 }
 
 const FILE_MODE = 0o444
@@ -55,22 +49,21 @@ export const resolveRun = async (
   spec: ContainerSpec,
   sources: Sources,
 ): Promise<Assignment> => {
-  const access = accountAccess(source, spec, sources)
+  const { podHooks } = sources
+  const state = sources.state()
+  const hookMounts = podHooks.flatMap(hook => hook.mounts?.(source, spec, state) ?? [])
+  const hookVariables = podHooks.map(hook => hook.variables?.(source, spec, state))
   const plain = runOf(source, spec)
-  const services = serviceVariables(source, sources.state())
-  const links = linkVariables(sources.state(), source)
-  const tasks = marathonVariables(source, spec, sources.state())
-  const run = { ...plain, env: { ...services, ...access.env, ...links, ...tasks, ...plain.env } }
+  const run: ContainerRun = { ...plain, env: Object.assign({}, ...hookVariables, plain.env) }
   const lookUp = new LookUp(source, spec, sources)
   const found = await variablesFrom(spec.envFrom ?? [], lookUp)
   const mounts: RunMount[] = []
   for (const mount of spec.mounts ?? []) mounts.push(await mountOf(mount, lookUp))
-  mounts.push(...access.mounts)
+  mounts.push(...hookMounts)
   const registryConfigs = await registryConfigsOf(source.pod.workload, spec, sources)
-  const account = missingAccount(source, spec, sources.state())
-  if (account !== null) {
-    const text = `there is no service account "${account}"`
-    lookUp.missing.push({ text, trouble: { type: 'creation', text } })
+  for (const hook of podHooks) {
+    const text = hook.findMissing?.(source, spec, sources.state()) ?? null
+    if (text !== null) lookUp.missing.push({ text, trouble: { type: 'creation', text } })
   }
   const [missing] = lookUp.missing
   if (missing !== undefined) {

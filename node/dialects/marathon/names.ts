@@ -20,8 +20,5 @@ export const taskOf = (app: string, { id, containers }: Pick<Pod, 'id' | 'contai
 /** The port that an app gets for a health check with a `port` that it does not declare. Clients do not see it. */
 export const checkPortName = (port: number): string => `check-${port}`
 
-/** In a container with downloads, a mount of the `emptyDir` with this name shows the folder of the downloads. */
-export const DOWNLOADS_EMPTY_DIR = 'mesos.sandbox'
-
 export const instanceOf = (app: string, pod: string): string =>
   `${app.slice(1).replaceAll('/', '_')}.instance-${pod}`

@@ -16,7 +16,7 @@ import { recoveryRoutes } from './routes-recovery.ts'
 import { streamRoutes } from './routes-streams.ts'
 import { tokenRoutes } from './routes-tokens.ts'
 import { volumeRoutes } from './routes-volumes.ts'
-import { workloadRoutes } from './routes-workloads.ts'
+import { workloadFile, workloadRoutes } from './routes-workloads.ts'
 import { scheduleRoutes } from './schedules/routes.ts'
 import { serviceRoutes } from './services/routes.ts'
 import { sessionRoutes } from './sessions/routes.ts'
@@ -36,6 +36,7 @@ export const nativeDialect = (deps: DialectDeps): Dialect => ({
   freshness: 'client',
   owns: ({ path }) => path.startsWith('/tutti/'),
   errorReply: (failure, _request, status) => nativeError(failure, status),
+  preload: () => void workloadFile(),
   mount(routes) {
     const { gateway, operations } = deps
     const all = [

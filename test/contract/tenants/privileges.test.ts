@@ -104,7 +104,10 @@ test('downloads reach the loopback of the node only if their author has host-mou
       lacksSandbox: false,
       isBatch: false,
     }
-    const found = await resolveRun(source, template.containers[0]!, { state: () => state } as never)
+    const found = await resolveRun(source, template.containers[0]!, {
+      state: () => state,
+      podHooks: [],
+    } as never)
     return found.type === 'ready' && found.run.confinement !== undefined
   }
   const peek = (file: string, more = {}) =>

@@ -85,8 +85,9 @@ export const variablesOfLink = ({ by, alias, address, ports, env }: Linked): Var
 
 /** Only of those that have an address of their own now. */
 export const linkVariables = (
-  state: State,
   { pod, template }: Pick<RunSource, 'pod' | 'template'>,
+  _spec: unknown,
+  state: State,
 ): Readonly<Record<string, string>> => {
   const { hostAliases = {}, keepContainers, networks } = template
   if (!keepContainers || networks !== undefined) return {}

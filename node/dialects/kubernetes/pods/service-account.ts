@@ -1,25 +1,23 @@
 /**
- * What lets a program in a pod call the API of its node as it would call that of Kubernetes: the files and variables that its libraries look
- * for. The token ends with the pod, so it is never renewed.
+ * In-cluster API access: the service account files and environment variables that Kubernetes client libraries read. The token is valid for
+ * the lifetime of the pod, so it is never renewed.
  */
 import {
   apiAddressOf,
-  type ContainerSpec,
   hasHostCommands,
   inNamespace,
   namespaceOf,
   type State,
 } from '../../../../scheduler/index.ts'
 import { ownNameOf, type RunSource } from '../../../agent/assignments/assignments.ts'
-import type { RunMount } from '../../../runtime/pod-sandbox.ts'
-import type { ContainerRun } from '../../../runtime/runtime.ts'
+import type { PodHooks } from '../../../agent/assignments/pod-hooks.ts'
 
 const DIRECTORY = '/var/run/secrets/kubernetes.io/serviceaccount'
 /** Programs may run as any user. The files are in memory, and only in the containers of this pod. */
 const MODE = 0o444
 const PORT = '443'
 /** Each namespace has it. */
-const USUAL = 'default'
+const DEFAULT_ACCOUNT = 'default'
 
 /** `authority`: the certificate, as PEM. */
 export type IssueCredentials = (claims: {
@@ -28,53 +26,56 @@ export type IssueCredentials = (claims: {
   readonly pod: { readonly name: string; readonly uid: string }
 }) => { readonly token: string; readonly authority: string }
 
-export type AccountSources = {
-  readonly issueCredentials: IssueCredentials
-  readonly state: () => Pick<State, 'objects' | 'cluster'>
+/** Requires a pod address, without which a pod cannot reach the API. Host commands get no account: they could read each other's files. */
+const findAccess = (
+  { node, template }: RunSource,
+  { cluster }: State,
+): { readonly account: string; readonly apiAddress: string } | null => {
+  const { serviceAccount: account } = template
+  if (account === undefined || !cluster?.network || node.network?.pods !== 'addresses') return null
+  return hasHostCommands(template) ? null : { account, apiAddress: apiAddressOf(cluster.network) }
 }
 
-type Access = { readonly env: ContainerRun['env']; readonly mounts: readonly RunMount[] }
+const accountKey = ({ pod }: RunSource, account: string): string =>
+  `serviceaccounts/${inNamespace(namespaceOf(pod.workload), account)}`
 
-const NONE: Access = { env: {}, mounts: [] }
-
-/** Only where pods have addresses of their own: others don't reach the API. Commands of the host would see each other's files. */
-export const accountAccess = (
-  source: RunSource,
-  { mounts = [] }: Pick<ContainerSpec, 'mounts'>,
-  { state, issueCredentials }: AccountSources,
-): Access => {
-  const { node, template } = source
-  const { cluster, objects } = state()
-  const { serviceAccount: account, serviceAccountToken: isForced = false } = template
-  if (account === undefined || !cluster?.network || node.network?.pods !== 'addresses') return NONE
-  if (hasHostCommands(template)) return NONE
-  const env = {
-    KUBERNETES_SERVICE_HOST: apiAddressOf(cluster.network),
-    KUBERNETES_SERVICE_PORT: PORT,
-    KUBERNETES_SERVICE_PORT_HTTPS: PORT,
-  }
-  const namespace = namespaceOf(source.pod.workload)
-  const row = objects.get(`serviceaccounts/${inNamespace(namespace, account)}`)
-  const isWanted = isForced || !deniesTokens(row?.manifests?.kubernetes)
-  if (!isWanted || mounts.some(({ path }) => path.replace(/\/$/, '') === DIRECTORY))
-    return { env, mounts: [] }
-  const pod = { name: ownNameOf(source), uid: source.pod.id }
-  const { token, authority } = issueCredentials({ namespace, account, pod })
-  const texts = { token, 'ca.crt': authority, namespace }
-  const files = Object.entries(texts).map(([name, text]) => ({ name, bytes: Buffer.from(text), mode: MODE }))
-  return { env, mounts: [{ path: DIRECTORY, readOnly: true, source: { type: 'files', files } }] }
-}
-
-/** Of a pod that begins. One that has run before may go on when its account was removed. Null: it is there. */
-export const missingAccount = (
-  { pod, template: { serviceAccount = USUAL } }: Pick<RunSource, 'pod' | 'template'>,
-  { name }: Pick<ContainerSpec, 'name'>,
-  { objects }: Pick<State, 'objects'>,
-): string | null => {
-  const hasRun = pod.containers.some(each => each.name === name && each.startedAtMs !== undefined)
-  const row = `serviceaccounts/${inNamespace(namespaceOf(pod.workload), serviceAccount)}`
-  return serviceAccount === USUAL || hasRun || objects.has(row) ? null : serviceAccount
-}
+export const serviceAccountHooks = (
+  issueCredentials: IssueCredentials,
+): Required<Omit<PodHooks, 'imageCheckTimes'>> => ({
+  variables(source, _spec, state) {
+    const host = findAccess(source, state)?.apiAddress
+    if (host === undefined) return {}
+    return {
+      KUBERNETES_SERVICE_HOST: host,
+      KUBERNETES_SERVICE_PORT: PORT,
+      KUBERNETES_SERVICE_PORT_HTTPS: PORT,
+    }
+  },
+  mounts(source, { mounts = [] }, state) {
+    const account = findAccess(source, state)?.account
+    if (account === undefined) return []
+    const row = state.objects.get(accountKey(source, account))
+    const isWanted = source.template.serviceAccountToken || !deniesTokens(row?.manifests?.kubernetes)
+    if (!isWanted || mounts.some(({ path }) => path.replace(/\/$/, '') === DIRECTORY)) return []
+    const namespace = namespaceOf(source.pod.workload)
+    const pod = { name: ownNameOf(source), uid: source.pod.id }
+    const { token, authority } = issueCredentials({ namespace, account, pod })
+    const texts = { token, 'ca.crt': authority, namespace }
+    const files = Object.entries(texts).map(([name, text]) => ({
+      name,
+      bytes: Buffer.from(text),
+      mode: MODE,
+    }))
+    return [{ path: DIRECTORY, readOnly: true, source: { type: 'files', files } }]
+  },
+  /** Only a container's first start requires the account. It may restart after the account was deleted. */
+  findMissing(source, { name }, { objects }) {
+    const { serviceAccount: account = DEFAULT_ACCOUNT } = source.template
+    const hasRun = source.pod.containers.some(each => each.name === name && each.startedAtMs !== undefined)
+    const mayStart = account === DEFAULT_ACCOUNT || hasRun || objects.has(accountKey(source, account))
+    return mayStart ? null : `there is no service account "${account}"`
+  },
+})
 
 /** `manifest`: of the account, as its client wrote it. */
 const deniesTokens = (manifest = '{}'): boolean =>

@@ -42,6 +42,7 @@ export const variablesOfService = (
 /** Of services that exist when the container starts. Where pods have no addresses of their own, they don't reach those of services. */
 export const serviceVariables = (
   { pod, node, template }: Pick<RunSource, 'pod' | 'node' | 'template'>,
+  _spec: unknown,
   state: State,
 ): Variables => {
   const network = state.cluster?.network

@@ -1,11 +1,15 @@
 /** Volumes of an app: paths of the node, volumes of the cluster, and secrets. Pure. */
-import { type ContainerSpec, DOWNLOADS_FOLDER, type Mount } from '../../../../scheduler/index.ts'
+import {
+  type ContainerSpec,
+  DOWNLOADS_EMPTY_DIR,
+  DOWNLOADS_FOLDER,
+  type Mount,
+} from '../../../../scheduler/index.ts'
 import { CONTENT_KEY } from '../../../api/manifests/docker-flags.ts'
 import type { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import { isMap, type Json, type JsonMap, mapOf } from '../../../api/manifests/json.ts'
 import { wholePath } from '../../../api/manifests/sandbox.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
-import { DOWNLOADS_EMPTY_DIR } from '../names.ts'
 
 /** `db/password` is one key of a secret, and `password` the whole of one with a single value. */
 export const secretAt = (source: string): { readonly config: string; readonly key: string } => {

@@ -1,14 +1,9 @@
 /** On the leader: begins the next step of deployments whose present one is over, and forgets those that are done. */
-import {
-  type Command,
-  deploymentOf,
-  nextOfDeployment,
-  type State,
-  type UntimedCommand,
-} from '../../../../scheduler/index.ts'
+import { type Command, type State, type UntimedCommand } from '../../../../scheduler/index.ts'
 import type { ActorContext, Behavior } from '../../../actor/actor.ts'
 import { pipeEnd } from '../../../actor/pipe-end.ts'
 import type { Consensus } from '../../../consensus/consensus.ts'
+import { deploymentOf, nextOfDeployment } from './steps.ts'
 
 export type DeployerDeps = { readonly consensus: Pick<Consensus, 'state' | 'status' | 'submit'> }
 

@@ -3,11 +3,11 @@ import {
   type ClusterObject,
   type Deployment,
   type DeploymentAction,
-  deploymentOf,
   type State,
 } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import { appOfWorkload } from '../names.ts'
+import { deploymentOf } from './steps.ts'
 
 export const KIND = 'deployment'
 

@@ -7,15 +7,23 @@ import {
   type State,
   type Workload,
 } from '../../../../scheduler/index.ts'
-import { appOfWorkload, taskOf } from '../../marathon/names.ts'
+import type { DialectDeps } from '../../../api/dialect.ts'
 import type { FrameworkView, TaskView } from './framework-view.ts'
 import { listOf } from './resources.ts'
 
 const DIALECTS = ['marathon', 'marathon-pod']
 
-const viewPod = ({ nodes }: State, framework: string, workload: Workload, pod: Pod): TaskView => {
-  const app = appOfWorkload(workload)
-  const id = taskOf(app, pod)
+type AppNames = DialectDeps['appNames']
+
+const viewPod = (
+  { nodes }: State,
+  names: AppNames,
+  framework: string,
+  workload: Workload,
+  pod: Pod,
+): TaskView => {
+  const app = names.appOfWorkload(workload)
+  const id = names.taskOf(app, pod)
   const isRunning = pod.state === 'running' && !isRestarting(pod)
   const state = isRunning ? 'TASK_RUNNING' : 'TASK_STAGING'
   const range = pod.ports.map(({ host }) => ({ begin: host, end: host }))
@@ -39,7 +47,7 @@ const viewPod = ({ nodes }: State, framework: string, workload: Workload, pod: P
 }
 
 /** Null: nobody uses Marathon's API. Its id is the one in Marathon's `/v2/info`. */
-export const viewMarathon = (state: State, hostname: string): FrameworkView | null => {
+export const viewMarathon = (state: State, names: AppNames, hostname: string): FrameworkView | null => {
   const id = state.cluster?.id ?? ''
   const workloads = [...state.workloads.values()].filter(({ manifests }) =>
     DIALECTS.some(name => manifests?.[name] !== undefined),
@@ -54,7 +62,7 @@ export const viewMarathon = (state: State, hostname: string): FrameworkView | nu
     tasks: workloads.flatMap(workload =>
       podsOfWorkload(state, workload.spec.name)
         .filter(pod => !isEnded(pod.state))
-        .map(pod => viewPod(state, id, workload, pod)),
+        .map(pod => viewPod(state, names, id, workload, pod)),
     ),
     offers: [],
   }

@@ -57,7 +57,7 @@ export type Viewer = {
 }
 
 export const createViewer = (
-  { gateway, offers: book, clock, node }: Pick<DialectDeps, 'gateway' | 'offers' | 'clock' | 'node'>,
+  { gateway, offers: book, clock, node, appNames }: DialectDeps,
   keepers: readonly TaskKeeper[],
 ): Viewer => {
   const history = historyOf(gateway)
@@ -103,7 +103,8 @@ export const createViewer = (
     cluster,
     withMarathon() {
       const view = cluster()
-      const marathon = viewMarathon(view.state, view.state.nodes.get(node.id as Node['id'])?.address ?? '')
+      const hostname = view.state.nodes.get(node.id as Node['id'])?.address ?? ''
+      const marathon = viewMarathon(view.state, appNames, hostname)
       return marathon === null ? view : { ...view, frameworks: [...view.frameworks, marathon] }
     },
     record(id) {

@@ -68,14 +68,14 @@ test('only containers in the network without names get variables, and only of wh
   const variablesFor = (pod: object, address: string | undefined = '10.80.1.5'): readonly string[] => {
     const web = plain('shop/web', pod)
     const source = { pod: { workload: 'shop/web' }, template: web.spec.pod } as never
-    return Object.keys(linkVariables(stateWith(web, address), source))
+    return Object.keys(linkVariables(source, null, stateWith(web, address)))
   }
   assert.ok(variablesFor(aliases).includes('DB_PORT_5432_TCP_ADDR'))
   assert.equal(variablesFor({ ...aliases, networks: [{ name: 'front', aliases: [] }] }), [])
   assert.equal(variablesFor({ hostAliases: { other: '10.0.0.1' } }), [])
   const [web] = [plain('shop/web', aliases)]
   const source = { pod: { workload: 'shop/web' }, template: web!.spec.pod } as never
-  assert.equal(linkVariables(stateWith(web!, undefined), source), {})
+  assert.equal(linkVariables(source, null, stateWith(web!, undefined)), {})
 })
 
 test.run()

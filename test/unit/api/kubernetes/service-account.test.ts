@@ -2,9 +2,9 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { RunSource } from '../../../../node/agent/assignments/assignments.ts'
-import { accountAccess } from '../../../../node/dialects/kubernetes/pods/service-account.ts'
+import { serviceAccountHooks } from '../../../../node/dialects/kubernetes/pods/service-account.ts'
 import { variablesOfService } from '../../../../node/dialects/kubernetes/pods/service-variables.ts'
-import type { PodTemplate, State } from '../../../../scheduler/index.ts'
+import type { ContainerSpec, PodTemplate, State } from '../../../../scheduler/index.ts'
 
 const DIRECTORY = '/var/run/secrets/kubernetes.io/serviceaccount'
 const NETWORK = { pods: '10.80.0.0/14', services: '10.84.0.0/16' }
@@ -30,19 +30,19 @@ const given = ({ template, pods = 'addresses', image, manifest, mounts = [] }: C
     node: { network: { pods } },
     template: { serviceAccount: 'web', containers: [{ image }], ...template },
   } as unknown as RunSource
-  const access = accountAccess(
-    source,
-    { mounts: mounts.map(path => ({ path, source: { emptyDir: 'own' } })) },
-    {
-      state: () => state,
-      issueCredentials: claims => ({ token: JSON.stringify(claims), authority: 'PEM' }),
-    },
-  )
+  const hooks = serviceAccountHooks(claims => ({ token: JSON.stringify(claims), authority: 'PEM' }))
+  const spec = {
+    mounts: mounts.map(path => ({ path, source: { emptyDir: 'own' } })),
+  } as unknown as ContainerSpec
   return {
-    env: access.env,
-    files: access.mounts.flatMap(({ path, source: files }) =>
-      files.type === 'files' ? files.files.map(({ name, bytes }) => [`${path}/${name}`, String(bytes)]) : [],
-    ),
+    env: hooks.variables(source, spec, state),
+    files: hooks
+      .mounts(source, spec, state)
+      .flatMap(({ path, source: files }) =>
+        files.type === 'files'
+          ? files.files.map(({ name, bytes }) => [`${path}/${name}`, String(bytes)])
+          : [],
+      ),
   }
 }
 

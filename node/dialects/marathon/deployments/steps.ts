@@ -1,33 +1,18 @@
-/** How deployments go on. Pure: the leader submits what comes out. */
-
-import type { Deployment, DeploymentAction } from './model/deployment.ts'
-import { isEnded, isReady } from './model/lifecycle.ts'
-import type { ClusterObject } from './model/object.ts'
-import { wantedSlots } from './model/slots.ts'
-import type { Workload } from './model/workload.ts'
-import type { UntimedCommand } from './state/commands.ts'
-import type { State } from './state/state.ts'
-import { podsOfWorkload } from './state/tables.ts'
+/** Advances a deployment step by step. Pure: the deployer on the leader submits the resulting commands. */
+import { type ClusterObject, type Deployment, type DeploymentAction, type State, type UntimedCommand, type Workload, isEnded, isReady, podsOfWorkload, wantedSlots } from '../../../../scheduler/index.ts'
 
 export const deploymentOf = ({ spec }: Pick<ClusterObject, 'spec'>): Deployment | null =>
   spec.type === 'stored' ? (spec.deployment ?? null) : null
 
-/** The commands that follow, which belong together. Empty: it waits for pods. */
+/** Returns the commands to apply as one transaction. Empty: the current step waits for pods. */
 export const nextOfDeployment = (
   state: State,
   key: string,
   row: ClusterObject,
 ): readonly UntimedCommand[] => {
   const deployment = deploymentOf(row)
-  return deployment === null ? [] : nextOf(state, key, row, deployment)
-}
-
-const nextOf = (
-  state: State,
-  key: string,
-  { spec, modifiedIndex, manifests = {} }: ClusterObject,
-  deployment: Deployment,
-): readonly UntimedCommand[] => {
+  if (deployment === null) return []
+  const { spec, modifiedIndex, manifests = {} } = row
   const { steps, step, isCancelled } = deployment
   const present = steps[step] ?? []
   const isOver = isCancelled || present.every(action => isFinished(state, action))
