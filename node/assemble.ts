@@ -1,53 +1,25 @@
 /**
  * Connects the actors of one node. Transport, disk, runtime, clock and randomness are passed in: real ones by
- * `lifecycle/start-actors.ts`, virtual ones by the simulator. So the simulator tests the code that runs in production.
+ * `lifecycle/real-parts.ts`, virtual ones by the simulator. So the simulator tests the code that runs in production.
  */
-import { AGENT_SPAWN, type AgentMessage, agentActor } from './agent/agent.actor.ts'
-import type { ActorStatus } from './actor/actor.ts'
-import { type Author, type NodeId, OfferBook, STOP_GRACE_MS } from '../scheduler/index.ts'
-import type { Member } from '../gossip/index.ts'
-import type { NodeParts } from './lifecycle/node-parts.ts'
-import { type RunningConsensus, createConsensus } from './consensus/create.ts'
-import { UPDATE_MS } from './membership/metadata/node-metadata.ts'
-import { type Vault, createVault } from './secrets/vault.ts'
-import type { VoteReasons } from './control/vote-reasons.ts'
-import { announceStop } from './presence/announce-stop.ts'
-import { controllerActor } from './control/controller.actor.ts'
-import { createActorSystem } from './actor/system.ts'
-import { createDialectHooks } from './dialects/hooks.ts'
-import { createLeaving } from './presence/leave.ts'
-import { createPeerSync } from './membership/peer-sync.ts'
-import { createRegistration } from './presence/register.ts'
-import { issuePodCredentials } from './ca/pod-credentials.ts'
-import { namingTakenPorts } from './runtime/ports-in-use.ts'
-import { startGossip } from './lifecycle/start-gossip.ts'
 
-export type AssembledNode = {
-  readonly id: NodeId
-  readonly consensus: RunningConsensus
-  readonly vault: Vault
-  members(): readonly Member[]
-  actors(): readonly ActorStatus[]
-  /** Why each node votes or does not, by node id. Current on the leader only. */
-  voteReasons(): VoteReasons
-  /** For frameworks. Open on the leader only. */
-  readonly offers: OfferBook
-  /** True once the own replica has caught up after the start. */
-  isReady(): boolean
-  /** Resolves when that happens. */
-  readonly ready: Promise<void>
-  /** Moves the pods away, hands leadership over and leaves the cluster. The caller stops the node afterwards. */
-  leave(by: Author): Promise<void>
-  /** The cluster has removed this node: ends its containers and asks to be stopped. */
-  removed(): void
-  /** Writes to the log that this node stops, so that its pods are kept for it. `stop` does it too. */
-  announceStop(): Promise<void>
-  /**
-   * Announces the stop, hands leadership over and ends the actors. Containers run on. A node that has failed announces nothing,
-   * so the others treat it as dead.
-   */
-  stop(options?: { readonly hasFailed: boolean }): Promise<void>
-}
+import { OfferBook, STOP_GRACE_MS } from '../scheduler/index.ts'
+import { createActorSystem } from './actor/system.ts'
+import { AGENT_SPAWN, type AgentMessage, agentActor } from './agent/agent.actor.ts'
+import { issuePodCredentials } from './ca/pod-credentials.ts'
+import { createConsensus } from './consensus/create.ts'
+import { controllerActor } from './control/controller.actor.ts'
+import type { VoteReasons } from './control/vote-reasons.ts'
+import { createDialectHooks } from './dialects/hooks.ts'
+import type { AssembledNode, NodeParts } from './lifecycle/node-parts.ts'
+import { startGossip } from './lifecycle/start-gossip.ts'
+import { UPDATE_MS } from './membership/metadata/node-metadata.ts'
+import { createPeerSync } from './membership/peer-sync.ts'
+import { announceStop } from './presence/announce-stop.ts'
+import { createLeaving } from './presence/leave.ts'
+import { createRegistration } from './presence/register.ts'
+import { namingTakenPorts } from './runtime/ports-in-use.ts'
+import { createVault } from './secrets/vault.ts'
 
 export const assembleNode = async (parts: NodeParts): Promise<AssembledNode> => {
   const { id, clock, transport, log } = parts

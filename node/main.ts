@@ -1,34 +1,39 @@
 /**
- * Starts a node in three phases: `openResources` opens the disk, the network and the runtime, `startActors` starts consensus, gossip, the
- * controller and the agent, and `run` adds the services and the API around them. Stops everything in reverse order.
+ * Starts a node in three phases: `openResources` opens the disk, the network and the runtime, `assembleNode` starts consensus, gossip, the
+ * controller and the agent, and the rest of `run` adds the services and the API around them. Stops everything in reverse order.
  */
-import type { Author, RuntimeKind } from '../scheduler/index.ts'
-import { LoopLag } from './measures/loop-lag.ts'
-import { type NodeResources, openResources } from './lifecycle/open-resources.ts'
-import { type StartOptions, resolveConfig } from './config.ts'
-import { closeAll } from './lifecycle/close-in-order.ts'
-import { coalescingClock, systemClock } from './async/clock.ts'
-import { connectImages } from './images/connect.ts'
-import { connectVolumes } from './volumes/connect.ts'
-import { createAuditWriter, noteRefusal } from './api/audit-notes.ts'
-import { createLog } from './diagnostics/log.ts'
-import { createNodeApi } from './lifecycle/api-deps.ts'
-import { detectRuntime } from './runtime/detect.ts'
-import { followPodLimits, followPodNetworks } from './agent/assignments/running-pods.ts'
-import { forgetMembership, keepRecord, makeDataDirectory } from './data-directory/node-record.ts'
-import { guardProcess } from './lifecycle/uncaught-exceptions.ts'
-import { hostOf } from './presence/facts.ts'
-import { lockDirectory } from './data-directory/lock.ts'
-import { messageOf } from './diagnostics/errors.ts'
+
 import { randomUUID } from 'node:crypto'
-import { reachableUrl } from './transport/host-port.ts'
 import { readFileSync } from 'node:fs'
-import { reportFailures } from './presence/report-failures.ts'
-import { socketPath } from './files/paths.ts'
-import { startActors } from './lifecycle/start-actors.ts'
+import type { Author, RuntimeKind, State } from '../scheduler/index.ts'
 import { startCertificates } from './acme/start.ts'
-import { startMembership } from './lifecycle/start-membership.ts'
+import { followPodLimits, followPodNetworks } from './agent/assignments/running-pods.ts'
+import { createAuditWriter, noteRefusal } from './api/audit-notes.ts'
+import { assembleNode } from './assemble.ts'
+import { coalescingClock, systemClock } from './async/clock.ts'
+import { resolveConfig, type StartOptions } from './config.ts'
+import { archivingLogs } from './data-directory/archived-logs.ts'
+import { lockDirectory } from './data-directory/lock.ts'
+import { forgetMembership, keepRecord, makeDataDirectory } from './data-directory/node-record.ts'
 import { untilWritable } from './data-directory/read-only.ts'
+import { messageOf } from './diagnostics/errors.ts'
+import { createLog } from './diagnostics/log.ts'
+import { socketPath } from './files/paths.ts'
+import { connectImages } from './images/connect.ts'
+import { createNodeApi } from './lifecycle/api-deps.ts'
+import { closeAll } from './lifecycle/close-in-order.ts'
+import type { AssembledNode } from './lifecycle/node-parts.ts'
+import { type NodeResources, openResources } from './lifecycle/open-resources.ts'
+import { buildRealParts } from './lifecycle/real-parts.ts'
+import { startMembership } from './lifecycle/start-membership.ts'
+import { guardProcess } from './lifecycle/uncaught-exceptions.ts'
+import { LoopLag } from './measures/loop-lag.ts'
+import { hostOf } from './presence/facts.ts'
+import { reportFailures } from './presence/report-failures.ts'
+import { detectRuntime } from './runtime/detect.ts'
+import { connectStats } from './stats/connect.ts'
+import { reachableUrl } from './transport/host-port.ts'
+import { connectVolumes } from './volumes/connect.ts'
 
 export { keepCompiled } from './measures/memory-use.ts'
 export { unitThatEndsPods } from './presence/service-unit.ts'
@@ -88,7 +93,11 @@ const run = async (resources: NodeResources, ended: RunningNode['ended']): Promi
   const { config, log, opened, transport, network, detected, entry, facts, keepRecord, end, chaos } =
     resources
   const { dataDirectory } = config
-  const { node, runtime, stats } = await startActors(resources)
+  const runtime = archivingLogs(resources.runtime, dataDirectory, log, () => node)
+  const state = (): State => node.consensus.state()
+  const local = { self: facts.id, dataDirectory, runtime, transport, clock, log }
+  const { stats, measure } = connectStats({ ...local, state })
+  const node: AssembledNode = await assembleNode(buildRealParts(resources, runtime, measure))
   let hasFailed = false
   void ended.then(reason => {
     hasFailed = reason !== null
@@ -117,8 +126,7 @@ const run = async (resources: NodeResources, ended: RunningNode['ended']): Promi
     opened.splice(1, 0, () => forgetMembership(dataDirectory))
     clock.after(LEAVE_REPLY_MS, () => end(null))
   }
-  const place = { self: facts.id, dataDirectory, consensus: node.consensus }
-  const volumes = await connectVolumes({ ...place, runtime, transport, clock, log })
+  const volumes = await connectVolumes({ ...local, consensus: node.consensus })
   opened.push(() => volumes.stop())
   const podNetworks = followPodNetworks({ self: facts.id, runtime, consensus: node.consensus, clock, log })
   opened.push(() => podNetworks.stop())
@@ -141,16 +149,7 @@ const run = async (resources: NodeResources, ended: RunningNode['ended']): Promi
     log,
   })
   opened.push(() => api.stop())
-  const endImages = connectImages({
-    self: facts.id,
-    runtime,
-    directory: detected.imageDirectory,
-    state: node.consensus.state,
-    transport,
-    clock,
-    log,
-  })
-  opened.push(endImages)
+  opened.push(connectImages({ ...local, directory: detected.imageDirectory, state }))
   await api.start()
   network.serveApi(api.listenForPods)
   // Comes before the API stops, which may take seconds. If all nodes stop, this write still needs a majority.

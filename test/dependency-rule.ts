@@ -23,7 +23,6 @@ const EDGES = [
   'node/files/atomic-write.ts',
   'node/encoding/row-id.ts',
   'node/runtime/session.ts',
-  'node/dialects/marathon/names.ts',
   'node/measures/heap-growth.ts',
   'node/measures/sliding-max.ts',
   'node/files/unix-socket.ts',
@@ -188,10 +187,22 @@ export const RULES: readonly Rule[] = [
   },
   {
     from: 'node/dialects/',
-    may: [...API, 'node/api/'],
+    may: [
+      ...API,
+      'node/api/',
+      'node/agent/assignments/assignments.ts',
+      'node/agent/assignments/pod-hooks.ts',
+    ],
     node: 'all',
     npm: ['rfc6902', 'tar-stream', 'yaml', 'zod'],
     why: 'a dialect translates requests into the operations of the API',
+  },
+  {
+    from: 'node/dialects/hooks.ts',
+    may: ['node/agent/assignments/pod-hooks.ts', 'node/control/controller.actor.ts'],
+    node: [],
+    npm: [],
+    why: 'it lists what the dialects contribute to the agent and the controller',
   },
   {
     from: 'node/ca/',

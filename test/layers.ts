@@ -11,7 +11,6 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
     'diagnostics/',
     'files/',
     'encoding/',
-    'marathon-names.ts',
     'actor/',
     'measures/',
     'schedules/',
@@ -37,8 +36,8 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
     'api/',
     'dialects/',
     'recovery/',
-    'assemble.ts',
     'lifecycle/',
+    'assemble.ts',
     '*',
   ],
   'node/api/': [

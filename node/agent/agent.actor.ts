@@ -6,12 +6,12 @@ import { isEnded, type NodeId, type Pod, type PodId, versionOfRows } from '../..
 import type { ActorContext, ActorRef, Behavior, SpawnOptions } from '../actor/actor.ts'
 import type { Consensus } from '../consensus/consensus.ts'
 import { messageOf, unreachable } from '../diagnostics/errors.ts'
-import type { IssueCredentials } from '../dialects/kubernetes/pods/service-account.ts'
 import type { PodGuard } from '../runtime/pod-guard.ts'
 import type { ContainerState, PodKey, Runtime, RuntimeEvent } from '../runtime/runtime.ts'
 import { shareQueries } from '../runtime/single-flight.ts'
 import { keyIdOf, podKeyOf } from './assignments/assignments.ts'
 import { areContainersKept, type HolderOf, holdersIn, isContainerOf } from './assignments/holders.ts'
+import type { PodHooks } from './assignments/pod-hooks.ts'
 import type { ConfigReader } from './assignments/resolve.ts'
 import { revisionToRun } from './assignments/template.ts'
 import {
@@ -52,7 +52,7 @@ export type AgentDeps = {
   readonly guard: PodGuard
   readonly prober: Prober
   readonly configs: ConfigReader
-  readonly issueCredentials: IssueCredentials
+  readonly podHooks: readonly PodHooks[]
   /** Resolves when a pod gets no new connections and has served the old ones. */
   readonly endTraffic: (pod: Pod) => Promise<void>
   /** Whether `agent/Ready` may be taken as already said (after a restart of this actor). */
@@ -203,7 +203,7 @@ export const agentActor = (deps: AgentDeps): Behavior<AgentMessage> => {
         sources: {
           state: () => consensus.state(),
           configs: deps.configs,
-          issueCredentials: deps.issueCredentials,
+          podHooks: deps.podHooks,
         },
         owner: ctx.self,
         endTraffic: () => deps.endTraffic(consensus.state().pods.get(pod.id) ?? pod),

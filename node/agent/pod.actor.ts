@@ -115,7 +115,7 @@ export const podActor = (deps: PodDeps): Behavior<PodMessage> => {
                   assign: () => resolveRun(source, latest(name) ?? spec, deps.sources),
                   spec,
                   restart: () => restartPolicyOf(role, deps.latestRevision()?.restart ?? revision.restart),
-                  imagePolicy: () => findImageCheckPolicy(deps.sources.state(), pod),
+                  imagePolicy: () => findImageCheckPolicy(deps.sources.state(), pod, deps.sources.podHooks),
                   isKept: template.keepContainers === true,
                 },
           runtime,

@@ -7,7 +7,6 @@ import { isPortRefused } from '../agent/prober.ts'
 import { createLocalSessions } from '../agent/sessions.ts'
 import type { ApiDeps, RuntimeHealth } from '../api/deps.ts'
 import type { ApiServer } from '../api/http/server.ts'
-import type { AssembledNode } from '../assemble.ts'
 import type { Chaos } from '../chaos/fault.ts'
 import type { NodeConfig } from '../config.ts'
 import { messageOf } from '../diagnostics/errors.ts'
@@ -19,6 +18,7 @@ import type { Runtime } from '../runtime/runtime.ts'
 import { textOf } from '../transport/host-port.ts'
 import type { Transport } from '../transport/transport.ts'
 import { createApi } from './create-api.ts'
+import type { AssembledNode } from './node-parts.ts'
 
 export type ApiParts = Pick<
   ApiDeps,

@@ -1,12 +1,22 @@
-/** The dependencies of `assembleNode`: everything that differs between a real node and a simulated one. */
-import type { Options as SwimOptions } from '../../gossip/index.ts'
-import type { Cluster, DiskProblem, NodeId, NodeRegistration, Pod } from '../../scheduler/index.ts'
+/** The input and the result of `assembleNode`. The input is everything that differs between a real node and a simulated one. */
+import type { Member, Options as SwimOptions } from '../../gossip/index.ts'
+import type {
+  Author,
+  Cluster,
+  DiskProblem,
+  NodeId,
+  NodeRegistration,
+  OfferBook,
+  Pod,
+} from '../../scheduler/index.ts'
+import type { ActorStatus } from '../actor/actor.ts'
 import type { SystemOptions } from '../actor/system.ts'
 import type { Prober } from '../agent/prober.ts'
 import type { Clock } from '../async/clock.ts'
-import type { ConsensusOptions } from '../consensus/create.ts'
+import type { ConsensusOptions, RunningConsensus } from '../consensus/create.ts'
 import type { LogStore, SnapshotStore } from '../consensus/storage.ts'
 import type { ControllerDeps } from '../control/controller.actor.ts'
+import type { VoteReasons } from '../control/vote-reasons.ts'
 import type { NodeRecord } from '../data-directory/node-record.ts'
 import type { Log } from '../diagnostics/log.ts'
 import type { Pressure } from '../membership/metadata/pressure.ts'
@@ -14,6 +24,7 @@ import type { PodGuard } from '../runtime/pod-guard.ts'
 import type { Runtime } from '../runtime/runtime.ts'
 import type { ReadListening } from '../runtime/taken-ports.ts'
 import type { NodeKeys } from '../secrets/node-keys.ts'
+import type { Vault } from '../secrets/vault.ts'
 import type { Transport } from '../transport/transport.ts'
 
 /** How this node came to its cluster. */
@@ -71,4 +82,31 @@ export type NodeParts = {
   readonly consensusOptions?: ConsensusOptions
   /** Options of gossip by the number of members; absent: `lan`. */
   readonly swimOptions?: (size: number) => SwimOptions
+}
+
+export type AssembledNode = {
+  readonly id: NodeId
+  readonly consensus: RunningConsensus
+  readonly vault: Vault
+  members(): readonly Member[]
+  actors(): readonly ActorStatus[]
+  /** Why each node votes or does not, by node id. Current on the leader only. */
+  voteReasons(): VoteReasons
+  /** For frameworks. Open on the leader only. */
+  readonly offers: OfferBook
+  /** True once the own replica has caught up after the start. */
+  isReady(): boolean
+  /** Resolves when that happens. */
+  readonly ready: Promise<void>
+  /** Moves the pods away, hands leadership over and leaves the cluster. The caller stops the node afterwards. */
+  leave(by: Author): Promise<void>
+  /** The cluster has removed this node: ends its containers and asks to be stopped. */
+  removed(): void
+  /** Writes to the log that this node stops, so that its pods are kept for it. `stop` does it too. */
+  announceStop(): Promise<void>
+  /**
+   * Announces the stop, hands leadership over and ends the actors. Containers run on. A node that has failed announces nothing,
+   * so the others treat it as dead.
+   */
+  stop(options?: { readonly hasFailed: boolean }): Promise<void>
 }

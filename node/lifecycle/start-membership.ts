@@ -1,11 +1,11 @@
 /** Starts the membership services of a running node: multicast discovery, the join service, and the check for its own removal. */
 import type { NodeId } from '../../scheduler/index.ts'
-import type { AssembledNode } from '../assemble.ts'
 import { startDiscovery } from '../membership/discovery.ts'
 import { type JoinService, serveJoins } from '../membership/join-service.ts'
 import { multicast } from '../membership/multicast.ts'
 import { watchForRemoval } from '../membership/removal-check.ts'
 import { peerAddressesOf } from '../presence/facts.ts'
+import type { AssembledNode } from './node-parts.ts'
 import type { NodeResources } from './open-resources.ts'
 
 export const startMembership = (

@@ -2,18 +2,31 @@
 import type { ActorRef } from '../../node/actor/actor.ts'
 import { type ActorSystem, createActorSystem } from '../../node/actor/system.ts'
 import { type AgentMessage, agentActor } from '../../node/agent/agent.actor.ts'
-import { type BehaviorOf, FakeHost, steadyBehavior } from '../../node/runtime/fake/host.ts'
-import { type Command, type ContainerSpec, type NodeId, type NodeRegistration, type ObjectSpec, OfferBook, PROTOCOL, type Pod, type PodId, type WorkloadSpec, apply, emptyState } from '../../scheduler/index.ts'
 import type { ConfigReader } from '../../node/agent/assignments/resolve.ts'
+import type { Prober } from '../../node/agent/prober.ts'
 import type { Consensus, StateUpdate } from '../../node/consensus/consensus.ts'
 import { Failure } from '../../node/diagnostics/errors.ts'
-import { KEY_BYTES, NONCE_BYTES, keyOf, openValue, sealValue } from '../../node/secrets/sealed-value.ts'
-import type { Prober } from '../../node/agent/prober.ts'
-import type { Runtime } from '../../node/runtime/runtime.ts'
+import { silentLog } from '../../node/diagnostics/log.ts'
 import { createDialectHooks } from '../../node/dialects/hooks.ts'
 import { createFakeRuntime } from '../../node/runtime/fake/fake.ts'
+import { type BehaviorOf, FakeHost, steadyBehavior } from '../../node/runtime/fake/host.ts'
+import type { Runtime } from '../../node/runtime/runtime.ts'
+import { KEY_BYTES, keyOf, NONCE_BYTES, openValue, sealValue } from '../../node/secrets/sealed-value.ts'
+import {
+  apply,
+  type Command,
+  type ContainerSpec,
+  emptyState,
+  type NodeId,
+  type NodeRegistration,
+  type ObjectSpec,
+  OfferBook,
+  type Pod,
+  type PodId,
+  PROTOCOL,
+  type WorkloadSpec,
+} from '../../scheduler/index.ts'
 import { prng } from './prng.ts'
-import { silentLog } from '../../node/diagnostics/log.ts'
 import { virtualClock } from './virtual-clock.ts'
 
 const NODE = 'node-1' as NodeId

@@ -1,11 +1,11 @@
 /** A virtual machine with its clocks, disk, containers and node program. */
-import { type AssembledNode, assembleNode } from '../../../node/assemble.ts'
+import { assembleNode } from '../../../node/assemble.ts'
 import type { Clock } from '../../../node/async/clock.ts'
 import type { ConsensusOptions } from '../../../node/consensus/create.ts'
 import type { LogWrite } from '../../../node/consensus/storage.ts'
 import type { Log } from '../../../node/diagnostics/log.ts'
 import { createImageRoom } from '../../../node/images/room.ts'
-import type { Origin } from '../../../node/lifecycle/node-parts.ts'
+import type { AssembledNode, Origin } from '../../../node/lifecycle/node-parts.ts'
 import { type Discovery, startDiscovery } from '../../../node/membership/discovery.ts'
 import { createFakeRuntime } from '../../../node/runtime/fake/fake.ts'
 import { type BehaviorOf, FakeHost } from '../../../node/runtime/fake/host.ts'

@@ -1,5 +1,16 @@
 /** Advances a deployment step by step. Pure: the deployer on the leader submits the resulting commands. */
-import { type ClusterObject, type Deployment, type DeploymentAction, type State, type UntimedCommand, type Workload, isEnded, isReady, podsOfWorkload, wantedSlots } from '../../../../scheduler/index.ts'
+import {
+  type ClusterObject,
+  type Deployment,
+  type DeploymentAction,
+  isEnded,
+  isReady,
+  podsOfWorkload,
+  type State,
+  type UntimedCommand,
+  type Workload,
+  wantedSlots,
+} from '../../../../scheduler/index.ts'
 
 export const deploymentOf = ({ spec }: Pick<ClusterObject, 'spec'>): Deployment | null =>
   spec.type === 'stored' ? (spec.deployment ?? null) : null

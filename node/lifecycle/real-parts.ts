@@ -1,15 +1,12 @@
-/** Calls `assembleNode` with the real disk, network, runtime and randomness. The simulator passes virtual ones. */
+/** Builds the input of `assembleNode` from the real disk, network, runtime and randomness. The simulator builds a virtual one. */
 import { randomInt } from 'node:crypto'
 import { join } from 'node:path'
 import { lan, local } from '../../gossip/index.ts'
-import type { State } from '../../scheduler/index.ts'
 import { podKeyOf } from '../agent/assignments/assignments.ts'
 import { createProber } from '../agent/prober.ts'
 import { countAllowed } from '../api/operations/limits/limits.ts'
-import { type AssembledNode, assembleNode } from '../assemble.ts'
 import { callHook } from '../autoscale/machine-hook.ts'
 import { openSnapshots } from '../consensus/snapshots.ts'
-import { archivingLogs } from '../data-directory/archived-logs.ts'
 import { recordedLog } from '../data-directory/recorded-log.ts'
 import { watchClocks } from '../peers/clock-watch.ts'
 import { createPeerApi } from '../peers/peer-api.ts'
@@ -20,22 +17,17 @@ import { podsEndWithNode } from '../presence/service-unit.ts'
 import { createProcessGuard } from '../runtime/guard/process-guard.ts'
 import type { Runtime } from '../runtime/runtime.ts'
 import { readListening } from '../runtime/taken-ports.ts'
-import { connectStats } from '../stats/connect.ts'
 import { createNodeKeys } from '../transport/node-keys.ts'
-import type { ApiParts } from './api-deps.ts'
 import type { NodeParts } from './node-parts.ts'
 import type { NodeResources } from './open-resources.ts'
 
-/** `runtime` also archives the logs of removed containers. */
-type StartedActors = {
-  readonly node: AssembledNode
-  readonly runtime: Runtime
-  readonly stats: ApiParts['stats']
-}
-
-export const startActors = async (resources: NodeResources): Promise<StartedActors> => {
+/** `runtime` replaces that of `resources`. Also starts to measure the clock skew. */
+export const buildRealParts = (
+  resources: NodeResources,
+  runtime: Runtime,
+  measure: NonNullable<NodeParts['autoscaling']>['measure'],
+): NodeParts => {
   const { config, clock, log, opened, transport, entry, facts, book, end, chaos } = resources
-  const runtime = archivingLogs(resources.runtime, config.dataDirectory, log, () => node)
   const clocks = watchClocks({
     peers: createPeerApi(transport, clock),
     connected: () => transport.near(),
@@ -43,20 +35,9 @@ export const startActors = async (resources: NodeResources): Promise<StartedActo
     random: Math.random,
   })
   opened.push(() => clocks.stop())
-  const state = (): State => node.consensus.state()
-  const { dataDirectory } = config
-  const { stats, measure } = connectStats({
-    self: facts.id,
-    state,
-    transport,
-    runtime,
-    dataDirectory,
-    clock,
-    log,
-  })
   const watch: NonNullable<NodeParts['watchDisks']> = onChange =>
-    watchDisks({ data: dataDirectory, images: resources.detected.imageDirectory, clock }, onChange)
-  const node: AssembledNode = await assembleNode({
+    watchDisks({ data: config.dataDirectory, images: resources.detected.imageDirectory, clock }, onChange)
+  return {
     id: facts.id,
     origin:
       entry.record.founded === null
@@ -92,6 +73,5 @@ export const startActors = async (resources: NodeResources): Promise<StartedActo
     watchDisks: chaos?.breakDisks(watch) ?? watch,
     clockSkewMs: () => clocks.skewMs(),
     swimOptions: config.isOneMachine ? local : lan,
-  })
-  return { node, runtime, stats }
+  }
 }
