@@ -2,7 +2,6 @@
  * Starts a node in three phases: `openResources` opens the disk, the network and the runtime, `assembleNode` starts consensus, gossip, the
  * controller and the agent, and the rest of `run` adds the services and the API around them. Stops everything in reverse order.
  */
-
 import { randomUUID } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import type { Author, RuntimeKind, State } from '../scheduler/index.ts'
@@ -14,7 +13,7 @@ import { coalescingClock, systemClock } from './async/clock.ts'
 import { resolveConfig, type StartOptions } from './config.ts'
 import { archivingLogs } from './data-directory/archived-logs.ts'
 import { lockDirectory } from './data-directory/lock.ts'
-import { forgetMembership, keepRecord, makeDataDirectory } from './data-directory/node-record.ts'
+import { forgetMembership, makeDataDirectory } from './data-directory/node-record.ts'
 import { untilWritable } from './data-directory/read-only.ts'
 import { messageOf } from './diagnostics/errors.ts'
 import { createLog } from './diagnostics/log.ts'

@@ -14,8 +14,8 @@ export type DialectDeps = OperationDeps & {
   readonly operations: Operations
   /** The settings in a workload's documents of all dialects that have no effect. Absent: they are not listed. */
   listIgnoredSettings?(workload: Workload): Promise<readonly string[]>
-  /** The ids that Marathon gives to apps and tasks. Mesos lists the same tasks to operators and to Mesos-DNS. */
-  readonly appNames: {
+  /** The ids that Marathon gives to apps and tasks. Mesos lists the same tasks to operators and to Mesos-DNS. Absent: it lists none. */
+  readonly appNames?: {
     appOfWorkload(workload: Workload): string
     taskOf(app: string, pod: Pod): string
   }

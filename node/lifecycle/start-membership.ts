@@ -1,7 +1,7 @@
 /** Starts the membership services of a running node: multicast discovery, the join service, and the check for its own removal. */
 import type { NodeId } from '../../scheduler/index.ts'
 import { startDiscovery } from '../membership/discovery.ts'
-import { type JoinService, serveJoins } from '../membership/join-service.ts'
+import { type RefusedJoin, serveJoins } from '../membership/join-service.ts'
 import { multicast } from '../membership/multicast.ts'
 import { watchForRemoval } from '../membership/removal-check.ts'
 import { peerAddressesOf } from '../presence/facts.ts'
@@ -11,7 +11,7 @@ import type { NodeResources } from './open-resources.ts'
 export const startMembership = (
   { config, clock, log, opened, transport, entry, facts, book }: NodeResources,
   node: AssembledNode,
-  onRefused: JoinService['onRefused'],
+  onRefused: (refused: RefusedJoin) => void,
 ): void => {
   const discovery = startDiscovery({
     clusterId: entry.record.clusterId,

@@ -13,7 +13,7 @@ import { listOf } from './resources.ts'
 
 const DIALECTS = ['marathon', 'marathon-pod']
 
-type AppNames = DialectDeps['appNames']
+type AppNames = NonNullable<DialectDeps['appNames']>
 
 const viewPod = (
   { nodes }: State,

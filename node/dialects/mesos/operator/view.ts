@@ -104,7 +104,7 @@ export const createViewer = (
     withMarathon() {
       const view = cluster()
       const hostname = view.state.nodes.get(node.id as Node['id'])?.address ?? ''
-      const marathon = viewMarathon(view.state, appNames, hostname)
+      const marathon = appNames === undefined ? null : viewMarathon(view.state, appNames, hostname)
       return marathon === null ? view : { ...view, frameworks: [...view.frameworks, marathon] }
     },
     record(id) {
