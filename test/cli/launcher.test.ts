@@ -24,7 +24,7 @@ const LIST_MODULES = `data:text/javascript,${encodeURIComponent(`
   })`)}`
 /** The cores, the parts of a node, and all packages but one. An import of node:http also loads Node's WebSocket. */
 const SLOW_TO_LOAD =
-  /^(raft|gossip|scheduler\/(?!namespace\.ts|services\/ranges\.ts)|node\/(main|agent|consensus|runtime)|node_modules\/(?!commander\/)|node:http$)/
+  /^(raft|gossip|scheduler\/(?!names\/namespace\.ts|rules\/network\/ranges\.ts)|node\/(main|agent|consensus|runtime)|node_modules\/(?!commander\/)|node:http$)/
 /** It needs 47. The index of the scheduler alone would add 160. */
 const PS_FILES_MAX = 60
 
