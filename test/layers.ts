@@ -6,6 +6,11 @@
  * must be in a layer. A sub-folder may have layers of its own.
  */
 export const LAYERS: Readonly<Record<string, readonly string[]>> = {
+  'scheduler/': ['primitives/', 'model/', 'state/', 'names/', 'rules/', 'deployments.ts', 'autoscale/', 'validate/', 'share/', 'services/', 'apply/', 'events/', 'reconcile/', 'place/', 'offers/', 'balance/', 'plan/', 'cluster-autoscaler/', 'explain/', 'index.ts'],
+  'scheduler/rules/': ['workloads/', 'nodes/', 'network/', 'pods/', 'slots/', 'schedule/'],
+  'scheduler/services/': ['*', 'policy/', 'proxies/', 'sites/'],
+  'scheduler/apply/': ['*', 'audit/', 'network/', 'cluster/', 'workloads/', 'objects/', 'plan/', 'apply.ts', 'fork.ts'],
+  'scheduler/place/': ['rows/', '*'],
   'node/': [
     'async/',
     'diagnostics/',
