@@ -5,28 +5,23 @@
 import { isEnded, type NodeId, type Pod, type PodId, versionOfRows } from '../../scheduler/index.ts'
 import type { ActorContext, ActorRef, Behavior, SpawnOptions } from '../actor/actor.ts'
 import type { Consensus } from '../consensus/consensus.ts'
-import { messageOf, unreachable } from '../diagnostics/errors.ts'
+import { unreachable } from '../diagnostics/errors.ts'
 import type { PodGuard } from '../runtime/pod-guard.ts'
-import type { ContainerState, PodKey, Runtime, RuntimeEvent } from '../runtime/runtime.ts'
+import type { Runtime, RuntimeEvent } from '../runtime/runtime.ts'
 import { shareQueries } from '../runtime/single-flight.ts'
-import { keyIdOf, podKeyOf } from './assignments/assignments.ts'
-import { areContainersKept, type HolderOf, holdersIn, isContainerOf } from './assignments/holders.ts'
+import { isContainerOf } from './assignments/holders.ts'
 import type { PodHooks } from './assignments/pod-hooks.ts'
 import type { ConfigReader } from './assignments/resolve.ts'
 import { revisionToRun } from './assignments/template.ts'
-import {
-  type LeasedPod,
-  type LeaseEvent,
-  type LeaseMessage,
-  leaseActor,
-  leasedRuntime,
-} from './lease.actor.ts'
+import { type LeaseEvent, type LeaseMessage, leaseActor, leasedRuntime } from './lease.actor.ts'
+import { findLeasedPods, isLeaseValid, type LeasedPod, type Renewal } from './leased-pods.ts'
 import { podActor } from './pod.actor.ts'
 import type { PodEvent, PodMessage } from './pod-message.ts'
 import type { Prober } from './prober.ts'
 import { durationText } from './reasons.ts'
 import { type ReporterMessage, reporterActor } from './reporter.actor.ts'
-import { type Fate, surplusPods, sweepUp } from './sweep.ts'
+import { keepsOutput } from './sweep.ts'
+import { Sweeper, type SweepMessage } from './sweeper.ts'
 
 export type AgentMessage =
   /** The replica has caught up with the cluster at least once since this program started. */
@@ -36,12 +31,7 @@ type PrivateMessage =
   | { readonly type: 'agent/StateChanged' }
   | { readonly type: 'agent/RuntimeTold'; readonly event: RuntimeEvent }
   | { readonly type: 'agent/Patrol' }
-  | {
-      readonly type: 'agent/Listed'
-      readonly found: readonly ContainerState[]
-      readonly open: readonly PodKey[]
-    }
-  | { readonly type: 'agent/Swept'; readonly failures: readonly string[] }
+  | SweepMessage
   | LeaseEvent
   | PodEvent
 
@@ -66,8 +56,6 @@ export const AGENT_SPAWN: SpawnOptions = { mailboxMax: 16_384 }
 
 /** Everything is compared with the runtime this often, whatever events said. */
 const PATROL_INTERVAL_MS = 30_000
-/** A sweep that could not stop or remove something is repeated after this. */
-const SWEEP_RETRY_MS = 2_000
 
 type Child = {
   readonly pod: Pod
@@ -84,10 +72,6 @@ export const agentActor = (deps: AgentDeps): Behavior<AgentMessage> => {
   const { self, consensus, runtime, guard } = deps
   /** Pods of this node that run, or have ended here while their row does not show it yet. */
   const children = new Map<PodId, Child>()
-  /** Ended pods whose containers are kept for their logs until the row is forgotten. */
-  const endedPods = new Set<PodId>()
-  /** Ended pods whose containers outlive them. */
-  const keepers = new Set<PodId>()
   /** One listing for all pods that ask at the same time. */
   const listAll = shareQueries(() => runtime.list())
   const list = () => listAll('')
@@ -95,14 +79,13 @@ export const agentActor = (deps: AgentDeps): Behavior<AgentMessage> => {
   let unsubscribes: readonly (() => void)[] = []
   let isReady = false
   let isChangeTold = false
-  let isSweeping = false
-  let isSweepDue = false
   /** A pod waits until the one before has left its containers. */
   let isHandingOver = false
   let objectsVersion = 0
   let leases: ActorRef<LeaseMessage> | null = null
   let leased: readonly LeasedPod[] = []
-  let renewed: { readonly contactAtMs: number; readonly pods: ReadonlySet<PodId> } | null = null
+  let renewed: Renewal | null = null
+  const sweeper = new Sweeper({ ...deps, list, hasActor: key => childOf(key) !== undefined })
 
   const reconcile = (ctx: ActorContext<AgentMessage>): void => {
     if (!isReady) return
@@ -125,12 +108,7 @@ export const agentActor = (deps: AgentDeps): Behavior<AgentMessage> => {
     if (version !== objectsVersion)
       for (const child of children.values()) child.ref.send({ type: 'pod/ObjectsChanged' })
     objectsVersion = version
-    for (const id of endedPods) if (!state.pods.has(id)) isSweepDue = endedPods.delete(id)
-    for (const id of keepers) {
-      const row = state.pods.get(id)
-      if (row === undefined || !areContainersKept(state, row)) isSweepDue = keepers.delete(id)
-    }
-    if (isSweepDue) sweep(ctx)
+    sweeper.followState(ctx)
   }
 
   /** The pod that has the containers of that key now. */
@@ -141,24 +119,10 @@ export const agentActor = (deps: AgentDeps): Behavior<AgentMessage> => {
     return first
   }
 
-  const mayRun = (pod: Pick<Pod, 'id' | 'resumes' | 'lease'>): boolean =>
-    pod.lease === undefined ||
-    (renewed?.pods.has(keyIdOf(pod)) === true && guard.nowMs() < renewed.contactAtMs + pod.lease.stopAfterMs)
+  const mayRun = (pod: Pod): boolean => pod.lease === undefined || isLeaseValid(pod, renewed, guard.nowMs())
 
-  /** From before the first container starts until the last has ended. */
   const holdLeases = (): void => {
-    const state = consensus.state()
-    const cluster = state.cluster?.id
-    const pods = new Map([...children.values()].map(({ pod }) => [pod.id, pod]))
-    for (const id of state.podsByNode.get(self) ?? []) {
-      const row = state.pods.get(id)
-      if (row !== undefined && !isEnded(row.state)) pods.set(id, row)
-    }
-    const next = [...pods.values()].flatMap((pod): readonly LeasedPod[] =>
-      pod.lease === undefined || children.get(pod.id)?.hasEnded || cluster === undefined
-        ? []
-        : [{ key: podKeyOf(cluster, pod), lease: pod.lease }],
-    )
+    const next = findLeasedPods(consensus.state(), self, children)
     const isSame = next.length === leased.length && next.every(({ key }, n) => key.pod === leased[n]?.key.pod)
     if (!isSame) leases?.send({ type: 'lease/Hold', pods: next })
     leased = next
@@ -186,15 +150,16 @@ export const agentActor = (deps: AgentDeps): Behavior<AgentMessage> => {
     const cluster = state.cluster?.id
     const workload = state.workloads.get(pod.workload)
     if (node === undefined || cluster === undefined) return null
+    const latestRow = (): Pod => consensus.state().pods.get(pod.id) ?? pod
     const ref = ctx.spawn(pod.id, () =>
       podActor({
         cluster,
         // After a crash of the pod's actor the row is newer than at its first start.
-        pod: consensus.state().pods.get(pod.id) ?? pod,
+        pod: latestRow(),
         wanted: wantedStateOf(consensus.state().pods.get(pod.id)),
         node,
         revision: revisionToRun(consensus.state(), pod),
-        latestRevision: () => revisionToRun(consensus.state(), consensus.state().pods.get(pod.id) ?? pod),
+        latestRevision: () => revisionToRun(consensus.state(), latestRow()),
         workloadIndex: workload?.createdIndex ?? 0,
         runtime: pod.lease === undefined ? runtime : leasedRuntime(runtime, () => mayRun(pod)),
         isBatch: workload?.spec.kind === 'batch',
@@ -206,10 +171,10 @@ export const agentActor = (deps: AgentDeps): Behavior<AgentMessage> => {
           podHooks: deps.podHooks,
         },
         owner: ctx.self,
-        endTraffic: () => deps.endTraffic(consensus.state().pods.get(pod.id) ?? pod),
+        endTraffic: () => deps.endTraffic(latestRow()),
         stopGraceMs: deps.stopGraceMs,
         isOwn: isContainerOf(state, pod),
-        keepsOutput: () => keepsOutput(consensus.state().pods.get(pod.id) ?? pod),
+        keepsOutput: () => keepsOutput(consensus.state(), latestRow()),
       }),
     )
     const child: Child = { pod, ref, isStopping: false, isReported: true, hasEnded: false }
@@ -236,11 +201,7 @@ export const agentActor = (deps: AgentDeps): Behavior<AgentMessage> => {
 
   const forgetPod = (id: PodId): void => {
     children.delete(id)
-    const state = consensus.state()
-    const row = state.pods.get(id)
-    if (row === undefined) isSweepDue = true
-    else if (areContainersKept(state, row)) keepers.add(id)
-    else endedPods.add(id)
+    sweeper.track(id)
   }
 
   const ranOut = (id: PodId): void => {
@@ -252,70 +213,7 @@ export const agentActor = (deps: AgentDeps): Behavior<AgentMessage> => {
   }
 
   const sweep = (ctx: ActorContext<AgentMessage>): void => {
-    if (isSweeping || !isReady) return
-    isSweeping = true
-    isSweepDue = false
-    ctx.pipe(
-      Promise.all([list(), runtime.openPods()]),
-      ([found, open]) => ({ type: 'agent/Listed', found, open }),
-      thrown => ({ type: 'agent/Swept', failures: [messageOf(thrown)] }),
-    )
-  }
-
-  /** People read why a batch did not end, also when its pods were stopped for that. */
-  const keepsOutput = ({ workload }: Pod): boolean => {
-    const spec = consensus.state().workloads.get(workload)?.spec
-    return spec?.kind === 'batch' || spec?.pod.keepContainers === true
-  }
-
-  /** What is done with a container that no pod's actor looks after. */
-  const fateOf = (
-    container: ContainerState,
-    { surplus, holderOf }: { readonly surplus: ReadonlySet<string>; readonly holderOf: HolderOf },
-  ): Fate => {
-    if (childOf(container.key.pod) !== undefined) return 'keep'
-    const row = holderOf(container.key.pod)
-    if (row === undefined || row.node !== self) return 'remove'
-    const { id } = row
-    if (!isEnded(row.state)) return 'keep'
-    if (container.isKept) {
-      if (!areContainersKept(consensus.state(), row)) return 'remove'
-      keepers.add(id)
-      return container.state === 'running' ? 'stop' : 'keep'
-    }
-    if (surplus.has(id)) return 'remove'
-    if (row.state === 'lost' || (row.state === 'stopped' && !keepsOutput(row))) return 'remove'
-    endedPods.add(id)
-    return container.state === 'running' ? 'stop' : 'keep'
-  }
-
-  const clear = (
-    { found, open }: AgentMessage & { type: 'agent/Listed' },
-    ctx: ActorContext<AgentMessage>,
-  ): void => {
-    const state = consensus.state()
-    const sweep = { surplus: surplusPods(state, found), holderOf: holdersIn(state) }
-    const fate = (container: ContainerState): Fate => fateOf(container, sweep)
-    /** What has changed since the listing counts. */
-    const isAwaited = (pod: string): boolean => {
-      const { pods, podsByNode } = consensus.state()
-      const hasKey = (id: PodId): boolean => id === pod || pods.get(id)?.resumes === pod
-      return childOf(pod) !== undefined || [...(podsByNode.get(self) ?? [])].some(hasKey)
-    }
-    ctx.pipe(
-      sweepUp({ runtime, found, open, fateOf: fate, isAwaited, graceMs: deps.stopGraceMs, log: ctx.log }),
-      failures => ({ type: 'agent/Swept', failures }),
-      thrown => ({ type: 'agent/Swept', failures: [messageOf(thrown)] }),
-    )
-  }
-
-  const swept = (failures: readonly string[], ctx: ActorContext<AgentMessage>): void => {
-    isSweeping = false
-    if (failures.length > 0) {
-      ctx.log.warn('some containers could not be ended yet', { count: failures.length, first: failures[0] })
-      isSweepDue = true
-      ctx.after(SWEEP_RETRY_MS, { type: 'agent/StateChanged' })
-    } else if (isSweepDue) sweep(ctx)
+    if (isReady) sweeper.sweep(ctx)
   }
 
   const resync = (ctx: ActorContext<AgentMessage>): void => {
@@ -358,7 +256,7 @@ export const agentActor = (deps: AgentDeps): Behavior<AgentMessage> => {
       switch (message.type) {
         case 'agent/Ready':
           isReady = true
-          isSweepDue = true
+          sweeper.isDue = true
           return reconcile(ctx)
         case 'agent/StateChanged':
           isChangeTold = false
@@ -369,9 +267,8 @@ export const agentActor = (deps: AgentDeps): Behavior<AgentMessage> => {
           ctx.after(PATROL_INTERVAL_MS, message)
           return resync(ctx)
         case 'agent/Listed':
-          return clear(message, ctx)
         case 'agent/Swept':
-          return swept(message.failures, ctx)
+          return sweeper.receive(message, ctx)
         case 'lease/Renewed':
           renewed = message
           return reconcile(ctx)

@@ -2,18 +2,16 @@
  * Renews the leases of this node's pods, and tells the agent which have run out (`scheduler/rules/pods/lease.ts`). A node has contact from when it
  * began a linearizable read, if that shows the node as alive.
  */
-import type { NodeId, PodId, PodLease } from '../../scheduler/index.ts'
+import type { NodeId, PodId } from '../../scheduler/index.ts'
 import type { ActorContext, ActorRef, Behavior } from '../actor/actor.ts'
 import type { Consensus } from '../consensus/consensus.ts'
 import { Failure, messageOf } from '../diagnostics/errors.ts'
 import type { PodGuard } from '../runtime/pod-guard.ts'
-import type { PodKey, Runtime } from '../runtime/runtime.ts'
-
-export type LeasedPod = { readonly key: PodKey; readonly lease: PodLease }
+import type { Runtime } from '../runtime/runtime.ts'
+import type { LeasedPod, Renewal } from './leased-pods.ts'
 
 export type LeaseEvent =
-  /** The guard knows these pods. They may start, and run until their lease runs out, counted from `contactAtMs` by the guard's clock. */
-  | { readonly type: 'lease/Renewed'; readonly contactAtMs: number; readonly pods: ReadonlySet<PodId> }
+  | ({ readonly type: 'lease/Renewed' } & Renewal)
   /** It has to end now. */
   | { readonly type: 'lease/RanOut'; readonly id: PodId }
 

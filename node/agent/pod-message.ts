@@ -73,6 +73,9 @@ type PrivateMessage =
   | { readonly type: 'pod/TrafficEnded' }
   /** It has run for as long as it may. */
   | { readonly type: 'pod/Overdue'; readonly deadlineMs: number }
+  | ShutdownMessage
+
+export type ShutdownMessage =
   /** What its containers shared is gone. */
   | { readonly type: 'pod/Closed' }
   | { readonly type: 'pod/CloseFailed'; readonly thrown: unknown }

@@ -7,49 +7,19 @@ import { isEnded, type PodState } from '../../scheduler/index.ts'
 import type { ActorContext, ActorRef, Behavior } from '../actor/actor.ts'
 import { messageOf, unreachable } from '../diagnostics/errors.ts'
 import type { ContainerState } from '../runtime/runtime.ts'
-import { firstContainerOf, keyOf, podKeyOf } from './assignments/assignments.ts'
-import { findImageCheckPolicy } from './assignments/image-check.ts'
-import { resolveRun } from './assignments/resolve.ts'
-import { containerIn } from './assignments/template.ts'
-import { containerActor } from './container.actor.ts'
-import type { ContainerMessage } from './container-message.ts'
-import { type ContainerView, isFinal, laterState, reportOf, stateOf, viewBefore } from './container-view.ts'
+import { type ContainerView, laterState, reportOf, stateOf } from './container-view.ts'
 import { type FilesMessage, filesActor, hasLiveMounts } from './files.actor.ts'
+import { type SpawnedMember, spawnMembers } from './members.ts'
 import type { PodDeps, PodMessage } from './pod-message.ts'
-import {
-  endingBefore,
-  hasEndedWhole,
-  isAnyUp,
-  type Member,
-  mayBegin,
-  nextToEnd,
-  outcomeOf,
-  restartPolicyOf,
-  resumeInits,
-  roleOf,
-} from './pod-order.ts'
+import { endingBefore, hasEndedWhole, isAnyUp, mayBegin, outcomeOf, resumeInits } from './pod-order.ts'
 import { durationText } from './reasons.ts'
-import { engineDelayMs } from './restart.ts'
+import { Shutdown } from './shutdown.ts'
 
 const FIND_RETRY_MS = 1_000
 
-/** Sidecars are asked last; each still gets this long, unless the whole pod gets less (as in Kubernetes). */
-const SIDECAR_GRACE_MS_MIN = 2_000
-
-/** `isRemoved`: its containers go; otherwise they are kept for their logs. */
-type Ending = { readonly isRemoved: boolean; readonly graceMs: number; readonly sinceMs: number }
-
-type OwnMember = Member & {
-  readonly ref: ActorRef<ContainerMessage>
-  view: ContainerView
-  hasBegun: boolean
-  /** The end that it was told of. */
-  told: Ending | null
-}
-
 export const podActor = (deps: PodDeps): Behavior<PodMessage> => {
-  const { cluster, pod, revision, runtime, owner } = deps
-  const members = new Map<string, OwnMember>()
+  const { pod, revision, owner } = deps
+  const members = new Map<string, SpawnedMember>()
   let state: PodState = isEnded(pod.state) ? 'stopping' : pod.state
   /** Said for the whole pod instead of its containers' sentences. */
   let reason: string | null = null
@@ -62,12 +32,6 @@ export const podActor = (deps: PodDeps): Behavior<PodMessage> => {
   let isServing = false
   /** The pod is from before pods had a sandbox: the others use the network of the first, and begin after it. */
   let isFirstAlone = false
-  let ending: Ending | null = null
-  /** Grows with each try to close the pod. */
-  let closeTurn = 0
-  /** Why it is closed, while that is under way. */
-  let closing: Ending | null = null
-  let closeProblem: string | null = null
   let lastReport = ''
   let files: ActorRef<FilesMessage> | null = null
 
@@ -75,12 +39,27 @@ export const podActor = (deps: PodDeps): Behavior<PodMessage> => {
 
   const report = (): void => {
     if (!isReported) return
-    const next = reportOf({ id: pod.id, state, reason: closeProblem ?? reason }, views())
+    const next = reportOf({ id: pod.id, state, reason: shutdown.closeError ?? reason }, views())
     const key = JSON.stringify(next)
     if (key === lastReport) return
     lastReport = key
     owner.send({ type: 'pod/Reported', report: next })
   }
+
+  const reportStopping = (): void => {
+    state = laterState(state, 'stopping')
+    report()
+  }
+
+  const finish = (ctx: ActorContext<PodMessage>): void => {
+    assert(end !== null && !isEnded(state), 'a pod ends once')
+    state = end
+    report()
+    owner.send({ type: 'pod/Ended', id: pod.id })
+    ctx.stop()
+  }
+
+  const shutdown = new Shutdown({ ...deps, members, reportStopping, finish })
 
   const find = (ctx: ActorContext<PodMessage>): void =>
     ctx.pipe(
@@ -89,53 +68,19 @@ export const podActor = (deps: PodDeps): Behavior<PodMessage> => {
       thrown => ({ type: 'pod/FindFailed', thrown }),
     )
 
-  /** A container's actor for each of the template, and for what is left of an unknown one. */
   const enlist = (found: readonly ContainerState[], ctx: ActorContext<PodMessage>): void => {
     const template = revision?.pod ?? { labels: {}, containers: [] }
-    const names = new Set([
-      ...template.containers.map(spec => spec.name),
-      ...(revision === null ? pod.containers.map(status => status.name) : []),
-      ...found.map(({ key }) => key.container),
-    ])
-    const firstContainer = firstContainerOf(template.containers) || [...names][0]
     isFirstAlone = found.some(({ ownsNetwork }) => ownsNetwork === true)
     const source = { ...deps, template, lacksSandbox: isFirstAlone }
-    const latest = (name: string) => containerIn(deps.latestRevision(), name)
-    for (const name of names) {
-      const spec = containerIn(revision, name)
-      const role = roleOf(spec)
-      const view = viewBefore(pod, name, { image: spec?.image ?? null, isFirst: name === firstContainer })
-      const create = () =>
-        containerActor({
-          key: keyOf(cluster, pod, name),
-          template:
-            spec === undefined || revision === null
-              ? null
-              : {
-                  assign: () => resolveRun(source, latest(name) ?? spec, deps.sources),
-                  spec,
-                  restart: () => restartPolicyOf(role, deps.latestRevision()?.restart ?? revision.restart),
-                  imagePolicy: () => findImageCheckPolicy(deps.sources.state(), pod, deps.sources.podHooks),
-                  isKept: template.keepContainers === true,
-                },
-          runtime,
-          prober: deps.prober,
-          owner: ctx.self,
-          stopGraceMs,
-          before: view,
-        })
-      // Anew on its own it would wait for a beginning that was said already; the pod finds out what runs.
-      const ref = ctx.spawn(name, create, { onCrash: 'escalate' })
-      const before = found.find(({ key }) => key.container === name) ?? null
-      members.set(name, { ref, role, view, hasBegun: false, found: before, told: null })
-    }
+    for (const member of spawnMembers(source, { found, stopGraceMs: () => stopGraceMs }, ctx))
+      members.set(member.view.name, member)
     if (revision === null) return
     if (hasLiveMounts(source)) files = ctx.spawn('.files', () => filesActor({ ...deps, source, views }))
     for (const member of resumeInits([...members.values()], revision.restart))
       members.set(member.view.name, member)
   }
 
-  const begin = (member: OwnMember): void => {
+  const begin = (member: SpawnedMember): void => {
     if (member.hasBegun) return
     member.hasBegun = true
     member.ref.send({ type: 'container/Begin', found: member.found })
@@ -177,8 +122,7 @@ export const podActor = (deps: PodDeps): Behavior<PodMessage> => {
   const retire = (ctx: ActorContext<PodMessage>): void => {
     isServing = isReported && isAnyUp([...members.values()])
     if (!isServing) return endAll({ isRemoved: !deps.keepsOutput() }, ctx)
-    state = laterState(state, 'stopping')
-    report()
+    reportStopping()
     const ended = () => ({ type: 'pod/TrafficEnded' }) as const
     ctx.pipe(deps.endTraffic(), ended, ended)
   }
@@ -189,79 +133,22 @@ export const podActor = (deps: PodDeps): Behavior<PodMessage> => {
     endAll({ isRemoved: !deps.keepsOutput() }, ctx)
   }
 
-  const endAll = (options: { readonly isRemoved: boolean }, ctx: ActorContext<PodMessage>): void => {
-    ending = { ...options, graceMs: stopGraceMs, sinceMs: ctx.monotonicMs() }
-    endNext(ending, ctx)
-  }
-
-  const endNext = (now: Ending, ctx: ActorContext<PodMessage>): void => {
-    const isOver = (view: ContainerView) => (now.isRemoved ? view.phase === 'stopped' : isFinal(view))
-    const next = nextToEnd([...members.values()], isOver)
-    if (next.length === 0) return close(now, ctx)
-    state = laterState(state, 'stopping')
-    report()
-    const leftMs = now.graceMs - (ctx.monotonicMs() - now.sinceMs)
-    const graceMs = Math.max(leftMs, Math.min(now.graceMs, SIDECAR_GRACE_MS_MIN))
-    for (const member of next) {
-      if (member.told === now) continue
-      member.told = now
-      member.ref.send({ type: 'container/Stop', isRemoved: now.isRemoved, graceMs })
-    }
-  }
-
-  /** Releases what the containers shared: an ended pod holds no port. */
-  const close = (now: Ending, ctx: ActorContext<PodMessage>): void => {
-    if (closing !== null) return
-    closing = now
-    closeTurn++
-    ctx.pipe(
-      runtime.closePod(podKeyOf(cluster, pod)),
-      () => ({ type: 'pod/Closed' }),
-      thrown => ({ type: 'pod/CloseFailed', thrown }),
-    )
-  }
-
-  const closed = (ctx: ActorContext<PodMessage>): void => {
-    const isLast = closing === ending
-    closing = null
-    closeProblem = null
-    return isLast ? finish(ctx) : closeAgain(ctx)
-  }
-
-  const closeFailed = (thrown: unknown, ctx: ActorContext<PodMessage>): void => {
-    closing = null
-    closeProblem = messageOf(thrown)
-    state = laterState(state, 'stopping')
-    report()
-    ctx.after(engineDelayMs(closeTurn - 1), { type: 'pod/CloseAgain', turn: closeTurn })
-  }
-
-  /** The pod may have been told to go meanwhile, with its containers. */
-  const closeAgain = (ctx: ActorContext<PodMessage>): void => {
-    if (ending !== null) endNext(ending, ctx)
-  }
-
-  const finish = (ctx: ActorContext<PodMessage>): void => {
-    assert(end !== null && !isEnded(state), 'a pod ends once')
-    state = end
-    report()
-    owner.send({ type: 'pod/Ended', id: pod.id })
-    ctx.stop()
-  }
+  const endAll = ({ isRemoved }: { readonly isRemoved: boolean }, ctx: ActorContext<PodMessage>): void =>
+    shutdown.begin({ isRemoved, graceMs: stopGraceMs }, ctx)
 
   const changed = (view: ContainerView, ctx: ActorContext<PodMessage>): void => {
     const member = members.get(view.name)
     assert(member !== undefined, 'a view comes from one of the pod’s containers')
     const former = member.view
     member.view = view
-    if (ending !== null) return endNext(ending, ctx)
+    if (shutdown.hasBegun) return shutdown.advance(ctx)
     files?.send({ type: 'files/Check' })
     if (isServing) return isAnyUp([...members.values()]) ? report() : trafficEnded(ctx)
     beginWhatMay()
     if (isFirstAlone && view.name === members.keys().next().value) followFirst(former, view)
     state = laterState(state, stateOf(views()))
     decideEnd(ctx)
-    if (ending === null) report()
+    if (!shutdown.hasBegun) report()
   }
 
   /** The others live in the first one's network: when that is a new one, they must be new as well. */
@@ -291,8 +178,7 @@ export const podActor = (deps: PodDeps): Behavior<PodMessage> => {
     // The row says who wanted it to stop; what was wrong before would hide that.
     for (const member of members.values()) member.view = { ...member.view, reason: null }
     if (hasFound) return retire(ctx)
-    state = laterState(state, 'stopping')
-    report()
+    reportStopping()
   }
 
   const audit = (ctx: ActorContext<PodMessage>, isAfterOutage = false): void => {
@@ -312,7 +198,7 @@ export const podActor = (deps: PodDeps): Behavior<PodMessage> => {
 
   const engineBack = (ctx: ActorContext<PodMessage>): void => {
     for (const member of members.values()) member.ref.send({ type: 'container/TryNow' })
-    if (closeTurn > 0) closeAgain(ctx)
+    shutdown.retryClose(ctx)
     audit(ctx, true)
   }
 
@@ -320,7 +206,7 @@ export const podActor = (deps: PodDeps): Behavior<PodMessage> => {
     { asked, found, isAfterOutage }: PodMessage & { type: 'pod/Audited' },
     ctx: ActorContext<PodMessage>,
   ): void => {
-    if (isAfterOutage && ending === null && hasEndedWhole([...members.values()], found)) {
+    if (isAfterOutage && !shutdown.hasBegun && hasEndedWhole([...members.values()], found)) {
       owner.send({ type: 'pod/StartsOver', id: pod.id })
       return ctx.stop()
     }
@@ -371,11 +257,9 @@ export const podActor = (deps: PodDeps): Behavior<PodMessage> => {
         case 'pod/AuditFailed':
           return
         case 'pod/Closed':
-          return closed(ctx)
         case 'pod/CloseFailed':
-          return closeFailed(message.thrown, ctx)
         case 'pod/CloseAgain':
-          return message.turn === closeTurn ? closeAgain(ctx) : undefined
+          return shutdown.receive(message, ctx)
         case 'container/Changed':
           return changed(message.view, ctx)
         default:

@@ -1,8 +1,9 @@
 /** Ends what runs here and belongs to no pod of this node, and removes what such pods left behind. */
-import { isEnded, type PodId, type State } from '../../scheduler/index.ts'
+import { isEnded, type NodeId, type Pod, type PodId, type State } from '../../scheduler/index.ts'
 import { messageOf } from '../diagnostics/errors.ts'
 import type { Log } from '../diagnostics/log.ts'
 import type { ContainerState, PodKey, Runtime } from '../runtime/runtime.ts'
+import { areContainersKept } from './assignments/holders.ts'
 
 /** `keep`: somebody looks after it, or its logs may be read. */
 export type Fate = 'keep' | 'stop' | 'remove'
@@ -69,4 +70,23 @@ export const surplusPods = (
   if (ended.length <= ENDED_PODS_KEPT_MAX) return new Set()
   const oldestFirst = ended.toSorted((a, b) => a.stateChangedAtMs - b.stateChangedAtMs)
   return new Set(oldestFirst.slice(0, -ENDED_PODS_KEPT_MAX).map(({ id }) => id))
+}
+
+/** Users read why a batch did not complete, also when its pods were stopped for that. */
+export const keepsOutput = (state: State, { workload }: Pod): boolean => {
+  const spec = state.workloads.get(workload)?.spec
+  return spec?.kind === 'batch' || spec?.pod.keepContainers === true
+}
+
+/** Why a container without a pod actor is retained. `live`: its pod has not ended. `reuse`: the next pod of its slot takes it over. Null: it is removed. */
+export const findRetention = (
+  state: State,
+  container: ContainerState,
+  { pod, node, surplus }: { readonly pod: Pod; readonly node: NodeId; readonly surplus: ReadonlySet<string> },
+): 'live' | 'reuse' | 'logs' | null => {
+  if (pod.node !== node) return null
+  if (!isEnded(pod.state)) return 'live'
+  if (container.isKept) return areContainersKept(state, pod) ? 'reuse' : null
+  if (surplus.has(pod.id) || pod.state === 'lost') return null
+  return pod.state === 'stopped' && !keepsOutput(state, pod) ? null : 'logs'
 }

@@ -1,0 +1,38 @@
+/** Which pods of a node need a lease, and whether a renewal lets one run. Pure; `lease.actor.ts` renews the leases. */
+import {
+  isEnded,
+  type NodeId,
+  type Pod,
+  type PodId,
+  type PodLease,
+  type State,
+} from '../../scheduler/index.ts'
+import type { PodKey } from '../runtime/runtime.ts'
+import { keyIdOf, podKeyOf } from './assignments/assignments.ts'
+
+export type LeasedPod = { readonly key: PodKey; readonly lease: PodLease }
+
+/** The guard knows `pods`. They may start, and run until their lease expires, counted from `contactAtMs` by the guard's clock. */
+export type Renewal = { readonly contactAtMs: number; readonly pods: ReadonlySet<PodId> }
+
+export const isLeaseValid = (pod: Pod, renewal: Renewal | null, nowMs: number): boolean =>
+  renewal?.pods.has(keyIdOf(pod)) === true && nowMs < renewal.contactAtMs + (pod.lease?.stopAfterMs ?? 0)
+
+/** A pod holds its lease from before its first container starts until the last has exited, even if its row has ended meanwhile. */
+export const findLeasedPods = (
+  state: State,
+  node: NodeId,
+  actors: ReadonlyMap<PodId, { readonly pod: Pod; readonly hasEnded: boolean }>,
+): readonly LeasedPod[] => {
+  const cluster = state.cluster?.id
+  const pods = new Map([...actors.values()].map(({ pod }) => [pod.id, pod]))
+  for (const id of state.podsByNode.get(node) ?? []) {
+    const row = state.pods.get(id)
+    if (row !== undefined && !isEnded(row.state)) pods.set(id, row)
+  }
+  return [...pods.values()].flatMap(pod =>
+    pod.lease === undefined || actors.get(pod.id)?.hasEnded || cluster === undefined
+      ? []
+      : [{ key: podKeyOf(cluster, pod), lease: pod.lease }],
+  )
+}
