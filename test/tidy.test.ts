@@ -122,7 +122,7 @@ test('the rule catches planted offences', () => {
   assert.match(offence('raft/raft.ts', '../gossip/index.ts', core) ?? '', /not allowed/)
   assert.match(offence('raft/raft.ts', '../node/clock.ts', core) ?? '', /not allowed/)
   assert.match(
-    offence('node/agent/pod.actor.ts', 'dockerode', ruleFor('node/agent/pod.actor.ts') as Rule) ?? '',
+    offence('node/agent/pod/pod.actor.ts', 'dockerode', ruleFor('node/agent/pod/pod.actor.ts') as Rule) ?? '',
     /at home elsewhere/,
   )
   assert.match(

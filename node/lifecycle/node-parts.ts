@@ -11,7 +11,7 @@ import type {
 } from '../../scheduler/index.ts'
 import type { ActorStatus } from '../actor/actor.ts'
 import type { SystemOptions } from '../actor/system.ts'
-import type { Prober } from '../agent/prober.ts'
+import type { Prober } from '../agent/prober/prober.ts'
 import type { Clock } from '../async/clock.ts'
 import type { ConsensusOptions, RunningConsensus } from '../consensus/create.ts'
 import type { LogStore, SnapshotStore } from '../consensus/storage.ts'

@@ -1,7 +1,8 @@
 /** How many pods a workload needs by what is measured. Pure. */
-import type { Autoscale } from '../model/autoscale.ts'
+
 import type { Resources } from '../model/container.ts'
 import type { Pod, PodTemplate } from '../model/pod.ts'
+import type { Autoscale } from '../model/workload-parts/autoscale.ts'
 
 /** Null: unknown now. */
 export type PodUse = {

@@ -1,6 +1,7 @@
 /** The events of an update after its beginning, which is the event of the change itself. */
-import type { RolloutAction } from '../model/rollout.ts'
+
 import type { Workload } from '../model/workload.ts'
+import type { RolloutAction } from '../model/workload-parts/rollout.ts'
 import { isOverdue } from '../rules/workloads/rollout.ts'
 import type { ClusterEvent, Command } from '../state/commands.ts'
 

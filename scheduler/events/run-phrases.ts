@@ -1,6 +1,7 @@
 /** Phrases about runs for events. */
-import type { Run } from '../model/schedule.ts'
+
 import type { Workload } from '../model/workload.ts'
+import type { Run } from '../model/workload-parts/schedule.ts'
 
 /** Times without a run. One that begins has events of its own. */
 export const missedPhrases = (

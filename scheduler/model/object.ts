@@ -3,9 +3,9 @@ import type { Config, ConfigVersion } from './config.ts'
 import type { Resources } from './container.ts'
 import type { Deployment } from './deployment.ts'
 import type { Labels, Meta } from './meta.ts'
-import type { Policy } from './services/policy.ts'
-import type { AssignedService, Service } from './services/service.ts'
-import type { ServedSite } from './services/site.ts'
+import type { Policy } from './policy.ts'
+import type { AssignedService, Service } from './service.ts'
+import type { ServedSite } from './site.ts'
 import type { Volume } from './volume.ts'
 
 /** Kept for its clients only, as its manifest: a network, a role, a disruption budget. */

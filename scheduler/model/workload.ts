@@ -1,13 +1,14 @@
 /** What users want to run. Clients fill in the defaults of all required fields. */
-import type { Autoscale, Autoscaled } from './autoscale.ts'
-import type { BatchStatus } from './batch.ts'
+
 import type { Labels, Manifests, Meta } from './meta.ts'
 import type { PlacePolicy } from './placement.ts'
 import type { PodNetwork, PodTemplate } from './pod.ts'
-import type { Rollout } from './rollout.ts'
-import type { Runs, Schedule } from './schedule.ts'
-import type { AssignedService, ServiceSpec } from './services/service.ts'
-import type { Site } from './services/site.ts'
+import type { AssignedService, ServiceSpec } from './service.ts'
+import type { Site } from './site.ts'
+import type { Autoscale, Autoscaled } from './workload-parts/autoscale.ts'
+import type { BatchStatus } from './workload-parts/batch.ts'
+import type { Rollout } from './workload-parts/rollout.ts'
+import type { Runs, Schedule } from './workload-parts/schedule.ts'
 
 /** `service` keeps `count` pods, `global` keeps one per matching node, `batch` runs `count` pods to completion. */
 export type WorkloadKind = 'service' | 'global' | 'batch'

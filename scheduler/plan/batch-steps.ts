@@ -1,9 +1,9 @@
 /** The next step of each batch: its beginning, its end, or its removal some time later. Kept containers are removed in the same way. */
 
-import type { BatchStep } from '../model/batch.ts'
 import { isEnded } from '../model/lifecycle.ts'
 import { isResting } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
+import type { BatchStep } from '../model/workload-parts/batch.ts'
 import { whyDependent } from '../reconcile/dependencies.ts'
 import { endOfKeptMs } from '../rules/slots/kept-end.ts'
 import { spanOf } from '../rules/workloads/batch-phrases.ts'

@@ -1,9 +1,9 @@
 /** The next step of each update that runs: progress, the wait for its promotion or for a late pod, or its end. */
 import { isRestarting } from '../model/lifecycle.ts'
 import type { Pod } from '../model/pod.ts'
-import type { Rollout, RolloutStep } from '../model/rollout.ts'
 import { isResting } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
+import type { Rollout, RolloutStep } from '../model/workload-parts/rollout.ts'
 import { whyUpdateWaits } from '../reconcile/prior-work.ts'
 import { reviewWorkload } from '../reconcile/reconcile.ts'
 import { patienceMs, type Tally, tallyOf } from '../reconcile/rollout-tally.ts'

@@ -1,6 +1,6 @@
 /** Finds the workloads whose pods a selector may mean, and the services that may mean a pod, without a look at all of them. */
 import type { PodTemplate } from '../model/pod.ts'
-import type { Service } from '../model/services/service.ts'
+import type { Service } from '../model/service.ts'
 import type { Workload } from '../model/workload.ts'
 import { bareName, namespaceOf } from '../names/namespace.ts'
 import { WORKLOAD_LABEL } from './selected.ts'

@@ -1,7 +1,7 @@
 /** Which pods a service leads to. */
 import { isOwner, isReady } from '../model/lifecycle.ts'
 import type { Pod } from '../model/pod.ts'
-import type { Service, ServiceSpec } from '../model/services/service.ts'
+import type { Service, ServiceSpec } from '../model/service.ts'
 import type { Workload } from '../model/workload.ts'
 import { bareName, namespaceOf } from '../names/namespace.ts'
 import { testOf } from '../rules/nodes/match.ts'

@@ -3,7 +3,7 @@
 import type { Port } from '../model/container.ts'
 import type { Node, NodeId } from '../model/node.ts'
 import type { Pod, PodId, PodNetwork, PodPort } from '../model/pod.ts'
-import type { AssignedService, Service, ServicePort, ServiceSpec } from '../model/services/service.ts'
+import type { AssignedService, Service, ServicePort, ServiceSpec } from '../model/service.ts'
 import { compareText } from '../primitives/canonical.ts'
 import { nodePortOf } from '../rules/network/node-ports.ts'
 import { isLoopback } from '../rules/network/ranges.ts'

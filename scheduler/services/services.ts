@@ -5,7 +5,7 @@
 
 import type { NodeId } from '../model/node.ts'
 import type { ClusterObject } from '../model/object.ts'
-import type { Service } from '../model/services/service.ts'
+import type { Service } from '../model/service.ts'
 import type { Workload } from '../model/workload.ts'
 import { compareText, isSame } from '../primitives/canonical.ts'
 import { namedNetworks } from '../rules/workloads/pod-networks.ts'

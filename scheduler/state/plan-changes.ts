@@ -1,10 +1,11 @@
 /** The scheduler's decisions, as the command `plan/Apply` carries them in the log. */
-import type { BatchStep } from '../model/batch.ts'
+
 import type { NodeId } from '../model/node.ts'
 import type { Pod, PodId } from '../model/pod.ts'
-import type { RolloutStep } from '../model/rollout.ts'
-import type { DueRun } from '../model/schedule.ts'
 import type { PendingSlot } from '../model/workload.ts'
+import type { BatchStep } from '../model/workload-parts/batch.ts'
+import type { RolloutStep } from '../model/workload-parts/rollout.ts'
+import type { DueRun } from '../model/workload-parts/schedule.ts'
 
 /** One step of a plan. `apply` refuses the whole plan if one step does not fit the present state. */
 export type PlanChange =

@@ -1,7 +1,7 @@
 /** The limits of what a spec says about its own scaling. */
 import { memoryOf } from '../autoscale/desired.ts'
-import type { Autoscale } from '../model/autoscale.ts'
 import type { WorkloadSpec } from '../model/workload.ts'
+import type { Autoscale } from '../model/workload-parts/autoscale.ts'
 import { COUNT_MAX } from './place.ts'
 import { checkNumber, type Report } from './report.ts'
 

@@ -1,7 +1,8 @@
 /** The shape of a schedule and of the parameters of runs. The API reads the times themselves, because this core knows no calendar. */
-import type { Delays, Schedule } from '../model/schedule.ts'
+
 import { isTemplate } from '../model/slots.ts'
 import type { WorkloadSpec } from '../model/workload.ts'
+import type { Delays, Schedule } from '../model/workload-parts/schedule.ts'
 import { inNamespace, isWorkloadName, namespaceOf } from '../names/namespace.ts'
 import { hasCalendar, hasDelays } from '../rules/schedule/delays.ts'
 import { checkNumber, type Report, Seen } from './report.ts'

@@ -1,7 +1,7 @@
 /** How clients reach pods: the `service` of a workload, cluster objects of type service, and sleep, which needs one. */
 
 import type { PodTemplate } from '../model/pod.ts'
-import type { Service, ServicePort, ServiceSpec } from '../model/services/service.ts'
+import type { Service, ServicePort, ServiceSpec } from '../model/service.ts'
 import type { WorkloadSpec } from '../model/workload.ts'
 import { numberOfAddress } from '../rules/network/ranges.ts'
 import { portKey } from '../rules/nodes/capacity.ts'

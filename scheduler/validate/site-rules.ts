@@ -2,7 +2,7 @@
  * The syntax of site rules, as far as it can be checked without libraries: for workload files and for the readers of labels. `apply` does not
  * use it. The proxy's own validator also compiles patterns and address ranges. No message repeats a password, a hash or a header's value.
  */
-import type { BasicAuth, Cors, ForwardAuth, HeaderValues, SiteRule } from '../model/services/site.ts'
+import type { BasicAuth, Cors, ForwardAuth, HeaderValues, SiteRule } from '../model/site.ts'
 import { isWorkloadName } from '../names/namespace.ts'
 import { isLoopback } from '../rules/network/ranges.ts'
 

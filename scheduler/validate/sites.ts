@@ -1,5 +1,5 @@
 /** What sites must satisfy. */
-import type { ServedSite, Site } from '../model/services/site.ts'
+import type { ServedSite, Site } from '../model/site.ts'
 import type { WorkloadSpec } from '../model/workload.ts'
 import type { Report } from './report.ts'
 import { checkReference } from './texts.ts'

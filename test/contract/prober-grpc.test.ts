@@ -4,7 +4,7 @@ import { createRequire } from 'node:module'
 import type { AddressInfo } from 'node:net'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { createProber } from '../../node/agent/prober.ts'
+import { createProber } from '../../node/agent/prober/prober.ts'
 import type { HealthCheck } from '../../scheduler/index.ts'
 
 type Answer = (failure: { readonly code: number } | null, message?: Buffer) => void

@@ -122,7 +122,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'init-not-awaited',
-    file: 'node/agent/pod-order.ts',
+    file: 'node/agent/pod/pod-order.ts',
     find: "view.phase === 'done' || (role === 'sidecar' && view.hasStarted)",
     replace: "view.phase !== 'waiting' || role === 'main'",
     why: 'a container that starts before the init containers have ended finds nothing prepared',
@@ -130,7 +130,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'restart-spreads',
-    file: 'node/agent/pod.actor.ts',
+    file: 'node/agent/pod/pod.actor.ts',
     find: 'isFirstAlone = found.some(({ ownsNetwork }) => ownsNetwork === true)',
     replace: 'isFirstAlone = true',
     why: 'a container that restarts takes healthy ones of its pod with it',

@@ -1,7 +1,7 @@
 /** Chooses the virtual address of a service and its ports on the nodes. Both stay as long as the service does. */
 
 import type { ClusterObject, ObjectSpec } from '../../model/object.ts'
-import type { AssignedService } from '../../model/services/service.ts'
+import type { AssignedService } from '../../model/service.ts'
 import type { Workload, WorkloadSpec } from '../../model/workload.ts'
 import { hashText } from '../../primitives/hash.ts'
 import { servedRows } from '../../rules/network/node-ports.ts'

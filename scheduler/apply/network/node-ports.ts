@@ -2,7 +2,7 @@
 
 import { isEnded } from '../../model/lifecycle.ts'
 import type { Pod } from '../../model/pod.ts'
-import type { ServiceSpec } from '../../model/services/service.ts'
+import type { ServiceSpec } from '../../model/service.ts'
 import { hashText } from '../../primitives/hash.ts'
 import { NODE_PORTS, publishedBy, publishedPorts, type Served } from '../../rules/network/node-ports.ts'
 import { portKey } from '../../rules/nodes/capacity.ts'

@@ -3,14 +3,14 @@
  * fit, the whole plan is refused.
  */
 
-import type { BatchStep } from '../../model/batch.ts'
 import type { Resources } from '../../model/container.ts'
 import { canTransition, isEnded, isOwner } from '../../model/lifecycle.ts'
 import type { Node, NodeId } from '../../model/node.ts'
 import type { Pod, PodId } from '../../model/pod.ts'
-import type { DueRun } from '../../model/schedule.ts'
 import { isWantedSlot } from '../../model/slots.ts'
 import type { Workload } from '../../model/workload.ts'
+import type { BatchStep } from '../../model/workload-parts/batch.ts'
+import type { DueRun } from '../../model/workload-parts/schedule.ts'
 import { publishedPorts } from '../../rules/network/node-ports.ts'
 import {
   declaredPorts,

@@ -1,7 +1,7 @@
 /** Applies the leader's decisions about batches, and what a client's change leaves of their end. */
 
-import type { BatchStep } from '../../model/batch.ts'
 import type { Workload } from '../../model/workload.ts'
+import type { BatchStep } from '../../model/workload-parts/batch.ts'
 import { isSame } from '../../primitives/canonical.ts'
 import { endOfKeptMs } from '../../rules/slots/kept-end.ts'
 import { progressOf } from '../../rules/workloads/batch-progress.ts'

@@ -1,9 +1,9 @@
 /** What a client's change of a workload does to its update: it begins another one, ends it, or leaves it as it is. */
 import { isOwner } from '../../model/lifecycle.ts'
 import type { Pod } from '../../model/pod.ts'
-import type { Rollout } from '../../model/rollout.ts'
 import { isTemplate } from '../../model/slots.ts'
 import type { Workload } from '../../model/workload.ts'
+import type { Rollout } from '../../model/workload-parts/rollout.ts'
 import { isOutdated } from '../../rules/pods/replacement.ts'
 import { isOver } from '../../rules/workloads/rollout.ts'
 import { podsOfWorkload, type Tables } from '../../state/tables.ts'

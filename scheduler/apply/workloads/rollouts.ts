@@ -1,7 +1,7 @@
 /** Steers running updates: what the leader decides about them, and what clients ask for. */
 import { isOwner, isReady } from '../../model/lifecycle.ts'
-import type { Rollout, RolloutAction, RolloutStep } from '../../model/rollout.ts'
 import type { Workload } from '../../model/workload.ts'
+import type { Rollout, RolloutAction, RolloutStep } from '../../model/workload-parts/rollout.ts'
 import { isOutdated } from '../../rules/pods/replacement.ts'
 import { isBesideOld, isOver } from '../../rules/workloads/rollout.ts'
 import type { Command, Refusal } from '../../state/commands.ts'

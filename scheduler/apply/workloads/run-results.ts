@@ -1,6 +1,7 @@
 /** How the runs of a template went. It keeps the results longer than the runs themselves. */
-import { KEPT_RUNS_DEFAULT, type Run, type Runs } from '../../model/schedule.ts'
+
 import type { Workload } from '../../model/workload.ts'
+import { KEPT_RUNS_DEFAULT, type Run, type Runs } from '../../model/workload-parts/schedule.ts'
 import { inNamespace, namespaceOf } from '../../names/namespace.ts'
 import { isSuspended } from '../../rules/schedule/steps.ts'
 import type { Tables } from '../../state/tables.ts'

@@ -1,7 +1,8 @@
 /** The runs of a template: each is a workload that the template owns. */
-import type { DueRun, Runs } from '../../model/schedule.ts'
+
 import { isTemplate } from '../../model/slots.ts'
 import type { Workload, WorkloadSpec } from '../../model/workload.ts'
+import type { DueRun, Runs } from '../../model/workload-parts/schedule.ts'
 import { checkGiven, specOfRun } from '../../rules/schedule/parameters.ts'
 import { runningOf } from '../../rules/schedule/running.ts'
 import type { Command, Refusal } from '../../state/commands.ts'

@@ -1,8 +1,8 @@
 /** From when on a schedule counts. A new, changed or resumed one gets no runs for the time before. */
 
-import type { Delays, Runs } from '../../model/schedule.ts'
 import { isTemplate } from '../../model/slots.ts'
 import type { Workload, WorkloadSpec } from '../../model/workload.ts'
+import type { Delays, Runs } from '../../model/workload-parts/schedule.ts'
 import { inNamespace, namespaceOf } from '../../names/namespace.ts'
 import { isSame } from '../../primitives/canonical.ts'
 import { hasDelays } from '../../rules/schedule/delays.ts'

@@ -1,6 +1,6 @@
 /** Ports that services open on every node. No other service and no pod can have them. */
 
-import type { AssignedService, ServicePort, ServiceSpec } from '../../model/services/service.ts'
+import type { AssignedService, ServicePort, ServiceSpec } from '../../model/service.ts'
 import type { State } from '../../state/state.ts'
 import { portKey } from '../nodes/capacity.ts'
 

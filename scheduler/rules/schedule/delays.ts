@@ -1,5 +1,5 @@
 /** Times that count from the beginning of a schedule, or from its run before. */
-import type { Delays, Run, Runs, Schedule, ScheduleTime } from '../../model/schedule.ts'
+import type { Delays, Run, Runs, Schedule, ScheduleTime } from '../../model/workload-parts/schedule.ts'
 import { runningOf } from './running.ts'
 
 export const hasDelays = (schedule: Schedule): schedule is Schedule & Delays =>

@@ -1,6 +1,6 @@
 /** Which runs of a template are not over. */
 import { isEnded } from '../../model/lifecycle.ts'
-import type { Run, Runs } from '../../model/schedule.ts'
+import type { Run, Runs } from '../../model/workload-parts/schedule.ts'
 import type { State } from '../../state/state.ts'
 import { podsOfWorkload } from '../../state/tables.ts'
 

@@ -1,6 +1,7 @@
 /** Decides about the runs that are due. */
-import type { DueRun, Runs, Schedule, ScheduleTime } from '../../model/schedule.ts'
+
 import type { Workload } from '../../model/workload.ts'
+import type { DueRun, Runs, Schedule, ScheduleTime } from '../../model/workload-parts/schedule.ts'
 import type { PlanChange } from '../../state/plan-changes.ts'
 import type { State } from '../../state/state.ts'
 import { delayedRunMs, hasCalendar } from './delays.ts'

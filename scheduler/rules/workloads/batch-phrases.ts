@@ -1,6 +1,7 @@
 /** Phrases about batches for events and people. */
-import type { BatchEnd } from '../../model/batch.ts'
+
 import type { Workload } from '../../model/workload.ts'
+import type { BatchEnd } from '../../model/workload-parts/batch.ts'
 import type { Command } from '../../state/commands.ts'
 
 const UNITS = [

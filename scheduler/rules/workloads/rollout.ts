@@ -1,6 +1,7 @@
 /** What the policy and the state of an update allow: how many pods at a time, and whether it may replace pods at all. */
-import type { Rollout } from '../../model/rollout.ts'
+
 import type { Workload } from '../../model/workload.ts'
+import type { Rollout } from '../../model/workload-parts/rollout.ts'
 
 type Updated = Pick<Workload, 'spec' | 'rollout' | 'isPaused'>
 

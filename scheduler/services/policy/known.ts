@@ -1,6 +1,6 @@
 /** The policies of a state, parsed once: its NetworkPolicies, and the `allowFrom` of its workloads. */
 import type { Constraint } from '../../model/placement.ts'
-import type { Policy, PolicyPeer } from '../../model/services/policy.ts'
+import type { Policy, PolicyPeer } from '../../model/policy.ts'
 import { bareName, namespaceOf } from '../../names/namespace.ts'
 import { versionOfRows, writtenSince } from '../../state/changes.ts'
 import type { State } from '../../state/state.ts'

@@ -1,5 +1,5 @@
 /** Translates the directives of a Caddy site block into site rules (caddyserver.com/docs/caddyfile/directives). */
-import type { Site, SiteRule } from '../../model/services/site.ts'
+import type { Site, SiteRule } from '../../model/site.ts'
 import { escapeReplacement, groupReference, stringPrefixOf, URL_PATTERN } from './site-rules.ts'
 import { isProxyHeader, OWN_HEADER } from './traefik-settings.ts'
 import {

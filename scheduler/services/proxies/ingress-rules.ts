@@ -1,6 +1,6 @@
 /** Translates the annotations of ingress-nginx into site rules. Source: `docs/user-guide/nginx-configuration/annotations.md` of its repository. */
 import type { Labels } from '../../model/meta.ts'
-import type { SiteRule } from '../../model/services/site.ts'
+import type { SiteRule } from '../../model/site.ts'
 import { escapeReplacement, groupReference, URL_PATTERN } from './site-rules.ts'
 import {
   optional,

@@ -4,7 +4,7 @@
  */
 import type { Labels } from '../../model/meta.ts'
 import type { Stored } from '../../model/object.ts'
-import type { ServedSite, SiteRule } from '../../model/services/site.ts'
+import type { ServedSite, SiteRule } from '../../model/site.ts'
 import { namespaceOf } from '../../names/namespace.ts'
 import { reviewSettings, type SettingsReview, type UnsupportedSetting } from '../../validate/settings.ts'
 import { SITE_PATTERN_LENGTH_MAX } from '../../validate/site-rules.ts'

@@ -1,5 +1,5 @@
 /** Parses the rules of Traefik's routers, as people write them in labels: ``Host(`a.org`) && PathPrefix(`/api`)``. Linear in the rule's length. */
-import type { Site } from '../../model/services/site.ts'
+import type { Site } from '../../model/site.ts'
 import { literalPrefixOf, normalizeHost } from './places.ts'
 import { stringPrefixOf } from './site-rules.ts'
 

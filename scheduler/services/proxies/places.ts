@@ -1,5 +1,5 @@
 /** Host names, paths and lists in the settings of other proxies. The text is unvalidated, so each function takes linear time. */
-import type { Site } from '../../model/services/site.ts'
+import type { Site } from '../../model/site.ts'
 import type { SettingsReview } from '../../validate/settings.ts'
 
 export type LabelSite = Site & {

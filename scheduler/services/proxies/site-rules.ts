@@ -1,5 +1,5 @@
 /** Questions about the rules of a site, and the RE2 patterns that translations build. */
-import type { Site, SiteRule } from '../../model/services/site.ts'
+import type { Site, SiteRule } from '../../model/site.ts'
 import { literalPrefixOf } from './places.ts'
 
 type Ruled = Pick<Site, 'rules'>

@@ -1,6 +1,6 @@
 /** Translates Traefik's labels into sites. A router with a protection that Tutti cannot enforce becomes a site that denies requests. */
 import type { Labels } from '../../model/meta.ts'
-import type { SiteRule } from '../../model/services/site.ts'
+import type { SiteRule } from '../../model/site.ts'
 import { reviewSettings, type UnsupportedSetting } from '../../validate/settings.ts'
 import { SITE_RULES_MAX } from '../../validate/site-rules.ts'
 import { type Place, parseRule } from './label-rule.ts'

@@ -1,5 +1,5 @@
 /** Translates one of Traefik's middlewares into site rules. Defaults are those of github.com/traefik/traefik, `pkg/middlewares`. */
-import type { SiteRule } from '../../model/services/site.ts'
+import type { SiteRule } from '../../model/site.ts'
 import { findSyntaxProblem } from '../../validate/site-rules.ts'
 import { isFalse } from './places.ts'
 import { escapePattern, escapeReplacement } from './site-rules.ts'

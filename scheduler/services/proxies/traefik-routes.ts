@@ -3,7 +3,7 @@
  * site for both schemes, and chooses the most exact host and then the longest path. Where the two differ, the stricter result counts.
  */
 
-import type { SiteRule } from '../../model/services/site.ts'
+import type { SiteRule } from '../../model/site.ts'
 import { isSame } from '../../primitives/canonical.ts'
 import { type LabelSite, placeKeyOf } from './places.ts'
 import { escapePattern, restrictsAccess, withRules } from './site-rules.ts'

@@ -1,5 +1,5 @@
 /** Turns the settings of another proxy into site rules, and classifies each setting that it has read. */
-import type { SiteRule } from '../../model/services/site.ts'
+import type { SiteRule } from '../../model/site.ts'
 import type { UnsupportedSetting } from '../../validate/settings.ts'
 import { findSyntaxProblem } from '../../validate/site-rules.ts'
 

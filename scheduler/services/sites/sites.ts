@@ -3,7 +3,7 @@
 import type { Meta } from '../../model/meta.ts'
 import type { NodeId } from '../../model/node.ts'
 import type { ClusterObject } from '../../model/object.ts'
-import type { ServedSite } from '../../model/services/site.ts'
+import type { ServedSite } from '../../model/site.ts'
 import type { WorkloadSpec } from '../../model/workload.ts'
 import { bareName, inNamespace, namespaceOf } from '../../names/namespace.ts'
 import { compareText, isSame } from '../../primitives/canonical.ts'

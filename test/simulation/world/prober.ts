@@ -1,5 +1,5 @@
 /** Health checks of virtual containers. The answer takes a moment of the machine's time. */
-import type { Prober } from '../../../node/agent/prober.ts'
+import type { Prober } from '../../../node/agent/prober/prober.ts'
 import type { Clock } from '../../../node/async/clock.ts'
 import type { FakeHost } from '../../../node/runtime/fake/host.ts'
 

@@ -1,7 +1,7 @@
 /** Startup, readiness and liveness checks, hooks, and the time that a pod has. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { Prober } from '../../../node/agent/prober.ts'
+import type { Prober } from '../../../node/agent/prober/prober.ts'
 import { steadyBehavior } from '../../../node/runtime/fake/host.ts'
 import { type ContainerSpec, type HealthCheck, isReady } from '../../../scheduler/index.ts'
 import { AgentWorld, containerSpec, workloadSpec } from '../../harness/agent-world.ts'

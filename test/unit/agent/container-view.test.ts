@@ -7,7 +7,7 @@ import {
   reasonOf,
   reportOf,
   stateOf,
-} from '../../../node/agent/container-view.ts'
+} from '../../../node/agent/container/container-view.ts'
 import type { PodId } from '../../../scheduler/index.ts'
 
 const view = (over: Partial<ContainerView> = {}): ContainerView => ({

@@ -1,7 +1,7 @@
 /** In which order the containers of a pod begin and end, and what a restart of one means for the others. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { endingBefore } from '../../../node/agent/pod-order.ts'
+import { endingBefore } from '../../../node/agent/pod/pod-order.ts'
 import { type BehaviorOf, steadyBehavior } from '../../../node/runtime/fake/host.ts'
 import type { Runtime } from '../../../node/runtime/runtime.ts'
 import type { ContainerSpec } from '../../../scheduler/index.ts'

@@ -1,6 +1,6 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { engineDelayMs, exitActionOf, restartDelayMs } from '../../../node/agent/restart.ts'
+import { engineDelayMs, exitActionOf, restartDelayMs } from '../../../node/agent/container/restart.ts'
 import type { RestartPolicy } from '../../../scheduler/index.ts'
 
 const policyOf = (policy: RestartPolicy['policy'], attemptsMax: number | null = null): RestartPolicy => ({

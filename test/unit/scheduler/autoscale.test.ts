@@ -8,7 +8,7 @@ import {
   type PodUse,
 } from '../../../scheduler/autoscale/desired.ts'
 import { SteadyCount } from '../../../scheduler/autoscale/steady.ts'
-import type { Autoscale } from '../../../scheduler/model/autoscale.ts'
+import type { Autoscale } from '../../../scheduler/model/workload-parts/autoscale.ts'
 import { spec } from '../../harness/api/world.ts'
 import { prng } from '../../harness/prng.ts'
 

@@ -1,5 +1,5 @@
 /**
- * Enforces the rules of sites (`scheduler/model/services/site.ts`). Loaded with the first site that has any. Each rule is compiled to a step, and a
+ * Enforces the rules of sites (`scheduler/model/site.ts`). Loaded with the first site that has any. Each rule is compiled to a step, and a
  * request passes the steps in order until one answers it. The steps see every protocol alike: HTTP/1.1, HTTP/2, gRPC and WebSocket handshakes.
  */
 import { namespaceOf, type SiteRule, type SiteView } from '../../../../scheduler/index.ts'

@@ -1,6 +1,6 @@
 /** When a container that ended is started again, and after how long. Pure; the container's actor obeys. */
-import type { RestartPolicy } from '../../scheduler/index.ts'
-import type { ErrorCode } from '../diagnostics/errors.ts'
+import type { RestartPolicy } from '../../../scheduler/index.ts'
+import type { ErrorCode } from '../../diagnostics/errors.ts'
 
 /** What follows the end of a run. `restart` comes after a delay, the others are final. */
 export type ExitAction = 'restart' | 'succeeded' | 'failed'

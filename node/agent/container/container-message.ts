@@ -1,13 +1,13 @@
 /** What the actor of a container is made with, what is said to it, and what it says to its pod. */
-import type { ContainerSpec, RestartPolicy } from '../../scheduler/index.ts'
-import type { ActorRef } from '../actor/actor.ts'
-import type { ContainerKey, ContainerState, Runtime } from '../runtime/runtime.ts'
-import type { ImageCheckPolicy } from './assignments/image-check.ts'
+import type { ContainerSpec, RestartPolicy } from '../../../scheduler/index.ts'
+import type { ActorRef } from '../../actor/actor.ts'
+import type { ContainerKey, ContainerState, Runtime } from '../../runtime/runtime.ts'
+import type { ImageCheckPolicy } from '../assignments/image-check.ts'
+import type { Prober } from '../prober/prober.ts'
 import type { ChecksEvent } from './checks.actor.ts'
 import type { ContainerView } from './container-view.ts'
 import type { HaltEvent } from './halt.actor.ts'
 import type { LaunchDeps, LaunchEvent } from './launch.actor.ts'
-import type { Prober } from './prober.ts'
 
 /** Told to the pod whenever anything a person could see has changed. */
 export type ContainerEvent = { readonly type: 'container/Changed'; readonly view: ContainerView }

@@ -1,12 +1,12 @@
 /** The graceful shutdown of a pod, for its actor: stops the containers in order within one grace period, then releases what they shared. */
-import type { ActorContext } from '../actor/actor.ts'
-import { messageOf } from '../diagnostics/errors.ts'
-import { podKeyOf } from './assignments/assignments.ts'
-import { type ContainerView, isFinal } from './container-view.ts'
+import type { ActorContext } from '../../actor/actor.ts'
+import { messageOf } from '../../diagnostics/errors.ts'
+import { podKeyOf } from '../assignments/assignments.ts'
+import { type ContainerView, isFinal } from '../container/container-view.ts'
+import { engineDelayMs } from '../container/restart.ts'
 import type { SpawnedMember } from './members.ts'
 import type { PodDeps, PodMessage, ShutdownMessage } from './pod-message.ts'
 import { nextToEnd } from './pod-order.ts'
-import { engineDelayMs } from './restart.ts'
 
 type Context = ActorContext<PodMessage>
 

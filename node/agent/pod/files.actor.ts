@@ -2,14 +2,14 @@
  * Keeps the mounted configs and secrets of a Kubernetes pod current while its containers run. It compares after each start, too: a config may
  * have changed while the image was pulled, or while this program was down.
  */
-import { type ContainerSpec, configOfPod, type Mount } from '../../scheduler/index.ts'
-import type { ActorContext, Behavior } from '../actor/actor.ts'
-import { messageOf, unreachable } from '../diagnostics/errors.ts'
-import type { Runtime } from '../runtime/runtime.ts'
-import { keyOf, type RunSource } from './assignments/assignments.ts'
-import { followsConfigs, liveConfigsOf } from './assignments/live-mounts.ts'
-import { resolveMount, type Sources } from './assignments/resolve.ts'
-import type { ContainerView } from './container-view.ts'
+import { type ContainerSpec, configOfPod, type Mount } from '../../../scheduler/index.ts'
+import type { ActorContext, Behavior } from '../../actor/actor.ts'
+import { messageOf, unreachable } from '../../diagnostics/errors.ts'
+import type { Runtime } from '../../runtime/runtime.ts'
+import { keyOf, type RunSource } from '../assignments/assignments.ts'
+import { followsConfigs, liveConfigsOf } from '../assignments/live-mounts.ts'
+import { resolveMount, type Sources } from '../assignments/resolve.ts'
+import type { ContainerView } from '../container/container-view.ts'
 
 export type FilesMessage =
   /** A config, or the state of a container, may have changed. */

@@ -1,10 +1,10 @@
 /** Ends one run of a container: its preStop hook first, then the stop signal, both within the grace. */
-import type { Hook } from '../../scheduler/index.ts'
-import type { ActorContext, ActorRef, Behavior } from '../actor/actor.ts'
-import { unreachable } from '../diagnostics/errors.ts'
-import type { ContainerKey, RunEnd, Runtime } from '../runtime/runtime.ts'
+import type { Hook } from '../../../scheduler/index.ts'
+import type { ActorContext, ActorRef, Behavior } from '../../actor/actor.ts'
+import { unreachable } from '../../diagnostics/errors.ts'
+import type { ContainerKey, RunEnd, Runtime } from '../../runtime/runtime.ts'
+import type { Prober, ProbeTarget } from '../prober/prober.ts'
 import { type HookEvent, hookActor } from './hook.actor.ts'
-import type { Prober, ProbeTarget } from './prober.ts'
 
 export type HaltEvent =
   /** Null: nothing ran. */

@@ -1,7 +1,7 @@
 /** Runs one hook of a container, once. */
-import type { Hook } from '../../scheduler/index.ts'
-import type { ActorRef, Behavior } from '../actor/actor.ts'
-import type { ProbeResult, Prober, ProbeTarget } from './prober.ts'
+import type { Hook } from '../../../scheduler/index.ts'
+import type { ActorRef, Behavior } from '../../actor/actor.ts'
+import type { ProbeResult, Prober, ProbeTarget } from '../prober/prober.ts'
 
 export type HookEvent = { readonly type: 'hook/Ended'; readonly result: ProbeResult }
 

@@ -2,9 +2,9 @@
  * One container of one pod: prepares, starts, watches, restarts and stops it. One runtime call at a time; what is
  * wanted meanwhile (`isStopping`) is obeyed when the call has answered, so that nothing is left running behind.
  */
-import type { ActorContext, ActorRef, Behavior } from '../actor/actor.ts'
-import { failureOf, unreachable } from '../diagnostics/errors.ts'
-import type { ContainerState, RunEnd } from '../runtime/runtime.ts'
+import type { ActorContext, ActorRef, Behavior } from '../../actor/actor.ts'
+import { failureOf, unreachable } from '../../diagnostics/errors.ts'
+import type { ContainerState, RunEnd } from '../../runtime/runtime.ts'
 import { type ChecksEvent, type RunBefore, RunChecks, type RunHealth } from './checks.actor.ts'
 import type { ContainerDeps, ContainerExited, ContainerMessage } from './container-message.ts'
 import { ContainerRecord, type Transition } from './container-record.ts'

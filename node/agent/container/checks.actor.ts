@@ -8,13 +8,13 @@ import {
   type HealthCheck,
   isSame,
   type Trouble,
-} from '../../scheduler/index.ts'
-import type { ActorContext, ActorRef, Behavior } from '../actor/actor.ts'
-import type { ContainerKey, ContainerState } from '../runtime/runtime.ts'
-import { buildImageCheck, type ImageCheckPolicy } from './assignments/image-check.ts'
+} from '../../../scheduler/index.ts'
+import type { ActorContext, ActorRef, Behavior } from '../../actor/actor.ts'
+import type { ContainerKey, ContainerState } from '../../runtime/runtime.ts'
+import { buildImageCheck, type ImageCheckPolicy } from '../assignments/image-check.ts'
+import type { Prober, ProbeTarget } from '../prober/prober.ts'
 import { type HookEvent, hookActor } from './hook.actor.ts'
 import { type ProbeEvent, probeActor } from './probe.actor.ts'
-import type { Prober, ProbeTarget } from './prober.ts'
 
 /** What is known of a run by now. */
 export type RunHealth = {

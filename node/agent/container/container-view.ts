@@ -8,8 +8,8 @@ import {
   type PodReport,
   type PodState,
   type Trouble,
-} from '../../scheduler/index.ts'
-import type { ContainerState } from '../runtime/runtime.ts'
+} from '../../../scheduler/index.ts'
+import type { ContainerState } from '../../runtime/runtime.ts'
 
 /**
  * `waiting`: not begun, or the engine is away. `delayed`: ended or refused, and due again later. `done`, `failed`

@@ -1,5 +1,5 @@
 /** Who may reach whom. Pods that no policy names are open to all, and reach all. */
-import type { Constraint } from '../placement.ts'
+import type { Constraint } from './placement.ts'
 
 /** By labels of pods, and of their namespaces; or by addresses. */
 export type PolicyPeer =

@@ -5,10 +5,10 @@
 import { type ClientRequest, request } from 'node:http'
 import { request as requestTls } from 'node:https'
 import { connect, isIP } from 'node:net'
-import type { HealthCheck, Hook } from '../../scheduler/index.ts'
-import { failureOf, messageOf } from '../diagnostics/errors.ts'
-import type { ContainerKey, Runtime } from '../runtime/runtime.ts'
-import { askGrpcHealth } from './prober-grpc.ts'
+import type { HealthCheck, Hook } from '../../../scheduler/index.ts'
+import { failureOf, messageOf } from '../../diagnostics/errors.ts'
+import type { ContainerKey, Runtime } from '../../runtime/runtime.ts'
+import { askGrpcHealth } from './grpc.ts'
 
 export type ProbeTarget = {
   readonly key: ContainerKey

@@ -1,6 +1,6 @@
 /** The sentences that tell people how a container ended and when it is tried again. Pure. */
-import type { Trouble } from '../../scheduler/index.ts'
-import type { Failure } from '../diagnostics/errors.ts'
+import type { Trouble } from '../../../scheduler/index.ts'
+import type { Failure } from '../../diagnostics/errors.ts'
 
 /** What shells and inits have agreed to mean. */
 const EXIT_MEANINGS: Readonly<Record<number, string>> = {

@@ -1,8 +1,8 @@
 /** Starts one run of a container: looks up what it needs, prepares it, starts it. Its owner hears each step, and one result. */
-import type { ActorContext, ActorRef, Behavior } from '../actor/actor.ts'
-import { unreachable } from '../diagnostics/errors.ts'
-import type { ContainerRun, ContainerState, Runtime } from '../runtime/runtime.ts'
-import type { Assignment } from './assignments/resolve.ts'
+import type { ActorContext, ActorRef, Behavior } from '../../actor/actor.ts'
+import { unreachable } from '../../diagnostics/errors.ts'
+import type { ContainerRun, ContainerState, Runtime } from '../../runtime/runtime.ts'
+import type { Assignment } from '../assignments/resolve.ts'
 
 export type LaunchEvent =
   /** `text`: how far it is, if that is known. `remark`: what is to be known of the coming run. */

@@ -1,11 +1,11 @@
 /** What the actor of a pod is made with, what is said to it, and what it says to the agent. */
-import type { PodId, PodReport, Revision } from '../../scheduler/index.ts'
-import type { ActorRef } from '../actor/actor.ts'
-import type { ContainerState, Runtime, RuntimeEvent } from '../runtime/runtime.ts'
-import type { RunSource } from './assignments/assignments.ts'
-import type { Sources } from './assignments/resolve.ts'
-import type { ContainerEvent } from './container-message.ts'
-import type { Prober } from './prober.ts'
+import type { PodId, PodReport, Revision } from '../../../scheduler/index.ts'
+import type { ActorRef } from '../../actor/actor.ts'
+import type { ContainerState, Runtime, RuntimeEvent } from '../../runtime/runtime.ts'
+import type { RunSource } from '../assignments/assignments.ts'
+import type { Sources } from '../assignments/resolve.ts'
+import type { ContainerEvent } from '../container/container-message.ts'
+import type { Prober } from '../prober/prober.ts'
 
 export type PodDeps = Omit<RunSource, 'template' | 'lacksSandbox'> & {
   /** `stopped`: it is to end. `gone`: it is to end, and nobody waits for a report. Changes come as `pod/Stop`. */

@@ -1,7 +1,7 @@
 /** Watches the health of one run of one container: when to ask, and how often no must be heard before it counts. */
-import type { ActorContext, ActorRef, Behavior } from '../actor/actor.ts'
-import type { TimedCheck } from './assignments/image-check.ts'
-import type { ProbeResult, Prober, ProbeTarget } from './prober.ts'
+import type { ActorContext, ActorRef, Behavior } from '../../actor/actor.ts'
+import type { TimedCheck } from '../assignments/image-check.ts'
+import type { ProbeResult, Prober, ProbeTarget } from '../prober/prober.ts'
 
 /** What the owner hears: the first success and each recovery; the verdict; and why it is not healthy so far. */
 export type ProbeEvent = { readonly type: 'probe/Verdict'; readonly runtimeId: string } & (

@@ -1,8 +1,8 @@
 /** In which order the containers of a pod begin, end, and begin again after all were down. Pure. */
-import type { ContainerSpec, Pod, RestartPolicy, Revision } from '../../scheduler/index.ts'
-import type { ContainerState } from '../runtime/runtime.ts'
-import type { ContainerView } from './container-view.ts'
-import { exitActionOf } from './restart.ts'
+import type { ContainerSpec, Pod, RestartPolicy, Revision } from '../../../scheduler/index.ts'
+import type { ContainerState } from '../../runtime/runtime.ts'
+import type { ContainerView } from '../container/container-view.ts'
+import { exitActionOf } from '../container/restart.ts'
 
 /** `main`: a container without a role, which the pod is there for. */
 export type Role = 'init' | 'sidecar' | 'main'

@@ -3,16 +3,16 @@
  * report, and ends when the main ones are done, one has failed, or it is told to.
  */
 import assert from 'node:assert'
-import { isEnded, type PodState } from '../../scheduler/index.ts'
-import type { ActorContext, ActorRef, Behavior } from '../actor/actor.ts'
-import { messageOf, unreachable } from '../diagnostics/errors.ts'
-import type { ContainerState } from '../runtime/runtime.ts'
-import { type ContainerView, laterState, reportOf, stateOf } from './container-view.ts'
+import { isEnded, type PodState } from '../../../scheduler/index.ts'
+import type { ActorContext, ActorRef, Behavior } from '../../actor/actor.ts'
+import { messageOf, unreachable } from '../../diagnostics/errors.ts'
+import type { ContainerState } from '../../runtime/runtime.ts'
+import { type ContainerView, laterState, reportOf, stateOf } from '../container/container-view.ts'
+import { durationText } from '../container/reasons.ts'
 import { type FilesMessage, filesActor, hasLiveMounts } from './files.actor.ts'
 import { type SpawnedMember, spawnMembers } from './members.ts'
 import type { PodDeps, PodMessage } from './pod-message.ts'
 import { endingBefore, hasEndedWhole, isAnyUp, mayBegin, outcomeOf, resumeInits } from './pod-order.ts'
-import { durationText } from './reasons.ts'
 import { Shutdown } from './shutdown.ts'
 
 const FIND_RETRY_MS = 1_000

@@ -1,6 +1,6 @@
 /** Which host ports a container met in use. The leader, told of them, finds another port or another node. Pure. */
-import type { PodPort } from '../../scheduler/index.ts'
-import type { Failure } from '../diagnostics/errors.ts'
+import type { PodPort } from '../../../scheduler/index.ts'
+import type { Failure } from '../../diagnostics/errors.ts'
 
 /** What has just ended may hold a port for a moment longer: the leader is told from this refusal on. */
 export const REFUSALS_TOLD = 2

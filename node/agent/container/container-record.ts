@@ -2,8 +2,8 @@
  * The status of one container across its runs, and what follows an exit or a failed start: a retry with backoff, or a final phase.
  * It calls nothing outside. The container's actor owns it, and carries out the transitions that it returns.
  */
-import { failureOf } from '../diagnostics/errors.ts'
-import type { ContainerRun, ContainerState, RunEnd } from '../runtime/runtime.ts'
+import { failureOf } from '../../diagnostics/errors.ts'
+import type { ContainerRun, ContainerState, RunEnd } from '../../runtime/runtime.ts'
 import { blockedPortsOf, REFUSALS_TOLD } from './blocked-ports.ts'
 import type { RunHealth } from './checks.actor.ts'
 import type { ContainerDeps } from './container-message.ts'

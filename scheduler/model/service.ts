@@ -1,5 +1,5 @@
 /** How clients reach pods, or addresses outside the cluster, under one stable name. */
-import type { Constraint } from '../placement.ts'
+import type { Constraint } from './placement.ts'
 
 export type ServicePort = {
   /** Unique within the service. */
