@@ -1,9 +1,9 @@
 /** Flags of `tutti run` that have the names and forms of `docker run`, as fields of a workload file. */
 
-import { CONTENT_KEY, propagationOf } from '../../node/api/manifests/docker-flags.ts'
+import { CONTENT_KEY, propagationOf, splitPair } from '../../node/api/manifests/docker-flags.ts'
 import { omitEmpty } from '../../node/api/manifests/json.ts'
 import { splitWords } from '../../node/api/manifests/shell-words.ts'
-import { isKnownTmpfsOption, tmpfsOptionsOf } from '../../node/api/manifests/tmpfs-options.ts'
+import { parseTmpfsOptions } from '../../node/api/manifests/tmpfs-options.ts'
 import { type Flags, type OptionSpec, option, usage } from '../command.ts'
 
 const repeatable = (flags: string, description: string): OptionSpec => ({
@@ -115,9 +115,9 @@ export const wordsOf = (text: string): readonly string[] => {
 const hostsOf = (hosts: readonly string[]): Record<string, unknown> =>
   Object.fromEntries(
     hosts.map(text => {
-      const at = text.search(/[=:]/)
-      if (at < 1) throw usage(`--add-host must be HOST:ADDRESS, got "${text}"`)
-      return [text.slice(0, at), text.slice(at + 1).replace(/^\[(.*)\]$/, '$1')]
+      const [host, address] = splitPair(text, /[=:]/)
+      if (host === '' || address === undefined) throw usage(`--add-host must be HOST:ADDRESS, got "${text}"`)
+      return [host, address.replace(/^\[(.*)\]$/, '$1')]
     }),
   )
 
@@ -133,27 +133,20 @@ const mountsOf = (flags: Flags): readonly unknown[] => [
 const fieldsOf = (text: string): Readonly<Record<string, string>> =>
   Object.fromEntries(
     text.split(',').map(field => {
-      const at = field.indexOf('=')
-      return at < 0 ? [field, 'true'] : [field.slice(0, at), field.slice(at + 1)]
+      const [name, value = 'true'] = splitPair(field, '=')
+      return [name, value]
     }),
   )
 
 const tmpfsOf = (text: string): Record<string, unknown> => {
   const [path = '', options = ''] = text.split(':')
-  const { size, ro } = fieldsOf(options)
-  const all = options.split(',')
-  const unknown = all.find(option => !isKnownTmpfsOption(option))
+  const { unknown, size = 0, restrictions, access } = parseTmpfsOptions(options)
   if (unknown !== undefined)
     throw usage(`--tmpfs knows size, mode, uid, gid, noexec, nosuid, nodev and ro, not "${unknown}"`)
-  return {
-    path,
-    emptyDir: directoryName(path),
-    memory: size ?? 0,
-    ...tmpfsOptionsOf(all),
-    ...(ro === undefined ? {} : { readOnly: true }),
-  }
+  return { path, emptyDir: directoryName(path), memory: size, ...restrictions, ...access }
 }
 
+/** Unlike `emptyDirName`, this keeps upper case and the full length. Another name would replace running pods. */
 const directoryName = (path: string): string =>
   path.replace(/[^A-Za-z0-9]+/g, '-').replace(/^-|-$/g, '') || 'root'
 

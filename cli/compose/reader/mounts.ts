@@ -5,9 +5,10 @@ import {
   emptyDirName,
   type MountFields,
   parseMount,
+  propagationOf,
 } from '../../../node/api/manifests/docker-flags.ts'
 import { ENGINE_SOCKET, hostPathFor } from '../../../node/api/manifests/engine-socket.ts'
-import { tmpfsOptionsOf } from '../../../node/api/manifests/tmpfs-options.ts'
+import { parseTmpfsOptions, tmpfsOptionsOf } from '../../../node/api/manifests/tmpfs-options.ts'
 import { type Tree, TreeReader } from './values.ts'
 
 /** The top-level sections, by the names in them. */
@@ -37,7 +38,7 @@ const mountsIn = (service: TreeReader, name: string, named: Named): readonly Mou
     )
     return typeof item === 'string' ? shortMount(item, name, named, reader) : longMount(name, named, reader)
   }),
-  ...service.texts('tmpfs').map(text => tmpfsOf(text)),
+  ...service.texts('tmpfs').map(tmpfsOf),
   ...(service.flag('use_api_socket') === true ? [{ path: ENGINE_SOCKET, hostPath: ENGINE_SOCKET }] : []),
   ...filesOf(service, 'configs', named.configs),
   ...filesOf(service, 'secrets', named.secrets),
@@ -82,12 +83,7 @@ const longMount = (service: string, named: Named, reader: TreeReader): readonly 
   const volume = reader.map('volume')
   const tmpfs = reader.map('tmpfs')
   const makesPath = bind?.flag('create_host_path') !== false
-  const propagation = {
-    rslave: 'host-to-container',
-    slave: 'host-to-container',
-    rshared: 'bidirectional',
-    shared: 'bidirectional',
-  }[bind?.text('propagation') ?? '']
+  const propagation = propagationOf(bind?.text('propagation') ?? '')
   const subPath = volume?.text('subpath') ?? null
   const size = tmpfs?.bytes('size') ?? null
   bind?.text('selinux')
@@ -116,7 +112,7 @@ const longMount = (service: string, named: Named, reader: TreeReader): readonly 
             ...mount,
             hostPath: source,
             ...(makesPath ? { create: 'directory' } : {}),
-            ...(propagation === undefined ? {} : { propagation }),
+            ...(propagation.ok ? propagation.value : {}),
           },
         ]
       reader.notes.refuse(reader.path, 'needs a source: the path on the host')
@@ -144,17 +140,11 @@ const tmpfsModeOf = (tmpfs: TreeReader): readonly string[] => {
 }
 
 /** `/run`, `/tmp:size=64m,mode=1777`. */
-export const tmpfsOf = (text: string): Mount => {
+const tmpfsOf = (text: string): Mount => {
   const [path = '', options = ''] = text.split(':')
   const size = /(?:^|,)size=(\w+)/.exec(options)?.[1]
-  const isReadOnly = /(?:^|,)ro(?:,|$)/.test(options)
-  return {
-    path,
-    emptyDir: emptyDirName(path),
-    memory: size ?? 0,
-    ...tmpfsOptionsOf(options.split(',')),
-    ...(isReadOnly ? { readOnly: true } : {}),
-  }
+  const { restrictions, access } = parseTmpfsOptions(options)
+  return { path, emptyDir: emptyDirName(path), memory: size ?? 0, ...restrictions, ...access }
 }
 
 const filesOf = (

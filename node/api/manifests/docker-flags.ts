@@ -1,6 +1,6 @@
 /** Short forms that people know from `docker run` and compose files: mounts, devices, limits. Pure; each refusal completes a sentence. */
 import { isMap } from './json.ts'
-import { type Parsed, shown } from './quantities.ts'
+import { type Parsed, refuse } from './quantities.ts'
 
 /** The one key that configs and secrets of Docker and compose files have. */
 export const CONTENT_KEY = 'content'
@@ -16,10 +16,14 @@ export type MountFields = {
   readonly propagation?: 'host-to-container' | 'bidirectional'
 }
 
-const refuse = (message: string, value: unknown): Parsed<never> => ({
-  ok: false,
-  message: `${message}, got ${shown(value)}`,
-})
+/** `A=1`, split at the first separator. Without a separator there is no value. */
+export const splitPair = (
+  text: string,
+  separator: string | RegExp,
+): readonly [name: string, value?: string] => {
+  const at = typeof separator === 'string' ? text.indexOf(separator) : text.search(separator)
+  return at < 0 ? [text] : [text.slice(0, at), text.slice(at + 1)]
+}
 
 /** Docker's names; those that begin with r also take the mounts below the path. */
 const PROPAGATION: Readonly<Record<string, MountFields['propagation']>> = {
@@ -118,9 +122,4 @@ const limitOf = (value: unknown): number | null => {
 
 /** `A=1`. A name without a value removes the variable of the image, which has no effect here. */
 export const variablesOf = (texts: readonly string[]): Readonly<Record<string, string>> =>
-  Object.fromEntries(
-    texts.flatMap(text => {
-      const at = text.indexOf('=')
-      return at < 0 ? [] : [[text.slice(0, at), text.slice(at + 1)]]
-    }),
-  )
+  Object.fromEntries(texts.map(text => splitPair(text, '=')).filter(([, value]) => value !== undefined))

@@ -1,109 +1,192 @@
-/** What `docker run` can say about one container, by the names of its flags. For documents that have such flags inside. Pure. */
+/**
+ * Parses the flags of `docker run`, given by their long names, into the fields of a container and its pod, and writes them back. Fleet units have the
+ * flags as words, and Mesos documents as `parameters`. The syntax of the values is in `docker-flags.ts`, which workload files and the CLI use too. Pure.
+ */
 import type { ContainerSpec, Mount, PodTemplate } from '../../../scheduler/index.ts'
 import { invalid } from '../../diagnostics/errors.ts'
-import { parseDevice, parseMount, parseUlimit } from './docker-flags.ts'
+import { emptyDirName, parseDevice, parseMount, parseUlimit, splitPair } from './docker-flags.ts'
+import { omitUndefined, omitUnset } from './json.ts'
+import { type Parsed, parseMemory } from './quantities.ts'
+import { parseTmpfsOptions } from './tmpfs-options.ts'
 
-export type DockerParts = {
+export type DockerFlag = readonly [name: string, value: string]
+
+/** Null: the text is no such value. */
+type Parser<Value> = { readonly wanted: string; parse(text: string): Value | null }
+
+const SIZE: Parser<number> = {
+  wanted: 'a size such as 64m',
+  parse(text) {
+    const parsed = parseMemory(text)
+    return parsed.ok ? parsed.value : null
+  },
+}
+const SWAP: Parser<number> = {
+  wanted: 'a size such as 64m, or -1',
+  parse: text => (text === '-1' ? -1 : SIZE.parse(text)),
+}
+const INTEGER: Parser<number> = {
+  wanted: 'an integer',
+  parse: text => (/^-?\d{1,15}$/.test(text) ? Number(text) : null),
+}
+const SWITCH: Parser<boolean> = {
+  wanted: 'true or false',
+  parse: text => (/^(?:|1|true)$/i.test(text) ? true : /^(?:0|false)$/i.test(text) ? false : null),
+}
+const CPU_SET: Parser<string> = {
+  wanted: 'a list such as 0-3,6',
+  parse: text => (/^[\d,-]{1,256}$/.test(text) ? text : null),
+}
+
+/** Flags that are a field of Docker's HostConfig. */
+const OPTIONS = new Map<string, readonly [field: string, parser: Parser<unknown>]>([
+  ['shm-size', ['ShmSize', SIZE]],
+  ['init', ['Init', SWITCH]],
+  ['memory-swap', ['MemorySwap', SWAP]],
+  ['memory-swappiness', ['MemorySwappiness', INTEGER]],
+  ['oom-kill-disable', ['OomKillDisable', SWITCH]],
+  ['oom-score-adj', ['OomScoreAdj', INTEGER]],
+  ['pids-limit', ['PidsLimit', INTEGER]],
+  ['cpu-shares', ['CpuShares', INTEGER]],
+  ['cpuset-cpus', ['CpusetCpus', CPU_SET]],
+  ['cpuset-mems', ['CpusetMems', CPU_SET]],
+  ['blkio-weight', ['BlkioWeight', INTEGER]],
+])
+
+/** With the value `host`, these share a namespace with the node. */
+const NAMESPACES = { net: 'network', pid: 'pid', ipc: 'ipc', uts: 'uts', userns: 'user' } as const
+const DNS_LISTS = { dns: 'servers', 'dns-search': 'search', 'dns-option': 'options' } as const
+
+/** What every document with such flags supports. The last four have no effect: Tutti has its own labels, names and logs. */
+export const BASIC_FLAGS: readonly string[] =
+  `env volume ulimit device cap-add cap-drop security-opt group-add add-host workdir user hostname entrypoint label name log-driver
+  log-opt`.split(/\s+/)
+
+export const ALL_FLAGS: readonly string[] = [
+  ...BASIC_FLAGS,
+  ...OPTIONS.keys(),
+  ...Object.keys({ ...NAMESPACES, ...DNS_LISTS }),
+  ...['read-only', 'stop-signal', 'sysctl', 'tmpfs'],
+]
+
+const parseValue = <Value>(key: string, text: string, { wanted, parse }: Parser<Value>): Value => {
+  const value = parse(text)
+  if (value !== null) return value
+  throw invalid(`the parameter ${key} must be ${wanted}, got "${text.slice(0, 100)}"`)
+}
+
+const unwrap = <Value>(key: string, parsed: Parsed<Value>): Value => {
+  if (parsed.ok) return parsed.value
+  throw invalid(`the parameter ${key} ${parsed.message}`)
+}
+
+const parseVolume = (text: string): Mount => {
+  const {
+    path,
+    hostPath,
+    volume,
+    emptyDir = 'data',
+    readOnly,
+    propagation,
+  } = unwrap('volume', parseMount(text))
+  const options = omitUndefined({ readOnly, propagation })
+  if (hostPath !== undefined) return { path, source: { hostPath, create: 'directory' }, ...options }
+  return { path, source: volume === undefined ? { emptyDir } : { volume }, ...options }
+}
+
+/** `/run:rw,noexec,size=64m` */
+const parseTmpfs = (text: string): Mount => {
+  const [path, options = ''] = splitPair(text, ':')
+  const { unknown, size = '0', restrictions, access } = parseTmpfsOptions(options)
+  if (unknown !== undefined) throw invalid(`the parameter tmpfs has the unsupported option "${unknown}"`)
+  const memoryBytes = parseValue('tmpfs', size, SIZE)
+  return { path, source: { emptyDir: emptyDirName(path), memoryBytes, ...restrictions }, ...access }
+}
+
+/** `NAME=VALUE` texts as a map. The last value of a name counts, and the name `__proto__` is ignored. */
+const parsePairs = <Value>(
+  texts: readonly string[],
+  separator: string,
+  parse: (text: string) => Value,
+): Record<string, Value> =>
+  Object.fromEntries(
+    texts
+      .map(text => splitPair(text, separator))
+      .map(([name, value = '']) => [name, parse(value)] as const)
+      .filter(([name]) => name !== '__proto__'),
+  )
+
+export type DockerSettings = {
   readonly env: Record<string, string>
-  readonly mounts: Mount[]
-  readonly ulimits: Record<string, readonly [soft: number, hard: number]>
-  readonly capAdd: string[]
-  readonly capDrop: string[]
-  readonly devices: NonNullable<NonNullable<ContainerSpec['security']>['devices']>[number][]
-  readonly profiles: string[]
-  readonly groups: string[]
-  readonly hosts: Record<string, string>
-  workingDir?: string
-  user?: string
-  hostname?: string
-  readonly entrypoint: string[]
+  /** Docker's flag takes one word. Here it may be repeated, once for each word. */
+  readonly entrypoint: readonly string[]
+  readonly user?: string
+  readonly mounts: readonly Mount[]
+  readonly container: Partial<ContainerSpec>
+  readonly pod: Partial<PodTemplate>
 }
 
-export const noParts = (): DockerParts => ({
-  env: {},
-  mounts: [],
-  ulimits: {},
-  capAdd: [],
-  capDrop: [],
-  devices: [],
-  profiles: [],
-  groups: [],
-  hosts: {},
-  entrypoint: [],
-})
+/** Settings for which a document has a syntax of its own. */
+export type HostAccess = { readonly isPrivileged: boolean; readonly hasHostNetwork: boolean }
 
-const pairOf = (text: string, sign: string): readonly [string, string] => {
-  const at = text.indexOf(sign)
-  return at < 0 ? [text, ''] : [text.slice(0, at), text.slice(at + 1)]
+/** The caller rejects the flags that its document does not support. Throws E_INVALID. */
+export const parseDockerFlags = (flags: readonly DockerFlag[], asked: HostAccess): DockerSettings => {
+  const all = (key: string): readonly string[] =>
+    flags.flatMap(([name, value]) => (name === key ? [value] : []))
+  const last = <Value>(key: string, parser: Parser<Value>): Value | undefined =>
+    all(key)
+      .map(text => parseValue(key, text, parser))
+      .at(-1)
+  const isShared = (key: string): boolean => {
+    const usual = key === 'net' ? 'bridge' : 'private'
+    const parse = (text: string) => (text === 'host' ? true : text === usual ? false : null)
+    return last(key, { wanted: `host or ${usual}`, parse }) ?? (key === 'net' && asked.hasHostNetwork)
+  }
+  const user = all('user').at(-1)
+  return {
+    env: parsePairs(all('env'), '=', String),
+    entrypoint: all('entrypoint'),
+    ...(user === undefined ? {} : { user }),
+    mounts: [...all('volume').map(parseVolume), ...all('tmpfs').map(parseTmpfs)],
+    container: omitUnset({
+      workingDir: all('workdir').at(-1),
+      groups: all('group-add'),
+      ulimits: parsePairs(all('ulimit'), '=', text => unwrap('ulimit', parseUlimit(text))),
+      stopSignal: all('stop-signal')
+        .at(-1)
+        ?.toUpperCase()
+        .replace(/^(?!SIG)/, 'SIG'),
+      security: omitUnset({
+        privileged: asked.isPrivileged && (true as const),
+        readOnlyRootFilesystem: last('read-only', SWITCH) === true && (true as const),
+        capAdd: all('cap-add'),
+        capDrop: all('cap-drop'),
+        devices: all('device').map(text => unwrap('device', parseDevice(text))),
+        profiles: all('security-opt'),
+      }),
+      dockerOptions: omitUndefined(
+        Object.fromEntries([...OPTIONS].map(([key, [field, parser]]) => [field, last(key, parser)])),
+      ),
+    }),
+    pod: omitUnset({
+      hostname: all('hostname').at(-1),
+      hostAliases: parsePairs(all('add-host'), ':', String),
+      hostNamespaces: Object.entries(NAMESPACES).flatMap(([key, name]) => (isShared(key) ? [name] : [])),
+      dns: omitUnset({ servers: all('dns'), search: all('dns-search'), options: all('dns-option') }),
+      sysctls: Object.fromEntries(
+        all('sysctl')
+          .map(text => splitPair(text, '='))
+          .map(([name, value = '']) => [name, value]),
+      ),
+    }),
+  }
 }
 
-const READERS: Readonly<Record<string, (value: string, parts: DockerParts) => void>> = {
-  env: (value, { env }) => {
-    const [name, text] = pairOf(value, '=')
-    env[name] = text
-  },
-  volume(value, { mounts }) {
-    const parsed = parseMount(value)
-    if (!parsed.ok) throw invalid(`the parameter volume ${parsed.message}`)
-    const { path, hostPath, volume, readOnly, propagation, emptyDir = 'data' } = parsed.value
-    const source =
-      hostPath === undefined
-        ? volume === undefined
-          ? { emptyDir }
-          : { volume }
-        : ({ hostPath, create: 'directory' } as const)
-    mounts.push({
-      path,
-      source,
-      ...(readOnly ? { readOnly } : {}),
-      ...(propagation === undefined ? {} : { propagation }),
-    })
-  },
-  ulimit(value, { ulimits }) {
-    const [name, text] = pairOf(value, '=')
-    const parsed = parseUlimit(text)
-    if (!parsed.ok) throw invalid(`the parameter ulimit ${parsed.message}`)
-    ulimits[name] = parsed.value
-  },
-  device(value, { devices }) {
-    const parsed = parseDevice(value)
-    if (!parsed.ok) throw invalid(`the parameter device ${parsed.message}`)
-    devices.push(parsed.value)
-  },
-  'cap-add': (value, { capAdd }) => void capAdd.push(value),
-  'cap-drop': (value, { capDrop }) => void capDrop.push(value),
-  'security-opt': (value, { profiles }) => void profiles.push(value),
-  'group-add': (value, { groups }) => void groups.push(value),
-  'add-host': (value, { hosts }) => {
-    const [name, address] = pairOf(value, ':')
-    hosts[name] = address
-  },
-  workdir: (value, parts) => void Object.assign(parts, { workingDir: value }),
-  user: (value, parts) => void Object.assign(parts, { user: value }),
-  hostname: (value, parts) => void Object.assign(parts, { hostname: value }),
-  // More than one word, which Docker's flag cannot take, is a parameter for each.
-  entrypoint: (value, { entrypoint }) => void entrypoint.push(value),
-  // Tutti has labels, output and names of its own.
-  label: () => undefined,
-  name: () => undefined,
-  'log-driver': () => undefined,
-  'log-opt': () => undefined,
-}
-
-export const DOCKER_PARAMETERS: readonly string[] = Object.keys(READERS)
-
-/** False: there is no such parameter. Throws E_INVALID for a wrong value. */
-export const readParameter = (parts: DockerParts, key: string, value: string): boolean => {
-  const read = Object.hasOwn(READERS, key) ? READERS[key] : undefined
-  read?.(value, parts)
-  return read !== undefined
-}
-
-/** Without variables, mounts, the user and an entrypoint. */
-export const parametersOf = (
+/** The `BASIC_FLAGS`, except for variables, mounts, the user and the entrypoint. */
+export const writeBasicFlags = (
   { workingDir, groups = [], ulimits = {}, security = {} }: ContainerSpec,
   { hostname, hostAliases = {} }: PodTemplate,
-): readonly (readonly [key: string, value: string])[] => {
+): readonly DockerFlag[] => {
   const { capAdd = [], capDrop = [], profiles = [], devices = [] } = security
   return [
     ...(workingDir === undefined ? [] : ([['workdir', workingDir]] as const)),
@@ -118,4 +201,25 @@ export const parametersOf = (
     ...Object.entries(ulimits).map(([name, limits]) => ['ulimit', `${name}=${limits.join(':')}`] as const),
     ...Object.entries(hostAliases).map(([name, to]) => ['add-host', `${name}:${to}`] as const),
   ]
+}
+
+/** The other flags, except for tmpfs mounts and the host network. */
+export const writeExtendedFlags = (container: ContainerSpec, pod: PodTemplate): readonly DockerFlag[] => {
+  const { dockerOptions = {}, security, stopSignal } = container
+  const { dns = {}, sysctls = {}, hostNamespaces = [] } = pod
+  const pairs: readonly (readonly [key: string, values: readonly string[]])[] = [
+    ...[...OPTIONS].map(([key, [field, { parse }]]) => {
+      const text = String(dockerOptions[field])
+      // Other clients may set a value that the parameter cannot express.
+      return [key, parse(text) === dockerOptions[field] ? [text] : []] as const
+    }),
+    ...Object.entries(NAMESPACES).map(
+      ([key, name]) => [key, key !== 'net' && hostNamespaces.includes(name) ? ['host'] : []] as const,
+    ),
+    ...Object.entries(DNS_LISTS).map(([key, list]) => [key, dns[list] ?? []] as const),
+    ['read-only', security?.readOnlyRootFilesystem ? ['true'] : []],
+    ['stop-signal', stopSignal === undefined ? [] : [stopSignal]],
+    ['sysctl', Object.entries(sysctls).map(([name, value]) => `${name}=${value}`)],
+  ]
+  return pairs.flatMap(([key, values]) => values.map(value => [key, value] as const))
 }

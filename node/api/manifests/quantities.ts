@@ -58,7 +58,7 @@ export const shown = (value: unknown): string => {
   return text.length > 60 ? `${text.slice(0, 57)}…"` : text
 }
 
-const refuse = (message: string, value: unknown): Parsed<never> => ({
+export const refuse = (message: string, value: unknown): Parsed<never> => ({
   ok: false,
   message: `${message}, got ${shown(value)}`,
 })

@@ -14,6 +14,26 @@ export const tmpfsOptionsOf = (all: readonly string[]): { readonly options?: rea
 export const isKnownTmpfsOption = (option: string): boolean =>
   isTmpfsOption(option) || /^(?:|rw|ro|exec|suid|dev|size=.*)$/.test(option)
 
+type TmpfsOptions = {
+  /** The first option that Tutti does not support. */
+  readonly unknown: string | undefined
+  /** The last size, as written. */
+  readonly size: string | undefined
+  readonly restrictions: { readonly options?: readonly string[] }
+  readonly access: { readonly readOnly?: true }
+}
+
+/** `rw,noexec,size=64m`: what follows the path in `--tmpfs`. */
+export const parseTmpfsOptions = (text: string): TmpfsOptions => {
+  const all = text.split(',')
+  return {
+    unknown: all.find(option => !isKnownTmpfsOption(option)),
+    size: all.findLast(option => option.startsWith('size='))?.slice('size='.length),
+    restrictions: tmpfsOptionsOf(all),
+    access: all.includes('ro') ? { readOnly: true } : {},
+  }
+}
+
 /** From `TmpfsOptions` of the Engine API: `{ Mode: 448, Options: [["noexec"], ["uid", "5"]] }`. */
 export const readTmpfsOptions = (fields: DocumentReader): { readonly options?: readonly string[] } => {
   const mode = fields.number('Mode', 0)

@@ -1,10 +1,10 @@
 /** `docker run …` in a unit, and the container that it asks for. Pure. */
 import type { ContainerSpec, PodTemplate, Port } from '../../../../scheduler/index.ts'
 import {
-  type DockerParts,
-  noParts,
-  parametersOf,
-  readParameter,
+  BASIC_FLAGS,
+  type DockerFlag,
+  parseDockerFlags,
+  writeBasicFlags,
 } from '../../../api/manifests/docker-parameters.ts'
 import { omitUnset } from '../../../api/manifests/json.ts'
 import { parseMemory, parsePort } from '../../../api/manifests/quantities.ts'
@@ -40,16 +40,11 @@ const WITHOUT_EFFECT = new Set([
   'interactive',
 ])
 
-/** The parameters whose parts `readDockerRun` uses, or that need no effect. Another one would be accepted and then lost. */
-const PARAMETERS = new Set(
-  `volume ulimit device cap-add cap-drop security-opt group-add add-host workdir user hostname entrypoint label name log-driver
-  log-opt`.split(/\s+/),
-)
-
 type Run = {
-  readonly parts: DockerParts
+  /** The flags that `parseDockerFlags` reads. */
+  readonly flags: DockerFlag[]
   readonly ports: Port[]
-  readonly flags: Set<string>
+  readonly switches: Set<string>
   memoryBytes: number
   network: string
   /** The value of a variable of the unit, for `-e NAME`; null: the flag sets nothing. */
@@ -75,7 +70,7 @@ const takeFlag = (run: Run, name: string, value: string): void => {
     case 'env': {
       const own = value.includes('=') ? null : run.lookUp(value)
       if (value.includes('=') || own !== null)
-        readParameter(run.parts, name, own === null ? value : `${value}=${own}`)
+        run.flags.push([name, own === null ? value : `${value}=${own}`])
       return
     }
     case 'memory': {
@@ -91,14 +86,15 @@ const takeFlag = (run: Run, name: string, value: string): void => {
     case 'tty':
     case 'privileged':
     case 'read-only':
-      if (!/^(?:false|f|0)$/i.test(value)) run.flags.add(name)
+      if (!/^(?:false|f|0)$/i.test(value)) run.switches.add(name)
       return
     default:
-      if (!PARAMETERS.has(name) || !readParameter(run.parts, name, value))
+      if (!BASIC_FLAGS.includes(name))
         throw invalid({
           message: `--${name} of docker run is not supported in a unit`,
           try: 'a workload file (tutti help workload-file), or leave it out',
         })
+      run.flags.push([name, value])
   }
 }
 
@@ -108,7 +104,7 @@ const SINGLE_DASH =
 
 /** What stands behind `docker run`. Throws E_INVALID. */
 export const readDockerRun = (words: readonly string[], lookUp: Run['lookUp']): DockerRun => {
-  const run: Run = { parts: noParts(), ports: [], flags: new Set(), memoryBytes: 0, network: '', lookUp }
+  const run: Run = { flags: [], ports: [], switches: new Set(), memoryBytes: 0, network: '', lookUp }
   let at = 0
   while (words[at]?.startsWith('-')) {
     const word = words[at++]!
@@ -136,39 +132,23 @@ export const readDockerRun = (words: readonly string[], lookUp: Run['lookUp']): 
   }
   const image = words[at]
   if (image === undefined) throw invalid('docker run needs an image')
-  const { parts, ports, flags, memoryBytes, network } = run
+  const { flags, ports, switches, memoryBytes, network } = run
+  const { env, entrypoint, user, mounts, container, pod } = parseDockerFlags(
+    [...flags, ['read-only', String(switches.has('read-only'))]],
+    { isPrivileged: switches.has('privileged'), hasHostNetwork: network === 'host' },
+  )
+  const networks = ['', 'host', 'bridge'].includes(network) ? [] : [{ name: network, aliases: [] }]
   return {
     container: {
       image,
       command: words.slice(at + 1),
-      env: parts.env,
+      env,
       ports,
       resources: { cpuMillis: 0, memoryBytes },
-      ...omitUnset({
-        entrypoint: parts.entrypoint,
-        workingDir: parts.workingDir,
-        user: parts.user,
-        groups: parts.groups,
-        mounts: parts.mounts,
-        ulimits: parts.ulimits,
-        tty: flags.has('tty') && (true as const),
-        security: omitUnset({
-          privileged: flags.has('privileged') && (true as const),
-          readOnlyRootFilesystem: flags.has('read-only') && (true as const),
-          capAdd: parts.capAdd,
-          capDrop: parts.capDrop,
-          devices: parts.devices,
-          profiles: parts.profiles,
-        }),
-      }),
+      ...omitUnset({ entrypoint, user, mounts, tty: switches.has('tty') && (true as const) }),
+      ...container,
     },
-    pod: omitUnset({
-      hostname: parts.hostname,
-      hostAliases: parts.hosts,
-      hostNamespaces: network === 'host' ? (['network'] as const) : [],
-      networks:
-        network === '' || network === 'host' || network === 'bridge' ? [] : [{ name: network, aliases: [] }],
-    }),
+    pod: { ...pod, ...omitUnset({ networks }) },
   }
 }
 
@@ -210,7 +190,7 @@ export const writeDockerRun = (container: ContainerSpec, pod: PodTemplate): read
     ...(security?.readOnlyRootFilesystem ? ['--read-only'] : []),
     ...(pod.hostNamespaces?.includes('network') ? ['--net=host'] : flag('net', network?.name ?? null)),
     ...entrypoint.map(word => `--entrypoint=${word}`),
-    ...parametersOf(container, pod).map(([name, value]) => `--${name}=${value}`),
+    ...writeBasicFlags(container, pod).map(([name, value]) => `--${name}=${value}`),
     image ?? '',
     ...command,
   ]
