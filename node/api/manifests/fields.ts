@@ -61,6 +61,18 @@ const isDeeper = (value: Json, levels: number): boolean =>
   value !== null &&
   (levels === 0 || Object.values(value).some(inner => isDeeper(inner, levels - 1)))
 
+/**
+ * The rejections that a write adds. An earlier version may have stored a setting that is rejected now; its object can still be scaled, labelled and
+ * stopped. `readStored` is called only if there are rejections.
+ */
+export const findNewRejections = (
+  rejections: readonly string[],
+  readStored: () => readonly string[],
+): readonly string[] => {
+  const stored = new Set(rejections.length === 0 ? [] : readStored())
+  return rejections.filter(rejection => !stored.has(rejection))
+}
+
 /** Throws E_INVALID that names each rejected setting and says what to do instead. */
 export const assertEnforceable = ({ rejections }: Pick<SettingsReview, 'rejections'>): void => {
   if (rejections.length === 0) return

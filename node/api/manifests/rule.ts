@@ -15,6 +15,7 @@ import {
   assertEnforceable,
   documentPathOf,
   type Fields,
+  findNewRejections,
   limitWarnings,
   reviewFields,
   type SpecPath,
@@ -166,9 +167,7 @@ export const acceptDocument = (
   present = row?.spec ?? null,
 ): Accepted => {
   const { document, warnings, rejections } = reviewFields(translation.fields, received)
-  // An earlier version may have stored a protective setting. Its workload can still be scaled, labelled and stopped.
-  const stored = rejections.length === 0 ? [] : storedRejections(translation, row)
-  assertEnforceable({ rejections: rejections.filter(rejection => !stored.includes(rejection)) })
+  assertEnforceable({ rejections: findNewRejections(rejections, () => storedRejections(translation, row)) })
   const asked = translation.read(document, present)
   const spec =
     row === null || present === null

@@ -1,4 +1,5 @@
 /** Admission of sites, for every API: a write may add neither a protection that Tutti cannot enforce nor the hostname of another namespace. */
+
 import {
   findAddedHosts,
   findHostConflict,
@@ -16,6 +17,7 @@ import {
   type WorkloadSpec,
 } from '../../../../scheduler/index.ts'
 import { Failure, invalid } from '../../../diagnostics/errors.ts'
+import { findNewRejections } from '../../manifests/fields.ts'
 import { type Call, type OperationDeps, submit, together } from '../operation.ts'
 import { checkSiteRules } from './site-rules.ts'
 
@@ -29,14 +31,13 @@ const abridge = (sentences: readonly string[]): readonly string[] =>
     ? sentences
     : [...sentences.slice(0, SENTENCES_MAX), `and ${sentences.length - SENTENCES_MAX} more settings of sites`]
 
-/** Rejections that are already stored do not block a write, so that their object can still be scaled and updated. Throws E_INVALID. */
+/** `before` is null for a new object. Throws E_INVALID. */
 export const assertNoNewRejections = (
   before: SettingsReview | null,
   after: SettingsReview,
   hint: string,
 ): void => {
-  const stored = new Set(before?.rejections)
-  const added = after.rejections.filter(rejection => !stored.has(rejection))
+  const added = findNewRejections(after.rejections, () => before?.rejections ?? [])
   if (added.length === 0) return
   throw invalid({
     message: abridge(added).join('\n'),

@@ -1,6 +1,6 @@
 /** Writes one object: the rules for every kind, the lock, and the answer. */
 import { DEFAULT_NAMESPACE, isSame, type State } from '../../../../scheduler/index.ts'
-import { assertEnforceable } from '../../../api/manifests/fields.ts'
+import { assertEnforceable, findNewRejections } from '../../../api/manifests/fields.ts'
 import { isMap, type Json, omitUndefined } from '../../../api/manifests/json.ts'
 import { WRITE_TIMEOUT_MS } from '../../../api/operations/operation.ts'
 import type { Reply } from '../../../api/requests/reply.ts'
@@ -192,8 +192,8 @@ const checkProtections = async (
   before: KubernetesObject | null,
 ): Promise<readonly string[]> => {
   const { warnings, rejections } = reviewObject(kind, wanted)
-  const stored = rejections.length === 0 || before === null ? [] : reviewObject(kind, before).rejections
-  assertEnforceable({ rejections: rejections.filter(rejection => !stored.includes(rejection)) })
+  const readStored = () => (before === null ? [] : reviewObject(kind, before).rejections)
+  assertEnforceable({ rejections: findNewRejections(rejections, readStored) })
   return [...rejections, ...warnings]
 }
 
