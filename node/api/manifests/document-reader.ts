@@ -105,5 +105,5 @@ export class DocumentReader {
   }
 }
 
-const wrongType = (path: string, wanted: string, value: Json): Failure =>
+export const wrongType = (path: string, wanted: string, value: Json): Failure =>
   invalidField(path, `${path} must be ${wanted}, got ${shown(value)}`)

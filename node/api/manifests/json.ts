@@ -12,6 +12,9 @@ export const mapOf = (value: unknown, ...names: readonly string[]): JsonMap => {
   return isMap(found) ? found : {}
 }
 
+/** The value, if it is a list. Empty otherwise. */
+export const listOf = (value: Json | undefined): readonly Json[] => (Array.isArray(value) ? value : [])
+
 /** Those in a list. Empty if there is none. */
 export const mapsOf = (value: unknown): readonly JsonMap[] =>
   Array.isArray(value) ? value.filter(isMap) : []
@@ -29,6 +32,9 @@ export const omitEmpty = <Value>(
   Object.fromEntries(
     Object.entries(fields).filter((entry): entry is [string, NonNullable<Value>] => !isEmpty(entry[1])),
   )
+
+export const omitKeys = <Fields extends object>(fields: Fields, keys: readonly string[]): Fields =>
+  Object.fromEntries(Object.entries(fields).filter(([key]) => !keys.includes(key))) as Fields
 
 type Some<Fields> = { readonly [Name in keyof Fields]?: Exclude<Fields[Name], null | undefined | false> }
 

@@ -1,6 +1,6 @@
 /** The cluster as `docker info` and `docker version` show it: as if it were one engine. Pure. */
 import { type Node, namespaceOf } from '../../../scheduler/index.ts'
-import { mapOf } from '../../api/manifests/json.ts'
+import { mapOf, omitKeys } from '../../api/manifests/json.ts'
 import type { ViewInput } from '../../api/operations/view-input.ts'
 import type { Caller } from '../../api/requests/request.ts'
 import { allContainers } from './containers/containers.ts'
@@ -114,9 +114,6 @@ const nodeLines = (nodes: readonly Node[]): readonly (readonly [string, string])
     ]),
 ]
 
-const without = (map: Fields, names: readonly string[]): Fields =>
-  Object.fromEntries(Object.entries(map).filter(([name]) => !names.includes(name)))
-
 /** By the version that they came with. */
 const NEW: readonly (readonly [version: string, names: readonly string[]])[] = [
   ['1.44', ['CDISpecDirs']],
@@ -148,17 +145,17 @@ export const infoFor = (info: Fields, { isBelow, keepsFieldsOf }: Dialogue): Fie
   const keepsCommits = keepsFieldsOf('1.49')
   const commitOf = (value: unknown): Fields => {
     const commit = mapOf(value)
-    return keepsCommits ? { Expected: commit.ID, ...commit } : without(commit, ['Expected'])
+    return keepsCommits ? { Expected: commit.ID, ...commit } : omitKeys(commit, ['Expected'])
   }
   return {
-    ...without(info, names),
+    ...omitKeys(info, names),
     ...Object.fromEntries(COMMITS.map(name => [name, commitOf(info[name])])),
     Runtimes: Object.fromEntries(
       Object.entries(mapOf(info.Runtimes)).map(([name, runtime]) => [
         name,
-        without(mapOf(runtime), isBelow('1.44') ? ['status'] : []),
+        omitKeys(mapOf(runtime), isBelow('1.44') ? ['status'] : []),
       ]),
     ),
-    RegistryConfig: without(mapOf(info.RegistryConfig), keepsCommits ? [] : REGISTRY_FIELDS_GONE),
+    RegistryConfig: omitKeys(mapOf(info.RegistryConfig), keepsCommits ? [] : REGISTRY_FIELDS_GONE),
   }
 }

@@ -1,7 +1,9 @@
 /** Routes for streams: events and logs, one JSON value a line. */
+
 import type { Pod, State } from '../../../scheduler/index.ts'
 import type { DialectDeps } from '../../api/dialect.ts'
 import { nearest } from '../../api/manifests/nearest.ts'
+import { type LogTarget } from '../../api/operations/logs.ts'
 import { VIEWER } from '../../api/operations/operation.ts'
 import { ownTarget } from '../../api/requests/access.ts'
 import { listed } from '../../api/requests/names.ts'
@@ -9,7 +11,7 @@ import { jsonLines, type Reply } from '../../api/requests/reply.ts'
 import { type ApiRequest, flagOf, numberOf } from '../../api/requests/request.ts'
 import { type Route, route } from '../../api/requests/route.ts'
 import { Failure, invalid, notFound } from '../../diagnostics/errors.ts'
-import { checkTarget, logTarget, type PodTarget, previousTarget } from './target.ts'
+import { checkTarget, logTarget, previousTarget } from './target.ts'
 import { eventsView } from './view-access.ts'
 
 const TAIL_MAX = 100_000
@@ -58,7 +60,7 @@ export const streamRoutes = ({ gateway, clock, operations }: DialectDeps): reado
 }
 
 /** A pod that several targets mean is one. */
-const anyOf = (targets: readonly PodTarget[]): PodTarget => ({
+const anyOf = (targets: readonly LogTarget[]): LogTarget => ({
   pods: state => [...new Set(targets.flatMap(target => target.pods(state)))],
   isOnePod: targets.every(target => target.isOnePod),
 })

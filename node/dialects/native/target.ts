@@ -1,4 +1,5 @@
 /** The pods that a target means, now and as the state moves on. */
+
 import {
   findTarget,
   isEnded,
@@ -10,19 +11,13 @@ import {
   type State,
   slotKey,
 } from '../../../scheduler/index.ts'
+import { type LogTarget } from '../../api/operations/logs.ts'
 import { nearestWorkload, nodeNamed } from '../../api/requests/names.ts'
 import { type Failure, notFound } from '../../diagnostics/errors.ts'
 import type { Caller } from '../../peers/caller.ts'
 
-export type PodTarget = {
-  /** The pods that the target means in a state. */
-  pods(state: State): readonly Pod[]
-  /** Whether it names one pod for good: nothing more can come once that has ended. */
-  readonly isOnePod: boolean
-}
-
 /** Throws E_NOT_FOUND with a guess. */
-export const podTarget = (state: State, text: string): PodTarget => {
+export const podTarget = (state: State, text: string): LogTarget => {
   const target = findTarget(state, text)
   if (target === null) throw unknownTarget(state, text)
   if (target.type === 'pod') {
@@ -38,7 +33,7 @@ export const podTarget = (state: State, text: string): PodTarget => {
 }
 
 /** The same for logs: each pod that a slot of a batch has had did a part of its work. */
-export const logTarget = (state: State, text: string): PodTarget => {
+export const logTarget = (state: State, text: string): LogTarget => {
   const target = podTarget(state, text)
   if (target.isOnePod) return target
   const isShown = (now: State, pod: Pod): boolean => pod.workload !== text || !isScaledAway(now, pod)
@@ -54,7 +49,7 @@ const isScaledAway = ({ workloads }: State, pod: Pod): boolean => {
 }
 
 /** The same for `--previous`: a pod without an ended run stands for its predecessor, which a deploy, a move or a failure has ended. */
-export const previousTarget = (state: State, text: string): PodTarget => {
+export const previousTarget = (state: State, text: string): LogTarget => {
   const target = podTarget(state, text)
   return {
     ...target,

@@ -1,6 +1,6 @@
 /** Whether policies and configuration are in effect on all nodes. The facts come from the replicated state, so every node says the same. Pure. */
 import { type ClusterObject, findPolicyGaps, type Pod, type State } from '../../../../scheduler/index.ts'
-import { type Json, mapOf } from '../../manifests/json.ts'
+import { type Json, listOf, mapOf } from '../../manifests/json.ts'
 import { type Diagnosis, failure, ok, warning } from './diagnosis.ts'
 import { few } from './pairs.ts'
 
@@ -76,8 +76,6 @@ const isDocumentOnly = ({ objects }: State, { spec, manifests }: ClusterObject):
     backend => 'service' in mapOf(backend),
   )
 }
-
-const listOf = (value: Json | undefined): readonly Json[] => (Array.isArray(value) ? value : [])
 
 export const judgeReloads = ({ failedReloads }: Enforcement): Diagnosis =>
   failedReloads.length === 0

@@ -1,5 +1,5 @@
 /** `Config` and `HostConfig` of `docker inspect`: what was asked for, with the defaults of an engine, in its order. Pure. */
-import { type Json, type JsonMap, mapOf } from '../../../api/manifests/json.ts'
+import { type Json, type JsonMap, listOf, mapOf, omitKeys } from '../../../api/manifests/json.ts'
 import type { Dialogue } from '../versions.ts'
 
 const SHM_BYTES = 64 * 2 ** 20
@@ -133,11 +133,6 @@ const withDefaults = (given: JsonMap, defaults: Readonly<Record<string, Json | u
   return Object.fromEntries(entries.filter((entry): entry is [string, Json] => entry[1] !== undefined))
 }
 
-const listOf = (value: Json | undefined): readonly Json[] => (Array.isArray(value) ? value : [])
-
-const without = (map: JsonMap, names: readonly string[]): JsonMap =>
-  Object.fromEntries(Object.entries(map).filter(([name]) => !names.includes(name)))
-
 /** Kernels do not limit it any more. */
 const KERNEL_MEMORY = ['KernelMemory', 'KernelMemoryTCP']
 
@@ -169,7 +164,7 @@ export const hostConfigOf = (document: JsonMap, { isBelow, keepsFieldsOf }: Dial
     },
     HOST,
   )
-  return without(shown, [
+  return omitKeys(shown, [
     ...(keepsFieldsOf('1.42') ? [] : KERNEL_MEMORY),
     ...(isBelow('1.43') ? ['Annotations'] : []),
   ])
@@ -178,5 +173,5 @@ export const hostConfigOf = (document: JsonMap, { isBelow, keepsFieldsOf }: Dial
 export const configOf = (document: JsonMap, { keepsFieldsOf }: Dialogue): JsonMap => {
   const config = withDefaults(document, CONFIG)
   if (keepsFieldsOf('1.52')) return config
-  return without(config, ['MacAddress', ...(config.OnBuild === null ? ['OnBuild'] : [])])
+  return omitKeys(config, ['MacAddress', ...(config.OnBuild === null ? ['OnBuild'] : [])])
 }

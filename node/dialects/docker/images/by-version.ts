@@ -1,10 +1,7 @@
 /** Images as each version of Docker's API shows them, whichever version the engine speaks that has them. Pure. */
-import type { JsonMap } from '../../../api/manifests/json.ts'
+import { isUnset, type JsonMap, omitKeys } from '../../../api/manifests/json.ts'
 import { type ImageDocument, NO_DIGEST, NO_TAG } from '../../../api/operations/images/documents.ts'
 import type { Dialogue } from '../versions.ts'
-
-const without = <Document extends object>(document: Document, names: readonly string[]): Document =>
-  Object.fromEntries(Object.entries(document).filter(([name]) => !names.includes(name))) as Document
 
 const sizeFor = ({ Size }: ImageDocument, { keepsFieldsOf }: Dialogue): object =>
   Size !== undefined && keepsFieldsOf('1.44') ? { VirtualSize: Size } : {}
@@ -20,7 +17,7 @@ export const listedImage = (image: ImageDocument, dialogue: Dialogue): ImageDocu
   const [tags, digests] = [image.RepoTags ?? [], image.RepoDigests ?? []]
   const isNameless = tags.length === 0 && dialogue.keepsFieldsOf('1.43')
   return {
-    ...without(image, ['VirtualSize', ...unknownTo(dialogue)]),
+    ...omitKeys(image, ['VirtualSize', ...unknownTo(dialogue)]),
     RepoTags: isNameless ? [NO_TAG] : tags,
     RepoDigests: isNameless && digests.length === 0 ? [NO_DIGEST] : digests,
     ...sizeFor(image, dialogue),
@@ -34,12 +31,9 @@ const OF_CONTAINERS =
   )
 const LEFT_OUT_EMPTY = ['Parent', 'Comment', 'DockerVersion', 'Author']
 
-const isEmpty = (value: unknown): boolean =>
-  !value || (typeof value === 'object' && Object.keys(value).length === 0)
-
 const emptyIn = (document: object, names: readonly string[] = Object.keys(document)): readonly string[] => {
   const fields = document as JsonMap
-  return names.filter(name => isEmpty(fields[name]))
+  return names.filter(name => isUnset(fields[name]))
 }
 
 /** As in `GET /images/NAME/json`. */
@@ -53,10 +47,10 @@ export const inspectedFor = (image: ImageDocument, dialogue: Dialogue): ImageDoc
     ...(keepsFieldsOf('1.52') ? [] : emptyIn(image, LEFT_OUT_EMPTY)),
   ]
   return {
-    ...without(image, gone),
+    ...omitKeys(image, gone),
     ...sizeFor(image, dialogue),
     ...(Config && !keepsFieldsOf('1.50')
-      ? { Config: without(Config, [...OF_CONTAINERS, ...(keepsFieldsOf('1.52') ? [] : emptyIn(Config))]) }
+      ? { Config: omitKeys(Config, [...OF_CONTAINERS, ...(keepsFieldsOf('1.52') ? [] : emptyIn(Config))]) }
       : {}),
   }
 }

@@ -1,4 +1,5 @@
 /** Workloads as `docker service ls` and `docker service inspect` show them. Pure. */
+
 import {
   countWanted,
   isOverdue,
@@ -9,6 +10,7 @@ import {
 } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import { type Row, shownDocument } from '../../../api/manifests/rule.ts'
+import { isoTime } from '../../../api/operations/view-input.ts'
 import { rowId } from '../../../encoding/row-id.ts'
 import { withDefaults } from './services/defaults.ts'
 import { withIds } from './services/references.ts'
@@ -47,8 +49,8 @@ export const serviceOf = (
   return {
     ID: serviceId(state, workload),
     Version: { Index: Math.max(modifiedIndex, statusIndex) },
-    CreatedAt: timeOf(createdAtMs),
-    UpdatedAt: timeOf(modifiedAtMs),
+    CreatedAt: isoTime(createdAtMs),
+    UpdatedAt: isoTime(modifiedAtMs),
     Spec,
     ...(previous === undefined ? {} : { PreviousSpec: specOf(previous) }),
     Endpoint: {
@@ -62,14 +64,12 @@ export const serviceOf = (
       ? {
           JobStatus: {
             JobIteration: jobIterationOf(workload),
-            LastExecution: timeOf(workload.batch?.startedAtMs ?? createdAtMs),
+            LastExecution: isoTime(workload.batch?.startedAtMs ?? createdAtMs),
           },
         }
       : {}),
   }
 }
-
-const timeOf = (ms: number): string => new Date(ms).toISOString()
 
 const countsOf = (state: State, workload: Workload): object => {
   const states = podsOfWorkload(state, workload.spec.name).map(pod => pod.state)
@@ -102,8 +102,8 @@ const updateStatusOf = (workload: Workload): object | null => {
   const { startedAtMs, endedAtMs } = rollout
   return {
     State: updateStateOf(rollout, isPaused === true),
-    StartedAt: timeOf(startedAtMs),
-    ...(endedAtMs === undefined ? {} : { CompletedAt: timeOf(endedAtMs) }),
+    StartedAt: isoTime(startedAtMs),
+    ...(endedAtMs === undefined ? {} : { CompletedAt: isoTime(endedAtMs) }),
     Message: messageOf(rollout, isPaused === true, spec.name),
   }
 }

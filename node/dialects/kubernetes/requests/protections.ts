@@ -1,11 +1,9 @@
 /** Protective settings of Kubernetes objects that no field table covers: labels, annotations, and fields of kinds that are no workloads. Pure. */
 import { reviewSettings, type SettingsReview, type UnsupportedSetting } from '../../../../scheduler/index.ts'
-import { type Json, type JsonMap, mapOf } from '../../../api/manifests/json.ts'
+import { type Json, type JsonMap, listOf, mapOf } from '../../../api/manifests/json.ts'
 import type { KubernetesObject } from '../object.ts'
 
 type Setting = readonly [name: string, setting: UnsupportedSetting | null]
-
-const listOf = (value: Json | undefined): readonly Json[] => (Array.isArray(value) ? value : [])
 
 const PUBLIC_PORT = {
   refused:

@@ -1,6 +1,6 @@
 /** Validates a NetworkPolicy by the rules of Kubernetes (pkg/apis/networking/validation), and limits its size. Pure. */
 import { BlockList, isIP } from 'node:net'
-import { type Json, type JsonMap, mapOf } from '../../../api/manifests/json.ts'
+import { type Json, type JsonMap, listOf, mapOf } from '../../../api/manifests/json.ts'
 import { labelProblems } from '../checks/metadata.ts'
 import { qualifiedName } from '../checks/names.ts'
 import { forbiddenField, invalidValue, problemsIn, required } from '../checks/problems.ts'
@@ -30,8 +30,6 @@ export const policyProblems = (document: JsonMap): Problems => {
     'spec',
   )
 }
-
-const listOf = (value: Json | undefined): readonly Json[] => (Array.isArray(value) ? value : [])
 
 const sizeProblems = (spec: JsonMap): Problems => {
   const rules = [...mapsOf(spec, 'ingress'), ...mapsOf(spec, 'egress')]

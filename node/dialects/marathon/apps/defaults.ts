@@ -1,5 +1,5 @@
 /** What Marathon adds to an app that a client sends: clients expect it back. Pure. */
-import { isMap, isUnset, type Json, type JsonMap, mapOf } from '../../../api/manifests/json.ts'
+import { isMap, isUnset, type Json, type JsonMap, listOf, mapOf } from '../../../api/manifests/json.ts'
 import { DELAY_SECONDS, isMesosCheck, isUsualDelay } from './checks.ts'
 
 const USUAL: JsonMap = {
@@ -101,8 +101,6 @@ const withCheckDefaults = (sent: JsonMap): JsonMap => {
 }
 
 type Assign = (number: Json | undefined, at: number) => number
-
-const listOf = (value: Json | undefined): readonly Json[] => (Array.isArray(value) ? value : [])
 
 const withNetworks = (app: JsonMap): JsonMap => {
   const container = mapOf(app.container)

@@ -1,5 +1,13 @@
 /** An app as Marathon stores it: without fields of old versions, and with a strategy that fits its volumes. Pure. */
-import { isMap, isUnset, type Json, type JsonMap, mapOf, omitEmpty } from '../../../api/manifests/json.ts'
+import {
+  isMap,
+  isUnset,
+  type Json,
+  type JsonMap,
+  listOf,
+  mapOf,
+  omitEmpty,
+} from '../../../api/manifests/json.ts'
 
 /** What a client sends. Defaults of other fields come later. */
 export const receivedApp = (app: JsonMap): JsonMap => {
@@ -28,8 +36,6 @@ const usualStrategy = (app: JsonMap): JsonMap | null => {
   })
   return hasVolumes ? { minimumHealthCapacity: 0.5, maximumOverCapacity: 0 } : null
 }
-
-const listOf = (value: Json | undefined): readonly Json[] => (Array.isArray(value) ? value : [])
 
 /** `ipAddress` was the field for networks, and had the ports of an app that maps none. */
 const withoutAddress = (app: JsonMap, address: JsonMap): JsonMap => {

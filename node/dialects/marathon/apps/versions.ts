@@ -1,16 +1,17 @@
 /** Versions of an app are called by their time. Pure. */
-import type { Version, Workload } from '../../../../scheduler/index.ts'
 
-const iso = (ms: number): string => new Date(ms).toISOString()
+import type { Version, Workload } from '../../../../scheduler/index.ts'
+import { isoTime } from '../../../api/operations/view-input.ts'
 
 const presentMs = ({ modifiedAtMs, createdAtMs = 0 }: Workload): number => modifiedAtMs ?? createdAtMs
 
-export const versionOf = (workload: Workload): string => iso(presentMs(workload))
+export const versionOf = (workload: Workload): string => isoTime(presentMs(workload))
 
 /** When its program last changed, which scaling does not. */
-export const configuredAt = (workload: Workload): string => iso(workload.origin?.atMs ?? presentMs(workload))
+export const configuredAt = (workload: Workload): string =>
+  isoTime(workload.origin?.atMs ?? presentMs(workload))
 
-const timeOf = ({ origin, endedAtMs }: Version): string => iso(origin?.atMs ?? endedAtMs)
+const timeOf = ({ origin, endedAtMs }: Version): string => isoTime(origin?.atMs ?? endedAtMs)
 
 /** Of the pods of a generation. */
 export const versionAt = (workload: Workload, generation: number): string => {
@@ -30,7 +31,7 @@ export const findVersion = (
   workload: Workload,
   time: string,
 ): Pick<Workload, 'spec' | 'manifests'> | null => {
-  const wanted = iso(Date.parse(time) || 0)
+  const wanted = isoTime(Date.parse(time) || 0)
   if (wanted === versionOf(workload) || wanted === configuredAt(workload)) return workload
   return workload.versions?.find(each => timeOf(each) === wanted) ?? null
 }

@@ -1,6 +1,5 @@
 /** Jobs with how they went, and the graph of what follows what. Pure. */
-import type { Run, Workload } from '../../../../scheduler/index.ts'
-import { inNamespace, namespaceOf } from '../../../../scheduler/index.ts'
+import { bareName, inNamespace, namespaceOf, type Run, type Workload } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import { shownDocument } from '../../../api/manifests/rule.ts'
 import { JOBS } from './translation.ts'
@@ -11,14 +10,10 @@ export const isJob = ({ spec }: Workload): boolean => spec.schedule !== undefine
 export const nameOfJob = (workload: Workload): string =>
   String((shownDocument(JOBS, workload) as JsonMap).name)
 
-const withoutNamespace = (name: string): string => name.slice(name.indexOf('/') + 1)
-
 /** Whether `name` is the name of the job. The workload's name does not tell, because `a b` and `a#b` give the same name. */
 export const hasJobName = (workload: Workload, name: string): boolean => {
   const sent = JSON.parse(workload.manifests?.[JOBS.name] ?? '{}') as { readonly name?: string }
-  return [nameOfJob(workload), sent.name].some(
-    own => own !== undefined && withoutNamespace(own) === withoutNamespace(name),
-  )
+  return [nameOfJob(workload), sent.name].some(own => own !== undefined && bareName(own) === bareName(name))
 }
 
 const runsOf = ({ runs }: Workload): readonly Run[] => runs?.recent ?? []

@@ -1,7 +1,15 @@
 /** Pods of Marathon: several containers that share a network and volumes. */
 import { isSame, type WorkloadSpec } from '../../../../scheduler/index.ts'
 import { DocumentReader } from '../../../api/manifests/document-reader.ts'
-import { isMap, type Json, type JsonMap, mapOf, omitDefault, omitEmpty } from '../../../api/manifests/json.ts'
+import {
+  isMap,
+  type Json,
+  type JsonMap,
+  listOf,
+  mapOf,
+  omitDefault,
+  omitEmpty,
+} from '../../../api/manifests/json.ts'
 import { byFields, byValue, mergeRules } from '../../../api/manifests/merge.ts'
 import type { Translation } from '../../../api/manifests/rule.ts'
 import { readConstraints, writeConstraints } from '../apps/constraints.ts'
@@ -137,8 +145,6 @@ const withOwn = (merged: Json, written: Json): Json => {
   })
   return { ...rest, containers }
 }
-
-const listOf = (value: Json | undefined): readonly Json[] => (Array.isArray(value) ? value : [])
 
 export const PODS: Translation = {
   name: 'marathon-pod',

@@ -1,5 +1,6 @@
 /** Messages of Mesos as JSON: checks what a client has sent, and adds the defaults to what it gets. Pure. */
 
+import { wrongType } from '../../../api/manifests/document-reader.ts'
 import { isMap, isUnset, type Json, type JsonMap } from '../../../api/manifests/json.ts'
 import { shown } from '../../../api/manifests/quantities.ts'
 import { type Failure, invalidField } from '../../../diagnostics/errors.ts'
@@ -44,22 +45,19 @@ const below = (path: string, name: string): string => (path === '' ? name : `${p
 
 const missing = ({ value }: Field, given: Json, place: string): Failure =>
   given !== null && value.type === 'enum'
-    ? wrong(place, `one of ${[...value.numbers.keys()].join(', ')}`, given)
+    ? wrongType(place, `one of ${[...value.numbers.keys()].join(', ')}`, given)
     : invalidField(place, `the required field ${place} is missing`)
-
-const wrong = (place: string, wanted: string, value: Json): Failure =>
-  invalidField(place, `${place} must be ${wanted}, got ${shown(value)}`)
 
 const checkField = ({ form, value: type }: Field, value: Json, place: string, inside: Inside): Json => {
   if (form === 'list') {
-    if (!Array.isArray(value)) throw wrong(place, 'a list', value)
+    if (!Array.isArray(value)) throw wrongType(place, 'a list', value)
     const items = value
       .map((item: Json, at) => (item === null ? null : checkValue(type, item, `${place}[${at}]`, inside)))
       .filter(item => item !== null)
     return items.length === 0 ? null : items
   }
   if (form !== 'map') return checkValue(type, value, place, inside)
-  if (!isMap(value)) throw wrong(place, 'a map', value)
+  if (!isMap(value)) throw wrongType(place, 'a map', value)
   const entries = Object.entries(value).flatMap(([key, item]): readonly [string, Json][] => {
     const checked = item === null ? null : checkValue(type, item, `${place}.${key}`, inside)
     return checked === null ? [] : [[key, checked]]
@@ -71,21 +69,22 @@ const checkField = ({ form, value: type }: Field, value: Json, place: string, in
 const checkValue = (type: ValueType, value: Json, place: string, inside: Inside): Json => {
   switch (type.type) {
     case 'message':
-      if (!isMap(value)) throw wrong(place, 'a map', value)
+      if (!isMap(value)) throw wrongType(place, 'a map', value)
       return checkMessage(type, value, { path: place, depth: inside.depth + 1, onUnknown: inside.onUnknown })
     case 'string':
-      if (typeof value !== 'string') throw wrong(place, 'text', value)
+      if (typeof value !== 'string') throw wrongType(place, 'text', value)
       return value
     case 'bool':
-      if (typeof value !== 'boolean') throw wrong(place, 'true or false', value)
+      if (typeof value !== 'boolean') throw wrongType(place, 'true or false', value)
       return value
     case 'enum':
-      if (typeof value !== 'string') throw wrong(place, 'a name', value)
+      if (typeof value !== 'string') throw wrongType(place, 'a name', value)
       if (type.numbers.has(value)) return value
       inside.onUnknown?.(`${place} = ${shown(value)}`, place.slice(place.lastIndexOf('.') + 1))
       return null
     case 'bytes':
-      if (typeof value !== 'string' || /[^A-Za-z0-9+/=\s]/.test(value)) throw wrong(place, 'base64', value)
+      if (typeof value !== 'string' || /[^A-Za-z0-9+/=\s]/.test(value))
+        throw wrongType(place, 'base64', value)
       return Buffer.from(value, 'base64').toString('base64')
     case 'double':
       // JSON has no number for infinity, so documents keep the text that Mesos uses.
@@ -95,7 +94,7 @@ const checkValue = (type: ValueType, value: Json, place: string, inside: Inside)
     case 'whole': {
       const whole = Math.trunc(numberOf(value, place))
       if (whole < type.min || whole > type.max)
-        throw wrong(place, `a number from ${type.min} to ${type.max}`, value)
+        throw wrongType(place, `a number from ${type.min} to ${type.max}`, value)
       // Clients send the largest number of 64 bits for "no limit". It gets rounded up to one too many: take the next smaller one.
       return whole >= 2 ** 63 && whole === type.max ? whole * (1 - Number.EPSILON / 2) : whole
     }
@@ -104,7 +103,7 @@ const checkValue = (type: ValueType, value: Json, place: string, inside: Inside)
 
 const numberOf = (value: Json, place: string): number => {
   const isNumber = typeof value === 'string' ? /^-?\d+(\.\d+)?$/.test(value) : typeof value === 'number'
-  if (!isNumber || !Number.isFinite(Number(value))) throw wrong(place, 'a number', value)
+  if (!isNumber || !Number.isFinite(Number(value))) throw wrongType(place, 'a number', value)
   return Number(value)
 }
 

@@ -1,11 +1,12 @@
 /** The events that operators subscribe to. The leader sends them, because only it knows which schedulers are connected. */
-import { namespaceOf, type RowChange } from '../../../../scheduler/index.ts'
+
 import type { DialectDeps } from '../../../api/dialect.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { createNotifier, pause } from '../../../async/stream.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
 import { recordOf, writeMessage } from '../messages/messages.ts'
+import { frameworkOfChange } from '../tasks/task.ts'
 import type { FrameworkView } from './framework-view.ts'
 import { agentNews, frameworkNews } from './news.ts'
 import { getState } from './state.ts'
@@ -19,13 +20,6 @@ const LOOK_MS = 1_000
 const GATHER_MS = 20
 /** After the death of a leader there is a new one within a second. */
 const LEADER_WITHIN_MS = 10_000
-
-const frameworkOf = (change: RowChange): string | null => {
-  if (change.table === 'pod') return namespaceOf((change.after ?? change.before)!.workload)
-  if (change.table === 'workload' || change.table === 'object')
-    return namespaceOf((change.after ?? change.before)!.spec.name)
-  return null
-}
 
 type Changes = {
   /** Namespaces with changes since the last call. Null: any may have changed. */
@@ -41,7 +35,7 @@ const followChanges = ({ gateway, clock, log }: DialectDeps, signal: AbortSignal
     const fromIndex = gateway.state().index + 1
     for await (const entry of gateway.entries({ fromIndex, follow: true, signal })) {
       if ('type' in entry) hasGap = true
-      else for (const change of entry.changes) changed.add(frameworkOf(change) ?? '')
+      else for (const change of entry.changes) changed.add(frameworkOfChange(change) ?? '')
       notifier.notify()
     }
   }

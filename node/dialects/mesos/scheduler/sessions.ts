@@ -1,11 +1,11 @@
 /** The schedulers that are connected to this node, while it leads: one for each framework. */
-import { type NodeId, namespaceOf, type RowChange } from '../../../../scheduler/index.ts'
+import type { NodeId } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { idOf } from '../executor/rows.ts'
 import type { Viewer } from '../operator/view.ts'
-import type { TaskKeeper } from '../tasks/task.ts'
+import { frameworkOfChange, type TaskKeeper } from '../tasks/task.ts'
 import type { Admits } from './constraints.ts'
 import { frameworkKey, lastStreamOf, REMOVED, rolesOf } from './frameworks.ts'
 import { InverseOffers } from './inverse-offers.ts'
@@ -33,13 +33,6 @@ export type Connected = {
   readonly inverseOffers: InverseOffers
   /** Ends the connection, after a last event. */
   close(event?: JsonMap): void
-}
-
-const frameworkOf = (change: RowChange): string | null => {
-  if (change.table === 'pod') return namespaceOf((change.after ?? change.before)!.workload)
-  if (change.table === 'workload' || change.table === 'object')
-    return namespaceOf((change.after ?? change.before)!.spec.name)
-  return null
 }
 
 export class Sessions {
@@ -172,7 +165,7 @@ export class Sessions {
       follow: true,
       signal,
     })) {
-      const frameworks = 'type' in entry ? this.#byFramework.keys() : entry.changes.map(frameworkOf)
+      const frameworks = 'type' in entry ? this.#byFramework.keys() : entry.changes.map(frameworkOfChange)
       for (const framework of frameworks) {
         if (framework === null || !this.#byFramework.has(framework)) continue
         if (changed.size === 0) clock.after(GATHER_MS, send)

@@ -1,5 +1,5 @@
 /** Tasks of frameworks, as Mesos' clients see them. Most are workloads; those of a framework's own executor are parts of its pod. */
-import type { State } from '../../../../scheduler/index.ts'
+import { namespaceOf, type RowChange, type State } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 
@@ -30,4 +30,12 @@ export type TaskKeeper = {
   acknowledge(request: ApiRequest, task: Task): Promise<void>
   /** Its last status was acknowledged, or its framework is gone. */
   forget(request: ApiRequest, task: Task): Promise<void>
+}
+
+/** The namespace of the changed row, which may be that of a framework. */
+export const frameworkOfChange = (change: RowChange): string | null => {
+  if (change.table === 'pod') return namespaceOf((change.after ?? change.before)!.workload)
+  if (change.table === 'workload' || change.table === 'object')
+    return namespaceOf((change.after ?? change.before)!.spec.name)
+  return null
 }

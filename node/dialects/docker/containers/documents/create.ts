@@ -8,7 +8,7 @@ import {
   volumeNameOf,
 } from '../../../../../scheduler/index.ts'
 import { DocumentReader } from '../../../../api/manifests/document-reader.ts'
-import { isUnset, type Json, type JsonMap, mapOf } from '../../../../api/manifests/json.ts'
+import { isUnset, type Json, type JsonMap, listOf, mapOf } from '../../../../api/manifests/json.ts'
 import type { Translation } from '../../../../api/manifests/rule.ts'
 import type { Caller } from '../../../../api/requests/request.ts'
 import { Failure, hasCode, invalid } from '../../../../diagnostics/errors.ts'
@@ -131,8 +131,6 @@ const sharedMounts = ({ spec, pod }: Container): readonly Mount[] =>
     if (!('volume' in source)) return [mount]
     return [{ ...mount, source: { volume: bareName(volumeNameOf(pod.workload, pod.slot, source)) } }]
   })
-
-const listOf = (value: Json | undefined): readonly Json[] => (Array.isArray(value) ? value : [])
 
 /** The client's entries come first and take precedence. */
 const MAPS = ['ExposedPorts', 'Labels', 'Volumes']
