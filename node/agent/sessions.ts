@@ -55,7 +55,7 @@ export const createLocalSessions = (source: SessionSource): Open =>
   })
 
 /**
- * `docker run` wants the output of a command that may end at once, and whose container may be removed right after that. So it attaches
+ * A client that runs a command needs its output, even if the command exits at once and its container is then removed. So the client attaches
  * while the container starts.
  */
 const untilBegun = async (

@@ -81,7 +81,7 @@ const podVariables = ({ node, pod, isBatch }: RunSource): Readonly<Record<string
   TUTTI_WORKLOAD: pod.workload,
   TUTTI_SLOT: String(pod.slot),
   TUTTI_INDEX: String(pod.slot - 1),
-  // As Kubernetes names it. Many programs read it to find their share of the work.
+  // The conventional name for an indexed job's index. Many programs read it to find their share of the work.
   ...(isBatch ? { JOB_COMPLETION_INDEX: String(pod.slot - 1) } : {}),
   TUTTI_NODE: node.name,
 })

@@ -1,4 +1,4 @@
-/** Which mounts follow their configs while the container runs. As in Kubernetes, a mount with a `subPath` does not. Pure. */
+/** Which mounts follow their configs while the container runs. A mount with a `subPath` does not. Pure. */
 import {
   type FileSource,
   hasLiveConfigs,
@@ -9,7 +9,7 @@ import {
 
 type ConfigFiles = Extract<FileSource, { readonly config: string }>
 
-/** The configs of the mount that are named as Kubernetes names them. Empty: it never changes. */
+/** Returns the mount's config references that have a `kind`. Empty: the mount never changes. */
 export const liveConfigsOf = ({ source, subPath }: Mount): readonly ConfigFiles[] =>
   subPath === undefined
     ? ('projected' in source ? source.projected : [source]).filter(

@@ -37,7 +37,7 @@ export const podInfoOf = (
   return values[info]?.() ?? null
 }
 
-/** `app="web"`: the lines that programs know from Kubernetes' downward API. */
+/** `app="web"`: the format of label files in the downward API. */
 const linesOf = (labels: Labels): string =>
   Object.entries(labels)
     .map(([key, value]) => `${key}=${JSON.stringify(value)}\n`)

@@ -1,4 +1,4 @@
-/** Reads the credentials for registries that a container names: configs or secrets with a `config.json` of Docker. */
+/** Reads the credentials for registries that a container names: configs or secrets in the `config.json` format of registry clients. */
 import { type Config, type ContainerSpec, registryConfigOfPod, type State } from '../../../scheduler/index.ts'
 import type { ContainerRun } from '../../runtime/runtime.ts'
 
@@ -9,7 +9,7 @@ export type ConfigSources = {
   }
 }
 
-/** As Kubernetes names it in secrets of both types, and as the file is called. */
+/** The keys in the two types of image pull secrets, and the name of the file itself. */
 const KEYS = ['.dockerconfigjson', '.dockercfg', 'config.json']
 
 /** A missing one keeps no container from starting: the image may be here, or public. The reason of a failed pull names it. */

@@ -4,7 +4,7 @@ import { POD_ADDRESS } from '../../runtime/pod-address.ts'
 import type { RunSource } from './assignments.ts'
 import type { Variables } from './variables.ts'
 
-/** Units in which programs ask how much their node has: `$(TUTTI_NODE_MEMORY_1Mi)`. Kubernetes has no others. */
+/** Units in which programs ask how much their node has: `$(TUTTI_NODE_MEMORY_1Mi)`. The downward API allows no other divisors. */
 const CPU_UNITS: Readonly<Record<string, number>> = { '1': 1_000, '1m': 1 }
 const MEMORY_UNITS: Readonly<Record<string, number>> = {
   '1': 1,

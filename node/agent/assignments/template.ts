@@ -9,7 +9,7 @@ import {
 } from '../../../scheduler/index.ts'
 import { rowId } from '../../encoding/row-id.ts'
 
-/** As `docker ps` shows it. Docker makes it the host name of a container, and a name in its networks. */
+/** The short form of a container id. Docker Engine uses it as the container's hostname and as a network alias. */
 const SHORT_ID_LENGTH = 12
 
 /** Null: its workload is gone. */

@@ -1,4 +1,4 @@
-/** `$(NAME)` in commands and variables, as Kubernetes has it: `$$(NAME)` is the text `$(NAME)`, and unknown names stay as they are. Pure. */
+/** Expands `$(NAME)` in commands and environment variables. `$$(NAME)` is the literal `$(NAME)`, and unknown names stay as they are. Pure. */
 import { Failure } from '../../diagnostics/errors.ts'
 
 /** `secret`: whoever sees it must not see the text that it becomes part of. */

@@ -58,7 +58,7 @@ export type ChecksDeps = {
 /** What was known of this very run before this program started. */
 export type RunBefore = Pick<RunHealth, 'health' | 'isReady'>
 
-/** Kubernetes gives the hook no limit; a command that hangs for an hour does not end. */
+/** A spec sets no timeout for the post-start hook. A command that has hung for an hour is not expected to finish. */
 const POST_START_MS_MAX = 3_600_000
 
 const PREFIXES: Readonly<Record<Kind, readonly [failing: string, failed: string]>> = {

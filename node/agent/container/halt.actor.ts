@@ -27,7 +27,7 @@ export type HaltDeps = {
   readonly owner: ActorRef<HaltEvent>
 }
 
-/** What a hook leaves for the stop signal, unless the whole grace is shorter (as in Kubernetes). */
+/** What a hook leaves for the stop signal, unless the whole grace is shorter. */
 const SIGNAL_MS_MIN = 2_000
 
 export const haltActor = (deps: HaltDeps): Behavior<HaltMessage> => {

@@ -91,7 +91,7 @@ export const probeActor = (deps: ProbeDeps): Behavior<ProbeMessage> => {
     start(ctx) {
       const delayMs = Math.max(0, (check.initialDelayMs ?? 0) - deps.ageMs)
       startedAtMs = ctx.monotonicMs() + delayMs
-      // Docker's first probe comes after one interval, so earlier failures must not count.
+      // Docker Engine's first probe comes after one interval, so earlier failures must not count.
       if (check.startIntervalMs !== undefined) countedAtMs = startedAtMs
       if (delayMs > 0) ctx.after(delayMs, { type: 'probe/Due' })
       else ask(ctx)

@@ -1,5 +1,5 @@
 /**
- * Keeps the mounted configs and secrets of a Kubernetes pod current while its containers run. It compares after each start, too: a config may
+ * Keeps the mounted configs and secrets of a pod current while its containers run. It compares after each start, too: a config may
  * have changed while the image was pulled, or while this program was down.
  */
 import { type ContainerSpec, configOfPod, type Mount } from '../../../scheduler/index.ts'
@@ -63,7 +63,7 @@ export const filesActor = ({ source, sources, runtime, views }: FilesDeps): Beha
     return [view.runtimeId, ...rows.map(row => row?.modifiedIndex)].join()
   }
 
-  /** Returns why the files stay as they are: as in Kubernetes, they do while a required config or key is missing. */
+  /** Returns why the files were not updated, or null. They stay unchanged while a required config or key is missing. */
   const write = async ({ spec, mount, position }: LiveMount): Promise<string | null> => {
     const resolved = await resolveMount(source, spec, mount, sources)
     if ('missing' in resolved) return resolved.missing

@@ -18,8 +18,7 @@ export type Member = {
 export const roleOf = (spec: Pick<ContainerSpec, 'role'> | undefined): Role => spec?.role ?? 'main'
 
 /**
- * An init container ends well once, whatever the policy of the pod. A sidecar is kept up: what it serves needs it, also in a batch
- * (as in Kubernetes).
+ * An init container ends well once, whatever the policy of the pod. A sidecar is kept up: what it serves needs it, also in a batch.
  */
 export const restartPolicyOf = (role: Role, policy: RestartPolicy): RestartPolicy => {
   if (role === 'init') return policy.policy === 'always' ? { ...policy, policy: 'on-failure' } : policy

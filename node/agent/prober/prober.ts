@@ -28,7 +28,7 @@ export type ActiveHook = Exclude<Hook, { readonly sleepMs: number }>
 /** Never rejects, and answers within the timeout, give or take a turn of the loop. */
 export type Prober = {
   probe(check: HealthCheck, target: ProbeTarget): Promise<ProbeResult>
-  /** Any answer to a request counts as success (as in Kubernetes). */
+  /** Any answer to a request counts as success. */
   runHook(
     hook: ActiveHook,
     target: ProbeTarget,
@@ -109,8 +109,7 @@ const probeHttp = (
 }
 
 /**
- * Null when it cannot be asked at all (control characters). A certificate isn't checked: it names a service, and this asks an address
- * (as in Kubernetes).
+ * Null when it cannot be asked at all (control characters). A certificate isn't checked: it names a service, and this asks an address.
  */
 const openRequest = (
   { path, tls, headers }: HttpQuestion,
