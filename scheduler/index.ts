@@ -3,7 +3,7 @@
 export { apply, skipEntry } from './apply/apply.ts'
 export { NOTES_MAX } from './apply/audit/notes.ts'
 export { checkJoinToken } from './apply/cluster/join-token.ts'
-export { type Fork, forkOf, TRIED_INDEX } from './apply/fork.ts'
+export { copyState, type Fork, forkOf, TRIED_INDEX } from './apply/fork.ts'
 export { GROUP_COMMANDS_MAX } from './apply/group.ts'
 export {
   checkProtocol,
@@ -72,6 +72,9 @@ export {
   parseTarget,
 } from './names/namespace.ts'
 export { filledName } from './names/pod-names.ts'
+export { BY_NAMESPACE, defineFilter, defineKind, type ObjectKind, type ObjectRow } from './objects/kind.ts'
+export * from './objects/kinds.ts'
+export { memoized } from './objects/memoized.ts'
 export { OfferBook } from './offers/book.ts'
 export type { Offer, OfferEvent } from './offers/offer.ts'
 export { attributeGuess } from './place/attributes.ts'
@@ -205,7 +208,6 @@ export { reviewSiteLabels, sitesInLabels } from './services/sites/label-sites.ts
 export { hasOwnController, portOfSite, type SiteView, sitesOf, sitesOfSpec } from './services/sites/sites.ts'
 export { type Part, partsOf } from './share/parts.ts'
 export {
-  RESERVATION,
   reservationKey,
   reservationsOf,
   unusedOn,
@@ -215,7 +217,6 @@ export { shareOut, shareSteps } from './share/share-out.ts'
 export type * from './share/tenant.ts'
 export {
   DEFAULT_TENANT,
-  SHARES,
   shareObjectOf,
   tenantOf,
   tenantOfObject,

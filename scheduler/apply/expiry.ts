@@ -1,6 +1,9 @@
 /** Deletes expired tokens and nodes, and removed configs that nobody uses any more. It uses the command's time, so all nodes delete at the same index. */
+
 import type { Token } from '../model/access.ts'
 import type { Node } from '../model/node.ts'
+import { objectKey } from '../model/object-key.ts'
+import { defineFilter } from '../objects/kind.ts'
 import { usersOfConfig } from '../rules/workloads/config-users.ts'
 import { DEPARTED_KEPT_MAX, type Tables } from '../state/tables.ts'
 
@@ -10,12 +13,14 @@ const ENDED_TOKEN_KEPT_MS = 7 * DAY_MS
 /** A node that has left stays listed for this time, and longer while the state has pods of it. */
 const LEFT_NODE_KEPT_MS = DAY_MS
 
-/** Reads all nodes, tokens and objects, so it runs only after rare commands. */
+const listRemoved = defineFilter(({ isRemoved }) => isRemoved === true)
+
+/** Reads all nodes and tokens, so it runs only after rare commands. */
 export const deleteExpiredRows = (tables: Tables, atMs: number): void => {
   for (const token of tables.tokens.values())
     if (atMs - endOf(token) >= ENDED_TOKEN_KEPT_MS) tables.tokens.delete(token.id)
-  for (const [key, { isRemoved, spec }] of tables.objects)
-    if (isRemoved && usersOfConfig(tables, spec.name).length === 0) tables.objects.delete(key)
+  for (const { spec } of listRemoved(tables))
+    if (usersOfConfig(tables, spec.name).length === 0) tables.objects.delete(objectKey(spec))
   const isDue = (node: Node): boolean =>
     node.state === 'left' && atMs - node.stateChangedAtMs >= LEFT_NODE_KEPT_MS
   const due: Node[] = []

@@ -2,10 +2,14 @@
  * Tries commands on top of a state and leaves it as it is. Only rows that the commands write are copied, so this is cheap in a large cluster.
  */
 
+import type { ClusterObject } from '../model/object.ts'
+import { objectKey } from '../model/object-key.ts'
 import { ChangeRecorder } from '../state/changes.ts'
 import type { Command, Refusal } from '../state/commands.ts'
-import type { State } from '../state/state.ts'
-import { type Tables, tablesOf } from '../state/tables.ts'
+import { allObjects, type WritableObjects } from '../state/object-table.ts'
+import { restoreState, snapshotOf } from '../state/snapshot.ts'
+import type { IndexFunction, ObjectReader, State } from '../state/state.ts'
+import { emptyState, type Tables, tablesOf } from '../state/tables.ts'
 import { tryCommand } from './apply.ts'
 
 /** The index of rows that a tried command has written. It is later than any entry. */
@@ -21,7 +25,7 @@ export type Fork = {
 export const forkOf = (state: State): Fork => {
   const base = tablesOf(state)
   const recorder = new ChangeRecorder()
-  const rowsOf = <Key, Row>(table: 'workload' | 'pod' | 'object' | 'node' | 'token', rows: Map<Key, Row>) =>
+  const rowsOf = <Key, Row>(table: 'workload' | 'pod' | 'node' | 'token', rows: Map<Key, Row>) =>
     new ForkedMap(rows, {
       record: (before, after) => recorder.record(table, before as never, after as never),
     })
@@ -34,7 +38,7 @@ export const forkOf = (state: State): Fork => {
     tokens: rowsOf('token', base.tokens),
     workloads: rowsOf('workload', base.workloads),
     pods: rowsOf('pod', base.pods),
-    objects: rowsOf('object', base.objects),
+    objects: new ForkedObjects(base, recorder),
     podsByWorkload: indexOf(base.podsByWorkload),
     podsBySlot: indexOf(base.podsBySlot),
     podsByNode: indexOf(base.podsByNode),
@@ -52,6 +56,12 @@ export const forkOf = (state: State): Fork => {
       return refusal
     },
   }
+}
+
+/** A state for `apply` and plans that leaves the original unchanged. Objects are forked, because there may be many. Other tables are copied. */
+export const copyState = (state: State): State => {
+  const tables = tablesOf(restoreState(snapshotOf({ ...state, objects: emptyState().objects })))
+  return { ...tables, objects: new ForkedObjects(state, tables.recorder) }
 }
 
 type Hooks<Row> = {
@@ -131,10 +141,45 @@ class ForkedMap<Key, Row> extends Map<Key, Row> {
     for (const [key, row] of this.entries()) act(row, key, this)
   }
 
+  /** The keys that the fork has written or deleted. */
+  protected ownKeys(): ReadonlySet<Key> {
+    return new Set([...super.keys(), ...this.#hidden])
+  }
+
   /** Nothing that tries commands needs the order of a snapshot. */
   isSorted(): boolean {
     return true
   }
 
   sort(): void {}
+}
+
+/** Reads the indexes of the base, and corrects the result by its own few rows. */
+class ForkedObjects extends ForkedMap<string, ClusterObject> implements WritableObjects {
+  readonly #base: ObjectReader
+
+  constructor(base: Pick<State, 'objects'>, recorder: ChangeRecorder) {
+    super(allObjects(base), { record: (before, after) => recorder.record('object', before, after) })
+    this.#base = base.objects
+  }
+
+  select(index: IndexFunction, value: string): readonly ClusterObject[] {
+    const rows = this.#base.select(index, value)
+    const matches = (row?: ClusterObject): row is ClusterObject => row !== undefined && index(row) === value
+    const own = [...this.ownKeys()].filter(key => matches(this.get(key)) || matches(this.#base.get(key)))
+    if (own.length === 0) return rows
+    const keys = new Set([...rows.map(({ spec }) => objectKey(spec)), ...own])
+    return [...keys].map(key => this.get(key)).filter(matches)
+  }
+
+  indexValues(index: IndexFunction): ReadonlySet<string> {
+    const values = new Set(this.#base.indexValues(index).keys())
+    for (const key of this.ownKeys()) {
+      const [before, after] = [this.#base.get(key), this.get(key)].map(row => row && index(row))
+      if (after !== undefined) values.add(after)
+      if (before !== undefined && before !== after && this.select(index, before).length === 0)
+        values.delete(before)
+    }
+    return values
+  }
 }

@@ -1,10 +1,10 @@
 /** Applies the commands of a group as one: all of them, or none. Each sees what the ones before it did. */
 
+import { objectKey } from '../model/object-key.ts'
 import type { RowChange } from '../state/changes.ts'
 import type { Command, GroupableType, GroupedCommand, Refusal } from '../state/commands.ts'
-import { compareObjects, comparePods, compareWorkloads } from '../state/order.ts'
+import { comparePods, compareWorkloads } from '../state/order.ts'
 import { addToIndexes, type Tables } from '../state/tables.ts'
-import { objectKey } from '../validate/object.ts'
 import { type ApplyContext, refuse } from './step.ts'
 
 type Group = Extract<Command, { type: 'group/Apply' }>
@@ -58,7 +58,7 @@ export const applyGroup = (
   // They have one index, and stand in the order of the commands.
   const { workloads, objects } = tables
   if (!workloads.isSorted(compareWorkloads)) workloads.sort(compareWorkloads)
-  if (!objects.isSorted(compareObjects)) objects.sort(compareObjects)
+  objects.sort()
   return null
 }
 
@@ -94,7 +94,7 @@ const undoChanges = (tables: Tables): void => {
   const hasMoved = (table: RowChange['table']): boolean =>
     changes.some(change => change.table === table && change.after === null)
   if (hasMoved('workload')) workloads.sort(compareWorkloads)
-  if (hasMoved('object')) objects.sort(compareObjects)
+  if (hasMoved('object')) objects.sort()
   if (!changes.some(({ table }) => table === 'pod')) return
   if (!pods.isSorted(comparePods)) pods.sort(comparePods)
   for (const index of [tables.podsByWorkload, tables.podsBySlot, tables.podsByNode]) index.clear()
@@ -119,7 +119,7 @@ const undo = (tables: Tables, change: RowChange): void => {
   }
 }
 
-const put = <Key, Row>(rows: Map<Key, Row>, key: Key, row: Row | null): void => {
+const put = <Key, Row>(rows: Pick<Map<Key, Row>, 'set' | 'delete'>, key: Key, row: Row | null): void => {
   if (row === null) rows.delete(key)
   else rows.set(key, row)
 }

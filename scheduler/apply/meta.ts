@@ -1,10 +1,11 @@
 /** What workloads and cluster objects have in common: versions, locks, documents and owners. */
+
 import type { Meta } from '../model/meta.ts'
 import type { ClusterObject } from '../model/object.ts'
+import { objectKey } from '../model/object-key.ts'
 import type { Workload } from '../model/workload.ts'
 import type { Manifest, Refusal } from '../state/commands.ts'
 import type { Tables } from '../state/tables.ts'
-import { objectKey } from '../validate/object.ts'
 import { isOldEntry } from './protocol.ts'
 import { type ApplyContext, refuse } from './step.ts'
 

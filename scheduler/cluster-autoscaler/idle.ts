@@ -3,6 +3,7 @@
 import type { Resources } from '../model/container.ts'
 import { isEnded } from '../model/lifecycle.ts'
 import type { Node, NodeId } from '../model/node.ts'
+import { VOLUME_KIND } from '../objects/kinds.ts'
 import { isNeededForStandby } from '../place/standby.ts'
 import { whyNotDrainable } from '../plan/drain-check.ts'
 import { compareText } from '../primitives/canonical.ts'
@@ -40,12 +41,10 @@ export const idleNodes = (state: State, nowMs: number): readonly NodeId[] => {
     .map(({ id }) => id)
 }
 
-const nodesWithVolumes = ({ objects }: State): ReadonlySet<NodeId> => {
-  const nodes = new Set<NodeId>()
-  for (const { spec } of objects.values())
-    if (spec.type === 'volume' && spec.node !== null && !spec.shared) nodes.add(spec.node)
-  return nodes
-}
+const nodesWithVolumes = (state: State): ReadonlySet<NodeId> =>
+  new Set(
+    VOLUME_KIND.list(state).flatMap(({ spec: { node, shared } }) => (node === null || shared ? [] : node)),
+  )
 
 /** Whether all that is free on other nodes is as much as the pods of a node reserve. It spares most looks in a full cluster. */
 const roomElsewhere = (state: State): ((node: Node) => boolean) => {

@@ -7,9 +7,11 @@ import type { NodeId } from '../model/node.ts'
 import type { ClusterObject } from '../model/object.ts'
 import type { Service } from '../model/service.ts'
 import type { Workload } from '../model/workload.ts'
+import { SERVICE_KIND } from '../objects/kinds.ts'
 import { compareText, isSame } from '../primitives/canonical.ts'
 import { namedNetworks } from '../rules/workloads/pod-networks.ts'
 import { versionOfRows, writtenSince } from '../state/changes.ts'
+import { objectsWrittenSince } from '../state/object-table.ts'
 import type { State } from '../state/state.ts'
 import { podsOfNode, podsOfWorkload } from '../state/tables.ts'
 import { LabelIndex, SelectorIndex, selectionOf } from './label-index.ts'
@@ -128,7 +130,9 @@ const changedNames = (state: State, known: Known): ReadonlySet<string> => {
     for (const { workload } of podsOfNode(state, id)) workloads.add(workload)
   }
   const services = () => known.views.keys().map(name => SERVICE + name)
-  for (const key of writtenSince(state.objects, versions.objects, services)) {
+  for (const key of objectsWrittenSince(state.objects, versions.objects, services, () =>
+    SERVICE_KIND.list(state),
+  )) {
     if (!key.startsWith(SERVICE)) continue
     const name = key.slice(SERVICE.length)
     const spec = state.objects.get(key)?.spec

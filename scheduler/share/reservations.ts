@@ -8,15 +8,14 @@ import { isEnded } from '../model/lifecycle.ts'
 import type { NodeId } from '../model/node.ts'
 import type { ReservedPart } from '../model/object.ts'
 import type { Pod } from '../model/pod.ts'
-import { Table } from '../state/changes.ts'
+import type { ObjectRow } from '../objects/kind.ts'
+import { RESERVATION_KIND } from '../objects/kinds.ts'
+import { memoized } from '../objects/memoized.ts'
 import type { State } from '../state/state.ts'
 import { podsOfNode } from '../state/tables.ts'
 import { frameworkRolesOf } from './tenants.ts'
 
-/** The kind of their objects. Each has the id of its node as name. */
-export const RESERVATION = 'reservation'
-
-export const reservationKey = (node: NodeId): string => `${RESERVATION}/${node}`
+export const reservationKey = (node: NodeId): string => RESERVATION_KIND.key(node)
 
 export type Reservation = {
   /** Of its last change. */
@@ -26,26 +25,17 @@ export type Reservation = {
 
 type Reservations = ReadonlyMap<NodeId, Reservation>
 
-/** Each plan asks, and most clusters have none. */
-const known = new WeakMap<State['objects'], { readonly version: number; readonly found: Reservations }>()
-
 /** By node. */
-export const reservationsOf = ({ objects }: Pick<State, 'objects'>): Reservations => {
-  if (!(objects instanceof Table)) return readReservations(objects)
-  const last = known.get(objects)
-  if (last?.version === objects.version) return last.found
-  const found = readReservations(objects)
-  known.set(objects, { version: objects.version, found })
-  return found
-}
+export const reservationsOf = (state: Pick<State, 'objects'>): Reservations =>
+  readReservations(RESERVATION_KIND.list(state))
 
-const readReservations = (objects: State['objects']): Reservations => {
+const readReservations = memoized((rows: readonly ObjectRow[]): Reservations => {
   const found = new Map<NodeId, Reservation>()
-  for (const { spec, modifiedIndex } of objects.values())
-    if (spec.type === 'stored' && spec.reserved !== undefined)
+  for (const { spec, modifiedIndex } of rows)
+    if (spec.reserved !== undefined)
       found.set(spec.name as NodeId, { index: modifiedIndex, parts: spec.reserved })
   return found
-}
+})
 
 /** Undefined: the role has reserved nothing there. */
 export const reservationIndexOf = (

@@ -3,14 +3,14 @@
 import type { Resources } from '../model/container.ts'
 import type { ClusterObject, ShareSettings } from '../model/object.ts'
 import { DEFAULT_NAMESPACE, isWorkloadName, namespaceOf } from '../names/namespace.ts'
+import { defineFilter } from '../objects/kind.ts'
+import { SHARE_KIND } from '../objects/kinds.ts'
+import { memoized } from '../objects/memoized.ts'
 import { compareText } from '../primitives/canonical.ts'
-import { Table } from '../state/changes.ts'
 import type { State } from '../state/state.ts'
 import { lastStarts, useByNamespace } from './namespace-use.ts'
 import type { Tenant } from './tenant.ts'
 
-/** The kind of the objects with settings of tenants. */
-export const SHARES = 'share'
 /** Of all namespaces without settings of their own, and of the frameworks without a role. */
 export const DEFAULT_TENANT = DEFAULT_NAMESPACE
 /** Mesos' name for no role. */
@@ -43,25 +43,20 @@ type Owners = {
   readonly tenants: ReadonlySet<string>
 }
 
-const ownersOf = ({ objects }: State): Owners => {
-  if (!(objects instanceof Table)) return readOwners(objects.values())
-  const known = owners.get(objects)
-  if (known?.version === objects.version) return known.owners
-  const read = readOwners(objects.values())
-  owners.set(objects, { version: objects.version, owners: read })
-  return read
-}
+const listTenantObjects = defineFilter(
+  ({ spec }) => spec.type === 'stored' && (spec.share ?? spec.reserved ?? spec.role) !== undefined,
+)
 
-const owners = new WeakMap<State['objects'], { readonly version: number; readonly owners: Owners }>()
+const ownersOf = (state: State): Owners => readOwners(listTenantObjects(state))
 
-const readOwners = (objects: Iterable<ClusterObject>): Owners => {
+const readOwners = memoized((objects: readonly ClusterObject[]): Owners => {
   const settings = new Map<string, ShareSettings>()
   const roles = new Map<string, string>()
   const allRoles = new Map<string, readonly string[]>()
   const reserving = new Set<string>()
   for (const { spec } of objects) {
     if (spec.type !== 'stored') continue
-    if (spec.kind === SHARES && spec.share) settings.set(tenantOfObject(spec.name), spec.share)
+    if (spec.kind === SHARE_KIND.name && spec.share) settings.set(tenantOfObject(spec.name), spec.share)
     for (const { role } of spec.reserved ?? []) reserving.add(tenantOfRole(role))
     if (spec.role === undefined) continue
     roles.set(namespaceOf(spec.name), tenantOfRole(spec.role))
@@ -73,7 +68,7 @@ const readOwners = (objects: Iterable<ClusterObject>): Owners => {
     allRoles,
     tenants: new Set([...settings.keys(), ...roles.values(), ...reserving]),
   }
-}
+})
 
 /** Whether any tenant has settings. Without them, pods start in the order of their workloads. */
 export const hasShares = (state: State): boolean => ownersOf(state).settings.size > 0

@@ -157,6 +157,14 @@ export class Table<Key, Name extends TableName> extends Map<Key, Rows[Name]> {
     for (const [key, row] of entries) super.set(key, row)
   }
 
+  /** No row changes, so nothing is recorded. It counts as a write for readers that cache the order. */
+  protected moveToEnd(key: Key): void {
+    const row = this.get(key)!
+    this.#noteWrite(key)
+    super.delete(key)
+    super.set(key, row)
+  }
+
   override delete(key: Key): boolean {
     const row = this.get(key)
     if (row === undefined) return false
@@ -167,7 +175,7 @@ export class Table<Key, Name extends TableName> extends Map<Key, Rows[Name]> {
 }
 
 /** Another one after each write to the table. */
-export const versionOfRows = (rows: ReadonlyMap<unknown, unknown>): number =>
+export const versionOfRows = (rows: { readonly size: number }): number =>
   rows instanceof Table ? rows.version : 0
 
 /**

@@ -1,14 +1,16 @@
 /** Converts the state to plain data and back, for snapshots and digests. */
+
 import assert from 'node:assert'
 import type { Cluster, Token } from '../model/access.ts'
 import type { Node, NodeId } from '../model/node.ts'
 import type { ClusterObject } from '../model/object.ts'
+import { objectKey } from '../model/object-key.ts'
 import type { Pod } from '../model/pod.ts'
 import type { Workload } from '../model/workload.ts'
 import { compareText, isSame } from '../primitives/canonical.ts'
-import { objectKey } from '../validate/object.ts'
 import { restoreTrails, type TrailsData, trailsData } from './audit-trail.ts'
 import type { Outcome } from './commands.ts'
+import { allObjects } from './object-table.ts'
 import { compareObjects, comparePods, compareWorkloads } from './order.ts'
 import type { State } from './state.ts'
 import { DEPARTED_KEPT_MAX, emptyTables, insertPod, REQUESTS_KEPT_MAX } from './tables.ts'
@@ -46,7 +48,7 @@ export const snapshotOf = (state: State): SnapshotData => ({
   tokens: [...state.tokens.values()].sort((a, b) => compareText(a.id, b.id)),
   workloads: [...state.workloads.values()].sort(compareWorkloads),
   pods: [...state.pods.values()].sort(comparePods),
-  ...(state.objects.size > 0 ? { objects: [...state.objects.values()].sort(compareObjects) } : {}),
+  ...(state.objects.size > 0 ? { objects: [...allObjects(state).values()].sort(compareObjects) } : {}),
   requests: [...state.requests],
   forgottenIndex: state.forgottenIndex,
   audit: trailsData(state.audit),
@@ -102,7 +104,7 @@ const sharing = ({ nodes }: Pick<State, 'nodes'>): ((pod: Pod) => Pod) => {
 }
 
 const fill = <K, Row extends object>(
-  table: Map<K, Row>,
+  table: Pick<Map<K, Row>, 'has' | 'set'>,
   rows: readonly Row[],
   keyOf: (row: Row) => K,
 ): void => {

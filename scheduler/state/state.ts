@@ -11,6 +11,16 @@ import type { Pod, PodId } from '../model/pod.ts'
 import type { Workload } from '../model/workload.ts'
 import type { Outcome } from './commands.ts'
 
+/** The value under which an index lists a row; undefined: not listed. It must be pure, and a constant: the table keeps an index per function. */
+export type IndexFunction = (row: ClusterObject) => string | undefined
+
+export type ObjectReader = Pick<ReadonlyMap<string, ClusterObject>, 'get' | 'has' | 'size'> & {
+  /** In the order of the table, oldest first. Returns the same array until one of its rows changes, so `memoized` can use it as a key. */
+  select(index: IndexFunction, value: string): readonly ClusterObject[]
+  /** The values that have at least one row. */
+  indexValues(index: IndexFunction): Pick<ReadonlySet<string>, 'has' | 'keys'>
+}
+
 export type State = {
   /** Index and term of the last applied entry. */
   readonly index: number
@@ -22,8 +32,8 @@ export type State = {
   readonly tokens: ReadonlyMap<string, Token>
   readonly workloads: ReadonlyMap<string, Workload>
   readonly pods: ReadonlyMap<PodId, Pod>
-  /** Cluster objects by `objectKey`: `config/prod/db`. */
-  readonly objects: ReadonlyMap<string, ClusterObject>
+  /** Cluster objects by `objectKey`: `config/prod/db`. Read them through their kind (`defineKind`). */
+  readonly objects: ObjectReader & ReadonlyMap<string, ClusterObject>
   /** Secondary index: the ids of all kept pods of a workload, oldest first. */
   readonly podsByWorkload: ReadonlyMap<string, ReadonlySet<PodId>>
   /** Secondary index by `slotKey` (`web.2`): the ids of all kept pods of a slot, oldest first. */

@@ -1,15 +1,16 @@
 /** The writable tables of the state, and the functions that keep their secondary indexes right. */
+
 import assert from 'node:assert'
 import type { Cluster, Token } from '../model/access.ts'
 import { isEnded } from '../model/lifecycle.ts'
 import type { Node, NodeId } from '../model/node.ts'
-import type { ClusterObject } from '../model/object.ts'
 import type { Pod, PodId } from '../model/pod.ts'
 import { isWantedSlot } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
 import { emptyTrails, type WritableTrails } from './audit-trail.ts'
 import { ChangeRecorder, type RowChange, Table } from './changes.ts'
 import type { Outcome } from './commands.ts'
+import { ObjectTable, type WritableObjects } from './object-table.ts'
 import { comparePods, compareWorkloads } from './order.ts'
 import type { State } from './state.ts'
 
@@ -40,7 +41,7 @@ export type Tables = {
   readonly tokens: Rows<string, Token>
   readonly workloads: Rows<string, Workload>
   readonly pods: Rows<PodId, Pod>
-  readonly objects: Rows<string, ClusterObject>
+  readonly objects: WritableObjects
   readonly podsByWorkload: Map<string, Set<PodId>>
   readonly podsBySlot: Map<string, Set<PodId>>
   readonly podsByNode: Map<NodeId, Set<PodId>>
@@ -64,7 +65,7 @@ export const emptyTables = (): Tables => {
     tokens: new Table('token', recorder),
     workloads: new Table('workload', recorder),
     pods: new Table('pod', recorder),
-    objects: new Table('object', recorder),
+    objects: new ObjectTable('object', recorder),
     podsByWorkload: new Map(),
     podsBySlot: new Map(),
     podsByNode: new Map(),

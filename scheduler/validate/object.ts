@@ -28,10 +28,6 @@ const KINDS_TAKEN: ReadonlySet<string> = new Set([
   'cluster',
 ])
 
-/** `config/prod/db`: unique in the cluster, and the subject of its events. */
-export const objectKey = (spec: Pick<ObjectSpec, 'name'> & ObjectSpec): string =>
-  `${spec.type === 'stored' ? spec.kind : spec.type}/${spec.name}`
-
 /** All problems found; none means the object may enter the log. */
 export const validateObject = (spec: ObjectSpec): readonly Problem[] => {
   const problems: Problem[] = []

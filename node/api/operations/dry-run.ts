@@ -2,6 +2,7 @@
 import {
   apply,
   type Command,
+  copyState,
   eventsOf,
   isEnded,
   isMisplaced,
@@ -10,9 +11,7 @@ import {
   type PodId,
   planPods,
   podsOfWorkload,
-  restoreState,
   type State,
-  snapshotOf,
   takeChanges,
   type Workload,
   type WorkloadSpec,
@@ -39,7 +38,7 @@ export type PlannedApply = {
 
 /** Throws the state machine's refusal. */
 export const planApply = (state: State, command: ApplyCommand): PlannedApply => {
-  const after = restoreState(snapshotOf(state))
+  const after = copyState(state)
   const { spec, atMs } = command
   const index = state.index + 1
   const outcome = apply(after, { requestId: REQUEST_ID, command }, { index, term: state.term })

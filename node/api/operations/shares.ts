@@ -5,7 +5,7 @@ import {
   partsOf,
   type Resources,
   reservationsOf,
-  SHARES,
+  SHARE_KIND,
   type ShareSettings,
   type State,
   shareObjectOf,
@@ -59,10 +59,8 @@ const totalOf = ({ nodes }: State): Resources => {
   return total
 }
 
-const settingsOf = ({ objects }: State, tenant: string): ShareSettings | null => {
-  const spec = objects.get(`${SHARES}/${shareObjectOf(tenant)}`)?.spec
-  return spec?.type === 'stored' ? (spec.share ?? null) : null
-}
+const settingsOf = (state: State, tenant: string): ShareSettings | null =>
+  SHARE_KIND.get(state, shareObjectOf(tenant))?.spec.share ?? null
 
 /** In the order of their names. */
 export const sharesOf = (state: State): readonly TenantShare[] => {
@@ -110,8 +108,8 @@ const checkTenant = (name: string): void => {
 /** Of two tenants, one within the other, only the outer guarantee counts. */
 const checkGuarantees = (state: State, tenant: string, settings: ShareSettings): void => {
   const total = totalOf(state)
-  const others = [...state.objects.values()].flatMap(({ spec }) =>
-    spec.type === 'stored' && spec.kind === SHARES && spec.share && tenantOfObject(spec.name) !== tenant
+  const others = SHARE_KIND.list(state).flatMap(({ spec }) =>
+    spec.share && tenantOfObject(spec.name) !== tenant
       ? [{ name: tenantOfObject(spec.name), guarantee: spec.share.guarantee }]
       : [],
   )
@@ -140,8 +138,14 @@ export const shareOperations = (deps: OperationDeps) => {
     const state = await stateToChange(deps, call)
     const share = changed(settingsOf(state, tenant) ?? {}, change)
     if (change.guarantee && !isForced) checkGuarantees(state, tenant, share)
-    const lock = state.objects.get(`${SHARES}/${shareObjectOf(tenant)}`)?.modifiedIndex ?? 0
-    return putStored(deps, call, { kind: SHARES, name: shareObjectOf(tenant), labels: {}, lock, share })
+    const lock = SHARE_KIND.get(state, shareObjectOf(tenant))?.modifiedIndex ?? 0
+    return putStored(deps, call, {
+      kind: SHARE_KIND.name,
+      name: shareObjectOf(tenant),
+      labels: {},
+      lock,
+      share,
+    })
   }
 
   const remove = async (call: Call, input: { readonly tenant: string }): Promise<Written> => {
@@ -157,7 +161,7 @@ export const shareOperations = (deps: OperationDeps) => {
         facts: { tenant },
       })
     }
-    return removeStored(deps, call, { kind: SHARES, name: shareObjectOf(tenant) })
+    return removeStored(deps, call, { kind: SHARE_KIND.name, name: shareObjectOf(tenant) })
   }
 
   return {

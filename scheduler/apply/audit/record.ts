@@ -2,10 +2,10 @@
 
 import type { Actor, AuditRecord, Note } from '../../model/audit.ts'
 import type { NodeId } from '../../model/node.ts'
+import { objectKey } from '../../model/object-key.ts'
 import { append } from '../../state/audit-trail.ts'
 import type { Command, Outcome, Request } from '../../state/commands.ts'
 import { slotKey, type Tables } from '../../state/tables.ts'
-import { objectKey } from '../../validate/object.ts'
 
 const TEXT_LENGTH_MAX = 256
 

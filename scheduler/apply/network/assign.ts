@@ -3,6 +3,7 @@
 import type { ClusterObject, ObjectSpec } from '../../model/object.ts'
 import type { AssignedService } from '../../model/service.ts'
 import type { Workload, WorkloadSpec } from '../../model/workload.ts'
+import { SERVICE_KIND } from '../../objects/kinds.ts'
 import { hashText } from '../../primitives/hash.ts'
 import { servedRows } from '../../rules/network/node-ports.ts'
 import { freeServiceAddress, isLoopback, whyNoServiceAddress } from '../../rules/network/ranges.ts'
@@ -61,9 +62,10 @@ export const assignAll = (tables: Tables): void => {
     const service = assignWorkload(tables, workload.spec, workload)
     if ('assigned' in service) tables.workloads.set(name, { ...workload, ...service })
   }
-  for (const [key, object] of [...tables.objects]) {
+  for (const object of SERVICE_KIND.list(tables)) {
     const service = assignObject(tables, object.spec, object)
-    if ('assigned' in service) tables.objects.set(key, { ...object, ...service })
+    if ('assigned' in service)
+      tables.objects.set(SERVICE_KIND.key(object.spec.name), { ...object, ...service })
   }
 }
 

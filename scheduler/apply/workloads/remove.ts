@@ -1,11 +1,13 @@
 /** Removing workloads and cluster objects, each with the rows that it owns. */
+
 import { isEnded } from '../../model/lifecycle.ts'
 import type { ClusterObject } from '../../model/object.ts'
+import { objectKey } from '../../model/object-key.ts'
 import type { Pod } from '../../model/pod.ts'
+import { BY_OWNER } from '../../objects/kind.ts'
 import { usersOfConfig } from '../../rules/workloads/config-users.ts'
 import type { Command, Refusal } from '../../state/commands.ts'
 import { forgetWorkload, podsOfWorkload, slotKey, type Tables, updatePod } from '../../state/tables.ts'
-import { objectKey } from '../../validate/object.ts'
 import { checkLock } from '../meta.ts'
 import { type ApplyContext, refuse } from '../step.ts'
 
@@ -89,5 +91,5 @@ const deleteObject = (tables: Tables, key: string, step: ApplyContext): void => 
 /** Ends even when rows own each other: each is deleted before those that it owns. */
 const deleteOwned = (tables: Tables, owner: string, step: ApplyContext): void => {
   for (const [name, row] of tables.workloads) if (row.owner === owner) deleteWorkload(tables, name, step)
-  for (const [key, row] of tables.objects) if (row.owner === owner) deleteObject(tables, key, step)
+  for (const { spec } of tables.objects.select(BY_OWNER, owner)) deleteObject(tables, objectKey(spec), step)
 }

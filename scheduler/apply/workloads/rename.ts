@@ -1,5 +1,7 @@
 /** A new name for a workload: its pods, its history and its identity stay. */
 
+import { objectKey } from '../../model/object-key.ts'
+import { BY_OWNER } from '../../objects/kind.ts'
 import { hasSlotVolumes } from '../../rules/workloads/volumes.ts'
 import type { Command, Refusal } from '../../state/commands.ts'
 import { renameRows, type Tables } from '../../state/tables.ts'
@@ -27,7 +29,7 @@ export const renameWorkload = (tables: Tables, { name, to }: Rename, step: Apply
   renameRows(tables, name, { ...workload, spec, ...modifiedMeta(tables, workload, step) })
   for (const [key, row] of tables.workloads)
     if (row.owner === `workload/${name}`) tables.workloads.set(key, { ...row, owner: `workload/${to}` })
-  for (const [key, row] of tables.objects)
-    if (row.owner === `workload/${name}`) tables.objects.set(key, { ...row, owner: `workload/${to}` })
+  for (const row of tables.objects.select(BY_OWNER, `workload/${name}`))
+    tables.objects.set(objectKey(row.spec), { ...row, owner: `workload/${to}` })
   return null
 }

@@ -1,6 +1,7 @@
 /** Ports that services open on every node. No other service and no pod can have them. */
 
 import type { AssignedService, ServicePort, ServiceSpec } from '../../model/service.ts'
+import { SERVICE_KIND } from '../../objects/kinds.ts'
 import type { State } from '../../state/state.ts'
 import { portKey } from '../nodes/capacity.ts'
 
@@ -24,14 +25,13 @@ export const publishedBy = ({ spec, assigned }: Served): readonly string[] =>
 type Rows = Pick<State, 'workloads' | 'objects'>
 
 /** All services that may have an address or ports, by the keys of their rows: `workload/web`, `service/web`. */
-export const servedRows = function* ({
-  workloads,
-  objects,
-}: Rows): Iterable<readonly [key: string, Served & { readonly name: string }]> {
-  for (const { spec, assigned } of workloads.values())
+export const servedRows = function* (
+  state: Rows,
+): Iterable<readonly [key: string, Served & { readonly name: string }]> {
+  for (const { spec, assigned } of state.workloads.values())
     if (spec.service) yield [`workload/${spec.name}`, { name: spec.name, spec: spec.service, assigned }]
-  for (const { spec, assigned } of objects.values())
-    if (spec.type === 'service') yield [`service/${spec.name}`, { name: spec.name, spec, assigned }]
+  for (const { spec, assigned } of SERVICE_KIND.list(state))
+    yield [`service/${spec.name}`, { name: spec.name, spec, assigned }]
 }
 
 /** The name of the service that has a port on every node, by `8080/tcp`. */

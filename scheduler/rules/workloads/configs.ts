@@ -2,12 +2,14 @@
  * Which config a pod means. Configs and secrets share one space of names. Kubernetes has one for each, so the second of a name gets its
  * kind as a suffix: `web:secret`. Names of Kubernetes and Docker have no colon.
  */
+
 import type { Config, ConfigKind } from '../../model/config.ts'
-import type { ClusterObject } from '../../model/object.ts'
 import { inNamespace, namespaceOf } from '../../names/namespace.ts'
+import type { ObjectRow } from '../../objects/kind.ts'
+import { CONFIG_KIND } from '../../objects/kinds.ts'
 import type { State } from '../../state/state.ts'
 
-export type ConfigRow = ClusterObject & { readonly spec: Config & { readonly name: string } }
+export type ConfigRow = ObjectRow<Config>
 
 type Objects = Pick<State, 'objects'>
 
@@ -17,12 +19,11 @@ export const configKind = ({ secret }: Pick<Config, 'secret'>): ConfigKind => (s
 export const withKind = (name: string, kind: ConfigKind): string => `${name}:${kind}`
 
 /** Null: there is none of this kind. Absent kind: any. */
-export const findConfig = ({ objects }: Objects, name: string, kind?: ConfigKind): ConfigRow | null => {
+export const findConfig = (state: Objects, name: string, kind?: ConfigKind): ConfigRow | null => {
   const names = kind === undefined ? [name] : [withKind(name, kind), name]
   for (const each of names) {
-    const row = objects.get(`config/${each}`)
-    if (row?.spec.type === 'config' && (kind === undefined || configKind(row.spec) === kind))
-      return row as ConfigRow
+    const row = CONFIG_KIND.get(state, each)
+    if (row !== undefined && (kind === undefined || configKind(row.spec) === kind)) return row
   }
   return null
 }

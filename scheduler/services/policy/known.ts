@@ -1,8 +1,11 @@
 /** The policies of a state, parsed once: its NetworkPolicies, and the `allowFrom` of its workloads. */
+
 import type { Constraint } from '../../model/placement.ts'
 import type { Policy, PolicyPeer } from '../../model/policy.ts'
 import { bareName, namespaceOf } from '../../names/namespace.ts'
+import { defineFilter } from '../../objects/kind.ts'
 import { versionOfRows, writtenSince } from '../../state/changes.ts'
+import { objectsWrittenSince } from '../../state/object-table.ts'
 import type { State } from '../../state/state.ts'
 import { WORKLOAD_LABEL } from '../selected.ts'
 import { type ParsedPolicy, parsePolicy } from './parse.ts'
@@ -23,6 +26,8 @@ type Known = {
 
 /** Kubernetes gives it to each namespace. */
 export const NAMESPACE_LABEL = 'kubernetes.io/metadata.name'
+
+const listPolicies = defineFilter(({ spec }) => spec.type === 'stored' && spec.policy !== undefined)
 
 const knownOf = new WeakMap<State, Known>()
 
@@ -51,7 +56,13 @@ export const knownPolicies = (state: State): ReadonlyMap<string, readonly KnownP
     })
     hasChanged = true
   }
-  for (const owner of writtenSince(state.objects, versions.objects, () => [...ofObjects.keys()])) {
+  const policies = () => listPolicies(state)
+  for (const owner of objectsWrittenSince(
+    state.objects,
+    versions.objects,
+    () => ofObjects.keys(),
+    policies,
+  )) {
     hasChanged = ofObjects.delete(owner) || hasChanged
     const row = state.objects.get(owner)
     if (row?.spec.type !== 'stored' || row.spec.policy === undefined) continue

@@ -3,11 +3,14 @@
 import type { Meta } from '../../model/meta.ts'
 import type { NodeId } from '../../model/node.ts'
 import type { ClusterObject } from '../../model/object.ts'
+import { objectKey } from '../../model/object-key.ts'
 import type { ServedSite } from '../../model/site.ts'
 import type { WorkloadSpec } from '../../model/workload.ts'
 import { bareName, inNamespace, namespaceOf } from '../../names/namespace.ts'
+import { defineFilter } from '../../objects/kind.ts'
 import { compareText, isSame } from '../../primitives/canonical.ts'
 import { versionOfRows, writtenSince } from '../../state/changes.ts'
+import { objectsWrittenSince } from '../../state/object-table.ts'
 import type { State } from '../../state/state.ts'
 import { listeningPortOf } from '../image-port.ts'
 import { type IngressSite, readIngress } from '../proxies/ingress-sites.ts'
@@ -35,6 +38,12 @@ type Known = {
   sorted: readonly SiteView[]
 }
 
+const listSiteObjects = defineFilter(
+  ({ spec }) =>
+    spec.type === 'stored' &&
+    (spec.sites !== undefined || spec.kind === HOST_CLAIM || spec.kind === HOST_SHARE),
+)
+
 const knownOf = new WeakMap<State, Known>()
 
 /** The oldest first. The same list as before when nothing has changed in it. */
@@ -50,8 +59,9 @@ export const sitesOf = (state: State): readonly SiteView[] => {
   const workloads = writtenSince(state.workloads, versions.workloads, () =>
     owners().flatMap(owner => (owner.startsWith(WORKLOAD) ? [owner.slice(WORKLOAD.length)] : [])),
   )
-  const objects = writtenSince(state.objects, versions.objects, () =>
-    owners().filter(owner => !owner.startsWith(WORKLOAD)),
+  const knownKeys = () => owners().filter(owner => !owner.startsWith(WORKLOAD))
+  const objects = objectsWrittenSince(state.objects, versions.objects, knownKeys, () =>
+    listSiteObjects(state),
   )
   let isOther = false
   const put = (owner: string, now: readonly SiteView[]): void => {
@@ -75,8 +85,8 @@ export const sitesOf = (state: State): readonly SiteView[] => {
   const changed = new Set(objects)
   // A controller has come or gone, and the ingresses of its class with it.
   if ([...changed].some(key => key.startsWith(CLASS)))
-    for (const [key, { spec }] of state.objects)
-      if (spec.type === 'stored' && spec.siteClass !== undefined) changed.add(key)
+    for (const { spec } of listSiteObjects(state))
+      if (spec.type === 'stored' && spec.siteClass !== undefined) changed.add(objectKey(spec))
   for (const key of changed) {
     if (key.startsWith(`${HOST_CLAIM}/`) || key.startsWith(`${HOST_SHARE}/`)) isOther = true
     const row = state.objects.get(key)

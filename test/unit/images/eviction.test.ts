@@ -1,4 +1,5 @@
 /** What goes in which order when builds fill the disk, and what keepers copy afterwards. */
+
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { silentLog } from '../../../node/diagnostics/log.ts'
@@ -8,6 +9,7 @@ import { createImageRoom } from '../../../node/images/room.ts'
 import type { HeldBuild } from '../../../node/runtime/image-store.ts'
 import { copyNameOf } from '../../../node/runtime/images/name.ts'
 import type { NodeId, State } from '../../../scheduler/index.ts'
+import { objectTable } from '../../harness/objects.ts'
 import { virtualClock } from '../../harness/virtual-clock.ts'
 
 const self = 'peer-ash' as NodeId
@@ -32,11 +34,10 @@ const names = [
 const state = {
   index: 1,
   workloads: new Map([['web', { spec: specOf(5), past: [], stopped: true, versions }]]),
-  objects: new Map(
-    names.map(([name, version]) => [
-      `image/${name}`,
-      { spec: specOfName({ name, id: idOf(version), digest: null, keepers: [self] }) },
-    ]),
+  objects: objectTable(
+    names.map(([name, version]) => ({
+      spec: specOfName({ name, id: idOf(version), digest: null, keepers: [self] }),
+    })),
   ),
 } as unknown as State
 

@@ -5,6 +5,7 @@ import { createCopyOf } from '../../../node/images/holders.ts'
 import type { PeerApi } from '../../../node/peers/peer-api.ts'
 import type { Node, NodeId } from '../../../scheduler/index.ts'
 import { nodeFacts } from '../../harness/api/world.ts'
+import { objectTable } from '../../harness/objects.ts'
 import { virtualClock } from '../../harness/virtual-clock.ts'
 
 const node = (name: string, changes: Partial<Node> = {}): Node =>
@@ -28,7 +29,7 @@ const fleet = (held: Record<string, Held>, nodes = Object.keys(held).map(name =>
       nodes: new Map([node('me'), ...nodes].map(each => [each.id, each])),
       pods: new Map(),
       podsByNode: new Map(),
-      objects: new Map(),
+      objects: objectTable(),
     }),
     peers: { image },
     clock,

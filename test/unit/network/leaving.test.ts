@@ -4,6 +4,7 @@ import { endTrafficOf } from '../../../node/network/leaving.ts'
 import { countIn, countServing } from '../../../node/runtime/host/connections.ts'
 import type { NodeId, Pod, PodId, Workload } from '../../../scheduler/index.ts'
 import { containerSpec, workloadSpec } from '../../harness/agent-world.ts'
+import { objectTable } from '../../harness/objects.ts'
 import { virtualClock } from '../../harness/virtual-clock.ts'
 
 const port = { name: 'http', container: 80, host: null, protocol: 'tcp' } as const
@@ -56,7 +57,7 @@ const waitOf = async ({
     nodes: new Map(['own', ...addresses].map(id => [id as NodeId, nodeOf(id)] as const)),
     pods: new Map([[row.id, row]]),
     workloads: new Map([['web', { spec: wholeSpec, generation: 1, past: [], stopped: false, ...workload }]]),
-    objects: new Map(),
+    objects: objectTable(),
   })
   let asked = 0
   let isOver = false

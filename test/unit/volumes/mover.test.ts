@@ -1,4 +1,5 @@
 /** Moves of volumes between two nodes whose disks are directories: one valid copy is left, whatever goes wrong. */
+
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -14,7 +15,8 @@ import { createVolumeStore } from '../../../node/runtime/process/volumes.ts'
 import { openCopies } from '../../../node/volumes/copies.ts'
 import { startVolumeMover } from '../../../node/volumes/mover.ts'
 import { createAnswerVolume } from '../../../node/volumes/volumes-here.ts'
-import type { Command, NodeId, State } from '../../../scheduler/index.ts'
+import type { Command, NodeId, ObjectSpec, State } from '../../../scheduler/index.ts'
+import { objectTable } from '../../harness/objects.ts'
 import { until } from '../../harness/run-command.ts'
 
 const ASH = 'ash' as NodeId
@@ -23,7 +25,7 @@ const WITHIN_MS = 20_000
 
 class Nodes {
   readonly directory = mkdtempSync(join(tmpdir(), 'tutti-mover-'))
-  readonly #objects = new Map<string, unknown>()
+  readonly #objects = objectTable()
   readonly #answers = new Map<string, AnswerVolume>()
   readonly #timers = new Set<() => void>()
   readonly #stops: (() => void)[] = []
@@ -57,7 +59,11 @@ class Nodes {
   } as unknown as Consensus
 
   put(spec: object): void {
-    this.#objects.set('volume/data', { spec: { type: 'volume', name: 'data', ...spec }, modifiedIndex: 1 })
+    this.#objects.set('volume/data', {
+      spec: { type: 'volume', name: 'data', ...spec } as ObjectSpec,
+      createdIndex: 1,
+      modifiedIndex: 1,
+    })
   }
 
   get spec(): unknown {

@@ -1,7 +1,7 @@
 /** Weights and quotas of roles, which are the shares of tenants. */
 import {
   type Resources,
-  SHARES,
+  SHARE_KIND,
   type ShareSettings,
   type State,
   tenantOfObject,
@@ -17,11 +17,9 @@ import { amountsOf, listOf, scalarsOf } from './resources.ts'
 
 type RoleSettings = { readonly role: string; readonly settings: ShareSettings }
 
-export const settingsOf = ({ objects }: State): readonly RoleSettings[] =>
-  [...objects.values()].flatMap(({ spec }) =>
-    spec.type === 'stored' && spec.kind === SHARES && spec.share
-      ? [{ role: roleOfTenant(tenantOfObject(spec.name)), settings: spec.share }]
-      : [],
+export const settingsOf = (state: State): readonly RoleSettings[] =>
+  SHARE_KIND.list(state).flatMap(({ spec }) =>
+    spec.share ? [{ role: roleOfTenant(tenantOfObject(spec.name)), settings: spec.share }] : [],
   )
 
 export const weightsOf = (state: State): readonly JsonMap[] =>

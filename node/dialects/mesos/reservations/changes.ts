@@ -2,7 +2,7 @@
 import {
   type Node,
   type NodeId,
-  RESERVATION,
+  RESERVATION_KIND,
   type Resources,
   reservationKey,
   reservedOn,
@@ -85,7 +85,7 @@ export const reservationChanges = (
       const state = gateway.state()
       const node = agentOf(state, agent)
       const entries = await next(state, node)
-      const row = { kind: RESERVATION, name: node.id }
+      const row = { kind: RESERVATION_KIND.name, name: node.id }
       if (entries.length === 0) await operations.objects.remove.run(request, row)
       else
         await operations.objects.put.run(request, {

@@ -2,7 +2,7 @@
  * Builds by tokens for one namespace. An engine has one table of names, one cache and the network of its node, so each of these is closed
  * or partitioned here. cli/docs/images.md lists the rules for users.
  */
-import { SHARES, type State, shareObjectOf } from '../../../../../scheduler/index.ts'
+import { SHARE_KIND, type State, shareObjectOf } from '../../../../../scheduler/index.ts'
 import { checkOwnNames } from '../../../../api/operations/images/ownership.ts'
 import { quotasOf } from '../../../../api/operations/limits/documents.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
@@ -67,7 +67,7 @@ export const checkTenantRequest = (
 }
 
 const hasComputeLimit = (state: State, namespace: string): boolean => {
-  const share = state.objects.get(`${SHARES}/${shareObjectOf(namespace)}`)?.spec
+  const share = SHARE_KIND.get(state, shareObjectOf(namespace))?.spec
   if (share?.type === 'stored' && share.share?.limit !== undefined) return true
   return quotasOf(state, namespace).some(({ hard }) =>
     Object.keys(hard).some(name => /(cpu|memory)$/.test(name)),

@@ -6,14 +6,12 @@ import {
   pinOf,
 } from '../../../../../node/api/operations/images/documents.ts'
 import { imageNamed, type NamedImage, specOfName } from '../../../../../node/images/names.ts'
-import type { ClusterObject, State } from '../../../../../scheduler/index.ts'
+import type { State } from '../../../../../scheduler/index.ts'
+import { objectTable } from '../../../../harness/objects.ts'
 
 const stateWith = (...images: readonly Partial<NamedImage>[]): Pick<State, 'objects'> => ({
-  objects: new Map(
-    images.map(image => {
-      const spec = specOfName({ name: '', id: '', digest: null, keepers: [], ...image })
-      return [`image/${spec.name}`, { spec } as ClusterObject]
-    }),
+  objects: objectTable(
+    images.map(image => ({ spec: specOfName({ name: '', id: '', digest: null, keepers: [], ...image }) })),
   ),
 })
 
