@@ -1,6 +1,7 @@
 /** Whether the demo can use Docker: an engine that answers, and the sample's image on it. */
-import { request } from 'node:http'
+
 import { usualSockets } from '../../node/runtime/engine/default-sockets.ts'
+import { fetchFromEngine } from '../../node/runtime/engine/http.ts'
 import type { DemoRuntime } from './demo-node.ts'
 
 export const SAMPLE_IMAGE = 'nginx:1.27-alpine'
@@ -50,33 +51,7 @@ const statusOf = (
   path: string,
   timeoutMs: number,
 ): Promise<number | null> =>
-  askEngine({ socketPath, method, path, timeoutMs }).then(
+  fetchFromEngine(socketPath, method, path, timeoutMs).then(
     ({ status }) => status,
     () => null,
   )
-
-type EngineRequest = {
-  readonly socketPath: string
-  readonly method: 'GET' | 'POST' | 'DELETE'
-  readonly path: string
-  readonly timeoutMs: number
-}
-
-/** One request without the library for engines, because the demo has few. Resolves once the whole answer is there. Rejects when there is none in time. */
-export const askEngine = ({
-  timeoutMs,
-  ...options
-}: EngineRequest): Promise<{ readonly status: number; readonly text: string }> =>
-  new Promise((resolve, reject) => {
-    const call = request({ ...options, signal: AbortSignal.timeout(timeoutMs) }, response => {
-      let text = ''
-      response.setEncoding('utf8')
-      response.on('data', (chunk: string) => {
-        text += chunk
-      })
-      response.on('end', () => resolve({ status: response.statusCode ?? 0, text }))
-      response.on('error', reject)
-    })
-    call.on('error', reject)
-    call.end()
-  })

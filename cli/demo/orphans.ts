@@ -1,8 +1,8 @@
 /** Ends what outlived the demo: nodes that start again, and pods, as processes of the machine and containers of its engine. */
 import { readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs'
 import { basename } from 'node:path'
+import { fetchFromEngine } from '../../node/runtime/engine/http.ts'
 import { pause } from './demo-node.ts'
-import { askEngine } from './engine.ts'
 
 const ROUNDS_MAX = 20
 const ROUND_MS = 50
@@ -90,4 +90,4 @@ export const removeContainers = async (socketPath: string, clusterId: string): P
 }
 
 const ask = async (socketPath: string, method: 'GET' | 'DELETE', path: string): Promise<string> =>
-  (await askEngine({ socketPath, method, path, timeoutMs: ENGINE_ANSWERS_WITHIN_MS })).text
+  (await fetchFromEngine(socketPath, method, path, ENGINE_ANSWERS_WITHIN_MS)).body

@@ -1,7 +1,5 @@
 /** Which runtime this machine offers: an engine where one answers, else processes; and what it can carry. */
 import { readFileSync } from 'node:fs'
-import { request as requestPlain } from 'node:http'
-import { request as requestSecure } from 'node:https'
 import { machine, platform, release } from 'node:os'
 import { join } from 'node:path'
 import type { Capacity, Labels, RuntimeKind } from '../../scheduler/index.ts'
@@ -16,11 +14,11 @@ import {
   engineAddressOf,
   engineElsewhere,
   isLocalEngine,
-  requestOptionsOf,
 } from './engine/address.ts'
 import { unavailable } from './engine/client.ts'
 import { sharesFilesWithEngine } from './engine/containerized-node.ts'
 import { chosenSocket, usualSockets } from './engine/default-sockets.ts'
+import { openRequest } from './engine/http.ts'
 import type { GuardOptions } from './guard/guard-process.ts'
 import { withHostCommands } from './host-commands.ts'
 import { openImageRecords } from './images/records.ts'
@@ -112,9 +110,8 @@ const formerEngine = (directory: string): string | null => {
 const ping = (engine: EngineAddress): Promise<string | null> =>
   new Promise(resolve => {
     const signal = AbortSignal.timeout(PING_DEADLINE_MS)
-    const request = engine.tls === null ? requestPlain : requestSecure
-    const asked = { ...requestOptionsOf(engine), path: '/_ping', agent: false, signal }
-    const outgoing = request(asked, response => {
+    const outgoing = openRequest(engine, { path: '/_ping', agent: false, signal })
+    outgoing.on('response', response => {
       response.resume()
       resolve(response.statusCode === 200 ? null : `it answered a ping with status ${response.statusCode}`)
     })

@@ -1,6 +1,5 @@
 /** Where an engine listens: a unix socket, or TCP with the keys that Docker's own command line uses. */
 import { readFileSync } from 'node:fs'
-import type { RequestOptions } from 'node:http'
 import { join } from 'node:path'
 import { Failure, messageOf } from '../../diagnostics/errors.ts'
 
@@ -50,12 +49,6 @@ export const engineAddressOf = (text: string, environment: EngineEnvironment = {
 /** False when the engine is on another machine: this one's addresses mean nothing there. */
 export const isLocalEngine = ({ place }: EngineAddress): boolean =>
   'socketPath' in place || /^(127\.|::1$|localhost$)/.test(place.host)
-
-/** How Node asks there. */
-export const requestOptionsOf = ({ place, tls }: EngineAddress): RequestOptions & Partial<EngineTls> => ({
-  ...place,
-  ...tls,
-})
 
 const keysOf = ({ HOME, DOCKER_CERT_PATH }: EngineEnvironment): EngineTls => {
   const folder = DOCKER_CERT_PATH || join(HOME ?? '/', '.docker')

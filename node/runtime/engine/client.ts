@@ -1,12 +1,11 @@
 /** Calls one engine with dockerode: a deadline for every call, and errors as Failures. */
-import { Agent } from 'node:http'
-import { Agent as SecureAgent } from 'node:https'
 import type { Duplex, Readable } from 'node:stream'
 import { inspect } from 'node:util'
 import type Dockerode from 'dockerode'
 import { Failure, messageOf } from '../../diagnostics/errors.ts'
-import { type EngineAddress, engineAddressOf, requestOptionsOf } from './address.ts'
+import { type EngineAddress, engineAddressOf } from './address.ts'
 import { sureDial } from './dial.ts'
+import { createKeepAliveAgent } from './http.ts'
 import { createStreamGuard } from './stream-guard.ts'
 
 /** What the engine is to do, for messages. Without a time of its own it gets 10 seconds for its answer. */
@@ -28,7 +27,7 @@ export type Engine = {
   close(): void
 }
 
-/** The engine answered, and would not. Stays inside this folder: every way out translates it. */
+/** The engine answered, and would not. The docker runtime translates it into a Failure before it reaches a caller. */
 export class EngineRefusal extends Error {
   readonly status: number
 
@@ -47,11 +46,11 @@ export const connectEngine = async (where: string | EngineAddress): Promise<Engi
   const { default: Docker } = await import('dockerode')
   const address = typeof where === 'string' ? engineAddressOf(where) : where
   const socket = address.text
-  const agent = address.tls === null ? new Agent({ keepAlive: true }) : new SecureAgent({ keepAlive: true })
+  const agent = createKeepAliveAgent(address)
   // The library writes a description of the agent for each call, which nobody reads. With all its connections that takes longer than the call.
   Object.assign(agent, { [inspect.custom]: () => 'Agent' })
   const protocol = address.tls === null ? 'http' : 'https'
-  const options = { host: '', ...requestOptionsOf(address), protocol, agent }
+  const options = { host: '', ...address.place, ...address.tls, protocol, agent }
   const docker = withoutDockerHost(() => new Docker(options as Dockerode.DockerOptions))
   docker.modem.dial = sureDial(docker.modem.dial.bind(docker.modem))
 
@@ -185,3 +184,11 @@ const invalidCommand = (words: string): string | null => {
 /** True for an answer that means that what was asked for is so already, or is nothing any more. */
 export const isStatus = (thrown: unknown, ...statuses: readonly number[]): boolean =>
   thrown instanceof EngineRefusal && statuses.includes(thrown.status)
+
+/** A `catch` handler that returns `fallback` for these statuses, and rethrows every other error. */
+export const onStatus =
+  <T>(statuses: readonly number[], fallback: T) =>
+  (thrown: unknown): T => {
+    if (isStatus(thrown, ...statuses)) return fallback
+    throw thrown
+  }

@@ -1,9 +1,8 @@
 /** Ends containers of an engine with plain requests: the library for engines takes three times the memory of the whole guard. */
 import { readdirSync, readFileSync } from 'node:fs'
-import { request as requestPlain } from 'node:http'
-import { request as requestSecure } from 'node:https'
 import { LABEL, ownerFilter } from '../docker/containers.ts'
-import { type EngineAddress, requestOptionsOf } from '../engine/address.ts'
+import type { EngineAddress } from '../engine/address.ts'
+import { fetchFromEngine } from '../engine/http.ts'
 import type { FindRunning } from '../pod-guard.ts'
 import type { PodKey } from '../runtime.ts'
 
@@ -18,24 +17,10 @@ export const findInEngine = (engine: EngineAddress): FindRunning => {
   let known: ReadonlyMap<string, readonly Listed[]> | null = null
   let listing: Promise<void> | null = null
 
-  const ask = async (method: string, path: string, deadlineMs: number): Promise<string> => {
-    const { promise, resolve, reject } = Promise.withResolvers<string>()
-    const request = engine.tls === null ? requestPlain : requestSecure
-    const signal = AbortSignal.timeout(deadlineMs)
-    const options = { ...requestOptionsOf(engine), method, path, agent: false, signal }
-    const outgoing = request(options, response => {
-      const chunks: Buffer[] = []
-      response.on('data', (chunk: Buffer) => chunks.push(chunk))
-      response.on('error', reject)
-      response.on('end', () =>
-        FINE.has(response.statusCode ?? 0)
-          ? resolve(Buffer.concat(chunks).toString('utf8'))
-          : reject(new Error(`status ${response.statusCode}`)),
-      )
-    })
-    outgoing.on('error', reject)
-    outgoing.end()
-    return promise
+  const call = async (method: 'GET' | 'POST', path: string, timeoutMs: number): Promise<string> => {
+    const { status, body } = await fetchFromEngine(engine, method, path, timeoutMs)
+    if (!FINE.has(status)) throw new Error(`status ${status}`)
+    return body
   }
 
   const end = async (id: string, graceMs: number): Promise<void> => {
@@ -43,12 +28,12 @@ export const findInEngine = (engine: EngineAddress): FindRunning => {
     const path = graceMs > 0 ? `stop?t=${seconds}` : 'kill?signal=SIGKILL'
     // At once, because the engine may not answer.
     if (graceMs === 0) killByGroup(id)
-    await ask('POST', `/containers/${id}/${path}`, graceMs + ANSWER_MS)
+    await call('POST', `/containers/${id}/${path}`, graceMs + ANSWER_MS)
   }
 
   const list = async (pod: PodKey): Promise<void> => {
     const filters = JSON.stringify({ label: [...ownerFilter(pod), LABEL.container] })
-    const text = await ask('GET', `/containers/json?filters=${encodeURIComponent(filters)}`, LIST_MS)
+    const text = await call('GET', `/containers/json?filters=${encodeURIComponent(filters)}`, LIST_MS)
     known = Map.groupBy(JSON.parse(text) as readonly Listed[], ({ Labels }) => Labels[LABEL.pod] ?? '')
   }
 

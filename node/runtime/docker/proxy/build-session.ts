@@ -3,19 +3,19 @@
  * client opens (moby/buildkit, session/session.go).
  */
 import { randomUUID } from 'node:crypto'
-import { request as requestPlain } from 'node:http'
 import {
   type IncomingHttpHeaders,
   performServerHandshake,
   type ServerHttp2Session,
   type ServerHttp2Stream,
 } from 'node:http2'
-import { request as requestSecure } from 'node:https'
 import type { Duplex } from 'node:stream'
+import { buffer } from 'node:stream/consumers'
 import { messageOf as reasonOf } from '../../../diagnostics/errors.ts'
 import { bytesAt, messageOf, partsOf } from '../../../encoding/protobuf.ts'
-import { type EngineAddress, requestOptionsOf } from '../../engine/address.ts'
+import type { EngineAddress } from '../../engine/address.ts'
 import { unavailable } from '../../engine/client.ts'
+import { openRequest } from '../../engine/http.ts'
 import type { BuildFiles, BuildSession } from '../../engine-proxy.ts'
 import { findAuth } from '../../images/credentials.ts'
 import { DIFF_COPY, PREFIX_BYTES, sendFiles, withPrefix } from './file-sync.ts'
@@ -77,9 +77,7 @@ const end = (session: ServerHttp2Session, socket: Duplex): void => {
 
 const upgraded = (address: EngineAddress, id: string, signal: AbortSignal): Promise<Duplex | null> =>
   new Promise((done, failed) => {
-    const send = address.tls === null ? requestPlain : requestSecure
-    const outgoing = send({
-      ...requestOptionsOf(address),
+    const outgoing = openRequest(address, {
       method: 'POST',
       path: '/session',
       signal,
@@ -142,9 +140,7 @@ const replyTo = async (
   path: string,
   secrets: ReadonlyMap<string, Buffer>,
 ): Promise<Reply> => {
-  const pieces: Buffer[] = []
-  for await (const piece of stream) pieces.push(piece as Buffer)
-  const asked = partsOf(Buffer.concat(pieces).subarray(PREFIX_BYTES))
+  const asked = partsOf((await buffer(stream)).subarray(PREFIX_BYTES))
   // It serves.
   if (path === HEALTH) return { status: STATUS.ok, message: messageOf([{ field: 1, value: 1 }]) }
   const name = bytesAt(asked, 1).toString()

@@ -1,11 +1,12 @@
 /** Passes requests of clients on to the engine, and its answers back, both as they come. */
-import { Agent, type IncomingMessage, request as requestPlain } from 'node:http'
-import { request as requestSecure, Agent as SecureAgent } from 'node:https'
+import type { IncomingMessage } from 'node:http'
 import { Readable } from 'node:stream'
+import { json } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import { messageOf } from '../../../diagnostics/errors.ts'
-import { type EngineAddress, requestOptionsOf } from '../../engine/address.ts'
+import type { EngineAddress } from '../../engine/address.ts'
 import { unavailable } from '../../engine/client.ts'
+import { createKeepAliveAgent, openRequest } from '../../engine/http.ts'
 import type { EngineAnswer, EngineProxy, EngineRequest } from '../../engine-proxy.ts'
 import { openBuildSession } from './build-session.ts'
 
@@ -19,18 +20,14 @@ const minorOf = (version: string | undefined, otherwise: number): number =>
   Number(/^1\.(\d+)$/.exec(version ?? '')?.[1] ?? otherwise)
 
 export const createEngineProxy = (address: EngineAddress): EngineProxy & { close(): void } => {
-  const isPlain = address.tls === null
-  const agent = isPlain ? new Agent({ keepAlive: true }) : new SecureAgent({ keepAlive: true })
+  const agent = createKeepAliveAgent(address)
   let known: Promise<Versions> | null = null
 
   const send = ({ method, path, headers = {}, body, signal }: EngineRequest): Promise<IncomingMessage> =>
     new Promise((resolve, reject) => {
       const length = body instanceof Uint8Array ? { 'content-length': String(body.byteLength) } : {}
-      const options = { ...requestOptionsOf(address), agent, method, path, signal }
-      const outgoing = (isPlain ? requestPlain : requestSecure)({
-        ...options,
-        headers: { host: 'engine', ...headers, ...length },
-      })
+      const allHeaders = { host: 'engine', ...headers, ...length }
+      const outgoing = openRequest(address, { agent, method, path, signal, headers: allHeaders })
       outgoing.once('response', resolve)
       outgoing.once('error', thrown => reject(unavailable(address.text, messageOf(thrown), thrown)))
       if (body === undefined || body instanceof Uint8Array) outgoing.end(body)
@@ -40,9 +37,7 @@ export const createEngineProxy = (address: EngineAddress): EngineProxy & { close
 
   const askVersions = async (signal: AbortSignal): Promise<Versions> => {
     const answer = await send({ method: 'GET', path: '/version', signal })
-    const chunks: Buffer[] = []
-    for await (const chunk of answer) chunks.push(chunk as Buffer)
-    const { ApiVersion, MinAPIVersion } = JSON.parse(Buffer.concat(chunks).toString()) as {
+    const { ApiVersion, MinAPIVersion } = (await json(answer)) as {
       readonly ApiVersion?: string
       readonly MinAPIVersion?: string
     }
