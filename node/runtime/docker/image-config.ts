@@ -1,7 +1,7 @@
 /** What the node takes from the configuration of an image: its HEALTHCHECK, and the ports of its EXPOSE. */
 import type { ContainerCreateOptions } from 'dockerode'
 import { withImagePort } from '../../../scheduler/index.ts'
-import { request } from '../engine/calls.ts'
+import { inspectImage, request } from '../engine/calls.ts'
 import { type Engine, failureOfRefusal, isStatus } from '../engine/client.ts'
 import type { ContainerRun, ImageFacts, ImageHealth } from '../runtime.ts'
 import { LABEL } from './containers.ts'
@@ -48,12 +48,8 @@ export const fetchImageFacts = async (
   }
 }
 
-const fetchDockerConfig = async (engine: Engine, image: string): Promise<ImageConfig> => {
-  const { Config } = await engine.call('describe an image', abortSignal =>
-    engine.docker.getImage(image).inspect({ abortSignal } as object),
-  )
-  return (Config as ImageConfig | null) ?? {}
-}
+const fetchDockerConfig = async (engine: Engine, image: string): Promise<ImageConfig> =>
+  ((await inspectImage(engine, image)).Config as ImageConfig | null) ?? {}
 
 /** Podman tells the health check only in its own API. */
 const fetchPodmanConfig = async (engine: Engine, image: string): Promise<ImageConfig> => {

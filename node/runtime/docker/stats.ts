@@ -1,6 +1,6 @@
 /** What containers use now, in one look at each: the engine would otherwise wait a second for a second look. */
 import type { ContainerInfo, ContainerStats as EngineStats } from 'dockerode'
-import { type Engine, isStatus } from '../engine/client.ts'
+import { type Engine, onStatus } from '../engine/client.ts'
 import { type Transferred, transferredBy } from '../host/connections.ts'
 import type { ContainerStats } from '../runtime.ts'
 import { type GroupUse, groupUseOf } from './cgroup-stats.ts'
@@ -14,19 +14,14 @@ export const statsOf = async (
   engine: Engine,
   listed: readonly ContainerInfo[],
 ): Promise<readonly ContainerStats[]> => {
-  const look = async ({ Id }: ContainerInfo): Promise<EngineStats | null> => {
-    try {
-      return await engine.call('tell what a container uses', abortSignal =>
-        engine.docker
-          .getContainer(Id)
-          .stats({ stream: false, 'one-shot': true, abortSignal } as object as { stream: false }),
-      )
-    } catch (thrown) {
-      // It has ended meanwhile.
-      if (isStatus(thrown, 404, 409)) return null
-      throw thrown
-    }
-  }
+  /** Null if the container has exited meanwhile. */
+  const look = ({ Id }: ContainerInfo): Promise<EngineStats | null> =>
+    engine
+      .call('tell what a container uses', abortSignal => {
+        const options = { stream: false, 'one-shot': true, abortSignal } as const
+        return engine.docker.getContainer(Id).stats(options)
+      })
+      .catch(onStatus([404, 409], null))
   const told = new Set<string | undefined>()
   const running = listed.filter(isLive).reverse()
   const found = running.map(async info => {

@@ -2,7 +2,7 @@
 import type { Readable } from 'node:stream'
 import type Dockerode from 'dockerode'
 import type { ContainerInfo, ContainerInspectInfo, VolumeCreateOptions } from 'dockerode'
-import { type Engine, failureOfRefusal, isStatus } from './client.ts'
+import { type Engine, failureOfRefusal, isStatus, type Task } from './client.ts'
 
 /** Each attempt can lose the race against another container's exit. */
 const READ_ATTEMPTS_MAX = 3
@@ -36,6 +36,24 @@ export const listContainers = (engine: Engine, filters: Filters, all = true): Pr
     engine.call('list containers', abortSignal =>
       engine.docker.listContainers({ all, filters: filters as Record<string, string[]>, abortSignal }),
     ),
+  )
+
+export const inspectImage = (engine: Engine, reference: string): Promise<Dockerode.ImageInspectInfo> =>
+  engine.call('describe an image', abortSignal =>
+    engine.docker.getImage(reference).inspect({ abortSignal } as object),
+  )
+
+/** Streams a path of a container as a tar archive. */
+export const getArchive = (engine: Engine, task: Task, id: string, path: string): Promise<Readable> =>
+  engine.stream(task, abortSignal => engine.docker.getContainer(id).getArchive({ path, abortSignal }))
+
+export const resizeTerminal = (
+  engine: Engine,
+  id: string,
+  size: { h: number; w: number },
+): Promise<unknown> =>
+  engine.call('resize a terminal', abortSignal =>
+    engine.docker.getContainer(id).resize({ ...size, abortSignal }),
   )
 
 export const engineVersion = (engine: Engine): Promise<Dockerode.DockerVersion> =>

@@ -9,7 +9,7 @@ import { createKeepAliveAgent } from './http.ts'
 import { createStreamGuard } from './stream-guard.ts'
 
 /** What the engine is to do, for messages. Without a time of its own it gets 10 seconds for its answer. */
-type Task = string | { readonly what: string; readonly withinMs: number }
+export type Task = string | { readonly what: string; readonly withinMs: number }
 type OpenStream = (abortSignal: AbortSignal) => Promise<NodeJS.ReadableStream>
 
 export type Engine = {

@@ -5,6 +5,7 @@
  */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import type { Clock } from '../../async/clock.ts'
+import { shareQueries } from '../single-flight.ts'
 import { isAlive, type ProcessIdentity, parseStat } from './identity.ts'
 
 export type ProcessRow = ProcessIdentity & {
@@ -171,7 +172,8 @@ export type Families = {
 }
 
 export const createFamilies = (clock: Clock): Families => {
-  const scan = shared(readRows)
+  const scanOnce = shareQueries(readRows)
+  const scan = () => scanOnce('/proc')
   const pause = () => new Promise<void>(done => void clock.after(POLL_INTERVAL_MS, done))
   const known = new WeakMap<Lineage, readonly ProcessRow[]>()
 
@@ -243,20 +245,5 @@ export const createFamilies = (clock: Clock): Families => {
       const rows = await scan()
       return lineages.map(lineage => membersOf(rows, lineage, known.get(lineage)))
     },
-  }
-}
-
-/** Calls at the same time share one answer, which never began before the call. */
-const shared = <T>(act: () => Promise<T>): (() => Promise<T>) => {
-  let running: Promise<unknown> = Promise.resolve()
-  let next: Promise<T> | null = null
-  return () => {
-    next ??= running.then(() => {
-      next = null
-      const answer = act()
-      running = answer.catch(() => undefined)
-      return answer
-    })
-    return next
   }
 }

@@ -1,6 +1,6 @@
 /** Single questions to an engine about its images. */
-import { engineVersion, isPodman, request } from '../../engine/calls.ts'
-import { type Engine, isStatus } from '../../engine/client.ts'
+import { engineVersion, inspectImage, isPodman, request } from '../../engine/calls.ts'
+import { type Engine, isStatus, onStatus } from '../../engine/client.ts'
 import type { RegistryAuth } from '../../images/credentials.ts'
 import { isShort } from '../../images/name.ts'
 import { digestFromRegistry } from '../../images/registry.ts'
@@ -22,16 +22,8 @@ export type PresentImage = {
 }
 
 /** `reference`: a name, with or without a digest, or an id. */
-export const findImage = async (engine: Engine, reference: string): Promise<PresentImage | null> => {
-  try {
-    return await engine.call('look for an image', abortSignal =>
-      engine.docker.getImage(reference).inspect({ abortSignal } as object),
-    )
-  } catch (thrown) {
-    if (isStatus(thrown, 404)) return null
-    throw thrown
-  }
-}
+export const findImage = (engine: Engine, reference: string): Promise<PresentImage | null> =>
+  inspectImage(engine, reference).catch(onStatus([404], null))
 
 /** `linux/amd64`, as images name it. */
 export const platformOf = ({ Os = '', Architecture = '' }: PresentImage): string => `${Os}/${Architecture}`

@@ -39,9 +39,7 @@ export const linkSocket = async (
   const linkname = join(folderBeside(path), basename(MOUNTED_SOCKET))
   files.entry({ name: path.replace(/^\/+/, ''), type: 'symlink', linkname })
   files.finalize()
-  const chunks: Uint8Array[] = []
-  for await (const chunk of files) chunks.push(chunk as Uint8Array)
-  const archive = Buffer.concat(chunks)
+  const archive = Buffer.concat((await Array.fromAsync(files)) as Uint8Array[])
   await engine.call({ what: 'link a socket', withinMs: ARCHIVE_DEADLINE_MS }, abortSignal =>
     engine.docker
       .getContainer(containerId)

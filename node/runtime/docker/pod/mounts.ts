@@ -6,8 +6,8 @@ import { extract } from 'tar-stream'
 import { DOWNLOADS_EMPTY_DIR, DOWNLOADS_FOLDER } from '../../../../scheduler/index.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
 import { downloadAll } from '../../downloads.ts'
-import { engineVersion, inspectContainer } from '../../engine/calls.ts'
-import { type Engine, isStatus } from '../../engine/client.ts'
+import { engineVersion, getArchive, inspectContainer } from '../../engine/calls.ts'
+import { type Engine, onStatus } from '../../engine/client.ts'
 import { createPodDirectories } from '../../host/pod-directories.ts'
 import type { MountedFile, MountedFiles, RunMount } from '../../pod-sandbox.ts'
 import { idsOf, make, within } from '../../process/mounts.ts'
@@ -245,16 +245,10 @@ const rowsOf = (text: string): readonly (readonly string[])[] => text.split('\n'
 
 /** Empty when the image has no such file. */
 const textOf = async (engine: Engine, containerId: string, path: string): Promise<string> => {
-  try {
-    const archive = await engine.stream('read a file', abortSignal =>
-      engine.docker.getContainer(containerId).getArchive({ path, abortSignal } as { path: string }),
-    )
-    const chunks: Uint8Array[] = []
-    for await (const entry of archive.pipe(extract()))
-      for await (const chunk of entry) chunks.push(chunk as Uint8Array)
-    return Buffer.concat(chunks).toString('utf8')
-  } catch (thrown) {
-    if (isStatus(thrown, 404)) return ''
-    throw thrown
-  }
+  const archive = await getArchive(engine, 'read a file', containerId, path).catch(onStatus([404], null))
+  if (archive === null) return ''
+  const chunks: Uint8Array[] = []
+  for await (const entry of archive.pipe(extract()))
+    for await (const chunk of entry) chunks.push(chunk as Uint8Array)
+  return Buffer.concat(chunks).toString('utf8')
 }

@@ -2,7 +2,7 @@
 import type { ContainerCreateOptions, ContainerInfo } from 'dockerode'
 import { compareText, isInternalOnly, type PodNetwork } from '../../../../scheduler/index.ts'
 import { inspectContainer } from '../../engine/calls.ts'
-import { type Engine, isStatus } from '../../engine/client.ts'
+import { type Engine, onStatus } from '../../engine/client.ts'
 import type { PodSandbox } from '../../pod-sandbox.ts'
 import type { PodKey } from '../../runtime.ts'
 import { LABEL } from '../containers.ts'
@@ -37,46 +37,37 @@ export const isWithoutNetwork = ({ networks, hostNamespaces = [] }: PodSandbox):
   networks?.length === 0 && !hostNamespaces.includes('network')
 
 export const createNetworks = (engine: Engine): Networks => {
+  const call = <T>(what: string, act: (abortSignal: AbortSignal) => Promise<T>): Promise<T> =>
+    engine.call({ what, withinMs: DEADLINE_MS }, act)
+
   const isUsed = async (name: string): Promise<boolean> => {
-    const users = await engine.call(
-      { what: 'list containers of a network', withinMs: DEADLINE_MS },
-      abortSignal =>
-        engine.docker.listContainers({ all: true, limit: 1, filters: { network: [name] }, abortSignal }),
+    const users = await call('list containers of a network', abortSignal =>
+      engine.docker.listContainers({ all: true, limit: 1, filters: { network: [name] }, abortSignal }),
     )
     return users.length > 0
   }
 
   /** `network`: its name or id. */
-  const remove = async (network: string): Promise<void> => {
-    try {
-      await engine.call({ what: 'remove a network', withinMs: DEADLINE_MS }, abortSignal =>
-        engine.docker.getNetwork(network).remove({ abortSignal }),
-      )
-    } catch (thrown) {
+  const remove = (network: string): Promise<unknown> =>
+    call('remove a network', abortSignal => engine.docker.getNetwork(network).remove({ abortSignal }))
       // Another node of this engine has removed it, or a pod has joined it.
-      if (!isStatus(thrown, NOT_FOUND, CONFLICT, FORBIDDEN)) throw thrown
-    }
-  }
+      .catch(onStatus([NOT_FOUND, CONFLICT, FORBIDDEN], null))
 
   /** Of one name, while they are made. An engine that is asked twice at once makes two, and then starts no container in either. */
   const beingMade = new Map<string, Promise<void>>()
 
   const make = async (name: string, cluster: string, { internal }: PodNetwork): Promise<void> => {
-    try {
-      await engine.call({ what: 'make a network', withinMs: DEADLINE_MS }, abortSignal =>
-        engine.docker.createNetwork({
-          Name: name,
-          CheckDuplicate: true,
-          ...(internal ? { Internal: true } : {}),
-          Labels: { [LABEL.cluster]: cluster },
-          abortSignal,
-        }),
-      )
-    } catch (thrown) {
-      if (!isStatus(thrown, CONFLICT)) throw thrown
-    }
+    await call('make a network', abortSignal =>
+      engine.docker.createNetwork({
+        Name: name,
+        CheckDuplicate: true,
+        ...(internal ? { Internal: true } : {}),
+        Labels: { [LABEL.cluster]: cluster },
+        abortSignal,
+      }),
+    ).catch(onStatus([CONFLICT], null))
     // Another node of this engine may have made one in the same moment.
-    const similar = await engine.call({ what: 'list networks', withinMs: DEADLINE_MS }, abortSignal =>
+    const similar = await call('list networks', abortSignal =>
       engine.docker.listNetworks({ filters: { name: [name] }, abortSignal }),
     )
     const [_oldest, ...others] = similar
@@ -94,7 +85,7 @@ export const createNetworks = (engine: Engine): Networks => {
   }
 
   const join = async (name: string, container: string, aliases: readonly string[]): Promise<void> => {
-    await engine.call({ what: 'connect a container', withinMs: DEADLINE_MS }, abortSignal => {
+    await call('connect a container', abortSignal => {
       const EndpointConfig = { Aliases: [...aliases] }
       const options = { Container: container, EndpointConfig, abortSignal }
       return engine.docker.getNetwork(name).connect(options)
@@ -108,7 +99,7 @@ export const createNetworks = (engine: Engine): Networks => {
   }
 
   const disconnect = async (name: string, container: string): Promise<void> => {
-    await engine.call({ what: 'disconnect a container', withinMs: DEADLINE_MS }, abortSignal => {
+    await call('disconnect a container', abortSignal => {
       const options = { Container: container, abortSignal }
       return engine.docker.getNetwork(name).disconnect(options)
     })

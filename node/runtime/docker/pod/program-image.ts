@@ -1,7 +1,8 @@
 /** The image of the program that holds a pod's namespaces. It is made on the engine itself: no registry is asked. */
 import { Readable } from 'node:stream'
 import { pack } from 'tar-stream'
-import { type Engine, isStatus } from '../../engine/client.ts'
+import { inspectImage } from '../../engine/calls.ts'
+import { type Engine, onStatus } from '../../engine/client.ts'
 import { PROGRAMS } from './program.ts'
 
 const IMPORT_DEADLINE_MS = 60_000
@@ -35,18 +36,8 @@ export type ProgramImage = {
 export const createProgramImage = (engine: Engine): ProgramImage => {
   let known: Promise<string> | null = null
 
-  const find = async (): Promise<string | null> => {
-    try {
-      const image = engine.docker.getImage(`${REPOSITORY}:${PROGRAM_TAG}`)
-      const found = await engine.call('look for an image', abortSignal =>
-        image.inspect({ abortSignal } as object),
-      )
-      return found.Id
-    } catch (thrown) {
-      if (isStatus(thrown, 404)) return null
-      throw thrown
-    }
-  }
+  const find = (): Promise<string | null> =>
+    inspectImage(engine, `${REPOSITORY}:${PROGRAM_TAG}`).then(({ Id }) => Id, onStatus([404], null))
 
   const make = async (architecture: string): Promise<string> => {
     const archive = pack()

@@ -4,7 +4,7 @@
  */
 import type { ContainerCreateOptions } from 'dockerode'
 import { Failure } from '../../../diagnostics/errors.ts'
-import { createVolume, inspectContainer } from '../../engine/calls.ts'
+import { createVolume, inspectContainer, inspectImage } from '../../engine/calls.ts'
 import { type Engine, isStatus } from '../../engine/client.ts'
 import type { ContainerKey, ContainerRun } from '../../runtime.ts'
 import type { Mounts } from './mounts.ts'
@@ -57,9 +57,7 @@ export const createSecretVariables = (
   }
 
   const commandOf = async (wanted: ContainerCreateOptions): Promise<readonly string[]> => {
-    const { Config } = await engine.call('describe an image', abortSignal =>
-      engine.docker.getImage(wanted.Image ?? '').inspect({ abortSignal } as object),
-    )
+    const { Config } = await inspectImage(engine, wanted.Image ?? '')
     const own = wanted.Entrypoint === undefined ? null : listOf(wanted.Entrypoint)
     const usual = own === null ? listOf(Config.Cmd) : []
     const command = wanted.Cmd === undefined ? usual : wanted.Cmd

@@ -1,6 +1,7 @@
 /** The settings that depend on the image's user: `runAsNonRoot`, and a group without a user. Follows the kubelet's `verifyRunAsNonRoot`. */
 import type { ContainerCreateOptions } from 'dockerode'
 import { Failure } from '../../../diagnostics/errors.ts'
+import { inspectImage } from '../../engine/calls.ts'
 import type { Engine } from '../../engine/client.ts'
 import type { ContainerRun } from '../../runtime.ts'
 
@@ -18,12 +19,8 @@ export const resolveUser = async (
   return group === undefined ? options : { ...options, User: `${user}:${group}` }
 }
 
-const fetchImageUser = async (engine: Engine, image: string): Promise<string> => {
-  const { Config } = await engine.call('describe an image', abortSignal =>
-    engine.docker.getImage(image).inspect({ abortSignal } as object),
-  )
-  return Config.User?.split(':')[0] || '0'
-}
+const fetchImageUser = async (engine: Engine, image: string): Promise<string> =>
+  (await inspectImage(engine, image)).Config.User?.split(':')[0] || '0'
 
 /** Engines truncate larger ids to 32 bits, which can give 0. */
 const UID_MAX = 2 ** 31 - 1

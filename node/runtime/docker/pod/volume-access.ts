@@ -2,7 +2,8 @@
 import { Readable } from 'node:stream'
 import type { Container } from 'dockerode'
 import { extract, type Header, pack } from 'tar-stream'
-import { type Engine, isStatus } from '../../engine/client.ts'
+import { getArchive } from '../../engine/calls.ts'
+import { type Engine, onStatus } from '../../engine/client.ts'
 import type { RunMount } from '../../pod-sandbox.ts'
 import type { ContainerRun } from '../../runtime.ts'
 import { SHARED_FOLDER } from './program-image.ts'
@@ -62,9 +63,7 @@ const folderOf = async (
   engine: Engine,
   { container, path }: { readonly container: string; readonly path: string },
 ): Promise<Header | null> => {
-  const archive = await engine.stream('look at a volume', abortSignal =>
-    engine.docker.getContainer(container).getArchive({ path, abortSignal } as { path: string }),
-  )
+  const archive = await getArchive(engine, 'look at a volume', container, path)
   try {
     for await (const entry of archive.pipe(extract())) return entry.header
     return null
@@ -85,13 +84,7 @@ export const makeFolder = async (
       .call('look for a folder', abortSignal =>
         container.infoArchive({ path: `${SHARED_FOLDER}/${path}`, abortSignal } as { path: string }),
       )
-      .then(
-        () => true,
-        thrown => {
-          if (isStatus(thrown, 404)) return false
-          throw thrown
-        },
-      )
+      .then(() => true, onStatus([404], false))
     if (!isThere)
       await putFolder(engine, container, { path: SHARED_FOLDER, folder: { name: `${path}/`, mode: MODE } })
   } finally {

@@ -4,8 +4,8 @@ import { Readable } from 'node:stream'
 import type { VolumeInspectInfo } from 'dockerode'
 import { isSame } from '../../../../scheduler/index.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
-import { createVolume, listContainers, request } from '../../engine/calls.ts'
-import { type Engine, failureOfRefusal, isStatus } from '../../engine/client.ts'
+import { createVolume, getArchive, listContainers, request } from '../../engine/calls.ts'
+import { type Engine, failureOfRefusal, isStatus, onStatus } from '../../engine/client.ts'
 import type { VolumeOptions, VolumeStore } from '../../pod-sandbox.ts'
 import type { PodKey } from '../../runtime.ts'
 import { isKept, isLive, LABEL, podFilter, podLabels } from '../containers.ts'
@@ -48,15 +48,12 @@ export const createVolumes = (
     return Volumes ?? []
   }
 
-  const remove = async (engineName: string): Promise<void> => {
-    try {
-      await engine.call('remove a volume', abortSignal =>
+  const remove = (engineName: string): Promise<unknown> =>
+    engine
+      .call('remove a volume', abortSignal =>
         engine.docker.getVolume(engineName).remove({ abortSignal } as object),
       )
-    } catch (thrown) {
-      if (!isStatus(thrown, 404)) throw thrown
-    }
-  }
+      .catch(onStatus([404], null))
 
   /**
    * Ended containers, which are there for their output, hold their volumes too. They go with them, but for those that the next pod
@@ -141,10 +138,7 @@ export const createVolumes = (
         throw new Failure('E_NOT_FOUND', `there is no volume ${name} on this node`, { facts: { name } })
       const opened = await containers.open(volume.Name, SHARED_FOLDER)
       try {
-        const path = `${SHARED_FOLDER}/.`
-        yield* (await engine.stream('read a volume', abortSignal =>
-          opened.container.getArchive({ path, abortSignal } as { path: string }),
-        )) as AsyncIterable<Uint8Array>
+        yield* await getArchive(engine, 'read a volume', opened.container.id, `${SHARED_FOLDER}/.`)
       } finally {
         await opened.close()
       }

@@ -1,6 +1,6 @@
 /** Sessions with the commands of a container: another one beside its own, or its own. */
 import type { Clock } from '../../../async/clock.ts'
-import { inspectContainer } from '../../engine/calls.ts'
+import { inspectContainer, resizeTerminal } from '../../engine/calls.ts'
 import type { Engine } from '../../engine/client.ts'
 import type { Session, SessionRequest } from '../../session.ts'
 import { isKept } from '../containers.ts'
@@ -95,8 +95,7 @@ export const attachTo = async (
     input,
     output,
     tty: Config.Tty,
-    resize: size =>
-      engine.call('resize a terminal', abortSignal => container.resize({ ...size, abortSignal })),
+    resize: size => resizeTerminal(engine, containerId, size),
     async exit() {
       const { State: now } = await inspect()
       return { code: now.ExitCode, isRunning: now.Running }

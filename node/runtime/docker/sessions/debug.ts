@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import type { ContainerCreateOptions } from 'dockerode'
 import type { Clock } from '../../../async/clock.ts'
-import { inspectContainer, listContainers } from '../../engine/calls.ts'
+import { inspectContainer, listContainers, resizeTerminal } from '../../engine/calls.ts'
 import type { Engine } from '../../engine/client.ts'
 import type { ContainerKey } from '../../runtime.ts'
 import type { Session, SessionRequest } from '../../session.ts'
@@ -75,8 +75,7 @@ export const openDebug = async (
       tty: request.tty,
       clock,
       signal,
-      resize: size =>
-        engine.call('resize a terminal', abortSignal => container.resize({ ...size, abortSignal })),
+      resize: size => resizeTerminal(engine, id, size),
       exit: async () => ({ code: (await ended).StatusCode as number, isRunning: false }),
     })
     return removedWith(session, remove)

@@ -3,8 +3,8 @@
  * engine's log rotates and replaces what is not UTF-8, and a container is removed with its pod's volumes as soon as it ends.
  */
 import type { Clock } from '../../../async/clock.ts'
-import { inspectContainer } from '../../engine/calls.ts'
-import { type Engine, isStatus } from '../../engine/client.ts'
+import { inspectContainer, resizeTerminal } from '../../engine/calls.ts'
+import { type Engine, onStatus } from '../../engine/client.ts'
 import type { ContainerKey, ContainerRun } from '../../runtime.ts'
 import type { Session, SessionRequest } from '../../session.ts'
 import { attachStream } from './attach-stream.ts'
@@ -27,13 +27,8 @@ export const createHeldSessions = (engine: Engine, clock: Clock): HeldSessions =
 
   /** The code is null for a container that is gone. Its pod's row has it. */
   const fetchExit = async (id: string) => {
-    try {
-      const { State } = await inspectContainer(engine, id)
-      return { code: State.ExitCode, isRunning: State.Running }
-    } catch (thrown) {
-      if (isStatus(thrown, 404)) return { code: null, isRunning: false }
-      throw thrown
-    }
+    const found = await inspectContainer(engine, id).catch(onStatus([404], null))
+    return { code: found?.State.ExitCode ?? null, isRunning: found?.State.Running ?? false }
   }
 
   return {
@@ -58,10 +53,7 @@ export const createHeldSessions = (engine: Engine, clock: Clock): HeldSessions =
           tty: spec.tty === true,
           clock,
           signal,
-          resize: size =>
-            engine.call('resize a terminal', abortSignal =>
-              engine.docker.getContainer(id).resize({ ...size, abortSignal }),
-            ),
+          resize: size => resizeTerminal(engine, id, size),
           exit: () => fetchExit(id),
         })
       }

@@ -2,6 +2,7 @@
 import { Readable } from 'node:stream'
 import type { Clock } from '../../../async/clock.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
+import { getArchive } from '../../engine/calls.ts'
 import { type Engine, EngineRefusal, failureOfRefusal } from '../../engine/client.ts'
 import type { ContainerKey, ContainerState } from '../../runtime.ts'
 import type { Frame, Session, SessionRequest } from '../../session.ts'
@@ -107,12 +108,9 @@ const playSteering = async (
 
 /** The engine keeps all paths and links inside the container. */
 const playArchive = async (engine: Engine, containerId: string, path: string): Promise<Play> => {
-  const container = engine.docker.getContainer(containerId)
-  const archive = await engine
-    .stream('copy files', abortSignal => container.getArchive({ path, abortSignal }))
-    .catch(thrown => {
-      throw copyFailure(thrown, path)
-    })
+  const archive = await getArchive(engine, 'copy files', containerId, path).catch(thrown => {
+    throw copyFailure(thrown, path)
+  })
   return async function* (): AsyncGenerator<Frame> {
     yield* streamFrames('stdout', archive)
     yield { type: 'exit', code: 0 }
