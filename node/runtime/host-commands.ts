@@ -6,9 +6,9 @@ import { existsSync, realpathSync } from 'node:fs'
 import { access, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Failure } from '../diagnostics/errors.ts'
+import { podFolderOf } from './host/container-folders.ts'
 import { createPodDirectories } from './host/pod-directories.ts'
 import type { KeptLogs } from './logs/retained-logs.ts'
-import { podFolderOf } from './process/record.ts'
 import type { ContainerRun, PodKey, Runtime, RuntimeEvent } from './runtime.ts'
 
 type Parts = {

@@ -5,8 +5,8 @@
 import { existsSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { engineAddressOf } from '../engine/address.ts'
+import { podFolderOf } from '../host/container-folders.ts'
 import type { FindRunning, GuardedPod } from '../pod-guard.ts'
-import { podFolderOf } from '../process/record.ts'
 import { bootMs } from './boot-clock.ts'
 import { LeaseWatch } from './lease-watch.ts'
 

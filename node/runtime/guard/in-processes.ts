@@ -2,10 +2,11 @@
 import { realpathSync } from 'node:fs'
 import { systemClock } from '../../async/clock.ts'
 import { silentLog } from '../../diagnostics/log.ts'
+import { listFolders } from '../host/container-folders.ts'
 import type { FindRunning } from '../pod-guard.ts'
 import { readBootId } from '../process/identity.ts'
 import { createProcessRuntime } from '../process/process.ts'
-import { listFolders, readFound } from '../process/record.ts'
+import { readFound } from '../process/record.ts'
 
 /** `directory`: the node's data directory. */
 export const findInProcesses = (directory: string): FindRunning => {

@@ -7,9 +7,9 @@ import { chmod, chown, lstat, mkdir, readdir, readFile, rm, rmdir, statfs, write
 import { dirname, join } from 'node:path'
 import { Failure } from '../../diagnostics/errors.ts'
 import type { MountedFile } from '../pod-sandbox.ts'
-import { safeName } from '../process/record.ts'
 import type { ContainerKey } from '../runtime.ts'
 import { swapFiles } from './atomic-files.ts'
+import { safeName } from './container-folders.ts'
 
 type Owner = { readonly uid: number; readonly gid: number }
 type PodKey = Omit<ContainerKey, 'container'>

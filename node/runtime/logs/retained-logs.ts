@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import type { Clock } from '../../async/clock.ts'
 import { messageOf } from '../../diagnostics/errors.ts'
 import type { Log } from '../../diagnostics/log.ts'
-import { folderOf, listFolders, removeFolder } from '../process/record.ts'
+import { folderOf, listFolders, removeFolder } from '../host/container-folders.ts'
 import type { ContainerKey, LogLine } from '../runtime.ts'
 import { LINE_BYTES_MAX, LineCutter, lastOf } from './text-lines.ts'
 

@@ -2,9 +2,10 @@
  * Where a command finds the volumes and files of its pod. As root the node mounts them at the paths that were asked for, where only
  * the command sees them. Without these rights only relative paths are possible: they become links in the pod's working folder.
  */
-import { lstat, mkdir, readFile, realpath, rm, stat, symlink, writeFile } from 'node:fs/promises'
+import { lstat, mkdir, readFile, realpath, rm, stat, symlink } from 'node:fs/promises'
 import { dirname, isAbsolute, join, normalize, resolve, sep } from 'node:path'
 import { Failure } from '../../diagnostics/errors.ts'
+import { idsOf, isBelow, make, within } from '../host/mount-sources.ts'
 import type { PodDirectories } from '../host/pod-directories.ts'
 import type { MountedFiles, RunMount } from '../pod-sandbox.ts'
 import type { ContainerRun } from '../runtime.ts'
@@ -23,9 +24,6 @@ const variableOf = (path: string): string => {
   const words = path.split(/[^A-Za-z0-9]+/).filter(word => word !== '')
   return ['TUTTI_MOUNT', ...words].join('_').toUpperCase()
 }
-
-const isBelow = (path: string, folder: string): boolean =>
-  path.startsWith(folder === sep ? sep : `${folder}${sep}`)
 
 /** Throws E_COMMAND_INVALID for a mount that this machine cannot give. */
 export const checkMounts = async (
@@ -94,8 +92,7 @@ export const findPlaces = async (
       case 'files':
         return directories.files(key, position, { ...source, owner: ownerOf(source, user) })
       case 'host':
-        if ((await found(source.path)) === null && source.create !== undefined)
-          await make(source.path, source.create)
+        if (source.create !== undefined) await make(source.path, source.create)
         return source.path
     }
   }
@@ -129,47 +126,6 @@ export const updatePlace = async (
 export const readMountFailure = async (folder: string, { spec }: ContainerRun): Promise<Failure> => {
   const why = (await readFile(join(folder, 'stderr.log'), 'utf8')).trim()
   return new Failure('E_COMMAND_INVALID', { message: `The mounts of ${spec.name} cannot be made.`, why })
-}
-
-export const idsOf = (user: string) => {
-  const [uid = Number.NaN, gid = uid] = user.split(':').map(Number)
-  if (Number.isInteger(uid) && Number.isInteger(gid)) return { uid, gid }
-  throw new Failure('E_COMMAND_INVALID', `${user} is no owner for files: give numbers, as 1000:1000.`)
-}
-
-/** Only when it is missing: `/etc/nginx.conf:/etc/nginx.conf` is a file, whatever would have been made. */
-export const make = async (path: string, type: 'file' | 'directory'): Promise<void> => {
-  const isThere = await stat(path).then(
-    () => true,
-    () => false,
-  )
-  if (isThere) return
-  await mkdir(type === 'file' ? dirname(path) : path, { recursive: true })
-  if (type === 'file') await writeFile(path, '', { flag: 'a' })
-}
-
-/** The path inside the source; a missing one becomes a directory. */
-export const within = async (root: string, { subPath = '', path, source }: RunMount): Promise<string> => {
-  const wanted = join(root, normalize(`/${subPath}`))
-  const leaves = new Failure('E_COMMAND_INVALID', {
-    message: `The mount at ${path} cannot show ${subPath}.`,
-    why: 'a link leads out of the volume',
-  })
-  for (let known = wanted; ; known = dirname(known)) {
-    const real = await realpath(known).catch(() => null)
-    if (real === null) {
-      // A link to nowhere would be followed by whoever makes its target.
-      if ((await lstat(known).catch(() => null)) !== null) throw leaves
-      continue
-    }
-    if (real !== root && !isBelow(real, root)) throw leaves
-    if (known === wanted) return real
-    if (source.type === 'files')
-      throw new Failure('E_COMMAND_INVALID', `There is no file ${subPath} for the mount at ${path}.`)
-    const missing = join(real, wanted.slice(known.length))
-    await mkdir(missing, { recursive: true })
-    return missing
-  }
 }
 
 /** Without rights to mount. */

@@ -4,10 +4,11 @@ import { existsSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Failure } from '../../diagnostics/errors.ts'
+import { safeName } from '../host/container-folders.ts'
 import type { PodNetwork, PodPlace } from '../pod-network.ts'
 import type { ContainerRun, PodKey } from '../runtime.ts'
 import { type HostAbilities, trial } from './host-features.ts'
-import { type MountPoint, type ProcessRecord, safeName } from './record.ts'
+import type { MountPoint, ProcessRecord } from './record.ts'
 
 export type OwnNetwork = {
   readonly address: string

@@ -11,6 +11,7 @@ import type { Clock } from '../../async/clock.ts'
 import { Failure, messageOf } from '../../diagnostics/errors.ts'
 import type { Log } from '../../diagnostics/log.ts'
 import { connectionsOf } from '../host/connections.ts'
+import { folderOf, listFolders, removeFolder } from '../host/container-folders.ts'
 import { createPodDirectories } from '../host/pod-directories.ts'
 import { createKeyedLock } from '../keyed-lock.ts'
 import { createKeptLogs, type KeptLogs, withEarlier } from '../logs/retained-logs.ts'
@@ -31,16 +32,13 @@ import {
   clearFolder,
   EXIT_FILE,
   type FoundProcess,
-  folderOf,
   hasKept,
   hasStarted,
   lineageOf,
-  listFolders,
   markOf,
   type ProcessRecord,
   readExitCode,
   readFound,
-  removeFolder,
   runtimeIdOf,
   writeRecord,
 } from './record.ts'

@@ -2,10 +2,10 @@
  * What is written beside a process so that a restarted node finds it: `run.json` (before the start, by the node),
  * `started` (by the supervisor: its own line of /proc) and `exit` (by the supervisor: the exit code).
  */
-import { mkdir, open, readdir, readFile, rm, rmdir } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
-import { Failure, messageOf } from '../../diagnostics/errors.ts'
+import { mkdir, open, rm } from 'node:fs/promises'
+import { join } from 'node:path'
 import { checksummedJson, parseChecksummedJson } from '../../files/atomic-write.ts'
+import { podFolderOf, readFolder, readText } from '../host/container-folders.ts'
 import type { HostPort } from '../pod-network.ts'
 import type { ContainerKey, ContainerState, PodKey } from '../runtime.ts'
 import { isAlive, type ProcessIdentity, parseStat } from './identity.ts'
@@ -80,16 +80,6 @@ export const lineageOf = (
   ...(record.hasConnections ? { hasConnections: true } : {}),
 })
 
-/** Ids come from the log, yet a name must never climb out of its folder. */
-export const safeName = (name: string): string =>
-  encodeURIComponent(name).replace(/^\.+/, dots => '%2E'.repeat(dots.length))
-
-export const podFolderOf = (directory: string, { pod }: Pick<PodKey, 'pod'>): string =>
-  join(directory, 'pods', safeName(pod))
-
-export const folderOf = (directory: string, key: ContainerKey): string =>
-  join(podFolderOf(directory, key), safeName(key.container))
-
 /** Durable before the process exists: a crash in between leaves a record without a process, never the reverse. */
 export const writeRecord = async (folder: string, record: ProcessRecord): Promise<void> => {
   await mkdir(join(folder, WORK_FOLDER), { recursive: true, mode: 0o700 })
@@ -143,42 +133,11 @@ export const hasKept = async (directory: string, key: PodKey): Promise<boolean> 
   return (await Promise.all(texts)).some(text => parseRecord(text)?.isKept === true)
 }
 
-/** All folders that hold, or held, a process. */
-export const listFolders = async (directory: string): Promise<string[]> => {
-  const pods = join(directory, 'pods')
-  const folders: string[] = []
-  for (const pod of await readFolder(pods))
-    for (const container of await readFolder(join(pods, pod))) folders.push(join(pods, pod, container))
-  return folders
-}
-
 /** Removes what is of one run, but not the files of the command. */
 export const clearFolder = async (folder: string): Promise<void> => {
   for (const name of await readFolder(folder))
     if (name !== WORK_FOLDER) await rm(join(folder, name), { recursive: true, force: true })
 }
-
-/** The pod's own folder goes with the last container's. */
-export const removeFolder = async (folder: string): Promise<void> => {
-  await rm(folder, { recursive: true, force: true, maxRetries: 3 })
-  await rmdir(dirname(folder)).catch(() => undefined)
-}
-
-/** What is not there is empty. What cannot be read says nothing: its process may run, and must not be started twice. */
-const unlessAbsent =
-  <T>(path: string, empty: T) =>
-  (thrown: NodeJS.ErrnoException): T => {
-    if (thrown.code === 'ENOENT' || thrown.code === 'ENOTDIR') return empty
-    throw new Failure(
-      'E_RUNTIME_UNAVAILABLE',
-      { message: `${path} cannot be read.`, why: messageOf(thrown) },
-      { cause: thrown },
-    )
-  }
-
-const readText = (path: string): Promise<string> => readFile(path, 'utf8').catch(unlessAbsent(path, ''))
-
-const readFolder = (path: string): Promise<string[]> => readdir(path).catch(unlessAbsent<string[]>(path, []))
 
 const parseRecord = (text: string): ProcessRecord | null => {
   const { format, ...read } = parseChecksummedJson(text) ?? {}

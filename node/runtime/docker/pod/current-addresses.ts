@@ -6,7 +6,7 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { userInfo } from 'node:os'
 import { join } from 'node:path'
 import type { ContainerInfo } from 'dockerode'
-import { safeName } from '../../process/record.ts'
+import { safeName } from '../../host/container-folders.ts'
 import { isKept, LABEL } from '../containers.ts'
 
 type Labels = Readonly<Record<string, string>>

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { make } from '../../../../node/runtime/process/mounts.ts'
+import { make } from '../../../../node/runtime/host/mount-sources.ts'
 
 test('a missing path is made as asked, and one that is there stays what it is', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'tutti-paths-'))

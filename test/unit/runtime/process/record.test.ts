@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { folderOf, removeFolder, writeRecord } from '../../../../node/runtime/process/record.ts'
+import { folderOf, removeFolder } from '../../../../node/runtime/host/container-folders.ts'
+import { writeRecord } from '../../../../node/runtime/process/record.ts'
 
 test('the folder of a pod goes with its last container', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'tutti-record-'))
