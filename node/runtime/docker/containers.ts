@@ -59,6 +59,9 @@ export const keyFilter = (key: ContainerKey): string[] => [
   `${LABEL.container}=${key.container}`,
 ]
 
+/** Identifies a container among those of one node, for maps and locks. */
+export const idOf = ({ pod, container }: ContainerKey): string => `${pod}/${container}`
+
 /** Of a container with `podLabels`. */
 export const podOf = ({ Labels }: ContainerInfo): PodKey => ({
   cluster: Labels[LABEL.cluster] ?? '',

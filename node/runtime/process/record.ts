@@ -100,19 +100,24 @@ export const readFound = async (folder: string, bootId: string): Promise<FoundPr
   const isRunning = identity !== null && isAlive(identity)
   const isPaused = isRunning && (await readText(join(folder, PAUSED_FILE))) !== ''
   const state: ContainerState = {
-    key: record.key,
-    runtimeId: identity === null ? `never-${record.startedAtMs}` : runtimeIdOf(identity),
-    state: isRunning ? 'running' : 'exited',
-    exitCode: isRunning ? null : await readExitCode(folder),
-    outOfMemory: false,
-    startedAtMs: record.startedAtMs,
-    ...(record.isKept ? { isKept: true } : {}),
+    ...runningStateOf(record, identity === null ? `never-${record.startedAtMs}` : runtimeIdOf(identity)),
+    ...(isRunning ? {} : { state: 'exited', exitCode: await readExitCode(folder) }),
     ...(isPaused ? { isPaused } : {}),
-    ...(record.hostPorts === undefined ? {} : { address: record.address }),
-    probe: { address: record.address, ports: record.ports },
   }
   return { record, folder, identity, state }
 }
+
+export const runningStateOf = (record: ProcessRecord, runtimeId: string): ContainerState => ({
+  key: record.key,
+  runtimeId,
+  state: 'running',
+  exitCode: null,
+  outOfMemory: false,
+  startedAtMs: record.startedAtMs,
+  ...(record.isKept ? { isKept: true } : {}),
+  ...(record.hostPorts === undefined ? {} : { address: record.address }),
+  probe: { address: record.address, ports: record.ports },
+})
 
 /** Whether the supervisor has said who it is. */
 export const hasStarted = async (folder: string): Promise<boolean> =>

@@ -7,6 +7,7 @@ import { inspectContainer, resizeTerminal } from '../../engine/calls.ts'
 import { type Engine, onStatus } from '../../engine/client.ts'
 import type { ContainerKey, ContainerRun } from '../../runtime.ts'
 import type { Session, SessionRequest } from '../../session.ts'
+import { idOf } from '../containers.ts'
 import { attachStream } from './attach-stream.ts'
 import { connectionSession } from './connection.ts'
 
@@ -19,8 +20,6 @@ export type HeldSessions = {
   /** Null: none is held for this request. */
   take(key: ContainerKey, request: SessionRequest, signal: AbortSignal): Promise<Session> | null
 }
-
-const idOf = ({ pod, container }: ContainerKey): string => `${pod}/${container}`
 
 export const createHeldSessions = (engine: Engine, clock: Clock): HeldSessions => {
   const held = new Map<string, { take(signal: AbortSignal): Session; drop(): void }>()

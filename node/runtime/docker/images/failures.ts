@@ -1,0 +1,82 @@
+/** Classifies the errors of pulls, and builds the E_IMAGE_MISSING failures that users see. */
+import { Failure, messageOf } from '../../../diagnostics/errors.ts'
+import { EngineRefusal } from '../../engine/client.ts'
+import type { FoundAuth } from '../../images/credentials.ts'
+import type { PresentImage } from './calls.ts'
+
+/** Of a registry that does not answer. */
+const NO_ANSWER = 504
+
+/** Other credentials may help. */
+export const isRefusal = (thrown: unknown): boolean =>
+  !(thrown instanceof Failure) &&
+  !isDiskFull(thrown) &&
+  !(thrown instanceof EngineRefusal && thrown.status === NO_ANSWER)
+
+export const isDiskFull = (thrown: unknown): boolean => /no space left on device/i.test(messageOf(thrown))
+
+const reasonOf = (thrown: unknown, { trouble }: FoundAuth): string =>
+  trouble === null ? messageOf(thrown) : `${messageOf(thrown)} (asked without credentials: ${trouble})`
+
+const CAUSE_CHARACTERS_MAX = 60
+
+/** For the list of pods, where it stays for a while. Engines name the address and each layer first, and the cause last. */
+export const causeOf = (thrown: unknown, { trouble }: FoundAuth): string => {
+  const cause = messageOf(thrown).trim().split(/:\s+/).at(-1) ?? ''
+  const short = cause.length <= CAUSE_CHARACTERS_MAX ? cause : `${cause.slice(0, CAUSE_CHARACTERS_MAX - 1)}…`
+  return trouble === null ? short : `${short} (no credentials)`
+}
+
+export const missing = (
+  image: string,
+  present: PresentImage | null,
+  thrown: unknown,
+  found: FoundAuth,
+): Failure => {
+  const isNameInvalid = /invalid reference format|repository name must be/i.test(messageOf(thrown))
+  const facts = { image, cause: causeOf(thrown, found), ...(isNameInvalid ? { isNameInvalid } : {}) }
+  if (isDiskFull(thrown))
+    return new Failure(
+      'E_IMAGE_MISSING',
+      {
+        message: `The disk for images is full, so ${image} cannot be pulled.`,
+        why: reasonOf(thrown, found),
+        try: 'free some space on this node: docker system df, docker image prune',
+      },
+      { facts, cause: thrown },
+    )
+  return new Failure(
+    'E_IMAGE_MISSING',
+    {
+      message:
+        present === null
+          ? `The image ${image} is not on this node and cannot be pulled.`
+          : `The image ${image} cannot be pulled.`,
+      why: reasonOf(thrown, found),
+      try: 'check the name, log in as the user of the node: docker login, or load it there: docker load < image.tar',
+    },
+    { facts, cause: thrown },
+  )
+}
+
+export const notCopied = (image: string): Failure =>
+  new Failure(
+    'E_IMAGE_MISSING',
+    {
+      message: `The image ${image} was built in the cluster, and no node could send a copy.`,
+      why: 'it has been removed, the nodes that have it do not answer, or the disk of this node is full',
+      try: 'tutti images; build it again with tutti apply',
+    },
+    { facts: { image, cause: 'no node could send it' } },
+  )
+
+export const notPulled = (image: string): Failure =>
+  new Failure(
+    'E_IMAGE_MISSING',
+    {
+      message: `The image ${image} is not on this node.`,
+      why: 'its pull policy is "never"',
+      try: 'load it there: docker load < image.tar, or leave the pull policy out',
+    },
+    { facts: { image, isNeverPulled: true } },
+  )

@@ -1,0 +1,146 @@
+/** Starts a run of a container: removes or reuses the previous one, joins the pod's network, then creates and starts the container. */
+import type { ContainerInfo } from 'dockerode'
+import type { ContainerSpec } from '../../../scheduler/index.ts'
+import { Failure } from '../../diagnostics/errors.ts'
+import { type Engine, failureOfRefusal } from '../engine/client.ts'
+import type { KeptLogs } from '../logs/retained-logs.ts'
+import { withPodAddress } from '../pod-address.ts'
+import type { ContainerKey, ContainerRun, ContainerState } from '../runtime.ts'
+import type { CommandCheck } from './command-check.ts'
+import { idOf, isLive, isPrinted, keyFilter, LABEL, nameOf, ownsNetwork, podFilter } from './containers.ts'
+import { createOptions, type Host, limitsOf } from './create-options.ts'
+import type { KnownEngine } from './engine-info.ts'
+import { fetchImageFacts, withExposedPort, withImageFacts } from './image-config.ts'
+import { type Images, wantedImage } from './images/store.ts'
+import { type Launcher, withInitIfThere } from './launch.ts'
+import { allFrom } from './output.ts'
+import { addressIn } from './pod/engine-address.ts'
+import type { Pods } from './pod/pods.ts'
+import { hasProgramFor } from './pod/program-image.ts'
+import { assertNoSandboxNeeded, canGoOn, hasLostSandbox, type Sandbox } from './pod/sandbox.ts'
+import { rememberFormerEnd } from './runs.ts'
+import type { EarlyOutput } from './sessions/early-output.ts'
+import type { HeldSessions } from './sessions/held-sessions.ts'
+import type { ContainerStates } from './states.ts'
+import type { Endings } from './teardown.ts'
+
+export type StartDeps = {
+  readonly engine: Engine
+  /** Lists containers by label. `isAll` includes those that do not run. */
+  readonly query: (label: string[], isAll: boolean) => Promise<ContainerInfo[]>
+  readonly abilities: () => Promise<KnownEngine>
+  readonly logs: KeptLogs | null
+  readonly images: Images
+  readonly endings: Endings
+  readonly launcher: Launcher
+  readonly commands: CommandCheck
+  readonly pods: Pods
+  readonly states: ContainerStates
+  readonly early: EarlyOutput
+  readonly held: HeldSessions
+  /** `idOf` each container that this daemon is starting. A listing must not remove these as abandoned. */
+  readonly starting: Set<string>
+}
+
+/** Idempotent: returns the state of a container that already runs. The caller holds the container's lock. */
+export const startContainer = async (deps: StartDeps, requested: ContainerRun): Promise<ContainerState> => {
+  const { engine, query, logs, images, endings, launcher, commands, pods, states, early, held, starting } =
+    deps
+  let run = requested
+  const listed = await query(podFilter(run.key), true)
+  const former = listed.filter(({ Labels }) => Labels[LABEL.container] === run.key.container)
+  const running = former.find(info => isLive(info) && !hasLostSandbox(info, listed))
+  if (running !== undefined) return fetchState(deps, run.key, running.Id)
+  const kept = run.pod.keepsContainers ? former.find(info => canGoOn(info, listed)) : undefined
+  for (const info of former) {
+    if (info === kept) continue
+    if (isPrinted(info)) await logs?.keep(run.key, info.Id, allFrom(engine, info.Id))
+    await endings.remove(info.Id, { force: true, users: 'end' })
+  }
+  // A client may have changed them since it was made.
+  if (kept !== undefined) await updateLimits(deps, run.key, run.spec)
+  const Image = await images.referenceOf(wantedImage(run))
+  starting.add(idOf(run.key))
+  try {
+    const abilities = await deps.abilities()
+    const facts = await fetchImageFacts(engine, Image, run, abilities)
+    run = withExposedPort(run, facts)
+    const host = await findNetworkHost(pods, run, listed, abilities)
+    run = await withPodAddress(run, () => addressIn(engine, host, run.address))
+    const id = await withInitIfThere(abilities, async () => {
+      const options = withImageFacts(createOptions(run, abilities, host), run, facts)
+      const wanted = await pods.complete(run, { ...options, Image })
+      const made = kept?.Id ?? (await launcher.create(nameOf(run), wanted))
+      const isKept = run.pod.keepsContainers === true
+      // One after the other: the engine mounts all files of the pod to look for a command.
+      if (isKept) await rememberFormerEnd(engine, made, kept === undefined)
+      const checked = isKept ? Promise.resolve() : commands.assertRunnable(made)
+      const isInteractive = isKept && (run.spec.tty === true || run.spec.stdin !== undefined)
+      const ready = Promise.all([
+        host?.started,
+        checked.then(() => pods.handOver(run, made)),
+        isInteractive ? early.hold(made) : undefined,
+        run.awaitsClient ? held.hold(run, made) : undefined,
+      ])
+      await launcher.start(made, run.key.podName, { ready, isKept })
+      states.forget(made)
+      return made
+    })
+    return await fetchState(deps, run.key, id)
+  } finally {
+    starting.delete(idOf(run.key))
+  }
+}
+
+/** Null for a container that gets a network of its own. */
+const findNetworkHost = async (
+  pods: Pods,
+  run: ContainerRun,
+  listed: readonly ContainerInfo[],
+  { architecture }: KnownEngine,
+): Promise<(Host & Partial<Sandbox>) | null> => {
+  const { key, pod } = run
+  const isFirst = key.container === pod.firstContainer
+  const first = isFirst
+    ? undefined
+    : listed.find(info => isLive(info) && ownsNetwork(info, pod.firstContainer))
+  if (first !== undefined) return { id: first.Id }
+  if (pod.sandbox !== undefined && hasProgramFor(architecture))
+    return { ...(await pods.sandboxes.ensure(run, pod.sandbox, listed)), sandbox: pod.sandbox }
+  if (pod.sandbox !== undefined) assertNoSandboxNeeded(pod.sandbox, architecture)
+  if (isFirst) return null
+  throw new Failure('E_NOT_FOUND', {
+    message: `The container ${key.container} of ${key.podName} has no network to join.`,
+    why: `the pod's first container, ${pod.firstContainer}, does not run`,
+  })
+}
+
+/** The state right after the start. The run may have ended already. */
+export const fetchState = async (
+  { query, states }: StartDeps,
+  key: ContainerKey,
+  id: string,
+): Promise<ContainerState> => {
+  const listed = await query(podFilter(key), true)
+  const info = listed.find(other => other.Id === id)
+  if (info !== undefined && isLive(info)) return states.running(key, info, listed)
+  const ended = await states.ended(key, id)
+  if (ended !== null) return ended
+  throw new Failure('E_NOT_FOUND', `The container of ${key.podName} was removed while it started.`)
+}
+
+export const updateLimits = async (
+  { engine, query, abilities }: StartDeps,
+  key: ContainerKey,
+  spec: ContainerSpec,
+): Promise<void> => {
+  const limits = { ...limitsOf(spec, await abilities()), ...spec.dockerOptions }
+  for (const { Id } of await query(keyFilter(key), true))
+    await engine
+      .call('change the limits of a container', abortSignal =>
+        engine.docker.getContainer(Id).update({ ...limits, abortSignal }),
+      )
+      .catch(thrown => {
+        throw failureOfRefusal(thrown, `change the limits of ${key.podName}`)
+      })
+}
