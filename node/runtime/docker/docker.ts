@@ -1,6 +1,9 @@
 /**
  * The docker runtime: containers on any engine that speaks Docker's API over a unix socket. It creates a container for each run,
  * never lets the engine restart one, and finds its own again by labels, so several nodes may share an engine.
+ *
+ * This file composes the parts, and serializes the calls for each container with a lock. `start.ts` starts a run, `events.ts` watches the
+ * engine, `states.ts` derives container states, and `pod/` provides what the containers of a pod share.
  */
 import type { ContainerInfo } from 'dockerode'
 import type { Clock } from '../../async/clock.ts'
@@ -160,9 +163,8 @@ export const createDockerRuntime = async (options: DockerRuntimeOptions): Promis
   }
 
   /** The containers of this key that have run, oldest first. */
-  const printed = async (key: ContainerKey): Promise<ContainerInfo[]> => {
-    return (await query(keyFilter(key), true)).filter(isPrinted).reverse()
-  }
+  const printed = async (key: ContainerKey): Promise<ContainerInfo[]> =>
+    (await query(keyFilter(key), true)).filter(isPrinted).reverse()
 
   async function* readLogs(
     key: ContainerKey,

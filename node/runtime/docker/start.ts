@@ -2,7 +2,7 @@
 import type { ContainerInfo } from 'dockerode'
 import type { ContainerSpec } from '../../../scheduler/index.ts'
 import { Failure } from '../../diagnostics/errors.ts'
-import { type Engine, failureOfRefusal } from '../engine/client.ts'
+import { failureOfRefusal } from '../engine/client.ts'
 import type { KeptLogs } from '../logs/retained-logs.ts'
 import { withPodAddress } from '../pod-address.ts'
 import type { ContainerKey, ContainerRun, ContainerState } from '../runtime.ts'
@@ -12,8 +12,9 @@ import { createOptions, type Host, limitsOf } from './create-options.ts'
 import type { KnownEngine } from './engine-info.ts'
 import { fetchImageFacts, withExposedPort, withImageFacts } from './image-config.ts'
 import { type Images, wantedImage } from './images/store.ts'
-import { type Launcher, withInitIfThere } from './launch.ts'
+import { withInitIfThere } from './launch.ts'
 import { allFrom } from './output.ts'
+import type { PodDeps } from './pod/deps.ts'
 import { addressIn } from './pod/engine-address.ts'
 import type { Pods } from './pod/pods.ts'
 import { hasProgramFor } from './pod/program-image.ts'
@@ -22,17 +23,12 @@ import { rememberFormerEnd } from './runs.ts'
 import type { EarlyOutput } from './sessions/early-output.ts'
 import type { HeldSessions } from './sessions/held-sessions.ts'
 import type { ContainerStates } from './states.ts'
-import type { Endings } from './teardown.ts'
 
-export type StartDeps = {
-  readonly engine: Engine
+export type StartDeps = Pick<PodDeps, 'engine' | 'abilities' | 'endings' | 'launcher'> & {
   /** Lists containers by label. `isAll` includes those that do not run. */
   readonly query: (label: string[], isAll: boolean) => Promise<ContainerInfo[]>
-  readonly abilities: () => Promise<KnownEngine>
   readonly logs: KeptLogs | null
   readonly images: Images
-  readonly endings: Endings
-  readonly launcher: Launcher
   readonly commands: CommandCheck
   readonly pods: Pods
   readonly states: ContainerStates

@@ -2,13 +2,12 @@
 import type { ContainerInfo } from 'dockerode'
 import type { PodPort } from '../../../../scheduler/index.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
-import type { Engine } from '../../engine/client.ts'
-import type { HostPort, PodNetwork, PodPlace } from '../../pod-network.ts'
+import type { HostPort, PodPlace } from '../../pod-network.ts'
 import type { PodSandbox } from '../../pod-sandbox.ts'
 import type { ContainerRun, PodKey } from '../../runtime.ts'
 import { type HostPorts, hostPortsOf, isLive, LABEL } from '../containers.ts'
-import type { KnownEngine } from '../engine-info.ts'
 import { processOf } from './connections.ts'
+import type { PodDeps } from './deps.ts'
 
 export type OwnAddresses = {
   /** Null: the engine gives the sandbox a network. */
@@ -22,11 +21,7 @@ export type OwnAddresses = {
   close(key: PodKey): Promise<void>
 }
 
-export const createOwnAddresses = (parts: {
-  readonly engine: Engine
-  readonly network: PodNetwork | null
-  readonly abilities: () => Promise<KnownEngine>
-}): OwnAddresses => {
+export const createOwnAddresses = (parts: PodDeps): OwnAddresses => {
   const { engine, abilities } = parts
   let { network } = parts
   let hasResumed = false

@@ -1,15 +1,11 @@
 /** What pods have on an engine beside their containers: a sandbox, volumes, and files in memory. */
 import type { ContainerCreateOptions } from 'dockerode'
 import { listContainers } from '../../engine/calls.ts'
-import type { Engine } from '../../engine/client.ts'
-import type { PodNetwork } from '../../pod-network.ts'
 import type { ContainerRun, PodKey, Runtime } from '../../runtime.ts'
 import { keyFilter } from '../containers.ts'
-import type { KnownEngine } from '../engine-info.ts'
-import type { Launcher } from '../launch.ts'
-import type { Endings } from '../teardown.ts'
 import { createOwnAddresses } from './cluster-address.ts'
 import { createPresentPlaces, type PresentPlaces } from './current-addresses.ts'
+import type { PodDeps } from './deps.ts'
 import { createMounts } from './mounts.ts'
 import { createProgramImage } from './program-image.ts'
 import { createSandboxes, type Sandboxes } from './sandbox.ts'
@@ -34,20 +30,11 @@ export type Pods = {
   close(key: PodKey): Promise<void>
 }
 
-export const createPods = (parts: {
-  readonly engine: Engine
-  readonly owner: { readonly cluster: string; readonly node: string }
-  readonly isLocal: boolean
-  readonly socketPath: string
-  readonly endings: Endings
-  readonly launcher: Launcher
-  readonly abilities: () => Promise<KnownEngine>
-  readonly network: PodNetwork | null
-}): Pods => {
+export const createPods = (parts: PodDeps): Pods => {
   const { engine, owner } = parts
   const image = createProgramImage(engine)
   const containers = createVolumeContainers({ ...parts, image })
-  const volumes = createVolumes(engine, owner, { containers, endings: parts.endings })
+  const volumes = createVolumes(parts, containers)
   const mounts = createMounts({ ...parts, volumes, containers })
   const places = createPresentPlaces(owner)
   const addresses = createOwnAddresses(parts)

@@ -7,7 +7,6 @@ import type { ContainerCreateOptions, ContainerInfo } from 'dockerode'
 import type { Dns, PodNetwork } from '../../../../scheduler/index.ts'
 import { Failure, failureOf } from '../../../diagnostics/errors.ts'
 import { listContainers } from '../../engine/calls.ts'
-import type { Engine } from '../../engine/client.ts'
 import type { PodPlace } from '../../pod-network.ts'
 import type { PodSandbox } from '../../pod-sandbox.ts'
 import type { ContainerRun, PodKey } from '../../runtime.ts'
@@ -22,11 +21,9 @@ import {
   sandboxNameOf,
 } from '../containers.ts'
 import { publishing } from '../create-options.ts'
-import type { KnownEngine } from '../engine-info.ts'
-import type { Launcher } from '../launch.ts'
-import type { Endings } from '../teardown.ts'
 import { addressLabels, type OwnAddresses } from './cluster-address.ts'
 import type { PresentPlaces } from './current-addresses.ts'
+import type { PodDeps } from './deps.ts'
 import { aliasesIn, dnsOf, nameFilesOf, nameMounts } from './dns-files.ts'
 import type { Mounts } from './mounts.ts'
 import { createNetworks, isWithoutNetwork } from './networks.ts'
@@ -94,16 +91,14 @@ export type Sandboxes = {
   endUsers(id: string): Promise<void>
 }
 
-export const createSandboxes = (parts: {
-  readonly engine: Engine
-  readonly endings: Endings
-  readonly launcher: Launcher
+type SandboxDeps = PodDeps & {
   readonly image: ProgramImage
-  readonly abilities: () => Promise<KnownEngine>
   readonly addresses: OwnAddresses
   readonly places: PresentPlaces
   readonly mounts: Pick<Mounts, 'shared'>
-}): Sandboxes => {
+}
+
+export const createSandboxes = (parts: SandboxDeps): Sandboxes => {
   const { engine, endings, launcher, image, abilities, addresses, places, mounts } = parts
   const networks = createNetworks(engine)
   /** By pod, while they are made. */

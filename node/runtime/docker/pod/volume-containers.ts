@@ -2,12 +2,9 @@
 import type Dockerode from 'dockerode'
 import type { ContainerCreateOptions } from 'dockerode'
 import { listContainers } from '../../engine/calls.ts'
-import type { Engine } from '../../engine/client.ts'
 import type { PodKey } from '../../runtime.ts'
 import { isLive, LABEL, ownerFilter, podFilter, podLabels, podNameIn } from '../containers.ts'
-import type { KnownEngine } from '../engine-info.ts'
-import type { Launcher } from '../launch.ts'
-import type { Endings } from '../teardown.ts'
+import type { PodDeps } from './deps.ts'
 import { type ProgramImage, SHARED_FOLDER } from './program-image.ts'
 
 export type OpenVolume = {
@@ -22,14 +19,9 @@ export type VolumeContainers = {
   hold(key: PodKey, name: string, volume: string): Promise<void>
 }
 
-export const createVolumeContainers = (parts: {
-  readonly engine: Engine
-  readonly owner: { readonly cluster: string; readonly node: string }
-  readonly endings: Endings
-  readonly launcher: Launcher
-  readonly image: ProgramImage
-  readonly abilities: () => Promise<KnownEngine>
-}): VolumeContainers => {
+export const createVolumeContainers = (
+  parts: PodDeps & { readonly image: ProgramImage },
+): VolumeContainers => {
   const { engine, owner, endings, launcher, image, abilities } = parts
   let count = 0
   let tidied: Promise<unknown> | null = null

@@ -9,15 +9,13 @@ import { type Engine, failureOfRefusal, isStatus, onStatus } from '../../engine/
 import type { VolumeOptions, VolumeStore } from '../../pod-sandbox.ts'
 import type { PodKey } from '../../runtime.ts'
 import { isKept, isLive, LABEL, podFilter, podLabels } from '../containers.ts'
-import type { Endings } from '../teardown.ts'
+import type { PodDeps } from './deps.ts'
 import { SHARED_FOLDER } from './program-image.ts'
 import type { VolumeContainers } from './volume-containers.ts'
 
 /** The engine answers when it has all files, however large they are. */
 const UPLOAD_DEADLINE_MS = 24 * 3_600_000
 const HASH_CHARACTERS = 8
-
-type Owner = { readonly cluster: string; readonly node: string }
 
 export type EngineVolumes = {
   readonly store: VolumeStore
@@ -35,9 +33,8 @@ export type EngineVolumes = {
 }
 
 export const createVolumes = (
-  engine: Engine,
-  owner: Owner,
-  { containers, endings }: { readonly containers: VolumeContainers; readonly endings: Endings },
+  { engine, owner, endings }: PodDeps,
+  containers: VolumeContainers,
 ): EngineVolumes => {
   const ownerLabels = { [LABEL.cluster]: owner.cluster, [LABEL.node]: owner.node }
 

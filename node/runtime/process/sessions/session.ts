@@ -5,7 +5,7 @@ import type { Clock } from '../../../async/clock.ts'
 import { pause } from '../../../async/stream.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
 import { endOf, keptOutputOf, OutputReader } from '../../logs/output-file.ts'
-import type { ContainerKey, RuntimeEvent } from '../../runtime.ts'
+import type { ContainerKey } from '../../runtime.ts'
 import type { Frame, Session, SessionRequest } from '../../session.ts'
 import { noEngine, noPort, notRunning, worksAfterEnd, wrongPause } from '../../sessions/failures.ts'
 import { forwardTo } from '../../sessions/forward.ts'
@@ -17,13 +17,12 @@ import type { HostAbilities } from '../host-features.ts'
 import { isAlive } from '../identity.ts'
 import { joining } from '../launch.ts'
 import { FOLLOW_INTERVAL_MS, fileOf, STREAMS } from '../logs.ts'
-import type { Families, Lineage } from '../process-tree.ts'
 import { type FoundProcess, type ProcessRecord, readExitCode } from '../record.ts'
 import { openForCaller, passInput } from '../stdin-pipe.ts'
 import { type FoundUser, lookUpUser } from '../user.ts'
 import { openCommand } from './command.ts'
 import { playArchive, playExtract } from './files.ts'
-import { playSteering } from './signals.ts'
+import { playSteering, type Steering } from './signals.ts'
 
 /** Null: as the container. */
 const userOf = async (user: string | undefined, abilities: HostAbilities): Promise<FoundUser | null> => {
@@ -51,13 +50,10 @@ const placeOf = (
   return place === undefined ? [work, path] : [place.source, asked.slice(place.target.length)]
 }
 
-export type SessionOptions = {
+export type SessionOptions = Steering & {
   readonly clock: Clock
   readonly signal: AbortSignal
   readonly abilities: HostAbilities
-  readonly families: Families
-  readonly lineage: Lineage
-  readonly tell: (event: RuntimeEvent) => void
 }
 
 const notPrivileged = ({ podName }: ContainerKey): Failure =>
