@@ -1,7 +1,7 @@
 /** Calls that several parts of the node have for an engine. */
 import type { Readable } from 'node:stream'
 import type Dockerode from 'dockerode'
-import type { ContainerInfo, ContainerInspectInfo, VolumeCreateOptions } from 'dockerode'
+import type { ContainerInfo, ContainerInspectInfo, ImageInspectInfo, VolumeCreateOptions } from 'dockerode'
 import { type Engine, failureOfRefusal, isStatus, type Task } from './client.ts'
 
 /** Each attempt can lose the race against another container's exit. */
@@ -38,10 +38,12 @@ export const listContainers = (engine: Engine, filters: Filters, all = true): Pr
     ),
   )
 
-export const inspectImage = (engine: Engine, reference: string): Promise<Dockerode.ImageInspectInfo> =>
-  engine.call('describe an image', abortSignal =>
-    engine.docker.getImage(reference).inspect({ abortSignal } as object),
-  )
+export const inspectImage = (
+  engine: Engine,
+  reference: string,
+  task: Task = 'describe an image',
+): Promise<ImageInspectInfo> =>
+  engine.call(task, abortSignal => engine.docker.getImage(reference).inspect({ abortSignal } as object))
 
 /** Streams a path of a container as a tar archive. */
 export const getArchive = (engine: Engine, task: Task, id: string, path: string): Promise<Readable> =>

@@ -23,7 +23,7 @@ export type PresentImage = {
 
 /** `reference`: a name, with or without a digest, or an id. */
 export const findImage = (engine: Engine, reference: string): Promise<PresentImage | null> =>
-  inspectImage(engine, reference).catch(onStatus([404], null))
+  inspectImage(engine, reference, 'look for an image').catch(onStatus([404], null))
 
 /** `linux/amd64`, as images name it. */
 export const platformOf = ({ Os = '', Architecture = '' }: PresentImage): string => `${Os}/${Architecture}`

@@ -7,8 +7,8 @@ import { PROGRAMS } from './program.ts'
 
 const IMPORT_DEADLINE_MS = 60_000
 /** Grows with each change of the program, so that nodes of two versions may share an engine. */
-const REPOSITORY = 'tutti/pod'
 export const PROGRAM_TAG = '2'
+const REFERENCE = `tutti/pod:${PROGRAM_TAG}`
 export const PROGRAM_FOLDER = '/tutti'
 /** In the program's folder. */
 export const PROGRAM_NAME = 'pod'
@@ -37,7 +37,7 @@ export const createProgramImage = (engine: Engine): ProgramImage => {
   let known: Promise<string> | null = null
 
   const find = (): Promise<string | null> =>
-    inspectImage(engine, `${REPOSITORY}:${PROGRAM_TAG}`).then(({ Id }) => Id, onStatus([404], null))
+    inspectImage(engine, REFERENCE, 'look for an image').then(({ Id }) => Id, onStatus([404], null))
 
   const make = async (architecture: string): Promise<string> => {
     const archive = pack()
@@ -55,7 +55,7 @@ export const createProgramImage = (engine: Engine): ProgramImage => {
       abortSignal => {
         const changes = `ENTRYPOINT ["${PROGRAM_PATH}"]`
         // Podman takes the tag only here.
-        const options = { repo: `${REPOSITORY}:${PROGRAM_TAG}`, changes, abortSignal }
+        const options = { repo: REFERENCE, changes, abortSignal }
         return engine.docker.importImage(Readable.from([bytes]) as never, options as object)
       },
     )
