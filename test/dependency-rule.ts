@@ -298,6 +298,7 @@ export const RULES: readonly Rule[] = [
       'node/membership/token.ts',
       'node/files/paths.ts',
       'node/runtime/engine/default-sockets.ts',
+      'node/runtime/engine/http.ts',
       'node/runtime/session.ts',
       'node/transport/host-port.ts',
     ],

@@ -13,8 +13,8 @@ import { idsOf, make, within } from '../../host/mount-sources.ts'
 import { createPodDirectories } from '../../host/pod-directories.ts'
 import type { MountedFile, MountedFiles, RunMount } from '../../pod-sandbox.ts'
 import type { ContainerKey, ContainerRun, PodKey } from '../../runtime.ts'
-import type { KnownEngine } from '../engine-info.ts'
 import { linkSocket, showsApiSocket, socketMount } from './api-socket.ts'
+import type { PodDeps } from './deps.ts'
 import { makeFolder } from './volume-access.ts'
 import type { VolumeContainers } from './volume-containers.ts'
 import type { EngineVolumes } from './volumes.ts'
@@ -52,16 +52,9 @@ export type Mounts = {
   close(key: PodKey): Promise<void>
 }
 
-export const createMounts = (parts: {
-  readonly engine: Engine
-  readonly owner: { readonly cluster: string; readonly node: string }
-  readonly isLocal: boolean
-  /** That of the API. */
-  readonly socketPath: string
-  readonly volumes: EngineVolumes
-  readonly containers: VolumeContainers
-  readonly abilities: () => Promise<KnownEngine>
-}): Mounts => {
+type MountDeps = PodDeps & { readonly volumes: EngineVolumes; readonly containers: VolumeContainers }
+
+export const createMounts = (parts: MountDeps): Mounts => {
   const { engine, owner, isLocal, volumes, containers, abilities } = parts
   const own = join(MEMORY, `tutti-${userInfo().uid}`, owner.cluster, owner.node)
   const directories = createPodDirectories(own, { memoryBases: () => [MEMORY] })
