@@ -1,7 +1,7 @@
 /** What an engine says of itself: its size, the limits that it can hold, and whether its containers can be reached. */
 import type { Engine } from '../engine/client.ts'
+import { findImageDirectory, type StoreInfo } from '../engine/store-directory.ts'
 import type { EngineAbilities } from './containers.ts'
-import { findImageDirectory, type StoreInfo } from './images/store-directory.ts'
 import { type CanReach, type EnginePlace, reachFrom } from './probe.ts'
 
 type EngineInfo = EnginePlace &
