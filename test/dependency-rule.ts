@@ -1,4 +1,4 @@
-/** The dependency rule as data: which part of the house may import which, and why. `tidy.test.ts` holds everybody to it. */
+/** The dependency rule as data: which part of the house may import which, and why. `tidy/imports.test.ts` holds everybody to it. */
 
 export const ROOMS = ['raft', 'gossip', 'scheduler', 'node', 'cli', 'test']
 

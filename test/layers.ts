@@ -1,6 +1,6 @@
 /**
  * The layers of the large folders, from the bottom up. A file imports only from its own layer and from those before it, type imports
- * included, so no two layers import each other. `tidy.test.ts` enforces this.
+ * included, so no two layers import each other. `tidy/imports.test.ts` enforces this.
  *
  * A layer is a sub-folder (`model/`), an entry file (`index.ts`), or `*` for all other files directly in the folder. Every source file
  * must be in a layer. A sub-folder may have layers of its own.

@@ -1,4 +1,4 @@
-/** The test tiers. Each test file belongs to exactly one, which `test/tidy.test.ts` checks. */
+/** The test tiers. Each test file belongs to exactly one, which `test/tidy/files.test.ts` checks. */
 import { lookUp, type PathTable } from './by-path.ts'
 
 export const TIERS = ['fast', 'sim', 'system'] as const
@@ -14,7 +14,7 @@ export const COMMANDS: Readonly<Record<Tier, string>> = {
 export const TIER_PATHS: Readonly<Record<Tier, readonly string[]>> = {
   /** Needs only Node.js: no root, no other program, no network beyond loopback. */
   fast: [
-    'test/tidy.test.ts',
+    'test/tidy/',
     'test/unit/',
     'test/contract/',
     'test/cluster/',

@@ -1,0 +1,38 @@
+/** The lockfile is complete, and versions are pinned. */
+import { statSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { ROOT, textOf } from './sources.ts'
+
+test('the lockfile has every package that some machine would install', () => {
+  const locked = (
+    JSON.parse(textOf('package-lock.json')) as {
+      packages: Record<string, Record<'dependencies' | 'optionalDependencies', Record<string, string>>>
+    }
+  ).packages
+  /** In the package's own folder, or in one above. */
+  const isLocked = (path: string, name: string): boolean => {
+    if (locked[join(path, 'node_modules', name)] !== undefined) return true
+    return path !== '' && isLocked(path.slice(0, Math.max(0, path.lastIndexOf('/node_modules/'))), name)
+  }
+  const missing = Object.entries(locked).flatMap(([path, { dependencies, optionalDependencies }]) =>
+    Object.keys({ ...dependencies, ...optionalDependencies })
+      .filter(name => !isLocked(path, name))
+      .map(name => `${path} needs ${name}`),
+  )
+  assert.equal(missing, [])
+})
+
+test('dependencies are pinned exactly, and the launcher is executable', () => {
+  const manifest = JSON.parse(textOf('package.json')) as Record<string, Record<string, string>>
+  const loose = ['dependencies', 'devDependencies', 'optionalDependencies'].flatMap(kind =>
+    Object.entries(manifest[kind] ?? {})
+      .filter(([, version]) => !/^\d/.test(version))
+      .map(([name]) => name),
+  )
+  assert.equal(loose, [])
+  assert.ok((statSync(join(ROOT, 'cli/bin.mjs')).mode & 0o111) !== 0, 'cli/bin.mjs is executable')
+})
+
+test.run()
