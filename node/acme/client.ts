@@ -1,4 +1,5 @@
 /** The ACME client: registers the account and takes one hostname through an order (RFC 8555 §7). */
+import { backoffMs } from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
 import { generateKey } from './account-key.ts'
 import { OrderError, transientError } from './order-error.ts'
@@ -165,7 +166,7 @@ const poll = async <Resource extends { readonly status: string }>(
   waiting: readonly string[],
 ): Promise<Resource> => {
   const deadlineMs = clock.monotonicMs() + POLL_TIMEOUT_MS
-  for (let backoffMs = POLL_MS; ; backoffMs = Math.min(2 * backoffMs, POLL_BACKOFF_MS_MAX)) {
+  for (let polls = 0; ; polls++) {
     const response = await session.post(account, url, null)
     const resource = parseJson<Resource>(response)
     if (!waiting.includes(resource.status)) return resource
@@ -174,7 +175,8 @@ const poll = async <Resource extends { readonly status: string }>(
         `the ACME server left the order ${resource.status} for ${POLL_TIMEOUT_MS / 60_000} minutes`,
       )
     const askedMs = parseRetryAfterMs(response, clock.wallMs()) ?? 0
-    await sleep(clock, Math.min(Math.max(askedMs, backoffMs), POLL_MS_MAX), signal)
+    const delayMs = backoffMs(POLL_MS, POLL_BACKOFF_MS_MAX, polls)
+    await sleep(clock, Math.min(Math.max(askedMs, delayMs), POLL_MS_MAX), signal)
   }
 }
 

@@ -1,5 +1,5 @@
 /** When the cluster orders the certificate of a hostname. Each hostname has its own backoff and its own `Retry-After`. Pure. */
-import type { State } from '../../scheduler/index.ts'
+import { backoffMs, type State } from '../../scheduler/index.ts'
 import { type CertificateStatus, secretNameOf, statusOf } from './names.ts'
 
 const MINUTE_MS = 60_000
@@ -58,7 +58,7 @@ export const statusAfter = (
   return {
     ...failed,
     failures: failures + 1,
-    nextMs: Math.max(nowMs + Math.min(firstMs * 2 ** failures, maxMs), retryAtMs ?? 0),
+    nextMs: Math.max(nowMs + backoffMs(firstMs, maxMs, failures), retryAtMs ?? 0),
     ...(retryAtMs === undefined ? {} : { retryAfter: { directory, untilMs: retryAtMs } }),
   }
 }

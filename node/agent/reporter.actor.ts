@@ -2,7 +2,14 @@
  * Carries the pods' reports into the log: batched, the latest of each pod only, repeated until the replicated rows
  * say the same. Reports are idempotent, so sending one twice does no harm and none is given up.
  */
-import { isEnded, type NodeId, type Pod, type PodId, type PodReport } from '../../scheduler/index.ts'
+import {
+  backoffMs,
+  isEnded,
+  type NodeId,
+  type Pod,
+  type PodId,
+  type PodReport,
+} from '../../scheduler/index.ts'
 import type { ActorContext, Behavior } from '../actor/actor.ts'
 import type { Consensus } from '../consensus/consensus.ts'
 import { failureOf, unreachable } from '../diagnostics/errors.ts'
@@ -67,7 +74,7 @@ export const reporterActor = ({ self, consensus }: ReporterDeps): Behavior<Repor
   const retryLater = (thrown: unknown, ctx: ActorContext<ReporterMessage>): void => {
     const failure = failureOf(thrown)
     if (failure.code === 'E_TOO_LARGE') batchMax = Math.max(1, Math.floor(batchMax / 2))
-    const delayMs = Math.min(RETRY_MS_MAX, RETRY_MS * 2 ** Math.min(failures++, 10))
+    const delayMs = backoffMs(RETRY_MS, RETRY_MS_MAX, failures++)
     ctx.log.debug('reports wait', { count: unsent.size, delayMs, error: failure.message })
     ctx.after(delayMs, { type: 'reporter/Retry' })
   }

@@ -1,4 +1,5 @@
 /** The leader's contact with each node: since when it is alive or lost, and how often it was lost. */
+import { backoffMs } from '../../scheduler/index.ts'
 
 export type Contact = {
   readonly isAlive: boolean
@@ -60,8 +61,6 @@ export class ContactHistory {
   }
 
   #probationMs(lossCount: number): number {
-    return lossCount === 0
-      ? 0
-      : Math.min(LOSSES_EXPIRE_MS, this.#policy.stabilisationMs * 2 ** (lossCount - 1))
+    return lossCount === 0 ? 0 : backoffMs(this.#policy.stabilisationMs, LOSSES_EXPIRE_MS, lossCount - 1)
   }
 }

@@ -1,5 +1,6 @@
 /** On the leader: writes the scheduler's plans to the log, one at a time, soon after each change of the state. */
 import {
+  backoffMs,
   nextDueMs,
   type OfferBook,
   type Outcome,
@@ -130,10 +131,7 @@ export const plannerActor = ({ consensus, seed, offers }: PlannerDeps): Behavior
           isSubmitting = false
           refusedCount = message.outcome.ok ? 0 : refusedCount + 1
           if (!message.outcome.ok) ctx.log.debug('plan refused', { reason: message.outcome.refusal.message })
-          return planIn(
-            message.outcome.ok ? 0 : Math.min(REFUSED_MS_MAX, REFUSED_MS * 2 ** refusedCount),
-            ctx,
-          )
+          return planIn(message.outcome.ok ? 0 : backoffMs(REFUSED_MS, REFUSED_MS_MAX, refusedCount), ctx)
         case 'planner/Failed': {
           isSubmitting = false
           const failure = failureOf(message.thrown)

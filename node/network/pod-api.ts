@@ -2,7 +2,13 @@
  * The API of a node for its pods, at the address and name where programs in pods look for that of Kubernetes: each node serves it itself, at a
  * virtual address that all nodes have.
  */
-import { apiAddressOf, DEFAULT_NAMESPACE, inNamespace, type ServiceView } from '../../scheduler/index.ts'
+import {
+  apiAddressOf,
+  backoffMs,
+  DEFAULT_NAMESPACE,
+  inNamespace,
+  type ServiceView,
+} from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
 import { messageOf } from '../diagnostics/errors.ts'
 import type { Log } from '../diagnostics/log.ts'
@@ -45,7 +51,7 @@ export const createPodApi = (parts: {
   /** Rules are made again only for another object. */
   let former: ServiceView | null = null
 
-  const open = async (delayMs: number): Promise<void> => {
+  const open = async (failures: number): Promise<void> => {
     if (listen === null || address === null || isStopped) return
     isOpening = true
     try {
@@ -56,11 +62,12 @@ export const createPodApi = (parts: {
       if (isStopped) return
       problem = `pods do not reach the API at ${address}: ${messageOf(thrown)}`
       log.debug('api does not listen for pods', { address, error: messageOf(thrown) })
-      cancel = clock.after(delayMs, () => void open(Math.min(2 * delayMs, OPEN_AGAIN_MS_MAX)))
+      const delayMs = backoffMs(OPEN_AGAIN_MS_MIN, OPEN_AGAIN_MS_MAX, failures)
+      cancel = clock.after(delayMs, () => void open(failures + 1))
     }
   }
   const openOnce = (): void => {
-    if (!isOpening) void open(OPEN_AGAIN_MS_MIN)
+    if (!isOpening) void open(0)
   }
 
   const serviceOf = (name: string, { ranges, self }: NetworkView): ServiceView => {

@@ -3,7 +3,9 @@
  * start, so a pair rarely dials twice. After a loss both dial at once, because a refusal shows that the process is dead. In large
  * clusters gossip chooses who checks a peer, and the others dial later.
  */
+
 import { FULL_MESH_MAX } from '../../gossip/index.ts'
+import { backoffMs } from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
 import type { PeerId } from './transport.ts'
 
@@ -238,8 +240,7 @@ export class DialLoop {
 
   /** 100 ms, doubled up to 2 s, with a random quarter more or less, so that members do not dial at the same time. */
   #backoffMs(target: Target): number {
-    const steps = Math.min(Math.max(target.attempts - 1, 0), 10)
-    const plainMs = Math.min(BACKOFF_MS_MIN * 2 ** steps, BACKOFF_MS_MAX)
+    const plainMs = backoffMs(BACKOFF_MS_MIN, BACKOFF_MS_MAX, Math.max(target.attempts - 1, 0))
     return plainMs * (0.75 + this.#options.random() / 2)
   }
 

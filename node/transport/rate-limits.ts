@@ -3,6 +3,7 @@
  * limit is disconnected, longer each time. The limits are far above the traffic of a healthy member under load. Calls are not
  * counted, because the number of calls at once is limited.
  */
+import { backoffMs } from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
 import type { Channel, PeerId, Topic } from './transport.ts'
 
@@ -57,7 +58,7 @@ class Bucket {
 }
 
 type Account = { readonly messages: Bucket; readonly bytes: Bucket }
-type Bar = { readonly untilMs: number; readonly lastMs: number }
+type Bar = { readonly untilMs: number; readonly repeats: number }
 
 export class RateLimits {
   readonly #clock: Clock
@@ -103,8 +104,8 @@ export class RateLimits {
   #bar(peer: PeerId, nowMs: number): void {
     const former = this.#bars.get(peer)
     const isNew = former === undefined || nowMs - former.untilMs > FORGIVEN_MS
-    const lastMs = isNew ? BAR_MS_MIN : Math.min(BAR_MS_MAX, 2 * former.lastMs)
-    this.#bars.set(peer, { untilMs: nowMs + lastMs, lastMs })
+    const repeats = isNew ? 0 : former.repeats + 1
+    this.#bars.set(peer, { untilMs: nowMs + backoffMs(BAR_MS_MIN, BAR_MS_MAX, repeats), repeats })
     this.#accounts.delete(peer)
   }
 }

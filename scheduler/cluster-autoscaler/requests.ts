@@ -3,6 +3,7 @@
 import { countText } from '../events/machine-phrases.ts'
 import type { MachineRequest, MachineSettings } from '../model/machines.ts'
 import type { Node, NodeId } from '../model/node.ts'
+import { backoffMs } from '../primitives/backoff.ts'
 import { cutText, REQUESTS_MAX, START_MS_DEFAULT } from '../rules/nodes/machine-settings.ts'
 import type { State } from '../state/state.ts'
 import { type Expected, isElastic } from './demand.ts'
@@ -12,7 +13,7 @@ const PAUSE_MS_MAX = 600_000
 
 /** Each failure doubles it. */
 export const pauseMs = (failures: number): number =>
-  failures === 0 ? 0 : Math.min(PAUSE_MS_MAX, PAUSE_MS * 2 ** (failures - 1))
+  failures === 0 ? 0 : backoffMs(PAUSE_MS, PAUSE_MS_MAX, failures - 1)
 
 export const isOpen = ({ endedAtMs }: MachineRequest): boolean => endedAtMs === undefined
 

@@ -1,7 +1,9 @@
 /** The trial of a new pod: how long it must stay ready before the update continues. */
+
 import { isOwner, isReady } from '../model/lifecycle.ts'
 import type { Pod } from '../model/pod.ts'
 import type { Workload } from '../model/workload.ts'
+import { backoffMs } from '../primitives/backoff.ts'
 import { isOutdated } from '../rules/pods/replacement.ts'
 import { groupBySlot } from '../rules/slots/slot-view.ts'
 import type { State } from '../state/state.ts'
@@ -9,8 +11,8 @@ import { podsOfWorkload } from '../state/tables.ts'
 
 /** As Docker's `--update-monitor`. Programs with a missing setting or file usually end within seconds. */
 export const MIN_READY_MS_DEFAULT = 5_000
-/** Each failure doubles the trial, up to this number of times. */
-const DOUBLED_MAX = 6
+/** Each failure doubles the trial, up to this multiple of `minReadyMs`. */
+const FACTOR_MAX = 64
 
 /** When the trial of a ready pod ends; null: it is over, the pod is not ready, or it belongs to a batch. */
 export const trialEndMs = ({ spec }: Workload, pod: Pod, nowMs: number): number | null => {
@@ -18,7 +20,7 @@ export const trialEndMs = ({ spec }: Workload, pod: Pod, nowMs: number): number 
   const { createdAtMs, readyAtMs = pod.stateChangedAtMs, failures = 0 } = pod
   const { minReadyMs = MIN_READY_MS_DEFAULT, onFailure } = spec.update
   // With `wait`, an update goes on when a pod is ready, however often it has failed before.
-  const watchMs = onFailure === 'wait' ? minReadyMs : minReadyMs * 2 ** Math.min(failures, DOUBLED_MAX)
+  const watchMs = onFailure === 'wait' ? minReadyMs : backoffMs(minReadyMs, FACTOR_MAX * minReadyMs, failures)
   // The clocks of its node or of an earlier leader may have been wrong. The trial takes at most twice its time.
   const sinceMs = [Math.max(createdAtMs, readyAtMs), createdAtMs].find(atMs => atMs <= nowMs + watchMs)
   return sinceMs === undefined || sinceMs + watchMs <= nowMs ? null : sinceMs + watchMs

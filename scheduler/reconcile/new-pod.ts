@@ -4,6 +4,7 @@ import type { ContainerStatus } from '../model/container.ts'
 import { isReady } from '../model/lifecycle.ts'
 import type { Pod } from '../model/pod.ts'
 import type { RestartPolicy, Workload } from '../model/workload.ts'
+import { backoffMs } from '../primitives/backoff.ts'
 import { isBlocked } from '../rules/network/blocked-ports.ts'
 import { isOutdated } from '../rules/pods/replacement.ts'
 import type { SlotView } from '../rules/slots/slot-view.ts'
@@ -58,10 +59,10 @@ const isFaulty = ({ refusedFor, exitCode, wasProven }: ContainerStatus): boolean
   refusedFor === 'command' || COMMAND_EXIT_CODES.has(exitCode) || wasProven === true
 
 /** The pauses between its tries. A long pull before the first one does not count. */
-const triedMs = ({ backoffMs, backoffMsMax }: RestartPolicy, failures: number): number => {
+const triedMs = (policy: RestartPolicy, failures: number): number => {
   let sumMs = 0
   for (let restart = 0; restart < failures - 1 && sumMs < TRIED_MS_MAX; restart++)
-    sumMs += Math.max(TRY_MS_MIN, Math.min(backoffMsMax, backoffMs * 2 ** restart))
+    sumMs += Math.max(TRY_MS_MIN, backoffMs(policy.backoffMs, policy.backoffMsMax, restart))
   return sumMs
 }
 

@@ -1,4 +1,5 @@
 /** Adds and removes the TXT records of DNS-01 challenges (RFC 8555 §8.4), through any provider. */
+import { backoffMs } from '../../../scheduler/index.ts'
 import type { Clock } from '../../async/clock.ts'
 import type { Log } from '../../diagnostics/log.ts'
 import { transientError } from '../order-error.ts'
@@ -53,7 +54,7 @@ export const createDnsRecords = (clock: Clock, log: Log): DnsRecords => {
   ): Promise<void> => {
     const deadlineMs = clock.monotonicMs() + provider.propagationTimeoutMs
     const servers = await findNameServers(provider, record.zone)
-    for (let delayMs = PROBE_MS; ; delayMs = Math.min(2 * delayMs, PROBE_MS_MAX)) {
+    for (let probes = 0; ; probes++) {
       const results = await Promise.all(servers.map(server => probeRecord(server, record)))
       if (results.every(result => result === 'present')) return
       if (clock.monotonicMs() >= deadlineMs) {
@@ -65,7 +66,7 @@ export const createDnsRecords = (clock: Clock, log: Log): DnsRecords => {
           `the TXT record ${record.name} did not reach ${lagging.name} within ${seconds} s`,
         )
       }
-      await sleep(clock, delayMs, signal)
+      await sleep(clock, backoffMs(PROBE_MS, PROBE_MS_MAX, probes), signal)
     }
   }
 

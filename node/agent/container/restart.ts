@@ -1,5 +1,5 @@
 /** When a container that ended is started again, and after how long. Pure; the container's actor obeys. */
-import type { RestartPolicy } from '../../../scheduler/index.ts'
+import { backoffMs, type RestartPolicy } from '../../../scheduler/index.ts'
 import type { ErrorCode } from '../../diagnostics/errors.ts'
 
 /** What follows the end of a run. `restart` comes after a delay, the others are final. */
@@ -8,9 +8,6 @@ export type ExitAction = 'restart' | 'succeeded' | 'failed'
 /** First wait when the engine is away or would not stop something; doubles up to the maximum. */
 const ENGINE_DELAY_MS = 500
 const ENGINE_DELAY_MS_MAX = 10_000
-
-/** The delay's doubling stops here, so that it stays a number whatever the maximum says. */
-const DOUBLINGS_MAX = 30
 
 /**
  * `restarts` counts those since the container last ran well. Exit code 0 is a success, except under `always`, which
@@ -39,8 +36,8 @@ export const isFinalRefusal = (policy: RestartPolicy | null, code: ErrorCode, re
 
 /** `backoffMs`, doubled with each restart since the container last ran well, up to `backoffMsMax`. */
 export const restartDelayMs = (policy: RestartPolicy, restarts: number): number =>
-  Math.min(policy.backoffMsMax, policy.backoffMs * 2 ** Math.min(restarts, DOUBLINGS_MAX))
+  backoffMs(policy.backoffMs, policy.backoffMsMax, restarts)
 
 /** For what is not the container's fault: an engine that is away, a stop that did not work. Never given up. */
 export const engineDelayMs = (retries: number): number =>
-  Math.min(ENGINE_DELAY_MS_MAX, ENGINE_DELAY_MS * 2 ** Math.min(retries, DOUBLINGS_MAX))
+  backoffMs(ENGINE_DELAY_MS, ENGINE_DELAY_MS_MAX, retries)

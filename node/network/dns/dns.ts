@@ -1,5 +1,5 @@
 /** The DNS of this node's pods: knows the names of the cluster, and asks the machine's name servers for all others. */
-import { isInRange, otherDnsOf } from '../../../scheduler/index.ts'
+import { backoffMs, isInRange, otherDnsOf } from '../../../scheduler/index.ts'
 import type { Clock } from '../../async/clock.ts'
 import { messageOf } from '../../diagnostics/errors.ts'
 import type { Log } from '../../diagnostics/log.ts'
@@ -88,7 +88,7 @@ const listenAt = (address: string, { clock, log, hasRules, onListening, respond 
   let port: number | null = null
   let problem: string | null = null
   let isStopped = false
-  let delayMs = OPEN_AGAIN_MS_MIN
+  let failures = 0
   let cancel = (): void => undefined
   let close = async (): Promise<void> => undefined
 
@@ -111,10 +111,9 @@ const listenAt = (address: string, { clock, log, hasRules, onListening, respond 
     if (isStopped) return
     if (port !== null) return onListening()
     log.debug('dns does not listen', { address, problem })
-    cancel = clock.after(delayMs, () => {
+    cancel = clock.after(backoffMs(OPEN_AGAIN_MS_MIN, OPEN_AGAIN_MS_MAX, failures++), () => {
       opening = attempt()
     })
-    delayMs = Math.min(2 * delayMs, OPEN_AGAIN_MS_MAX)
   }
   let opening = attempt()
 

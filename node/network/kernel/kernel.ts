@@ -3,6 +3,7 @@
  * them over.
  */
 import {
+  backoffMs,
   type ClusterNetwork,
   isSame,
   NETWORK_DEFAULT,
@@ -149,7 +150,7 @@ const createKernel = (
   let wanted: NetworkView | null = null
   let attempted: NetworkView | null = null
   let running: Promise<void> | null = null
-  let retryMs = RETRY_MS_MIN
+  let retries = 0
   let endRetry = (): void => undefined
   let isPausing = false
   let isStopped = false
@@ -219,7 +220,7 @@ const createKernel = (
       if (hasConntrack && former !== null) void forget(departuresOf(former, view))
       former = view
       problem = null
-      retryMs = RETRY_MS_MIN
+      retries = 0
     } catch (thrown) {
       const { message, why } = failureOf(thrown)
       if (problem === null) log.warn('network of pods not set up', { error: message, why })
@@ -228,11 +229,10 @@ const createKernel = (
       problem = `${effect}: ${message}${why === undefined ? '' : `; ${why}`}`
       // Each change of the state would be another attempt.
       isPausing = true
-      endRetry = clock.after(retryMs, () => {
+      endRetry = clock.after(backoffMs(RETRY_MS_MIN, RETRY_MS_MAX, retries++), () => {
         isPausing = false
         start(wanted)
       })
-      retryMs = Math.min(RETRY_MS_MAX, 2 * retryMs)
     }
     if (nftProblem === null) await quarantine.update(unguardedAddresses(view.policies, filter.installed()))
     if (filter.failure() !== formerFailure) onFailure()

@@ -2,8 +2,10 @@
  * Watches the engine: containers that end, and whether it answers at all. One stream of events, opened again with
  * back-off when it breaks.
  */
+
 import type { Readable } from 'node:stream'
 import type Dockerode from 'dockerode'
+import { backoffMs } from '../../../scheduler/index.ts'
 import type { Clock } from '../../async/clock.ts'
 import { pause } from '../../async/stream.ts'
 import { failureOf } from '../../diagnostics/errors.ts'
@@ -107,7 +109,7 @@ export const watchEngine = (
         if (wasUp) tell({ type: 'unavailable', reason: failure.why ?? failure.message })
         failures = wasUp ? 0 : failures + 1
       }
-      await pause(clock, Math.min(RETRY_MS_MAX, RETRY_MS * 2 ** Math.min(failures, 10)), end.signal)
+      await pause(clock, backoffMs(RETRY_MS, RETRY_MS_MAX, failures), end.signal)
     }
   }
 

@@ -2,6 +2,7 @@
  * A connection in memory: two ends, ordered one-way channels that may lose messages, and pipes that retransmit like TCP.
  * Messages cross as bytes, with the delay that the faults give them, on the injected clock.
  */
+import { backoffMs } from '../../../scheduler/index.ts'
 import type { Clock } from '../../async/clock.ts'
 import type { Pipe, PipeSink } from '../calls/pipe.ts'
 import type { Channel, PeerId, PipeKind, Topic } from '../transport.ts'
@@ -107,12 +108,12 @@ export class MemoryConnection {
   }
 
   /** Runs the action at the other end once, after as many attempts as needed. Stops when `isOver`. */
-  insist({ isOver }: { isOver(): boolean }, action: () => void, waitMs = RETRANSMIT_MS_MIN): void {
+  insist({ isOver }: { isOver(): boolean }, action: () => void, retries = 0): void {
     const { air, peer } = this.options
     const [delayMs] = air.faults.deliver(this.#self, peer, 'call')
     if (delayMs !== undefined) return void air.clock.after(delayMs, action)
-    air.clock.after(waitMs, () => {
-      if (!isOver()) this.insist({ isOver }, action, Math.min(waitMs * 2, RETRANSMIT_MS_MAX))
+    air.clock.after(backoffMs(RETRANSMIT_MS_MIN, RETRANSMIT_MS_MAX, retries), () => {
+      if (!isOver()) this.insist({ isOver }, action, retries + 1)
     })
   }
 

@@ -2,7 +2,9 @@
  * A node that is lost repeatedly is on probation when it returns: it gets new pods only if no other node fits. Each further loss doubles
  * the time. A long enough time without a loss cancels one. Pure. All times come from commands, so all nodes compute the same.
  */
+
 import type { Node } from '../../model/node.ts'
+import { backoffMs } from '../../primitives/backoff.ts'
 
 /** After the second loss. A single loss may be a restart. */
 export const PROBATION_MS = 30_000
@@ -23,7 +25,7 @@ export const lossesOf = ({ state, stateChangedAtMs, losses = 0 }: Row, nowMs: nu
 export const lossesAfter = (row: Row, nowMs: number): number => Math.min(LOSSES_MAX, lossesOf(row, nowMs) + 1)
 
 const lengthMs = (losses: number): number =>
-  losses < 2 ? 0 : Math.min(PROBATION_MS_MAX, PROBATION_MS * 2 ** (losses - 2))
+  losses < 2 ? 0 : backoffMs(PROBATION_MS, PROBATION_MS_MAX, losses - 2)
 
 /** Milliseconds until the probation ends; 0: there is none. */
 export const probationLeftMs = (row: Row, nowMs: number): number => {

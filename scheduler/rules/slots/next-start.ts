@@ -5,6 +5,7 @@
 
 import type { Pod } from '../../model/pod.ts'
 import type { Workload } from '../../model/workload.ts'
+import { backoffMs } from '../../primitives/backoff.ts'
 import type { State } from '../../state/state.ts'
 import { ENDED_KEPT_PER_SLOT } from '../../state/tables.ts'
 import { blockedText, isBlocked } from '../network/blocked-ports.ts'
@@ -63,7 +64,7 @@ const endOfService = ({ spec }: Workload, tried: readonly Pod[]): 'succeeded' | 
  * is no exit: the next one gets another port or node, and waits if there is none (`blocked-ports.ts`).
  */
 const backoff = (workload: Workload, tried: readonly Pod[]): { sinceMs: number; delayMs: number } | null => {
-  const { backoffMs, backoffMsMax } = workload.spec.restart
+  const { backoffMs: firstMs, backoffMsMax } = workload.spec.restart
   const exits = tried.filter(pod => pod.state === 'failed' || pod.state === 'succeeded')
   const last = exits.at(-1)
   if (!last) return null
@@ -74,7 +75,7 @@ const backoff = (workload: Workload, tried: readonly Pod[]): { sinceMs: number; 
   }
   if (inRow >= ENDED_KEPT_PER_SLOT)
     return { sinceMs: last.createdAtMs, delayMs: Math.max(backoffMsMax, CRASH_LOOP_DELAY_MS_MIN) }
-  return { sinceMs: last.createdAtMs, delayMs: Math.min(backoffMsMax, backoffMs * 2 ** (inRow - 1)) }
+  return { sinceMs: last.createdAtMs, delayMs: backoffMs(firstMs, backoffMsMax, inRow - 1) }
 }
 
 const causeOf = (state: State, workload: Workload, last: Pod): string => {

@@ -1,9 +1,10 @@
 /** When a status is sent again that waits for its acknowledgement. */
+import { backoffMs } from '../../../../scheduler/index.ts'
 
 /** As Mesos repeats them: the pause doubles. */
 const [REPEAT_MS_MIN, REPEAT_MS_MAX] = [10_000, 600_000]
 
-type Sent = { readonly nextMs: number; readonly pauseMs: number }
+type Sent = { readonly nextMs: number; readonly repeats: number }
 
 /** Of one connection. */
 export class Repeats {
@@ -19,8 +20,8 @@ export class Repeats {
         sent.set(key, last)
         continue
       }
-      const pauseMs = last === undefined ? REPEAT_MS_MIN : Math.min(REPEAT_MS_MAX, last.pauseMs * 2)
-      sent.set(key, { nextMs: nowMs + pauseMs, pauseMs })
+      const repeats = last === undefined ? 0 : last.repeats + 1
+      sent.set(key, { nextMs: nowMs + backoffMs(REPEAT_MS_MIN, REPEAT_MS_MAX, repeats), repeats })
       due.push(status)
     }
     this.#sent = sent
