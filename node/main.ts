@@ -97,25 +97,20 @@ const run = async (resources: NodeResources, ended: RunningNode['ended']): Promi
   const local = { self: facts.id, dataDirectory, runtime, transport, clock, log }
   const { stats, measure } = connectStats({ ...local, state })
   const node: AssembledNode = await assembleNode(buildRealParts(resources, runtime, measure))
+  const { consensus } = node
   let hasFailed = false
   void ended.then(reason => {
     hasFailed = reason !== null
   })
   opened.push(() => node.stop({ hasFailed }))
   network.useVault(node.vault)
-  network.follow(facts.id, node.consensus)
+  network.follow(facts.id, consensus)
   opened.push(startCertificates({ node, network, clock, log }))
   // From now on the log has the node, and this disk has the log.
   void node.ready
     .then(() => keepRecord({ ...entry.record, founded: null, admission: null, hasLog: true }))
     .catch(thrown => log.warn('record of this node not saved', { error: messageOf(thrown) }))
-  const notes = createAuditWriter({
-    node: facts,
-    consensus: node.consensus,
-    clock,
-    randomId: randomUUID,
-    log,
-  })
+  const notes = createAuditWriter({ node: facts, consensus, clock, randomId: randomUUID, log })
   opened.push(() => notes.stop())
   startMembership(resources, node, noteRefusal(notes))
   const leave = async (by: Author) => {
@@ -125,12 +120,9 @@ const run = async (resources: NodeResources, ended: RunningNode['ended']): Promi
     opened.splice(1, 0, () => forgetMembership(dataDirectory))
     clock.after(LEAVE_REPLY_MS, () => end(null))
   }
-  const volumes = await connectVolumes({ ...local, consensus: node.consensus })
+  const volumes = await connectVolumes({ ...local, consensus })
   opened.push(() => volumes.stop())
-  const podNetworks = followPodNetworks({ self: facts.id, runtime, consensus: node.consensus, clock, log })
-  opened.push(() => podNetworks.stop())
-  const podLimits = followPodLimits({ self: facts.id, runtime, consensus: node.consensus, clock, log })
-  opened.push(() => podLimits.stop())
+  for (const follow of [followPodNetworks, followPodLimits]) opened.push(follow({ ...local, consensus }).stop)
   const api = createNodeApi(config, {
     node,
     registration: facts,
@@ -154,7 +146,7 @@ const run = async (resources: NodeResources, ended: RunningNode['ended']): Promi
   // Comes before the API stops, which may take seconds. If all nodes stop, this write still needs a majority.
   opened.push(() => hasFailed || node.announceStop())
   // Stops before that announcement, which a later registration would revoke.
-  opened.push(reportFailures({ facts, network, consensus: node.consensus, clock, log }))
+  opened.push(reportFailures({ facts, network, consensus, clock, log }))
   if (entry.how !== 'resumed') await Promise.race([node.ready, pause(READY_WITHIN_MS)])
   return {
     id: facts.id,

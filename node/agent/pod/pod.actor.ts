@@ -106,7 +106,7 @@ export const podActor = (deps: PodDeps): Behavior<PodMessage> => {
     beginWhatMay()
     const deadlineMs = revision?.pod.activeDeadlineMs
     if (deadlineMs === undefined) return
-    // From when it came to this node, as in Kubernetes. Clocks of two nodes may differ.
+    // The deadline counts from the pod's placement on this node. Clocks of two nodes may differ.
     const ageMs = Math.max(0, ctx.wallMs() - pod.createdAtMs)
     ctx.after(Math.max(0, deadlineMs - ageMs), { type: 'pod/Overdue', deadlineMs })
   }
