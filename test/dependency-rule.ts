@@ -89,7 +89,12 @@ export const RULES: readonly Rule[] = [
   },
   {
     from: 'node/actor/',
-    may: ['node/async/clock.ts', 'node/diagnostics/log.ts', 'node/diagnostics/errors.ts'],
+    may: [
+      'scheduler/primitives/backoff.ts',
+      'node/async/clock.ts',
+      'node/diagnostics/log.ts',
+      'node/diagnostics/errors.ts',
+    ],
     node: ['assert'],
     npm: [],
     why: 'actors get time and dice injected',

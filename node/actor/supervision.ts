@@ -1,4 +1,5 @@
 /** Decides whether a crashed actor restarts, and after which delay. */
+import { backoffMs } from '../../scheduler/primitives/backoff.ts'
 
 /** After more restarts within a minute, the parent crashes too. */
 export const RESTARTS_PER_MINUTE_MAX = 3
@@ -16,6 +17,6 @@ export const superviseCrash = (
 ): { readonly directive: Directive; readonly crashedAtMs: readonly number[] } => {
   const recent = [...crashedAtMs.filter(atMs => nowMs - atMs < MINUTE_MS), nowMs]
   if (recent.length > RESTARTS_PER_MINUTE_MAX) return { directive: { type: 'escalate' }, crashedAtMs: recent }
-  const afterMs = Math.min(BACKOFF_MAX_MS, BACKOFF_FIRST_MS * 2 ** (recent.length - 1))
+  const afterMs = backoffMs(BACKOFF_FIRST_MS, BACKOFF_MAX_MS, recent.length - 1)
   return { directive: { type: 'restart', afterMs }, crashedAtMs: recent }
 }
