@@ -1,6 +1,6 @@
 /** Rules for every source file: location, size, name, header comment, determinism, test tier. */
 import { readdirSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { dirname } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { ROOMS } from '../dependency-rule.ts'
