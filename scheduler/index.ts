@@ -13,7 +13,6 @@ export {
   protocolLevel,
   protocolOf,
 } from './apply/protocol.ts'
-export { versionBefore } from './apply/workloads/history.ts'
 export {
   countWithin,
   cpuOf,
@@ -85,6 +84,7 @@ export { whyNotDrainable } from './plan/drain-check.ts'
 export { PlanMemory } from './plan/memory.ts'
 export { PENDING_KEPT_MAX } from './plan/pending.ts'
 export { plan, planPods } from './plan/plan.ts'
+export { nextDueMs } from './plan/steps.ts'
 export { backoffMs } from './primitives/backoff.ts'
 export { canonicalText, compareText, isSame } from './primitives/canonical.ts'
 export { hashText } from './primitives/hash.ts'
@@ -93,7 +93,7 @@ export type * from './reconcile/action.ts'
 export { watchedUntilMs } from './reconcile/min-ready.ts'
 export { isGivenUp } from './reconcile/new-pod.ts'
 export { whyUpdateWaits } from './reconcile/prior-work.ts'
-export { nextDueMs, reconcile } from './reconcile/reconcile.ts'
+export { reconcile } from './reconcile/reconcile.ts'
 export { FINISH_MS_MAX } from './reconcile/slot-actions.ts'
 export { countWanted, type SlotEnd, slotEndsOf } from './reconcile/wanted.ts'
 export { NODE_PORTS } from './rules/network/node-ports.ts'
@@ -160,7 +160,7 @@ export {
   podNetworks,
   SEPARATE_NETWORKS_LABEL,
 } from './rules/workloads/pod-networks.ts'
-export { isOverdue } from './rules/workloads/rollout.ts'
+export { isOverdue, versionBefore } from './rules/workloads/rollout.ts'
 export {
   hasSlotVolumes,
   isUnnamedVolume,

@@ -11,8 +11,8 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
     'model/',
     'state/',
     'names/',
+    'objects/',
     'rules/',
-    'deployments.ts',
     'autoscale/',
     'validate/',
     'share/',
@@ -28,6 +28,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
     'explain/',
     'index.ts',
   ],
+  'scheduler/model/': ['workload-parts/', '*'],
   'scheduler/rules/': ['workloads/', 'nodes/', 'network/', 'pods/', 'slots/', 'schedule/'],
   'scheduler/services/': ['*', 'policy/', 'proxies/', 'sites/'],
   'scheduler/apply/': [
@@ -119,6 +120,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
     'start.ts',
     'process.ts',
   ],
+  'node/agent/': ['assignments/', 'prober/', 'container/', 'pod/', '*'],
   'node/api/': [
     'manifests/',
     'requests/',

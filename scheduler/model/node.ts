@@ -73,7 +73,7 @@ export type Node = {
   readonly ailedAtMs?: number
   /** When an operator last ended such a drain. For a while, the leader does not repeat it. */
   readonly trustedAtMs?: number
-  /** Its machine will be gone at this time, as an operator has said at `sinceMs` (vanishing.ts). Absent: it stays. */
+  /** Its machine will be gone at this time, as an operator has said at `sinceMs` (rules/pods/termination-notice.ts). Absent: it stays. */
   readonly vanishes?: { readonly sinceMs: number; readonly atMs: number }
   /** Its program was stopped, and its pods stay for this time (stopped-node.ts). Absent: it runs, or ended without an announcement. */
   readonly stopped?: { readonly atMs: number; readonly keepPodsMs: number }

@@ -15,7 +15,7 @@ export const isResting = ({
 }: Pick<Workload, 'spec' | 'stopped' | 'isAsleep'>): boolean =>
   stopped || isAsleep === true || isTemplate(spec)
 
-/** All excluded slots are below the highest wanted one (apply/resize.ts). */
+/** All excluded slots are below the highest wanted one (apply/workloads/resize.ts). */
 const highestSlot = ({ spec, excludedSlots = [] }: Sized): number => spec.count + excludedSlots.length
 
 export const isWantedSlot = (workload: Sized, slot: number): boolean =>

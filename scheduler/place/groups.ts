@@ -1,6 +1,5 @@
 /** New pods that share their request and their checks, so that nodes are looked through once for all of them. */
 import type { NodeId } from '../model/node.ts'
-import type { PlanMemory } from '../plan/memory.ts'
 import type { StartAction } from '../reconcile/action.ts'
 import { runtimeNeeds } from '../rules/nodes/match.ts'
 import { hasVolumes } from '../rules/workloads/volumes.ts'
@@ -13,6 +12,8 @@ import type { RefusedRows } from './decision.ts'
 import { checksOf } from './filters.ts'
 import { probationCheck } from './probation.ts'
 import { type PlacementRequest, placementRequestOf, requestInGeneration } from './request.ts'
+import type { NodeTable } from './rows/node-table.ts'
+import type { PodCounts } from './rows/pod-counts.ts'
 import { VolumePlaces } from './volumes.ts'
 
 /**
@@ -27,12 +28,18 @@ const ROWS_MAX = 100_000
 /** The same for groups, each of which takes a look at all nodes. */
 const NEW_ROWS_MAX = 100_000
 
+/** What placement reuses from earlier plans. `PlanMemory` implements it. */
+type PlacementMemory = {
+  readonly nodes: NodeTable
+  countsOf(state: State, workload: string): PodCounts | undefined
+}
+
 export type ContextOptions = {
   /** Decides between equal nodes, and for the random strategy. */
   readonly seed: number
   readonly nowMs: number
   /** Of the same state. */
-  readonly memory?: PlanMemory | undefined
+  readonly memory?: PlacementMemory | undefined
   /** Absent: what is reserved. */
   readonly held?: Held | undefined
   /** As `RANKED_ROWS_MAX`, which is the default. */
@@ -45,7 +52,7 @@ export type Context = {
   readonly volumes: VolumePlaces
   readonly seed: number
   readonly nowMs: number
-  readonly memory: PlanMemory | undefined
+  readonly memory: PlacementMemory | undefined
   /** Ignored when no other node fits. */
   readonly trust: Check
   /** Rows that it refuses. */

@@ -2,11 +2,13 @@
  * Decisions about whole workloads: updates, batches, schedules and moves. They have plans of their own, before those about pods, which then
  * start from the new state. Each step must change the state so that it is not decided again.
  */
-import { balanceSteps } from '../balance/steps.ts'
-import { type NextTime, runSteps } from '../rules/schedule/steps.ts'
+
+import { balanceDueMs, balanceSteps } from '../balance/steps.ts'
+import { earlier, reconcileDueMs, reviewOf } from '../reconcile/reconcile.ts'
+import { type NextTime, nextRunMs, runSteps } from '../rules/schedule/steps.ts'
 import type { PlanChange } from '../state/plan-changes.ts'
 import type { State } from '../state/state.ts'
-import { batchSteps } from './batch-steps.ts'
+import { batchDueMs, batchSteps } from './batch-steps.ts'
 import type { PlanMemory } from './memory.ts'
 import { rolloutSteps } from './rollout-steps.ts'
 
@@ -31,4 +33,21 @@ export const workloadSteps = (
   ]
   // An entry of the log creates at most one workload.
   return steps.length > 0 ? steps : runSteps(state, nowMs, nextTime).slice(0, 1)
+}
+
+/** When to plan again although no row changes: a backoff, `minReady` or a deadline ends, or a sleep, batch, run or move is due. Null: never. */
+export const nextDueMs = (
+  state: State,
+  nowMs: number,
+  { nextTime = () => null, memory }: Pick<StepOptions, 'nextTime' | 'memory'> = {},
+): number | null => {
+  const review = reviewOf(state, nowMs)
+  let next: number | null = null
+  for (const workload of state.workloads.values()) {
+    next = earlier(next, reconcileDueMs(review, workload, memory))
+    next = earlier(next, batchDueMs(state, workload))
+    const runMs = nextRunMs(workload, nextTime)
+    if (runMs !== null && runMs > nowMs) next = earlier(next, runMs)
+  }
+  return earlier(next, balanceDueMs(state, nowMs, memory?.balance))
 }

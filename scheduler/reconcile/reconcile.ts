@@ -1,12 +1,8 @@
 /** Finds the differences between the wanted and the actual pods. Placement chooses the nodes. */
-import { balanceDueMs } from '../balance/steps.ts'
 import { isResting } from '../model/slots.ts'
 import type { Workload } from '../model/workload.ts'
-import { batchDueMs } from '../plan/batch-steps.ts'
-import type { PlanMemory } from '../plan/memory.ts'
 import { compareText } from '../primitives/canonical.ts'
 import { mayHaveLost, whyGivenUp } from '../rules/pods/lost-pods.ts'
-import { type NextTime, nextRunMs } from '../rules/schedule/steps.ts'
 import { isPresent } from '../rules/slots/slot-view.ts'
 import { hasVolumes } from '../rules/workloads/volumes.ts'
 import { PLAN_CHANGES_MAX } from '../state/plan-changes.ts'
@@ -20,9 +16,21 @@ import { whyUpdateWaits } from './prior-work.ts'
 import { rolloutDueMs } from './rollout-tally.ts'
 import { sleepDueMs } from './sleep.ts'
 import type { Review, SlotNeed } from './slot-actions.ts'
+import type { SlotNeeds } from './slot-needs.ts'
+
+/** What reconciliation reuses from earlier plans. `PlanMemory` implements it. */
+type ReconcileMemory = {
+  restOf(workload: Workload, nowMs: number): { readonly untilMs: number | null } | null
+  rest(workload: Workload, sinceMs: number, untilMs: number | null): void
+  needsOf(review: Review, workload: Workload): SlotNeeds
+}
 
 /** Losses come first, because the starts rely on them. Workloads follow by name, each with its unwanted pods first. */
-export const reconcile = (state: State, nowMs: number, memory?: PlanMemory): readonly ReconcileAction[] => {
+export const reconcile = (
+  state: State,
+  nowMs: number,
+  memory?: ReconcileMemory,
+): readonly ReconcileAction[] => {
   const actions = losses(state)
   const review = reviewOf(state, nowMs)
   for (const workload of byName(state, nowMs, memory)) {
@@ -78,7 +86,7 @@ const VACANT_SLOTS_MAX = 30_000
 const VACANT_SLOTS_MIN = 30
 
 /** The more workloads want pods, the fewer slots each has in one plan. */
-const reviewOf = (state: State, nowMs: number): Review => {
+export const reviewOf = (state: State, nowMs: number): Review => {
   let count = 0
   for (const { spec } of state.workloads.values())
     if ((state.podsByWorkload.get(spec.name)?.size ?? 0) < spec.count) count++
@@ -86,35 +94,19 @@ const reviewOf = (state: State, nowMs: number): Review => {
   return { state, nowMs, vacantMax: Math.max(VACANT_SLOTS_MIN, Math.min(PLAN_CHANGES_MAX, share)) }
 }
 
-type DueOptions = { readonly nextTime?: NextTime; readonly memory?: PlanMemory }
-
-/** When to plan again, because a back-off, a trial or the patience with an update ends, a workload falls asleep, a batch or run is due, or pods may move. Null: nothing waits for a time. */
-export const nextDueMs = (
-  state: State,
-  nowMs: number,
-  { nextTime = () => null, memory }: DueOptions = {},
+/** When the workload must be reconciled again although no row changes. Null: it waits for no time. */
+export const reconcileDueMs = (
+  review: Review,
+  workload: Workload,
+  memory?: ReconcileMemory,
 ): number | null => {
-  let next: number | null = null
-  const wait = (dueMs: number | null): void => {
-    next = earlier(next, dueMs)
-  }
-  const review = reviewOf(state, nowMs)
-  for (const workload of state.workloads.values()) {
-    const rest = memory?.restOf(workload, nowMs)
-    if (rest) wait(rest.untilMs)
-    else if (!isQuiet(state, workload)) {
-      const { needs } = reviewWorkload(review, workload, memory)
-      wait(dueMsOf(review, workload, needs))
-    }
-    wait(batchDueMs(state, workload))
-    const runMs = nextRunMs(workload, nextTime)
-    if (runMs !== null && runMs > nowMs) wait(runMs)
-  }
-  wait(balanceDueMs(state, nowMs, memory?.balance))
-  return next
+  const rest = memory?.restOf(workload, review.nowMs)
+  if (rest) return rest.untilMs
+  if (isQuiet(review.state, workload)) return null
+  return dueMsOf(review, workload, reviewWorkload(review, workload, memory).needs)
 }
 
-const earlier = (a: number | null, b: number | null): number | null =>
+export const earlier = (a: number | null, b: number | null): number | null =>
   a === null || b === null ? (a ?? b) : Math.min(a, b)
 
 /** What the workload waits for beside runs and the end of a batch. */
@@ -126,7 +118,7 @@ const dueMsOf = (review: Review, workload: Workload, needs: readonly SlotNeed[])
   ].reduce(earlier, null)
 
 /** Workloads that want pods or have some, without those that rest. */
-const byName = (state: State, nowMs: number, memory?: PlanMemory): readonly Workload[] => {
+const byName = (state: State, nowMs: number, memory?: ReconcileMemory): readonly Workload[] => {
   const live: Workload[] = []
   for (const workload of state.workloads.values())
     if (!memory?.restOf(workload, nowMs) && !isQuiet(state, workload)) live.push(workload)
@@ -140,7 +132,11 @@ const isQuiet = ({ podsByWorkload }: State, workload: Workload): boolean => {
   )
 }
 
-export const reviewWorkload = (review: Review, workload: Workload, memory?: PlanMemory): WorkloadNeeds =>
+export const reviewWorkload = (
+  review: Review,
+  workload: Workload,
+  memory?: ReconcileMemory,
+): WorkloadNeeds =>
   workload.spec.kind === 'global'
     ? reviewGlobal(review, workload)
     : reviewCounted(review, workload, memory?.needsOf(review, workload))

@@ -4,6 +4,7 @@ import { isEnded, isReady } from '../../model/lifecycle.ts'
 import type { Version, Workload, WorkloadSpec } from '../../model/workload.ts'
 import { isSame } from '../../primitives/canonical.ts'
 import { sameLease } from '../../rules/pods/lease.ts'
+import { hasStayedUp } from '../../rules/workloads/rollout.ts'
 import { hasLivePod, podsOfWorkload, type Tables } from '../../state/tables.ts'
 import { sameTemplate } from '../../validate/spec.ts'
 import { isOldEntry } from '../protocol.ts'
@@ -82,17 +83,6 @@ const hasFailed = (tables: Tables, { spec, generation }: Workload): boolean => {
   const isFailing = own.some(pod => pod.state === 'failed' || (pod.failures ?? 0) > 0)
   return isFailing && !own.some(pod => !isEnded(pod.state) && isReady(pod) && pod.failures === undefined)
 }
-
-/** The newest earlier version whose pods stayed up; null: there is none. */
-export const versionBefore = ({ versions = [] }: Pick<Workload, 'versions'>): Version | null =>
-  versions.findLast(version => version.hasFailed !== true && hasStayedUp(version)) ?? null
-
-/** No update is known that ended otherwise, or was cut short by the next one. A restart and a way back lead to a version that had. */
-export const hasStayedUp = ({ rollout }: Pick<Version, 'rollout'>): boolean =>
-  rollout === undefined ||
-  rollout.state === 'done' ||
-  (rollout.state !== 'failed' &&
-    (rollout.isRestart === true || rollout.isProven === true || rollout.undoes !== undefined))
 
 /** Whether pods of this template have stayed up in an earlier version. */
 export const isProven = ({ versions = [] }: Pick<Workload, 'versions'>, { pod }: WorkloadSpec): boolean =>

@@ -1,6 +1,6 @@
 /** How far the last update of a workload is. An update replaces the pods of older generations. */
 
-/** `waiting`: its first pods stay up, and a client must promote it; or it is overdue (rollout/rules.ts). `failed`: it has stopped, and its pods run on as they are. */
+/** `waiting`: its first pods stay up, and a client must promote it; or it is overdue (rules/workloads/rollout.ts). `failed`: it has stopped, and its pods run on as they are. */
 export type RolloutState = 'running' | 'waiting' | 'done' | 'failed'
 
 export type Rollout = {

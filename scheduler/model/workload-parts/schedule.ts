@@ -74,7 +74,7 @@ export type Runs = {
   readonly succeeded: number
   readonly failed: number
   readonly missed: number
-  /** Oldest first. Those that have ended are limited (apply/change/run-results.ts). */
+  /** Oldest first. Those that have ended are limited (apply/workloads/run-results.ts). */
   readonly recent: readonly Run[]
 }
 

@@ -1,6 +1,5 @@
 /** Which version the next pod of a slot has. A slot that an update does not reach keeps its own, also when its pod is lost or must move. */
 
-import { versionBefore } from '../../apply/workloads/history.ts'
 import { isEnded, isOwner, isReady } from '../../model/lifecycle.ts'
 import type { Pod } from '../../model/pod.ts'
 import type { Workload } from '../../model/workload.ts'
@@ -8,7 +7,7 @@ import type { State } from '../../state/state.ts'
 import { isBlocked } from '../network/blocked-ports.ts'
 import { whyGivenUp } from '../pods/lost-pods.ts'
 import { inGeneration, isDrained, isMisplaced, isOutdated } from '../pods/replacement.ts'
-import { isBesideOld, isHalted } from '../workloads/rollout.ts'
+import { isBesideOld, isHalted, versionBefore } from '../workloads/rollout.ts'
 import { movedVolume } from '../workloads/volumes.ts'
 
 /** The workload with the template for the slot. `pods`: all of the slot, oldest first. */

@@ -1,6 +1,6 @@
 /** What the policy and the state of an update allow: how many pods at a time, and whether it may replace pods at all. */
 
-import type { Workload } from '../../model/workload.ts'
+import type { Version, Workload } from '../../model/workload.ts'
 import type { Rollout } from '../../model/workload-parts/rollout.ts'
 
 type Updated = Pick<Workload, 'spec' | 'rollout' | 'isPaused'>
@@ -56,3 +56,14 @@ export const delayEndMs = ({ rollout, spec }: Updated, nowMs: number): number | 
 }
 
 export const isOver = ({ endedAtMs }: Rollout): boolean => endedAtMs !== undefined
+
+/** The newest earlier version whose pods stayed up; null: there is none. */
+export const versionBefore = ({ versions = [] }: Pick<Workload, 'versions'>): Version | null =>
+  versions.findLast(version => version.hasFailed !== true && hasStayedUp(version)) ?? null
+
+/** No update is known that ended otherwise, or was cut short by the next one. A restart and a way back lead to a version that had. */
+export const hasStayedUp = ({ rollout }: Pick<Version, 'rollout'>): boolean =>
+  rollout === undefined ||
+  rollout.state === 'done' ||
+  (rollout.state !== 'failed' &&
+    (rollout.isRestart === true || rollout.isProven === true || rollout.undoes !== undefined))
