@@ -96,7 +96,8 @@ export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> 
 
   const beginChecks = (run: ContainerState, before: RunBefore | null, ctx: Context): void => {
     // Without a template nobody checks it, so what was found out last stands: an update may leave it here for long.
-    learn(checks.begin(run, before, ctx) ?? { ...deps.before, text: null })
+    const { hasStarted, health, isReady } = deps.before
+    learn(checks.begin(run, before, ctx) ?? { hasStarted, health, isReady, text: null })
     enter('running', record.fault ?? record.health.text)
   }
 

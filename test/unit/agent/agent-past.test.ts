@@ -1,6 +1,7 @@
 /** What an agent makes of a pod's past: its own template during an update, and the reasons it tells. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { tablesOf } from '../../../scheduler/state/tables.ts'
 import { AgentWorld, containerSpec, workloadSpec } from '../../harness/agent-world.ts'
 
 const check = {
@@ -70,6 +71,35 @@ test('why a pod is stopped is not hidden by what was wrong with it', async () =>
   await world.run(500)
   assert.is(world.pod(id).state, 'stopped')
   assert.is(world.pod(id).reason, 'scale')
+})
+
+test('a restarted node reports the end of a pod whose workload was removed while the node was down', async () => {
+  const world = worldWith()
+  world.boot()
+  const id = world.assign('web')
+  await world.run(500)
+  world.kill()
+  world.must({ type: 'workload/Remove', name: 'web' })
+  world.boot()
+  await world.run(60_000)
+  assert.equal(world.containers(), [])
+  assert.is(world.log.state().pods.get(id)?.state, undefined, 'the row is deleted when the pod has ended')
+})
+
+test('a pod that is taken over without its template is reported as running, and can be stopped', async () => {
+  const world = worldWith()
+  world.boot()
+  const id = world.assign('web')
+  await world.run(500)
+  world.kill()
+  const { workloads } = tablesOf(world.log.state())
+  workloads.set('web', { ...workloads.get('web')!, generation: 2, past: [] })
+  world.boot()
+  await world.run(500)
+  assert.is(world.pod(id).containers[0]?.state, 'running')
+  world.stopPod(id)
+  await world.run(60_000)
+  assert.is(world.pod(id).state, 'stopped')
 })
 
 test.run()
