@@ -1,23 +1,14 @@
-/** Creates certificates (RFC 5280) as DER: of the authority, and of a server. */
+/**
+ * Encodes and parses X.509 certificates (RFC 5280). Every node loads this file, so it uses only the ASN.1 packages below `@peculiar/x509`
+ * (node/docs/costs.md), and signs with `node:crypto`.
+ */
 import { createHash, createPublicKey, type KeyObject, sign } from 'node:crypto'
 import { isIP } from 'node:net'
-import {
-  bits,
-  explicit,
-  implicit,
-  objectId,
-  octets,
-  sequence,
-  setOf,
-  time,
-  unsigned,
-  utf8,
-  yes,
-} from './der.ts'
-
-export type Extension = { readonly id: Buffer; readonly isCritical: boolean; readonly value: Buffer }
+import { AsnConvert, OctetString } from '@peculiar/asn1-schema'
+import * as x509 from '@peculiar/asn1-x509'
 
 export type CertificateParts = {
+  /** An unsigned integer, big-endian. */
   readonly serial: Uint8Array
   /** Common names. */
   readonly issuer: string
@@ -26,53 +17,65 @@ export type CertificateParts = {
   readonly untilMs: number
   /** SPKI, DER. */
   readonly publicKey: Buffer
-  readonly extensions: readonly Extension[]
+  readonly extensions: readonly x509.Extension[]
   /** The issuer's key: EC, P-256. */
   readonly signedBy: KeyObject
 }
 
-const ECDSA_WITH_SHA256 = sequence(objectId(1, 2, 840, 10045, 4, 3, 2))
-const COMMON_NAME = objectId(2, 5, 4, 3)
-const VERSION_3 = explicit(0, unsigned(Buffer.from([2])))
+const ECDSA_WITH_SHA256 = '1.2.840.10045.4.3.2'
+const COMMON_NAME = '2.5.4.3'
 
+/** Returns DER. */
 export const certificate = (parts: CertificateParts): Buffer => {
-  const body = sequence(
-    VERSION_3,
-    unsigned(parts.serial),
-    ECDSA_WITH_SHA256,
-    nameOf(parts.issuer),
-    sequence(time(parts.fromMs), time(parts.untilMs)),
-    nameOf(parts.subject),
-    parts.publicKey,
-    explicit(3, sequence(...parts.extensions.map(extensionOf))),
-  )
-  return sequence(body, ECDSA_WITH_SHA256, bits(sign('sha256', body, parts.signedBy)))
+  const signatureAlgorithm = new x509.AlgorithmIdentifier({ algorithm: ECDSA_WITH_SHA256 })
+  const tbsCertificate = new x509.TBSCertificate({
+    version: x509.Version.v3,
+    serialNumber: encodeSerial(parts.serial),
+    signature: signatureAlgorithm,
+    issuer: buildName(parts.issuer),
+    validity: new x509.Validity({ notBefore: new Date(parts.fromMs), notAfter: new Date(parts.untilMs) }),
+    subject: buildName(parts.subject),
+    subjectPublicKeyInfo: AsnConvert.parse(parts.publicKey, x509.SubjectPublicKeyInfo),
+    extensions: new x509.Extensions([...parts.extensions]),
+  })
+  const signature = sign('sha256', Buffer.from(AsnConvert.serialize(tbsCertificate)), parts.signedBy)
+  const signatureValue = Uint8Array.from(signature).buffer
+  const signed = new x509.Certificate({ tbsCertificate, signatureAlgorithm, signatureValue })
+  return Buffer.from(AsnConvert.serialize(signed))
 }
 
-const nameOf = (common: string): Buffer => sequence(setOf(sequence(COMMON_NAME, utf8(common))))
+/** The library writes these bytes as they are, and DER requires the shortest two's complement. */
+const encodeSerial = (serial: Uint8Array): ArrayBuffer => {
+  const digits = serial.subarray(serial.findIndex(byte => byte !== 0))
+  return Uint8Array.from(digits[0]! < 0x80 ? digits : [0, ...digits]).buffer
+}
 
-const extensionOf = ({ id, isCritical, value }: Extension): Buffer =>
-  sequence(id, ...(isCritical ? [yes] : []), octets(value))
+const buildName = (commonName: string): x509.Name => {
+  const value = new x509.AttributeValue({ utf8String: commonName })
+  const attribute = new x509.AttributeTypeAndValue({ type: COMMON_NAME, value })
+  return new x509.Name([new x509.RelativeDistinguishedName([attribute])])
+}
 
 export const spkiOf = (key: KeyObject): Buffer =>
   (key.type === 'private' ? createPublicKey(key) : key).export({ format: 'der', type: 'spki' })
 
 const keyIdOf = (spki: Buffer): Buffer => createHash('sha256').update(spki).digest().subarray(0, 20)
 
-const SUBJECT_KEY_ID = objectId(2, 5, 29, 14)
-const KEY_USAGE = objectId(2, 5, 29, 15)
-const SUBJECT_ALT_NAME = objectId(2, 5, 29, 17)
-const BASIC_CONSTRAINTS = objectId(2, 5, 29, 19)
-const AUTHORITY_KEY_ID = objectId(2, 5, 29, 35)
-const EXTENDED_KEY_USAGE = objectId(2, 5, 29, 37)
-const SERVER_AUTH = objectId(1, 3, 6, 1, 5, 5, 7, 3, 1)
+const extension = (extnID: string, value: object, { critical = false } = {}): x509.Extension =>
+  new x509.Extension({ extnID, critical, extnValue: new OctetString(AsnConvert.serialize(value)) })
 
-/** The authority may sign certificates of servers, but none of other authorities. */
-export const authorityExtensions = (spki: Buffer): readonly Extension[] => [
-  { id: BASIC_CONSTRAINTS, isCritical: true, value: sequence(yes, unsigned(Buffer.from([0]))) },
-  // keyCertSign and cRLSign.
-  { id: KEY_USAGE, isCritical: true, value: bits(Buffer.from([0x06]), 1) },
-  { id: SUBJECT_KEY_ID, isCritical: false, value: octets(keyIdOf(spki)) },
+const CRITICAL = { critical: true }
+const { cRLSign, digitalSignature, keyCertSign } = x509.KeyUsageFlags
+
+/** The CA may sign server certificates, but no intermediate CAs. */
+export const authorityExtensions = (spki: Buffer): readonly x509.Extension[] => [
+  extension(
+    x509.id_ce_basicConstraints,
+    new x509.BasicConstraints({ cA: true, pathLenConstraint: 0 }),
+    CRITICAL,
+  ),
+  extension(x509.id_ce_keyUsage, new x509.KeyUsage(keyCertSign | cRLSign), CRITICAL),
+  extension(x509.id_ce_subjectKeyIdentifier, new x509.SubjectKeyIdentifier(keyIdOf(spki))),
 ]
 
 /** For a TLS server with these host names and addresses. */
@@ -80,38 +83,43 @@ export const serverExtensions = (
   spki: Buffer,
   authority: Buffer,
   hosts: readonly string[],
-): readonly Extension[] => [
-  { id: BASIC_CONSTRAINTS, isCritical: true, value: sequence() },
-  // digitalSignature.
-  { id: KEY_USAGE, isCritical: true, value: bits(Buffer.from([0x80]), 7) },
-  { id: EXTENDED_KEY_USAGE, isCritical: false, value: sequence(SERVER_AUTH) },
-  { id: SUBJECT_ALT_NAME, isCritical: false, value: sequence(...hosts.map(hostOf)) },
-  { id: SUBJECT_KEY_ID, isCritical: false, value: octets(keyIdOf(spki)) },
-  { id: AUTHORITY_KEY_ID, isCritical: false, value: sequence(implicit(0, keyIdOf(authority))) },
+): readonly x509.Extension[] => [
+  extension(x509.id_ce_basicConstraints, new x509.BasicConstraints(), CRITICAL),
+  extension(x509.id_ce_keyUsage, new x509.KeyUsage(digitalSignature), CRITICAL),
+  extension(x509.id_ce_extKeyUsage, new x509.ExtendedKeyUsage([x509.id_kp_serverAuth])),
+  extension(x509.id_ce_subjectAltName, new x509.SubjectAlternativeName(hosts.map(buildHostName))),
+  extension(x509.id_ce_subjectKeyIdentifier, new x509.SubjectKeyIdentifier(keyIdOf(spki))),
+  extension(
+    x509.id_ce_authorityKeyIdentifier,
+    new x509.AuthorityKeyIdentifier({ keyIdentifier: new x509.KeyIdentifier(keyIdOf(authority)) }),
+  ),
 ]
 
 /**
- * A value that only Tutti knows, as a further name of the subject (RFC 5280, otherName). An extension of its own would have
- * the id of a UUID, and then Go's clients refuse the whole certificate: their ids have at most 31 bits in each part.
+ * A private value, as a subject alternative name of the type otherName. A private extension would have a UUID as its OID, and Go's clients
+ * reject a certificate with such an extension: they allow at most 31 bits in each arc.
  */
-export const ownExtension = (id: Buffer, value: Buffer): Extension => ({
-  id: SUBJECT_ALT_NAME,
-  isCritical: false,
-  // The id again: released clients look for both side by side, as they are in an extension.
-  value: sequence(explicit(0, Buffer.concat([id, explicit(0, sequence(id, octets(value)))]))),
-})
+export const ownExtension = (typeId: string, bytes: Buffer): x509.Extension => {
+  // The value is encoded like an extension, because released clients search for the OID followed by the bytes.
+  const value = AsnConvert.serialize(
+    new x509.Extension({ extnID: typeId, extnValue: new OctetString(bytes) }),
+  )
+  const name = new x509.GeneralName({ otherName: new x509.OtherName({ typeId, value }) })
+  return extension(x509.id_ce_subjectAltName, new x509.SubjectAlternativeName([name]))
+}
 
-const hostOf = (host: string): Buffer =>
-  isIP(host) === 0 ? implicit(2, Buffer.from(host, 'latin1')) : implicit(7, addressBytes(host))
+const buildHostName = (host: string): x509.GeneralName => {
+  if (isIP(host) === 0) return new x509.GeneralName({ dNSName: host })
+  // The library parses neither a zone nor the dotted end of `::ffff:1.2.3.4`. The URL parser rewrites the latter.
+  const iPAddress =
+    isIP(host) === 4 ? host : new URL(`http://[${host.replace(/%.*$/, '')}]/`).hostname.slice(1, -1)
+  return new x509.GeneralName({ iPAddress })
+}
 
-const addressBytes = (address: string): Buffer => {
-  if (isIP(address) === 4) return Buffer.from(address.split('.').map(Number))
-  // The URL parser normalises IPv6 addresses. Only `::` must be expanded.
-  const short = new URL(`http://[${address.replace(/%.*$/, '')}]/`).hostname.slice(1, -1)
-  const [head = '', tail] = short.split('::')
-  const groups = (text: string): readonly string[] => (text === '' ? [] : text.split(':'))
-  const [before, after] = [groups(head), groups(tail ?? '')]
-  const zeros = Array<string>(8 - before.length - after.length).fill('0')
-  const words = [...before, ...zeros, ...after]
-  return Buffer.from(words.map(group => group.padStart(4, '0')).join(''), 'hex')
+/** The serial number with its sign byte, and the authority key identifier if there is one. Throws for invalid DER. */
+export const parseIdentifiers = (der: Buffer): { serial: Buffer; authorityKeyId: Buffer | null } => {
+  const { serialNumber, extensions } = AsnConvert.parse(der, x509.Certificate).tbsCertificate
+  const value = extensions?.find(({ extnID }) => extnID === x509.id_ce_authorityKeyIdentifier)?.extnValue
+  const keyId = value && AsnConvert.parse(value, x509.AuthorityKeyIdentifier).keyIdentifier
+  return { serial: Buffer.from(serialNumber), authorityKeyId: keyId ? Buffer.from(keyId.buffer) : null }
 }

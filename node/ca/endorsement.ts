@@ -11,10 +11,11 @@ import {
   type X509Certificate,
 } from 'node:crypto'
 import { pinOf } from '../membership/token.ts'
-import { objectId } from './der.ts'
 
 /** An object id from a UUID, below 2.25, which needs no registration. */
-export const ENDORSEMENT = objectId(2, 25, 338255359540851638388344855527056867956n)
+export const ENDORSEMENT = '2.25.338255359540851638388344855527056867956'
+/** The same OID in DER. The CLI loads this file, and would start slower with an ASN.1 library. */
+const ENDORSEMENT_DER = Buffer.from('06146983fcf9ceb4bf8dd296e3b6d58df5e2f2f88474', 'hex')
 
 const KEY_BYTES = 32
 const SIGNATURE_BYTES = 64
@@ -50,7 +51,7 @@ export const isEndorsed = (authority: X509Certificate, pin: string): boolean => 
 /** Node has no function for unknown extensions. So this searches for the id, followed by octets of the right length. */
 const endorsementIn = (raw: Buffer): Buffer | null => {
   const length = KEY_BYTES + SIGNATURE_BYTES
-  const mark = Buffer.concat([ENDORSEMENT, Buffer.from([0x04, length])])
+  const mark = Buffer.concat([ENDORSEMENT_DER, Buffer.from([0x04, length])])
   const at = raw.indexOf(mark)
   const start = at + mark.length
   return at < 0 || start + length > raw.length ? null : raw.subarray(start, start + length)

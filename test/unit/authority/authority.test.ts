@@ -1,5 +1,5 @@
 /** The cluster's own certificates: what the platform thinks of them, and how a client tells whose they are. */
-import { X509Certificate } from 'node:crypto'
+import { createHash, X509Certificate } from 'node:crypto'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { CERTIFICATE_LIFE_MS, issue } from '../../../node/ca/cluster-ca.ts'
@@ -46,6 +46,27 @@ test('all members have the same authority at any time', () => {
   assert.is(second.subject, first.subject)
   assert.is(second.serialNumber, first.serialNumber)
   assert.is(second.validTo, first.validTo)
+})
+
+test('the signed part of the CA certificate is byte-identical to that of released versions', () => {
+  const [, { raw }] = issued({
+    ...cluster,
+    id: 'e9e55211-614c-4698-bc2a-6d7738d91ebd',
+    publicKey: 'vzUm5neHscaoO6ve2OJsB7+L99nb+Dump06ERmsBKG8=',
+    privateKey: 'MC4CAQAwBQYDK2VwBCIEILEAbdrzHfaVidXjC9vQV9H/k9a2/mnuVJpGYfYrb+3k',
+    createdAtMs: 1798300379816,
+  })
+  // The TBSCertificate follows the outer header. Both headers have four bytes.
+  const signed = raw.subarray(4, 8 + raw.readUInt16BE(6))
+  assert.is(
+    createHash('sha256').update(signed).digest('base64'),
+    'dVNusHlDnwLoTWDHFKUfmfuzm8Idkxe0BPmTYXTZOBo=',
+  )
+})
+
+test('addresses with a zone or a dotted end are encoded', () => {
+  const [own] = issued(cluster, { hosts: ['fe80::a:1%eth0', '::ffff:1.2.3.4'] })
+  assert.ok(own.checkIP('fe80::a:1') && own.checkIP('::ffff:102:304'), own.subjectAltName)
 })
 
 test('dates after 2049 are encoded correctly', () => {

@@ -4,6 +4,8 @@ import { once } from 'node:events'
 import { createServer, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
+import { AsnConvert, OctetString } from '@peculiar/asn1-schema'
+import { AuthorityKeyIdentifier, Extension, KeyIdentifier } from '@peculiar/asn1-x509'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { generateKey } from '../../../node/acme/account-key.ts'
@@ -11,7 +13,6 @@ import { createAcmeClient } from '../../../node/acme/client.ts'
 import { OrderError } from '../../../node/acme/order-error.ts'
 import { buildCertificateId, createRenewalInfoClient } from '../../../node/acme/renewal-info.ts'
 import { certificate, spkiOf } from '../../../node/ca/certificate.ts'
-import { implicit, objectId, sequence } from '../../../node/ca/der.ts'
 import { until } from '../../harness/run-command.ts'
 import { virtualClock } from '../../harness/virtual-clock.ts'
 
@@ -115,6 +116,7 @@ test('renewal information gives a window and the time of the next request, and a
 test('the identifier of a certificate is that of the example in RFC 9773 §4.1', () => {
   const key = createPrivateKey(generateKey())
   const keyId = Buffer.from('69885B6B87464041E1B37B847BA0AE2CDE01C8D4', 'hex')
+  const value = AsnConvert.serialize(new AuthorityKeyIdentifier({ keyIdentifier: new KeyIdentifier(keyId) }))
   const der = certificate({
     serial: Buffer.from('0087654321', 'hex'),
     issuer: 'ca',
@@ -122,7 +124,7 @@ test('the identifier of a certificate is that of the example in RFC 9773 §4.1',
     fromMs: 0,
     untilMs: 1_000,
     publicKey: spkiOf(key),
-    extensions: [{ id: objectId(2, 5, 29, 35), isCritical: false, value: sequence(implicit(0, keyId)) }],
+    extensions: [new Extension({ extnID: '2.5.29.35', extnValue: new OctetString(value) })],
     signedBy: key,
   })
   assert.is(buildCertificateId(new X509Certificate(der)), 'aYhba4dGQEHhs3uEe6CuLN4ByNQ.AIdlQyE')
