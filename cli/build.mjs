@@ -18,8 +18,8 @@ const ENTRIES = [
 ]
 /** dockerode loads these for engines over ssh and for building images. Tutti does neither: they are empty. */
 const UNUSED = /^(ssh2|@grpc\/grpc-js|@grpc\/proto-loader|protobufjs)$/
-/** msgpackr is a little faster with it, and does without where it can't be loaded. */
-const MISSING = /^msgpackr-extract$/
+/** Optional addons. msgpackr and ws are a little faster with them, and do without where they can't be loaded. */
+const MISSING = /^(msgpackr-extract|bufferutil|utf-8-validate)$/
 /** Opens terminals. A file of machine code for each processor, which is copied beside the output. */
 const ADDON = /^(@lydell\/node-pty-linux-(?:x64|arm64))\/pty\.node$/
 

@@ -1,9 +1,11 @@
-/** Agrees on a protocol with a client that asks for a WebSocket (RFC 6455, section 4). */
-import { createHash } from 'node:crypto'
+/** Accepts a request for a WebSocket (RFC 6455 §4) and negotiates its subprotocol. */
+import type { Duplex } from 'node:stream'
 import { invalid } from '../../../diagnostics/errors.ts'
+import type { Takeover } from '../../requests/reply.ts'
 import type { ApiRequest } from '../../requests/request.ts'
+import { DeferredConnection } from './deferred-connection.ts'
+import { type WebSocket, wrapEndpoint } from './socket.ts'
 
-const KEY_SUFFIX = '258EAFA5-E914-47DA-95CA-C5AB0DC85B11'
 const VERSION = '13'
 
 export const wantsWebSocket = ({ headers }: Pick<ApiRequest, 'headers'>): boolean =>
@@ -11,17 +13,20 @@ export const wantsWebSocket = ({ headers }: Pick<ApiRequest, 'headers'>): boolea
 
 export type Handshake<Protocol extends string> = {
   readonly protocol: Protocol
-  /** For the reply with the status 101. */
-  readonly headers: Readonly<Record<string, string>>
+  /** The reply with the status 101. The connection closes when `serve` settles. */
+  accept(serve: (socket: WebSocket, connection: Duplex) => Promise<void>): Takeover
 }
 
-/** The client's first protocol that is known. A client without any gets `''`, if that is known. Throws E_INVALID. */
-export const handshake = <Protocol extends string>(
+/** Selects the client's first known subprotocol. A client that offers none gets `''`, if that is known. Throws E_INVALID. */
+export const handshake = async <Protocol extends string>(
   { headers }: Pick<ApiRequest, 'headers'>,
   known: readonly Protocol[],
-): Handshake<Protocol> => {
-  const key = headers['sec-websocket-key']
-  if (key === undefined || headers['sec-websocket-version'] !== VERSION)
+): Promise<Handshake<Protocol>> => {
+  const { upgrade } = await import('./upgrade.ts')
+  const { 'sec-websocket-version': version, 'sec-websocket-key': key } = headers
+  const stream = new DeferredConnection()
+  const upgraded = version === VERSION ? await upgrade(stream, version, key) : null
+  if (upgraded === null)
     throw invalid(`a WebSocket needs the header Sec-WebSocket-Key, and Sec-WebSocket-Version: ${VERSION}`)
   const offered = (headers['sec-websocket-protocol'] ?? '').split(',').map(name => name.trim())
   const protocol = offered.find((name): name is Protocol => known.includes(name as Protocol))
@@ -29,12 +34,16 @@ export const handshake = <Protocol extends string>(
     throw invalid(
       `requested protocol(s) are not supported: [${offered.join(' ')}]; supports [${known.join(' ')}]`,
     )
-  const accept = createHash('sha1').update(`${key}${KEY_SUFFIX}`).digest('base64')
   return {
     protocol,
-    headers: {
-      'sec-websocket-accept': accept,
-      ...(protocol === '' ? {} : { 'sec-websocket-protocol': protocol }),
-    },
+    accept: serve => ({
+      status: 101,
+      headers: {
+        'sec-websocket-accept': upgraded.acceptKey,
+        ...(protocol === '' ? {} : { 'sec-websocket-protocol': protocol }),
+      },
+      connect: connection =>
+        stream.attach(connection, () => serve(wrapEndpoint(upgraded.endpoint), connection)),
+    }),
   }
 }

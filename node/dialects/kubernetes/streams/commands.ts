@@ -2,7 +2,6 @@
 
 import { isEnded, type Pod } from '../../../../scheduler/index.ts'
 import { handshake, wantsWebSocket } from '../../../api/http/websocket/handshake.ts'
-import { webSocketOn } from '../../../api/http/websocket/socket.ts'
 import { openSessionFor, SESSION_ACCESS } from '../../../api/operations/sessions.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import type { Answer, Handler, Method, Params } from '../../../api/requests/route.ts'
@@ -154,23 +153,20 @@ const wantedOf = (request: ApiRequest): Wanted => {
 }
 
 /** The session opens when the client is there to hear how it goes. */
-const answer = (
+const answer = async (
   deps: KubernetesDeps,
   request: ApiRequest,
   asked: SessionRequest,
   conversation: Conversation,
   opened: (open: () => Promise<Session>) => Promise<Session> = open => open(),
-): Answer => {
+): Promise<Answer> => {
   const talk = (client: StreamClient): Promise<void> =>
     converse(client, () => opened(() => openSessionFor(deps, request, asked)), conversation)
   if (wantsWebSocket(request)) {
-    const { protocol, headers } = handshake(request, CHANNEL_PROTOCOLS)
-    return {
-      status: 101,
-      headers,
-      connect: connection =>
-        talk(channelClient(webSocketOn(connection), protocol, conversation, request.headers['user-agent'])),
-    }
+    const { protocol, accept } = await handshake(request, CHANNEL_PROTOCOLS)
+    return accept(socket =>
+      talk(channelClient(socket, protocol, conversation, request.headers['user-agent'])),
+    )
   }
   if (!wantsSpdy(request)) throw badRequest('Upgrade request required')
   const protocol = spdyProtocol(request, SPDY_PROTOCOLS)

@@ -2,7 +2,7 @@
 import type { Duplex } from 'node:stream'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { handshake } from '../../../api/http/websocket/handshake.ts'
-import { type WebSocket, webSocketOn } from '../../../api/http/websocket/socket.ts'
+import { splitPayload, type WebSocket } from '../../../api/http/websocket/socket.ts'
 import { openSessionFor, SESSION_ACCESS } from '../../../api/operations/sessions.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
 import { failureOf } from '../../../diagnostics/errors.ts'
@@ -16,7 +16,7 @@ const SIZE_BYTES_MAX = 256
 
 export const terminalRoutes = (deps: DialectDeps): readonly Route[] => [
   route('GET', '/terminal/:target', SESSION_ACCESS.exec, async (request, { target = '' }) => {
-    const { headers } = handshake(request, [TERMINAL_PROTOCOL])
+    const { accept } = await handshake(request, [TERMINAL_PROTOCOL])
     const command = request.parameters.command ?? SHELL
     const session = await openSessionFor(deps, request, {
       type: 'exec',
@@ -26,13 +26,12 @@ export const terminalRoutes = (deps: DialectDeps): readonly Route[] => [
       env: { TERM: 'xterm-256color' },
       tty: true,
     })
-    return { status: 101, headers, connect: connection => carry(session, connection) }
+    return accept((socket, connection) => carry(session, socket, connection))
   }),
 ]
 
 /** Binary messages are input and output. Texts are JSON: the size of the window from the page, and the end of the session to it. */
-const carry = async (session: Session, connection: Duplex): Promise<void> => {
-  const socket = webSocketOn(connection)
+const carry = async (session: Session, socket: WebSocket, connection: Duplex): Promise<void> => {
   void takeInput(socket, session)
     .catch(() => undefined)
     .then(() => session.close())
@@ -51,15 +50,13 @@ const carry = async (session: Session, connection: Duplex): Promise<void> => {
   }
 }
 
-const takeInput = async ({ parts }: WebSocket, session: Session): Promise<void> => {
-  let size = ''
-  for await (const { bytes, isText, isFirst, isLast } of parts) {
+const takeInput = async ({ messages }: WebSocket, session: Session): Promise<void> => {
+  for await (const { bytes: message, isText } of messages) {
     if (!isText) {
-      if (bytes.length > 0) await session.write({ type: 'data', stream: 'stdin', bytes })
+      for (const bytes of splitPayload(message)) await session.write({ type: 'data', stream: 'stdin', bytes })
       continue
     }
-    size = ((isFirst ? '' : size) + Buffer.from(bytes).toString()).slice(0, SIZE_BYTES_MAX)
-    const asked = isLast ? sizeOf(size) : null
+    const asked = sizeOf(message.toString('utf8', 0, SIZE_BYTES_MAX))
     if (asked !== null) await session.write({ type: 'resize', ...asked })
   }
 }

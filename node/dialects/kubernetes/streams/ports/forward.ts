@@ -1,7 +1,6 @@
 /** `kubectl port-forward`: connections to the ports of a pod. */
 
 import { handshake, wantsWebSocket } from '../../../../api/http/websocket/handshake.ts'
-import { webSocketOn } from '../../../../api/http/websocket/socket.ts'
 import { createForwardNotes } from '../../../../api/operations/forward-notes.ts'
 import { SESSION_ACCESS } from '../../../../api/operations/sessions.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
@@ -130,22 +129,13 @@ export const forwardStreams = (deps: KubernetesDeps): readonly Subresource[] => 
   ]
 }
 
-const answer = (request: ApiRequest, connect: ConnectPort): Answer => {
+const answer = async (request: ApiRequest, connect: ConnectPort): Promise<Answer> => {
   if (wantsWebSocket(request)) {
-    const { protocol, headers } = handshake(request, PROTOCOLS)
-    if (protocol === TUNNEL)
-      return {
-        status: 101,
-        headers,
-        connect: connection => forwardPairs(tunnelOf(webSocketOn(connection)), connect),
-      }
+    const { protocol, accept } = await handshake(request, PROTOCOLS)
+    if (protocol === TUNNEL) return accept(socket => forwardPairs(tunnelOf(socket), connect))
     const ports = portsOf(request)
     const form = protocol === BASE64 ? 'base64' : 'binary'
-    return {
-      status: 101,
-      headers,
-      connect: connection => forwardChannels(channelsOn(webSocketOn(connection), form), ports, connect),
-    }
+    return accept(socket => forwardChannels(channelsOn(socket, form), ports, connect))
   }
   if (!wantsSpdy(request)) throw badRequest('Upgrade request required')
   const protocol = spdyProtocol(request, ['portforward.k8s.io'])

@@ -20,6 +20,6 @@ export const tunnelOf = (socket: WebSocket): Wire => ({
   send: bytes => socket.send(bytes, 'binary'),
 })
 
-async function* bytesOf({ parts }: WebSocket): AsyncGenerator<Uint8Array> {
-  for await (const { bytes } of parts) yield bytes
+async function* bytesOf({ messages }: WebSocket): AsyncGenerator<Uint8Array> {
+  for await (const { bytes } of messages) yield bytes
 }

@@ -1,5 +1,5 @@
 /** Several streams over one WebSocket: the first byte of a message names its stream. */
-import type { MessagePart, WebSocket } from '../../../../api/http/websocket/socket.ts'
+import { splitPayload, type WebSocket } from '../../../../api/http/websocket/socket.ts'
 
 export type Channels = {
   readonly parts: AsyncIterable<ChannelPart>
@@ -8,16 +8,15 @@ export type Channels = {
   close(): void
 }
 
-export type ChannelPart = Omit<MessagePart, 'isText'> & { readonly channel: number }
+export type ChannelPart = { readonly channel: number; readonly bytes: Buffer }
 
 /** In the forms with base64, the first byte is a letter: `0` names stream 0. */
 const ZERO = '0'.charCodeAt(0)
 
 export const channelsOn = (socket: WebSocket, form: 'binary' | 'base64'): Channels => {
   const isBase64 = form === 'base64'
-  const parts = channelParts(socket.parts)
   return {
-    parts: isBase64 ? decoded(parts) : parts,
+    parts: channelParts(socket, isBase64),
     write(channel, bytes) {
       if (!isBase64) return socket.send(Buffer.concat([Uint8Array.of(channel), bytes]), 'binary')
       const text = Buffer.from(bytes).toString('base64')
@@ -27,29 +26,11 @@ export const channelsOn = (socket: WebSocket, form: 'binary' | 'base64'): Channe
   }
 }
 
-/** Takes the first byte off each message. */
-async function* channelParts(parts: AsyncIterable<MessagePart>): AsyncGenerator<ChannelPart> {
-  let channel: number | null = null
-  for await (const part of parts) {
-    if (part.isFirst) channel = null
-    let { bytes } = part
-    const isFirst = channel === null
-    if (channel === null) {
-      channel = bytes[0] ?? null
-      if (channel === null) continue
-      bytes = bytes.subarray(1)
-    }
-    yield { ...part, bytes, isFirst, channel }
-  }
-}
-
-async function* decoded(parts: AsyncIterable<ChannelPart>): AsyncGenerator<ChannelPart> {
-  /** Four letters are three bytes. */
-  let rest = ''
-  for await (const part of parts) {
-    const text = (part.isFirst ? '' : rest) + Buffer.from(part.bytes).toString('latin1')
-    const whole = part.isLast ? text.length : text.length - (text.length % 4)
-    rest = text.slice(whole)
-    yield { ...part, channel: part.channel - ZERO, bytes: Buffer.from(text.slice(0, whole), 'base64') }
+/** A large message yields several parts. */
+async function* channelParts({ messages }: WebSocket, isBase64: boolean): AsyncGenerator<ChannelPart> {
+  for await (const { bytes: message } of messages) {
+    const channel = isBase64 ? message[0]! - ZERO : message[0]!
+    const payload = isBase64 ? Buffer.from(message.toString('latin1', 1), 'base64') : message.subarray(1)
+    for (const bytes of splitPayload(payload)) yield { channel, bytes }
   }
 }

@@ -54,14 +54,11 @@ async function* framesOf(
   parts: AsyncIterable<ChannelPart>,
   { takesInput, hasClose }: { readonly takesInput: boolean; readonly hasClose: boolean },
 ): AsyncGenerator<Frame> {
-  let size = ''
-  for await (const { channel, bytes, isFirst, isLast } of parts) {
-    if (channel === STDIN && takesInput && bytes.length > 0) yield { type: 'data', stream: 'stdin', bytes }
+  for await (const { channel, bytes } of parts) {
+    if (channel === STDIN && takesInput) yield { type: 'data', stream: 'stdin', bytes }
     if (channel === CLOSE && hasClose && takesInput && bytes[0] === STDIN)
       yield { type: 'end', stream: 'stdin' }
-    if (channel !== RESIZE) continue
-    size = ((isFirst ? '' : size) + Buffer.from(bytes).toString()).slice(0, RESIZE_BYTES_MAX)
-    const resize = isLast ? resizeOf(size) : null
+    const resize = channel === RESIZE ? resizeOf(bytes.toString('utf8', 0, RESIZE_BYTES_MAX)) : null
     if (resize !== null) yield resize
   }
 }

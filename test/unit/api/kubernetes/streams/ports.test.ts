@@ -13,7 +13,7 @@ const connect: ConnectPort = async (port, { bytes, write }) => {
 }
 
 async function* messages(...sent: readonly (readonly [number, string])[]): AsyncGenerator<ChannelPart> {
-  for (const [channel, text] of sent) yield { channel, bytes: Buffer.from(text), isFirst: true, isLast: true }
+  for (const [channel, text] of sent) yield { channel, bytes: Buffer.from(text) }
 }
 
 test('each port has a stream for data and one for errors, which begin with its number', async () => {

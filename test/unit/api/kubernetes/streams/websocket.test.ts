@@ -1,9 +1,10 @@
 /** The frames of RFC 6455, and the streams that Kubernetes' clients put into them. */
 import { duplexPair } from 'node:stream'
+import { setImmediate } from 'node:timers/promises'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { handshake } from '../../../../../node/api/http/websocket/handshake.ts'
-import { webSocketOn } from '../../../../../node/api/http/websocket/socket.ts'
+import type { WebSocket } from '../../../../../node/api/http/websocket/socket.ts'
 import {
   type CHANNEL_PROTOCOLS,
   channelClient,
@@ -31,13 +32,30 @@ const frame = (head: number, content: string | Uint8Array): Uint8Array => {
   ])
 }
 
-const connect = () => {
+const HEADERS = { 'sec-websocket-key': 'dGhlIHNhbXBsZSBub25jZQ==', 'sec-websocket-version': '13' }
+
+const connect = async () => {
   const [here, there] = duplexPair()
   const received: Buffer[] = []
   here.on('data', (chunk: Buffer) => received.push(chunk))
+  const { accept } = await handshake({ headers: HEADERS }, [''])
+  let socket!: WebSocket
+  let finish!: () => void
+  const served = accept(opened => {
+    socket = opened
+    return new Promise(resolve => {
+      finish = resolve
+    })
+  }).connect(there)
   return {
     here,
-    socket: webSocketOn(there),
+    there,
+    socket,
+    /** Returns from the route, and resolves when the server may close the connection. */
+    finish: () => {
+      finish()
+      return served
+    },
     /** What the server has sent, once it is as long. */
     received: (length: number) =>
       until(`${length} bytes`, WITHIN_MS, () => {
@@ -54,9 +72,10 @@ const inputOf = async (
   messages: readonly Uint8Array[],
   wanted = ALL,
 ): Promise<readonly Frame[]> => {
-  const { here, socket } = connect()
+  const { here, socket } = await connect()
   const client = channelClient(socket, protocol, wanted)
-  for (const message of messages) here.write(message)
+  // Copies, as a socket does: the server unmasks in place.
+  for (const message of messages) here.write(Buffer.from(message))
   here.end()
   const frames: Frame[] = []
   for await (const each of client.input) frames.push(each)
@@ -83,16 +102,69 @@ test('messages of any length arrive whole, in one frame or several', async () =>
 })
 
 test('pings are answered, and a close ends the input', async () => {
-  const { here, socket, received } = connect()
+  const { here, socket, received } = await connect()
   here.write(frame(0x89, 'mark'))
   here.write(frame(0x88, Uint8Array.of(0x03, 0xe8)))
-  for await (const _ of socket.parts) assert.unreachable('there is no message')
+  for await (const _ of socket.messages) assert.unreachable('there is no message')
   assert.equal([...(await received(10))], [0x8a, 4, ...Buffer.from('mark'), 0x88, 2, 0x03, 0xe8])
 })
 
 test('frames without a mask and of unknown types end the input', async () => {
   for (const wrong of [Uint8Array.of(0x82, 1, 0), frame(0x83, '\0x'), frame(0x80, '\0x'), frame(0xc2, '\0x')])
     assert.equal(await inputOf('v5.channel.k8s.io', [wrong, frame(BINARY, '\0later')]), [])
+})
+
+test('a protocol violation closes with 1002, and a message over 32 MiB with 1009', async () => {
+  const tooLarge = Uint8Array.of(BINARY, 0xff, 0, 0, 0, 0, 2, 0, 0, 1, ...MASK)
+  for (const [wrong, code] of [
+    [frame(0x83, 'x'), 1002],
+    [tooLarge, 1009],
+  ] as const) {
+    const { here, socket, received } = await connect()
+    here.write(wrong)
+    for await (const _ of socket.messages) assert.unreachable('there is no message')
+    assert.equal([...(await received(4))], [0x88, 2, code >> 8, code & 255])
+  }
+})
+
+test('a large message reaches the session in frames of at most 64 KiB', async () => {
+  const frames = await inputOf('v5.channel.k8s.io', [frame(BINARY, `\0${'x'.repeat(150_000)}`)])
+  assert.equal(
+    frames.map(each => textOf([each]).length),
+    [65_536, 65_536, 18_928],
+  )
+})
+
+test('input that nobody reads pauses the connection, and none of it is lost', async () => {
+  const { here, there, socket } = await connect()
+  const message = frame(BINARY, Buffer.alloc(50_000))
+  for (let count = 0; count < 20; count++) here.write(Buffer.from(message))
+  here.end()
+  await until('the pause', WITHIN_MS, () => there.isPaused() || null)
+  assert.ok(here.writableLength > 10 * message.length, 'most of the input waits at the client')
+  let count = 0
+  for await (const _ of socket.messages) count++
+  assert.is(count, 20)
+})
+
+test('output waits for a client that does not read, until the client is gone', async () => {
+  const { here, there, socket, finish } = await connect()
+  here.pause()
+  const sent = socket.send(Buffer.alloc(200_000), 'binary').then(() => 'sent')
+  assert.is(await Promise.race([sent, setImmediate('waiting')]), 'waiting')
+  there.destroy()
+  await sent
+  for await (const _ of socket.messages) assert.unreachable('there is no message')
+  await finish()
+})
+
+test('all output is written before the server closes the connection', async () => {
+  const { there, socket, received, finish } = await connect()
+  void socket.send(Uint8Array.of(7), 'binary')
+  socket.close()
+  await finish()
+  there.end()
+  assert.equal([...(await received(7))], [BINARY, 1, 7, 0x88, 2, 0x03, 0xe8])
 })
 
 test('version 5 can end the input, and older ones cannot', async () => {
@@ -117,10 +189,11 @@ test('in base64, streams are digits, and a message may be cut anywhere', async (
   const text = Buffer.from('some longer input').toString('base64')
   const cut = [frame(0x01, `0${text.slice(0, 6)}`), frame(0x80, text.slice(6))]
   assert.is(textOf(await inputOf('v4.base64.channel.k8s.io', cut)), 'some longer input')
-  const { socket, received } = connect()
+  const { socket, received, finish } = await connect()
   const client = channelClient(socket, 'base64.channel.k8s.io', ALL)
   await client.send('stderr', Buffer.from('oops'))
   await client.finish({ type: 'exit', code: 0 })
+  await finish()
   const sent = [
     Uint8Array.of(TEXT, 1),
     '1',
@@ -132,28 +205,25 @@ test('in base64, streams are digits, and a message may be cut anywhere', async (
   assert.equal(await received(expected.length), expected)
 })
 
-test('the client’s first known protocol is chosen', () => {
-  const headers = {
-    'sec-websocket-key': 'dGhlIHNhbXBsZSBub25jZQ==',
-    'sec-websocket-version': '13',
-    'sec-websocket-protocol': 'other, v4.channel.k8s.io, v5.channel.k8s.io',
-  }
+test('the client’s first known protocol is chosen', async () => {
   const known = ['v5.channel.k8s.io', 'v4.channel.k8s.io', '']
+  const offer = (protocols: string, more = {}) =>
+    handshake({ headers: { ...HEADERS, 'sec-websocket-protocol': protocols, ...more } }, known)
+  const { protocol, accept } = await offer('other, v4.channel.k8s.io, v5.channel.k8s.io')
+  assert.is(protocol, 'v4.channel.k8s.io')
   // The key and its answer are the example of the standard.
-  assert.equal(handshake({ headers }, known), {
-    protocol: 'v4.channel.k8s.io',
-    headers: {
-      'sec-websocket-accept': 's3pPLMBiTxaQ9kYGzzhZRbK+xOo=',
-      'sec-websocket-protocol': 'v4.channel.k8s.io',
-    },
+  assert.equal(accept(async () => undefined).headers, {
+    'sec-websocket-accept': 's3pPLMBiTxaQ9kYGzzhZRbK+xOo=',
+    'sec-websocket-protocol': 'v4.channel.k8s.io',
   })
-  const bare = { ...headers, 'sec-websocket-protocol': '' }
-  assert.is(handshake({ headers: bare }, known).protocol, '')
-  assert.throws(
-    () => handshake({ headers: { ...headers, 'sec-websocket-protocol': 'v9' } }, known),
-    /not supported/,
-  )
-  assert.throws(() => handshake({ headers: {} }, known), /Sec-WebSocket-Key/)
+  assert.is((await offer('')).protocol, '')
+  assert.match(await offer('v9').then(() => 'accepted', String), /not supported/)
+  for (const wrong of [
+    { 'sec-websocket-key': undefined },
+    { 'sec-websocket-key': 'k' },
+    { 'sec-websocket-version': '8' },
+  ])
+    assert.match(await offer('', wrong).then(() => 'accepted', String), /Sec-WebSocket-Key/)
 })
 
 test.run()
