@@ -191,6 +191,13 @@ export const RULES: readonly Rule[] = [
     why: 'the API reaches the rest of the node through interfaces',
   },
   {
+    from: 'node/api/http/websocket/',
+    may: [...API, 'node/api/'],
+    node: 'all',
+    npm: ['ws'],
+    why: 'ws has one home',
+  },
+  {
     from: 'node/dialects/',
     may: [
       ...API,
@@ -213,12 +220,20 @@ export const RULES: readonly Rule[] = [
     from: 'node/ca/',
     may: [...CORES, 'node/membership/token.ts'],
     node: 'all',
-    npm: [],
+    npm: ['@peculiar/'],
     why: 'certificates are made of the cluster’s key and nothing else',
   },
   {
     from: 'node/acme/',
-    may: [...CORES, ...EDGES, ...INTERFACES, 'node/network/', 'node/secrets/', 'node/runtime/guarded-get.ts'],
+    may: [
+      ...CORES,
+      ...EDGES,
+      ...INTERFACES,
+      'node/ca/certificate.ts',
+      'node/network/',
+      'node/secrets/',
+      'node/runtime/guarded-get.ts',
+    ],
     node: 'all',
     npm: ['acme-client'],
     why: 'ACME has one home',
