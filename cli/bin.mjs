@@ -32,7 +32,13 @@ function refuse(what, why, hint) {
 // and does not let the C library keep a heap for each of a dozen threads. Neither can be said to a process that runs.
 const isNode = process.argv.slice(2).find(word => !word.startsWith('-')) === 'start'
 const flags = isNode ? ['--expose-gc', '--v8-pool-size=2'] : []
-const settings = isNode ? { MALLOC_ARENA_MAX: '2' } : {}
+// Fixed thresholds make glibc return large buffers to the kernel. By default it raises them to up to 32 and 64 MiB, and keeps the memory.
+const allocator = {
+  MALLOC_ARENA_MAX: '2',
+  MALLOC_MMAP_THRESHOLD_: '524288',
+  MALLOC_TRIM_THRESHOLD_: '2097152',
+}
+const settings = isNode ? allocator : {}
 
 // The launcher's end is the program's end: signals are passed on, and the channel tells the program when the launcher
 // was killed without a chance to pass anything on.
