@@ -92,7 +92,8 @@ export const DEPLOYMENTS: Group = {
     {
       name: 'pod-is-replaced',
       until: `${NONE_IS_ENDING} && ${TWO_PODS}`,
-      line: 'kubectl delete pod -l app=web --wait=false',
+      // Other groups change the load of the nodes, so a successor may appear between the condition and this line.
+      line: 'kubectl delete pod -l app=web --wait=false | sed -n 1,2p',
     },
     {
       name: 'replaced-status',
