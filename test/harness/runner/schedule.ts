@@ -32,7 +32,7 @@ const NEEDS: PathTable<Need> = {
   'test/chaos/verdicts/region-loss.test.ts': 'whole machine',
   'test/cli/install/': 'machine network',
   'test/cli/launcher.test.ts': 'whole machine',
-  // Shares are not preempted, so a framework that misses an offer's two seconds loses its share for good.
+  // A framework starts tasks only if it responds to an offer within two seconds.
   'test/clients/mesos/fair-shares.test.ts': 'quiet machine',
   // An operator's stream ends with the leader's term, and Mesos does not repeat the events that it misses.
   'test/clients/mesos/operator.test.ts': 'quiet machine',
