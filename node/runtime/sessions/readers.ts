@@ -26,7 +26,7 @@ export const createReaders = (clock: Clock): Readers => {
         resolve()
       }
       try {
-        return counted(await open(), end)
+        return withCleanup(await open(), end)
       } catch (thrown) {
         end()
         throw thrown
@@ -42,20 +42,21 @@ export const createReaders = (clock: Clock): Readers => {
   }
 }
 
-const counted = (session: Session, end: () => void): Session => {
+/** Calls `cleanUp` after the last frame and on `close`, so possibly more than once. */
+export const withCleanup = (session: Session, cleanUp: () => void): Session => {
   async function* frames(): AsyncGenerator<Frame> {
     try {
       yield* session.frames
     } finally {
-      end()
+      cleanUp()
     }
   }
   return {
     frames: frames(),
     write: session.write,
     close() {
-      end()
       session.close()
+      cleanUp()
     },
   }
 }

@@ -6,6 +6,7 @@ import { inspectContainer, listContainers, resizeTerminal } from '../../engine/c
 import type { Engine } from '../../engine/client.ts'
 import type { ContainerKey } from '../../runtime.ts'
 import type { Session, SessionRequest } from '../../session.ts'
+import { withCleanup } from '../../sessions/readers.ts'
 import { LABEL } from '../containers.ts'
 import type { Images } from '../images/store.ts'
 import { createLauncher } from '../launch.ts'
@@ -78,28 +79,10 @@ export const openDebug = async (
       resize: size => resizeTerminal(engine, id, size),
       exit: async () => ({ code: (await ended).StatusCode as number, isRunning: false }),
     })
-    return removedWith(session, remove)
+    return withCleanup(session, remove)
   } catch (thrown) {
     remove()
     throw thrown
-  }
-}
-
-const removedWith = (session: Session, remove: () => void): Session => {
-  async function* frames(): Session['frames'] & AsyncGenerator {
-    try {
-      yield* session.frames
-    } finally {
-      remove()
-    }
-  }
-  return {
-    frames: frames(),
-    write: session.write,
-    close() {
-      session.close()
-      remove()
-    },
   }
 }
 
