@@ -3,11 +3,11 @@
  * reach the pods. They also tell a new leader which TXT records its predecessor has left.
  */
 import { createHash, randomBytes } from 'node:crypto'
-import { type NodeId, protocolOf, type State } from '../../scheduler/index.ts'
+import { defineKind, type NodeId, protocolOf, type State } from '../../scheduler/index.ts'
 import type { Consensus } from '../consensus/consensus.ts'
 import type { TxtRecord } from './dns/providers.ts'
 
-export const CHALLENGE_KIND = 'acme-challenge'
+export const CHALLENGE_KIND = defineKind<PendingChallenge>('acme-challenge')
 
 export type PendingChallenge = {
   /** The Raft term of the leader that has begun it. */
@@ -19,14 +19,8 @@ export type PendingChallenge = {
 /** The ACME server chooses the token, so it may be no valid object name. */
 export const challengeNameOf = (token: string): string => createHash('sha256').update(token).digest('hex')
 
-export const listChallenges = ({
-  objects,
-}: State): readonly (PendingChallenge & { readonly name: string })[] =>
-  [...objects.values()].flatMap(({ spec, manifests }) =>
-    spec.type === 'stored' && spec.kind === CHALLENGE_KIND
-      ? [{ ...(JSON.parse(manifests?.[CHALLENGE_KIND] ?? '{}') as PendingChallenge), name: spec.name }]
-      : [],
-  )
+export const listChallenges = (state: State): readonly (PendingChallenge & { readonly name: string })[] =>
+  CHALLENGE_KIND.list(state).map(row => ({ term: 0, ...CHALLENGE_KIND.documentOf(row), name: row.spec.name }))
 
 /** Nodes recognise these tokens by the prefix, so a preflight writes nothing to the log. */
 const PREFLIGHT_PREFIX = 'tutti-preflight-'
@@ -57,7 +51,7 @@ export const createTokenCheck = (
   }
 
   const isPending = (token: string): boolean =>
-    consensus.state().objects.has(`${CHALLENGE_KIND}/${challengeNameOf(token)}`)
+    consensus.state().objects.has(CHALLENGE_KIND.key(challengeNameOf(token)))
 
   return async token => {
     if (!TOKEN.test(token)) return false

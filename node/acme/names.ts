@@ -1,6 +1,7 @@
 /** Where the cluster keeps the certificates of its web sites, and what it knows of them. */
 import {
   type ClusterObject,
+  defineKind,
   findHostNamespaces,
   findShadowingSites,
   isHostSharedWith,
@@ -21,7 +22,7 @@ export const ACCOUNT_KEY = 'key.pem'
 /** The secret with `tls.crt` and `tls.key` that the cluster has ordered. Names cannot contain `*`, so a wildcard has `_`. */
 export const secretNameOf = (host: string): string => `site.${host.replace(/^\*/, '_')}`
 
-export const KIND = 'certificate'
+export const STATUS_KIND = defineKind<CertificateStatus>('certificate')
 /** The stored object with the hostname's `CertificateStatus`. It is not encrypted. */
 export const statusNameOf = (host: string): string => host.replace(/^\*\./, 'wildcard:')
 
@@ -41,13 +42,8 @@ export type CertificateStatus = {
   readonly retryAfter?: { readonly directory: string; readonly untilMs: number }
 }
 
-export const statusOf = ({ objects }: Pick<State, 'objects'>, host: string): CertificateStatus | null =>
-  statusIn(objects.get(`${KIND}/${statusNameOf(host)}`))
-
-const statusIn = (row: ClusterObject | undefined): CertificateStatus | null => {
-  const text = row?.manifests?.[KIND]
-  return text === undefined ? null : (JSON.parse(text) as CertificateStatus)
-}
+export const statusOf = (state: Pick<State, 'objects'>, host: string): CertificateStatus | null =>
+  STATUS_KIND.read(state, statusNameOf(host)) ?? null
 
 /** Names that no public CA certifies (RFC 6761, RFC 6762, RFC 8375). */
 const PRIVATE =

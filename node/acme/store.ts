@@ -1,11 +1,18 @@
 /** What the leader writes to the log for certificates. Each write throws if it is refused or not committed in time. */
-import type { Command } from '../../scheduler/index.ts'
+import type { Command, ObjectKind } from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
 import type { Consensus } from '../consensus/consensus.ts'
 import type { Vault } from '../secrets/vault.ts'
 import { generateKey } from './account-key.ts'
 import { CHALLENGE_KIND, type PendingChallenge } from './challenges.ts'
-import { ACCOUNT, ACCOUNT_KEY, type CertificateStatus, KIND, secretNameOf, statusNameOf } from './names.ts'
+import {
+  ACCOUNT,
+  ACCOUNT_KEY,
+  type CertificateStatus,
+  STATUS_KIND,
+  secretNameOf,
+  statusNameOf,
+} from './names.ts'
 import { readValue } from './read-value.ts'
 
 const SUBMIT_TIMEOUT_MS = 10_000
@@ -47,12 +54,16 @@ export const createStore = ({ consensus, vault, clock }: StoreParts): Store => {
     await submit({ type: 'object/Put', atMs: clock.wallMs(), spec, checkIndex })
   }
 
-  const putDocument = (kind: string, name: string, document: object): Promise<void> =>
+  const putDocument = <Document>(
+    kind: ObjectKind<Document>,
+    name: string,
+    document: Document,
+  ): Promise<void> =>
     submit({
       type: 'object/Put',
       atMs: clock.wallMs(),
-      spec: { type: 'stored', kind, name },
-      manifest: { dialect: kind, text: JSON.stringify(document) },
+      spec: { type: 'stored', kind: kind.name, name },
+      manifest: { dialect: kind.dialect, text: JSON.stringify(document) },
       checkIndex: null,
     })
 
@@ -75,13 +86,13 @@ export const createStore = ({ consensus, vault, clock }: StoreParts): Store => {
     },
     putCertificate: (host, certificate, key) =>
       putSecret(secretNameOf(host), { 'tls.crt': certificate, 'tls.key': key }, null),
-    putStatus: (host, status) => putDocument(KIND, statusNameOf(host), status),
+    putStatus: (host, status) => putDocument(STATUS_KIND, statusNameOf(host), status),
     putChallenge: (name, challenge) => putDocument(CHALLENGE_KIND, name, challenge),
     removeChallenge: name =>
       submit({
         type: 'object/Remove',
         atMs: clock.wallMs(),
-        key: `${CHALLENGE_KIND}/${name}`,
+        key: CHALLENGE_KIND.key(name),
         checkIndex: null,
       }),
   }

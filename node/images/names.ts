@@ -6,8 +6,10 @@ import { hash } from 'node:crypto'
 import {
   type ClusterObject,
   type ContainerSpec,
+  defineKind,
   type NodeId,
   type ObjectSpec,
+  objectKey,
   type State,
   versionBefore,
 } from '../../scheduler/index.ts'
@@ -37,7 +39,7 @@ export type FindDigests = (
 
 type Objects = Pick<State, 'objects'>
 
-const KIND = 'image'
+const IMAGE_KIND = defineKind('image')
 const LABELS = { id: 'id', digest: 'digest', keepers: 'keepers', variants: 'variants' } as const
 
 /** As engines show it: `app:latest` for `docker.io/library/app`. */
@@ -49,7 +51,7 @@ const objectName = (image: string): string => shownName(image).replaceAll('/', '
 
 export const specOfName = ({ name, id, digest, keepers, variants }: NamedImage): ObjectSpec => ({
   type: 'stored',
-  kind: KIND,
+  kind: IMAGE_KIND.name,
   name: objectName(name),
   labels: {
     [LABELS.id]: id,
@@ -59,7 +61,7 @@ export const specOfName = ({ name, id, digest, keepers, variants }: NamedImage):
   },
 })
 
-export const keyOfName = (image: string): string => `${KIND}/${objectName(image)}`
+export const keyOfName = (image: string): string => IMAGE_KIND.key(objectName(image))
 
 const namedOf = ({ spec }: ClusterObject): NamedImage | null => {
   const {
@@ -68,7 +70,7 @@ const namedOf = ({ spec }: ClusterObject): NamedImage | null => {
     [LABELS.keepers]: keepers = '',
     [LABELS.variants]: variants,
   } = spec.labels ?? {}
-  if (spec.type !== 'stored' || spec.kind !== KIND || id === undefined) return null
+  if (id === undefined) return null
   const nodes = keepers.split(' ').filter(node => node !== '')
   return {
     name: spec.name.replaceAll('@', '/'),
@@ -85,8 +87,8 @@ export const imageNamed = ({ objects }: Objects, image: string): NamedImage | nu
   return row === undefined ? null : namedOf(row)
 }
 
-export const namedImages = ({ objects }: Objects): readonly NamedImage[] =>
-  [...objects.values()].flatMap(row => namedOf(row) ?? [])
+export const namedImages = (state: Objects): readonly NamedImage[] =>
+  IMAGE_KIND.list(state).flatMap(row => namedOf(row) ?? [])
 
 /** With those for other platforms. */
 export const idsOfName = ({ id, variants = {} }: NamedImage): readonly string[] => [
@@ -102,14 +104,16 @@ const FORMER = 'former@'
  */
 export const specOfFormer = (image: string, id: string): ObjectSpec => ({
   type: 'stored',
-  kind: KIND,
+  kind: IMAGE_KIND.name,
   name: `${FORMER}${hash('sha256', `${shownName(image)} ${id}`)}`,
 })
 
-export const keyOfFormer = (image: string, id: string): string => `${KIND}/${specOfFormer(image, id).name}`
+export const keyOfFormer = (image: string, id: string): string => objectKey(specOfFormer(image, id))
 
-export const listFormerKeys = ({ objects }: Objects): readonly string[] =>
-  [...objects.keys()].filter(key => key.startsWith(`${KIND}/${FORMER}`) && !key.includes(':'))
+export const listFormerKeys = (state: Objects): readonly string[] =>
+  IMAGE_KIND.list(state).flatMap(({ spec }) =>
+    spec.name.startsWith(FORMER) && !spec.name.includes(':') ? objectKey(spec) : [],
+  )
 
 /** Whether the image was built or loaded in the cluster, so that no registry has it. `id`: what a container pins. */
 export const isBuilt = (state: Objects, image: string, id: string | undefined): boolean => {

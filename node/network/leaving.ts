@@ -1,5 +1,13 @@
 /** Waits until a pod that is to stop gets no new connections, and has served the old ones. */
-import { isEnded, isLoopback, namespaceOf, type Pod, revisionOf, type State } from '../../scheduler/index.ts'
+import {
+  isEnded,
+  isLoopback,
+  namespaceOf,
+  type Pod,
+  revisionOf,
+  SERVICE_KIND,
+  type State,
+} from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
 
 type Rows = Pick<State, 'nodes' | 'pods' | 'workloads' | 'objects'>
@@ -65,10 +73,5 @@ const hasRestartingNode = ({ nodes }: Rows, pod: Pod): boolean =>
   )
 
 /** One that may select the pod. */
-const hasServiceBeside = ({ objects }: Rows, { workload }: Pod): boolean =>
-  [...objects.values()].some(
-    ({ spec }) =>
-      spec.type === 'service' &&
-      spec.selector !== undefined &&
-      namespaceOf(spec.name) === namespaceOf(workload),
-  )
+const hasServiceBeside = (state: Rows, { workload }: Pod): boolean =>
+  SERVICE_KIND.list(state, namespaceOf(workload)).some(({ spec }) => spec.selector !== undefined)

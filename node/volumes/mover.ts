@@ -3,7 +3,7 @@
  * the state names the new node, the old one has the valid copy.
  */
 import { createHash } from 'node:crypto'
-import { type Command, isUnnamedVolume, type NodeId, volumeKey } from '../../scheduler/index.ts'
+import { type Command, isUnnamedVolume, type NodeId, VOLUME_KIND, volumeKey } from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
 import type { Consensus } from '../consensus/consensus.ts'
 import { Failure, messageOf } from '../diagnostics/errors.ts'
@@ -127,8 +127,8 @@ export const startVolumeMover = (deps: MoverDeps): (() => void) => {
     for (const name of present)
       if (isUnnamedVolume(name) && !objects.has(volumeKey(name)))
         void act(name, 'removed', () => forget(name))
-    for (const { spec } of objects.values()) {
-      if (spec.type !== 'volume' || spec.shared === true || ended.signal.aborted) continue
+    for (const { spec } of VOLUME_KIND.list({ objects })) {
+      if (spec.shared === true || ended.signal.aborted) continue
       const { name, node, movingTo } = spec
       if (node === self || movingTo === self) present.add(name)
       // The program ended between the last two steps of a move.

@@ -5,7 +5,14 @@
  */
 import { createHash } from 'node:crypto'
 import { isIP } from 'node:net'
-import { type Config, DEFAULT_NAMESPACE, isNamespace, type State } from '../../../scheduler/index.ts'
+import {
+  CONFIG_KIND,
+  type Config,
+  DEFAULT_NAMESPACE,
+  defineKind,
+  isNamespace,
+  type State,
+} from '../../../scheduler/index.ts'
 import type { Vault } from '../../secrets/vault.ts'
 
 const TSIG_ALGORITHMS = ['hmac-sha256', 'hmac-sha384', 'hmac-sha512', 'hmac-sha224', 'hmac-sha1'] as const
@@ -51,7 +58,7 @@ export type TxtRecord = { readonly name: string; readonly zone: string; readonly
 /** These names have the reserved prefix of certificates, whose hostnames always contain a dot. */
 export const isDnsProviderName = (name: string): boolean => /^site\.dns(?:-[^./]+)?$/.test(name)
 
-export const APPROVAL_KIND = 'dns-approval'
+export const APPROVAL_KIND = defineKind<string>('dns-approval')
 
 /** `data`: encrypted, as in the log. */
 export const computeApproval = (data: Config['data']): string =>
@@ -59,10 +66,11 @@ export const computeApproval = (data: Config['data']): string =>
     .update(JSON.stringify(Object.entries(data).sort(([a], [b]) => (a < b ? -1 : 1))))
     .digest('hex')
 
-export const isApproved = ({ objects }: State, name: string): boolean => {
-  const spec = objects.get(`config/${name}`)?.spec
-  const approval = objects.get(`${APPROVAL_KIND}/${name}`)?.manifests?.[APPROVAL_KIND]
-  return spec?.type === 'config' && approval === JSON.stringify(computeApproval(spec.data))
+export const isApproved = (state: State, name: string): boolean => {
+  const spec = CONFIG_KIND.get(state, name)?.spec
+  // Compared as text, so that a malformed approval throws nothing.
+  const approval = APPROVAL_KIND.get(state, name)?.manifests?.[APPROVAL_KIND.dialect]
+  return spec !== undefined && approval === JSON.stringify(computeApproval(spec.data))
 }
 
 /** The approved providers, by name. One that cannot be read is left out, so that it stops no other order. */
@@ -70,15 +78,12 @@ export const readDnsProviders = async (
   state: State,
   vault: Pick<Vault, 'open'>,
 ): Promise<readonly DnsProvider[]> => {
-  const prefix = `${APPROVAL_KIND}/`
-  const keys: string[] = []
-  for (const key of state.objects.keys()) if (key.startsWith(prefix)) keys.push(key)
+  const names = APPROVAL_KIND.list(state).map(({ spec }) => spec.name)
   const providers: DnsProvider[] = []
-  for (const key of keys.sort()) {
-    const name = key.slice(prefix.length)
-    const spec = state.objects.get(`config/${name}`)?.spec
-    if (spec?.type !== 'config' || !isApproved(state, name)) continue
-    const index = state.objects.get(key)?.modifiedIndex ?? 0
+  for (const name of names.sort()) {
+    const spec = CONFIG_KIND.get(state, name)?.spec
+    if (spec === undefined || !isApproved(state, name)) continue
+    const index = APPROVAL_KIND.get(state, name)?.modifiedIndex ?? 0
     const settings = await vault.open(spec).then(parseDnsSettings, () => 'it cannot be decrypted')
     if (typeof settings !== 'string') providers.push({ ...settings, name, index })
   }

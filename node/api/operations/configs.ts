@@ -3,6 +3,7 @@
  * result contains them, not even encrypted.
  */
 import {
+  CONFIG_KIND,
   type Config,
   type ConfigKind,
   type ConfigRow,
@@ -108,7 +109,7 @@ const operationsFor = (deps: OperationDeps, kind: ConfigKind) => {
   return {
     /** Those that the caller may see, by name. */
     list: operation(`list ${kind}s`, VIEWER, ({ caller }): readonly ConfigRow[] =>
-      rowsOf(gateway.state())
+      CONFIG_KIND.list(gateway.state())
         .filter(({ spec }) => configKind(spec) === kind && isOwn(spec.name, caller))
         .filter(({ spec }) => !isConfigHiddenFrom(caller, spec.name))
         .sort((a, b) => (a.spec.name < b.spec.name ? -1 : 1)),
@@ -146,13 +147,7 @@ const operationsFor = (deps: OperationDeps, kind: ConfigKind) => {
   }
 }
 
-const rowsOf = ({ objects }: State): ConfigRow[] =>
-  [...objects.values()].filter((row): row is ConfigRow => row.spec.type === 'config')
-
-const rowOf = ({ objects }: State, name: string): ConfigRow | null => {
-  const row = objects.get(`config/${name}`)
-  return row?.spec.type === 'config' ? (row as ConfigRow) : null
-}
+const rowOf = (state: State, name: string): ConfigRow | null => CONFIG_KIND.get(state, name) ?? null
 
 /** Values are compared before they are encrypted, so that an equal one replaces no pod. */
 const write = async (
@@ -302,7 +297,7 @@ const unknown = (state: State, name: string, kind: ConfigKind, other: ConfigRow 
     })
   // The guess reveals nothing that a caller of this namespace may not see.
   const namespace = namespaceOf(name)
-  const names = rowsOf(state)
+  const names = CONFIG_KIND.list(state)
     .filter(({ spec }) => configKind(spec) === kind && namespaceOf(spec.name) === namespace)
     .map(({ spec }) => spec.name)
     .filter(each => !isConfigHiddenFrom({ namespace }, each))

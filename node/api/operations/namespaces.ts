@@ -3,10 +3,13 @@
  * is in use until pods have ended, so it takes several turns.
  */
 import {
+  BY_NAMESPACE,
   type ClusterObject,
+  CONFIG_KIND,
   compareText,
   configKind,
   DEFAULT_NAMESPACE,
+  defineKind,
   isNamespace,
   type Labels,
   type Manifest,
@@ -61,45 +64,40 @@ type Contents = {
   readonly workloads: ReturnType<typeof workloadOperations>
 }
 
-const KIND = 'namespaces'
+const NAMESPACE_KIND = defineKind('namespaces')
 const TURN_EVERY_MS = 1_000
 /** Then it stays as it is, until a client removes the namespace again. */
 const TURNS_MAX = 600
 
-export const namespaceKey = (name: string): string => `${KIND}/${name}`
+export const namespaceKey = (name: string): string => NAMESPACE_KIND.key(name)
 
 /** By name. Names of objects that are in no namespace have no slash, so they seem to be in the default one. */
-export const namespacesOf = ({ workloads, objects }: State): readonly Namespace[] => {
-  const names = new Set([DEFAULT_NAMESPACE])
-  for (const name of workloads.keys()) names.add(namespaceOf(name))
-  for (const { spec } of objects.values())
-    names.add(spec.type === 'stored' && spec.kind === KIND ? spec.name : namespaceOf(spec.name))
+export const namespacesOf = (state: State): readonly Namespace[] => {
+  const names = new Set([DEFAULT_NAMESPACE, ...state.objects.indexValues(BY_NAMESPACE).keys()])
+  for (const name of state.workloads.keys()) names.add(namespaceOf(name))
+  for (const { spec } of NAMESPACE_KIND.list(state)) names.add(spec.name)
   return [...names].sort(compareText).map(name => {
-    const row = objects.get(namespaceKey(name)) ?? null
+    const row = NAMESPACE_KIND.get(state, name) ?? null
     return { name, labels: row?.spec.labels ?? {}, row }
   })
 }
 
-const isIn = (namespace: string) => (name: string) => namespaceOf(name) === namespace
-
 export const isUsed = ({ workloads, objects }: State, namespace: string): boolean =>
-  workloads.keys().some(isIn(namespace)) ||
-  objects.values().some(({ spec }) => namespaceOf(spec.name) === namespace)
+  objects.indexValues(BY_NAMESPACE).has(namespace) ||
+  workloads.keys().some(name => namespaceOf(name) === namespace)
 
 const isEmpty = (state: State, namespace: string): boolean =>
   !isUsed(state, namespace) && !state.pods.values().some(pod => namespaceOf(pod.workload) === namespace)
 
-const hasSecrets = ({ objects }: State, namespace: string): boolean =>
-  objects
-    .values()
-    .some(({ spec }) => spec.type === 'config' && spec.secret && namespaceOf(spec.name) === namespace)
+const hasSecrets = (state: State, namespace: string): boolean =>
+  CONFIG_KIND.list(state, namespace).some(({ spec }) => spec.secret)
 
 export const namespaceOperations = (deps: OperationDeps, contents: Contents) => {
   const { gateway, clock, log } = deps
 
   const put = async (call: Call, input: NamespaceInput): Promise<Written> => {
     if (!isNamespace(input.name)) throw invalid(`"${input.name}" is no name for a namespace`)
-    return putStored(deps, call, { ...input, kind: KIND })
+    return putStored(deps, call, { ...input, kind: NAMESPACE_KIND.name })
   }
 
   const removeObject = ({ spec }: ClusterObject, call: Call): Promise<unknown> => {
@@ -132,12 +130,11 @@ export const namespaceOperations = (deps: OperationDeps, contents: Contents) => 
       for (const { spec, owner } of [...workloads.values()])
         if (owner === undefined && namespaceOf(spec.name) === namespace)
           await leftIfUsed(contents.workloads.remove.run(next(), { name: spec.name }))
-      for (const object of [...objects.values()])
-        if (object.owner === undefined && !object.isRemoved && namespaceOf(object.spec.name) === namespace)
-          await leftIfUsed(removeObject(object, next()))
+      for (const object of objects.select(BY_NAMESPACE, namespace))
+        if (object.owner === undefined && !object.isRemoved) await leftIfUsed(removeObject(object, next()))
       if (!isEmpty(gateway.state(), namespace)) return false
       if (gateway.state().objects.has(namespaceKey(namespace)))
-        await contents.objects.remove.run(next(), { kind: KIND, name: namespace })
+        await contents.objects.remove.run(next(), { kind: NAMESPACE_KIND.name, name: namespace })
       return true
     }
 

@@ -1,11 +1,5 @@
 /** Objects that Tutti only keeps for the clients of an API: the document is the whole of them. */
-import {
-  type Labels,
-  type Manifest,
-  protocolLevel,
-  type Quota,
-  type Stored,
-} from '../../../scheduler/index.ts'
+import { type Labels, type Manifest, protocolLevel, type Stored } from '../../../scheduler/index.ts'
 import { Failure } from '../../diagnostics/errors.ts'
 import { omitUndefined } from '../manifests/json.ts'
 import { ownName } from '../requests/access.ts'
@@ -27,51 +21,26 @@ type KeptObject = {
   readonly name: string
 }
 
-type StoredInput = KeptObject & {
-  readonly labels: Labels
-  /** JSON, under the name of its dialect. Absent: the client has none. */
-  readonly manifest?: Manifest
-  /** As `checkIndex` of the command. */
-  readonly lock: number | null
-  /** `workload/web`: it goes with that. Absent: as it is. */
-  readonly owner?: string
-  readonly quota?: Quota
-  readonly sites?: Stored['sites']
-  readonly siteClass?: string
-  readonly policy?: Stored['policy']
-  readonly deployment?: Stored['deployment']
-  readonly share?: Stored['share']
-  readonly role?: string
-  readonly roles?: readonly string[]
-  readonly failoverMs?: number
-  readonly reserved?: Stored['reserved']
-}
+export type StoredInput = KeptObject &
+  Omit<Stored, 'type'> & {
+    readonly labels: Labels
+    /** JSON, under the name of its dialect. Absent: the client has none. */
+    readonly manifest?: Manifest
+    /** As `checkIndex` of the command. */
+    readonly lock: number | null
+    /** `workload/web`: it goes with that. Absent: as it is. */
+    readonly owner?: string
+  }
 
 type KeptDocument = StoredInput & { readonly manifest: Manifest }
 
 export const putStored = async (
   deps: OperationDeps,
   call: Call,
-  {
-    kind,
-    name: asked,
-    labels,
-    lock,
-    quota,
-    sites,
-    siteClass,
-    policy,
-    deployment,
-    share,
-    role,
-    roles,
-    failoverMs,
-    reserved,
-    ...more
-  }: StoredInput,
+  { kind, name: asked, labels, lock, manifest, owner, ...fields }: StoredInput,
 ): Promise<Written> => {
   const state = await stateToChange(deps, call)
-  if (more.manifest === undefined && protocolLevel(state) < 4)
+  if (manifest === undefined && protocolLevel(state) < 4)
     throw new Failure('E_VERSION', {
       message: `${kind} without a document of Kubernetes wait until the whole cluster is upgraded`,
       why: 'some nodes run an older version of Tutti, which cannot read them',
@@ -79,27 +48,15 @@ export const putStored = async (
     })
   const name = ownName(asked, call.caller)
   const former = state.objects.get(`${kind}/${name}`)?.spec
-  checkCertificates(call.caller, name, sites, former?.type === 'stored' ? former.sites : [])
+  checkCertificates(call.caller, name, fields.sites, former?.type === 'stored' ? former.sites : [])
   const labelled = Object.keys(labels).length > 0 ? { labels } : {}
-  const spec = {
-    type: 'stored',
-    kind,
-    name,
-    ...labelled,
-    ...omitUndefined({
-      quota,
-      sites,
-      siteClass,
-      policy,
-      deployment,
-      share,
-      role,
-      roles,
-      failoverMs,
-      reserved,
-    }),
-  } as const
-  const index = await submit(deps, call, { type: 'object/Put', spec, checkIndex: lock, ...more })
+  const spec = { type: 'stored', kind, name, ...labelled, ...omitUndefined(fields) } as const
+  const index = await submit(deps, call, {
+    type: 'object/Put',
+    spec,
+    checkIndex: lock,
+    ...omitUndefined({ manifest, owner }),
+  })
   return {
     index,
     changed: (deps.gateway.state().objects.get(`${kind}/${name}`)?.modifiedIndex ?? index) >= index,

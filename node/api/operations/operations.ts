@@ -1,4 +1,5 @@
 /** Everything that dialects may do, in one object. */
+
 import { chaosOperations } from './chaos.ts'
 import { clusterOperations } from './cluster.ts'
 import { configOperations } from './configs.ts'
@@ -18,6 +19,7 @@ import { serviceOperations } from './services/services.ts'
 import { shareOperations } from './shares.ts'
 import { siteOperations } from './sites.ts'
 import { statsOperations } from './stats.ts'
+import { createStore } from './store.ts'
 import { tokenOperations } from './tokens.ts'
 import { volumeOperations } from './volumes/volumes.ts'
 import { workloadOperations } from './workloads.ts'
@@ -47,6 +49,7 @@ export const createOperations = (deps: OperationDeps) => {
     shares: shareOperations(deps),
     sites: siteOperations(deps),
     stats: statsOperations(deps),
+    store: createStore(deps, contents.objects),
     tokens: tokenOperations(deps),
   }
 }

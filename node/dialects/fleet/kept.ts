@@ -1,11 +1,11 @@
 /** Units that run nothing themselves: templates, and the timers and sockets of services. */
-import type { ClusterObject, Workload } from '../../../scheduler/index.ts'
+import { type ClusterObject, defineKind, type Workload } from '../../../scheduler/index.ts'
 import type { DialectDeps } from '../../api/dialect.ts'
 import { checkFields } from '../../api/manifests/fields.ts'
 import { type Json, type JsonMap, mapOf } from '../../api/manifests/json.ts'
 import { shownDocument } from '../../api/manifests/rule.ts'
 import { together } from '../../api/operations/operation.ts'
-import { isOwn, ownName } from '../../api/requests/access.ts'
+import { ownName } from '../../api/requests/access.ts'
 import type { ApiRequest } from '../../api/requests/request.ts'
 import { conflict, Failure, invalid } from '../../diagnostics/errors.ts'
 import { stopUnit } from './stop.ts'
@@ -24,7 +24,7 @@ import { UNCHECKED_UNITS, UNITS } from './units/translation.ts'
 import { listWarnings } from './units/warnings.ts'
 import { hashOf } from './view.ts'
 
-const KIND = 'fleet-unit'
+const UNIT_KIND = defineKind<JsonMap>('fleet-unit', UNITS.name)
 
 export type Kept = { readonly row: ClusterObject; readonly document: JsonMap }
 
@@ -61,22 +61,16 @@ const isReadable = (document: JsonMap): boolean => {
 
 export const keptUnits = (deps: DialectDeps) => {
   const { gateway, operations } = deps
-  const { objects, workloads } = operations
-  const keptOf = (row: ClusterObject): Kept => ({
-    row,
-    document: JSON.parse(row.manifests?.[UNITS.name] ?? '{}') as JsonMap,
-  })
+  const { workloads } = operations
+  const units = operations.store(UNIT_KIND)
+  const keptOf = (row: ClusterObject): Kept => ({ row, document: UNIT_KIND.documentOf(row) ?? {} })
 
-  const find = ({ whole }: UnitName, { caller }: ApiRequest): Kept | null => {
-    const state = gateway.state()
-    const row = state.objects.get(`${KIND}/${ownName(whole, caller)}`)
+  const find = ({ whole }: UnitName, request: ApiRequest): Kept | null => {
+    const row = units.get(request, whole)
     return row === undefined ? null : keptOf(row)
   }
 
-  const list = ({ caller }: ApiRequest): readonly Kept[] =>
-    [...gateway.state().objects.values()]
-      .filter(({ spec }) => spec.type === 'stored' && spec.kind === KIND && isOwn(spec.name, caller))
-      .map(keptOf)
+  const list = (request: ApiRequest): readonly Kept[] => units.list(request).map(keptOf)
 
   /** For a socket with Accept=yes: the workload that takes its connections comes and goes with it. */
   const triggerTemplate = async (
@@ -202,13 +196,7 @@ export const keptUnits = (deps: DialectDeps) => {
     const { result: ofService } = await together(deps, request, async () => {
       const isOn = wanted === 'launched'
       const warnings = isOn || wasOn ? await trigger(request, name, document, isOn) : []
-      await objects.put.run(request, {
-        kind: KIND,
-        name: name.whole,
-        labels: {},
-        manifest: { dialect: UNITS.name, text: JSON.stringify(document) },
-        lock: null,
-      })
+      await units.put(request, { name: name.whole, document })
       return warnings
     })
     return { isNew: before === null, warnings: [...own, ...ofService] }
@@ -218,7 +206,7 @@ export const keptUnits = (deps: DialectDeps) => {
     const kept = find(name, request)
     await together(deps, request, async () => {
       if (kept?.document.desiredState === 'launched') await trigger(request, name, kept.document, false)
-      await objects.remove.run(request, { kind: KIND, name: name.whole })
+      await units.remove(request, name.whole)
     })
   }
 

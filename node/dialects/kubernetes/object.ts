@@ -1,5 +1,5 @@
 /** Documents of the API: what objects of every kind have in common. */
-import type { Manifest, Manifests } from '../../../scheduler/index.ts'
+import { defineKind, type Manifest, type Manifests, type ObjectKind } from '../../../scheduler/index.ts'
 import { type Json, type JsonMap, mapOf, omitEmpty } from '../../api/manifests/json.ts'
 
 /** The name of this dialect in manifests. A row has one manifest of it, whose `kind` says what it is. */
@@ -54,6 +54,10 @@ export type KubernetesObject = {
 /** What clients of this API have last written into a row. Empty: nothing. */
 export const writtenIn = (row: { readonly manifests?: Manifests } | undefined): Partial<KubernetesObject> =>
   JSON.parse(row?.manifests?.[DIALECT] ?? '{}') as Partial<KubernetesObject>
+
+/** A kind whose rows have documents of this API. `name`: its plural. */
+export const defineRows = <Document = KubernetesObject>(name: string): ObjectKind<Document> =>
+  defineKind(name, DIALECT)
 
 export const manifestOf = (document: object): Manifest => ({
   dialect: DIALECT,

@@ -1,8 +1,7 @@
 /** What the server says about an object: its identity, version and age, from the row behind it. */
 import { hash } from 'node:crypto'
-import type { Meta, State } from '../../../scheduler/index.ts'
+import { type Meta, memoized, type State } from '../../../scheduler/index.ts'
 import { badRequest } from './errors.ts'
-import { memoized } from './memoized.ts'
 import type { Metadata } from './object.ts'
 
 /** Rows of before version times have no time of creation. */

@@ -9,7 +9,7 @@ test('a follower that lags catches up before it passes a token on, with few barr
   let barriers = 0
   const barrier = async (): Promise<number> => {
     barriers++
-    const spec = { type: 'stored', kind: CHALLENGE_KIND, name: challengeNameOf('late') } as const
+    const spec = { type: 'stored', kind: CHALLENGE_KIND.name, name: challengeNameOf('late') } as const
     return world.log.commit({ type: 'object/Put', atMs: 0, spec, checkIndex: null })
   }
   const isOwn = createTokenCheck({ ...world.deps('birch').consensus, barrier })

@@ -1,5 +1,13 @@
 /** Whether policies and configuration are in effect on all nodes. The facts come from the replicated state, so every node says the same. Pure. */
-import { type ClusterObject, findPolicyGaps, type Pod, type State } from '../../../../scheduler/index.ts'
+import {
+  compareObjects,
+  defineKind,
+  findPolicyGaps,
+  type ObjectRow,
+  objectKey,
+  type Pod,
+  type State,
+} from '../../../../scheduler/index.ts'
 import { type Json, listOf, mapOf } from '../../manifests/json.ts'
 import { type Diagnosis, failure, ok, warning } from './diagnosis.ts'
 import { few } from './pairs.ts'
@@ -11,6 +19,12 @@ export type Enforcement = {
   readonly failedReloads: readonly string[]
   readonly policyProblems: readonly Problem[]
 }
+
+const INGRESS_KIND = defineKind<Json>('ingresses', 'kubernetes')
+const POLICY_KIND = defineKind('networkpolicies')
+
+const listEnforced = (state: State): readonly ObjectRow[] =>
+  [...INGRESS_KIND.list(state), ...POLICY_KIND.list(state)].sort(compareObjects)
 
 export const findEnforcement = (state: State): Enforcement => {
   const failing = [...state.nodes.values()].flatMap(({ name, state, network }) =>
@@ -36,7 +50,7 @@ export const findEnforcement = (state: State): Enforcement => {
       ),
       ...problem(
         'stored by an earlier version, and without effect until written again',
-        [...state.objects].flatMap(([key, row]) => (isDocumentOnly(state, row) ? key : [])),
+        listEnforced(state).flatMap(row => (isDocumentOnly(state, row) ? objectKey(row.spec) : [])),
         'kubectl annotate KIND NAME -n NAMESPACE tutti/rewritten=true',
       ),
       ...problem(
@@ -62,11 +76,11 @@ const describeUnenforced = ({ nodes }: State, pod: Pod): string => {
 }
 
 /** Versions without sites and policies stored an Ingress or a NetworkPolicy as a document, and nothing else. */
-const isDocumentOnly = ({ objects }: State, { spec, manifests }: ClusterObject): boolean => {
-  if (spec.type !== 'stored') return false
-  if (spec.kind === 'networkpolicies') return spec.policy === undefined
-  if (spec.kind !== 'ingresses' || spec.sites !== undefined) return false
-  const document = JSON.parse(manifests?.kubernetes ?? '{}') as Json
+const isDocumentOnly = ({ objects }: State, row: ObjectRow): boolean => {
+  const { spec } = row
+  if (spec.kind === POLICY_KIND.name) return spec.policy === undefined
+  if (spec.sites !== undefined) return false
+  const document = INGRESS_KIND.documentOf(row) ?? {}
   const { ingressClassName, defaultBackend, rules } = mapOf(document, 'spec')
   const name = ingressClassName ?? mapOf(document, 'metadata', 'annotations')['kubernetes.io/ingress.class']
   // Another controller serves it.

@@ -1,15 +1,14 @@
 /** The limits of namespaces: quotas for all pods together, and LimitRanges of Kubernetes' clients for each. They hold for every client. */
-import {
-  type ClusterObject,
-  namespaceOf,
-  type ObjectSpec,
-  type Quota,
-  type State,
-  type Stored,
-} from '../../../../scheduler/index.ts'
+import { defineKind, type Quota, type State } from '../../../../scheduler/index.ts'
 
-export const QUOTAS = 'resourcequotas'
-const LIMIT_RANGES = 'limitranges'
+export const QUOTA_KIND = defineKind<{ readonly spec?: QuotaDocument }>('resourcequotas', 'kubernetes')
+const LIMIT_RANGE_KIND = defineKind<{ readonly spec?: { readonly limits?: readonly LimitItem[] } }>(
+  'limitranges',
+  'kubernetes',
+)
+export const PRIORITY_CLASS_KIND = defineKind<PriorityClass>('priorityclasses', 'kubernetes')
+
+type PriorityClass = { readonly value?: number; readonly globalDefault?: boolean }
 
 /** `500m` and `1Gi`, by the name of a resource. */
 export type Amounts = Readonly<Record<string, string>>
@@ -32,23 +31,6 @@ export type LimitItem = {
   readonly maxLimitRequestRatio?: Amounts
 }
 
-type Document<Spec> = { readonly spec?: Spec }
-
-const rowsOf = (
-  state: State,
-  kind: string,
-  namespace: string,
-): readonly (ClusterObject & { spec: Stored })[] =>
-  [...state.objects.values()].filter(
-    (row): row is ClusterObject & { spec: ObjectSpec & Stored } =>
-      row.spec.type === 'stored' && row.spec.kind === kind && namespaceOf(row.spec.name) === namespace,
-  )
-
-const specIn = <Spec>({ manifests = {} }: ClusterObject): Spec => {
-  const [text = '{}'] = Object.values(manifests)
-  return (JSON.parse(text) as Document<Spec>).spec ?? ({} as Spec)
-}
-
 export const quotaIn = ({ hard = {}, scopes = [], scopeSelector }: QuotaDocument): Quota => ({
   hard,
   scopes: [...scopes, ...(scopeSelector?.matchExpressions ?? []).map(({ scopeName }) => scopeName)],
@@ -58,13 +40,11 @@ export type NamedQuota = Quota & { readonly name: string }
 
 /** The names are without the namespace. */
 export const quotasOf = (state: State, namespace: string): readonly NamedQuota[] =>
-  rowsOf(state, QUOTAS, namespace).map(row => ({
+  QUOTA_KIND.list(state, namespace).map(row => ({
     name: row.spec.name.slice(row.spec.name.indexOf('/') + 1),
-    ...(row.spec.quota ?? quotaIn(specIn(row))),
+    ...(row.spec.quota ?? quotaIn(QUOTA_KIND.documentOf(row)?.spec ?? {})),
   }))
 
 /** All entries of a namespace's LimitRanges. */
 export const limitItemsOf = (state: State, namespace: string): readonly LimitItem[] =>
-  rowsOf(state, LIMIT_RANGES, namespace).flatMap(
-    row => specIn<{ readonly limits?: readonly LimitItem[] }>(row).limits ?? [],
-  )
+  LIMIT_RANGE_KIND.list(state, namespace).flatMap(row => LIMIT_RANGE_KIND.documentOf(row)?.spec?.limits ?? [])

@@ -17,7 +17,7 @@ import { parseQuantity } from '../../manifests/kubernetes-quantity.ts'
 import { isOwn } from '../../requests/access.ts'
 import { objectOperations, putStored } from '../objects.ts'
 import { OPERATOR, type OperationDeps, operation, VIEWER } from '../operation.ts'
-import { type Amounts, type NamedQuota, QUOTAS, quotasOf } from './documents.ts'
+import { type Amounts, type NamedQuota, QUOTA_KIND, quotasOf } from './documents.ts'
 import { type Asked, amountOf, amountText, limitsOf, type Usage, usageOf, usageOfNamespace } from './usage.ts'
 
 const isBestEffort = ({ pod }: WorkloadSpec): boolean =>
@@ -138,9 +138,8 @@ export const quotaOperations = (deps: OperationDeps) => ({
   /** Those that the caller may see, with what workloads take of them. */
   list: operation('list quotas', VIEWER, ({ caller }): readonly (NamedQuota & { readonly used: Usage })[] => {
     const state = deps.gateway.state()
-    const own = [...state.objects.keys()]
-      .filter(key => key.startsWith(`${QUOTAS}/`))
-      .map(key => key.slice(QUOTAS.length + 1))
+    const own = QUOTA_KIND.list(state)
+      .map(({ spec }) => spec.name)
       .filter(name => isOwn(name, caller))
     return [...new Set(own.map(namespaceOf))].flatMap(namespace =>
       quotasOf(state, namespace).map(quota => ({
@@ -154,9 +153,9 @@ export const quotaOperations = (deps: OperationDeps) => ({
     for (const [name, text] of Object.entries(input.quota.hard))
       if (parseQuantity(text) === null)
         throw new Failure('E_INVALID', `"${text}" is no amount of ${name}`, { facts: { field: name } })
-    return putStored(deps, call, { ...input, kind: QUOTAS })
+    return putStored(deps, call, { ...input, kind: QUOTA_KIND.name })
   }),
   remove: operation('remove quotas', OPERATOR, (call, { name }: { readonly name: string }) =>
-    objectOperations(deps).remove.run(call, { kind: QUOTAS, name }),
+    objectOperations(deps).remove.run(call, { kind: QUOTA_KIND.name, name }),
   ),
 })

@@ -1,5 +1,6 @@
 /** A network that a client created as internal is so for every workload in it, whichever API wrote the workload. Pure. */
 import {
+  defineKind,
   inNamespace,
   namespaceOf,
   podNetworks,
@@ -13,18 +14,14 @@ import {
  */
 export const INTERNAL_MARK = 'x-tutti-internal'
 
-const isMarked = (manifest: string | undefined): boolean =>
-  manifest !== undefined && (JSON.parse(manifest) as Record<string, unknown>)[INTERNAL_MARK] === true
+export const NETWORK_KIND = defineKind<Readonly<Record<string, unknown>>>('network', 'docker')
 
 /** Marks the networks of the workload itself, so that no pod is replaced. `spec` itself when nothing is to be marked. */
-export const withInternalNetworks = (
-  { objects }: Pick<State, 'objects'>,
-  spec: WorkloadSpec,
-): WorkloadSpec => {
+export const withInternalNetworks = (state: Pick<State, 'objects'>, spec: WorkloadSpec): WorkloadSpec => {
   const present = podNetworks(spec)
   const networks = present.map(network => {
-    const row = objects.get(`network/${inNamespace(namespaceOf(spec.name), network.name)}`)
-    return network.internal || !isMarked(row?.manifests?.docker)
+    const document = NETWORK_KIND.read(state, inNamespace(namespaceOf(spec.name), network.name))
+    return network.internal || document?.[INTERNAL_MARK] !== true
       ? network
       : { ...network, internal: true as const }
   })

@@ -1,18 +1,16 @@
 /** Networks: groups of pods that find each other by name. A stored object keeps the document of the client that made it. */
 import {
-  type ClusterObject,
   type Labels,
   type Manifest,
   type PodNetwork,
   podNetworks,
-  type State,
   type Workload,
 } from '../../../../scheduler/index.ts'
 import { notFound } from '../../../diagnostics/errors.ts'
 import { applyComputed } from '../apply-workload.ts'
 import { putStored, removeStored } from '../objects.ts'
 import { OPERATOR, type OperationDeps, operation, stateToChange, writeOf } from '../operation.ts'
-import { withInternalNetworks } from './internal.ts'
+import { NETWORK_KIND, withInternalNetworks } from './internal.ts'
 
 export type NewNetwork = {
   readonly name: string
@@ -30,19 +28,14 @@ type Membership = {
   manifestOf?(workload: Workload): Manifest
 }
 
-const KIND = 'network'
-
-export const networksOf = ({ objects }: Pick<State, 'objects'>): readonly ClusterObject[] =>
-  [...objects.values()].filter(({ spec }) => spec.type === 'stored' && spec.kind === KIND)
-
 export const networkOperations = (deps: OperationDeps) => ({
   create: operation('create networks', OPERATOR, (call, network: NewNetwork) =>
-    putStored(deps, call, { ...network, kind: KIND, lock: 0 }),
+    putStored(deps, call, { ...network, kind: NETWORK_KIND.name, lock: 0 }),
   ),
 
   /** `name`: with its namespace. */
   remove: operation('remove networks', OPERATOR, (call, { name }: { readonly name: string }) =>
-    removeStored(deps, call, { kind: KIND, name }),
+    removeStored(deps, call, { kind: NETWORK_KIND.name, name }),
   ),
 
   /** Its pods run on, and find others at once. */

@@ -84,8 +84,8 @@ export const approveDnsProvider = async (
     { ...call, requestId: `${call.requestId}.approval` },
     {
       type: 'object/Put',
-      spec: { type: 'stored', kind: APPROVAL_KIND, name },
-      manifest: { dialect: APPROVAL_KIND, text: JSON.stringify(computeApproval(data)) },
+      spec: { type: 'stored', kind: APPROVAL_KIND.name, name },
+      manifest: { dialect: APPROVAL_KIND.dialect, text: JSON.stringify(computeApproval(data)) },
       owner: `config/${name}`,
       checkIndex: null,
     },

@@ -2,6 +2,7 @@
  * Settings of a workload or service that act on other namespaces: their images, preemption, anti-affinity, and ports or addresses of the nodes. Only what a
  * write adds is checked, so a workload that an admin or an earlier version has accepted can still be changed and scaled.
  */
+
 import { isIPv6 } from 'node:net'
 import {
   isInRange,
@@ -19,6 +20,7 @@ import { Failure } from '../../../diagnostics/errors.ts'
 import { isOfOtherNamespace } from '../../../runtime/images/name.ts'
 import { checkCaller, hasGrant } from '../../requests/access.ts'
 import type { Caller } from '../../requests/request.ts'
+import { PRIORITY_CLASS_KIND } from '../limits/documents.ts'
 import { CLUSTER_OPERATOR, OPERATOR } from '../operation.ts'
 
 const HOST_MOUNTS = { ...OPERATOR, grant: 'host-mounts' } as const
@@ -56,15 +58,12 @@ const added = <Item>(items: readonly Item[] = [], before: readonly Item[] = []):
   items.filter(item => !before.some(known => isSame(known, item)))
 
 /** An admin allows preemption by creating a PriorityClass. The built-in classes have no row. */
-const checkPriority = (caller: Caller, { objects }: State, priority: number, before: number): void => {
+const checkPriority = (caller: Caller, state: State, priority: number, before: number): void => {
   if (priority <= Math.max(0, before)) return
-  let highest = 0
-  for (const { spec, manifests } of objects.values())
-    if (spec.type === 'stored' && spec.kind === 'priorityclasses')
-      highest = Math.max(
-        highest,
-        (JSON.parse(manifests?.kubernetes ?? '{}') as { value?: number }).value ?? 0,
-      )
+  const highest = Math.max(
+    0,
+    ...PRIORITY_CLASS_KIND.list(state).map(row => PRIORITY_CLASS_KIND.documentOf(row)?.value ?? 0),
+  )
   if (priority <= highest) return
   throw new Failure('E_FORBIDDEN', {
     message: `the priority ${priority} is above ${highest}, the highest that ${caller.name} may give`,

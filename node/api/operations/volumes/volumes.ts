@@ -5,6 +5,7 @@ import {
   type Node,
   type NodeId,
   type State,
+  VOLUME_KIND,
   volumeKey,
 } from '../../../../scheduler/index.ts'
 import { conflict, Failure, invalid, messageOf, notFound } from '../../../diagnostics/errors.ts'
@@ -277,14 +278,14 @@ const TMPFS_OPTION =
 const isOnlyMemory = ({ type, o = '' }: Readonly<Record<string, string>>): boolean =>
   type === 'tmpfs' && o.split(',').every(option => TMPFS_OPTION.test(option))
 
-const volumesOf = ({ objects }: State): readonly VolumeSpec[] =>
-  [...objects.values()]
-    .flatMap(({ spec }) => (spec.type === 'volume' ? [spec] : []))
+const volumesOf = (state: State): readonly VolumeSpec[] =>
+  VOLUME_KIND.list(state)
+    .map(({ spec }) => spec)
     .sort((a, b) => (a.name < b.name ? -1 : 1))
 
-const objectNamed = ({ objects }: State, name: string) => {
-  const object = objects.get(volumeKey(name))
-  if (object?.spec.type === 'volume') return { ...object, spec: object.spec }
+const objectNamed = (state: State, name: string) => {
+  const object = VOLUME_KIND.get(state, name)
+  if (object !== undefined) return object
   throw notFound({
     message: `there is no volume ${name}`,
     try: 'tutti volume ls',

@@ -1,4 +1,5 @@
 /** Docker's networks as found in the state: those that an engine always has, those that clients have made, and those that workloads name. */
+
 import { createHash } from 'node:crypto'
 import {
   type ClusterObject,
@@ -9,7 +10,7 @@ import {
   podNetworks,
   type State,
 } from '../../../../scheduler/index.ts'
-import { networksOf } from '../../../api/operations/networks/networks.ts'
+import { NETWORK_KIND } from '../../../api/operations/networks/internal.ts'
 import { isOwn } from '../../../api/requests/access.ts'
 import type { Caller } from '../../../api/requests/request.ts'
 import { type Failure, invalid, notFound } from '../../../diagnostics/errors.ts'
@@ -65,7 +66,7 @@ export const isPredefined = (name: string): boolean => PREDEFINED.some(([other])
 
 /** All that the caller may see, by name. */
 export const allNetworks = (state: State, caller: Pick<Caller, 'namespace'>): readonly DockerNetwork[] => {
-  const made = networksOf(state)
+  const made = NETWORK_KIND.list(state)
     .filter(({ spec }) => isOwn(spec.name, caller))
     .map(row => madeNetwork(state, row))
   const known = new Set(made.map(({ name }) => name))
@@ -115,8 +116,8 @@ const namedNetworks = (
   return [...found.values()]
 }
 
-const documentOf = ({ manifests }: ClusterObject): NetworkDocument =>
-  manifests?.docker === undefined ? {} : (JSON.parse(manifests.docker) as NetworkDocument)
+const documentOf = (row: ClusterObject): NetworkDocument =>
+  (NETWORK_KIND.documentOf(row) ?? {}) as NetworkDocument
 
 const kindOf = (
   { Driver, Scope }: NetworkDocument,

@@ -3,6 +3,7 @@ import {
   type Labels,
   type NodeId,
   type State,
+  VOLUME_KIND,
   volumeNameOf,
   type WorkloadSpec,
 } from '../../../../scheduler/index.ts'
@@ -28,8 +29,8 @@ type Bound = Pick<Caller, 'namespace'>
 /** All that the caller may see, by name. */
 export const allVolumes = (state: State, caller: Bound): readonly DockerVolume[] => {
   const volumes = new Map<string, DockerVolume>()
-  for (const { spec, createdAtMs = 0 } of state.objects.values())
-    if (spec.type === 'volume' && isOwn(spec.name, caller))
+  for (const { spec, createdAtMs = 0 } of VOLUME_KIND.list(state))
+    if (isOwn(spec.name, caller))
       volumes.set(spec.name, {
         name: spec.name,
         node: spec.node,

@@ -7,13 +7,13 @@ import {
   DEFAULT_NAMESPACE,
   type Grant,
   inNamespace,
+  memoized,
   namespaceOf,
   type State,
 } from '../../../../scheduler/index.ts'
 import { accountUserName } from '../../../ca/account-token.ts'
 import type { Caller } from '../../../peers/caller.ts'
-import { memoized } from '../memoized.ts'
-import { type KubernetesObject, writtenIn } from '../object.ts'
+import { defineRows, type KubernetesObject, writtenIn } from '../object.ts'
 import { CLUSTER_ROLES, type ClusterRole } from './role-rules.ts'
 
 export type Account = { readonly namespace: string; readonly account: string }
@@ -58,9 +58,12 @@ export const rightsOfBinding = ({ kind, metadata, roleRef }: KubernetesObject): 
     : { ...given, namespace }
 }
 
+const ROLE_BINDINGS = defineRows('rolebindings')
+const CLUSTER_ROLE_BINDINGS = defineRows('clusterrolebindings')
+
 const bindingOf = memoized((row: ClusterObject): Binding | null => {
   const document = writtenIn(row) as KubernetesObject
-  const isWide = row.spec.type === 'stored' && row.spec.kind === 'clusterrolebindings'
+  const isWide = CLUSTER_ROLE_BINDINGS.is(row)
   const rights = rightsOfBinding({
     ...document,
     kind: isWide ? 'ClusterRoleBinding' : 'RoleBinding',
@@ -90,20 +93,13 @@ const isMeant = (
 const rankOf = ({ clusterRole = 'view' }: Rights): number => CLUSTER_ROLES.indexOf(clusterRole)
 
 /** By bindings. `asked`: the namespace that a request is about; null: all, or none. */
-export const boundRights = (
-  { objects }: Pick<State, 'objects'>,
-  user: User,
-  asked: string | null,
-): Rights => {
+export const boundRights = (state: Pick<State, 'objects'>, user: User, asked: string | null): Rights => {
   let best: Rights | null = null
-  for (const row of objects.values()) {
-    const { spec } = row
-    if (spec.type !== 'stored' || (spec.kind !== 'rolebindings' && spec.kind !== 'clusterrolebindings'))
-      continue
+  const local = asked === null ? [] : ROLE_BINDINGS.list(state, asked)
+  for (const row of [...local, ...CLUSTER_ROLE_BINDINGS.list(state)]) {
     const binding = bindingOf(row)
     if (binding === null) continue
     const { rights, subjects } = binding
-    if (rights.namespace !== null && rights.namespace !== asked) continue
     if (!subjects.some(subject => isMeant(user, subject, rights))) continue
     const lead = best === null ? 1 : rankOf(rights) - rankOf(best)
     // Of two equal ones, that for the whole cluster includes the other.

@@ -1,7 +1,7 @@
 /** Which workload a HorizontalPodAutoscaler scales. Pure. */
 import { type ClusterObject, namespaceOf, type State, type Workload } from '../../../../scheduler/index.ts'
 import { findWorkload, kindOfWorkload, objectNameOf } from '../controllers/workloads.ts'
-import { type KubernetesObject, writtenIn } from '../object.ts'
+import { defineRows, type KubernetesObject } from '../object.ts'
 import { specOf } from './document.ts'
 
 export const AUTOSCALERS = 'horizontalpodautoscalers'
@@ -20,10 +20,10 @@ export const targetOf = (state: State, object: KubernetesObject): Workload | nul
   return SCALED.has(kind) ? findWorkload(state, kind, object.metadata.namespace ?? '', name) : null
 }
 
-const isAutoscaler = ({ spec }: ClusterObject): boolean => spec.type === 'stored' && spec.kind === AUTOSCALERS
+const AUTOSCALER_KIND = defineRows(AUTOSCALERS)
 
 export const hasAutoscalers = (state: State, namespace: string): boolean =>
-  state.objects.values().some(row => isAutoscaler(row) && namespaceOf(row.spec.name) === namespace)
+  AUTOSCALER_KIND.list(state, namespace).length > 0
 
 type Autoscaler = { readonly row: ClusterObject; readonly object: KubernetesObject }
 
@@ -32,9 +32,8 @@ export const autoscalersOf = (state: State, workload: Workload): readonly Autosc
   const [kind, name] = [kindOfWorkload(workload), objectNameOf(workload)]
   const namespace = namespaceOf(workload.spec.name)
   if (!SCALED.has(kind)) return []
-  return [...state.objects.values()]
-    .filter(row => isAutoscaler(row) && namespaceOf(row.spec.name) === namespace)
-    .map(row => ({ row, object: writtenIn(row) as KubernetesObject }))
+  return AUTOSCALER_KIND.list(state, namespace)
+    .map(row => ({ row, object: AUTOSCALER_KIND.documentOf(row)! }))
     .filter(({ object }) => {
       const { scaleTargetRef } = specOf(object)
       return scaleTargetRef.kind === kind && scaleTargetRef.name === name

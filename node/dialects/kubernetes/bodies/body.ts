@@ -1,11 +1,11 @@
 /** Reads the body of a write: the bytes within a limit, and the document in them. */
 
 import { setImmediate } from 'node:timers/promises'
+import { memoized } from '../../../../scheduler/index.ts'
 import { isMap, type JsonMap } from '../../../api/manifests/json.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { badRequest, tooLarge, unsupportedMediaType } from '../errors.ts'
 import { apiVersionOf, type KindNames } from '../kind.ts'
-import { memoized } from '../memoized.ts'
 import { schemaOf } from '../schema/schema.ts'
 import { assertWithinLimits, decodeJson, duplicatesIn, parseJson } from './json.ts'
 

@@ -4,11 +4,12 @@ import { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import type { Json, JsonMap } from '../../../api/manifests/json.ts'
 import type { KubernetesDeps } from '../deps.ts'
 import { type Kind, kindNames } from '../kind.ts'
-import { type KubernetesObject, writtenIn } from '../object.ts'
+import { defineRows, type KubernetesObject } from '../object.ts'
 import { HARD, readExpressions } from '../pods/place/selectors.ts'
 import { rowNameOf, storedKind } from '../stored/stored-kind.ts'
 
 const NAMES = kindNames('policy/v1', 'PodDisruptionBudget', { shortNames: ['pdb'] })
+const BUDGET_KIND = defineRows(NAMES.plural)
 
 type BudgetSpec = {
   readonly minAvailable?: number | string
@@ -83,11 +84,8 @@ const shown = (value: number | string | undefined): string => (value === undefin
 
 /** The first budget that an eviction of the pod would violate. Null: there is none. */
 export const budgetAgainst = (state: State, pod: Pod): (Budget & { readonly name: string }) | null => {
-  const namespace = namespaceOf(pod.workload)
-  for (const row of state.objects.values()) {
-    const { spec } = row
-    if (spec.type !== 'stored' || spec.kind !== NAMES.plural || namespaceOf(spec.name) !== namespace) continue
-    const object = writtenIn(row) as KubernetesObject
+  for (const row of BUDGET_KIND.list(state, namespaceOf(pod.workload))) {
+    const object = BUDGET_KIND.documentOf(row)!
     if (!podsOf(state, object).some(({ id }) => id === pod.id)) continue
     const budget = budgetOf(state, object)
     // A pod that is not healthy adds nothing to those that must be there.

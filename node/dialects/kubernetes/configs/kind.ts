@@ -1,6 +1,7 @@
 /** What ConfigMaps and Secrets have in common: both are configs of the cluster, so every client sees and changes the same ones. */
 import {
   bareName,
+  CONFIG_KIND,
   type ConfigKind,
   type ConfigRow,
   configKind,
@@ -89,9 +90,8 @@ export const configMapping = ({ operations, gateway }: KubernetesDeps, mapping: 
     isHiddenFrom: (caller, { name, namespace = DEFAULT_NAMESPACE }) =>
       isConfigHiddenFrom(caller, inNamespace(namespace, name)),
     list: (state, namespace) =>
-      [...state.objects.values()]
-        .filter((row): row is ConfigRow => isShown(row as ConfigRow, config))
-        .filter(({ spec }) => namespace === null || namespaceOf(spec.name) === namespace)
+      CONFIG_KIND.list(state, namespace)
+        .filter(row => isShown(row, config))
         .map(row => objectOf(state, row)),
     get(state, namespace, name) {
       const row = findConfig(state, inNamespace(namespace, name), config)
@@ -99,7 +99,7 @@ export const configMapping = ({ operations, gateway }: KubernetesDeps, mapping: 
     },
     changes: (state, entry) =>
       changesOfRows(entry, 'object', row =>
-        isShown(row as ConfigRow, config) ? objectOf(state, row as ConfigRow) : null,
+        CONFIG_KIND.is(row) && isShown(row, config) ? objectOf(state, row) : null,
       ),
     async put(input) {
       valuesOf(input.document)
@@ -115,7 +115,7 @@ export const configMapping = ({ operations, gateway }: KubernetesDeps, mapping: 
 
 /** One that was removed while pods use it is there for them only. */
 const isShown = ({ spec, isRemoved }: ConfigRow, kind: ConfigKind): boolean =>
-  spec.type === 'config' && configKind(spec) === kind && isRemoved === undefined
+  configKind(spec) === kind && isRemoved === undefined
 
 /** Without its namespace, and without the suffix that only tells it from the other kind. */
 const objectNameOf = ({ spec }: ConfigRow): string => {

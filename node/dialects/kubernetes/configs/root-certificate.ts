@@ -1,10 +1,9 @@
 /** The ConfigMap with the certificate of the cluster's authority, which every namespace has. */
-import type { Cluster } from '../../../../scheduler/index.ts'
+import { type Cluster, memoized } from '../../../../scheduler/index.ts'
 import { authorityPem } from '../../../ca/cluster-ca.ts'
 import { hasNamespace, isTerminating, namespaceNames } from '../cluster/namespaces.ts'
 import type { KubernetesDeps } from '../deps.ts'
 import type { Kind } from '../kind.ts'
-import { memoized } from '../memoized.ts'
 import { asOne } from '../requests/as-one.ts'
 import { withBuiltIn } from '../stored/built-in.ts'
 

@@ -7,11 +7,10 @@ import { WRITE_TIMEOUT_MS } from '../../../api/operations/operation.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
 import type { KubernetesDeps } from '../deps.ts'
-import { memoized } from '../memoized.ts'
-import { manifestOf, writtenIn } from '../object.ts'
+import { defineRows } from '../object.ts'
 import { kindOfWorkload } from './workloads.ts'
 
-const ROWS = 'removals'
+const REMOVALS_KIND = defineRows<Removals>('removals')
 /** Other clients may remove something of the same workload meanwhile. */
 const ATTEMPTS_MAX = 8
 
@@ -26,16 +25,12 @@ export type Removals = {
   readonly pods?: readonly string[]
 }
 
-const removalsIn = memoized((row: ClusterObject) => writtenIn(row) as Removals)
-
-const recorded = (row: ClusterObject | null | undefined): Removals => (row ? removalsIn(row) : {})
-
-const keyOf = (workload: string): string => `${ROWS}/${workload}`
+const recorded = (row: ClusterObject | null | undefined): Removals => REMOVALS_KIND.documentOf(row) ?? {}
 
 type Objects = Pick<State, 'objects'>
 
-export const removalsOf = ({ objects }: Objects, workload: string): Removals =>
-  recorded(objects.get(keyOf(workload)))
+export const removalsOf = (state: Objects, workload: string): Removals =>
+  recorded(REMOVALS_KIND.get(state, workload))
 
 /** Its object was removed, and its pods stay. */
 export const isOrphaning = (state: Objects, { spec }: Pick<Workload, 'spec'>): boolean =>
@@ -60,8 +55,8 @@ export type RemovalChange = {
 export const removalChangeOf = (state: State, change: RowChange): RemovalChange | null => {
   if (change.table !== 'object') return null
   const { before, after } = change
-  const { spec } = (after ?? before)!
-  const workload = spec.type === 'stored' && spec.kind === ROWS ? state.workloads.get(spec.name) : undefined
+  const row = after ?? before
+  const workload = REMOVALS_KIND.is(row) ? state.workloads.get(row.spec.name) : undefined
   return workload === undefined ? null : { workload, before: recorded(before), after: recorded(after) }
 }
 
@@ -75,13 +70,12 @@ export const noteRemoval = async (
   change: (present: Removals) => Removals,
 ): Promise<void> => {
   for (let count = 1; ; count++) {
-    const row = gateway.state().objects.get(keyOf(name))
-    const manifest = manifestOf(change(recorded(row)))
+    const row = REMOVALS_KIND.get(gateway.state(), name)
     const call = { ...request, requestId: `${request.requestId}.removal.${count}` }
     const lock = row?.modifiedIndex ?? 0
-    const input = { kind: ROWS, name, labels: {}, manifest, lock, owner: `workload/${name}` }
+    const input = { name, document: change(recorded(row)), lock, owner: `workload/${name}` }
     try {
-      await operations.objects.put.run(call, input)
+      await operations.store(REMOVALS_KIND).put(call, input)
       return
     } catch (thrown) {
       if (!isConflict(thrown) || count === ATTEMPTS_MAX) throw thrown

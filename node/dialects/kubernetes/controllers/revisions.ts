@@ -3,6 +3,7 @@ import {
   canonicalText,
   hashText,
   type Manifests,
+  memoized,
   type Pod,
   type PodTemplate,
   revisionOf,
@@ -11,7 +12,6 @@ import {
 } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import { shownDocument, type Translation } from '../../../api/manifests/rule.ts'
-import { memoized } from '../memoized.ts'
 import { objectNameOf } from './workloads.ts'
 
 export type Revision = {

@@ -7,11 +7,11 @@ import {
   inNamespace,
   isTemplate,
   type Manifests,
+  memoized,
   namespaceOf,
   type State,
   type Workload,
 } from '../../../../scheduler/index.ts'
-import { memoized } from '../memoized.ts'
 import { writtenIn } from '../object.ts'
 
 type Named = { readonly kind: string; readonly name: string }

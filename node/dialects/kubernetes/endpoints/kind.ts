@@ -24,7 +24,7 @@ import { usualSelector } from '../controllers/selector.ts'
 import type { KubernetesDeps } from '../deps.ts'
 import { forbidden, invalid } from '../errors.ts'
 import { type Column, changesBetween, type Kind, type KindNames, type ObjectChange } from '../kind.ts'
-import type { KubernetesObject } from '../object.ts'
+import { defineRows, type KubernetesObject } from '../object.ts'
 import { asOne } from '../requests/as-one.ts'
 import {
   allServices,
@@ -122,6 +122,7 @@ export const endpointKind = (deps: KubernetesDeps, kind: EndpointKind): Kind => 
   const { gateway, operations } = deps
   const stored = storedKind(deps, names)
 
+  const rows = defineRows(names.plural)
   const isWritten = (state: State, { metadata }: KubernetesObject): boolean =>
     stored.get(state, metadata.namespace!, metadata.name) !== null
   const made = (state: State, row: ServiceRow): readonly KubernetesObject[] =>
@@ -132,12 +133,12 @@ export const endpointKind = (deps: KubernetesDeps, kind: EndpointKind): Kind => 
   const hasWritten = (state: State, { name, spec, workload }: ServiceRow): boolean =>
     workload === null &&
     spec.selector === undefined &&
-    [...state.objects.values()].some(
-      ({ spec: other }) =>
-        other.type === 'stored' &&
-        other.kind === names.plural &&
-        (other.name === name || other.labels?.['kubernetes.io/service-name'] === bareName(name)),
-    )
+    rows
+      .list(state)
+      .some(
+        ({ spec: other }) =>
+          other.name === name || other.labels?.['kubernetes.io/service-name'] === bareName(name),
+      )
 
   /** Leads the Service to what clients have written. */
   const sync = async (request: ApiRequest, namespace: string, name: string | null): Promise<void> => {

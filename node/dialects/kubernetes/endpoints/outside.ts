@@ -1,8 +1,17 @@
 /** Endpoints and EndpointSlices that clients write for Services without a selector: those lead there. */
-import { type ExternalEndpoint, inNamespace, namespaceOf, type State } from '../../../../scheduler/index.ts'
-import { type KubernetesObject, writtenIn } from '../object.ts'
+import {
+  compareObjects,
+  type ExternalEndpoint,
+  inNamespace,
+  namespaceOf,
+  type State,
+} from '../../../../scheduler/index.ts'
+import { defineRows, type KubernetesObject, writtenIn } from '../object.ts'
 
 export const SERVICE_LABEL = 'kubernetes.io/service-name'
+
+const ENDPOINTS_KIND = defineRows('endpoints')
+const SLICE_KIND = defineRows('endpointslices')
 
 type Subset = {
   readonly addresses?: readonly { readonly ip: string }[]
@@ -38,19 +47,15 @@ export const endpointsOfDocument = (document: KubernetesObject): readonly Extern
 }
 
 /** Without those that are there twice. `service`: with its namespace. */
-export const writtenEndpoints = ({ objects }: State, service: string): readonly ExternalEndpoint[] => {
+export const writtenEndpoints = (state: State, service: string): readonly ExternalEndpoint[] => {
   const namespace = namespaceOf(service)
   const found = new Map<string, ExternalEndpoint>()
-  for (const row of objects.values()) {
-    const { spec } = row
-    if (spec.type !== 'stored' || namespaceOf(spec.name) !== namespace) continue
-    const isMeant =
-      (spec.kind === 'endpoints' && spec.name === service) ||
-      (spec.kind === 'endpointslices' &&
-        inNamespace(namespace, spec.labels?.[SERVICE_LABEL] ?? '') === service)
-    if (!isMeant) continue
+  const slices = SLICE_KIND.list(state, namespace).filter(
+    ({ spec }) => inNamespace(namespace, spec.labels?.[SERVICE_LABEL] ?? '') === service,
+  )
+  const own = ENDPOINTS_KIND.get(state, service)
+  for (const row of own === undefined ? slices : [own, ...slices].sort(compareObjects))
     for (const endpoint of endpointsOfDocument(writtenIn(row) as KubernetesObject))
       found.set(JSON.stringify(endpoint), endpoint)
-  }
   return [...found.values()]
 }

@@ -1,34 +1,29 @@
 /** `priorityClassName`: pods get the number of their class. */
+
 import type { State } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
-import { DIALECT } from '../object.ts'
+import { PRIORITY_CLASS_KIND } from '../../../api/operations/limits/documents.ts'
 
 /** The classes of Kubernetes go higher than Tutti's priorities. */
 const PRIORITY_MAX = 1_000_000
 const OF_THE_SYSTEM = new Set(['system-cluster-critical', 'system-node-critical'])
 
-const ROWS = 'priorityclasses/'
-
 type Rows = Pick<State, 'objects'>
-type PriorityClass = { readonly value?: number; readonly globalDefault?: boolean }
 
 /** Null: there is no such class. */
-export const priorityOfClass = ({ objects }: Rows, name: string): number | null => {
+export const priorityOfClass = (state: Rows, name: string): number | null => {
   if (OF_THE_SYSTEM.has(name)) return PRIORITY_MAX
-  const text = objects.get(ROWS + name)?.manifests?.[DIALECT]
-  if (text === undefined) return null
-  const { value = 0 } = JSON.parse(text) as PriorityClass
+  const document = PRIORITY_CLASS_KIND.read(state, name)
+  if (document === undefined) return null
+  const { value = 0 } = document
   return Math.max(-PRIORITY_MAX, Math.min(PRIORITY_MAX, value))
 }
 
 /** The class of pods that name none: of several, the one with the lowest number. Null: there is none. */
 const globalDefault = (state: Rows): string | null => {
-  const names = [...state.objects]
-    .filter(([key, { manifests }]) => {
-      if (!key.startsWith(ROWS)) return false
-      return (JSON.parse(manifests?.[DIALECT] ?? '{}') as PriorityClass).globalDefault === true
-    })
-    .map(([key]) => key.slice(ROWS.length))
+  const names = PRIORITY_CLASS_KIND.list(state)
+    .filter(row => PRIORITY_CLASS_KIND.documentOf(row)?.globalDefault === true)
+    .map(({ spec }) => spec.name)
   const numberOf = (name: string): number => priorityOfClass(state, name) ?? 0
   return names.toSorted((a, b) => numberOf(a) - numberOf(b))[0] ?? null
 }

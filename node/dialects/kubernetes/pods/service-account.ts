@@ -4,6 +4,7 @@
  */
 import {
   apiAddressOf,
+  defineKind,
   hasHostCommands,
   inNamespace,
   namespaceOf,
@@ -36,8 +37,13 @@ const findAccess = (
   return hasHostCommands(template) ? null : { account, apiAddress: apiAddressOf(cluster.network) }
 }
 
-const accountKey = ({ pod }: RunSource, account: string): string =>
-  `serviceaccounts/${inNamespace(namespaceOf(pod.workload), account)}`
+const ACCOUNT_KIND = defineKind<{ readonly automountServiceAccountToken?: boolean }>(
+  'serviceaccounts',
+  'kubernetes',
+)
+
+const accountName = ({ pod }: RunSource, account: string): string =>
+  inNamespace(namespaceOf(pod.workload), account)
 
 export const serviceAccountHooks = (
   issueCredentials: IssueCredentials,
@@ -54,8 +60,8 @@ export const serviceAccountHooks = (
   mounts(source, { mounts = [] }, state) {
     const account = findAccess(source, state)?.account
     if (account === undefined) return []
-    const row = state.objects.get(accountKey(source, account))
-    const isWanted = source.template.serviceAccountToken || !deniesTokens(row?.manifests?.kubernetes)
+    const { automountServiceAccountToken } = ACCOUNT_KIND.read(state, accountName(source, account)) ?? {}
+    const isWanted = source.template.serviceAccountToken || automountServiceAccountToken !== false
     if (!isWanted || mounts.some(({ path }) => path.replace(/\/$/, '') === DIRECTORY)) return []
     const namespace = namespaceOf(source.pod.workload)
     const pod = { name: ownNameOf(source), uid: source.pod.id }
@@ -72,12 +78,8 @@ export const serviceAccountHooks = (
   findMissing(source, { name }, { objects }) {
     const { serviceAccount: account = DEFAULT_ACCOUNT } = source.template
     const hasRun = source.pod.containers.some(each => each.name === name && each.startedAtMs !== undefined)
-    const mayStart = account === DEFAULT_ACCOUNT || hasRun || objects.has(accountKey(source, account))
+    const mayStart =
+      account === DEFAULT_ACCOUNT || hasRun || objects.has(ACCOUNT_KIND.key(accountName(source, account)))
     return mayStart ? null : `there is no service account "${account}"`
   },
 })
-
-/** `manifest`: of the account, as its client wrote it. */
-const deniesTokens = (manifest = '{}'): boolean =>
-  (JSON.parse(manifest) as { readonly automountServiceAccountToken?: boolean })
-    .automountServiceAccountToken === false

@@ -1,8 +1,13 @@
 /** Objects that belong to another one, by their `ownerReferences`. They go with the last of their owners. */
-import type { ClusterObject, State, Workload } from '../../../../scheduler/index.ts'
+import {
+  type ClusterObject,
+  defineFilter,
+  memoized,
+  type State,
+  type Workload,
+} from '../../../../scheduler/index.ts'
 import type { KubernetesDeps } from '../deps.ts'
 import type { Kind } from '../kind.ts'
-import { memoized } from '../memoized.ts'
 import { DIALECT, type KubernetesObject, type OwnerReference, pathOf, writtenIn } from '../object.ts'
 import { createYielder } from './reading/cooperative.ts'
 
@@ -16,16 +21,20 @@ export type Dependent = {
 type Row = Workload | ClusterObject
 type Metadata = Partial<KubernetesObject['metadata']>
 
+const hasOwners = (row: Row): boolean => row.manifests?.[DIALECT]?.includes('"ownerReferences"') === true
+
+const listObjectsWithOwners = defineFilter(hasOwners)
+
 /** Nearly no object has an owner, and this is much faster than to make all objects. */
 const ownedMetadata = memoized((row: Row): Metadata | null =>
-  row.manifests?.[DIALECT]?.includes('"ownerReferences"') ? (writtenIn(row).metadata ?? null) : null,
+  hasOwners(row) ? (writtenIn(row).metadata ?? null) : null,
 )
 
 type Matches = (owners: readonly OwnerReference[], namespace: string) => boolean
 
 /** The rows of objects that clients have made to belong to others. */
-export const ownedRows = ({ workloads, objects }: State, matches: Matches): readonly Row[] =>
-  [...workloads.values(), ...objects.values()].filter(row => {
+export const ownedRows = (state: State, matches: Matches): readonly Row[] =>
+  [...state.workloads.values(), ...listObjectsWithOwners(state)].filter(row => {
     const { ownerReferences = [], namespace = '' } = ownedMetadata(row) ?? {}
     return ownerReferences.length > 0 && matches(ownerReferences, namespace)
   })

@@ -7,6 +7,7 @@ import {
   type Labels,
   type Meta,
   namespaceOf,
+  SERVICE_KIND,
   type Service,
   type ServiceSpec,
   type State,
@@ -78,7 +79,7 @@ export const findService = (state: State, namespace: string, name: string): Serv
 /** `namespace` null: of all. */
 export const allServices = (state: State, namespace: string | null): readonly ServiceRow[] => {
   const rows: ServiceRow[] = []
-  for (const object of state.objects.values()) {
+  for (const object of SERVICE_KIND.list(state)) {
     const row = serviceOfObject(object)
     if (row !== null) rows.push(row)
   }

@@ -1,13 +1,16 @@
 /** Kinds whose objects Tutti only keeps. The document of the client is all there is. */
+
 import {
   type ClusterObject,
   DEFAULT_NAMESPACE,
   inNamespace,
   isSame,
+  type Manifest,
   namespaceOf,
   type State,
 } from '../../../../scheduler/index.ts'
 import { type Json, type JsonMap, omitUndefined } from '../../../api/manifests/json.ts'
+import type { StoredInput } from '../../../api/operations/objects.ts'
 import {
   CLUSTER_OPERATOR,
   CLUSTER_VIEWER,
@@ -29,7 +32,7 @@ import {
   partVerbs,
   type Subresource,
 } from '../kind.ts'
-import { type KubernetesObject, type Metadata, manifestOf, writtenIn } from '../object.ts'
+import { defineRows, type KubernetesObject, type Metadata, manifestOf, writtenIn } from '../object.ts'
 import { patchOf } from '../patches/patch.ts'
 import { answerTo } from '../requests/answer.ts'
 import { existing, namespaceOfRequest } from '../requests/namespace.ts'
@@ -124,7 +127,7 @@ export type StoredKind = KindNames & {
 }
 
 type Meaning = Pick<StoredRow, 'sites' | 'siteClass' | 'policy'>
-type StoredRow = Parameters<KubernetesDeps['operations']['objects']['put']['run']>[1]
+type StoredRow = StoredInput & { readonly manifest: Manifest }
 
 /** Objects without a namespace have a plain name in the state, as those of the default one. */
 export const rowNameOf = (kind: KindNames, namespace: string, name: string): string =>
@@ -149,7 +152,7 @@ export const storedKind = (deps: KubernetesDeps, stored: StoredKind): Kind => {
     ...(isNamespaced ? { namespace: namespaceOf(name) } : {}),
     ...(labels ? { labels } : {}),
   })
-  const isOwn = ({ spec }: ClusterObject): boolean => spec.type === 'stored' && spec.kind === plural
+  const rows = defineRows(plural)
 
   const kind: Kind = {
     ...names,
@@ -158,21 +161,19 @@ export const storedKind = (deps: KubernetesDeps, stored: StoredKind): Kind => {
       ? { read: VIEWER, write: OPERATOR }
       : { read: CLUSTER_VIEWER, write: CLUSTER_OPERATOR },
     *list(state, namespace) {
-      for (const row of state.objects.values())
-        if (isOwn(row) && (namespace === null || namespaceOf(row.spec.name) === namespace))
-          yield objectOf(state, row)
+      for (const row of rows.list(state, namespace)) yield objectOf(state, row)
     },
     get(state, namespace, name) {
-      const row = state.objects.get(`${plural}/${rowNameOf(names, namespace, name)}`)
+      const row = rows.get(state, rowNameOf(names, namespace, name))
       return row === undefined ? null : objectOf(state, row)
     },
     changes: (state, entry) =>
-      changesOfRows(entry, 'object', row => (isOwn(row) ? objectOf(state, row) : null)),
+      changesOfRows(entry, 'object', row => (rows.is(row) ? objectOf(state, row) : null)),
     async put({ request, document, lock, isDryRun }) {
       const { name, namespace = DEFAULT_NAMESPACE, labels = {} } = document.metadata
       const rowName = rowNameOf(names, namespace, name)
       // Clients write the status by itself.
-      const { status } = hasStatus ? writtenIn(gateway.state().objects.get(`${plural}/${rowName}`)) : {}
+      const { status } = hasStatus ? writtenIn(rows.get(gateway.state(), rowName)) : {}
       const manifest = manifestOf({ ...document, ...omitUndefined({ status }) })
       const row = { kind: plural, name: rowName, labels, manifest, lock, ...meaningOf?.(document) }
       const save = isDryRun ? null : () => write(request, row, document)
@@ -182,7 +183,7 @@ export const storedKind = (deps: KubernetesDeps, stored: StoredKind): Kind => {
     async remove({ request, object: { metadata }, isDryRun }) {
       const name = rowNameOf(names, metadata.namespace ?? DEFAULT_NAMESPACE, metadata.name)
       // Some kinds also show objects that nobody has written.
-      const isKept = gateway.state().objects.has(`${plural}/${name}`)
+      const isKept = gateway.state().objects.has(rows.key(name))
       if (!isDryRun && isKept) await operations.objects.remove.run(request, { kind: plural, name })
     },
   }

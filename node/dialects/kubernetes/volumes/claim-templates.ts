@@ -1,8 +1,10 @@
 /** The volumes that a workload makes for each slot are claims by its templates, until a client writes them. */
 import {
   inNamespace,
+  memoized,
   namespaceOf,
   type State,
+  VOLUME_KIND,
   volumeNameOf,
   type Workload,
 } from '../../../../scheduler/index.ts'
@@ -10,7 +12,6 @@ import { type JsonMap, mapOf } from '../../../api/manifests/json.ts'
 import { parseQuantity } from '../../../api/manifests/kubernetes-quantity.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import type { KubernetesDeps } from '../deps.ts'
-import { memoized } from '../memoized.ts'
 import { DIALECT, type Metadata, manifestOf, writtenIn } from '../object.ts'
 import { claimNameOf, isVolume, type VolumeRow } from './rows.ts'
 
@@ -59,7 +60,7 @@ export const keepClaims = async (
   const templates = new Set(templatesOf(workload).values())
   if (templates.size === 0) return
   const state = gateway.state()
-  for (const row of state.objects.values()) {
+  for (const row of VOLUME_KIND.list(state)) {
     if (!isVolume(row) || row.manifests?.[DIALECT] !== undefined) continue
     const template = claimTemplateOf(state, row)
     if (template === null || !templates.has(template)) continue

@@ -4,15 +4,16 @@ import {
   type ClusterObject,
   inNamespace,
   isUnnamedVolume,
-  namespaceOf,
+  type ObjectRow,
   type State,
+  VOLUME_KIND,
+  type Volume,
   volumeKey,
 } from '../../../../scheduler/index.ts'
 import { DIALECT, type KubernetesObject } from '../object.ts'
 import { uidOf } from '../row-metadata.ts'
 
-type VolumeSpec = Extract<ClusterObject['spec'], { readonly type: 'volume' }>
-export type VolumeRow = ClusterObject & { readonly spec: VolumeSpec }
+export type VolumeRow = ObjectRow<Volume>
 
 /** The directories of containers that have no name for them are nobody's claim. */
 export const isVolume = (row: ClusterObject): row is VolumeRow =>
@@ -37,10 +38,8 @@ export const findClaim = ({ objects }: State, namespace: string, name: string): 
   return null
 }
 
-export const allClaims = ({ objects }: State, namespace: string | null): readonly VolumeRow[] =>
-  [...objects.values()]
-    .filter(isVolume)
-    .filter(({ spec }) => namespace === null || namespaceOf(spec.name) === namespace)
+export const allClaims = (state: State, namespace: string | null): readonly VolumeRow[] =>
+  VOLUME_KIND.list(state, namespace).filter(isVolume)
 
 /** For its uid. One entry of the log may make the volumes of several slots, and then only their names tell them apart. */
 export const partOf = (plural: string, { spec: { name } }: VolumeRow): string =>

@@ -1,4 +1,5 @@
 /** What clients do with apps, as changes of a deployment. */
+
 import type { Workload } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { assertEnforceable } from '../../../api/manifests/fields.ts'
@@ -8,7 +9,7 @@ import { ownName } from '../../../api/requests/access.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { conflict, Failure, invalid } from '../../../diagnostics/errors.ts'
 import type { Change } from '../deployments/change.ts'
-import type { SavedDocument } from '../deployments/view.ts'
+import type { SavedDocument } from '../deployments/kind.ts'
 import { withHostNetwork } from '../host-network.ts'
 import { assertDocumentSize } from '../limits.ts'
 import { appOfWorkload, workloadOfApp } from '../names.ts'

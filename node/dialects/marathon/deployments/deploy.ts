@@ -2,6 +2,7 @@
  * Changes workloads as one deployment: all of them in one entry of the log, under a lock until their pods are as wanted. The leader lets them
  * go on step by step.
  */
+
 import {
   type DeploymentAction,
   dependenciesOf,
@@ -19,8 +20,9 @@ import { isPod, savedDocument } from '../apps/changes.ts'
 import { versionOf } from '../apps/versions.ts'
 import { appOfWorkload } from '../names.ts'
 import type { Change } from './change.ts'
+import { DEPLOYMENT_KIND, type DeploymentRecord } from './kind.ts'
 import { hasDeploymentEnded, unlock } from './unlock.ts'
-import { type DeploymentRecord, KIND, planOf } from './view.ts'
+import { planOf } from './view.ts'
 
 export type Deployed = {
   readonly deploymentId: string
@@ -72,17 +74,9 @@ const deployOnce = async (deps: DialectDeps, request: ApiRequest, plan: Plan): P
   const { result } = await together(deps, request, async () => {
     const { record, steps, names, warnings } = await begin(deps, request, plan)
     if (names.length > 0)
-      await operations.objects.put.run(
-        { ...request, requestId: `${request.requestId}.deployment` },
-        {
-          kind: KIND,
-          name: id,
-          labels: {},
-          manifest: { dialect: 'marathon', text: JSON.stringify(record) },
-          lock: 0,
-          deployment: { steps, step: 0 },
-        },
-      )
+      await operations
+        .store(DEPLOYMENT_KIND)
+        .put(request, { name: id, document: record, lock: 0, deployment: { steps, step: 0 } })
     return { version: record.version, only: names.length === 1 ? names[0] : undefined, warnings }
   })
   const row = result.only === undefined ? undefined : gateway.state().workloads.get(result.only)

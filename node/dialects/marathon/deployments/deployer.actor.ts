@@ -1,9 +1,11 @@
 /** On the leader: begins the next step of deployments whose present one is over, and forgets those that are done. */
-import { type Command, type State, type UntimedCommand } from '../../../../scheduler/index.ts'
+
+import { type Command, objectKey, type UntimedCommand } from '../../../../scheduler/index.ts'
 import type { ActorContext, Behavior } from '../../../actor/actor.ts'
 import { pipeEnd } from '../../../actor/pipe-end.ts'
 import type { Consensus } from '../../../consensus/consensus.ts'
-import { deploymentOf, nextOfDeployment } from './steps.ts'
+import { DEPLOYMENT_KIND } from './kind.ts'
+import { nextOfDeployment } from './steps.ts'
 
 export type DeployerDeps = { readonly consensus: Pick<Consensus, 'state' | 'status' | 'submit'> }
 
@@ -16,18 +18,6 @@ const SUBMIT_TIMEOUT_MS = 5_000
 
 export const deployerActor = ({ consensus }: DeployerDeps): Behavior<DeployerMessage> => {
   const writing = new Set<string>()
-  /** Most clusters have none, so all objects are looked at only after one has changed. */
-  let known: { readonly version: unknown; readonly keys: readonly string[] } = { version: null, keys: [] }
-
-  const keysIn = ({ objects }: State): readonly string[] => {
-    const version = 'version' in objects ? objects.version : {}
-    if (version !== known.version)
-      known = {
-        version,
-        keys: [...objects].flatMap(([key, row]) => (deploymentOf(row) === null ? [] : [key])),
-      }
-    return known.keys
-  }
 
   const write = (key: string, commands: readonly UntimedCommand[], ctx: ActorContext<DeployerMessage>) => {
     writing.add(key)
@@ -48,10 +38,10 @@ export const deployerActor = ({ consensus }: DeployerDeps): Behavior<DeployerMes
       ctx.after(CHECK_MS, { type: 'deployer/Check' })
       if (consensus.status().role !== 'leader') return
       const state = consensus.state()
-      for (const key of keysIn(state)) {
-        const row = state.objects.get(key)
-        if (row === undefined || writing.has(key)) continue
-        const commands = nextOfDeployment(state, key, row)
+      for (const row of DEPLOYMENT_KIND.list(state)) {
+        const key = objectKey(row.spec)
+        if (writing.has(key)) continue
+        const commands = nextOfDeployment(state, row)
         if (commands.length > 0) write(key, commands, ctx)
       }
     },

@@ -7,6 +7,7 @@ import { type Route, route } from '../../../api/requests/route.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
 import { changesOf } from '../apps/changes.ts'
 import { deploy, deployedReply } from './deploy.ts'
+import { DEPLOYMENT_KIND } from './kind.ts'
 import { isForced, rewriteDeployment } from './unlock.ts'
 import { openDeployment, openDeployments, viewDeployment } from './view.ts'
 
@@ -20,7 +21,7 @@ export const deploymentRoutes = (deps: DialectDeps): readonly Route[] => {
       return json(own.map(open => viewDeployment(state, open)))
     }),
     route('DELETE', '/v2/deployments/:id', workloads.apply.access, async (request, { id = '' }) => {
-      const row = [...gateway.state().objects.values()].find(each => openDeployment(each)?.id === id)
+      const row = DEPLOYMENT_KIND.list(gateway.state()).find(each => openDeployment(each)?.id === id)
       const open = row === undefined ? null : openDeployment(row)
       if (row === undefined || open === null || !open.names.every(name => isOwn(name, request.caller)))
         throw new Failure('E_NOT_FOUND', `DeploymentPlan ${id} does not exist`)

@@ -1,10 +1,11 @@
 /** Advances a deployment step by step. Pure: the deployer on the leader submits the resulting commands. */
+
 import {
-  type ClusterObject,
-  type Deployment,
   type DeploymentAction,
   isEnded,
   isReady,
+  type ObjectRow,
+  objectKey,
   podsOfWorkload,
   type State,
   type UntimedCommand,
@@ -12,29 +13,24 @@ import {
   wantedSlots,
 } from '../../../../scheduler/index.ts'
 
-export const deploymentOf = ({ spec }: Pick<ClusterObject, 'spec'>): Deployment | null =>
-  spec.type === 'stored' ? (spec.deployment ?? null) : null
-
 /** Returns the commands to apply as one transaction. Empty: the current step waits for pods. */
 export const nextOfDeployment = (
   state: State,
-  key: string,
-  row: ClusterObject,
+  { spec, modifiedIndex, manifests = {} }: ObjectRow,
 ): readonly UntimedCommand[] => {
-  const deployment = deploymentOf(row)
-  if (deployment === null) return []
-  const { spec, modifiedIndex, manifests = {} } = row
+  const { deployment } = spec
+  if (deployment === undefined) return []
   const { steps, step, isCancelled } = deployment
   const present = steps[step] ?? []
   const isOver = isCancelled || present.every(action => isFinished(state, action))
-  const remove = { type: 'object/Remove', key, checkIndex: modifiedIndex } as const
+  const remove = { type: 'object/Remove', key: objectKey(spec), checkIndex: modifiedIndex } as const
   if (isCancelled) return [...steps.slice(step).flatMap(each => resumed(state, each)), remove]
   if (!isOver) return resumed(state, present)
   const next = steps[step + 1]
   if (next === undefined) return [remove]
   const [dialect, text] = Object.entries(manifests)[0] ?? []
   const manifest = dialect === undefined || text === undefined ? {} : { manifest: { dialect, text } }
-  const moved = { ...spec, deployment: { ...deployment, step: step + 1 } } as ClusterObject['spec']
+  const moved = { ...spec, deployment: { ...deployment, step: step + 1 } }
   return [
     { type: 'object/Put', spec: moved, checkIndex: modifiedIndex, ...manifest },
     ...resumed(state, next),

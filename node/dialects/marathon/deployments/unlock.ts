@@ -1,11 +1,13 @@
 /** The lock that a deployment holds on its workloads, and how `force` overrides it. */
-import type { ClusterObject, Deployment } from '../../../../scheduler/index.ts'
+
+import { type ClusterObject, type Deployment, objectKey } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { submit } from '../../../api/operations/operation.ts'
 import { isOwn } from '../../../api/requests/access.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { Failure, hasCode } from '../../../diagnostics/errors.ts'
-import { type DeploymentRecord, KIND, type OpenDeployment, openDeployment } from './view.ts'
+import { DEPLOYMENT_KIND, type DeploymentRecord } from './kind.ts'
+import { type OpenDeployment, openDeployment } from './view.ts'
 
 export const isForced = ({ query }: Pick<ApiRequest, 'query'>): boolean => /^true$/i.test(query.force ?? '')
 
@@ -22,9 +24,9 @@ export const rewriteDeployment = (
 ): Promise<number> =>
   submit(deps, request, {
     type: 'object/Put',
-    spec: { type: 'stored', kind: KIND, name: spec.name, deployment },
+    spec: { type: 'stored', kind: DEPLOYMENT_KIND.name, name: spec.name, deployment },
     checkIndex: modifiedIndex,
-    manifest: { dialect: 'marathon', text: JSON.stringify({ version, ids, pods, before }) },
+    manifest: { dialect: DEPLOYMENT_KIND.dialect, text: JSON.stringify({ version, ids, pods, before }) },
   })
 
 /** With `force`, the new deployment replaces those that lock one of `names`. Throws E_CONFLICT without. */
@@ -33,7 +35,7 @@ export const unlock = async (
   request: ApiRequest,
   names: ReadonlySet<string>,
 ): Promise<void> => {
-  const locking = [...deps.gateway.state().objects.values()].flatMap(row => {
+  const locking = DEPLOYMENT_KIND.list(deps.gateway.state()).flatMap(row => {
     const open = openDeployment(row)
     return open?.names.some(name => names.has(name)) ? [{ row, open }] : []
   })
@@ -72,7 +74,7 @@ const override = async (
     const record = { ...open, before, pods: open.pods.filter(isForeign) }
     await rewriteDeployment(deps, request, row, record, { ...deployment, steps })
   } else {
-    await submit(deps, request, { type: 'object/Remove', key: `${KIND}/${row.spec.name}`, checkIndex: null })
+    await submit(deps, request, { type: 'object/Remove', key: objectKey(row.spec), checkIndex: null })
   }
   // These were paused until their step, which now never comes.
   for (const { workload: name } of deployment.steps.slice(deployment.step).flat())
@@ -85,4 +87,4 @@ const override = async (
 
 /** Whether a write failed because the deployment that it overrides has just ended. */
 export const hasDeploymentEnded = (thrown: unknown): boolean =>
-  hasCode(thrown, 'E_NOT_FOUND') && String(thrown.facts.object).startsWith(`${KIND}/`)
+  hasCode(thrown, 'E_NOT_FOUND') && String(thrown.facts.object).startsWith(DEPLOYMENT_KIND.key(''))

@@ -1,29 +1,9 @@
 /** Deployments that are under way. Pure. */
-import {
-  type ClusterObject,
-  type Deployment,
-  type DeploymentAction,
-  type State,
-} from '../../../../scheduler/index.ts'
+
+import type { ClusterObject, Deployment, DeploymentAction, State } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import { appOfWorkload } from '../names.ts'
-import { deploymentOf } from './steps.ts'
-
-export const KIND = 'deployment'
-
-/** Kept beside the steps, for the way back. */
-export type DeploymentRecord = {
-  /** When it began, which names it. */
-  readonly version: string
-  /** What clients call the workloads. Those that are gone have no other name. */
-  readonly ids: Readonly<Record<string, string>>
-  /** Those that are pods, not apps. */
-  readonly pods: readonly string[]
-  /** The documents before it. Null: there was none. */
-  readonly before: Readonly<Record<string, SavedDocument | null>>
-}
-
-export type SavedDocument = { readonly dialect: string; readonly document: JsonMap }
+import { DEPLOYMENT_KIND, type DeploymentRecord } from './kind.ts'
 
 export type OpenDeployment = DeploymentRecord & {
   readonly id: string
@@ -39,20 +19,16 @@ const ACTIONS: Readonly<Record<DeploymentAction['action'], string>> = {
 }
 
 export const openDeployment = (row: ClusterObject): OpenDeployment | null => {
-  const deployment = deploymentOf(row)
-  const text = row.manifests?.marathon
-  if (deployment === null || text === undefined) return null
+  if (!DEPLOYMENT_KIND.is(row)) return null
+  const { deployment } = row.spec
+  const record = DEPLOYMENT_KIND.documentOf(row)
+  if (deployment === undefined || record === undefined) return null
   const names = deployment.steps.flat().map(({ workload }) => workload)
-  return {
-    ...(JSON.parse(text) as DeploymentRecord),
-    id: row.spec.name.replace(/^.*\//, ''),
-    names,
-    deployment,
-  }
+  return { ...record, id: row.spec.name.replace(/^.*\//, ''), names, deployment }
 }
 
-export const openDeployments = ({ objects }: Pick<State, 'objects'>): readonly OpenDeployment[] =>
-  [...objects.values()].flatMap(row => openDeployment(row) ?? [])
+export const openDeployments = (state: Pick<State, 'objects'>): readonly OpenDeployment[] =>
+  DEPLOYMENT_KIND.list(state).flatMap(row => openDeployment(row) ?? [])
 
 const actionsOf = (
   { ids, pods }: OpenDeployment,

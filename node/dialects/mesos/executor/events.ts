@@ -13,8 +13,7 @@ import {
   type Found,
   idOf,
   isLive,
-  read,
-  TASK,
+  TASK_KIND,
   type TaskRow,
   tasksOfExecutor,
 } from './rows.ts'
@@ -109,8 +108,8 @@ class Tasks {
       if (table === 'workload') mayEnd ||= (after ?? before)?.spec.name === this.#name
       if (table !== 'object') continue
       const object = after ?? before
-      if (object?.spec.type !== 'stored' || object.spec.kind !== TASK) continue
-      const { row } = read<TaskRow>(object)
+      if (!TASK_KIND.is(object)) continue
+      const row = TASK_KIND.documentOf(object)!
       if (row.executor === this.#name) (after === null ? gone : rows).push(row)
     }
     const newest = new Map(rows.map(row => [idOf(row.info, 'task_id'), row]))

@@ -18,7 +18,7 @@ import { reviewLaunch } from '../tasks/review.ts'
 import { type Extracted, extractSecrets, storeSecrets } from '../tasks/secrets.ts'
 import type { TaskKeeper } from '../tasks/task.ts'
 import { agentEndpoints } from './endpoint.ts'
-import { DIALECT, EXECUTOR, type ExecutorRow, type Found, findExecutor, idOf } from './rows.ts'
+import { EXECUTOR_KIND, type ExecutorRow, type Found, findExecutor, idOf } from './rows.ts'
 import { createExecutorToken } from './tokens.ts'
 import { executorSpec, resourcesOf } from './workload.ts'
 import { putTask, resizeExecutor } from './writes.ts'
@@ -97,9 +97,8 @@ export const executorLauncher = (deps: DialectDeps): TaskKeeper['launch'] => {
     const config = { type: 'config', secret: true, name: secret, data } as const
     await submit(deps, request, { type: 'object/Put', spec: config, checkIndex: 0, owner })
     await storeSecrets(deps, request, name, secrets)
-    const row: ExecutorRow = { framework, info, agentId, secretHash }
-    const manifest = { dialect: DIALECT, text: JSON.stringify(row) }
-    await operations.objects.put.run(request, { kind: EXECUTOR, name, labels: {}, manifest, lock: 0, owner })
+    const document = { framework, info, agentId, secretHash }
+    await operations.store(EXECUTOR_KIND).put(request, { name, document, lock: 0, owner })
     return name
   }
 

@@ -1,7 +1,9 @@
 /** What the cluster keeps of executors and their tasks, as stored objects. Any node can answer for them. */
 import {
   type ClusterObject,
+  defineKind,
   isEnded,
+  type ObjectKind,
   type Pod,
   podsOfWorkload,
   type State,
@@ -9,9 +11,8 @@ import {
 import { type JsonMap, mapOf } from '../../../api/manifests/json.ts'
 import { workloadOfTask } from '../tasks/names.ts'
 
-export const TASK = 'mesos-task'
-export const EXECUTOR = 'mesos-executor'
-export const DIALECT = 'mesos'
+export const TASK_KIND = defineKind<TaskRow>('mesos-task', 'mesos')
+export const EXECUTOR_KIND = defineKind<ExecutorRow>('mesos-executor', 'mesos')
 
 /** An executor on one node. Its workload has the same name. */
 export type ExecutorRow = {
@@ -45,43 +46,31 @@ export type Found<Row> = {
   readonly row: Row
 }
 
-/** Rows are immutable, so their text is read once. */
-const parsed = new WeakMap<ClusterObject, unknown>()
-
-export const read = <Row>(object: ClusterObject): Found<Row> => {
-  const known = parsed.get(object) ?? JSON.parse(object.manifests?.[DIALECT] ?? '{}')
-  parsed.set(object, known)
-  return { name: object.spec.name, object, row: known as Row }
-}
+const found = <Row>(kind: ObjectKind<Row>, object: ClusterObject): Found<Row> => ({
+  name: object.spec.name,
+  object,
+  row: kind.documentOf(object)!,
+})
 
 /** `{ "value": "…" }`, as Mesos writes all ids. */
 export const idOf = (message: JsonMap, field: string): string => String(mapOf(message, field).value ?? '')
 
-export const findTask = ({ objects }: State, framework: string, id: string): Found<TaskRow> | null => {
-  const object = objects.get(`${TASK}/${workloadOfTask(framework, id)}`)
-  return object === undefined ? null : read<TaskRow>(object)
-}
-
-/** Of one kind, in the namespace of a framework. */
-export const rowsWith = <Row>({ objects }: State, kind: string, framework: string): readonly Found<Row>[] => {
-  // Not `inNamespace`: its empty prefix for `default` would match every namespace.
-  const start = `${kind}/${framework}/`
-  const found: Found<Row>[] = []
-  for (const [key, object] of objects) if (key.startsWith(start)) found.push(read<Row>(object))
-  return found
+export const findTask = (state: State, framework: string, id: string): Found<TaskRow> | null => {
+  const object = TASK_KIND.get(state, workloadOfTask(framework, id))
+  return object === undefined ? null : found(TASK_KIND, object)
 }
 
 /** Of the namespace of a framework. */
 export const tasksOf = (state: State, framework: string): readonly Found<TaskRow>[] =>
-  rowsWith<TaskRow>(state, TASK, framework)
+  TASK_KIND.list(state, framework).map(object => found(TASK_KIND, object))
 
 export const executorsOf = (state: State, framework: string): readonly Found<ExecutorRow>[] =>
-  rowsWith<ExecutorRow>(state, EXECUTOR, framework)
+  EXECUTOR_KIND.list(state, framework).map(object => found(EXECUTOR_KIND, object))
 
 /** By the name of its workload. */
-export const executorNamed = ({ objects }: State, name: string): Found<ExecutorRow> | null => {
-  const object = objects.get(`${EXECUTOR}/${name}`)
-  return object === undefined ? null : read<ExecutorRow>(object)
+export const executorNamed = (state: State, name: string): Found<ExecutorRow> | null => {
+  const object = EXECUTOR_KIND.get(state, name)
+  return object === undefined ? null : found(EXECUTOR_KIND, object)
 }
 
 export const tasksOfExecutor = (state: State, { name }: Pick<Found<ExecutorRow>, 'name'>) =>

@@ -7,7 +7,7 @@ import type { ApiRequest } from '../../../api/requests/request.ts'
 import { hasOwnExecutor } from '../tasks/review.ts'
 import type { Task, TaskKeeper } from '../tasks/task.ts'
 import { executorLauncher } from './launch.ts'
-import { type Found, findTask, TASK, type TaskRow, tasksOf } from './rows.ts'
+import { type Found, findTask, TASK_KIND, type TaskRow, tasksOf } from './rows.ts'
 import { hasEnded, statusesOf, viewTask } from './statuses.ts'
 import { putTask } from './writes.ts'
 
@@ -53,7 +53,7 @@ export const executorTasks = (deps: DialectDeps): TaskKeeper => {
       }),
     async forget(request, task) {
       const found = findTask(gateway.state(), task.framework, task.id)
-      if (found !== null) await operations.objects.remove.run(request, { kind: TASK, name: found.name })
+      if (found !== null) await operations.store(TASK_KIND).remove(request, found.name)
     },
   }
 }

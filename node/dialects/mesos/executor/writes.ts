@@ -2,29 +2,20 @@
 import type { ClusterObject } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
-import { DIALECT, type ExecutorRow, type Found, TASK, type TaskRow, tasksOfExecutor } from './rows.ts'
+import { type ExecutorRow, type Found, TASK_KIND, type TaskRow, tasksOfExecutor } from './rows.ts'
 import { hasEnded } from './statuses.ts'
 import { inItsName, resourcesOf, withResources } from './workload.ts'
 
 export const putTask = async (
-  { operations: { objects } }: Pick<DialectDeps, 'operations'>,
+  { operations }: Pick<DialectDeps, 'operations'>,
   request: ApiRequest,
   name: string,
   row: TaskRow,
   before: ClusterObject | null,
 ): Promise<void> => {
   // A wait for the leader would let others change the row. The lock tells when it is outdated.
-  await objects.put.run(
-    { ...request, consistency: 'local' },
-    {
-      kind: TASK,
-      name,
-      labels: {},
-      manifest: { dialect: DIALECT, text: JSON.stringify(row) },
-      lock: before?.modifiedIndex ?? 0,
-      owner: `workload/${row.executor}`,
-    },
-  )
+  const input = { name, document: row, lock: before?.modifiedIndex ?? 0, owner: `workload/${row.executor}` }
+  await operations.store(TASK_KIND).put({ ...request, consistency: 'local' }, input)
 }
 
 /** What the executor and its tasks take together, now that one more or less runs. Throws E_CONFLICT without room on the node. */

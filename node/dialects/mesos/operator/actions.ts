@@ -16,7 +16,7 @@ const agentOf = (call: JsonMap): { readonly name: string } => ({ name: String(ma
 
 export const actionsOf = (deps: DialectDeps, viewer: Viewer): Readonly<Record<string, Action>> => {
   const { gateway, operations } = deps
-  const { nodes, objects } = operations
+  const { nodes } = operations
   const maintenance = maintenanceOf(deps)
   const reservations = reservationChanges(deps)
   return {
@@ -56,7 +56,7 @@ export const actionsOf = (deps: DialectDeps, viewer: Viewer): Readonly<Record<st
       if (findFramework(gateway.state(), id) === null)
         throw notFound({ message: `there is no framework ${id}`, try: 'GET_FRAMEWORKS' })
       viewer.record(id)
-      await objects.remove.run(request, { kind: FRAMEWORK_KIND, name: frameworkName(id) })
+      await operations.store(FRAMEWORK_KIND).remove(request, frameworkName(id))
       viewer.record(id)
     },
   }

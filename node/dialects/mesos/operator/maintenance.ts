@@ -1,5 +1,5 @@
 /** Maintenance: a machine in the schedule is drained when its maintenance begins, and takes pods again when it ends. */
-import type { Node, State } from '../../../../scheduler/index.ts'
+import { defineKind, type Node, type State } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import { mapOf, mapsOf } from '../../../api/manifests/json.ts'
@@ -8,14 +8,10 @@ import type { ApiRequest } from '../../../api/requests/request.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
 import { membersOf } from './view.ts'
 
-const KIND = 'maintenance'
+const MAINTENANCE_KIND = defineKind<JsonMap>('maintenance', 'mesos')
 const NAME = 'schedule'
-const DIALECT = 'mesos'
 
-export const scheduleOf = ({ objects }: State): JsonMap => {
-  const text = objects.get(`${KIND}/${NAME}`)?.manifests?.[DIALECT]
-  return text === undefined ? {} : (JSON.parse(text) as JsonMap)
-}
+export const scheduleOf = (state: State): JsonMap => MAINTENANCE_KIND.read(state, NAME) ?? {}
 
 const machinesOf = (schedule: JsonMap): readonly JsonMap[] =>
   mapsOf(schedule.windows).flatMap(window => mapsOf(window.machine_ids))
@@ -89,13 +85,7 @@ export const maintenanceOf = (deps: DialectDeps) => {
   const { gateway, operations } = deps
 
   const put = (request: ApiRequest, schedule: JsonMap) =>
-    operations.objects.put.run(request, {
-      kind: KIND,
-      name: NAME,
-      labels: {},
-      lock: null,
-      manifest: { dialect: DIALECT, text: JSON.stringify(schedule) },
-    })
+    operations.store(MAINTENANCE_KIND).put(request, { name: NAME, document: schedule })
 
   /** All machines must be as `isReady` says. */
   const change = (

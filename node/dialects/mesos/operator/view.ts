@@ -2,7 +2,7 @@
 import { compareText, type Node, namespaceOf, type State } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { mapOf } from '../../../api/manifests/json.ts'
-import { FRAMEWORK_KIND, frameworkKey, infoOf } from '../scheduler/frameworks.ts'
+import { FRAMEWORK_KIND, frameworkKey } from '../scheduler/frameworks.ts'
 import { isEndStatus } from '../scheduler/statuses.ts'
 import { idOfTask, rowsOf } from '../tasks/document.ts'
 import { statusesOf } from '../tasks/statuses.ts'
@@ -64,8 +64,8 @@ export const createViewer = (
   const read = (id: string): FrameworkView | null => {
     const state = gateway.state()
     const row = state.objects.get(frameworkKey(id))
-    const info = infoOf(row)
-    if (row === undefined || info === null) return null
+    const info = FRAMEWORK_KIND.documentOf(row)
+    if (row === undefined || info === undefined) return null
     return {
       id,
       info,
@@ -80,9 +80,7 @@ export const createViewer = (
     }
   }
   const frameworkIds = (): readonly string[] =>
-    [...gateway.state().objects.values()].flatMap(({ spec }) =>
-      spec.type === 'stored' && spec.kind === FRAMEWORK_KIND ? [namespaceOf(spec.name)] : [],
-    )
+    FRAMEWORK_KIND.list(gateway.state()).map(({ spec }) => namespaceOf(spec.name))
   const framework = (id: string): FrameworkView | null => {
     const view = read(id)
     if (view === null) history.complete(id, clock.wallMs())

@@ -2,9 +2,7 @@
 import {
   type Node,
   type NodeId,
-  RESERVATION_KIND,
   type Resources,
-  reservationKey,
   reservedOn,
   type State,
   unusedOn,
@@ -16,7 +14,7 @@ import { together } from '../../../api/operations/operation.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { conflict, notFound } from '../../../diagnostics/errors.ts'
 import { type Entry, minus, partsOf, plus, volumeOf, withoutVolume, withVolume } from './entries.ts'
-import { entriesOn, freeDiskOf, manifestOf } from './offered.ts'
+import { ENTRIES_KIND, entriesOn, freeDiskOf } from './offered.ts'
 
 const agentOf = ({ nodes }: State, id: string): Node => {
   const node = nodes.get(id as NodeId)
@@ -85,16 +83,10 @@ export const reservationChanges = (
       const state = gateway.state()
       const node = agentOf(state, agent)
       const entries = await next(state, node)
-      const row = { kind: RESERVATION_KIND.name, name: node.id }
-      if (entries.length === 0) await operations.objects.remove.run(request, row)
-      else
-        await operations.objects.put.run(request, {
-          ...row,
-          labels: {},
-          lock: state.objects.get(reservationKey(node.id))?.modifiedIndex ?? 0,
-          manifest: manifestOf(entries),
-          reserved: partsOf(entries),
-        })
+      const store = operations.store(ENTRIES_KIND)
+      const lock = ENTRIES_KIND.get(state, node.id)?.modifiedIndex ?? 0
+      if (entries.length === 0) await store.remove(request, node.id)
+      else await store.put(request, { name: node.id, document: entries, lock, reserved: partsOf(entries) })
       await also(request)
     })
 

@@ -1,10 +1,11 @@
 /** What of the reserved resources of a node is free for an offer. Pure. */
 import {
+  defineKind,
   type Node,
   type NodeId,
   type Offer,
   podsOfNode,
-  reservationKey,
+  RESERVATION_KIND,
   type State,
 } from '../../../../scheduler/index.ts'
 import { type JsonMap, mapOf } from '../../../api/manifests/json.ts'
@@ -13,23 +14,20 @@ import { documentOf } from '../tasks/document.ts'
 import { isDone } from '../tasks/ends.ts'
 import { type Entry, reservedEntries, volumeOf, without } from './entries.ts'
 
-const DIALECT = 'mesos'
+/** The scheduler reads the amounts in the row. The document has the resources as frameworks sent them. */
+export const ENTRIES_KIND = defineKind<readonly Entry[]>(RESERVATION_KIND.name, 'mesos')
 const MIB = 1024 ** 2
 const GIGABYTE = 1e9
 
 /** Of all roles. */
-export const entriesOn = ({ objects }: Pick<State, 'objects'>, node: NodeId): readonly Entry[] => {
-  const text = objects.get(reservationKey(node))?.manifests?.[DIALECT]
-  return text === undefined ? [] : (JSON.parse(text) as readonly Entry[])
-}
+export const entriesOn = (state: Pick<State, 'objects'>, node: NodeId): readonly Entry[] =>
+  ENTRIES_KIND.read(state, node) ?? []
 
 /** In MiB, without what is reserved. Pods share the disk of their node, and none start there when it is full. 0: the node has not told its size. */
 export const freeDiskOf = (state: Pick<State, 'objects'>, { id, attributes }: Node): number => {
   const all = Math.floor((Number(attributes?.['node.disk'] ?? 0) * GIGABYTE) / MIB)
   return entriesOn(state, id).reduce((left, { name, value }) => (name === 'disk' ? left - value : left), all)
 }
-
-export const manifestOf = (entries: readonly Entry[]) => ({ dialect: DIALECT, text: JSON.stringify(entries) })
 
 /** Those that no task of the node names. */
 export const unnamedEntries = (

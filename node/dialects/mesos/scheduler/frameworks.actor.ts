@@ -2,10 +2,12 @@
  * On the leader: keeps the share of frameworks whose schedulers have just gone, because most of them come back after the death of a node. Removes
  * those that have been away for too long, with all that they run.
  */
-import type { ClusterObject, OfferBook, State, Stored } from '../../../../scheduler/index.ts'
+
+import { type ObjectRow, type OfferBook, objectKey } from '../../../../scheduler/index.ts'
 import type { ActorContext, Behavior } from '../../../actor/actor.ts'
 import { pipeEnd } from '../../../actor/pipe-end.ts'
 import type { Consensus } from '../../../consensus/consensus.ts'
+import { FRAMEWORK_KIND } from './frameworks.ts'
 
 export type FrameworksDeps = {
   readonly consensus: Pick<Consensus, 'state' | 'status' | 'submit'>
@@ -23,35 +25,21 @@ const AWAY_MS_MIN = 30_000
 /** Without its offers, others would take its share and not give it back. */
 const SHARE_KEPT_MS = 10_000
 
-const isFramework = (spec: ClusterObject['spec']): spec is ClusterObject['spec'] & Stored =>
-  spec.type === 'stored' && spec.kind === 'framework'
-
 export const frameworksActor = ({ consensus, offers }: FrameworksDeps): Behavior<FrameworksMessage> => {
   const removing = new Set<string>()
   /** On the monotonic clock. */
   const awaySinceMs = new Map<string, number>()
   /** Those whose share is kept, and what ends it. A scheduler that comes back takes its place. */
   const kept = new Map<string, () => void>()
-  let known: { readonly version: unknown; readonly keys: readonly string[] } = { version: null, keys: [] }
-
-  const keysIn = ({ objects }: State): readonly string[] => {
-    const version = 'version' in objects ? objects.version : {}
-    if (version !== known.version)
-      known = { version, keys: [...objects].flatMap(([key, { spec }]) => (isFramework(spec) ? [key] : [])) }
-    return known.keys
-  }
 
   const release = (key: string): void => {
     kept.get(key)?.()
     kept.delete(key)
   }
 
-  const check = (
-    key: string,
-    { spec, modifiedIndex }: ClusterObject,
-    ctx: ActorContext<FrameworksMessage>,
-  ) => {
-    if (!isFramework(spec) || removing.has(key)) return
+  const check = ({ spec, modifiedIndex }: ObjectRow, ctx: ActorContext<FrameworksMessage>) => {
+    const key = objectKey(spec)
+    if (removing.has(key)) return
     const id = spec.name.slice(0, spec.name.indexOf('/'))
     if (offers.isSeeking(id) && !kept.has(key)) return void awaySinceMs.delete(key)
     const nowMs = ctx.monotonicMs()
@@ -88,10 +76,7 @@ export const frameworksActor = ({ consensus, offers }: FrameworksDeps): Behavior
       if (consensus.status().role !== 'leader') return
       const { objects } = consensus.state()
       for (const key of kept.keys()) if (!objects.has(key)) release(key)
-      for (const key of keysIn(consensus.state())) {
-        const row = objects.get(key)
-        if (row !== undefined) check(key, row, ctx)
-      }
+      for (const row of FRAMEWORK_KIND.list({ objects })) check(row, ctx)
     },
   }
 }

@@ -81,7 +81,7 @@ export const schedulerRoutes = (deps: DialectDeps): readonly Route[] => {
     async TEARDOWN(request, framework, _call, connected) {
       connected?.close()
       viewer.record(framework)
-      await operations.objects.remove.run(request, { kind: FRAMEWORK_KIND, name: frameworkName(framework) })
+      await operations.store(FRAMEWORK_KIND).remove(request, frameworkName(framework))
       viewer.record(framework)
     },
   }

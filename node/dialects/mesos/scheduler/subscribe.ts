@@ -15,7 +15,7 @@ import { contentTypeOf, recordOf, requireCallBody, writeMessage } from '../messa
 import { masterInfo, ownRow } from '../operator/master.ts'
 import type { Viewer } from '../operator/view.ts'
 import { parseOfferConstraints } from './constraints.ts'
-import { checkId, frameworkKey, REMOVED, rolesOf, rowOf } from './frameworks.ts'
+import { checkId, FRAMEWORK_KIND, frameworkKey, REMOVED, rolesOf, rowOf } from './frameworks.ts'
 import { STREAM_ID } from './leader.ts'
 import { HEARTBEAT_MS } from './session.ts'
 import type { Connected, Sessions, Settings } from './sessions.ts'
@@ -94,7 +94,7 @@ export const createSubscriber = (deps: DialectDeps, sessions: Sessions, viewer: 
         return { framework: id, reply: { status: 200, headers, body: streamOf(error) } }
       }
       const write = { ...request, requestId: `${request.requestId}.${streamId}` }
-      await operations.objects.put.run(write, rowOf(id, settings.info, streamId))
+      await operations.store(FRAMEWORK_KIND).put(write, rowOf(id, settings.info, streamId))
       // A session on a node that has just lost its leadership would never get an offer, nor end.
       if (!book.isOpen) throw new Failure('E_NO_LEADER', 'the leader has changed')
       const subscribed = {
@@ -127,7 +127,7 @@ export const createSubscriber = (deps: DialectDeps, sessions: Sessions, viewer: 
       // The lock keeps an update from reviving a framework that is being removed.
       const lock = (await stateToChange(deps, request)).objects.get(frameworkKey(id))?.modifiedIndex
       if (lock === undefined) throw invalid('Framework cannot be found')
-      await operations.objects.put.run(request, { ...rowOf(id, info, session.id), lock })
+      await operations.store(FRAMEWORK_KIND).put(request, { ...rowOf(id, info, session.id), lock })
       if (sessions.find(id)?.session !== session) return warnings
       session.info = info
       book.update(id, { roles, suppressed, admits })

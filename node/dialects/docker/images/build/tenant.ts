@@ -67,8 +67,7 @@ export const checkTenantRequest = (
 }
 
 const hasComputeLimit = (state: State, namespace: string): boolean => {
-  const share = SHARE_KIND.get(state, shareObjectOf(namespace))?.spec
-  if (share?.type === 'stored' && share.share?.limit !== undefined) return true
+  if (SHARE_KIND.get(state, shareObjectOf(namespace))?.spec.share?.limit !== undefined) return true
   return quotasOf(state, namespace).some(({ hard }) =>
     Object.keys(hard).some(name => /(cpu|memory)$/.test(name)),
   )

@@ -8,13 +8,14 @@ import { AGE, NAME } from '../../columns.ts'
 import type { KubernetesDeps } from '../../deps.ts'
 import { notFound } from '../../errors.ts'
 import { type Column, changesOfRows, type Kind, kindNames, type WriteInput } from '../../kind.ts'
-import { type KubernetesObject, manifestOf, writtenIn } from '../../object.ts'
+import { defineRows, type KubernetesObject } from '../../object.ts'
 import { attributeOf, effectOf } from '../../pods/place/node-labels.ts'
 import { asOne } from '../../requests/as-one.ts'
 import { gitVersionOf } from '../../version.ts'
 import { isUnschedulable, labelsOfNode, type NodeNotes, nodeObject } from './view.ts'
 
 const NAMES = kindNames('v1', 'Node', { shortNames: ['no'], isNamespaced: false })
+const NOTES_KIND = defineRows<NodeNotes>(NAMES.plural)
 
 export const nodeKind = (deps: KubernetesDeps): Kind => {
   const { gateway, operations, members } = deps
@@ -54,13 +55,7 @@ export const nodeKind = (deps: KubernetesDeps): Kind => {
     const notes = { annotations: metadata.annotations, managedFields: metadata.managedFields }
     const known = { annotations: before?.metadata.annotations, managedFields: before?.metadata.managedFields }
     if (JSON.stringify(notes) === JSON.stringify(known)) return
-    await operations.objects.put.run(call(2), {
-      kind: NAMES.plural,
-      name: node.name,
-      labels: {},
-      manifest: manifestOf(notes),
-      lock: null,
-    })
+    await operations.store(NOTES_KIND).put(call(2), { name: node.name, document: notes as NodeNotes })
   }
 
   const kind: Kind = {
@@ -110,8 +105,7 @@ const taintOf = ({ key, value = '', effect }: NonNullable<NodeSpec['taints']>[nu
 const present = ({ nodes }: State): readonly Node[] =>
   [...nodes.values()].filter(({ state }) => state !== 'left')
 
-const notesOf = ({ objects }: State, { name }: Node): NodeNotes =>
-  writtenIn(objects.get(`${NAMES.plural}/${name}`)) as NodeNotes
+const notesOf = (state: State, { name }: Node): NodeNotes => NOTES_KIND.read(state, name) ?? {}
 
 /** Null removes a label. Those that the cluster gives cannot be changed. */
 const changedLabels = (

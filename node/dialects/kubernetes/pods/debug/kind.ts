@@ -8,11 +8,11 @@ import { duplicate, forbiddenField, notThere, problemsIn, required } from '../..
 import { absent, check, label, mapsOf, needed } from '../../checks/rules.ts'
 import type { KubernetesDeps } from '../../deps.ts'
 import { type FieldProblem, type Kind, partVerbs, type Subresource } from '../../kind.ts'
-import { type KubernetesObject, manifestOf } from '../../object.ts'
+import type { KubernetesObject } from '../../object.ts'
 import { readHandlers } from '../../requests/read.ts'
 import { writeHandlers } from '../../requests/write.ts'
 import { timeOf } from '../../row-metadata.ts'
-import { DEBUGGERS, type Debugger, debuggersOf, rowOfPod } from './rows.ts'
+import { DEBUGGERS, DEBUGGERS_KIND, type Debugger, debuggersOf, rowOfPod } from './rows.ts'
 
 const FIELD = 'ephemeralContainers'
 
@@ -76,11 +76,9 @@ export const writeDebuggers = async (
   const debuggers = change(debuggersOf(state, { name, namespace, uid }))
   const owner = { apiVersion: 'v1', kind: 'Pod', name, uid }
   const document = { metadata: { name, namespace, ownerReferences: [owner] }, debuggers }
-  await operations.objects.put.run(request, {
-    kind: DEBUGGERS,
+  await operations.store(DEBUGGERS_KIND).put(request, {
     name: inNamespace(namespace, name),
-    labels: {},
-    manifest: manifestOf(document),
+    document,
     lock: rowOfPod(state, { name, namespace })?.modifiedIndex ?? 0,
   })
 }

@@ -4,8 +4,7 @@
  */
 import { type ClusterObject, inNamespace, type State } from '../../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../../api/manifests/json.ts'
-import { memoized } from '../../memoized.ts'
-import { type KubernetesObject, writtenIn } from '../../object.ts'
+import { defineRows, type KubernetesObject } from '../../object.ts'
 
 /** Of the rows: no client sees them as objects. */
 export const DEBUGGERS = 'ephemeralcontainers'
@@ -21,32 +20,32 @@ export type Debugger = {
 /** The document of a row. It names the pod as the owner, so that the row goes with it. */
 type DebuggersDocument = Pick<KubernetesObject, 'metadata'> & { readonly debuggers: readonly Debugger[] }
 
-const documentOfRow = memoized(
-  (row: ClusterObject): DebuggersDocument => ({ metadata: { name: '' }, debuggers: [], ...writtenIn(row) }),
-)
+export const DEBUGGERS_KIND = defineRows<DebuggersDocument>(DEBUGGERS)
 
 type PodName = { readonly namespace?: string; readonly name: string }
 
 export const rowOfPod = (
   state: Pick<State, 'objects'>,
   { namespace = '', name }: PodName,
-): ClusterObject | undefined => state.objects.get(`${DEBUGGERS}/${inNamespace(namespace, name)}`)
+): ClusterObject | undefined => DEBUGGERS_KIND.get(state, inNamespace(namespace, name))
 
 /** `metadata`: of the pod. A former pod may have had its name. */
 export const debuggersOf = (
   state: Pick<State, 'objects'>,
   metadata: KubernetesObject['metadata'],
 ): readonly Debugger[] => {
-  const row = rowOfPod(state, metadata)
-  if (row === undefined) return []
-  const { metadata: own, debuggers } = documentOfRow(row)
-  return own.ownerReferences?.[0]?.uid === metadata.uid ? debuggers : []
+  const document = DEBUGGERS_KIND.documentOf(rowOfPod(state, metadata))
+  return document !== undefined && document.metadata.ownerReferences?.[0]?.uid === metadata.uid
+    ? document.debuggers
+    : []
 }
 
 /** Whether a pod of this name has, or had, such a container. */
 export const isDebugger = (state: Pick<State, 'objects'>, pod: PodName, container: string): boolean => {
   const row = rowOfPod(state, pod)
-  return row !== undefined && documentOfRow(row).debuggers.some(({ spec }) => spec.name === container)
+  return (
+    row !== undefined && DEBUGGERS_KIND.documentOf(row)!.debuggers.some(({ spec }) => spec.name === container)
+  )
 }
 
 const stateOf = ({ createdAt, end }: Debugger, phase: string): JsonMap => {

@@ -1,6 +1,7 @@
 /** A pod as clients read it. */
 import {
   isEnded,
+  memoized,
   type Pod,
   type PodTemplate,
   type Revision,
@@ -16,7 +17,6 @@ import { type JsonMap, omitEmpty } from '../../../../api/manifests/json.ts'
 import { mergeRules } from '../../../../api/manifests/merge.ts'
 import { shownDocument, type Translation } from '../../../../api/manifests/rule.ts'
 import { ownerOfPod } from '../../controllers/pod-owner.ts'
-import { memoized } from '../../memoized.ts'
 import { DIALECT, type KubernetesObject, type Metadata } from '../../object.ts'
 import { timeOf, withOutput } from '../../row-metadata.ts'
 import { withAdmitted } from '../admitted.ts'

@@ -5,7 +5,7 @@ import { createOperations } from '../../../../../node/api/operations/operations.
 import type { Reply } from '../../../../../node/api/requests/reply.ts'
 import type { ApiRequest } from '../../../../../node/api/requests/request.ts'
 import { operatorRoutes } from '../../../../../node/dialects/mesos/operator/routes.ts'
-import { rowOf } from '../../../../../node/dialects/mesos/scheduler/frameworks.ts'
+import { FRAMEWORK_KIND, rowOf } from '../../../../../node/dialects/mesos/scheduler/frameworks.ts'
 import { replyText } from '../../../../../node/peers/forwarding.ts'
 import { FRAMEWORK, start as startTasks } from '../tasks/world.ts'
 
@@ -13,7 +13,7 @@ export const operatorWorld = async () => {
   const info = { ...FRAMEWORK, role: 'eng', name: 'spark', hostname: 'box' }
   const tasks = startTasks(info)
   const deps = { ...tasks.deps, operations: createOperations(tasks.deps) }
-  await deps.operations.objects.put.run(tasks.request(), rowOf('f1', info))
+  await deps.operations.store(FRAMEWORK_KIND).put(tasks.request(), rowOf('f1', info))
   const routes = operatorRoutes(deps)
   const send = async (method: string, path: string, more: Partial<ApiRequest> = {}): Promise<Reply> => {
     const found = routes.find(each => each.method === method && each.path === path)

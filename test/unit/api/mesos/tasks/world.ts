@@ -55,7 +55,7 @@ export const start = (framework = FRAMEWORK) => {
   let requestCount = 0
   const request = (): ApiRequest =>
     ({ caller, requestId: `r${++requestCount}`, signal: new AbortController().signal }) as ApiRequest
-  const subscribe = () => operations.objects.put.run(request(), rowOf('f1', framework))
+  const subscribe = () => operations.store(FRAMEWORK_KIND).put(request(), rowOf('f1', framework))
   const task = (id: string): Task => {
     const found = keeper.find(log.state, 'f1', id)
     if (found === null) throw new Error(`there is no task ${id}`)
@@ -74,8 +74,7 @@ export const start = (framework = FRAMEWORK) => {
       await subscribe()
       await keeper.launch(request(), framework, tasks)
     },
-    leave: () =>
-      operations.objects.remove.run(request(), { kind: FRAMEWORK_KIND, name: frameworkName('f1') }),
+    leave: () => operations.store(FRAMEWORK_KIND).remove(request(), frameworkName('f1')),
     pass(ms: number): void {
       nowMs += ms
     },
