@@ -23,7 +23,7 @@ import { type Consistency, consistencyText } from './consistency.ts'
 import { createFreshness, type Freshness } from './freshness.ts'
 import { requireUpgrade } from './require-upgrade.ts'
 import { type Gap, type WatchOptions, watchEntries } from './watch.ts'
-import { createTogether, type Write } from './writes.ts'
+import { createTransactions, type Write } from './writes.ts'
 
 export type { UntimedCommand, Write }
 
@@ -36,8 +36,9 @@ export type Gateway = {
   /**
    * All that `act` writes becomes one log entry: it happens as a whole, or not at all. Until then only `act` sees it. `act` reads the state itself,
    * because it runs again when another write comes first. While a member speaks protocol 3, each write is an entry of its own.
+   * The writes of `act` may share one request id: the transaction numbers them.
    */
-  together<Result>(
+  transaction<Result>(
     write: Write,
     act: () => Promise<Result>,
   ): Promise<{ readonly index: number; readonly result: Result }>
@@ -71,17 +72,21 @@ export const createGateway = ({ consensus, clock }: { consensus: Consensus; cloc
     if (outcome.ok) return outcome.index
     throw refused(outcome.refusal, intent, consensus.state())
   }
-  const { draft, together, wrote } = createTogether({ clock, state: () => consensus.state(), submit })
+  const { draft, transaction, submitAlone } = createTransactions({
+    clock,
+    state: () => consensus.state(),
+    submit,
+  })
   const state = (): State => draft()?.state() ?? consensus.state()
   return {
     async submit(intent, write) {
       const own = draft()
-      if (own === null) return wrote(await submit(intent, write))
+      if (own === null) return submitAlone(intent, write)
       const refusal = own.add(intent)
       if (refusal !== null) throw refused(refusal, intent, own.state())
       return TRIED_INDEX
     },
-    together,
+    transaction,
     commit: async () => draft()?.commit(),
     async read(consistency, timeoutMs) {
       if (!isFreshEnough(freshness, consistency))

@@ -44,8 +44,7 @@ export const containerOperations = (deps: OperationDeps) => {
         return { apply: { spec: { ...row.spec, ttlAfterEndMs: 0 }, stopped: true }, dependsOnRow: true }
       }
       const { index } = await together(deps, call, async () => {
-        const first = { ...call, requestId: `${call.requestId}.stop` }
-        await write(first, { type: 'workload/Stop', name, ...graceOf(input) })
+        await write(call, { type: 'workload/Stop', name, ...graceOf(input) })
         await applyComputed(deps.gateway, { name, lock: null, compute }, writeOf(call))
       })
       return index

@@ -2,13 +2,14 @@
  * The common form of operations. Dialects call them to read or change the cluster, and only translate. An operation declares
  * its role and permission, checks them, keeps the rules that protect the cluster, and returns a typed result.
  */
-import { createHash } from 'node:crypto'
+
 import type { State } from '../../../scheduler/index.ts'
 import type { ConnectivityReport } from '../../peers/connectivity-message.ts'
 import type { PeerApi } from '../../peers/peer-api.ts'
 import type { ApiDeps } from '../deps.ts'
 import type { Consistency } from '../gateway/consistency.ts'
 import type { Gateway, UntimedCommand, Write } from '../gateway/gateway.ts'
+import { shortId } from '../gateway/writes.ts'
 import type { Logins } from '../logins/logins.ts'
 import { type Access, checkCaller } from '../requests/access.ts'
 import type { RequestCounts } from '../requests/counts.ts'
@@ -67,12 +68,6 @@ export type Written = {
 
 export const WRITE_TIMEOUT_MS = 10_000
 
-/** The log drops requests with longer ids. Some dialects put names into them. */
-const REQUEST_ID_LENGTH_MAX = 128
-
-const shortId = (id: string): string =>
-  id.length <= REQUEST_ID_LENGTH_MAX ? id : createHash('sha256').update(id).digest('hex')
-
 /** With the request's id, in the name of its caller. */
 export const writeOf = ({ caller, requestId, timeoutMs = WRITE_TIMEOUT_MS }: Call): Write => ({
   by: authorOf(caller),
@@ -89,10 +84,10 @@ export const submit = (
 
 /** All writes of `act` become one log entry, see `Gateway`. */
 export const together = <Result>(
-  { gateway }: { readonly gateway: Pick<Gateway, 'together'> },
+  { gateway }: { readonly gateway: Pick<Gateway, 'transaction'> },
   call: Call,
   act: () => Promise<Result>,
-): Promise<{ readonly index: number; readonly result: Result }> => gateway.together(writeOf(call), act)
+): Promise<{ readonly index: number; readonly result: Result }> => gateway.transaction(writeOf(call), act)
 
 /** For a write that depends on the present state. */
 export const stateToChange = (

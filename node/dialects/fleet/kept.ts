@@ -88,14 +88,13 @@ export const keptUnits = (deps: DialectDeps) => {
       })
     }
     const { name, document } = serviceOfTemplate(found.document)
-    const own = { ...request, requestId: `${request.requestId}.service` }
     const state = gateway.state()
     if (!isOn) {
       if (state.workloads.has(ownName(name.workload, request.caller)))
-        await workloads.remove.run(own, { name: name.workload })
+        await workloads.remove.run(request, { name: name.workload })
       return []
     }
-    const { warnings } = await workloads.applyDocument.run(own, {
+    const { warnings } = await workloads.applyDocument.run(request, {
       name: name.workload,
       document: {
         ...withPresentRules(document),
@@ -146,7 +145,7 @@ export const keptUnits = (deps: DialectDeps) => {
     const { [type]: _former, ...document } = withPresentRules(shownDocument(UNITS, workload) as JsonMap)
     const next = { ...document, ...(isTriggered ? { [type]: linesOfTriggers(type, triggers) } : {}) }
     if (!isOn && !isReadable(next)) {
-      await stopUnit(deps, { ...request, requestId: `${request.requestId}.service` }, workload)
+      await stopUnit(deps, request, workload)
       return []
     }
     const { kind } = UNITS.read(next, null)
@@ -154,22 +153,16 @@ export const keptUnits = (deps: DialectDeps) => {
     if (kind !== workload.spec.kind) {
       if (!workload.stopped && isOn)
         throw conflict({ message: `${service.whole} runs already`, try: `fleetctl stop ${service.whole}` })
-      await workloads.remove.run(
-        { ...request, requestId: `${request.requestId}.former` },
-        { name: service.workload },
-      )
+      await workloads.remove.run(request, { name: service.workload })
     }
-    const { warnings } = await workloads.applyDocument.run(
-      { ...request, requestId: `${request.requestId}.service` },
-      {
-        name: service.workload,
-        document: next,
-        translation: isOn ? UNITS : UNCHECKED_UNITS,
-        lock: null,
-        hasCommands: true,
-        ...(isTriggered ? {} : { stopped: true }),
-      },
-    )
+    const { warnings } = await workloads.applyDocument.run(request, {
+      name: service.workload,
+      document: next,
+      translation: isOn ? UNITS : UNCHECKED_UNITS,
+      lock: null,
+      hasCommands: true,
+      ...(isTriggered ? {} : { stopped: true }),
+    })
     return warnings
   }
 

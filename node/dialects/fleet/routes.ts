@@ -83,10 +83,7 @@ export const fleetRoutes = (deps: DialectDeps): readonly Route[] => {
       })
     // A oneshot that remains after its exit was a batch under the earlier rules, and a workload cannot change its kind.
     const replace = async () => {
-      await workloads.remove.run(
-        { ...request, requestId: `${request.requestId}.former` },
-        { name: name.workload },
-      )
+      await workloads.remove.run(request, { name: name.workload })
       return write(request)
     }
     const before = workloadOf(name, request)

@@ -37,7 +37,7 @@ type ImageEvent = { readonly action: string; readonly name: string; readonly id:
 
 export const imageOperations = (deps: OperationDeps) => {
   const { gateway } = deps
-  /** One request may write several names. With the same id, the second write would pass for a repetition of the first. */
+  /** One request may run several transactions. With the same id, the log would take the second for a retry of the first. */
   const callFor = (call: Call, what: string): Call => ({
     ...call,
     requestId: `${call.requestId}.${hashText(what, 0)}`,
@@ -62,14 +62,13 @@ export const imageOperations = (deps: OperationDeps) => {
       if (named === undefined || (named !== null && idsOfName(named).includes(id))) continue
       if (state.objects.has(key) || added.has(key)) continue
       added.add(key)
-      await submit(deps, callFor(call, key), {
+      await submit(deps, call, {
         type: 'object/Put',
         spec: specOfFormer(image, id),
         checkIndex: null,
       })
     }
-    for (const key of unneeded)
-      await submit(deps, callFor(call, key), { type: 'object/Remove', key, checkIndex: null })
+    for (const key of unneeded) await submit(deps, call, { type: 'object/Remove', key, checkIndex: null })
   }
 
   return {
@@ -100,7 +99,7 @@ export const imageOperations = (deps: OperationDeps) => {
       await together(deps, own, async () => {
         await updateTombstones(own, new Map(images.map(image => [image.name, image])))
         for (const image of images)
-          await submit(deps, callFor(own, image.name), {
+          await submit(deps, own, {
             type: 'object/Put',
             spec: specOfName(image),
             checkIndex: null,
@@ -119,7 +118,7 @@ export const imageOperations = (deps: OperationDeps) => {
         await updateTombstones(own, new Map(names.map(name => [shownName(name), null])))
         for (const name of names)
           if (imageNamed(gateway.state(), name) !== null)
-            await submit(deps, callFor(own, name), {
+            await submit(deps, own, {
               type: 'object/Remove',
               key: keyOfName(name),
               checkIndex: null,

@@ -126,8 +126,7 @@ const autoscalerKind = (deps: KubernetesDeps): Kind => {
     const arrived = present === null ? target() : null
     if (arrived !== null) await scaleBy(deps, request, arrived, document)
     if (former !== null && former.spec.name !== (present ?? arrived)?.spec.name) {
-      const next = { ...request, requestId: `${request.requestId}.former` }
-      await endScaling(deps, next, former, document)
+      await endScaling(deps, request, former, document)
     }
     return warnings
   }

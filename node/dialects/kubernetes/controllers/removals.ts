@@ -71,11 +71,10 @@ export const noteRemoval = async (
 ): Promise<void> => {
   for (let count = 1; ; count++) {
     const row = REMOVALS_KIND.get(gateway.state(), name)
-    const call = { ...request, requestId: `${request.requestId}.removal.${count}` }
     const lock = row?.modifiedIndex ?? 0
     const input = { name, document: change(recorded(row)), lock, owner: `workload/${name}` }
     try {
-      await operations.store(REMOVALS_KIND).put(call, input)
+      await operations.store(REMOVALS_KIND).put(request, input)
       return
     } catch (thrown) {
       if (!isConflict(thrown) || count === ATTEMPTS_MAX) throw thrown

@@ -23,7 +23,7 @@ const removeLone = async (
   const elsewhere = { attribute: 'node.name', operator: '!=', values: [node], ...HARD } as const
   const place = { ...spec.place, constraints: [...spec.place.constraints, elsewhere] }
   const input = { spec: { ...spec, place }, keepsCount: false, checkIndex: modifiedIndex }
-  await operations.workloads.apply.run({ ...request, requestId: `${request.requestId}.place` }, input)
+  await operations.workloads.apply.run(request, input)
   await operations.containers.removePod.run(request, { pod: pod.id, graceMs })
 }
 
@@ -45,8 +45,7 @@ export const removePod = async (
   )
   if (isAlone && others.every(({ id }) => id === pod.id)) {
     if (!isEnded(pod.state)) await remove()
-    const last = { ...request, requestId: `${request.requestId}.last` }
-    await operations.workloads.remove.run(last, { name })
+    await operations.workloads.remove.run(request, { name })
     return
   }
   // The batch counts it, and would run again what it has done.

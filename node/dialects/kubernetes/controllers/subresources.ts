@@ -89,15 +89,13 @@ const scaleKind = ({ operations, gateway, clock }: KubernetesDeps, kind: Kind): 
       const warnings = await kind.put!(write).catch(inWords)
       // A workload that scales itself keeps its count when a document is applied.
       if (workload.spec.autoscale === undefined) return warnings
-      const call = { ...request, requestId: `${request.requestId}.scale` }
-      await operations.workloads.scale.run(call, { ...row, count }).catch(inWords)
+      await operations.workloads.scale.run(request, { ...row, count }).catch(inWords)
       return warnings
     }
     await operations.workloads.scale.run(request, { ...row, count }).catch(inWords)
     // A stopped workload shows no replicas. Who wants some wants it to run.
     if (workload.stopped && count > 0) {
-      const start = { ...request, requestId: `${request.requestId}.start` }
-      await operations.workloads.restart.run(start, row).catch(inWords)
+      await operations.workloads.restart.run(request, row).catch(inWords)
     }
     return []
   },

@@ -31,10 +31,8 @@ export const workloadKind = (deps: KubernetesDeps, controller: Controller): Kind
     objectOf(state, workload, controller, clock.wallMs())
 
   /** Pauses or resumes updates. */
-  const steer = (request: WriteInput['request'], name: string, action: 'pause' | 'resume') => {
-    const call = { ...request, requestId: `${request.requestId}.${action}` }
-    return operations.workloads.steer.run(call, { name, action })
-  }
+  const steer = (request: WriteInput['request'], name: string, action: 'pause' | 'resume') =>
+    operations.workloads.steer.run(request, { name, action })
 
   const own: Kind = {
     ...kind,

@@ -147,15 +147,12 @@ export const endpointKind = (deps: KubernetesDeps, kind: EndpointKind): Kind => 
     const externalEndpoints = writtenEndpoints(gateway.state(), row.name)
     const { externalEndpoints: former = [], ...spec } = row.spec
     if (isSame(former, externalEndpoints)) return
-    await operations.services.put.run(
-      { ...request, requestId: `${request.requestId}.service` },
-      {
-        name: row.name,
-        service: { ...spec, type: 'service', ...(externalEndpoints.length > 0 ? { externalEndpoints } : {}) },
-        labels: row.labels,
-        lock: null,
-      },
-    )
+    await operations.services.put.run(request, {
+      name: row.name,
+      service: { ...spec, type: 'service', ...(externalEndpoints.length > 0 ? { externalEndpoints } : {}) },
+      labels: row.labels,
+      lock: null,
+    })
   }
 
   const checkAddresses = (document: KubernetesObject): void => {

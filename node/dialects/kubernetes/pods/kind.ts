@@ -129,7 +129,6 @@ const podKind = (deps: KubernetesDeps): Kind => ({
     const isStopped = podsOfWorkload(state, bare.spec.name).every(pod => isEnded(pod.state))
     if (!isStopped) await operations.containers.retire.run(request, { ...input, graceMs })
     // With `--force`, the name is free at once.
-    const last = { ...request, requestId: `${request.requestId}.remove` }
-    if (isStopped || graceMs === 0) await operations.workloads.remove.run(last, input)
+    if (isStopped || graceMs === 0) await operations.workloads.remove.run(request, input)
   },
 })

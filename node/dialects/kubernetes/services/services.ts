@@ -82,8 +82,7 @@ export const services = (deps: KubernetesDeps): Kind => {
   /** Those that a client has written go with the Service, as in the original server. */
   const removeEndpoints = async (request: ApiRequest, name: string): Promise<void> => {
     if (!gateway.state().objects.has(`endpoints/${name}`)) return
-    const call = { ...request, requestId: `${request.requestId}.endpoints` }
-    await operations.objects.remove.run(call, { kind: 'endpoints', name })
+    await operations.objects.remove.run(request, { kind: 'endpoints', name })
   }
 
   const write = async (input: WriteInput): Promise<readonly string[]> => {
@@ -97,17 +96,14 @@ export const services = (deps: KubernetesDeps): Kind => {
       return []
     }
     const spec = document.spec as ServiceDocument
-    const put = (opensOwnPorts: boolean, requestId = request.requestId) =>
-      operations.services.put.run(
-        { ...request, requestId },
-        {
-          name: inNamespace(namespace, name),
-          service: withWritten(readService(spec, { former, opensOwnPorts }), inNamespace(namespace, name)),
-          labels,
-          manifest: manifestOf(document),
-          lock,
-        },
-      )
+    const put = (opensOwnPorts: boolean) =>
+      operations.services.put.run(request, {
+        name: inNamespace(namespace, name),
+        service: withWritten(readService(spec, { former, opensOwnPorts }), inNamespace(namespace, name)),
+        labels,
+        manifest: manifestOf(document),
+        lock,
+      })
     const isBalanced = spec.type === 'LoadBalancer'
     try {
       await put(isBalanced)
@@ -115,7 +111,7 @@ export const services = (deps: KubernetesDeps): Kind => {
     } catch (thrown) {
       if (!isPortTaken(thrown)) throw thrown
       if (!isBalanced) throw portTaken(name, spec, thrown)
-      await put(false, `${request.requestId}.chosen`)
+      await put(false)
       return [`${thrown.message}; so this Service has no external address, only ports of the nodes`]
     }
   }

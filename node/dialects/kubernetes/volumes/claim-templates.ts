@@ -67,15 +67,12 @@ export const keepClaims = async (
     const { labels = {}, ...metadata } = template.metadata ?? {}
     const document = { ...template, metadata: { ...metadata, name: claimNameOf(row), labels } }
     const { resources } = (template.spec ?? {}) as { readonly resources?: JsonMap }
-    await operations.volumes.put.run(
-      { ...request, requestId: `${request.requestId}.${row.spec.name}` },
-      {
-        name: row.spec.name,
-        bytes: parseQuantity(mapOf(resources ?? {}, 'requests').storage),
-        labels,
-        manifest: manifestOf(document),
-        lock: row.modifiedIndex,
-      },
-    )
+    await operations.volumes.put.run(request, {
+      name: row.spec.name,
+      bytes: parseQuantity(mapOf(resources ?? {}, 'requests').storage),
+      labels,
+      manifest: manifestOf(document),
+      lock: row.modifiedIndex,
+    })
   }
 }

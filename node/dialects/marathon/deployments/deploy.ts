@@ -127,15 +127,10 @@ const begin = async (deps: DialectDeps, request: ApiRequest, plan: Plan): Promis
   )
   await unlock(deps, request, names)
   const warnings: string[] = []
-  for (const [at, change] of changes.entries())
-    warnings.push(...warningsIn(await change.act({ ...request, requestId: `${request.requestId}.${at}` })))
+  for (const change of changes) warnings.push(...warningsIn(await change.act(request)))
   const steps = stepsOf(gateway.state(), changes)
   for (const { workload: name, action } of steps.slice(1).flat())
-    if (action === 'restart')
-      await operations.workloads.steer.run(
-        { ...request, requestId: `${request.requestId}.hold.${name}` },
-        { name, action: 'pause' },
-      )
+    if (action === 'restart') await operations.workloads.steer.run(request, { name, action: 'pause' })
   const now = (name: string) => {
     const row = gateway.state().workloads.get(name)
     return row === undefined ? old.get(name) : facts(row)

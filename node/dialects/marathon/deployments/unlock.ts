@@ -48,14 +48,7 @@ export const unlock = async (
       },
       { facts: { deployments: locking.map(({ open }) => open.id).join(' ') } },
     )
-  for (const { row, open } of locking)
-    await override(
-      deps,
-      { ...request, requestId: `${request.requestId}.unlock.${open.id}` },
-      row,
-      open,
-      names,
-    )
+  for (const { row, open } of locking) await override(deps, request, row, open, names)
 }
 
 /** Ends the deployment for the caller's workloads. It goes on for the workloads of other namespaces. */
@@ -79,10 +72,7 @@ const override = async (
   // These were paused until their step, which now never comes.
   for (const { workload: name } of deployment.steps.slice(deployment.step).flat())
     if (!isForeign(name) && !replaced.has(name) && deps.gateway.state().workloads.get(name)?.isPaused)
-      await deps.operations.workloads.steer.run(
-        { ...request, requestId: `${request.requestId}.${name}` },
-        { name, action: 'resume' },
-      )
+      await deps.operations.workloads.steer.run(request, { name, action: 'resume' })
 }
 
 /** Whether a write failed because the deployment that it overrides has just ended. */

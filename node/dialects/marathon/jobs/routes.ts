@@ -82,10 +82,7 @@ export const jobRoutes = (deps: DialectDeps): readonly Route[] => {
       } as const
       const applied = await workloads.applyDocument.run(request, input)
       if (isFirstRunDue(applied.before?.spec.schedule, applied.spec.schedule, nowMs))
-        await schedules.run.run(
-          { ...request, requestId: `${request.requestId}.run` },
-          { name, parameters: {} },
-        )
+        await schedules.run.run(request, { name, parameters: {} })
       return applied.warnings
     })
     return { ...empty(204), headers: warningHeader(warnings) }

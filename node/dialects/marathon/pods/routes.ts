@@ -46,11 +46,7 @@ export const podRoutes = (deps: DialectDeps): readonly Route[] => {
       ids.includes(instanceOf(app, id)),
     )
     await together(deps, request, async () => {
-      for (const { id } of killed)
-        await containers.removePod.run(
-          { ...request, requestId: `${request.requestId}.${id}` },
-          { pod: id as PodId },
-        )
+      for (const { id } of killed) await containers.removePod.run(request, { pod: id as PodId })
     })
     return killed.map(pod => viewInstance(gateway.state(), workload, pod))
   }

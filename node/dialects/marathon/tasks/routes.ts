@@ -48,11 +48,7 @@ export const killTasks = async (
     })
   const scalesDown = isTrue(scale) ? { scalesDown: true as const } : {}
   const remove = async (call: ApiRequest, some: readonly Task[]): Promise<void> => {
-    for (const task of some)
-      await containers.removePod.run(
-        { ...call, requestId: `${call.requestId}.${task.id}` },
-        { pod: podOf(task), ...scalesDown },
-      )
+    for (const task of some) await containers.removePod.run(call, { pod: podOf(task), ...scalesDown })
   }
   if (!isTrue(scale)) {
     await together(deps, request, () => remove(request, tasks))

@@ -128,7 +128,6 @@ export const withResources = (spec: WorkloadSpec, resources: Resources): Workloa
  */
 export const inItsName = (request: ApiRequest, { spec: { name, pod } }: Workload): ApiRequest => ({
   ...request,
-  requestId: `${request.requestId}.${name}`,
   caller: {
     ...request.caller,
     role: 'operator',

@@ -30,6 +30,28 @@ test('a command is applied once, however often it is retried', async () => {
   assert.is(gateway.state().workloads.get('web')?.createdIndex, first)
 })
 
+test('a transaction numbers the steps after its commit, and a retry that skips a step repeats none', async () => {
+  const { world, gateway } = gatewayOf()
+  for (const name of ['web', 'db']) world.apply(spec(name))
+  const scale = (name: string, count: number) =>
+    gateway.submit({ type: 'workload/Scale', name, count }, write)
+  const counts = () => ['web', 'db'].map(name => gateway.state().workloads.get(name)?.spec.count)
+  await gateway.transaction(write, async () => {
+    await scale('web', 2)
+    await gateway.commit()
+    await scale('web', 3)
+    await scale('web', 4)
+  })
+  assert.equal(counts(), [4, 1], 'no step is taken for a retry of another')
+  await gateway.transaction(write, async () => {
+    await gateway.commit()
+    await scale('db', 2)
+    await scale('web', 3)
+    await gateway.transaction(write, () => scale('db', 5))
+  })
+  assert.equal(counts(), [4, 5], 'the new steps apply, and the repeated one does not')
+})
+
 test('a refusal says what was probably meant', async () => {
   const { world, gateway } = gatewayOf()
   world.apply(spec('web'))

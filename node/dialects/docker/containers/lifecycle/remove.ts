@@ -40,8 +40,7 @@ export const removeContainer = async (
   }
   // What only the removal ends has its usual time to stop. What is forced has none.
   const { index } = await together(deps, request, async () => {
-    const first = { ...request, requestId: `${request.requestId}.stop` }
-    if (isUp(container)) await operations.containers.stop.run(first, { name, graceMs: 0 })
+    if (isUp(container)) await operations.containers.stop.run(request, { name, graceMs: 0 })
     await operations.workloads.remove.run(request, { name })
   })
   await untilEnded(deps.gateway, container, { fromIndex: index, signal: request.signal })

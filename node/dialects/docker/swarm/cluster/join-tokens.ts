@@ -44,8 +44,7 @@ export const createJoinTokens = ({ clock, gateway, operations: { tokens } }: Doc
     async rotate(call) {
       await together({ gateway }, call, async () => {
         for (const { id, name, revoked } of gateway.state().tokens.values())
-          if (name === NAME && !revoked)
-            await tokens.revoke.run({ ...call, requestId: `${call.requestId}.${id}` }, { id })
+          if (name === NAME && !revoked) await tokens.revoke.run(call, { id })
       })
     },
   }

@@ -38,9 +38,8 @@ export const nodeRoutes = (deps: DockerDeps): readonly Route[] => {
     const isCordonNew = availability !== 'drain' && cordoned !== (node.cordoned ?? false)
     if (Object.keys(changed).length > 0 || isCordonNew)
       await nodes.set.run(request, { name, labels: changed, ...(isCordonNew ? { cordoned } : {}) })
-    const call = { ...request, requestId: `${request.requestId}.2` }
-    if (availability === 'drain' && node.schedulable) await nodes.drain.run(call, { name })
-    if (availability !== 'drain' && !node.schedulable) await nodes.activate.run(call, { name })
+    if (availability === 'drain' && node.schedulable) await nodes.drain.run(request, { name })
+    if (availability !== 'drain' && !node.schedulable) await nodes.activate.run(request, { name })
   }
 
   return [

@@ -42,9 +42,8 @@ export const nodeKind = (deps: KubernetesDeps): Kind => {
       Object.keys(labels).length > 0 ||
       JSON.stringify(taints) !== JSON.stringify(node.taints ?? []) ||
       unschedulable !== wasUnschedulable
-    const call = (number: number) => ({ ...request, requestId: `${request.requestId}.${number}` })
     if (unschedulable !== wasUnschedulable && !unschedulable && !node.schedulable)
-      await operations.nodes.activate.run(call(1), { name: node.id })
+      await operations.nodes.activate.run(request, { name: node.id })
     if (isChanged)
       await operations.nodes.set.run(request, {
         name: node.id,
@@ -55,7 +54,7 @@ export const nodeKind = (deps: KubernetesDeps): Kind => {
     const notes = { annotations: metadata.annotations, managedFields: metadata.managedFields }
     const known = { annotations: before?.metadata.annotations, managedFields: before?.metadata.managedFields }
     if (JSON.stringify(notes) === JSON.stringify(known)) return
-    await operations.store(NOTES_KIND).put(call(2), { name: node.name, document: notes as NodeNotes })
+    await operations.store(NOTES_KIND).put(request, { name: node.name, document: notes as NodeNotes })
   }
 
   const kind: Kind = {

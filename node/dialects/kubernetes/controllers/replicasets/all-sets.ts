@@ -45,10 +45,10 @@ const removeSet = async (
   if (revision.isPresent && !isOwned) await operations.workloads.remove.run(request, { name })
   else
     for (const pod of pods)
-      await operations.containers.removePod.run(
-        { ...request, requestId: `${request.requestId}.${pod.id}` },
-        { pod: pod.id, graceMs: graceSeconds === null ? undefined : graceSeconds * 1_000 },
-      )
+      await operations.containers.removePod.run(request, {
+        pod: pod.id,
+        graceMs: graceSeconds === null ? undefined : graceSeconds * 1_000,
+      })
   if (propagation !== 'Foreground') return
   const ids = new Set(pods.map(({ id }) => id))
   await untilEnded(gateway, request.signal, () =>

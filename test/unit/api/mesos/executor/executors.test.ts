@@ -159,13 +159,13 @@ test('a status waits for the next leader', async () => {
   await launch(taskNamed('one'))
   const losses = ['E_NO_QUORUM', 'E_TIMEOUT'] as const
   let count = 0
-  const together: typeof deps.gateway.together = (...write) => {
+  const transaction: typeof deps.gateway.transaction = (...write) => {
     const code = losses[count++]
     return code === undefined
-      ? deps.gateway.together(...write)
+      ? deps.gateway.transaction(...write)
       : Promise.reject(new Failure(code, 'no leader'))
   }
-  const [route] = executorRoutes({ ...deps, gateway: { ...deps.gateway, together } })
+  const [route] = executorRoutes({ ...deps, gateway: { ...deps.gateway, transaction } })
   const ids = { framework_id: FRAMEWORK.id, executor_id: EXECUTOR.executor_id }
   const body = Buffer.from(JSON.stringify({ ...ids, ...status('one', 'TASK_RUNNING', 'AAAA') }))
   async function* bytes() {

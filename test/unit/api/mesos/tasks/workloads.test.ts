@@ -229,7 +229,7 @@ test('several launches together are one entry of the log', async () => {
   await subscribe()
   const before = world.log.state.index
   const whole = request()
-  await deps.gateway.together(
+  await deps.gateway.transaction(
     { requestId: 'all', timeoutMs: 1_000, by: { who: 'local', from: null } },
     async () => {
       for (const id of ['a', 'b', 'c']) await keeper.launch(whole, { id: { value: 'f1' } }, [command(id)])
