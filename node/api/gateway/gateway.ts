@@ -22,8 +22,8 @@ import { nearestWorkload } from '../requests/names.ts'
 import { type Consistency, consistencyText } from './consistency.ts'
 import { createFreshness, type Freshness } from './freshness.ts'
 import { requireUpgrade } from './require-upgrade.ts'
+import { createTransactions, type Write } from './transaction.ts'
 import { type Gap, type WatchOptions, watchEntries } from './watch.ts'
-import { createTransactions, type Write } from './writes.ts'
 
 export type { UntimedCommand, Write }
 

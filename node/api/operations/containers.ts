@@ -5,7 +5,15 @@ import type { UntimedCommand } from '../gateway/gateway.ts'
 import { isOwn, ownName } from '../requests/access.ts'
 import { applyComputed, type ComputedApply } from './apply-workload.ts'
 import { checkChange } from './limits/limits.ts'
-import { type Call, OPERATOR, type OperationDeps, operation, submit, together, writeOf } from './operation.ts'
+import {
+  type Call,
+  OPERATOR,
+  type OperationDeps,
+  operation,
+  submit,
+  transaction,
+  writeOf,
+} from './operation.ts'
 
 type Named = { readonly name: string }
 /** How long the containers may take to stop. Absent: as long as their pod or node gives them. */
@@ -43,7 +51,7 @@ export const containerOperations = (deps: OperationDeps) => {
         if (row === null) throw notFound(`there is no workload ${name}`)
         return { apply: { spec: { ...row.spec, ttlAfterEndMs: 0 }, stopped: true }, dependsOnRow: true }
       }
-      const { index } = await together(deps, call, async () => {
+      const { index } = await transaction(deps, call, async () => {
         await write(call, { type: 'workload/Stop', name, ...graceOf(input) })
         await applyComputed(deps.gateway, { name, lock: null, compute }, writeOf(call))
       })

@@ -9,7 +9,7 @@ import type { PeerApi } from '../../peers/peer-api.ts'
 import type { ApiDeps } from '../deps.ts'
 import type { Consistency } from '../gateway/consistency.ts'
 import type { Gateway, UntimedCommand, Write } from '../gateway/gateway.ts'
-import { shortId } from '../gateway/writes.ts'
+import { shortId } from '../gateway/transaction.ts'
 import type { Logins } from '../logins/logins.ts'
 import { type Access, checkCaller } from '../requests/access.ts'
 import type { RequestCounts } from '../requests/counts.ts'
@@ -83,7 +83,7 @@ export const submit = (
 ): Promise<number> => gateway.submit(intent, writeOf(call))
 
 /** All writes of `act` become one log entry, see `Gateway`. */
-export const together = <Result>(
+export const transaction = <Result>(
   { gateway }: { readonly gateway: Pick<Gateway, 'transaction'> },
   call: Call,
   act: () => Promise<Result>,

@@ -4,7 +4,7 @@ import type { DialectDeps } from '../../api/dialect.ts'
 import { checkFields } from '../../api/manifests/fields.ts'
 import { type Json, type JsonMap, mapOf } from '../../api/manifests/json.ts'
 import { shownDocument } from '../../api/manifests/rule.ts'
-import { together } from '../../api/operations/operation.ts'
+import { transaction } from '../../api/operations/operation.ts'
 import { ownName } from '../../api/requests/access.ts'
 import type { ApiRequest } from '../../api/requests/request.ts'
 import { conflict, Failure, invalid } from '../../diagnostics/errors.ts'
@@ -186,7 +186,7 @@ export const keptUnits = (deps: DialectDeps) => {
     // A stop checks nothing: the unit may be from a version that accepted more.
     const own = options === null && wanted !== 'launched' ? [] : checkKept(name, document)
     const wasOn = before?.document.desiredState === 'launched'
-    const { result: ofService } = await together(deps, request, async () => {
+    const { result: ofService } = await transaction(deps, request, async () => {
       const isOn = wanted === 'launched'
       const warnings = isOn || wasOn ? await trigger(request, name, document, isOn) : []
       await units.put(request, { name: name.whole, document })
@@ -197,7 +197,7 @@ export const keptUnits = (deps: DialectDeps) => {
 
   const remove = async (request: ApiRequest, name: UnitName): Promise<void> => {
     const kept = find(name, request)
-    await together(deps, request, async () => {
+    await transaction(deps, request, async () => {
       if (kept?.document.desiredState === 'launched') await trigger(request, name, kept.document, false)
       await units.remove(request, name.whole)
     })

@@ -4,7 +4,7 @@ import type { DialectDeps } from '../../api/dialect.ts'
 import { isMap, type JsonMap, mapOf } from '../../api/manifests/json.ts'
 import { shown } from '../../api/manifests/quantities.ts'
 import { shownDocument } from '../../api/manifests/rule.ts'
-import { together } from '../../api/operations/operation.ts'
+import { transaction } from '../../api/operations/operation.ts'
 import { ownName } from '../../api/requests/access.ts'
 import { empty, json, type Reply } from '../../api/requests/reply.ts'
 import { type ApiRequest, numberOf } from '../../api/requests/request.ts'
@@ -91,7 +91,9 @@ export const fleetRoutes = (deps: DialectDeps): readonly Route[] => {
       before?.stopped === true &&
       before.spec.kind !== spec.kind &&
       isOfEarlierRules(shownDocument(UNITS, before))
-    const { warnings } = isOtherKind ? (await together(deps, request, replace)).result : await write(request)
+    const { warnings } = isOtherKind
+      ? (await transaction(deps, request, replace)).result
+      : await write(request)
     const missing = [...new Set([...(spec.dependsOn ?? []), ...(spec.stopsWith ?? [])])].filter(
       other => !spec.dependsOnOptional?.includes(other) && !workloadExists(name, other, request),
     )

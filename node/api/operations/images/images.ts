@@ -20,7 +20,7 @@ import {
   operation,
   recordAuditEvent,
   submit,
-  together,
+  transaction,
   VIEWER,
 } from '../operation.ts'
 import { mergedImages } from './documents.ts'
@@ -96,7 +96,7 @@ export const imageOperations = (deps: OperationDeps) => {
     /** Each name means this image from now on, on all nodes. */
     name: operation('name images', OPERATOR, async (call, images: readonly NamedImage[]): Promise<void> => {
       const own = callFor(call, images.map(({ name, id }) => `${name} ${id}`).join())
-      await together(deps, own, async () => {
+      await transaction(deps, own, async () => {
         await updateTombstones(own, new Map(images.map(image => [image.name, image])))
         for (const image of images)
           await submit(deps, own, {
@@ -114,7 +114,7 @@ export const imageOperations = (deps: OperationDeps) => {
     forget: operation('remove names of images', OPERATOR, async (call, names: readonly string[]) => {
       checkOwnNames(call.caller, names)
       const own = callFor(call, names.join())
-      await together(deps, own, async () => {
+      await transaction(deps, own, async () => {
         await updateTombstones(own, new Map(names.map(name => [shownName(name), null])))
         for (const name of names)
           if (imageNamed(gateway.state(), name) !== null)

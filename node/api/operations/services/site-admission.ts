@@ -18,7 +18,7 @@ import {
 } from '../../../../scheduler/index.ts'
 import { Failure, invalid } from '../../../diagnostics/errors.ts'
 import { findNewRejections } from '../../manifests/fields.ts'
-import { type Call, type OperationDeps, submit, together } from '../operation.ts'
+import { type Call, type OperationDeps, submit, transaction } from '../operation.ts'
 import { checkSiteRules } from './site-rules.ts'
 
 /** Sentences travel in response headers and error messages. */
@@ -110,7 +110,7 @@ export const withHostClaims = async <Result extends { readonly index: number }>(
   const { gateway } = deps
   // Older members know no groups of commands.
   if (hosts.length === 0 || protocolLevel(gateway.state()) < 4) return write()
-  const { index, result } = await together(deps, call, async () => {
+  const { index, result } = await transaction(deps, call, async () => {
     const state = gateway.state()
     const sites = sitesOf(state)
     const free = hosts

@@ -12,9 +12,9 @@ import { badRequest, conflict, invalid, notFound } from '../errors.ts'
 import { type Kind, kindNames, type Subresource } from '../kind.ts'
 import { podObject } from '../pods/view/object.ts'
 import { findSeenPod } from '../pods/view/seen-pods.ts'
-import { asOne } from '../requests/as-one.ts'
 import { readDocument } from '../requests/document.ts'
 import { existing } from '../requests/namespace.ts'
+import { transactional } from '../requests/transaction.ts'
 import { timeOf } from '../row-metadata.ts'
 import { type BuiltIn, withBuiltIn } from '../stored/built-in.ts'
 import { storedKind } from '../stored/stored-kind.ts'
@@ -127,6 +127,6 @@ export const serviceAccountKind = (deps: KubernetesDeps): Kind => {
       identity: each,
     }))
   const whole = withBuiltIn(deps, stored, ofNamespaces, (state, name) => !isTerminating(state, name))
-  const kind = { ...asOne(deps, whole), subresources: [createToken] }
+  const kind = { ...transactional(deps, whole), subresources: [createToken] }
   return kind
 }

@@ -13,7 +13,7 @@ import {
   type WriteInput,
 } from '../kind.ts'
 import { type KubernetesObject, pathOf } from '../object.ts'
-import { asOne } from '../requests/as-one.ts'
+import { transactional } from '../requests/transaction.ts'
 import { indexOfVersion } from '../row-metadata.ts'
 import { storedKind } from '../stored/stored-kind.ts'
 import { desiredScalingOf, withChanges } from './desired-scaling.ts'
@@ -131,7 +131,7 @@ const autoscalerKind = (deps: KubernetesDeps): Kind => {
     return warnings
   }
 
-  return asOne(deps, {
+  return transactional(deps, {
     ...stored,
     columns: COLUMNS,
     withDefaults,

@@ -4,7 +4,7 @@ import { authorityPem } from '../../../ca/cluster-ca.ts'
 import { hasNamespace, isTerminating, namespaceNames } from '../cluster/namespaces.ts'
 import type { KubernetesDeps } from '../deps.ts'
 import type { Kind } from '../kind.ts'
-import { asOne } from '../requests/as-one.ts'
+import { transactional } from '../requests/transaction.ts'
 import { withBuiltIn } from '../stored/built-in.ts'
 
 const NAME = 'kube-root-ca.crt'
@@ -27,5 +27,5 @@ export const withRootCertificate = (deps: KubernetesDeps, written: Kind): Kind =
     },
     (state, namespace) => !isTerminating(state, namespace),
   )
-  return asOne(deps, whole)
+  return transactional(deps, whole)
 }

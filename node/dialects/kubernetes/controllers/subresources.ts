@@ -10,11 +10,11 @@ import type { KubernetesDeps } from '../deps.ts'
 import { asStatus, notFound } from '../errors.ts'
 import { type Kind, partVerbs, type Subresource } from '../kind.ts'
 import type { KubernetesObject } from '../object.ts'
-import { asOne } from '../requests/as-one.ts'
 import { factsOf } from '../requests/kind-facts.ts'
 import { writeOptionsOf } from '../requests/options.ts'
 import { readHandlers } from '../requests/read.ts'
 import { withServerFields } from '../requests/server-fields.ts'
+import { transactional } from '../requests/transaction.ts'
 import { writeHandlers } from '../requests/write.ts'
 import { indexOfVersion, timeOf } from '../row-metadata.ts'
 import { schemaOf } from '../schema/schema.ts'
@@ -121,6 +121,6 @@ export const subresourcesOf = (
   kind: Kind,
   hasScale: boolean,
 ): readonly Subresource[] => [
-  ...(hasScale ? verbsOf(deps, 'scale', asOne(deps, scaleKind(deps, kind)), SCALE) : []),
+  ...(hasScale ? verbsOf(deps, 'scale', transactional(deps, scaleKind(deps, kind)), SCALE) : []),
   ...verbsOf(deps, 'status', statusKind(kind)),
 ]

@@ -11,7 +11,7 @@ import type { Kind, WriteInput } from '../kind.ts'
 import type { KubernetesObject } from '../object.ts'
 import { withClassPriority } from '../pods/priority-class.ts'
 import { podWarnings } from '../pods/warnings.ts'
-import { asOne } from '../requests/as-one.ts'
+import { transactional } from '../requests/transaction.ts'
 import { uidOf } from '../row-metadata.ts'
 import { keepClaims } from '../volumes/claim-templates.ts'
 import type { Controller, DesiredState } from './controller.ts'
@@ -130,7 +130,7 @@ export const workloadKind = (deps: KubernetesDeps, controller: Controller): Kind
       !(hasScale && hasAutoscalers(state, namespace))
     )
   }
-  const whole = asOne(deps, own, isOneRow)
+  const whole = transactional(deps, own, isOneRow)
   return { ...whole, subresources: subresourcesOf(deps, whole, hasScale) }
 }
 

@@ -25,7 +25,7 @@ import type { KubernetesDeps } from '../deps.ts'
 import { forbidden, invalid } from '../errors.ts'
 import { type Column, changesBetween, type Kind, type KindNames, type ObjectChange } from '../kind.ts'
 import { defineRows, type KubernetesObject } from '../object.ts'
-import { asOne } from '../requests/as-one.ts'
+import { transactional } from '../requests/transaction.ts'
 import {
   allServices,
   findService,
@@ -166,7 +166,7 @@ export const endpointKind = (deps: KubernetesDeps, kind: EndpointKind): Kind => 
       }
   }
 
-  return asOne(deps, {
+  return transactional(deps, {
     ...stored,
     list: (state, namespace) => [
       ...stored.list(state, namespace),

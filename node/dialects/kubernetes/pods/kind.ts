@@ -18,7 +18,7 @@ import type { KubernetesDeps } from '../deps.ts'
 import { forbidden } from '../errors.ts'
 import { type Kind, type KindFactory, kindNames } from '../kind.ts'
 import type { KubernetesObject } from '../object.ts'
-import { asOne } from '../requests/as-one.ts'
+import { transactional } from '../requests/transaction.ts'
 import { attachStreams, execStreams } from '../streams/commands.ts'
 import { logStream } from '../streams/logs/log.ts'
 import { forwardStreams } from '../streams/ports/forward.ts'
@@ -39,7 +39,7 @@ const KIND = 'Pod'
 const NAMES = kindNames('v1', KIND)
 
 export const podKinds: KindFactory = deps => {
-  const own = asOne(deps, podKind(deps), () => true)
+  const own = transactional(deps, podKind(deps), () => true)
   const subresources = [
     logStream(deps),
     ...execStreams(deps),

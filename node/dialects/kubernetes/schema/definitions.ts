@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises'
 import { promisify } from 'node:util'
 import { brotliDecompress } from 'node:zlib'
 import type { KindNames } from '../kind.ts'
-import { loadedOnce } from '../memoized.ts'
+import { loadedOnce } from '../loaded-once.ts'
 
 export type Definitions = {
   /** By name, such as `io.k8s.api.core.v1.PodSpec`: JSON text, so that only those in use are parsed. */

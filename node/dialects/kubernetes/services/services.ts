@@ -20,7 +20,7 @@ import { writtenEndpoints } from '../endpoints/outside.ts'
 import { forbidden, invalid } from '../errors.ts'
 import { type Column, type Kind, kindNames, type WriteInput } from '../kind.ts'
 import { type KubernetesObject, manifestOf, namedMetadata, writtenIn } from '../object.ts'
-import { asOne } from '../requests/as-one.ts'
+import { transactional } from '../requests/transaction.ts'
 import { withOutput } from '../row-metadata.ts'
 import { addressesOfNodes } from '../stored/ingress.ts'
 import type { PortDocument, ServiceDocument } from './document.ts'
@@ -116,7 +116,7 @@ export const services = (deps: KubernetesDeps): Kind => {
     }
   }
 
-  return asOne(deps, {
+  return transactional(deps, {
     ...NAMES,
     columns: SERVICE_COLUMNS,
     access: { read: VIEWER, write: OPERATOR },

@@ -11,7 +11,7 @@ import {
 } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { isMap, type JsonMap } from '../../../api/manifests/json.ts'
-import { together } from '../../../api/operations/operation.ts'
+import { transaction } from '../../../api/operations/operation.ts'
 import { json, type Reply } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { warningHeader } from '../../../api/requests/warnings.ts'
@@ -71,7 +71,7 @@ export const deploy = async (deps: DialectDeps, request: ApiRequest, plan: Plan)
 const deployOnce = async (deps: DialectDeps, request: ApiRequest, plan: Plan): Promise<Deployed> => {
   const { gateway, operations, randomId } = deps
   const id = uuidOf(randomId())
-  const { result } = await together(deps, request, async () => {
+  const { result } = await transaction(deps, request, async () => {
     const { record, steps, names, warnings } = await begin(deps, request, plan)
     if (names.length > 0)
       await operations
@@ -92,7 +92,7 @@ export const previewDeployment = async (
 ): Promise<JsonMap> => {
   let planned: JsonMap | null = null
   const end = new Error('the end of a dry run')
-  await together(deps, request, async () => {
+  await transaction(deps, request, async () => {
     const { record, steps, names } = await begin(deps, request, plan)
     const open = { ...record, id: uuidOf(deps.randomId()), names, deployment: { steps, step: 0 } }
     planned = planOf(deps.gateway.state(), open)

@@ -4,7 +4,7 @@ import type { DialectDeps } from '../../../api/dialect.ts'
 import { assertEnforceable } from '../../../api/manifests/fields.ts'
 import { isMap, type JsonMap } from '../../../api/manifests/json.ts'
 import { shownDocument } from '../../../api/manifests/rule.ts'
-import { together } from '../../../api/operations/operation.ts'
+import { transaction } from '../../../api/operations/operation.ts'
 import { ownName } from '../../../api/requests/access.ts'
 import { empty, json, type Reply } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
@@ -71,7 +71,7 @@ export const jobRoutes = (deps: DialectDeps): readonly Route[] => {
       })
     if (row?.manifests?.[JOBS.name] !== undefined && !hasJobName(row, String(body.name)))
       throw invalid(`the job ${nameOfJob(row)} has nearly the same name, which is ${name} for other clients`)
-    const { result: warnings } = await together(deps, request, async () => {
+    const { result: warnings } = await transaction(deps, request, async () => {
       const nowMs = clock.wallMs()
       const input = {
         name,

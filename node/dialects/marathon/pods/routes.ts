@@ -3,7 +3,7 @@ import type { PodId, Workload } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import { shownDocument } from '../../../api/manifests/rule.ts'
-import { together } from '../../../api/operations/operation.ts'
+import { transaction } from '../../../api/operations/operation.ts'
 import { ownName } from '../../../api/requests/access.ts'
 import { empty, json, type Reply } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
@@ -45,7 +45,7 @@ export const podRoutes = (deps: DialectDeps): readonly Route[] => {
     const killed = livingPods(gateway.state(), workload.spec.name).filter(({ id }) =>
       ids.includes(instanceOf(app, id)),
     )
-    await together(deps, request, async () => {
+    await transaction(deps, request, async () => {
       for (const { id } of killed) await containers.removePod.run(request, { pod: id as PodId })
     })
     return killed.map(pod => viewInstance(gateway.state(), workload, pod))

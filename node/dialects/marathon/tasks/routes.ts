@@ -1,7 +1,7 @@
 /** `/v2/tasks`: the tasks of all apps. */
 import { hasSlotVolumes, type PodId } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
-import { together } from '../../../api/operations/operation.ts'
+import { transaction } from '../../../api/operations/operation.ts'
 import { json, type Reply } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { fieldsOf } from '../../../api/requests/request.ts'
@@ -51,7 +51,7 @@ export const killTasks = async (
     for (const task of some) await containers.removePod.run(call, { pod: podOf(task), ...scalesDown })
   }
   if (!isTrue(scale)) {
-    await together(deps, request, () => remove(request, tasks))
+    await transaction(deps, request, () => remove(request, tasks))
     return null
   }
   const byApp = Map.groupBy(tasks, ({ appId }) => appId)

@@ -7,7 +7,7 @@ import type { DialectDeps } from '../../../api/dialect.ts'
 import { TOKEN_VARIABLE } from '../../../api/http/process-listener.ts'
 import { assertEnforceable } from '../../../api/manifests/fields.ts'
 import { type JsonMap, mapOf } from '../../../api/manifests/json.ts'
-import { submit, together } from '../../../api/operations/operation.ts'
+import { submit, transaction } from '../../../api/operations/operation.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { conflict, invalid } from '../../../diagnostics/errors.ts'
 import { reservedEntries } from '../reservations/entries.ts'
@@ -129,7 +129,7 @@ export const executorLauncher = (deps: DialectDeps): TaskKeeper['launch'] => {
     // A launch that comes again may have other company. The lock of a task's row keeps it from starting twice.
     const request = { ...launches[0]!.request, requestId: randomId() }
     try {
-      const { result } = await together(deps, request, () => write(request, launches))
+      const { result } = await transaction(deps, request, () => write(request, launches))
       for (const [at, { done }] of launches.entries()) done.resolve(result[at]!)
     } catch (thrown) {
       for (const launch of launches)

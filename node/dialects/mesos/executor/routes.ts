@@ -2,7 +2,7 @@
 
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { type JsonMap, mapOf, mapsOf } from '../../../api/manifests/json.ts'
-import { OPERATOR, together } from '../../../api/operations/operation.ts'
+import { OPERATOR, transaction } from '../../../api/operations/operation.ts'
 import { isOwn } from '../../../api/requests/access.ts'
 import { empty, json, type Reply } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
@@ -91,7 +91,7 @@ export const executorRoutes = (deps: DialectDeps): readonly Route[] => {
       if (isEndStatus(status)) await resizeExecutor(deps, request, executor)
     }
     // Known executors report a task as failed when a call is refused.
-    await untilCertain(clock, request.signal, () => together(deps, request, write))
+    await untilCertain(clock, request.signal, () => transaction(deps, request, write))
   }
 
   const subscribe = async (request: ApiRequest, call: JsonMap): Promise<Reply> => {

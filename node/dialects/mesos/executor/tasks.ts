@@ -2,7 +2,7 @@
 import type { State } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { mapOf } from '../../../api/manifests/json.ts'
-import { together } from '../../../api/operations/operation.ts'
+import { transaction } from '../../../api/operations/operation.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { hasOwnExecutor } from '../tasks/review.ts'
 import type { Task, TaskKeeper } from '../tasks/task.ts'
@@ -19,7 +19,7 @@ export const executorTasks = (deps: DialectDeps): TaskKeeper => {
     { framework, id }: Pick<Task, 'framework' | 'id'>,
     next: (state: State, found: Found<TaskRow>) => TaskRow | null,
   ): Promise<void> => {
-    await together(deps, request, async () => {
+    await transaction(deps, request, async () => {
       const state = gateway.state()
       const found = findTask(state, framework, id)
       const row = found && next(state, found)

@@ -2,7 +2,7 @@
 
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { type JsonMap, mapOf } from '../../../api/manifests/json.ts'
-import { together } from '../../../api/operations/operation.ts'
+import { transaction } from '../../../api/operations/operation.ts'
 import { invalid, notFound } from '../../../diagnostics/errors.ts'
 import { reservationChanges } from '../reservations/changes.ts'
 import { entriesOf, volumesIn } from '../reservations/entries.ts'
@@ -46,7 +46,7 @@ export const actionsOf = (deps: DialectDeps, viewer: Viewer): Readonly<Record<st
     },
     DEACTIVATE_AGENT: (request, call) => nodes.set.run(request, { ...agentOf(call), cordoned: true }),
     REACTIVATE_AGENT: (request, call) =>
-      together(deps, request, async () => {
+      transaction(deps, request, async () => {
         await nodes.activate.run(request, agentOf(call))
         await nodes.set.run(request, { ...agentOf(call), cordoned: false })
       }),

@@ -3,7 +3,7 @@ import { defineKind, type Node, type State } from '../../../../scheduler/index.t
 import type { DialectDeps } from '../../../api/dialect.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import { mapOf, mapsOf } from '../../../api/manifests/json.ts'
-import { together } from '../../../api/operations/operation.ts'
+import { transaction } from '../../../api/operations/operation.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
 import { membersOf } from './view.ts'
@@ -94,7 +94,7 @@ export const maintenanceOf = (deps: DialectDeps) => {
     { isReady, why }: { isReady(state: State, machine: JsonMap): boolean; readonly why: string },
     act: (machines: readonly JsonMap[], nodes: readonly Node[]) => Promise<void>,
   ) =>
-    together(deps, request, async () => {
+    transaction(deps, request, async () => {
       const state = gateway.state()
       const machines = mapsOf(mapOf(call).machines)
       const wrong = machines.find(machine => !isReady(state, machine))
@@ -110,7 +110,7 @@ export const maintenanceOf = (deps: DialectDeps) => {
 
   return {
     updateSchedule: (request: ApiRequest, call: unknown) =>
-      together(deps, request, async () => {
+      transaction(deps, request, async () => {
         const schedule = mapOf(call, 'schedule')
         checkSchedule(gateway.state(), schedule)
         await put(request, schedule)

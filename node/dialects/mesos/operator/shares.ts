@@ -8,7 +8,7 @@ import {
 } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { type JsonMap, mapOf, mapsOf } from '../../../api/manifests/json.ts'
-import { together } from '../../../api/operations/operation.ts'
+import { transaction } from '../../../api/operations/operation.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
 import type { Action } from './action.ts'
@@ -82,7 +82,7 @@ export const shareActions = (deps: DialectDeps): Readonly<Record<string, Action>
 
   /** All of them or none. The last write checks the guarantees of all. */
   const putQuotas = (request: ApiRequest, quotas: readonly Quota[], isForced: boolean) =>
-    together(deps, request, async () => {
+    transaction(deps, request, async () => {
       for (const quota of quotas) checkQuota(quota)
       for (const [at, { role, guarantee, limit }] of quotas.entries())
         await operations.shares.put.run(request, {
@@ -101,7 +101,7 @@ export const shareActions = (deps: DialectDeps): Readonly<Record<string, Action>
 
   return {
     UPDATE_WEIGHTS: (request, call) =>
-      together(deps, request, async () => {
+      transaction(deps, request, async () => {
         for (const { role, weight } of mapsOf(call.weight_infos)) {
           if (!(Number(weight) > 0))
             throw invalid(`the weight of ${role} must be more than 0, and is ${weight}`)

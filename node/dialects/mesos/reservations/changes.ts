@@ -10,7 +10,7 @@ import {
   volumeKey,
 } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
-import { together } from '../../../api/operations/operation.ts'
+import { transaction } from '../../../api/operations/operation.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { conflict, notFound } from '../../../diagnostics/errors.ts'
 import { type Entry, minus, partsOf, plus, volumeOf, withoutVolume, withVolume } from './entries.ts'
@@ -79,7 +79,7 @@ export const reservationChanges = (
     agent: string,
     next: (state: State, node: Node) => readonly Entry[] | Promise<readonly Entry[]>,
   ): Promise<unknown> =>
-    together(deps, request, async () => {
+    transaction(deps, request, async () => {
       const state = gateway.state()
       const node = agentOf(state, agent)
       const entries = await next(state, node)

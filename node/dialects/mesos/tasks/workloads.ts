@@ -12,7 +12,7 @@ import { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import { assertEnforceable } from '../../../api/manifests/fields.ts'
 import { type JsonMap, mapOf, mapsOf } from '../../../api/manifests/json.ts'
 import type { Translation } from '../../../api/manifests/rule.ts'
-import { together } from '../../../api/operations/operation.ts'
+import { transaction } from '../../../api/operations/operation.ts'
 import { isOwn } from '../../../api/requests/access.ts'
 import type { ApiRequest, Caller } from '../../../api/requests/request.ts'
 import { Failure, hasCode, invalid } from '../../../diagnostics/errors.ts'
@@ -172,7 +172,7 @@ export const workloadTasks = (deps: DialectDeps): TaskKeeper => {
         `task ${name}`,
       )
       assertEnforceable(reviewLaunch(tasks))
-      await together(deps, callOf(request, `launch.${name}`), async () => {
+      await transaction(deps, callOf(request, `launch.${name}`), async () => {
         for (const id of tasks.map(idOfTask)) {
           const found = rowOfTask(gateway.state(), namespace, id)
           if (found === null) continue

@@ -1,6 +1,6 @@
 /** `docker rm` and `docker container prune`. */
 
-import { together } from '../../../../api/operations/operation.ts'
+import { transaction } from '../../../../api/operations/operation.ts'
 import { isOwn } from '../../../../api/requests/access.ts'
 import { empty, json, type Reply } from '../../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
@@ -39,7 +39,7 @@ export const removeContainer = async (
     return empty()
   }
   // What only the removal ends has its usual time to stop. What is forced has none.
-  const { index } = await together(deps, request, async () => {
+  const { index } = await transaction(deps, request, async () => {
     if (isUp(container)) await operations.containers.stop.run(request, { name, graceMs: 0 })
     await operations.workloads.remove.run(request, { name })
   })

@@ -1,5 +1,5 @@
 /** The token that `docker swarm join-token` prints. Docker's clients read it again and again, and Tutti keeps no secrets of tokens. */
-import { type Call, together } from '../../../../api/operations/operation.ts'
+import { type Call, transaction } from '../../../../api/operations/operation.ts'
 import type { CreatedToken } from '../../../../api/operations/tokens.ts'
 import type { DockerDeps } from '../../deps.ts'
 
@@ -42,7 +42,7 @@ export const createJoinTokens = ({ clock, gateway, operations: { tokens } }: Doc
       return (known !== null && isFresh(known) ? known : await create(call)).text
     },
     async rotate(call) {
-      await together({ gateway }, call, async () => {
+      await transaction({ gateway }, call, async () => {
         for (const { id, name, revoked } of gateway.state().tokens.values())
           if (name === NAME && !revoked) await tokens.revoke.run(call, { id })
       })

@@ -2,7 +2,7 @@
 import type { Node } from '../../../../../scheduler/index.ts'
 import { DocumentReader } from '../../../../api/manifests/document-reader.ts'
 import type { Json } from '../../../../api/manifests/json.ts'
-import { together } from '../../../../api/operations/operation.ts'
+import { transaction } from '../../../../api/operations/operation.ts'
 import { viewInputOf } from '../../../../api/operations/view-input.ts'
 import { empty } from '../../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
@@ -50,7 +50,7 @@ export const nodeRoutes = (deps: DockerDeps): readonly Route[] => {
       const wanted = readSpec((await request.body()) as Json)
       if (node.modifiedIndex > lock) throw outOfSequence('the node')
       if (wanted.role !== roleOf(input, node)) throw withoutRoles(node)
-      await together(deps, request, () => change(request, node, wanted))
+      await transaction(deps, request, () => change(request, node, wanted))
       return empty(200)
     }),
     route('DELETE', '/nodes/:name', nodes.remove.access, async (request, { name: text = '' }) => {

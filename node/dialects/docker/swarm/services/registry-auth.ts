@@ -5,7 +5,7 @@
 import type { Workload } from '../../../../../scheduler/index.ts'
 import { DocumentReader } from '../../../../api/manifests/document-reader.ts'
 import type { Json, JsonMap } from '../../../../api/manifests/json.ts'
-import { together } from '../../../../api/operations/operation.ts'
+import { transaction } from '../../../../api/operations/operation.ts'
 import type { Operations } from '../../../../api/operations/operations.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
 import { invalid } from '../../../../diagnostics/errors.ts'
@@ -77,7 +77,8 @@ export const withOwnCredentials = async <Result>(
   deps: Pick<DockerDeps, 'gateway'>,
   request: ApiRequest,
   act: () => Promise<Result>,
-): Promise<Result> => (credentialsOf(request) === null ? act() : (await together(deps, request, act)).result)
+): Promise<Result> =>
+  credentialsOf(request) === null ? act() : (await transaction(deps, request, act)).result
 
 /** Null: there are none. Clients send an empty map for registries without a login. */
 const credentialsOf = ({ headers }: ApiRequest): JsonMap | null => {

@@ -10,7 +10,7 @@ import { notFound } from '../../errors.ts'
 import { type Column, changesOfRows, type Kind, kindNames, type WriteInput } from '../../kind.ts'
 import { defineRows, type KubernetesObject } from '../../object.ts'
 import { attributeOf, effectOf } from '../../pods/place/node-labels.ts'
-import { asOne } from '../../requests/as-one.ts'
+import { transactional } from '../../requests/transaction.ts'
 import { gitVersionOf } from '../../version.ts'
 import { isUnschedulable, labelsOfNode, type NodeNotes, nodeObject } from './view.ts'
 
@@ -81,7 +81,7 @@ export const nodeKind = (deps: KubernetesDeps): Kind => {
     },
   }
   // A node that leaves is no command of a group.
-  return { ...asOne(deps, kind), remove: kind.remove! }
+  return { ...transactional(deps, kind), remove: kind.remove! }
 }
 
 /** Kubernetes shows them for what Tutti has fields for. */

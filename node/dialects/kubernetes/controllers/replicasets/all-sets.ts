@@ -5,7 +5,7 @@ import type { KubernetesDeps } from '../../deps.ts'
 import { forbidden } from '../../errors.ts'
 import { changesBetween, type Kind, type ObjectChange, type RemoveInput } from '../../kind.ts'
 import type { KubernetesObject, Metadata } from '../../object.ts'
-import { asOne } from '../../requests/as-one.ts'
+import { transactional } from '../../requests/transaction.ts'
 import { untilEnded } from '../pods-ended.ts'
 import { noteRemoval, type RemovalChange, type Removals, removalChangeOf, removalsOf } from '../removals.ts'
 import { revisionsOf } from '../revisions.ts'
@@ -105,7 +105,7 @@ export const replicaSetKind = (deps: KubernetesDeps): Kind => {
       return found === null ? own.remove!(input) : removeSet(deps, found.owner, input)
     },
   }
-  return asOne(deps, kind, () => true)
+  return transactional(deps, kind, () => true)
 }
 
 function* ofRemovals(state: State, change: RemovalChange | null, nowMs: number): Generator<ObjectChange> {

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type JsonMap, mapOf } from '../../../../../node/api/manifests/json.ts'
-import { together } from '../../../../../node/api/operations/operation.ts'
+import { transaction } from '../../../../../node/api/operations/operation.ts'
 import { systemClock } from '../../../../../node/async/clock.ts'
 import { Failure } from '../../../../../node/diagnostics/errors.ts'
 import { finishedOperations, keepFinished } from '../../../../../node/dialects/mesos/scheduler/finished.ts'
@@ -126,7 +126,7 @@ test('the status of an operation is repeated until it is acknowledged', async ()
 test('a framework that acknowledges nothing has a limited number of statuses', async () => {
   const { deps, request, world } = await operatorWorld()
   for (let number = 0; number <= 1_000; number++)
-    await together(deps, request(), () =>
+    await transaction(deps, request(), () =>
       keepFinished(deps, request(), 'f1', { operation_id: { value: `o${number}` } }),
     )
   const kept = finishedOperations(world.log.state, 'f1')

@@ -1,10 +1,10 @@
 /** For kinds whose objects are several rows: each request changes all of them, or none. */
-import { together } from '../../../api/operations/operation.ts'
+import { transaction } from '../../../api/operations/operation.ts'
 import type { KubernetesDeps } from '../deps.ts'
 import type { Kind, WriteInput } from '../kind.ts'
 
 /** `isOneRow`: the write changes a single row, which needs no further care. */
-export const asOne = (
+export const transactional = (
   deps: Pick<KubernetesDeps, 'gateway'>,
   kind: Kind,
   isOneRow: (input: WriteInput) => boolean = () => false,
@@ -16,11 +16,11 @@ export const asOne = (
       put: async input =>
         input.isDryRun || isOneRow(input)
           ? put(input)
-          : (await together(deps, input.request, () => put(input))).result,
+          : (await transaction(deps, input.request, () => put(input))).result,
     }),
     ...(remove && {
       remove: async input =>
-        input.isDryRun ? remove(input) : (await together(deps, input.request, () => remove(input))).result,
+        input.isDryRun ? remove(input) : (await transaction(deps, input.request, () => remove(input))).result,
     }),
   }
 }
