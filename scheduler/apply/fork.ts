@@ -141,6 +141,10 @@ class ForkedMap<Key, Row> extends Map<Key, Row> {
     for (const [key, row] of this.entries()) act(row, key, this)
   }
 
+  protected isHidden(key: Key): boolean {
+    return this.#hidden.has(key)
+  }
+
   /** The keys that the fork has written or deleted. */
   protected ownKeys(): ReadonlySet<Key> {
     return new Set([...super.keys(), ...this.#hidden])
@@ -168,7 +172,9 @@ class ForkedObjects extends ForkedMap<string, ClusterObject> implements Writable
     const matches = (row?: ClusterObject): row is ClusterObject => row !== undefined && index(row) === value
     const own = [...this.ownKeys()].filter(key => matches(this.get(key)) || matches(this.#base.get(key)))
     if (own.length === 0) return rows
-    const keys = new Set([...rows.map(({ spec }) => objectKey(spec)), ...own])
+    // A row that was deleted and written again has moved to the end.
+    const kept = rows.map(({ spec }) => objectKey(spec)).filter(key => !this.isHidden(key))
+    const keys = new Set([...kept, ...own])
     return [...keys].map(key => this.get(key)).filter(matches)
   }
 

@@ -11,7 +11,7 @@ import type { IndexFunction, ObjectReader } from './state.ts'
 
 /** The table as `apply` writes it. */
 export type WritableObjects = ObjectReader &
-  Map<string, ClusterObject> & {
+  Pick<Map<string, ClusterObject>, 'set' | 'delete'> & {
     /** Restores the order of `compareObjects`. */
     sort(): void
   }
@@ -107,7 +107,7 @@ const reindex = ({ valueByKey, buckets }: Index, key: string, value: string | un
   buckets.set(value, { keys: (buckets.get(value)?.keys ?? new Set<string>()).add(key), rows: null })
 }
 
-/** The whole table. Only snapshots need it; the tidy test keeps other source files from calling this. */
+/** The whole table. Only snapshots and forks need it; the tidy test keeps other source files from calling this. */
 export const allObjects = (state: { readonly objects: ObjectReader }): ReadonlyMap<string, ClusterObject> =>
   state.objects as ObjectTable
 

@@ -33,7 +33,7 @@ export type State = {
   readonly workloads: ReadonlyMap<string, Workload>
   readonly pods: ReadonlyMap<PodId, Pod>
   /** Cluster objects by `objectKey`: `config/prod/db`. Read them through their kind (`defineKind`). */
-  readonly objects: ObjectReader & ReadonlyMap<string, ClusterObject>
+  readonly objects: ObjectReader
   /** Secondary index: the ids of all kept pods of a workload, oldest first. */
   readonly podsByWorkload: ReadonlyMap<string, ReadonlySet<PodId>>
   /** Secondary index by `slotKey` (`web.2`): the ids of all kept pods of a slot, oldest first. */

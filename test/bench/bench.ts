@@ -1,8 +1,9 @@
 /**
- * `npm run bench -- [raft|schedule|offers|proxy|services|relay|idle|crowd|spike|pods|docker|dashboard|kubernetes|cli|membership|membership-scale|schedule-scale|false-alarms] [--seconds N] [--clients 1,16] [--trials N]
+ * `npm run bench -- [raft|schedule|offers|objects|proxy|services|relay|idle|crowd|spike|pods|docker|dashboard|kubernetes|cli|membership|membership-scale|schedule-scale|false-alarms] [--seconds N] [--clients 1,16] [--trials N]
  * [--nodes 5,50] [--pods N] [--members 10,100] [--days N] [--match TEXT] [--traces FOLDER] [--out FILE] [--plot FILE.svg]`: figures as ratios against something measured
  * in the same run, or against what is promised. Prints a table; `--out` writes `{"rows":[{"name","clients","ours","peer","ratio"}]}`.
  */
+
 import { writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { benchCli } from './cli.ts'
@@ -14,6 +15,7 @@ import { benchIdle } from './idle.ts'
 import { benchKubernetes } from './kubernetes/kubernetes.ts'
 import { benchMembership } from './membership.ts'
 import { benchMembershipScale } from './membership-scale.ts'
+import { benchObjects } from './objects.ts'
 import { benchOffers } from './offers.ts'
 import { plot } from './plot.ts'
 import { benchPods } from './pods.ts'
@@ -30,6 +32,7 @@ const BENCHES: Readonly<Record<string, (options: BenchOptions) => Promise<Result
   raft: benchRaft,
   schedule: benchSchedule,
   offers: benchOffers,
+  objects: benchObjects,
   proxy: benchProxy,
   services: benchServices,
   relay: benchRelay,

@@ -1,4 +1,5 @@
 /** A new API is one folder and one line: the files beside this one, and the list of dialects in `start`. Nothing else knows it. */
+
 import { readdirSync, readFileSync } from 'node:fs'
 import { Readable } from 'node:stream'
 import { suite } from 'uvu'
@@ -7,6 +8,7 @@ import type { AuditEvent } from '../../../node/api/audit-notes.ts'
 import { Failure } from '../../../node/diagnostics/errors.ts'
 import { DIALECTS } from '../../../node/dialects/dialects.ts'
 import type { EngineProxy } from '../../../node/runtime/engine-proxy.ts'
+import { allObjects } from '../../../scheduler/state/object-table.ts'
 import { ask } from '../../harness/api/client.ts'
 import { bearer, closeAll, type House, house } from '../../harness/api/house.ts'
 import { AT_MS, nodeFacts, spec } from '../../harness/api/world.ts'
@@ -56,7 +58,7 @@ test('who may not remove the secrets of a namespace removes nothing of it', asyn
   assert.is((await remove(bearer(await tokenFor('operator')))).status, 403)
   assert.ok(world.log.state.workloads.has('blue/web'), 'nothing has changed')
   assert.is((await remove(bearer(await tokenFor('operator', { grants: ['secrets'] })))).status, 200)
-  assert.equal([...world.log.state.workloads.keys(), ...world.log.state.objects.keys()], [])
+  assert.equal([...world.log.state.workloads.keys(), ...allObjects(world.log.state).keys()], [])
 })
 
 test('it lists the images of all nodes, each once', async () => {

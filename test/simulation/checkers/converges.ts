@@ -2,6 +2,7 @@
  * Once faults end, each workload becomes as requested: one leader, equal replicas, nothing left to plan, and exactly
  * the healthy containers that the state asks for.
  */
+
 import {
   countWanted,
   isOutdated,
@@ -11,6 +12,7 @@ import {
   plan,
   type State,
 } from '../../../scheduler/index.ts'
+import { allObjects } from '../../../scheduler/state/object-table.ts'
 import type { Machine } from '../world/machine.ts'
 import type { Check } from './checker.ts'
 import { membershipProblem } from './membership.ts'
@@ -54,7 +56,7 @@ const workProblem = (world: View): string | null => {
   const leader = world.leader()
   if (leader === null || leader.node === null) return 'nobody leads'
   const state = leader.node.consensus.state()
-  for (const { spec } of state.objects.values())
+  for (const { spec } of allObjects(state).values())
     if (spec.type === 'volume' && spec.movingTo !== undefined)
       return `volume ${spec.name} still moves to ${spec.movingTo}`
   const live = [...state.pods.values()].filter(pod => !ENDED.has(pod.state))

@@ -1,4 +1,5 @@
 /** A kill -9 between any two messages of a client's request leaves all of its change, or none. The API is the real one, without its HTTP server. */
+
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { ApiDeps } from '../../../node/api/deps.ts'
@@ -16,6 +17,7 @@ import { loadDefinitions } from '../../../node/dialects/kubernetes/schema/defini
 import { createPeerApi } from '../../../node/peers/peer-api.ts'
 import { commandsOf } from '../../../scheduler/apply/group.ts'
 import { type Command, PROTOCOL, type State } from '../../../scheduler/index.ts'
+import { allObjects } from '../../../scheduler/state/object-table.ts'
 import { CASES, type Case, type Sent } from '../../harness/api/whole-requests.ts'
 import { engineWithImage } from '../../unit/api/docker/house.ts'
 import type { Check } from '../checkers/checker.ts'
@@ -165,7 +167,7 @@ const clear = async (scenario: Scenario): Promise<void> => {
   const atMs = leader.clock.wallMs()
   const commands: Command[] = [
     ...[...state.workloads.keys()].map(name => ({ type: 'workload/Remove', name, atMs }) as const),
-    ...[...state.objects.keys()].map(
+    ...[...allObjects(state).keys()].map(
       key => ({ type: 'object/Remove', key, checkIndex: null, atMs }) as const,
     ),
     ...[...state.tokens.values()]

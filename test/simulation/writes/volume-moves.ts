@@ -3,6 +3,7 @@
 import { planMove } from '../../../node/api/operations/volumes/move.ts'
 import { Failure } from '../../../node/diagnostics/errors.ts'
 import type { Command, State } from '../../../scheduler/index.ts'
+import { allObjects } from '../../../scheduler/state/object-table.ts'
 import type { Prng } from '../../harness/prng.ts'
 
 /** Of all writes. */
@@ -11,7 +12,7 @@ const MOVE_RATE = 0.1
 /** Null: not now. */
 export const drawMove = (dice: Prng, state: State, atMs: number): Command | null => {
   if (!dice.chance(MOVE_RATE)) return null
-  const volumes = [...state.objects.values()].filter(({ spec }) => spec.type === 'volume')
+  const volumes = [...allObjects(state).values()].filter(({ spec }) => spec.type === 'volume')
   const nodes = [...state.nodes.values()]
   if (volumes.length === 0 || nodes.length === 0) return null
   const { spec, modifiedIndex } = dice.pick(volumes)

@@ -126,7 +126,7 @@ export const withResources = (spec: WorkloadSpec, resources: Resources): Workloa
  * The same request, with the permissions that the workload was made with. For changes of what it reserves: any other permission would change
  * where it may run, and so replace its pod.
  */
-export const inItsName = (request: ApiRequest, { spec: { name, pod } }: Workload): ApiRequest => ({
+export const inItsName = (request: ApiRequest, { spec: { pod } }: Workload): ApiRequest => ({
   ...request,
   caller: {
     ...request.caller,

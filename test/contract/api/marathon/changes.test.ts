@@ -1,6 +1,8 @@
 /** A request to Marathon or Chronos changes what it names, and nothing else. */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { allObjects } from '../../../../scheduler/state/object-table.ts'
 import { closeAll } from '../../../harness/api/house.ts'
 import { AT_MS, spec } from '../../../harness/api/world.ts'
 import { expectStatus, startMarathon } from './marathon-api.ts'
@@ -105,7 +107,7 @@ test('force succeeds when the deployment that it overrides ends at the same mome
   const { submit } = consensus
   consensus.submit = (command, options) => {
     consensus.submit = submit
-    const [key = ''] = [...state.objects.keys()].filter(each => each.startsWith('deployment/'))
+    const [key = ''] = [...allObjects(state).keys()].filter(each => each.startsWith('deployment/'))
     world.log.commit({ type: 'object/Remove', key, checkIndex: null, atMs: AT_MS })
     return submit(command, options)
   }

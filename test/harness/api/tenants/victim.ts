@@ -1,4 +1,5 @@
 /** A namespace with one of everything, made through every API. All its names begin with `crimson`, and all its contents have the canary. */
+
 import { DIALECTS } from '../../../../node/dialects/dialects.ts'
 import { playedSession } from '../../../../node/runtime/sessions/scripted-session.ts'
 import {
@@ -11,6 +12,7 @@ import {
   servicesOf,
   sitesOf,
 } from '../../../../scheduler/index.ts'
+import { allObjects } from '../../../../scheduler/state/object-table.ts'
 import { type House, house } from '../house.ts'
 import { type NotedRoute, noteRoutes } from '../leaving/routes.ts'
 import { AT_MS, nodeFacts } from '../world.ts'
@@ -127,7 +129,7 @@ const snapshotOf = (state: State, namespace: string): ReadonlySet<string> => {
   const rows = [
     ...state.workloads.values().filter(({ spec }) => isOwn(spec.name)),
     ...state.pods.values().filter(({ workload }) => isOwn(workload)),
-    ...state.objects.values().filter(isOwnObject),
+    ...allObjects(state).values().filter(isOwnObject),
     ...servicesOf(state).filter(({ name }) => isOwn(name)),
     ...sitesOf(state).filter(({ service }) => isOwn(service)),
   ]

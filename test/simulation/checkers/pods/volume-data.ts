@@ -2,7 +2,9 @@
  * A volume has all that containers have ever written to it, also after moves to other nodes. Here each container writes a line to its
  * volumes when it starts, and one when it ends.
  */
+
 import type { ContainerRun } from '../../../../node/runtime/runtime.ts'
+import { allObjects } from '../../../../scheduler/state/object-table.ts'
 import type { Machine } from '../../world/machine.ts'
 import type { Check } from '../checker.ts'
 
@@ -39,7 +41,7 @@ export const volumeData: Check = fail => {
     atEnd(world) {
       const objects = world.leader()?.node?.consensus.state().objects
       if (!world.features.hasVolumeMoves || objects === undefined) return
-      for (const { spec } of objects.values()) {
+      for (const { spec } of allObjects({ objects }).values()) {
         if (spec.type !== 'volume' || !written.has(spec.name)) continue
         const home = world.machines.find(({ id }) => id === spec.node)
         if (textIn(home?.host.volumes.get(spec.name)) !== written.get(spec.name))

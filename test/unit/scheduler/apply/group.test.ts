@@ -1,4 +1,5 @@
 /** A group is its commands one after the other, or nothing. */
+
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -11,6 +12,7 @@ import {
   type State,
   snapshotOf,
 } from '../../../../scheduler/index.ts'
+import { allObjects } from '../../../../scheduler/state/object-table.ts'
 import { actions, specs, startCluster } from '../arbitrary.ts'
 import { type Act, id, SECRET, spec, World } from '../fixtures.ts'
 
@@ -22,7 +24,11 @@ const contentOf = (state: State): unknown => {
   const indexes = [podsByWorkload, podsBySlot, podsByNode].map(index =>
     Object.fromEntries([...index].map(([key, ids]) => [key, [...ids]])),
   )
-  return [cluster, ...[nodes, tokens, workloads, pods, objects].map(table => [...table]), ...indexes]
+  return [
+    cluster,
+    ...[nodes, tokens, workloads, pods, allObjects({ objects })].map(table => [...table]),
+    ...indexes,
+  ]
 }
 
 const names = fc.constantFrom('web', 'job', 'agent', 'shop')

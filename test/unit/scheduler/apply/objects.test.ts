@@ -1,4 +1,5 @@
 /** Cluster objects: what clients store apart from workloads. */
+
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
@@ -8,6 +9,7 @@ import {
   type State,
   snapshotOf,
 } from '../../../../scheduler/index.ts'
+import { allObjects } from '../../../../scheduler/state/object-table.ts'
 import { World } from '../fixtures.ts'
 
 const network = { type: 'stored', kind: 'network', name: 'front' } as const
@@ -18,7 +20,7 @@ const remove = (key: string, checkIndex: number | null = null) =>
   ({ type: 'object/Remove', key, checkIndex }) as const
 const only = ({ objects }: State): ClusterObject => {
   assert.is(objects.size, 1)
-  return [...objects.values()][0]!
+  return [...allObjects({ objects }).values()][0]!
 }
 
 test('an object is created, changed and removed, and each is an event', () => {
@@ -40,7 +42,7 @@ test('a name is unique among the objects of one kind', () => {
     .init('ash')
     .ok(put(network))
     .ok(put({ ...network, kind: 'role' }))
-  assert.equal([...world.state.objects.keys()], ['network/front', 'role/front'])
+  assert.equal([...allObjects(world.state).keys()], ['network/front', 'role/front'])
 })
 
 test('a client that holds an old version changes and removes nothing', () => {

@@ -1,4 +1,5 @@
 /** What must hold with volumes and dependencies, whatever users, nodes and leaders do. */
+
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -10,6 +11,7 @@ import {
   restoreState,
   snapshotOf,
 } from '../../../../scheduler/index.ts'
+import { allObjects } from '../../../../scheduler/state/object-table.ts'
 import { startCluster } from '../arbitrary.ts'
 import { storageActions } from '../arbitrary-storage.ts'
 import { World } from '../fixtures.ts'
@@ -75,7 +77,7 @@ test('a state restored from a snapshot goes on the same way', () => {
       const world = startCluster(new World())
       for (const { run } of list) run(world)
       const copy = restoreState(JSON.parse(JSON.stringify(snapshotOf(world.state))))
-      assert.equal([...copy.objects.keys()], [...world.state.objects.keys()])
+      assert.equal([...allObjects(copy).keys()], [...allObjects(world.state).keys()])
       const from = world.log.length
       for (const { run } of more) run(world)
       for (const { request, index } of world.log.slice(from)) apply(copy, request, { index, term: 1 })

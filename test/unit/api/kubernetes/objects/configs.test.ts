@@ -1,7 +1,9 @@
 /** ConfigMaps and Secrets: the configs of the cluster, as clients of Kubernetes write and read them. */
+
 import { X509Certificate } from 'node:crypto'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { allObjects } from '../../../../../scheduler/state/object-table.ts'
 import { ask } from '../../../../harness/api/client.ts'
 import { bearer, closeAll, house, post } from '../../../../harness/api/house.ts'
 import { CORE, object, sender } from './core.ts'
@@ -44,7 +46,7 @@ test('the log has no value of a secret, also not in what kubectl apply remembers
   const annotations = { [APPLIED]: '{"stringData":{"password":"correct horse"}}', team: 'x' }
   const body = secret('db', { stringData: { password: 'correct horse' } })
   await send(201, 'POST', '/secrets', { ...body, metadata: { name: 'db', annotations } })
-  const rows = JSON.stringify([...made.world.log.state.objects])
+  const rows = JSON.stringify([...allObjects(made.world.log.state)])
   assert.not.match(rows, /correct horse/)
   assert.not.match(rows, new RegExp(base64('correct horse').replace(/=*$/, '')))
   assert.equal((await send(200, 'GET', '/secrets/db')).metadata.annotations, annotations)

@@ -1,8 +1,10 @@
 /** Operators reserve resources of agents for roles. */
+
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type JsonMap, mapOf } from '../../../../../node/api/manifests/json.ts'
 import type { Node, NodeId } from '../../../../../scheduler/index.ts'
+import { allObjects } from '../../../../../scheduler/state/object-table.ts'
 import { operatorWorld } from './world.ts'
 
 const cpus = (value: number, more: JsonMap = {}): JsonMap => ({
@@ -90,7 +92,7 @@ test('a volume takes reserved disk, and is disk again when it is destroyed', asy
       thrown => String(thrown.message),
     )
   const volumes = (): readonly string[] =>
-    [...world.log.state.objects.keys()].filter(key => key.startsWith('volume/mesos-data-'))
+    [...allObjects(world.log.state).keys()].filter(key => key.startsWith('volume/mesos-data-'))
   assert.match(await refusal(ask('CREATE_VOLUMES', { volumes: [volume] })), 'has not reserved 100 disk')
   await ask('RESERVE_RESOURCES', { resources: [disk] })
   await ask('CREATE_VOLUMES', { volumes: [volume] })

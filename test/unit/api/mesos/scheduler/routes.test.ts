@@ -1,4 +1,5 @@
 /** The life of a framework through the HTTP API, and what a token of another namespace can do to it. */
+
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
@@ -6,6 +7,7 @@ import { sandboxPath } from '../../../../../node/dialects/mesos/files/paths.ts'
 import { volumeOf } from '../../../../../node/dialects/mesos/reservations/entries.ts'
 import { workloadTasks } from '../../../../../node/dialects/mesos/tasks/workloads.ts'
 import { podsOfWorkload } from '../../../../../scheduler/index.ts'
+import { allObjects } from '../../../../../scheduler/state/object-table.ts'
 import { CallingFramework } from '../../../../clients/mesos/calling-framework.ts'
 import { ask } from '../../../../harness/api/client.ts'
 import { bearer } from '../../../../harness/api/house.ts'
@@ -190,10 +192,12 @@ test("the secret of a custom executor is in no API's answer", async () => {
   const command = { value: 'run', environment: { variables: [{ name: 'PASSWORD', type: 'SECRET', secret }] } }
   await launch({ ...taskNamed('t'), executor: { ...EXECUTOR, command } })
   const { workloads, objects } = world.log.state
-  const stored = JSON.stringify([[...workloads.values()], [...objects.values()]])
+  const stored = JSON.stringify([[...workloads.values()], [...allObjects({ objects }).values()]])
   for (const text of ['hunter2', secret.value.data]) assert.not.match(stored, text)
   assert.ok(
-    objects.keys().some(key => key.startsWith('config/fw-1/mesos-secrets-')),
+    allObjects({ objects })
+      .keys()
+      .some(key => key.startsWith('config/fw-1/mesos-secrets-')),
     'it is sealed',
   )
 })
@@ -208,7 +212,7 @@ test('a token of another namespace reaches nothing of a framework', async () => 
   assert.is((await send(`/files/read?offset=0&path=${sandbox('fw-1', 'minimal')}/stdout`)).status, 200)
   for (const namespace of ['blue', 'default']) {
     const token = await tokenFor('operator', { namespace, grants: ['copy', 'exec'] })
-    const before = [...world.log.state.objects.keys(), ...world.log.state.workloads.keys()]
+    const before = [...allObjects(world.log.state).keys(), ...world.log.state.workloads.keys()]
     const expect = async (status: number, path: string, body?: unknown): Promise<void> =>
       assert.is(
         (await send(path, body, token, { 'mesos-stream-id': framework.streamId })).status,
@@ -248,7 +252,7 @@ test('a token of another namespace reaches nothing of a framework', async () => 
         for (const action of ['read', 'download']) await expect(404, `/files/${action}?path=${path}/stdout`)
       }
     }
-    assert.equal([...world.log.state.objects.keys(), ...world.log.state.workloads.keys()], before)
+    assert.equal([...allObjects(world.log.state).keys(), ...world.log.state.workloads.keys()], before)
   }
 })
 

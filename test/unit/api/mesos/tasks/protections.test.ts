@@ -1,4 +1,5 @@
 /** Protective settings of tasks and executors are enforced or rejected, and other settings without effect get a warning. */
+
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
@@ -7,6 +8,7 @@ import { checkVolumes } from '../../../../../node/dialects/mesos/reservations/of
 import { reviewLaunch } from '../../../../../node/dialects/mesos/tasks/review.ts'
 import { TASKS } from '../../../../../node/dialects/mesos/tasks/translation.ts'
 import type { Node, NodeId } from '../../../../../scheduler/index.ts'
+import { allObjects } from '../../../../../scheduler/state/object-table.ts'
 import { AT_MS } from '../../../../harness/api/world.ts'
 import { operatorWorld } from '../operator/world.ts'
 import { command, FRAMEWORK, start } from './world.ts'
@@ -139,10 +141,10 @@ test('a secret that is sent by value is sealed, and goes with its task', async (
     }),
   )
   const { workloads, objects } = world.log.state
-  const stored = JSON.stringify([[...workloads.values()], [...objects.values()]])
+  const stored = JSON.stringify([[...workloads.values()], [...allObjects({ objects }).values()]])
   for (const text of ['hunter2', SECRET.value.data]) assert.not.match(stored, text)
   const { envFrom, mounts } = workloads.get('f1/t')!.spec.pod.containers[0]!
-  const [key, { spec }] = [...objects].find(([name]) => name.startsWith('config/f1/'))!
+  const [key, { spec }] = [...allObjects({ objects })].find(([name]) => name.startsWith('config/f1/'))!
   const config = spec.name.slice('f1/'.length)
   assert.equal(envFrom, [{ name: 'PASSWORD', config, kind: 'secret', key: 'value-1' }])
   assert.equal(mounts, [{ path: '/data', source: { config, kind: 'secret' }, subPath: 'value-2' }])

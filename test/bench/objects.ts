@@ -1,0 +1,36 @@
+/** The latency of requests beside 10,000 objects of another kind. The HTTP server and `apply` are real; the log is in memory. */
+import { closeAll } from '../harness/api/house.ts'
+import { addWidget, houseWithWidgets, REQUESTS } from '../harness/api/many-objects.ts'
+import { type BenchOptions, type Result, rowOf } from './row.ts'
+
+const OBJECT_COUNT = 10_000
+const WARM_UP_ROUNDS = 10
+const ROUNDS = 100
+
+const median = (values: readonly number[] = []): number =>
+  values.toSorted((a, b) => a - b)[values.length >> 1]!
+
+export const benchObjects = async ({ trials }: BenchOptions): Promise<Result> => {
+  const sides = [
+    { one: await houseWithWidgets(OBJECT_COUNT), times: new Map<string, number[]>() },
+    { one: await houseWithWidgets(0), times: new Map<string, number[]>() },
+  ] as const
+  for (let round = -WARM_UP_ROUNDS; round < (trials ?? ROUNDS); round++)
+    for (const [name, request] of Object.entries(REQUESTS))
+      for (const { one, times } of round % 2 === 0 ? sides : sides.toReversed()) {
+        // A write to the large kind before each request defeats caches by table version.
+        if (one === sides[0].one) addWidget(one, `more-${one.world.log.state.index}`)
+        const startedMs = performance.now()
+        await request(one, Math.abs(round))
+        if (round >= 0) times.set(name, [...(times.get(name) ?? []), performance.now() - startedMs])
+      }
+  await closeAll()
+  return {
+    head: [
+      `median latency with ${OBJECT_COUNT} objects of another kind in the same namespace, beside a node without them`,
+    ],
+    rows: Object.keys(REQUESTS).map(name =>
+      rowOf(`${name} ms`, 1, median(sides[0].times.get(name)), median(sides[1].times.get(name))),
+    ),
+  }
+}
