@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../cli/demo/demo-node.ts'
+import { KEEP_PODS_MS } from '../../scheduler/index.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
 import { needRoot } from '../harness/prerequisites/prerequisite.ts'
 import { attempt, must, until } from '../harness/run-command.ts'
@@ -150,20 +151,22 @@ test('a node that starts with a read-only disk waits for it, and keeps its pods'
   const [first, other] = [cluster.node(0), cluster.node(1)]
   const client = () => other.client(AbortSignal.timeout(3_000))
   const podOf = async () => (await client().pods()).find(pod => pod.workload === 'kept')
-  /** When the cluster gives its pods away. */
-  const keptUntilMs = async () => {
+  /** A lower bound of the time at which the node last announced its stop. */
+  const announcedAtMs = async () => {
+    const requestedAtMs = Date.now()
     const left = (await client().nodes()).find(node => node.name === first.name)?.podsKeptMs ?? null
-    return left === null ? null : left + Date.now()
+    return left === null ? null : requestedAtMs + left - KEEP_PODS_MS
   }
   const before = await podOf()
   await first.stop()
-  const firstMs = await until('the stop to be known', 10_000, keptUntilMs)
+  await until('the stop to be known', 10_000, announcedAtMs)
   must('mount', ['--bind', disk, disk])
   must('mount', ['-o', 'remount,bind,ro', disk])
   try {
+    const restartedAtMs = Date.now()
     cluster.restart(first)
     await until('the others to keep the pods for longer', 20_000, async () =>
-      ((await keptUntilMs()) ?? 0) > firstMs + 500 ? true : null,
+      ((await announcedAtMs()) ?? 0) > restartedAtMs ? true : null,
     )
     assert.is(first.hasEnded(), false, 'it waits')
     assert.match(readFileSync(`${first.directory}.log`, 'utf8'), /is read-only/)
@@ -206,8 +209,13 @@ const says = async (cluster: LocalCluster, node: DemoNode): Promise<void> => {
   const log = readFileSync(`${node.directory}.log`, 'utf8')
   assert.match(log, /raft stopped after a disk error/)
   assert.match(log, /E_DISK_FULL/)
+  assert.match(log, /no space left to write/)
   const done = await cluster.tutti(node, ['doctor', '-o', 'json'])
-  assert.match(done.stdout, /no space left to write/, done.stdout + done.stderr)
+  const { items } = JSON.parse(done.stdout) as { items: { check: string; state: string; text: string }[] }
+  const find = (name: string) => items.find(({ check }) => check === name)
+  assert.equal([find('space')?.state, find('space')?.text], ['failure', '0 MiB free for the data directory'])
+  // Each retry of Raft may fit into space that the log has already. Then Raft runs until its next write fails.
+  if (find('disk')?.text.startsWith('the disk failed')) assert.match(done.stdout, /no space left to write/)
 }
 
 test.run()
