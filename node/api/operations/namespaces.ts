@@ -19,7 +19,6 @@ import {
 import { Failure, hasCode, invalid } from '../../diagnostics/errors.ts'
 import { checkCaller } from '../requests/access.ts'
 import type { configOperations } from './configs.ts'
-import { type objectOperations, putStored } from './objects.ts'
 import {
   type Call,
   CLUSTER_OPERATOR,
@@ -30,6 +29,7 @@ import {
   type Written,
 } from './operation.ts'
 import type { serviceOperations } from './services/services.ts'
+import { type objectOperations, putStored } from './store/objects.ts'
 import type { volumeOperations } from './volumes/volumes.ts'
 import type { workloadOperations } from './workloads.ts'
 

@@ -16,7 +16,6 @@ import {
 } from '../../../scheduler/index.ts'
 import { invalid, notFound } from '../../diagnostics/errors.ts'
 import { nearest } from '../manifests/nearest.ts'
-import { putStored, removeStored } from './objects.ts'
 import {
   type Call,
   CLUSTER_OPERATOR,
@@ -26,6 +25,7 @@ import {
   stateToChange,
   type Written,
 } from './operation.ts'
+import { putStored, removeStored } from './store/objects.ts'
 
 export type TenantShare = {
   readonly tenant: Tenant

@@ -21,7 +21,6 @@ import type { Clock } from '../../async/clock.ts'
 import { invalid } from '../../diagnostics/errors.ts'
 import { siteHost } from '../manifests/site-names.ts'
 import { isOwn } from '../requests/access.ts'
-import { putStored, removeStored } from './objects.ts'
 import {
   ADMIN,
   type Call,
@@ -33,6 +32,7 @@ import {
 } from './operation.ts'
 import { withRefusedPorts } from './services/site-ports.ts'
 import { findRulesProblem } from './services/site-rules.ts'
+import { putStored, removeStored } from './store/objects.ts'
 
 export type SiteState = {
   readonly site: SiteView

@@ -15,8 +15,8 @@ import {
 import { Failure } from '../../../diagnostics/errors.ts'
 import { parseQuantity } from '../../manifests/kubernetes-quantity.ts'
 import { isOwn } from '../../requests/access.ts'
-import { objectOperations, putStored } from '../objects.ts'
 import { OPERATOR, type OperationDeps, operation, VIEWER } from '../operation.ts'
+import { objectOperations, putStored } from '../store/objects.ts'
 import { type Amounts, type NamedQuota, QUOTA_KIND, quotasOf } from './documents.ts'
 import { type Asked, amountOf, amountText, limitsOf, type Usage, usageOf, usageOfNamespace } from './usage.ts'
 

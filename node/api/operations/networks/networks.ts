@@ -8,8 +8,8 @@ import {
 } from '../../../../scheduler/index.ts'
 import { notFound } from '../../../diagnostics/errors.ts'
 import { applyComputed } from '../apply-workload.ts'
-import { putStored, removeStored } from '../objects.ts'
 import { OPERATOR, type OperationDeps, operation, stateToChange, writeOf } from '../operation.ts'
+import { putStored, removeStored } from '../store/objects.ts'
 import { NETWORK_KIND, withInternalNetworks } from './internal.ts'
 
 export type NewNetwork = {

@@ -10,7 +10,6 @@ import {
   type State,
 } from '../../../../scheduler/index.ts'
 import { type Json, type JsonMap, omitUndefined } from '../../../api/manifests/json.ts'
-import type { StoredInput } from '../../../api/operations/objects.ts'
 import {
   CLUSTER_OPERATOR,
   CLUSTER_VIEWER,
@@ -18,6 +17,7 @@ import {
   VIEWER,
   WRITE_TIMEOUT_MS,
 } from '../../../api/operations/operation.ts'
+import type { StoredInput } from '../../../api/operations/store/objects.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import type { Handler } from '../../../api/requests/route.ts'
 import { bytesOf, documentIn } from '../bodies/body.ts'

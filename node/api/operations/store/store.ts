@@ -1,8 +1,8 @@
 /** Typed operations on the stored objects of one kind. Code that has a state and no caller reads through the kind itself (`defineKind`). */
-import type { Labels, ObjectKind, ObjectRow } from '../../../scheduler/index.ts'
-import { isOwn, ownName } from '../requests/access.ts'
+import type { Labels, ObjectKind, ObjectRow } from '../../../../scheduler/index.ts'
+import { isOwn, ownName } from '../../requests/access.ts'
+import type { Call, OperationDeps, Written } from '../operation.ts'
 import type { objectOperations, StoredInput } from './objects.ts'
-import type { Call, OperationDeps, Written } from './operation.ts'
 
 type PutInput<Document> = Omit<StoredInput, 'kind' | 'manifest' | 'labels' | 'lock'> & {
   readonly document: Document

@@ -1,8 +1,8 @@
 /** Objects that Tutti only keeps for the clients of an API: the document is the whole of them. */
-import { type Labels, type Manifest, protocolLevel, type Stored } from '../../../scheduler/index.ts'
-import { Failure } from '../../diagnostics/errors.ts'
-import { omitUndefined } from '../manifests/json.ts'
-import { ownName } from '../requests/access.ts'
+import { type Labels, type Manifest, protocolLevel, type Stored } from '../../../../scheduler/index.ts'
+import { Failure } from '../../../diagnostics/errors.ts'
+import { omitUndefined } from '../../manifests/json.ts'
+import { ownName } from '../../requests/access.ts'
 import {
   type Call,
   OPERATOR,
@@ -11,8 +11,8 @@ import {
   stateToChange,
   submit,
   type Written,
-} from './operation.ts'
-import { checkCertificates } from './tenancy/cluster-configs.ts'
+} from '../operation.ts'
+import { checkCertificates } from '../tenancy/cluster-configs.ts'
 
 type KeptObject = {
   /** `ingresses`: a name is unique among the objects of one kind. */
