@@ -1,4 +1,5 @@
-// The state of one node, and the operations that every role needs: send, report a fact, advance the commit index.
+// The state of one Raft node, and the operations that every role needs: send a message, report a fact (an event),
+// advance the commit index.
 import assert from 'node:assert'
 import type { DropReason, Fact, Role } from './facts.ts'
 import { entryBytes, Log } from './log.ts'
@@ -58,11 +59,14 @@ export class Core {
   electionTimeout = 0
   ticksSinceLeader = 0
 
-  /** The next heartbeat may come this many ticks later than usual. The leader chooses it and tells its followers. */
+  /**
+   * How many ticks the next heartbeat may be delayed because the leader is idle. The leader sends this value to its
+   * followers.
+   */
   quietTicks = 0
-  /** The newest heartbeat round of this term that arrived here, from the leader or through a relay. */
+  /** The newest heartbeat round of this term that this node has received, from the leader or through a relay. */
   roundHeard = 0
-  /** The highest commit index in any message so far. This log may end before it. */
+  /** The highest commit index seen in any message. It may be beyond the end of this node's log. */
   commitHeard = 0
   /**
    * Ticks since the leader reported a commit index that covers all committed entries. Infinite before the first report.
@@ -75,10 +79,10 @@ export class Core {
 
   /** Votes or pre-votes received in the current campaign. */
   votes = new Map<NodeId, boolean>()
-  /** How often the current pre-vote was repeated. */
+  /** How many times the current pre-vote was retried. */
   preVoteRepeats = 0
   isTransferCampaign = false
-  /** The write that makes the candidate's own vote durable. */
+  /** The sequence number of the write that makes the candidate's own vote durable. */
   ownVoteSequence = 0
 
   /** Leader only: all members except this node. */
@@ -88,7 +92,7 @@ export class Core {
   heartbeatElapsed = 0
   /** Leader only: ticks since the last heartbeat to learners. */
   ticksSinceLearners = 0
-  /** Leader only: ticks since the last activity, and since the leader last left the idle state. */
+  /** Leader only: ticks since the last activity, and since the leader last stopped being idle. */
   ticksSinceActivity = 0
   ticksSinceUnquiesced = Number.POSITIVE_INFINITY
   uncommittedBytes = 0
@@ -97,14 +101,16 @@ export class Core {
   /** Leader only: peers whose last heartbeat response said that they should not lead. */
   readonly reluctantPeers = new Set<NodeId>()
 
-  /** This node should not lead. It waits longer before it campaigns, so that others are elected first. */
+  /** True if this node should not lead. It then waits longer before it campaigns, so that others are elected first. */
   isReluctant = false
 
   readonly reads: Reads
   /** The snapshot being received from the leader. */
   receiving: SnapshotReceiver | null = null
 
-  /** Entries up to here were handed out in `apply`. Those up to `appliedIndex` are acknowledged. */
+  /**
+   * Entries up to this index were returned in `Ready.apply`. The embedder has acknowledged those up to `appliedIndex`.
+   */
   handedIndex: number
   appliedIndex: number
   private applying: { lastIndex: number; bytes: number }[] = []
@@ -151,13 +157,18 @@ export class Core {
     )
   }
 
-  /** Whether the leader was active recently. Then no election is needed, and votes are refused (thesis §4.2.3). */
+  /**
+   * Whether the leader was heard from recently. If so, no election is needed, and votes are rejected (thesis §4.2.3).
+   */
   get hasLivingLeader(): boolean {
     if (this.role === 'leader') return true
     return this.leader !== null && this.ticksSinceLeader < this.options.electionTicksMin + this.quietTicks
   }
 
-  /** Until then, a leader must not count older entries as committed, nor answer reads (paper §5.4.2, §8). */
+  /**
+   * Whether an entry of the current term is committed. Before that, a leader must not count older entries as committed
+   * or serve reads (paper §5.4.2, §8).
+   */
   get hasCommittedInTerm(): boolean {
     return this.log.termAt(this.commitIndex) === this.term
   }
@@ -182,7 +193,7 @@ export class Core {
     else this.electionTimeout = Math.max(electionTicksMin, this.electionTimeout - electionTicksMax)
   }
 
-  /** Campaigns again soon. A failed campaign must not cost a whole election timeout. */
+  /** Makes the node campaign again soon, so that a failed campaign does not cost a whole election timeout. */
   shortenElectionTimer(): void {
     this.electionTicks = 0
     this.quietTicks = 0
@@ -201,7 +212,7 @@ export class Core {
     this.outbox.facts.push(fact)
   }
 
-  /** Sends a message that confirms nothing durable. It may leave before the disk write. */
+  /** Sends a message that confirms nothing durable, so it need not wait for the disk write. */
   send(to: NodeId, message: Message): void {
     assert(to !== this.id, 'a node sends no message to itself')
     this.outbox.sendNow.push({ from: this.id, to, message })
@@ -218,8 +229,8 @@ export class Core {
   }
 
   /**
-   * The leader of this term reported `age` ticks ago that all entries up to `index` are committed. The report covers
-   * every committed entry only after the leader has committed an entry of its own term.
+   * Records that this term's leader reported, `age` ticks ago, that all entries up to `index` are committed. The report
+   * covers every committed entry only after the leader has committed an entry of its own term.
    */
   hearOfCommit(index: number, age: number): void {
     this.commitHeard = Math.max(this.commitHeard, index)
@@ -250,7 +261,7 @@ export class Core {
     return ready
   }
 
-  /** Committed entries that are durable here, up to the limit on unapplied bytes. */
+  /** Takes the committed entries that are durable locally, up to the limit on unapplied bytes. */
   private takeApply(): Entry[] {
     const through = Math.min(this.commitIndex, this.writes.persistedIndex)
     const allowance = this.options.applyBytesMax - this.applyingBytes

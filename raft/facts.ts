@@ -1,4 +1,5 @@
-// Facts: what happened in a step, for logs, metrics and transcripts. The embedder may ignore them.
+// Facts are the events of a Raft step, for logs, metrics and test transcripts. The embedder (the code that drives the
+// core) may ignore them.
 import type { Message } from './message.ts'
 import type { ProgressState } from './progress.ts'
 import type { Configuration, NodeId } from './saved.ts'
@@ -28,13 +29,13 @@ export type Fact =
       readonly to: NodeId
       readonly reason: VoteRefusalReason
     }
-  /** A new configuration is in force. It may not be committed yet. */
+  /** A new configuration has taken effect. It may not be committed yet. */
   | {
       readonly type: 'configurationChanged'
       readonly index: number
       readonly configuration: Configuration
     }
-  /** An uncommitted configuration was truncated. This older one is in force again. */
+  /** An uncommitted configuration was truncated, so this older one is in effect again. */
   | {
       readonly type: 'configurationRolledBack'
       readonly index: number
@@ -45,7 +46,7 @@ export type Fact =
       readonly index: number
       readonly configuration: Configuration
     }
-  /** Uncommitted entries from `from` on were truncated, because the leader's log has others. */
+  /** Uncommitted entries from index `from` on were truncated, because they conflict with the leader's log. */
   | { readonly type: 'logTruncated'; readonly from: number }
   | { readonly type: 'logCompacted'; readonly snapshotIndex: number; readonly firstIndex: number }
   | { readonly type: 'snapshotStarted'; readonly to: NodeId; readonly index: number }
@@ -57,11 +58,12 @@ export type Fact =
       readonly peer: NodeId
       readonly state: ProgressState
     }
-  /** This learner now pulls the log from `upstream`. Null: the leader replicates to it directly. */
+  /** This learner now pulls the log from `upstream`, or gets it directly from the leader if `upstream` is null. */
   | { readonly type: 'upstreamChanged'; readonly upstream: NodeId | null }
   | { readonly type: 'pullRefused'; readonly to: NodeId; readonly reason: PullRefusalReason }
   /**
-   * This node acknowledged entries up to `acked`, but its log ends at `lastIndex`: its disk has lost data. See duty 1.
+   * This node acknowledged entries up to `acked`, but its log ends at `lastIndex`: its disk has lost data. See duty 1
+   * in index.ts.
    */
   | { readonly type: 'ackedEntriesLost'; readonly acked: number; readonly lastIndex: number }
   | { readonly type: 'transferStarted'; readonly to: NodeId }
@@ -78,8 +80,8 @@ export type Fact =
 
 export type DropReason =
   /**
-   * A correct member never sends these: malformed messages, and leader messages from a node that has no vote or does
-   * not lead.
+   * A correct member never causes the first three reasons: a malformed message, or a leader's message from a non-voter
+   * or a non-leader.
    */
   | 'malformed'
   | 'notVoter'
@@ -87,16 +89,19 @@ export type DropReason =
   | 'misaddressed'
   | 'notMember'
   | 'newerTermOfNonMember'
-  /** Another node leads this term, or this node does. */
+  /**
+   * `otherLeader`: a node other than the sender leads this term. `leading`: this node is the leader, and does not
+   * handle the message.
+   */
   | 'otherLeader'
   | 'leading'
   | 'neverSent'
   | 'unasked'
   | 'pullsFromItself'
-  /** The entries do not fit this node's log. */
+  /** The entries leave a gap in this node's log, or conflict with committed entries. */
   | 'gap'
   | 'contradictsCommitted'
-  /** The leader transferred leadership to this node, which has no vote. */
+  /** The leader tried to transfer leadership to this node, which is not a voter. */
   | 'noVoteHere'
 
 export type CampaignReason = 'timeout' | 'leaderDisconnected'

@@ -1,5 +1,5 @@
-// Tells how many of the next ticks only count time, so that an idle process can sleep through them. A node of an idle
-// cluster of five uses 0.7 % of a core, and 1.7 % when it wakes for each tick (README.md).
+// Computes how many of the next ticks only advance counters, so that an idle process can sleep through them. A node of
+// an idle five-node cluster uses 0.7 % of a CPU core, against 1.7 % if it wakes for each tick (README.md).
 import type { Core } from './core.ts'
 import { isJoint, isMember } from './membership.ts'
 import { graceTicks, overdueTicks, silentTicks } from './quiesce.ts'
@@ -9,9 +9,9 @@ import { hasNewsFor, type PullState } from './relay/relay.ts'
 import { ticksToHeartbeat } from './relay/serve.ts'
 
 /**
- * How many of the next ticks do nothing but count, if no other input arrives. The result may be too low, never too
- * high. A follower sleeps at most until a heartbeat is overdue. Skipped ticks are delivered together, and after a stall
- * they must not add up to an election timeout.
+ * Returns how many of the next ticks only advance counters, provided that no other input arrives. The result may be too
+ * low, but never too high. A follower sleeps at most until a heartbeat is overdue: skipped ticks are delivered
+ * together, and after a stall they must not add up to an election timeout.
  */
 export const idleTicks = (core: Core): number => {
   if (countReads(core.reads) > 0) return 0
@@ -19,14 +19,17 @@ export const idleTicks = (core: Core): number => {
   return core.role === 'follower' && core.leader !== null ? followerIdleTicks(core) : 0
 }
 
-/** Until the next heartbeat. Transfers and joint changes have timers of their own, so they need each tick. */
+/**
+ * A leader sleeps until its next heartbeat. Transfers and joint consensus have their own timers, so they need every
+ * tick.
+ */
 const leaderIdleTicks = (core: Core): number => {
   if (core.transferTarget !== null || isJoint(core.configuration)) return 0
   let ticks = core.options.heartbeatTicks + core.quietTicks - core.heartbeatElapsed
   for (const progress of core.peers.values()) {
     if (progress.transfer !== null) return 0
-    // The leader becomes active when a voter is overdue. It checks its quorum and its relays when a peer is silent.
-    // After that, the peer needs no further tick.
+    // The leader must wake when a voter becomes overdue (to stop being idle), and when a peer times out (to check its
+    // quorum and relays). A peer that is past both points needs no further tick.
     const overdueIn = overdueTicks(core, progress) - progress.ticksSinceHeard
     const silentIn = silentTicks(core, progress) - progress.ticksSinceHeard
     if (progress.isVoter && overdueIn > 0) ticks = Math.min(ticks, overdueIn)
@@ -44,7 +47,7 @@ const followerIdleTicks = (core: Core): number => {
   return Math.max(0, Math.ceil(Math.min(ticks, pulling, relayIdleTicks(core))) - 1)
 }
 
-/** Relays forward heartbeats on ticks only, which limits their number. */
+/** A relay must wake when it may forward the next heartbeat, because forwarding is rate-limited in ticks. */
 const relayIdleTicks = (core: Core): number => {
   let ticks = Number.POSITIVE_INFINITY
   for (const downstream of core.downstreams.values())

@@ -1,11 +1,12 @@
-// The inputs of the core: everything that can happen to a node.
+// The inputs of the Raft core: everything that can happen to a node. The embedder is the code that drives the core and
+// does its IO.
 import type { Envelope } from './message.ts'
 import type { NodeId } from './saved.ts'
 
 /**
  * One unit of time has passed. The embedder chooses the unit and derives the options from it (`defaultOptions`). After
- * a stall, send one tick and those that were skipped on purpose (`Raft.idleTicks`), not one for each lost unit.
- * Messages of the leader may still wait in a queue.
+ * a stall, send one tick plus those that were skipped on purpose (`Raft.idleTicks`), not one per elapsed unit, because
+ * messages from the leader may still be queued.
  */
 export type Tick = {
   readonly type: 'tick'
@@ -16,19 +17,23 @@ export type Tick = {
 /** A message arrived. It may be late, duplicated, out of order or malformed. */
 export type Receive = { readonly type: 'receive'; readonly envelope: Envelope }
 
-/** A command to replicate. The embedder chooses `key` to recognise the answer. It does not enter the log. */
+/**
+ * A command to replicate. The embedder chooses `key` to match the result to the request. The key is not stored in the
+ * log.
+ */
 export type Proposal = { readonly key: string; readonly data: Uint8Array }
 
-/** Appends these commands in this order. `Ready.proposals` of the same step answers each. */
+/** Appends these commands in order. `Ready.proposals` of the same step has a result for each. */
 export type Propose = { readonly type: 'propose'; readonly proposals: readonly Proposal[] }
 
 /** The new role of `node`. A promoted learner becomes `voter`, a demoted voter `learner`. */
 export type RoleChange = { readonly node: NodeId; readonly role: 'voter' | 'learner' | 'removed' }
 
 /**
- * Changes the membership. A change of one voter takes one step, a larger one joint consensus. With `autoLeave`, the
- * leader ends the joint phase itself. Without it, an empty list of changes ends it. `Ready.proposals` of the same step
- * has the answer. The embedder decides which changes make sense. `status().peers` shows how far a learner is.
+ * Changes the membership. A change of one voter takes one step, and a larger one uses joint consensus. With
+ * `autoLeave`, the leader leaves the joint configuration automatically. Without it, an empty list of changes does so.
+ * `Ready.proposals` of the same step has the result. The embedder decides which changes make sense. `status().peers`
+ * shows how far a learner has caught up.
  */
 export type ProposeConfiguration = {
   readonly type: 'proposeConfiguration'
@@ -37,7 +42,7 @@ export type ProposeConfiguration = {
   readonly autoLeave: boolean
 }
 
-/** Asks for a linearizable read. `Ready.reads` of a later step answers it, exactly once. */
+/** Requests a linearizable read. Exactly one result appears in `Ready.reads`, in this step or a later one. */
 export type Read = { readonly type: 'read'; readonly key: string }
 
 /** Every `Ready.persist` up to and including this sequence number is durable. */
@@ -47,24 +52,24 @@ export type Persisted = { readonly type: 'persisted'; readonly sequence: number 
 export type Applied = { readonly type: 'applied'; readonly index: number }
 
 /**
- * Transfers leadership to this voter. Null: to the most up-to-date voter that accepts leadership. Ignored, with a fact,
- * when this node does not lead.
+ * Transfers leadership to voter `to`, or to the most up-to-date willing voter if `to` is null. If this node is not the
+ * leader, it only reports `transferAborted`.
  */
 export type TransferLeadership = { readonly type: 'transferLeadership'; readonly to: NodeId | null }
 
 /**
- * Whether this node should not lead, because it is drained or slow. It still votes and accepts a transfer. It campaigns
- * later than others, and automatic transfers avoid it.
+ * Sets whether this node should avoid leadership, because it is drained or slow. A reluctant node still votes and
+ * accepts a transfer. It campaigns later than others, and automatic transfers avoid it.
  */
 export type Reluctance = { readonly type: 'reluctance'; readonly isReluctant: boolean }
 
 /**
- * The embedder has a durable snapshot as of `index`, which is applied and newer than the previous one. The core answers
- * with `Ready.persist.compact` and keeps `trailing` entries before `index` for slow peers.
+ * The embedder has a durable snapshot as of `index`, which is applied and newer than the previous snapshot. The core
+ * responds with `Ready.persist.compact`, and retains `trailing` entries before `index` for slow peers.
  */
 export type Compact = { readonly type: 'compact'; readonly index: number; readonly trailing: number }
 
-/** Answers a `SnapshotRead` with at most `bytesMax` bytes from `offset`. */
+/** The response to a `SnapshotRead`: at most `bytesMax` bytes from `offset`. */
 export type SnapshotBytes = {
   readonly type: 'snapshotBytes'
   readonly to: NodeId
@@ -96,7 +101,7 @@ export type SnapshotReceiveFailed = { readonly type: 'snapshotReceiveFailed'; re
  */
 export type PeerDisconnected = { readonly type: 'peerDisconnected'; readonly peer: NodeId }
 
-/** A message to `peer` was dropped before it left. The leader stops pipelining to it until it responds. */
+/** A message to `peer` was dropped before it was sent. The leader stops pipelining to the peer until it responds. */
 export type Unreachable = { readonly type: 'unreachable'; readonly peer: NodeId }
 
 export type Input =

@@ -1,4 +1,4 @@
-// The log in memory: terms, conflicts, truncation, compaction, and the configurations in it.
+// The in-memory Raft log: terms, conflicts, truncation, compaction, and the configurations that it contains.
 import assert from 'node:assert'
 import {
   type Configuration,
@@ -8,10 +8,10 @@ import {
   type SnapshotMetadata,
 } from './saved.ts'
 
-/** A configuration and the index from which it is in force. */
+/** A configuration and the log index at which it takes effect. */
 export type PlacedConfiguration = { readonly index: number; readonly configuration: Configuration }
 
-/** What an entry counts for in all limits: its payload and a fixed overhead. */
+/** The size of an entry for the purpose of all limits: its payload plus a fixed overhead. */
 export const entryBytes = (entry: Entry): number => {
   switch (entry.type) {
     case 'normal':
@@ -24,9 +24,9 @@ export const entryBytes = (entry: Entry): number => {
 }
 
 /**
- * Entries `firstIndex` to `lastIndex` without gaps. Before them is a base, of which only index and term are known.
- * Invariants: `snapshot.index >= firstIndex - 1`. `placed` is ascending and never empty, and starts with the
- * configuration of the snapshot.
+ * Holds the entries `firstIndex` to `lastIndex` without gaps. `base` is the entry before them, of which only index and
+ * term are known. Invariants: `snapshot.index >= firstIndex - 1`. `placed` (the configurations) is ascending and never
+ * empty, and starts with the configuration of the snapshot.
  */
 export class Log {
   snapshot: SnapshotMetadata | null
@@ -63,12 +63,12 @@ export class Log {
     return this.entries.at(-1)?.term ?? this.base.term
   }
 
-  /** The configuration in force: the newest in the log, committed or not. */
+  /** The current configuration: the newest in the log, committed or not. */
   get configuration(): PlacedConfiguration {
     return this.placed.at(-1)!
   }
 
-  /** The configuration in force at `index`. */
+  /** The configuration in effect at `index`. */
   configurationAt(index: number): PlacedConfiguration {
     const placed = this.placed.findLast(candidate => candidate.index <= index)
     assert(placed, 'each index of the log has a configuration')
@@ -127,7 +127,7 @@ export class Log {
     }
   }
 
-  /** The position in `entries` of the first one that this log does not hold, or their length. */
+  /** Returns the position of the first of `entries` that this log lacks, or `entries.length` if it has them all. */
   firstNew(entries: readonly Entry[]): number {
     const position = entries.findIndex(entry => !this.has(entry.index, entry.term))
     return position === -1 ? entries.length : position
@@ -166,7 +166,7 @@ export class Log {
     return snapshot
   }
 
-  /** Restarts the log after a snapshot of the leader. */
+  /** Discards the log and restarts it after a snapshot from the leader. */
   reset(snapshot: SnapshotMetadata): void {
     this.snapshot = snapshot
     this.base = { index: snapshot.index, term: snapshot.term }

@@ -1,11 +1,11 @@
-// Pure functions on configurations: who votes, who learns, and what a change makes of them. The leader decides when a
-// change is allowed.
+// Pure functions on Raft configurations: voters, learners, and the result of a membership change. The leader decides
+// when a change is allowed.
 import type { RoleChange } from './input.ts'
 import type { Configuration, Epoch, NodeId } from './saved.ts'
 
 export const isJoint = (configuration: Configuration): boolean => configuration.votersOutgoing.length > 0
 
-/** During a joint change, the voters of both halves count. */
+/** During joint consensus, the voters of both the old and the new configuration count. */
 export const isVoter = (configuration: Configuration, node: NodeId): boolean =>
   configuration.voters.includes(node) || configuration.votersOutgoing.includes(node)
 
@@ -18,7 +18,7 @@ export const membersOf = (configuration: Configuration): NodeId[] =>
     new Set([...configuration.voters, ...configuration.votersOutgoing, ...configuration.learners]).values(),
   )
 
-/** All voters of both halves, sorted, without duplicates. */
+/** All incoming and outgoing voters, sorted, without duplicates. */
 export const votersOf = (configuration: Configuration): NodeId[] =>
   sorted(new Set([...configuration.voters, ...configuration.votersOutgoing]).values())
 
@@ -26,7 +26,9 @@ const firstEpoch: Epoch = { number: 0, mark: '' }
 
 export const epochOf = (configuration: Configuration | undefined): Epoch => configuration?.epoch ?? firstEpoch
 
-/** Compares another epoch with this node's. `rival`: the cluster was recovered twice, independently. */
+/**
+ * Compares another epoch with this node's. `rival` means split brain: the cluster was recovered twice, independently.
+ */
 export const compareEpochs = (theirs: Epoch, ours: Epoch): 'same' | 'newer' | 'older' | 'rival' => {
   if (theirs.number !== ours.number) return theirs.number > ours.number ? 'newer' : 'older'
   return theirs.mark === ours.mark ? 'same' : 'rival'
@@ -39,8 +41,8 @@ export const isEpoch = (value: unknown): value is Epoch => {
   return Number.isSafeInteger(number) && (number as number) > 0 && typeof mark === 'string' && mark !== ''
 }
 
-/** The part of a configuration that membership changes keep. */
-const lasting = ({ epoch }: Configuration): Pick<Configuration, 'epoch'> =>
+/** The fields of a configuration that membership changes preserve. */
+const preserved = ({ epoch }: Configuration): Pick<Configuration, 'epoch'> =>
   epoch === undefined ? {} : { epoch }
 
 export type ChangeResult =
@@ -72,7 +74,7 @@ export const changeConfiguration = (
   if (voters.size === 0) return { ok: false, detail: 'no voter would be left' }
 
   const next = {
-    ...lasting(current),
+    ...preserved(current),
     voters: sorted(voters.values()),
     learners: sorted(learners.values()),
   }
@@ -85,7 +87,7 @@ export const changeConfiguration = (
 
 /** The configuration after the joint phase of `current`. */
 export const leaveJoint = (current: Configuration): Configuration => ({
-  ...lasting(current),
+  ...preserved(current),
   voters: current.voters,
   votersOutgoing: [],
   learners: current.learners,

@@ -1,4 +1,4 @@
-// The messages between nodes, as plain data. The embedder encodes them.
+// The Raft messages between nodes, as plain data. The embedder (the code that drives the core) encodes them.
 import type { Entry, NodeId, SnapshotMetadata } from './saved.ts'
 
 /**
@@ -12,7 +12,7 @@ export type PreVote = {
   readonly lastTerm: number
 }
 
-/** `term` is the requested term when granted, and else the term of the responding node. */
+/** `term` is the requested term if the pre-vote is granted, and otherwise the responder's own term. */
 export type PreVoteResult = {
   readonly type: 'preVoteResult'
   readonly term: number
@@ -20,8 +20,8 @@ export type PreVoteResult = {
 }
 
 /**
- * Asks for a vote in `term`. `isTransfer`: the leader started this election itself, so votes are granted although it is
- * active.
+ * RequestVote for `term`. `isTransfer` is true if the leader initiated this election, so voters grant it even though
+ * the leader is alive.
  */
 export type Vote = {
   readonly type: 'vote'
@@ -34,8 +34,9 @@ export type Vote = {
 export type VoteResult = { readonly type: 'voteResult'; readonly term: number; readonly granted: boolean }
 
 /**
- * Entries that follow (`prevIndex`, `prevTerm`), and the leader's commit index. `isNews`: the message only carries the
- * commit index, and needs a response only if the logs differ. Released versions may omit it.
+ * AppendEntries: the entries that follow (`prevIndex`, `prevTerm`), and the leader's commit index. `isNews` marks a
+ * message that only announces the commit index, and needs a response only if the logs differ. Older versions may omit
+ * it.
  */
 export type Append = {
   readonly type: 'append'
@@ -63,30 +64,30 @@ export type AppendRejected = {
 }
 
 /**
- * The leader is active. `round` counts the heartbeats of this term. Reads wait for a response to one, and relays
- * recognise new ones by it.
+ * The leader is alive. `round` numbers the heartbeats. Linearizable reads wait for a quorum to acknowledge a round, and
+ * relays use it to recognise new heartbeats.
  */
 export type Heartbeat = {
   readonly type: 'heartbeat'
   readonly term: number
   /** The commit index, limited to what the receiver is known to have. */
   readonly commit: number
-  /** The commit index, if it is higher. */
+  /** The leader's actual commit index. Present only if it is higher than `commit`. */
   readonly commitBeyond?: number
   readonly round: number
-  /** The next heartbeat may come this many ticks later than usual. */
+  /** How many ticks the next heartbeat may be delayed because the leader is idle. */
   readonly quietTicks?: number
 }
 
 /**
- * Released versions may add `keepsLease: true`: a promise to vote for no other node for a while. Their leaders read
- * without asking a quorum only while a quorum promises it. This version never sends it, and ignores it when received.
+ * Older versions may add `keepsLease: true`, a promise not to vote for another node for a while. Their leaders serve
+ * lease-based reads only while a quorum makes that promise. This version never sends the field, and ignores it.
  */
 export type HeartbeatResult = {
   readonly type: 'heartbeatResult'
   readonly term: number
   readonly round: number
-  /** The sender should not lead. */
+  /** Set if the sender should not become leader, because it is drained or slow. */
   readonly isReluctant?: true
 }
 
@@ -111,7 +112,7 @@ export type SnapshotProgress = {
 /** The leader transfers leadership to the receiver, which campaigns at once (thesis §3.10). */
 export type TimeoutNow = { readonly type: 'timeoutNow'; readonly term: number }
 
-/** A follower asks the leader for the index of a linearizable read. The follower chooses `id`. */
+/** A follower requests the read index for a linearizable read from the leader. The follower chooses `id`. */
 export type ReadIndex = { readonly type: 'readIndex'; readonly term: number; readonly id: number }
 
 /** `index` is null if the leader refused the read. */
@@ -123,9 +124,9 @@ export type ReadIndexResult = {
 }
 
 /**
- * Tells a learner to pull the log from the first of `upstreams`, and to report every `reportTicks`. It tries the next
- * one if no heartbeat arrives through an upstream for `patienceTicks`. An empty list: the leader replicates directly
- * again.
+ * Instructs a learner to pull the log from the first of `upstreams` (relay nodes), and to report to the leader every
+ * `reportTicks`. The learner fails over to the next upstream if no heartbeat arrives for `patienceTicks`. An empty list
+ * means that the leader replicates directly again.
  */
 export type AssignUpstreams = {
   readonly type: 'assignUpstreams'
@@ -135,7 +136,7 @@ export type AssignUpstreams = {
   readonly patienceTicks: number
 }
 
-/** Asks for entries committed after `commit` and heartbeats after `round`, as soon as there are any. */
+/** A learner's long poll to its relay for entries committed after `commit` and heartbeats after `round`. */
 export type Pull = {
   readonly type: 'pull'
   readonly term: number
@@ -144,9 +145,9 @@ export type Pull = {
 }
 
 /**
- * Answers a pull with committed entries that follow (`prevIndex`, `prevTerm`). `leader` leads `term`, or is null if
- * unknown. Its newest heartbeat was `round`, received `age` ticks ago. The log was committed up to `commit` as of
- * `commitAge` ticks ago (null: unknown), which may be beyond these entries.
+ * The response to a pull: committed entries that follow (`prevIndex`, `prevTerm`). `leader` is the leader of `term`, or
+ * null if unknown. Its newest heartbeat was `round`, received `age` ticks ago. `commit` was the commit index
+ * `commitAge` ticks ago (null if unknown), and may be beyond these entries.
  */
 export type Pulled = {
   readonly type: 'pulled'
@@ -159,7 +160,7 @@ export type Pulled = {
   readonly prevIndex: number
   readonly prevTerm: number
   readonly entries: readonly Entry[]
-  /** Forwarded from the leader's heartbeat: the next one may come this many ticks later than usual. */
+  /** Forwarded from the leader's heartbeat: how many ticks the next heartbeat may be delayed. */
   readonly quietTicks?: number
 }
 
@@ -167,8 +168,9 @@ export type Pulled = {
 export type PullRefused = { readonly type: 'pullRefused'; readonly term: number }
 
 /**
- * A learner reports to the leader: its disk holds the committed log up to `match`, and it pulls from `upstream`. Null:
- * no upstream works, so the leader must replicate directly. The leader commits nothing based on it.
+ * A learner reports to the leader that it has persisted the committed log up to `match`, and pulls from `upstream`.
+ * `upstream` is null if no upstream works, so that the leader must replicate directly. Reports never advance the commit
+ * index.
  */
 export type Report = {
   readonly type: 'report'
@@ -177,7 +179,7 @@ export type Report = {
   readonly upstream: NodeId | null
 }
 
-/** The receiver's term is over. Stops an outdated leader or candidate. */
+/** Notifies a stale leader or candidate of a newer term, so that it steps down. */
 export type NewerTerm = { readonly type: 'newerTerm'; readonly term: number }
 
 export type Message =

@@ -1,4 +1,4 @@
-// Tick counts and limits. Every queue and message of the core has its limit here.
+// The timeouts and limits of the Raft core. Every queue and message has its limit here.
 import assert from 'node:assert'
 
 /** Times are in ticks, sizes in bytes. */
@@ -10,35 +10,39 @@ export type Options = {
   readonly electionTicksMin: number
   readonly electionTicksMax: number
   /**
-   * How often an active leader sends heartbeats to voters. Unanswered pre-votes are repeated after one to two
+   * The interval of a busy leader's heartbeats to voters. A pre-vote without a response is retried after one to two
    * intervals.
    */
   readonly heartbeatTicks: number
   /**
-   * How often an idle leader sends heartbeats, and any leader to learners. A leader is idle when all voters respond and
-   * nothing was written for an election timeout. It must be shorter than the shortest election timeout, for versions
-   * that ignore `quietTicks`.
+   * The interval of an idle leader's heartbeats, and of all heartbeats to learners. A leader is idle when all voters
+   * respond and nothing was written for an election timeout. The interval must be shorter than the shortest election
+   * timeout, for versions that ignore `quietTicks`.
    */
   readonly idleHeartbeatTicks: number
-  /** Bytes of entries in one `append`, which always holds at least one entry. */
+  /** The maximum size of the entries in one `append`. A single larger entry is still sent. */
   readonly appendBytesMax: number
   /** Limits of the in-flight window of each peer: messages and bytes of entries. */
   readonly inflightMessagesMax: number
   readonly inflightBytesMax: number
-  /** Bytes in one proposal. */
+  /** The maximum size of one proposal. */
   readonly entryBytesMax: number
   /**
-   * A leader refuses proposals with `busy` beyond this many uncommitted bytes. It limits memory while there is no
+   * A leader rejects proposals with `busy` beyond this many uncommitted bytes. This bounds memory while there is no
    * quorum.
    */
   readonly uncommittedBytesMax: number
-  /** Bytes of entries handed out in `apply` and not yet applied. At least one entry is always handed out. */
+  /**
+   * The maximum size of the entries returned in `Ready.apply` and not yet applied. A single larger entry is still
+   * returned.
+   */
   readonly applyBytesMax: number
   /**
-   * Bytes in one `installSnapshot`. Each peer receives one chunk at a time, so throughput is this size per round trip.
+   * The maximum size of one `installSnapshot` chunk. Each peer receives one chunk at a time, so throughput is this size
+   * per round trip.
    */
   readonly snapshotChunkBytes: number
-  /** Bytes of entries that compaction keeps for peers that still receive an older snapshot. */
+  /** The maximum size of the entries that compaction retains for peers that are still receiving an older snapshot. */
   readonly heldBytesMax: number
   /**
    * The leader replicates to all voters and this many learners directly. The other learners pull the committed log from
@@ -46,7 +50,9 @@ export type Options = {
    */
   readonly directLearnersMax: number
   readonly relayFanOut: number
-  /** Pending reads on one node, including forwarded ones. Further reads are refused with `busy`. */
+  /**
+   * The maximum number of pending reads on one node, including forwarded ones. Further reads are rejected with `busy`.
+   */
   readonly readsPendingMax: number
 }
 

@@ -1,4 +1,4 @@
-// The leader's view of one peer: what it has, what to send next, and when to wait.
+// The leader's replication progress for one peer, as in etcd: what the peer has, what to send next, and flow control.
 import assert from 'node:assert'
 import type { NodeId, SnapshotMetadata } from './saved.ts'
 import { type SnapshotTransfer, startTransfer } from './snapshots/snapshot.ts'
@@ -17,7 +17,7 @@ type Limits = { readonly inflightMessagesMax: number; readonly inflightBytesMax:
  */
 export class Progress {
   state: ProgressState = 'probe'
-  /** As in the current configuration (`syncPeers`). Learners receive fewer heartbeats. */
+  /** Copied from the current configuration by `syncPeers`. Learners receive fewer heartbeats. */
   isVoter = false
   match = 0
   next: number
@@ -26,14 +26,14 @@ export class Progress {
   /** Starts at 0 for a new leader or member, so that each peer has time to respond. */
   ticksSinceHeard = 0
   wasHeard = false
-  /** The node that the peer pulls from, and how often it reports. Null and 0 outside `relay`. */
+  /** The node that the peer pulls from, and the peer's report interval. Null and 0 in states other than `relay`. */
   upstream: NodeId | null = null
   reportTicks = 0
-  /** Ticks since the peer left `relay`. Infinite if it never was there. */
+  /** Ticks since the peer left the `relay` state. Infinite if it was never in that state. */
   ticksSinceRelay = Number.POSITIVE_INFINITY
   /** The commit index in the last append. If that was lost, a heartbeat carries it again. */
   commitSent = 0
-  /** The newest heartbeat round that the peer has answered. */
+  /** The newest heartbeat round that the peer has acknowledged. */
   roundAcked = 0
   private inflight: { lastIndex: number; bytes: number }[] = []
   private inflightBytes = 0
@@ -88,7 +88,7 @@ export class Progress {
     this.reportTicks = reportTicks
   }
 
-  /** An `append` with these entries was sent. */
+  /** Records that an `append` with `count` entries of `bytes` in total was sent. */
   sent(count: number, bytes: number): void {
     if (this.state === 'probe') {
       this.isProbePaused = true

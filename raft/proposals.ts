@@ -11,7 +11,7 @@ export const propose = (core: Core, { proposals }: Propose): void => {
   for (const { key, data } of proposals) {
     const index = core.log.lastIndex + 1
     const entry = { type: 'normal', index, term: core.term, data } as const
-    const refusal = refusalOf(core, data.length, entryBytes(entry))
+    const refusal = checkProposal(core, data.length, entryBytes(entry))
     if (refusal) {
       refuse(core, key, refusal)
       continue
@@ -23,16 +23,16 @@ export const propose = (core: Core, { proposals }: Propose): void => {
 }
 
 export const proposeConfiguration = (core: Core, input: ProposeConfiguration): void => {
-  const refusal = refusalOf(core, 0, 0) ?? refusalOfChange(core, input)
+  const refusal = checkProposal(core, 0, 0) ?? checkChange(core, input)
   if (refusal) return refuse(core, input.key, refusal)
   const change = nextConfiguration(core, input)
   if (!change.ok) return refuse(core, input.key, { reason: 'invalid', detail: change.detail })
   accept(core, input.key, appendConfiguration(core, change.configuration))
-  // A smaller quorum may already have the existing entries.
+  // Under the new configuration, a smaller quorum may already have the existing entries.
   maybeCommit(core)
 }
 
-const refusalOf = (core: Core, dataBytes: number, bytes: number): ProposalRefusal | null => {
+const checkProposal = (core: Core, dataBytes: number, bytes: number): ProposalRefusal | null => {
   if (core.role !== 'leader') return { reason: 'notLeader', leader: core.leader }
   if (core.transferTarget !== null) return { reason: 'transferring' }
   if (dataBytes > core.options.entryBytesMax) return { reason: 'tooLarge' }
@@ -44,7 +44,7 @@ const refusalOf = (core: Core, dataBytes: number, bytes: number): ProposalRefusa
  * One change at a time, and only after the leader has committed an entry of its own term. Otherwise leaders of two
  * terms could commit changes with majorities that do not overlap (raft-dev, July 2015).
  */
-const refusalOfChange = (core: Core, input: ProposeConfiguration): ProposalRefusal | null => {
+const checkChange = (core: Core, input: ProposeConfiguration): ProposalRefusal | null => {
   if (!core.hasCommittedInTerm) return { reason: 'notReady' }
   if (!core.isConfigurationCommitted) return { reason: 'changeInFlight' }
   return isJoint(core.configuration) && input.changes.length > 0 ? { reason: 'changeInFlight' } : null

@@ -1,19 +1,19 @@
-// An idle leader sends fewer heartbeats. This halves the CPU time and the traffic of an idle node (README.md). Learners
-// neither vote nor campaign, so they always receive heartbeats at the idle rate.
+// Quiescing: an idle Raft leader sends fewer heartbeats, which halves the CPU time and traffic of an idle node
+// (README.md). Learners neither vote nor campaign, so they always receive heartbeats at the idle rate.
 import type { Core } from './core.ts'
 import { isJoint } from './membership.ts'
 import type { Options } from './options.ts'
 import type { Progress } from './progress.ts'
 
-/** How many ticks later than usual a heartbeat comes when idle. */
+/** How many ticks longer the idle heartbeat interval is than the normal one. */
 export const idleDelayTicks = ({ idleHeartbeatTicks, heartbeatTicks }: Options): number =>
   idleHeartbeatTicks - heartbeatTicks
 
-/** How many ticks longer than usual this node waits for its leader. Learners always wait as if the leader were idle. */
+/** The extra ticks that this node adds to its election timeout. Learners always wait as if the leader were idle. */
 export const graceTicks = (core: Core): number =>
   core.mayCampaign ? core.quietTicks : Math.max(core.quietTicks, idleDelayTicks(core.options))
 
-/** Returns to the usual heartbeat interval after any activity. */
+/** Returns to the normal heartbeat interval. Called on any activity. */
 export const unquiesce = (core: Core): void => {
   if (core.quietTicks > 0) core.ticksSinceUnquiesced = 0
   core.ticksSinceActivity = 0
@@ -27,7 +27,8 @@ export const tickQuiesce = (core: Core): void => {
 }
 
 /**
- * Chooses how many ticks later than usual the next heartbeat may come. Followers are told, and wait that much longer.
+ * Chooses how many ticks the next heartbeat may be delayed. The heartbeat carries this value, and followers wait that
+ * much longer.
  */
 export const chooseHeartbeatDelay = (core: Core): number => {
   const isQuiet = core.ticksSinceActivity >= core.options.electionTicksMax
@@ -36,35 +37,33 @@ export const chooseHeartbeatDelay = (core: Core): number => {
 }
 
 /**
- * How often a working peer responds. Right after the idle state, the last responses are as old as its long interval. An
- * overdue learner gets no extra time.
+ * The expected interval between responses of a healthy peer. Just after the leader stops being idle, the last responses
+ * may still be a whole idle interval old. An overdue learner gets no extra time.
  */
 export const contactTicks = (core: Core, progress: Progress): number => {
   const { options, quietTicks, ticksSinceUnquiesced } = core
-  const usualTicks = options.heartbeatTicks + progress.reportTicks
+  const baseTicks = options.heartbeatTicks + progress.reportTicks
   if (progress.isVoter)
-    return (
-      usualTicks + (ticksSinceUnquiesced <= options.heartbeatTicks ? idleDelayTicks(options) : quietTicks)
-    )
+    return baseTicks + (ticksSinceUnquiesced <= options.heartbeatTicks ? idleDelayTicks(options) : quietTicks)
   const isOverdue = progress.ticksSinceHeard >= overdueTicks(core, progress)
-  return usualTicks + (isOverdue ? 0 : idleDelayTicks(options))
+  return baseTicks + (isOverdue ? 0 : idleDelayTicks(options))
 }
 
-/** Whether the peer responded recently enough to count on it. */
+/** Whether the peer has responded within the minimum election timeout, plus any idle delay. */
 export const isRecentlyActive = (
   { options, quietTicks }: Core,
   { isVoter, ticksSinceHeard }: Progress,
 ): boolean => ticksSinceHeard < options.electionTicksMin + (isVoter ? quietTicks : idleDelayTicks(options))
 
-/** After this time without a response, the leader no longer waits for the peer. */
+/** After this many ticks without a response, the leader considers the peer unreachable and stops waiting for it. */
 export const silentTicks = ({ options }: Core, { reportTicks }: Progress): number =>
   options.electionTicksMax + 2 * reportTicks
 
-/** After this time without a response, a peer with idle heartbeats is overdue. */
+/** After this many ticks without a response, a peer is overdue even at the idle heartbeat rate. */
 export const overdueTicks = ({ options }: Core, { reportTicks }: Progress): number =>
   options.idleHeartbeatTicks + options.heartbeatTicks + reportTicks
 
-/** Every voter has the whole log and responds, or has been silent for long. */
+/** Whether every voter either has the whole log and responds on time, or is considered unreachable. */
 const isIdle = (core: Core): boolean => {
   if (core.transferTarget !== null || isJoint(core.configuration)) return false
   for (const progress of core.peers.values()) {

@@ -1,4 +1,4 @@
-// Majorities of one voter list and of joint configurations: votes won, index committed.
+// Quorum arithmetic for simple and joint configurations: vote outcomes and the committed index.
 import type { Configuration, NodeId } from './saved.ts'
 
 export type VoteOutcome = 'won' | 'lost' | 'pending'
@@ -13,7 +13,10 @@ export const majorityIndex = (voters: readonly NodeId[], indexOf: (voter: NodeId
   return descending[majorityOf(voters.length) - 1]!
 }
 
-/** The result of a vote among `voters`. Undefined means no response yet. An empty list never wins. */
+/**
+ * The result of a vote among `voters`. `voteOf` returns undefined for a voter that has not responded. An empty list
+ * never wins.
+ */
 export const majorityVote = (
   voters: readonly NodeId[],
   voteOf: (voter: NodeId) => boolean | undefined,
@@ -49,6 +52,6 @@ export const quorumVote = (
   return incoming === 'won' && outgoing === 'won' ? 'won' : 'pending'
 }
 
-/** Whether the voters for which `holdsFor` is true form a quorum. */
-export const isQuorum = (configuration: Configuration, holdsFor: (voter: NodeId) => boolean): boolean =>
-  quorumVote(configuration, holdsFor) === 'won'
+/** Whether the voters that satisfy `predicate` form a quorum. */
+export const isQuorum = (configuration: Configuration, predicate: (voter: NodeId) => boolean): boolean =>
+  quorumVote(configuration, predicate) === 'won'

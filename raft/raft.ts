@@ -1,4 +1,4 @@
-// The state machine of one node: one input in, one Ready out.
+// The Raft state machine of one node: each input produces one `Ready`.
 import assert from 'node:assert'
 import { Core } from './core.ts'
 import { idleTicks } from './idle-ticks.ts'
@@ -21,12 +21,12 @@ import { onSnapshotBytes, onSnapshotReadFailed, trailingForTransfers } from './s
 import { Status } from './status.ts'
 import { startTransferTo } from './transfer.ts'
 
-/** One node of a cluster. The embedder's duties are listed in `index.ts`. */
+/** One node of a cluster. `index.ts` lists the duties of the embedder, the code that drives this class. */
 export class Raft {
   readonly id: NodeId
   private readonly core: Core
 
-  /** `random` returns numbers in [0, 1), like `Math.random`. It draws the election timeouts. */
+  /** `random` returns numbers in [0, 1), like `Math.random`. It randomizes the election timeouts. */
   constructor(id: NodeId, saved: SavedState, options: Options, random: () => number) {
     this.id = id
     this.core = new Core(id, saved, options, random)
@@ -36,7 +36,7 @@ export class Raft {
    * Synchronous and deterministic. Never throws because of a message. Asserts when the embedder neglects its duties.
    */
   step(input: Input): Ready {
-    take(this.core, input)
+    handleInput(this.core, input)
     answerPulls(this.core)
     return this.core.takeReady()
   }
@@ -52,7 +52,7 @@ export class Raft {
   }
 }
 
-const take = (core: Core, input: Input): void => {
+const handleInput = (core: Core, input: Input): void => {
   switch (input.type) {
     case 'tick':
       for (let held = input.held ?? 0; held > 0; held--) tick(core)
@@ -118,20 +118,20 @@ const peerDisconnected = (core: Core, peer: NodeId): void => {
 }
 
 const leaderLost = (core: Core, reason: 'timeout' | 'leaderDisconnected'): void => {
-  const isLeftToOthers = core.isReluctant && reason === 'leaderDisconnected'
-  if (core.mayCampaign && !isLeftToOthers) return startPreVote(core, reason)
+  const shouldDefer = core.isReluctant && reason === 'leaderDisconnected'
+  if (core.mayCampaign && !shouldDefer) return startPreVote(core, reason)
   becomeFollower(core, core.term, null)
-  if (isLeftToOthers) core.shortenElectionTimer()
+  if (shouldDefer) core.shortenElectionTimer()
 }
 
 const compact = (core: Core, { index, trailing }: Compact): void => {
   assert(index <= core.appliedIndex, 'a snapshot holds only applied entries')
   // A newer snapshot may have arrived from the leader meanwhile.
   if (index <= (core.log.snapshot?.index ?? 0)) return
-  const kept = Math.max(trailing, trailingForTransfers(core, index))
-  const snapshot = core.log.compact(index, kept)
+  const retained = Math.max(trailing, trailingForTransfers(core, index))
+  const snapshot = core.log.compact(index, retained)
   const { firstIndex } = core.log
   // The disk keeps one entry more than memory, because a restart needs its term.
-  core.writes.compacted(snapshot, kept > 0 ? firstIndex - 1 : firstIndex)
+  core.writes.compacted(snapshot, retained > 0 ? firstIndex - 1 : firstIndex)
   core.fact({ type: 'logCompacted', snapshotIndex: index, firstIndex })
 }

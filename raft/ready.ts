@@ -1,4 +1,5 @@
-// The output of a step. The type separates messages that may leave at once from those that must wait for the disk.
+// The output of a Raft step, like etcd's Ready. It separates messages that may be sent at once from those that must
+// wait for the disk.
 import type { Fact } from './facts.ts'
 import type { Envelope } from './message.ts'
 import type { Entry, HardState, NodeId, SnapshotMetadata } from './saved.ts'
@@ -61,7 +62,9 @@ export type ProposalResult =
   | { readonly type: 'accepted'; readonly key: string; readonly index: number; readonly term: number }
   | { readonly type: 'refused'; readonly key: string; readonly refusal: ProposalRefusal }
 
-/** The leader needs bytes of a snapshot for `to`. Answer with `snapshotBytes` or `snapshotReadFailed`. */
+/**
+ * The leader needs a chunk of a snapshot for peer `to`. Respond with the input `snapshotBytes` or `snapshotReadFailed`.
+ */
 export type SnapshotRead = {
   readonly to: NodeId
   readonly snapshot: SnapshotMetadata
@@ -70,8 +73,8 @@ export type SnapshotRead = {
 }
 
 /**
- * A chunk of a snapshot from the leader. Offset 0 discards all earlier chunks. After the chunk with `isLast`, check the
- * whole and answer with `snapshotReceived` or `snapshotReceiveFailed`.
+ * A chunk of a snapshot from the leader. Offset 0 discards all earlier chunks. After the chunk with `isLast`, validate
+ * the snapshot and respond with the input `snapshotReceived` or `snapshotReceiveFailed`.
  */
 export type SnapshotWrite = {
   readonly snapshot: SnapshotMetadata
@@ -86,13 +89,13 @@ export type SnapshotWrite = {
  */
 export type Ready = {
   readonly persist: Persist | null
-  /** May leave before the write is durable. */
+  /** These messages may be sent before the write is durable. */
   readonly sendNow: readonly Envelope[]
-  /** May leave only when this write and all earlier ones are durable. */
+  /** These messages may be sent only when this write and all earlier ones are durable. */
   readonly sendAfterPersist: readonly Envelope[]
   /** Replace the state machine by this received snapshot before applying `apply`. */
   readonly install: SnapshotMetadata | null
-  /** Committed entries that are durable here. Apply them in order. */
+  /** Committed entries that are durable on this node. Apply them in order. */
   readonly apply: readonly Entry[]
   readonly reads: readonly ReadResult[]
   readonly proposals: readonly ProposalResult[]

@@ -16,7 +16,7 @@ import { isMessage } from './well-formed.ts'
 
 type FromLeader = Append | Heartbeat | InstallSnapshot | AssignUpstreams
 
-/** Handles one message. Invalid messages are ignored, with a fact. */
+/** Handles one message. An invalid message is dropped and reported as `messageDropped`. */
 export const receive = (core: Core, envelope: Envelope): void => {
   const { from, to, message } = envelope
   if (!isMessage(message)) {
@@ -30,9 +30,9 @@ export const receive = (core: Core, envelope: Envelope): void => {
 }
 
 /**
- * Whether a node without a vote claims to lead, or to campaign for the leader, while a leader with a vote is active.
- * This node's configuration may be outdated. Then it accepts the new leader after the old one's timeout. Other
- * campaigns fail anyway while a leader is active.
+ * Whether a non-voter claims to lead, or to campaign in a leadership transfer, while a leader that is a voter is alive.
+ * If this node's configuration is merely stale, it accepts the new leader after the old one times out. Other campaigns
+ * fail anyway while a leader is alive.
  */
 const isNonVoterLeader = (core: Core, { from, message }: Envelope): boolean =>
   (LEADERS_ONLY.has(message.type) || (message.type === 'vote' && message.isTransfer)) &&
@@ -49,7 +49,10 @@ const LEADERS_ONLY: ReadonlySet<Message['type']> = new Set<Message['type']>([
   'timeoutNow',
 ])
 
-/** A newer term usually ends the current one. Returns whether to handle the message. */
+/**
+ * Handles a message with a newer term, which usually makes this node a follower in that term. Returns whether to
+ * process the message.
+ */
 const enterTerm = (core: Core, envelope: Envelope): boolean => {
   const { from, message } = envelope
   if (isNonVoterLeader(core, envelope)) {
@@ -92,7 +95,7 @@ const becomeNewerFollower = (core: Core, term: number, leader: string | null): v
   becomeFollower(core, term, leader)
 }
 
-/** Tells an outdated leader or candidate that its term is over. Otherwise it would never stop. */
+/** Sends the current term to a stale leader or candidate, which would otherwise never step down. */
 const answerOldTerm = (core: Core, to: string, message: Message): void => {
   const { term } = core
   switch (message.type) {

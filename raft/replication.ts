@@ -21,8 +21,8 @@ export const replicate = (core: Core, to: NodeId, progress: Progress): void => {
 }
 
 /**
- * An append without entries. It carries the commit index, and its response shows a gap that lost messages left. With
- * `isNews`, the peer responds only if there is a gap.
+ * Sends an append without entries. It carries the commit index, and its response reveals a gap left by lost messages.
+ * With `isNews`, the peer responds only if there is a gap.
  */
 const sendEmptyAppend = (
   core: Core,
@@ -44,7 +44,7 @@ const sendEmptyAppend = (
   progress.commitSent = core.commitIndex
 }
 
-/** The peer responded: probe it again, and find out whether unanswered appends were lost. */
+/** Handles a heartbeat response: resumes probing, and finds out whether unacknowledged appends were lost. */
 export const onPeerAlive = (core: Core, peer: NodeId, progress: Progress): void => {
   progress.isProbePaused = false
   if (progress.state === 'relay') return
@@ -55,10 +55,10 @@ export const onPeerAlive = (core: Core, peer: NodeId, progress: Progress): void 
   replicate(core, peer, progress)
 }
 
-/** The peer's disk holds the leader's log up to `match`. Returns whether the quorum may have moved. */
+/** The peer has persisted the leader's log up to `match`. Returns whether the commit index may advance. */
 export const onAppended = (core: Core, from: NodeId, message: Appended): boolean => {
   const progress = core.peers.get(from)!
-  const isNews = progress.advance(message.match)
+  const hasAdvanced = progress.advance(message.match)
   if (progress.transfer !== null && endsTransfer(core, progress)) {
     core.fact({ type: 'snapshotDelivered', to: from, index: progress.transfer.snapshot.index })
     enterReplicate(core, from, progress)
@@ -66,7 +66,7 @@ export const onAppended = (core: Core, from: NodeId, message: Appended): boolean
     enterReplicate(core, from, progress)
   }
   replicate(core, from, progress)
-  return isNews
+  return hasAdvanced
 }
 
 /** The peer's log conflicts. Finds the last match, one term per step (paper §5.3). */
@@ -79,7 +79,9 @@ export const onAppendRejected = (core: Core, from: NodeId, message: AppendReject
   replicate(core, from, progress)
 }
 
-/** Takes a learner back from the relays. It stays direct for a while before it gets another upstream. */
+/**
+ * Switches a learner from its relay to direct replication. It stays direct for a while before it gets another upstream.
+ */
 export const replicateDirectly = (core: Core, peer: NodeId, progress: Progress): void => {
   core.directPeers.set(peer, progress)
   progress.ticksSinceRelay = 0
@@ -88,7 +90,7 @@ export const replicateDirectly = (core: Core, peer: NodeId, progress: Progress):
   replicate(core, peer, progress)
 }
 
-/** Tells a learner to stop pulling. */
+/** Instructs a learner to stop pulling. */
 export const cancelUpstreams = (core: Core, to: NodeId): void =>
   core.send(to, { type: 'assignUpstreams', term: core.term, upstreams: [], reportTicks: 0, patienceTicks: 0 })
 
@@ -98,7 +100,7 @@ export const suspectLoss = (core: Core, peer: NodeId): void => {
   if (progress?.isVoter && progress.ticksSinceHeard < silentTicks(core, progress)) unquiesce(core)
   if (progress?.state === 'replicate') enterProbe(core, peer, progress)
   if (progress?.state !== 'relay') return
-  // Its last report may be many seconds old. It is asked now, and gets time to answer.
+  // A relayed learner's last report may be many seconds old. Probe the learner now, and give it time to respond.
   if (progress.ticksSinceHeard < silentTicks(core, progress)) progress.ticksSinceHeard = 0
   replicateDirectly(core, peer, progress)
 }

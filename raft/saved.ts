@@ -4,9 +4,9 @@
 export type NodeId = string
 
 /**
- * Distinguishes a recovered cluster from the one before. The first epoch is number 0. Each recovery from a permanent
- * loss of quorum starts the next one, with a random mark. Terms cannot do this, because nodes left behind go on
- * increasing theirs.
+ * Distinguishes a recovered cluster from its predecessor. The first epoch is number 0. Each recovery from a permanent
+ * loss of quorum starts the next one, with a random id in `mark`. Terms cannot do this, because nodes that missed the
+ * recovery keep increasing theirs.
  */
 export type Epoch = { readonly number: number; readonly mark: string }
 
@@ -28,7 +28,7 @@ export type Configuration = {
   readonly epoch?: Epoch
 }
 
-/** A command of the embedder, as opaque bytes. */
+/** An application command, as opaque bytes. */
 export type NormalEntry = {
   readonly type: 'normal'
   readonly index: number
@@ -36,7 +36,7 @@ export type NormalEntry = {
   readonly data: Uint8Array
 }
 
-/** A new configuration. It is in force once appended, committed or not (thesis §4.1). */
+/** A new configuration. It takes effect once appended, committed or not (thesis §4.1). */
 export type ConfigurationEntry = {
   readonly type: 'configuration'
   readonly index: number
@@ -54,7 +54,7 @@ export type Entry = NormalEntry | ConfigurationEntry | NoopEntry
 export type SnapshotMetadata = {
   readonly index: number
   readonly term: number
-  /** The configuration in force at `index`. */
+  /** The configuration in effect at `index`. */
   readonly configuration: Configuration
 }
 
@@ -64,7 +64,7 @@ export type SnapshotMetadata = {
  */
 export type HardState = { readonly term: number; readonly vote: NodeId | null; readonly commit: number }
 
-/** All that the core needs after a restart: the sum of all `Ready.persist`. */
+/** All that the core needs after a restart: the result of applying every `Ready.persist`. */
 export type SavedState = {
   readonly hardState: HardState
   /** The newest durable snapshot, or null before the first one. */

@@ -10,26 +10,31 @@ import type { Configuration, NodeId, SnapshotMetadata } from './saved.ts'
 export type PeerStatus = {
   readonly id: NodeId
   readonly state: ProgressState
-  /** The peer's disk holds the log up to here. */
+  /** The peer has persisted the log up to this index. */
   readonly match: number
   /** The next entry to send. */
   readonly next: number
   readonly isVoter: boolean
-  /** The peer should not lead. */
+  /** True if the peer should not lead, because it is drained or slow. */
   readonly isReluctant: boolean
-  /** Since its last message, or since this leader began to count it. */
+  /** Ticks since the peer's last message, or since this leader began to track the peer. */
   readonly ticksSinceHeard: number
-  /** It responded recently enough to count on it. */
+  /** True if the peer has responded within the minimum election timeout, plus any idle delay. */
   readonly isRecentlyActive: boolean
   readonly wasHeard: boolean
-  /** How often a working peer responds. Rarely, if it pulls the log from relays. */
+  /**
+   * The expected interval between responses of a healthy peer. It is long for a peer that pulls the log from a relay.
+   */
   readonly contactTicks: number
   readonly inflightMessages: number
-  /** Bytes of the snapshot that the peer has confirmed. Null if it receives none. */
+  /** Bytes of the snapshot that the peer has confirmed. Null if no snapshot is being sent to it. */
   readonly snapshotOffset: number | null
 }
 
-/** A class, because a node takes one after each message, and objects with getters of their own are slow to make. */
+/**
+ * This is a class because a node builds a status after each message, and object literals with getters are slow to
+ * create.
+ */
 export class Status {
   readonly #core: Core
   #peers: readonly PeerStatus[] | null = null
@@ -38,26 +43,28 @@ export class Status {
   readonly term: number
   readonly vote: NodeId | null
   readonly leader: NodeId | null
-  /** Since the last message of the leader. 0 on the leader. */
+  /** Ticks since the last message from the leader. 0 on the leader. */
   readonly ticksSinceLeader: number
-  /** The leader's next heartbeat may come this many ticks later than usual. */
+  /** How many ticks the next heartbeat may be delayed because the leader is idle. */
   readonly quietTicks: number
-  /** This node should not lead. */
+  /** True if this node should not lead, because it is drained or slow. */
   readonly isReluctant: boolean
   readonly commitIndex: number
-  /** The highest commit index that any message has named. The log may end before it. */
+  /** The highest commit index seen in any message. It may be beyond the end of the log. */
   readonly commitHeard: number
-  /** Since the leader reported a commit index that covers all committed entries. Infinite before the first report. */
+  /**
+   * Ticks since the leader reported a commit index that covers all committed entries. Infinite before the first report.
+   */
   readonly ticksSinceCommitHeard: number
   /** The last index acknowledged by `applied`. */
   readonly appliedIndex: number
-  /** This node's disk holds the log up to here. */
+  /** This node has persisted the log up to this index. */
   readonly persistedIndex: number
   readonly firstIndex: number
   readonly lastIndex: number
   readonly lastTerm: number
   readonly snapshot: SnapshotMetadata | null
-  /** The configuration in force, committed or not, and its index. */
+  /** The current configuration, committed or not, and its index. */
   readonly configuration: Configuration
   readonly configurationIndex: number
   readonly isConfigurationCommitted: boolean
@@ -116,10 +123,13 @@ const peerStatusOf = (core: Core, id: NodeId, progress: Progress): PeerStatus =>
   snapshotOffset: progress.transfer?.offset ?? null,
 })
 
-/** The highest age among the most recently heard majority. During a joint change, of both majorities. */
+/**
+ * Ticks within which a majority was heard from (both majorities during joint consensus). Ages are negated, so that
+ * `quorumIndex` can rank them.
+ */
 const ticksSinceQuorum = ({ id, configuration, peers }: Core): number => {
-  const youth = quorumIndex(configuration, voter =>
+  const negatedAge = quorumIndex(configuration, voter =>
     voter === id ? 0 : -(peers.get(voter)?.ticksSinceHeard ?? Number.POSITIVE_INFINITY),
   )
-  return 0 - youth
+  return 0 - negatedAge
 }

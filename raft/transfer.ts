@@ -7,11 +7,12 @@ import { replicate } from './replication.ts'
 import type { NodeId } from './saved.ts'
 
 /**
- * Starts a transfer to `wanted`, or to the best voter. It ends when this node steps down, or after an election timeout.
+ * Starts a transfer to `to`, or to the best voter if `to` is null. The transfer is over when this node steps down, or
+ * after an election timeout.
  */
-export const startTransferTo = (core: Core, wanted: NodeId | null): void => {
-  if (core.role !== 'leader') return abort(core, wanted, 'notLeader')
-  const target = wanted ?? bestSuccessor(core)
+export const startTransferTo = (core: Core, to: NodeId | null): void => {
+  if (core.role !== 'leader') return abort(core, to, 'notLeader')
+  const target = to ?? bestSuccessor(core)
   if (target === null) return abort(core, null, 'noTarget')
   if (target === core.id || !core.configuration.voters.includes(target))
     return abort(core, target, 'notVoter')
@@ -24,14 +25,14 @@ export const startTransferTo = (core: Core, wanted: NodeId | null): void => {
   completeTransfer(core)
 }
 
-/** Tells the target to campaign once it has the whole log. Called when its `match` may have moved. */
+/** Sends `timeoutNow` to the target once it has the whole log. Called when the target's `match` may have advanced. */
 export const completeTransfer = (core: Core): void => {
   const target = core.transferTarget
   if (target === null || core.peers.get(target)?.match !== core.log.lastIndex) return
   core.send(target, { type: 'timeoutNow', term: core.term })
 }
 
-/** Proposals are refused during a transfer, so it must end in time. */
+/** Proposals are rejected during a transfer, so a transfer must time out. */
 export const tickTransfer = (core: Core): void => {
   if (core.transferTarget === null) return
   core.transferTicks += 1
@@ -39,29 +40,33 @@ export const tickTransfer = (core: Core): void => {
   else if (core.transferTicks % core.options.heartbeatTicks === 0) completeTransfer(core)
 }
 
-/** The target may have lost its vote. */
+/** Aborts the transfer if a membership change has made the target a non-voter. */
 export const recheckTransfer = (core: Core): void => {
   const target = core.transferTarget
   if (target !== null && !core.configuration.voters.includes(target)) endTransfer(core, 'notVoter')
 }
 
-/** The most up-to-date voter that responded recently. Reluctant ones come last. Equal ones are ordered by id. */
+/**
+ * The most up-to-date voter that responded recently. Reluctant voters (drained or slow) come last. Ties are broken by
+ * id.
+ */
 export const bestSuccessor = (core: Core): NodeId | null => {
   let best: { id: NodeId; match: number; isReluctant: boolean } | null = null
   for (const id of votersOf(core.configuration)) {
     const progress = core.peers.get(id)
     if (!progress || !core.configuration.voters.includes(id)) continue
     if (!isRecentlyActive(core, progress)) continue
-    const one = { id, match: progress.match, isReluctant: core.reluctantPeers.has(id) }
-    if (best === null || isBetter(one, best)) best = one
+    const candidate = { id, match: progress.match, isReluctant: core.reluctantPeers.has(id) }
+    if (best === null || isBetter(candidate, best)) best = candidate
   }
   return best?.id ?? null
 }
 
 const isBetter = (
-  one: { readonly match: number; readonly isReluctant: boolean },
+  candidate: { readonly match: number; readonly isReluctant: boolean },
   other: { readonly match: number; readonly isReluctant: boolean },
-): boolean => (one.isReluctant === other.isReluctant ? one.match > other.match : other.isReluctant)
+): boolean =>
+  candidate.isReluctant === other.isReluctant ? candidate.match > other.match : other.isReluctant
 
 const endTransfer = (core: Core, reason: TransferAbortReason): void => {
   const target = core.transferTarget

@@ -1,11 +1,11 @@
-// Checks the shape of received messages before any other code uses them.
+// Validates the shape of received Raft messages before any other code uses them.
 import { isConfiguration } from './membership.ts'
 import type { Message } from './message.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 type Check = (value: unknown) => boolean
 
-/** Higher terms and indexes are invalid. The limit leaves room to count on. */
+/** Higher terms and indexes are invalid. The limit leaves headroom to increment them within the safe integer range. */
 const countMax = 2 ** 48
 
 const isCount: Check = value =>

@@ -1,4 +1,4 @@
-// Tracks disk writes: what is durable, what is in progress, and what comes next.
+// Tracks the disk writes of the Raft log: what is durable, what is in flight, and what to write next.
 import assert from 'node:assert'
 import type { Log } from './log.ts'
 import type { Persist } from './ready.ts'
@@ -10,10 +10,10 @@ import type { HardState, SnapshotMetadata } from './saved.ts'
  * ABA race). So a truncation also lowers what the writes in progress confirm.
  */
 export class Writes {
-  /** The disk holds the log up to here. */
+  /** The log is durable up to this index. */
   persistedIndex: number
   private sequence = 0
-  /** Entries up to here were handed to the disk. */
+  /** Entries up to this index were returned in `Ready.persist`. */
   private handedIndex: number
   private handedState: HardState
   private underWay: { sequence: number; lastIndex: number }[] = []
@@ -53,21 +53,22 @@ export class Writes {
     this.compaction = { snapshot, firstIndex }
   }
 
-  /** The write of this step, or null if there is none. A new commit index alone does not cause a write. */
+  /** Returns this step's write, or null if there is none. A new commit index alone does not cause a write. */
   take(log: Log, hardState: HardState): Persist | null {
-    const hasPromise = hardState.term !== this.handedState.term || hardState.vote !== this.handedState.vote
+    const hasNewTermOrVote =
+      hardState.term !== this.handedState.term || hardState.vote !== this.handedState.vote
     const hasContent =
       this.snapshot !== null ||
       this.truncateFrom !== null ||
       this.compaction !== null ||
       log.lastIndex > this.handedIndex
-    if (!hasPromise && !hasContent) return null
+    if (!hasNewTermOrVote && !hasContent) return null
 
     const hasNewCommit = hardState.commit !== this.handedState.commit
     this.sequence += 1
     const persist: Persist = {
       sequence: this.sequence,
-      hardState: hasPromise || hasNewCommit ? hardState : null,
+      hardState: hasNewTermOrVote || hasNewCommit ? hardState : null,
       snapshot: this.snapshot,
       truncateFrom: this.truncateFrom,
       entries: log.slice(this.handedIndex + 1, log.lastIndex, Number.POSITIVE_INFINITY),

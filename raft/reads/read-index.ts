@@ -9,7 +9,7 @@ import { countReads, type ReadOrigin, type StartedRead } from './reads.ts'
 
 type RefusalReason = Extract<ReadResult, { type: 'refused' }>['reason']
 
-/** A read from this node's embedder. */
+/** Starts a read that was requested on this node. */
 export const startRead = (core: Core, { key }: Read): void => {
   if (isFull(core)) return refuse(core, key, 'busy')
   if (core.role === 'leader') {
@@ -23,14 +23,14 @@ export const startRead = (core: Core, { key }: Read): void => {
   core.send(core.leader, { type: 'readIndex', term: core.term, id })
 }
 
-/** A read forwarded by a follower. */
+/** Handles a read that a follower has forwarded. */
 export const onReadIndex = (core: Core, from: NodeId, id: number): void => {
   if (core.role !== 'leader' || isFull(core))
     return core.send(from, { type: 'readIndexResult', term: core.term, id, index: null })
   core.reads.waiting.push({ origin: { type: 'remote', from, id }, ticks: 0 })
 }
 
-/** The leader's answer to a forwarded read. */
+/** Handles the leader's response to a forwarded read. */
 export const onReadIndexResult = (core: Core, id: number, index: number | null): void => {
   const read = core.reads.forwarded.get(id)
   if (!read) return
@@ -41,10 +41,10 @@ export const onReadIndexResult = (core: Core, id: number, index: number | null):
 }
 
 /**
- * On the leader: starts a round for the waiting reads, unless one is in progress. A heartbeat (`isDue`) starts one in
- * any case, because messages of the last may be lost. Reads that arrive during a round join the next. They get the
- * current commit index, which is valid only after a commit in the leader's own term. Returns whether heartbeats must be
- * sent.
+ * On the leader: starts a heartbeat round for the waiting reads, unless one is in progress. A periodic heartbeat
+ * (`isDue`) always starts one, because messages of the previous round may be lost. Reads that arrive during a round
+ * join the next. Their read index is the current commit index, which is valid only after a commit in the leader's own
+ * term. Returns whether heartbeats must be sent.
  */
 export const startRound = (core: Core, isDue: boolean): boolean => {
   const { reads } = core
@@ -58,15 +58,16 @@ export const startRound = (core: Core, isDue: boolean): boolean => {
 }
 
 /**
- * On the leader: confirms all reads whose round a quorum has answered. A voter that forwards a read counts as one that has answered its
- * round: it was in this term when the read began, so it had elected no other leader. This saves a round trip to a far voter.
+ * On the leader: confirms all reads whose round a quorum has acknowledged. A voter that forwards a read counts as
+ * having acknowledged that read's round: it was in this term when the read began, so it had elected no other leader.
+ * This saves a round trip to a distant voter.
  */
 export const confirmReads = (core: Core): void => {
   const { reads } = core
   if (reads.started.length === 0) return
   const roundOf = (voter: NodeId): number =>
     voter === core.id ? reads.round : (core.peers.get(voter)?.roundAcked ?? 0)
-  /** By the voter that has forwarded the read; null: the others. */
+  /** Caches the confirmed round by forwarding node. The key is null for local reads. */
   const rounds = new Map<NodeId | null, number>()
   const isConfirmed = ({ origin, round }: StartedRead): boolean => {
     const sender = origin.type === 'remote' ? origin.from : null
@@ -96,7 +97,7 @@ export const grantApplied = (core: Core): void => {
     if (index <= core.appliedIndex) core.outbox.reads.push({ type: 'granted', key, index })
 }
 
-/** The leader changed. Nothing will answer reads sent to the old one. */
+/** Rejects all unconfirmed reads after a leader change, because the old leader will not confirm them. */
 export const abandonReads = (core: Core, reason: RefusalReason): void => {
   const { waiting, started, forwarded } = core.reads
   core.reads.waiting = []

@@ -1,5 +1,5 @@
-// The leader assigns upstreams to learners. It replicates directly to all voters and a few learners. The others pull
-// the log from these.
+// The leader's side of log relaying. The leader replicates directly to all voters and a few learners. It assigns each
+// other learner an upstream, a node from which the learner pulls the log.
 import type { Core } from '../core.ts'
 import { isVoter, votersOf } from '../membership.ts'
 import type { Report } from '../message.ts'
@@ -10,30 +10,30 @@ import type { NodeId } from '../saved.ts'
 import { placeInTree, type TreeNode } from './tree.ts'
 
 /**
- * Limits the reports that the leader receives per heartbeat interval. With more learners, each reports less often. The leader need not wait for
- * the report of a node that it has doubts about: `unreachable` makes it ask.
+ * Limits the reports that the leader receives per heartbeat interval, so with more learners each reports less often.
+ * The leader need not wait for a suspected node's report: the `unreachable` input makes it probe the node.
  */
 const REPORTS_PER_HEARTBEAT = 10
 
 /** Called after each response. If the leader has too many direct learners, one that has caught up gets an upstream. */
 export const relayWhenDue = (core: Core, peer: NodeId, progress: Progress): void => {
-  if (!hasLearnersToSpare(core) || !hasCaughtUp(core, progress)) return
-  const roots = rootsOf(core)
+  if (!hasExcessLearners(core) || !hasCaughtUp(core, progress)) return
+  const roots = findRoots(core)
   if (roots.has(peer)) return
   const { relayFanOut, electionTicksMin } = core.options
-  const place = placeInTree(treeOf(core, roots), peer, relayFanOut)
-  if (place === null) return
-  const [upstream] = place.upstreams
+  const position = placeInTree(buildTree(core, roots), peer, relayFanOut)
+  if (position === null) return
+  const [upstream] = position.upstreams
   progress.becomeRelay(upstream!, reportTicksOf(core))
   core.directPeers.delete(peer)
   core.fact({ type: 'peerStateChanged', peer, state: 'relay' })
   core.send(peer, {
     type: 'assignUpstreams',
     term: core.term,
-    upstreams: place.upstreams,
+    upstreams: position.upstreams,
     reportTicks: progress.reportTicks,
-    // Nodes further down wait longer, so that those right below a dead relay move first.
-    patienceTicks: (place.depth - 1) * electionTicksMin,
+    // Deeper nodes wait longer, so that the direct children of a dead relay fail over first.
+    patienceTicks: (position.depth - 1) * electionTicksMin,
   })
 }
 
@@ -47,7 +47,10 @@ export const onReport = (core: Core, from: NodeId, message: Report): void => {
   progress.upstream = message.upstream
 }
 
-/** The leader replicates directly to learners that stopped reporting. The assignment or the learner may be lost. */
+/**
+ * Resumes direct replication to learners that stopped reporting. The assignment may have been lost, or the learner may
+ * be down.
+ */
 export const tickRelayed = (core: Core): void => {
   if (core.directPeers.size === core.peers.size) return
   for (const [peer, progress] of core.peers)
@@ -63,10 +66,13 @@ export const replicateToVoters = (core: Core): void => {
 }
 
 /** Whether the leader has more direct peers than the voters and `directLearnersMax`. */
-const hasLearnersToSpare = ({ directPeers, configuration, options }: Core): boolean =>
+const hasExcessLearners = ({ directPeers, configuration, options }: Core): boolean =>
   directPeers.size >= configuration.voters.length + options.directLearnersMax
 
-/** Whether it is a learner, knows its role, has all committed entries, and did not return from a relay recently. */
+/**
+ * Whether the peer is a learner that has the current configuration, was sent all committed entries, and did not
+ * recently fall back from a relay.
+ */
 const hasCaughtUp = (core: Core, progress: Progress): boolean =>
   isFit(core, progress) &&
   progress.next > core.commitIndex &&
@@ -76,14 +82,14 @@ const hasCaughtUp = (core: Core, progress: Progress): boolean =>
   progress.ticksSinceRelay >= core.options.electionTicksMin
 
 /** The nodes at the top of the tree: the voters, and the oldest direct learners. */
-const rootsOf = (core: Core): ReadonlySet<NodeId> => {
+const findRoots = (core: Core): ReadonlySet<NodeId> => {
   const fit = [...core.directPeers].filter(([, progress]) => isFit(core, progress)).map(([id]) => id)
   const voters = fit.filter(id => isVoter(core.configuration, id))
   const learners = fit.filter(id => !isVoter(core.configuration, id))
   return new Set([...voters, ...learners.slice(0, core.options.directLearnersMax)])
 }
 
-const treeOf = (core: Core, roots: ReadonlySet<NodeId>): TreeNode[] =>
+const buildTree = (core: Core, roots: ReadonlySet<NodeId>): TreeNode[] =>
   [...core.peers].map(([id, progress]) => ({
     id,
     upstream: progress.upstream,

@@ -1,4 +1,5 @@
-// A learner pulls the committed log from its upstream and reports to the leader.
+// The learner's side of log relaying: it pulls the committed log from its upstream (a relay node) and reports its
+// progress to the leader.
 import type { Core } from '../core.ts'
 import { isMember } from '../membership.ts'
 import type { AssignUpstreams, Envelope, Pulled } from '../message.ts'
@@ -7,7 +8,10 @@ import { adopt, followLeader } from '../roles/follower.ts'
 import type { NodeId } from '../saved.ts'
 import { hasNewsFor, type PullState, startPull } from './relay.ts'
 
-/** The leader assigns upstreams. Voters ignore it, because only the leader itself may keep them from campaigning. */
+/**
+ * Handles the leader's assignment of upstreams. Voters ignore it, because only direct contact with the leader may reset
+ * their election timer.
+ */
 export const onAssignUpstreams = (core: Core, envelope: Envelope, message: AssignUpstreams): void => {
   if (message.upstreams.length === 0) return leaveUpstreams(core)
   if (message.upstreams.includes(core.id)) return core.drop(envelope, 'pullsFromItself')
@@ -22,7 +26,7 @@ export const onAssignUpstreams = (core: Core, envelope: Envelope, message: Assig
   pullState.ticksSinceReport = core.draw(0, Math.max(0, pullState.reportTicks - 1))
 }
 
-/** The leader replicates directly again, or this node is no longer a learner. */
+/** Stops pulling, because the leader replicates directly again or this node is no longer a learner. */
 export const leaveUpstreams = (core: Core): void => {
   if (core.pullState === null) return
   core.pullState = null
@@ -30,8 +34,8 @@ export const leaveUpstreams = (core: Core): void => {
 }
 
 /**
- * Committed entries and heartbeats from an upstream. The entries may replace any conflicting ones here, because they
- * are known to be committed. Only a newer round proves that the leader is active.
+ * Handles committed entries and heartbeats from an upstream. The entries may overwrite conflicting local ones, because
+ * they are known to be committed. Only a newer heartbeat round proves that the leader is alive.
  */
 export const onPulled = (core: Core, envelope: Envelope, message: Pulled): void => {
   const { pullState } = core
@@ -40,18 +44,18 @@ export const onPulled = (core: Core, envelope: Envelope, message: Pulled): void 
   const { leader } = message
   if (leader === core.id || (leader !== null && core.leader !== null && core.leader !== leader))
     return core.drop(envelope, 'otherLeader')
-  take(core, envelope, message)
-  hearOfLeader(core, pullState, message)
+  appendPulled(core, envelope, message)
+  noteHeartbeat(core, pullState, message)
   if (core.mayCampaign) return leaveUpstreams(core)
   if (hasNewsFor(pullState.asked, core.replicationPosition)) pull(core, pullState)
   if (isReportNear(core, pullState)) report(core)
 }
 
-/** Frequent reports leave together with a pull, which saves a wake-up. */
+/** Whether a report is nearly due. Frequent reports are sent together with a pull, which saves a wake-up. */
 const isReportNear = ({ options }: Core, { reportTicks, ticksSinceReport }: PullState): boolean =>
   reportTicks <= options.heartbeatTicks && ticksSinceReport >= idleDelayTicks(options)
 
-/** The upstream refused, or its process has ended. The learner tries the next one at once. */
+/** Fails over to the next upstream at once, because the current one rejected the pull or its process has exited. */
 export const upstreamFailed = (core: Core, upstream: NodeId): void => {
   if (core.pullState !== null && upstreamOf(core.pullState) === upstream) tryNext(core, core.pullState)
 }
@@ -69,32 +73,34 @@ export const tickPulling = (core: Core): void => {
   if (pullState.ticksSinceReport >= due.report) report(core)
 }
 
-/** When to try the next upstream, pull again, and report. All follow the rate of heartbeats to learners. */
+/**
+ * The timeouts for failing over, pulling again, and reporting. All derive from the interval of heartbeats to learners.
+ */
 export const dueTicks = (
   { options }: Core,
   { patienceTicks, reportTicks, isExhausted }: PullState,
 ): { readonly next: number; readonly pull: number; readonly report: number } => ({
   next: patienceTicks + idleDelayTicks(options),
-  // A working upstream answers once per heartbeat to learners. Without an answer, a message was lost.
+  // A healthy upstream responds once per learner heartbeat. If no response arrives, a message was lost.
   pull: options.heartbeatTicks + options.idleHeartbeatTicks,
   report: isExhausted ? options.heartbeatTicks : reportTicks + options.idleHeartbeatTicks,
 })
 
 const upstreamOf = ({ upstreams, position }: PullState): NodeId => upstreams[position]!
 
-const hearOfLeader = (core: Core, pullState: PullState, { leader, round, age, ...heard }: Pulled): void => {
+const noteHeartbeat = (core: Core, pullState: PullState, { leader, round, age, ...heard }: Pulled): void => {
   if (leader === null || round <= core.roundHeard) return
-  const ageHere = core.leader === leader ? Math.min(age, core.ticksSinceLeader) : age
+  const localAge = core.leader === leader ? Math.min(age, core.ticksSinceLeader) : age
   followLeader(core, leader, heard.quietTicks)
   core.hearOfCommit(heard.commit, heard.commitAge ?? Number.POSITIVE_INFINITY)
   core.roundHeard = round
-  core.electionTicks = ageHere
-  core.ticksSinceLeader = ageHere
+  core.electionTicks = localAge
+  core.ticksSinceLeader = localAge
   pullState.ticksSinceNews = 0
   pullState.isExhausted = false
 }
 
-const take = (core: Core, envelope: Envelope, { prevIndex, prevTerm, entries }: Pulled): void => {
+const appendPulled = (core: Core, envelope: Envelope, { prevIndex, prevTerm, entries }: Pulled): void => {
   if (prevIndex > core.commitIndex) return core.drop(envelope, 'gap')
   if (prevIndex >= core.log.firstIndex - 1 && !core.log.has(prevIndex, prevTerm))
     return core.drop(envelope, 'contradictsCommitted')
@@ -108,7 +114,9 @@ const pull = (core: Core, pullState: PullState): void => {
   core.send(upstreamOf(pullState), { type: 'pull', ...pullState.asked })
 }
 
-/** Tries the next upstream. After the last one, it waits for the next timeout, so that it never loops without delay. */
+/**
+ * Fails over to the next upstream. After the last one, the learner waits for a timeout, so that it never busy-loops.
+ */
 const tryNext = (core: Core, pullState: PullState): void => {
   pullState.position = (pullState.position + 1) % pullState.upstreams.length
   pullState.ticksSinceNews = 0
@@ -118,7 +126,7 @@ const tryNext = (core: Core, pullState: PullState): void => {
   report(core)
 }
 
-/** Reports to the leader directly. The reported entries are committed and durable here. */
+/** Reports progress directly to the leader. The reported entries are committed and durable on this node. */
 const report = (core: Core): void => {
   const { pullState } = core
   if (core.leader === null) return

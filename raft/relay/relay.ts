@@ -1,9 +1,10 @@
-// The state of log relays: what a learner knows while it pulls, and what its upstream keeps about it. Without relays,
-// each commit in a cluster of 500 nodes costs the leader 207 kB of traffic instead of 5 kB (README.md).
+// The state for log relaying, in which learners pull the committed log from another node (their upstream) instead of
+// the leader. Without relays, each commit in a cluster of 500 nodes costs the leader 207 kB of traffic instead of 5 kB
+// (README.md).
 import type { AssignUpstreams, Pull } from '../message.ts'
 import type { NodeId } from '../saved.ts'
 
-/** How much of the log and of the leader a node knows. */
+/** How up to date a node is: its term, commit index and heartbeat round. */
 export type ReplicationPosition = {
   readonly term: number
   readonly commit: number
@@ -15,35 +16,38 @@ export type ReplicationPosition = {
 export type PullState = {
   /** The term of the leader that assigned the upstreams. */
   readonly term: number
-  /** In the order in which they are tried. Never empty. */
+  /** The upstreams in failover order. Never empty. */
   readonly upstreams: readonly NodeId[]
   readonly reportTicks: number
   readonly patienceTicks: number
   position: number
-  /** Every upstream was tried, and none forwarded a new heartbeat. */
+  /** True if every upstream was tried and none forwarded a new heartbeat. */
   isExhausted: boolean
-  /** The position in the last pull. */
+  /** The replication position sent in the last pull. */
   asked: ReplicationPosition
   ticksSincePull: number
   ticksSinceReport: number
-  /** Since this upstream forwarded a new heartbeat. */
+  /** Ticks since the current upstream forwarded a new heartbeat. */
   ticksSinceNews: number
 }
 
-/** The last pull of a downstream node. It gets one answer, as soon as there is something new. */
+/**
+ * A relay's record of the last pull from a downstream node. The pull is a long poll: it gets one response, as soon as
+ * there is something new.
+ */
 export type Downstream = {
   readonly asked: ReplicationPosition
   isAnswered: boolean
   ticks: number
-  /** Since the last answer to this node. */
+  /** Ticks since the last response to this downstream node. */
   ticksSinceAnswer: number
 }
 
-export const startPull = (order: AssignUpstreams, asked: ReplicationPosition): PullState => ({
-  term: order.term,
-  upstreams: order.upstreams,
-  reportTicks: order.reportTicks,
-  patienceTicks: order.patienceTicks,
+export const startPull = (assignment: AssignUpstreams, asked: ReplicationPosition): PullState => ({
+  term: assignment.term,
+  upstreams: assignment.upstreams,
+  reportTicks: assignment.reportTicks,
+  patienceTicks: assignment.patienceTicks,
   position: 0,
   isExhausted: false,
   asked,
@@ -62,6 +66,6 @@ export const startDownstream = (
   ticksSinceAnswer,
 })
 
-/** Whether `own` is ahead of `asked` in any respect. */
+/** Whether `own` is ahead of `requested` in term, commit index or heartbeat round. */
 export const hasNewsFor = (asked: ReplicationPosition, own: ReplicationPosition): boolean =>
   own.term > asked.term || own.commit > asked.commit || own.round > asked.round

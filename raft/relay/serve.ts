@@ -1,4 +1,4 @@
-// A relay answers the nodes that pull the log from it.
+// The relay's side of log relaying: serves the learners that pull the committed log from this node.
 import type { Core } from '../core.ts'
 import type { PullRefusalReason } from '../facts.ts'
 import { isMember } from '../membership.ts'
@@ -6,19 +6,19 @@ import type { Pull } from '../message.ts'
 import type { NodeId } from '../saved.ts'
 import { type Downstream, hasNewsFor, type ReplicationPosition, startDownstream } from './relay.ts'
 
-/** Keeps the pull until there is something new. */
+/** Holds the pull, as a long poll, until there is something new. */
 export const onPull = (core: Core, from: NodeId, message: Pull): void => {
-  const refusal = refusalOf(core, from)
+  const refusal = checkPull(core, from)
   if (refusal !== null) return refuse(core, from, refusal)
   core.downstreams.set(from, startDownstream(message, core.downstreams.get(from)?.ticksSinceAnswer))
 }
 
-/** Answers the pulls for which there is something new. Called at the end of each step. */
+/** Responds to the pulls for which there is something new. Called at the end of each step. */
 export const answerPulls = (core: Core): void => {
   if (core.downstreams.size === 0) return
   const { replicationPosition } = core
   for (const [id, downstream] of core.downstreams)
-    if (!downstream.isAnswered && isAnswerDue(core, downstream, replicationPosition))
+    if (!downstream.isAnswered && isResponseDue(core, downstream, replicationPosition))
       serve(core, id, downstream)
 }
 
@@ -32,14 +32,14 @@ export const tickDownstreams = (core: Core): void => {
 }
 
 /**
- * Ticks until the next heartbeat may be forwarded. The rate is that of heartbeats to learners, because many reads can
- * cause thousands of rounds.
+ * Ticks until the next heartbeat may be forwarded. Forwarding is limited to the rate of heartbeats to learners, because
+ * many reads can cause thousands of rounds.
  */
 export const ticksToHeartbeat = ({ options }: Core, { ticksSinceAnswer }: Downstream): number =>
   Math.max(0, options.idleHeartbeatTicks - options.heartbeatTicks / 2 - ticksSinceAnswer)
 
-/** New commits are forwarded at once. */
-const isAnswerDue = (core: Core, downstream: Downstream, own: ReplicationPosition): boolean => {
+/** New commits are forwarded at once, but heartbeats alone are rate-limited. */
+const isResponseDue = (core: Core, downstream: Downstream, own: ReplicationPosition): boolean => {
   const { asked } = downstream
   if (!hasNewsFor(asked, own)) return false
   const isHeartbeatOnly = own.term === asked.term && own.commit <= asked.commit
@@ -68,10 +68,10 @@ const serve = (core: Core, to: NodeId, downstream: Downstream): void => {
   })
 }
 
-const refusalOf = (core: Core, from: NodeId): PullRefusalReason | null => {
+const checkPull = (core: Core, from: NodeId): PullRefusalReason | null => {
   if (core.role === 'leader') return 'leading'
   if (!isMember(core.configuration, from)) return 'notMember'
-  // Twice as many as the leader assigns, so that there is room for the downstreams of a dead relay.
+  // Accept twice as many as the leader assigns, to leave capacity for the downstreams of a dead relay.
   const isFull = core.downstreams.size >= 2 * core.options.relayFanOut
   return isFull && !core.downstreams.has(from) ? 'full' : null
 }

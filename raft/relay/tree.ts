@@ -1,28 +1,29 @@
-// The tree of relays as plain data, and the best place for a learner in it.
+// The tree along which relays forward the log to learners, and the choice of a learner's position in that tree.
 import type { NodeId } from '../saved.ts'
 
 /** A possible upstream. */
 export type TreeNode = {
   readonly id: NodeId
-  /** Null: the leader replicates to it directly. */
+  /** The node that this one pulls from. Null if the leader replicates to it directly. */
   readonly upstream: NodeId | null
-  /** Active and up to date, as far as the leader knows. */
+  /** True if the node is responsive and up to date, as far as the leader knows. */
   readonly isFit: boolean
 }
 
 export type TreePosition = {
-  /** In the order in which the learner tries them. */
+  /** The upstreams in failover order. */
   readonly upstreams: readonly NodeId[]
   /** Hops from the leader. 2 for a node below a direct peer. */
   readonly depth: number
 }
 
-/** Upstreams in reserve. */
+/** The maximum number of fallback upstreams. */
 const SPARES_MAX = 2
 
 /**
- * Chooses the shallowest fit node with fewer than `fanOut` downstreams, and the least busy of these. The spares are
- * direct peers of the leader. They pull from no other node, so they cannot close a cycle. Null: the tree is full.
+ * Chooses the shallowest healthy node with fewer than `fanOut` downstreams, preferring the least loaded. The fallbacks
+ * are direct peers of the leader. They pull from no other node, so they cannot create a cycle. Returns null if the tree
+ * is full.
  */
 export const placeInTree = (
   nodes: readonly TreeNode[],
@@ -43,11 +44,11 @@ export const placeInTree = (
   const spares = fit.filter(({ id, depth }) => depth === 1 && id !== first.id)
   // Spreads the downstreams of a dead relay over several spares.
   const start = spares.length === 0 ? 0 : nodes.length % spares.length
-  const turned = [...spares.slice(start), ...spares.slice(0, start)].slice(0, SPARES_MAX)
-  return { upstreams: [first.id, ...turned.map(({ id }) => id)], depth: first.depth + 1 }
+  const rotated = [...spares.slice(start), ...spares.slice(0, start)].slice(0, SPARES_MAX)
+  return { upstreams: [first.id, ...rotated.map(({ id }) => id)], depth: first.depth + 1 }
 }
 
-/** Hops from the leader. Infinite in a cycle, below `learner`, and without a known path. */
+/** Hops from the leader. Infinite if the node is in a cycle, is below `learner`, or has no known path. */
 const depthOf = (tree: ReadonlyMap<NodeId, TreeNode>, id: NodeId, learner: NodeId): number => {
   let depth = 1
   for (let node = tree.get(id); node !== undefined && node.id !== learner; depth += 1) {

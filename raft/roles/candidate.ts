@@ -1,4 +1,4 @@
-// Elections: ask for pre-votes, then for votes, and count them.
+// Raft elections: a candidate requests pre-votes, then votes, and counts them.
 import type { Core } from '../core.ts'
 import type { CampaignReason } from '../facts.ts'
 import { votersOf } from '../membership.ts'
@@ -7,26 +7,29 @@ import { quorumVote } from '../quorum.ts'
 import { startTerm } from './leader.ts'
 import { becomeCandidate, becomeFollower, becomePreCandidate } from './roles.ts'
 
-/** No leader is known. Asks whether this node would win an election. */
+/** Starts a pre-vote, which checks whether this node would win an election. Called when no leader is known. */
 export const startPreVote = (core: Core, reason: CampaignReason): void => {
   becomePreCandidate(core, reason)
   core.votes.set(core.id, true)
-  askPreVotes(core)
+  requestPreVotes(core)
   countPreVotes(core)
 }
 
-/** Starts an election in a new term. `isTransfer`: on behalf of the leader, so that voters ignore that it is active. */
+/**
+ * Starts an election in a new term. `isTransfer` is true if the leader requested it, so that voters grant it although
+ * the leader is alive.
+ */
 export const startElection = (core: Core, isTransfer: boolean): void => {
   becomeCandidate(core, isTransfer)
   const { lastIndex, lastTerm } = core.log
-  // The new term and the own vote must be durable first. After a crash, an answer to this request must not reach a node
-  // that has forgotten it.
+  // The new term and this node's own vote must be durable first. Otherwise a response could arrive after a crash, when
+  // this node has forgotten the request.
   for (const voter of votersOf(core.configuration))
     if (voter !== core.id)
       core.sendAfterPersist(voter, { type: 'vote', term: core.term, lastIndex, lastTerm, isTransfer })
 }
 
-/** Repeats pre-votes soon, and ends an election after an election timeout. */
+/** Retries a pre-vote after a short timeout, and abandons an election after an election timeout. */
 export const tickCandidate = (core: Core): void => {
   core.electionTicks += 1
   if (core.electionTicks < core.electionTimeout) return
@@ -34,12 +37,12 @@ export const tickCandidate = (core: Core): void => {
   if (core.role === 'candidate') return startPreVote(core, 'timeout')
   core.preVoteRepeats += 1
   core.shortenElectionTimer()
-  askPreVotes(core)
+  requestPreVotes(core)
   countPreVotes(core)
 }
 
 export const onPreVoteResult = (core: Core, envelope: Envelope, message: PreVoteResult): void => {
-  // A granted response repeats the requested term. With another term, it answers an older request.
+  // A granted response echoes the requested term. With any other term, it belongs to an older request.
   if (core.role !== 'preCandidate' || (message.granted && message.term !== core.term + 1)) return
   core.votes.set(envelope.from, message.granted)
   countPreVotes(core)
@@ -51,14 +54,14 @@ export const onVoteResult = (core: Core, envelope: Envelope, message: VoteResult
   countVotes(core)
 }
 
-/** The own vote counts once it is durable. */
+/** Counts the candidate's own vote once it is durable. */
 export const countOwnVote = (core: Core, persistedSequence: number): void => {
   if (core.role !== 'candidate' || persistedSequence < core.ownVoteSequence) return
   core.votes.set(core.id, true)
   countVotes(core)
 }
 
-/** A refused pre-vote has no cost. It is repeated after one or two heartbeat intervals. */
+/** A lost pre-vote needs no handling: it is retried after one or two heartbeat intervals. */
 const countPreVotes = (core: Core): void => {
   if (quorumVote(core.configuration, voter => core.votes.get(voter)) === 'won') startElection(core, false)
 }
@@ -72,7 +75,7 @@ const countVotes = (core: Core): void => {
   core.shortenElectionTimer()
 }
 
-const askPreVotes = (core: Core): void => {
+const requestPreVotes = (core: Core): void => {
   const { lastIndex, lastTerm } = core.log
   for (const voter of votersOf(core.configuration))
     if (voter !== core.id) core.send(voter, { type: 'preVote', term: core.term + 1, lastIndex, lastTerm })

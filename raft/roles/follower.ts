@@ -20,17 +20,17 @@ export const onAppend = (core: Core, envelope: Envelope, message: Append): void 
   const { prevIndex, prevTerm, entries } = message
   core.hearOfCommit(message.commit, 0)
   if (prevIndex < core.commitIndex && prevIndex + entries.length <= core.commitIndex)
-    return answerAppend(core, envelope.from, message, core.commitIndex)
+    return ackAppend(core, envelope.from, message, core.commitIndex)
   if (prevIndex >= core.log.firstIndex - 1 && !core.log.has(prevIndex, prevTerm))
     return rejectAppend(core, envelope.from, message)
   if (!adopt(core, entries)) return core.drop(envelope, 'contradictsCommitted')
   const match = prevIndex + entries.length
   core.commitTo(Math.min(message.commit, match))
   core.hearOfCommit(message.commit, 0)
-  answerAppend(core, envelope.from, message, Math.max(match, core.commitIndex))
+  ackAppend(core, envelope.from, message, Math.max(match, core.commitIndex))
 }
 
-const answerAppend = (core: Core, leader: string, { isNews }: Append, match: number): void => {
+const ackAppend = (core: Core, leader: string, { isNews }: Append, match: number): void => {
   if (isNews !== true) core.sendAfterPersist(leader, { type: 'appended', term: core.term, match })
 }
 
@@ -64,7 +64,7 @@ export const onHeartbeat = (core: Core, from: string, message: Heartbeat): void 
 }
 
 const rejectAppend = (core: Core, leader: string, { prevIndex, prevTerm }: Append): void => {
-  // The leader has all entries committed here, so the logs match at least up to there.
+  // The leader has every entry that this node knows to be committed, so the logs match at least up to the commit index.
   const hintIndex = Math.max(core.commitIndex, core.log.lastPossibleMatch(prevIndex, prevTerm))
   const hintTerm = core.log.termAt(hintIndex) ?? 0
   core.send(leader, { type: 'appendRejected', term: core.term, prevIndex, hintIndex, hintTerm })

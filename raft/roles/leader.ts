@@ -30,7 +30,7 @@ export const appendAsLeader = (core: Core, entry: Entry): void => {
   core.uncommittedBytes += entryBytes(entry)
 }
 
-/** Appends a configuration, which is in force at once. */
+/** Appends a configuration, which takes effect at once. Returns its index. */
 export const appendConfiguration = (core: Core, configuration: Configuration): number => {
   const index = core.log.lastIndex + 1
   appendAsLeader(core, { type: 'configuration', index, term: core.term, configuration })
@@ -65,7 +65,7 @@ export const pumpReads = (core: Core): void => {
   confirmReads(core)
 }
 
-/** A message of the current term for the leader. */
+/** Handles a message of the current term on the leader. */
 export const receiveAsLeader = (core: Core, envelope: Envelope): void => {
   const { from, message } = envelope
   const progress = core.peers.get(from)
@@ -97,8 +97,8 @@ export const receiveAsLeader = (core: Core, envelope: Envelope): void => {
 }
 
 /**
- * Commits entries of the leader's own term that a quorum has durably. Counting older entries is unsafe (paper figure
- * 8).
+ * Commits entries of the leader's own term that a quorum has persisted. Committing older entries by counting replicas
+ * is unsafe (paper figure 8).
  */
 export const maybeCommit = (core: Core): void => {
   const index = quorumIndex(core.configuration, voter =>
@@ -118,7 +118,7 @@ export const stepDown = (core: Core, reason: StepDownReason): void => {
   becomeFollower(core, core.term, null)
 }
 
-/** After a configuration is committed, the joint phase ends, and a leader without a vote steps down. */
+/** Once a configuration is committed, leaves joint consensus, or steps down if the leader is no longer a voter. */
 const afterCommit = (core: Core): void => {
   pumpReads(core)
   if (!core.isConfigurationCommitted) return
@@ -131,9 +131,9 @@ const afterCommit = (core: Core): void => {
 }
 
 /**
- * Not during a transfer, because the target would lack the entry and lose its election. The new leader ends the joint
- * phase instead. And, like any change, only after a commit in the leader's own term: a new leader may know that an
- * older leader committed the joint configuration.
+ * Leaves joint consensus automatically. This is skipped during a leadership transfer, because the target would lack the
+ * new entry and lose its election: the new leader leaves it instead. Like any membership change, it also requires a
+ * commit in the leader's own term, because the joint configuration may have been committed by an earlier leader.
  */
 const leaveJointWhenDue = (core: Core): void => {
   const { configuration } = core
@@ -153,7 +153,7 @@ const onHeartbeatResult = (core: Core, { from }: Envelope, message: HeartbeatRes
   onPeerAlive(core, from, progress)
 }
 
-/** Each peer gets the commit index limited to its own log, and the real one if that is higher. */
+/** Each peer gets the commit index capped at its `match`, and also the actual commit index if that is higher. */
 const sendHeartbeats = (core: Core): void => {
   core.heartbeatElapsed = 0
   const { term, commitIndex } = core

@@ -1,4 +1,4 @@
-// The four role changes. Only these functions set `role`, and they send no messages.
+// The four Raft role transitions. Only these functions set `role`, and they send no messages.
 import assert from 'node:assert'
 import type { Core } from '../core.ts'
 import type { CampaignReason } from '../facts.ts'
@@ -7,10 +7,12 @@ import { Progress } from '../progress.ts'
 import { abandonReads } from '../reads/read-index.ts'
 import type { NodeId } from '../saved.ts'
 
-/** Follows `leader` in `term`, which must not be older than the current one. Null: the leader is not known yet. */
+/**
+ * Follows `leader` in `term`, which must not be older than the current term. `leader` is null if it is not known yet.
+ */
 export const becomeFollower = (core: Core, term: number, leader: NodeId | null): void => {
   assert(term >= core.term, 'terms never decrease')
-  const isNews = core.role !== 'follower' || core.term !== term
+  const hasChanged = core.role !== 'follower' || core.term !== term
   if (core.role === 'leader') leaveLeadership(core)
   if (core.leader !== leader || core.term !== term) abandonReads(core, 'leaderChanged')
   if (term > core.term) {
@@ -23,11 +25,11 @@ export const becomeFollower = (core: Core, term: number, leader: NodeId | null):
   core.receiving = core.receiving?.term === term ? core.receiving : null
   core.restartElectionTimer()
   core.ticksSinceLeader = 0
-  if (isNews) core.fact({ type: 'becameFollower', term, leader })
+  if (hasChanged) core.fact({ type: 'becameFollower', term, leader })
   core.setLeader(leader)
 }
 
-/** Asks for pre-votes first, in the current term (thesis §9.6). */
+/** Enters the pre-vote phase, without changing the term (thesis §9.6). */
 export const becomePreCandidate = (core: Core, reason: CampaignReason): void => {
   assert(core.role !== 'leader', 'a leader does not campaign')
   core.role = 'preCandidate'
@@ -74,12 +76,12 @@ export const becomeLeader = (core: Core): void => {
   core.setLeader(core.id)
 }
 
-/** Adapts `peers` to the configuration. */
+/** Adds and removes entries in `peers` to match the configuration. */
 export const syncPeers = (core: Core): void => {
   const members = membersOf(core.configuration).filter(member => member !== core.id)
-  const present = new Set(members)
+  const current = new Set(members)
   for (const peer of [...core.peers.keys()]) {
-    if (present.has(peer)) continue
+    if (current.has(peer)) continue
     core.peers.delete(peer)
     core.directPeers.delete(peer)
   }

@@ -1,11 +1,12 @@
-// A follower collects a snapshot from the leader, and installs it when the embedder has checked it.
+// A follower receives a snapshot from the leader in chunks, and installs it once the embedder (the code that does the
+// IO) has validated it.
 import assert from 'node:assert'
 import type { Core } from '../core.ts'
 import type { InstallSnapshot } from '../message.ts'
 import type { NodeId, SnapshotMetadata } from '../saved.ts'
 import { startReceiver } from './snapshot.ts'
 
-/** Handles one chunk. The response tells the leader from which byte to continue. */
+/** Handles one chunk. The response gives the leader the offset from which to continue. */
 export const onInstallSnapshot = (core: Core, from: NodeId, message: InstallSnapshot): void => {
   const { snapshot, offset, data, isLast } = message
   if (isObsolete(core, snapshot)) return catchUp(core, from, snapshot)

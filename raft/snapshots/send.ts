@@ -6,7 +6,7 @@ import type { Progress } from '../progress.ts'
 import type { NodeId } from '../saved.ts'
 import type { SnapshotTransfer } from './snapshot.ts'
 
-/** Starts with the newest snapshot, but not for a silent peer, which may be dead. */
+/** Starts sending the newest snapshot, unless the peer is unresponsive and may be dead. */
 export const startSnapshot = (core: Core, to: NodeId, progress: Progress): void => {
   if (core.log.snapshot === null || progress.ticksSinceHeard >= core.options.electionTicksMax) return
   progress.becomeSnapshot(core.log.snapshot)
@@ -15,7 +15,7 @@ export const startSnapshot = (core: Core, to: NodeId, progress: Progress): void 
   requestBytes(core, to, progress.transfer!)
 }
 
-/** The embedder has read a chunk. It is ignored if the transfer has ended. */
+/** Sends a chunk that was read from disk. The chunk is ignored if the transfer is over. */
 export const onSnapshotBytes = (core: Core, input: SnapshotBytes): void => {
   const transfer = core.peers.get(input.to)?.transfer
   if (transfer?.snapshot.index !== input.index || transfer.waitingFor !== 'bytes') return
@@ -47,7 +47,8 @@ export const onSnapshotProgress = (core: Core, from: NodeId, message: SnapshotPr
 }
 
 /**
- * Asks a silent peer for its progress with an empty chunk. After a failed read, starts again with the newest snapshot.
+ * Probes an unresponsive peer for its progress with an empty chunk. After a failed read, aborts so that the transfer
+ * restarts with the newest snapshot.
  */
 export const tickSnapshot = (core: Core, to: NodeId, progress: Progress): void => {
   const { transfer } = progress
@@ -67,9 +68,10 @@ export const tickSnapshot = (core: Core, to: NodeId, progress: Progress): void =
 }
 
 /**
- * How many entries before `index` a compaction must keep for peers that receive a snapshot. They continue with the
- * entries after it. Without those, they would need the next snapshot, and under load the next one again, endlessly
- * (hashicorp/raft issue 212). Silent peers do not count, and `heldBytesMax` limits the size.
+ * How many entries before `index` a compaction must retain for peers that are receiving a snapshot. Those peers
+ * continue with the entries after their snapshot. Without the entries they would need another snapshot, and under load
+ * that would repeat forever (hashicorp/raft issue 212). Unresponsive peers do not count, and `heldBytesMax` limits the
+ * size.
  */
 export const trailingForTransfers = (core: Core, index: number): number => {
   const starts = [...core.peers.values()].flatMap(({ transfer, ticksSinceHeard }) =>

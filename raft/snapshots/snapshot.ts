@@ -6,21 +6,21 @@ export type SnapshotTransfer = {
   readonly snapshot: SnapshotMetadata
   /** Bytes that the peer has confirmed. */
   offset: number
-  /** Known once the last chunk was sent. */
+  /** The size of the snapshot. Null until the last chunk was sent. */
   bytesTotal: number | null
   /**
-   * `bytes`: the embedder reads. `peer`: the peer receives or installs. `retry`: a read failed, and the next attempt
-   * waits.
+   * `bytes`: a chunk is being read from disk. `peer`: the peer is receiving or installing. `retry`: a read failed, and
+   * the next attempt is delayed.
    */
   waitingFor: 'bytes' | 'peer' | 'retry'
   ticksWaiting: number
 }
 
-/** The follower's view of a snapshot. It starts again when the leader's term or the snapshot changes. */
+/** The follower's view of a snapshot transfer. It restarts when the leader's term or the snapshot changes. */
 export type SnapshotReceiver = {
   readonly term: number
   readonly snapshot: SnapshotMetadata
-  /** Bytes passed to the embedder. */
+  /** The number of bytes passed on in `Ready.snapshotWrites`. */
   offset: number
   isComplete: boolean
 }
