@@ -1,4 +1,7 @@
-/** The local health score. A node that gets no answers is probably the faulty one itself (Lifeguard §IV.A). */
+/**
+ * Lifeguard's local health multiplier (§IV.A). A node whose probes get no acks is probably the faulty one, so it
+ * lengthens its own timeouts.
+ */
 
 export class Awareness {
   readonly #max: number
@@ -8,7 +11,7 @@ export class Awareness {
     this.#max = max
   }
 
-  /** 0 is healthy, `max` the worst. */
+  /** The score ranges from 0 (healthy) to `max` (worst). */
   get score(): number {
     return this.#score
   }
@@ -21,7 +24,7 @@ export class Awareness {
     this.#score = Math.min(this.#max, this.#score + 1)
   }
 
-  /** Timeouts grow in proportion to the score. */
+  /** Scales a timeout in proportion to the score. */
   scale(ms: number): number {
     return ms * (1 + this.#score)
   }

@@ -1,6 +1,7 @@
 /**
- * Merges the claims of other members into the own view. No claim alone ends a member: "dead", and "left" from a third party, only
- * start a suspicion. This node itself declares the death, if the member does not refute in time.
+ * Merges claims (statements about a member's state and incarnation) from other nodes into this node's member list. A
+ * single claim never marks a running member as dead: "dead", and "left" from a third party, only start a suspicion.
+ * This node declares the member dead itself if the member does not refute the suspicion in time.
  */
 import type { Core } from './core.ts'
 import { disseminate, rumorAbout } from './core.ts'
@@ -16,10 +17,16 @@ import {
 import type { Rumor } from './message.ts'
 import { type Accusation, addConfirmation, suspect } from './suspicion.ts'
 
-/** Members that are told directly when this node leaves. The others learn it from them and by pub/sub. */
+/**
+ * Maximum number of members that this node notifies directly when it leaves. The rest learn of it by gossip and
+ * pub/sub.
+ */
 const LEAVE_RECIPIENTS_MAX = 64
 
-/** `from` is the authenticated sender; null: the claim is from the disk. */
+/**
+ * Merges one claim. `from` is the authenticated sender, or null if the claim came with a `join` input, for example from
+ * disk.
+ */
 export function mergeRumor(core: Core, rumor: Rumor, from: NodeId | null): void {
   const claim = rumor.member
   if (claim.id === core.self.id) return mergeClaimAboutSelf(core, claim, from)
@@ -32,31 +39,35 @@ export function mergeRumor(core: Core, rumor: Rumor, from: NodeId | null): void 
   if (from !== claim.id && claim.incarnation > known.incarnation + INCARNATION_LEAP_MAX) return
   switch (claim.state) {
     case 'alive':
-      return believeAlive(core, claim, known)
+      return acceptAlive(core, claim, known)
     case 'left':
-      if (isFirstHand) return believeEnd(core, claim, known)
-      if (!isRunning(known)) return believeEnd(core, claimAgainst(known, claim), known)
-      return suspect(core, { ...accusation(known, rumor, from), accuser: null, outcome: 'left' })
+      if (isFirstHand) return acceptDeadOrLeft(core, claim, known)
+      if (!isRunning(known)) return acceptDeadOrLeft(core, claimAgainst(known, claim), known)
+      return suspect(core, { ...toAccusation(known, rumor, from), accuser: null, outcome: 'left' })
     case 'dead':
-      if (!isRunning(known)) return believeEnd(core, claimAgainst(known, claim), known)
-      return suspect(core, accusation(known, rumor, from))
+      if (!isRunning(known)) return acceptDeadOrLeft(core, claimAgainst(known, claim), known)
+      return suspect(core, toAccusation(known, rumor, from))
     case 'suspect':
-      return suspect(core, accusation(known, rumor, from))
+      return suspect(core, toAccusation(known, rumor, from))
   }
 }
 
-/** An accuser cannot change the addresses of a known incarnation. */
+/**
+ * Keeps the known addresses and metadata if the incarnation is unchanged, so that an accuser can change only the state.
+ */
 const claimAgainst = (known: Member, claim: Member): Member =>
   claim.incarnation === known.incarnation ? { ...known, state: claim.state } : claim
 
-/** Only a member may report another node, not the node itself. */
+/**
+ * Reports a claim about a node that is not in the roster. The claim must come from another member, not from that node.
+ */
 function reportUnconfirmed(core: Core, unconfirmed: Member, from: NodeId | null): void {
   if (from === null || from === unconfirmed.id || !isRunning(unconfirmed)) return
   core.out.report({ type: 'unconfirmed-member', unconfirmed, by: from })
 }
 
-/** The accuser only counts if it is the sender. */
-const accusation = (known: Member, { member, by, isRefused }: Rumor, from: NodeId | null): Accusation => ({
+/** Builds an accusation from a rumour. The author counts as an accuser only if it sent the rumour itself. */
+const toAccusation = (known: Member, { member, by, isRefused }: Rumor, from: NodeId | null): Accusation => ({
   claim: claimAgainst(known, member),
   by,
   accuser: from !== null && by === from && from !== member.id ? from : null,
@@ -64,7 +75,7 @@ const accusation = (known: Member, { member, by, isRefused }: Rumor, from: NodeI
   outcome: 'dead',
 })
 
-function believeAlive(core: Core, claim: Member, known: Member): void {
+function acceptAlive(core: Core, claim: Member, known: Member): void {
   if (compareClaims(claim, known) === 0) return
   if (known.state === 'suspect')
     core.falseSuspicions.note(claim.id, core.suspicions.get(claim.id)?.accusers ?? [], core.nowMs)
@@ -76,7 +87,7 @@ function believeAlive(core: Core, claim: Member, known: Member): void {
   else core.out.report({ type: 'member-alive', member: claim, before: known.state })
 }
 
-function believeEnd(core: Core, claim: Member, known: Member): void {
+function acceptDeadOrLeft(core: Core, claim: Member, known: Member): void {
   if (compareClaims(claim, known) === 0) return
   if (claim.state === 'left') core.suspicions.delete(claim.id)
   core.peers.set(claim)
@@ -86,13 +97,14 @@ function believeEnd(core: Core, claim: Member, known: Member): void {
 }
 
 /**
- * Answers outdated claims. A subject with an older incarnation, or one that counts as dead here, must know that to refute it. A member
- * that still passes on a refuted suspicion has missed the refutation, and would declare a healthy member dead.
+ * Replies to an outdated claim with the current one. A member that announces an old incarnation, or that this node
+ * considers dead, needs the current claim in order to refute it. A member that still spreads a refuted suspicion has
+ * missed the refutation, and would declare a healthy member dead.
  */
 function correctSender(core: Core, known: Member, rumor: Rumor, from: NodeId | null): void {
   if (from === null) return
   const isSubject = from === known.id && rumor.by === known.id
-  // A published rumour reaches all members, and not all of them should answer.
+  // A pub/sub rumour reaches all members, so replying to it would flood the sender.
   const isMisled =
     known.state === 'alive' && rumor.member.state === 'suspect' && core.dissemination === 'gossip'
   if (isSubject || isMisled) core.out.send(from, { type: 'gossip', rumors: [rumorAbout(core, known)] })
@@ -110,7 +122,7 @@ function mergeClaimAboutSelf(core: Core, claim: Member, from: NodeId | null): vo
   }
   if (claim.incarnation + 1 >= INCARNATION_MAX) return
   core.self = { ...self, incarnation: claim.incarnation + 1 }
-  // A refutation shows that this node is slow (Lifeguard §IV.A), unless the claim is about a previous run.
+  // Having to refute suggests that this node is slow (Lifeguard §IV.A), unless the claim predates its restart.
   if (claim.state !== 'alive' && claim.incarnation === self.incarnation) core.awareness.worsen()
   core.out.report({
     type: 'self-refuted',
@@ -130,14 +142,17 @@ export function updateSelf(core: Core, self: Member): void {
   announceSelf(core)
 }
 
-/** Sends this node's own claim to all members. */
+/** Broadcasts this node's own state to all members. */
 export function announceSelf(core: Core): void {
   const rumor: Rumor = { member: core.self, by: core.self.id }
   disseminate(core, rumor, 'gossip')
   core.out.publish(rumor)
 }
 
-/** A claim from the subject itself needs no confirmation, so some members get it directly. */
+/**
+ * Announces a graceful leave. Only a first-hand leave takes effect without a suspicion, so some members get it
+ * directly.
+ */
 export function announceLeave(core: Core): void {
   core.self = { ...core.self, state: 'left' }
   announceSelf(core)

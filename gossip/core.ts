@@ -1,4 +1,7 @@
-/** The state that the parts of the protocol share. `Swim` owns it. */
+/**
+ * The mutable state that all parts of the SWIM protocol share, and the functions that disseminate rumours. `Swim` owns
+ * the state.
+ */
 import type { Awareness } from './awareness.ts'
 import type { Outbox } from './effects.ts'
 import type { FalseSuspicions } from './false-suspicions.ts'
@@ -9,31 +12,39 @@ import type { Options } from './options.ts'
 import type { Peers } from './peers.ts'
 import type { Rumors } from './rumors.ts'
 
-/** One member under suspicion, or declared dead after it. */
+/** The suspicion of one member. It is retained after the member is declared dead. */
 export type Suspicion = {
   readonly incarnation: number
   readonly sinceMs: number
-  /** The confirmations that shorten it to the minimum. Limited by the members that could confirm when it began. */
+  /**
+   * The number of confirmations that shortens the timeout to its minimum (Lifeguard's K). It is capped by the number of
+   * members that could confirm when the suspicion began.
+   */
   readonly wanted: number
-  /** The member had only just joined or returned, and may be busy with its start. Only refused connections shorten this suspicion. */
+  /**
+   * True if the member had just joined or rejoined, and may be busy starting. Only refused connections shorten such a
+   * suspicion.
+   */
   readonly isSettling: boolean
-  /** The author of the first accusation, as in its rumour. */
+  /** The author of the rumour that started the suspicion. */
   readonly by: NodeId
-  /** Members whose own probes failed, by their own report. */
+  /** The members that reported first-hand that their probe of the suspect failed. */
   readonly accusers: NodeId[]
-  /** The member's state after the suspicion, unless it refutes. */
+  /** The state that the member gets when the suspicion times out. */
   outcome: 'dead' | 'left'
-  /** The accusers whose connection was refused: the host runs, the process does not. */
+  /** The accusers that got "connection refused", which means that the host is up but the process is not. */
   readonly refused: NodeId[]
-  /** Outdated deadlines carry an older token. */
+  /** Identifies the current deadline timer. Timers with another token are stale. */
   token: number
-  /** The deadline has been postponed once, because this node was stalled. */
+  /** True once the deadline was extended because this node stalled. That happens at most once. */
   hasGrace: boolean
 }
 
 /**
- * How changes are passed on. `gossip`: in rounds of gossip, and on other messages. `piggyback`: only on other messages, for members
- * that missed them, because pub/sub has sent them to all. `none`: other members know them already.
+ * How a membership change is disseminated.
+ * - `gossip`: in dedicated gossip rounds, and piggybacked on other messages.
+ * - `piggyback`: only piggybacked, as a fallback, because pub/sub has already broadcast the change.
+ * - `none`: not at all, because the other members already know the change.
  */
 export type Dissemination = 'gossip' | 'piggyback' | 'none'
 
@@ -48,23 +59,29 @@ export type Core = {
   /** Members to probe at the end of this step. */
   readonly probeSoon: Set<NodeId>
   self: Member
-  /** For the changes of this step. */
+  /** How the changes of the current step are disseminated. */
   dissemination: Dissemination
   nowMs: number
   out: Outbox
-  /** For tokens and sequences. Starts at random, so that answers to a previous run do not match. */
+  /**
+   * The counter for timer tokens and probe sequence numbers. It starts at a random value, so that acks from before a
+   * restart do not match.
+   */
   nextNumber: number
 }
 
-/** Lengthens a timeout by the health of this node and of the cluster. */
+/** Scales a timeout by this node's local health and by the cluster's recent false suspicions. */
 export const scaleTimeout = (core: Core, ms: number): number =>
   core.awareness.scale(scalePeerTimeout(core, ms))
 
-/** Lengthens a timeout by the health of the cluster alone. */
+/** Scales a timeout by the cluster's recent false suspicions only. */
 export const scalePeerTimeout = ({ falseSuspicions, peers, nowMs }: Core, ms: number): number =>
   falseSuspicions.scale(ms, peers.runningCount + 1, nowMs)
 
-/** The rumours for one message. The first one is about `to` itself, if it has something to refute. */
+/**
+ * Selects the rumours to piggyback on one message. If `to` is not considered alive, the first rumour says so, and `to`
+ * can refute it (Lifeguard's buddy system, §IV.C).
+ */
 export function rumorsFor(core: Core, to: NodeId): Rumor[] {
   const { options, peers, rumors } = core
   const repeatMax = options.retransmitFactor * Math.ceil(Math.log10(peers.runningCount + 2))
@@ -73,12 +90,15 @@ export function rumorsFor(core: Core, to: NodeId): Rumor[] {
   return known === undefined || known.state === 'alive' ? taken : [rumorAbout(core, known), ...taken]
 }
 
-/** Other members know the content of a whole view already. */
+/**
+ * Chooses how to disseminate the changes that an input causes. A full member list is not passed on, because other
+ * members already know it.
+ */
 export function disseminationOf(input: Input): Dissemination {
   if (input.type === 'rumorReceived') return 'piggyback'
-  const isWholeView =
+  const isFullState =
     input.type === 'receive' && input.message.type === 'sync' && input.message.parts === undefined
-  return isWholeView || input.type === 'join' ? 'none' : 'gossip'
+  return isFullState || input.type === 'join' ? 'none' : 'gossip'
 }
 
 export function disseminate(core: Core, rumor: Rumor, how: Dissemination = core.dissemination): void {
@@ -86,7 +106,7 @@ export function disseminate(core: Core, rumor: Rumor, how: Dissemination = core.
   else core.rumors.add(rumor, how === 'gossip')
 }
 
-/** Sends the rumours to a few random neighbours. */
+/** Runs one gossip round: sends the queued rumours to a few random neighbours. */
 export function gossipRound(core: Core): void {
   for (const { id } of core.peers.pickNear(core.options.gossipFanout, isRunning)) {
     const rumors = rumorsFor(core, id)
@@ -94,7 +114,9 @@ export function gossipRound(core: Core): void {
   }
 }
 
-/** This node's claim about a member. The author is this node if its own probe failed. */
+/**
+ * Builds the rumour that this node sends about a member. This node is the author if its own probe of the member failed.
+ */
 export function rumorAbout(core: Core, member: Member): Rumor {
   const suspicion = core.suspicions.get(member.id)
   if (suspicion === undefined || member.state === 'alive') return { member, by: member.id }

@@ -1,10 +1,13 @@
-/** What the core asks its caller to do, as plain data. None of it has to succeed. */
+/**
+ * The outputs of a SWIM step as plain data: messages, timers and events. The caller carries them out. Messages may be
+ * lost, timers must fire.
+ */
 import type { Member, NodeId } from './member.ts'
 import type { Message, Rumor } from './message.ts'
 
 /**
- * What a timer is for. No timer has to be cancelled, because outdated ones are recognised by their sequence or token. From `dueMs` the
- * core sees that it was stalled itself.
+ * A timer's purpose. Timers need not be cancelled, because stale ones are recognised by their sequence number or token.
+ * The core compares `dueMs` with the current time to detect that its own process stalled.
  */
 export type Timer =
   | { readonly type: 'probe-round'; readonly token: number; readonly dueMs: number }
@@ -28,21 +31,27 @@ export type Timer =
   | { readonly type: 'sync-round'; readonly token: number; readonly dueMs: number }
   | { readonly type: 'reconnect-round'; readonly token: number; readonly dueMs: number }
 
-/** What happened, for listeners, logs and transcripts. */
+/** An event for listeners, logs and test transcripts. */
 export type Fact =
-  /** New, or back from suspect, dead or left. `before` is null for an unknown member. */
+  /** A member is new, or alive again after being suspect, dead or left. `before` is null for a new member. */
   | { readonly type: 'member-alive'; readonly member: Member; readonly before: Member['state'] | null }
-  /** Newer addresses or metadata, also of this node. */
+  /** The addresses or metadata of a member changed. The member may be this node. */
   | { readonly type: 'member-changed'; readonly member: Member }
-  /** `confirmedBy`: nodes whose own probes failed, by their own report. May contain this node. */
+  /** `confirmedBy` lists the nodes that reported first-hand that their probe failed. It may include this node. */
   | { readonly type: 'member-suspect'; readonly member: Member; readonly confirmedBy: readonly NodeId[] }
   | { readonly type: 'suspicion-confirmed'; readonly member: Member; readonly confirmedBy: readonly NodeId[] }
   | { readonly type: 'member-dead'; readonly member: Member; readonly confirmedBy: readonly NodeId[] }
   | { readonly type: 'member-left'; readonly member: Member }
   | { readonly type: 'member-expelled'; readonly id: NodeId }
-  /** A member calls a node alive that is not admitted here. The own roster may lag behind. Nothing has changed. */
+  /**
+   * Member `by` claims that a node is running which is not in this node's roster. The roster may be stale. The claim
+   * was ignored.
+   */
   | { readonly type: 'unconfirmed-member'; readonly unconfirmed: Member; readonly by: NodeId }
-  /** Another node had this one as suspect, dead or left, or with other content. `incarnation` is the new one. */
+  /**
+   * This node refuted a claim that it is suspect, dead or left, or has other addresses or metadata. `incarnation` is
+   * its new incarnation.
+   */
   | {
       readonly type: 'self-refuted'
       readonly claim: Member['state']
@@ -50,21 +59,24 @@ export type Fact =
       readonly incarnation: number
     }
   | { readonly type: 'self-expelled' }
-  /** No answer, neither directly nor through `helpers`. */
+  /** Neither the direct probe nor the indirect probes through `helpers` got an ack. */
   | { readonly type: 'probe-failed'; readonly id: NodeId; readonly helpers: readonly NodeId[] }
   | { readonly type: 'awareness-changed'; readonly score: number }
-  /** A timer fired this late, so this node was stalled. It postpones each declaration of a death once. */
+  /** A timer fired `lateMs` late, so this process stalled. Overdue probes and suspicions are extended once. */
   | { readonly type: 'stalled'; readonly lateMs: number }
-  /** The first full state of another member has arrived. */
+  /** The join is complete: the first full member list has arrived from another member. */
   | { readonly type: 'joined'; readonly through: NodeId }
 
 export type Effects = {
-  /** Point-to-point messages. Losing one is fine. */
+  /** Point-to-point messages. The protocol tolerates their loss. */
   readonly send: readonly { readonly to: NodeId; readonly message: Message }[]
-  /** Rumours for the pub/sub topic. They only contain what this node has observed itself. */
+  /** Rumours to broadcast on the pub/sub topic. They contain only this node's first-hand observations. */
   readonly publish: readonly Rumor[]
   readonly timers: readonly { readonly afterMs: number; readonly timer: Timer }[]
-  /** Timers, the same objects, that are no longer needed. Cancelling them is optional, and saves CPU. */
+  /**
+   * Timers (the same objects as in an earlier `timers`) that are no longer needed. Cancelling them is optional and
+   * saves CPU time.
+   */
   readonly spent: readonly Timer[]
   readonly facts: readonly Fact[]
 }
@@ -89,7 +101,7 @@ export class Outbox {
     this.#publish.push(rumor)
   }
 
-  /** Asks for the timer at its `dueMs`. */
+  /** Requests a timer that fires at `timer.dueMs`. */
   startTimer(timer: Timer, nowMs: number): void {
     this.#timers ??= []
     this.#timers.push({ afterMs: Math.max(0, timer.dueMs - nowMs), timer })

@@ -1,17 +1,20 @@
 /**
- * Hashes of a node's view of the cluster. Two nodes compare them to find the members that they see differently. The view is a tree of
- * parts. A part is named by the first hex digits of the hash of a member's id. Its hash is the sum of the hashes of its members.
+ * A hash tree over the member list, for anti-entropy: two nodes compare hashes to find the members on which they
+ * disagree. Members are grouped into buckets ("parts") by the leading hex digits of the hash of their id. A part's hash
+ * is the sum of its members' hashes.
  */
 import { hashOfText, mixed } from './hash.ts'
 import { contentOf, type Member, type NodeId } from './member.ts'
 
-/** `path` has up to DEPTH_MAX hex digits. The empty path is the whole view. */
+/**
+ * The hash of one part. `path` has up to DEPTH_MAX hex digits. The empty path is the root, which covers all members.
+ */
 export type TreeHash = readonly [path: string, hash: number]
 
-/** 256 smallest parts, with four members each in a cluster of a thousand. */
+/** Gives 256 leaves, with about four members each in a cluster of a thousand. */
 export const DEPTH_MAX = 2
 const DIGITS = '0123456789abcdef'
-/** Index of the first part of each depth in the array of sums. */
+/** The index in `#sums` of the first part at each depth. */
 const STARTS = [0, 1, 17] as const
 const PARTS = 273
 
@@ -19,14 +22,14 @@ export class HashTree {
   readonly #sums = new Uint32Array(PARTS)
 
   add(member: Member): void {
-    this.#change(member, hashOf(member))
+    this.#change(member, hashMember(member))
   }
 
   remove(member: Member): void {
-    this.#change(member, -hashOf(member))
+    this.#change(member, -hashMember(member))
   }
 
-  /** 0 for a part without members. */
+  /** Returns 0 for a part without members. */
   hash(path: string): number {
     return this.#sums[indexOf(path)] as number
   }
@@ -40,28 +43,28 @@ export class HashTree {
   }
 }
 
-/** The smallest part that contains a node. */
+/** The path of the leaf that contains a node. */
 export const pathOf = (id: NodeId): string =>
   (mixed(hashOfText(id)) >>> 24).toString(16).padStart(DEPTH_MAX, '0')
 
-/** The share of one member in the hash of a part; 0 outside of the part. */
+/** A member's contribution to the hash of a part, or 0 if the member is not in that part. */
 export const partHash = (member: Member, path: string): number =>
-  pathOf(member.id).startsWith(path) ? hashOf(member) : 0
+  pathOf(member.id).startsWith(path) ? hashMember(member) : 0
 
 export const childrenOf = (path: string): readonly string[] => [...DIGITS].map(digit => path + digit)
 
 const indexOf = (path: string): number =>
   (STARTS[path.length] as number) + (path === '' ? 0 : Number.parseInt(path, 16))
 
-/** A cache: claims are immutable. */
+/** Memoizes `hashMember`. That is safe because members are immutable. */
 const hashes = new WeakMap<Member, number>()
 
-/** Covers all fields of a claim. */
-const hashOf = (member: Member): number => {
-  const kept = hashes.get(member)
-  if (kept !== undefined) return kept
+/** Hashes all fields of a member. */
+const hashMember = (member: Member): number => {
+  const cached = hashes.get(member)
+  if (cached !== undefined) return cached
   const { id, incarnation, state } = member
-  // The hashes are added up. Without `mixed`, similar changes of two members could cancel out.
+  // The hashes are summed. Without `mixBits`, similar changes to two members could cancel out.
   const hash = mixed(hashOfText(`${id} ${incarnation} ${state} ${contentOf(member)}`))
   hashes.set(member, hash)
   return hash

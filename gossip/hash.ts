@@ -1,4 +1,7 @@
-/** Hashes that are equal on all nodes. Collisions are easy to construct, so they are no protection. */
+/**
+ * Non-cryptographic hashes that are identical on all nodes. Collisions are easy to construct, so do not use them for
+ * security.
+ */
 
 /** FNV-1a, 32 bits. */
 export const hashOfText = (text: string): number => {
@@ -7,7 +10,7 @@ export const hashOfText = (text: string): number => {
   return hash
 }
 
-/** Changes every bit with a chance of one half when one bit of the input changes. */
+/** An avalanche finalizer: flipping one input bit flips each output bit with probability 1/2. */
 export const mixed = (hash: number): number => {
   let bits = Math.imul(hash ^ (hash >>> 16), 0x21f0aaad)
   bits = Math.imul(bits ^ (bits >>> 15), 0x735a2d97)

@@ -1,21 +1,23 @@
-/** All inputs of the core. `nowMs` is the node's monotonic clock, with any origin. */
+/** The inputs of the SWIM state machine. `nowMs` is the node's monotonic clock, with an arbitrary origin. */
 import type { Timer } from './effects.ts'
 import type { Member, NodeId } from './member.ts'
 import type { Message, Rumor } from './message.ts'
 import type { Options } from './options.ts'
 
 export type Input =
-  /** Starts to probe and to gossip. A node that had left returns. */
+  /** Starts probing and gossiping. A node that had left rejoins. */
   | { readonly type: 'start'; readonly nowMs: number }
-  /** A message from an authenticated peer; pass it through `isMessage` first. */
+  /** A message from an authenticated peer. Validate it with `isMessage` first. */
   | { readonly type: 'receive'; readonly nowMs: number; readonly from: NodeId; readonly message: Message }
-  /** A rumour from the pub/sub topic; `from` is its authenticated first publisher. Pass it through `isRumor` first. */
+  /**
+   * A rumour from the pub/sub topic. `from` is its authenticated original publisher. Validate it with `isRumor` first.
+   */
   | { readonly type: 'rumorReceived'; readonly nowMs: number; readonly from: NodeId; readonly rumor: Rumor }
-  /** A timer of `Effects.timers`. Late, repeated and outdated ones are harmless. */
+  /** A timer from `Effects.timers` has fired. Late, duplicate and stale timers are harmless. */
   | { readonly type: 'timerFired'; readonly nowMs: number; readonly timer: Timer }
-  /** Known members, from a join reply or the disk. They are admitted and asked for their full state. */
+  /** Seed members, from a join response or from disk. This node admits them and requests their full member list. */
   | { readonly type: 'join'; readonly nowMs: number; readonly members: readonly Member[] }
-  /** Announces that this node leaves. It neither probes nor answers afterwards. */
+  /** Announces a graceful leave. Afterwards this node neither probes nor responds. */
   | { readonly type: 'leave'; readonly nowMs: number }
   | { readonly type: 'setAddresses'; readonly nowMs: number; readonly addresses: readonly string[] }
   | {
@@ -23,17 +25,30 @@ export type Input =
       readonly nowMs: number
       readonly metadata: Readonly<Record<string, string>>
     }
-  /** The size of the cluster has changed. New probes and suspicions use these times. `awarenessMax` does not change. */
+  /**
+   * Replaces the options after the cluster size has changed. New probes and suspicions use the new timeouts.
+   * `awarenessMax` cannot be changed.
+   */
   | { readonly type: 'setOptions'; readonly nowMs: number; readonly options: Options }
-  /** A connection has closed. That is only a hint: the peer is probed at once. */
+  /** The connection to a peer has closed. This is only a hint: it triggers an immediate probe, not a suspicion. */
   | { readonly type: 'peerDisconnected'; readonly nowMs: number; readonly id: NodeId }
-  /** A connection has opened. A peer that is not alive here is asked for its state at once, so that partitions heal. */
+  /**
+   * A connection to a peer has opened. If the peer is not considered alive, the two nodes sync at once, so that
+   * partitions heal.
+   */
   | { readonly type: 'peerConnected'; readonly nowMs: number; readonly id: NodeId }
-  /** The transport could not deliver to that peer (refused, no route). A probe of it does not wait for its timeout. */
+  /**
+   * The transport could not deliver to a peer (connection refused, no route). A probe of that peer skips its timeout.
+   */
   | { readonly type: 'peerUnreachable'; readonly nowMs: number; readonly id: NodeId }
-  /** When peers last sent other messages to this node, on the clock of `nowMs`. That counts like an answer to a probe. */
+  /**
+   * When each peer last sent non-gossip traffic to this node, on the clock of `nowMs`. Such traffic counts as an ack.
+   */
   | { readonly type: 'peersHeard'; readonly nowMs: number; readonly heardMs: ReadonlyMap<NodeId, number> }
-  /** The roster in the log contains this node. It counts as alive until probes fail. Idempotent. */
+  /**
+   * A node was added to the roster (the member list in the Raft log). It is considered alive until probes fail.
+   * Idempotent.
+   */
   | {
       readonly type: 'admit'
       readonly nowMs: number
@@ -41,5 +56,5 @@ export type Input =
       readonly addresses: readonly string[]
       readonly metadata: Readonly<Record<string, string>>
     }
-  /** The roster no longer contains this node. It is forgotten, and claims about it are ignored. */
+  /** A node was removed from the roster. Its state is deleted, and further claims about it are ignored. */
   | { readonly type: 'expel'; readonly nowMs: number; readonly id: NodeId }

@@ -1,19 +1,20 @@
-/** The messages of gossip, and the checks that reject malformed ones. */
+/** The gossip wire messages and their validation. */
 import { isPart, type TreeHash } from './hash-tree.ts'
 import { INCARNATION_MAX, type Member, type NodeId } from './member.ts'
 
 /**
- * A claim and its author `by`: the subject for `alive` and `left`, an accuser for `suspect`, the node that declared the death for
- * `dead`. An accusation only counts as a confirmation when the accuser itself sends it.
+ * A claim about a member, with its author `by`: the member itself for `alive` and `left`, an accuser for `suspect`, and
+ * the node that declared the death for `dead`. An accusation confirms a suspicion only if the accuser sends it
+ * first-hand.
  */
 export type Rumor = {
   readonly member: Member
   readonly by: NodeId
-  /** The accuser's connection was refused: the host runs, the process does not. */
+  /** True if the accuser got "connection refused", which means that the host is up but the process is not. */
   readonly isRefused?: boolean
 }
 
-/** `sequence` is the sender's number for one probe; an answer repeats it. */
+/** `sequence` is the sender's sequence number for one probe. The ack or nack echoes it. */
 export type Message =
   | { readonly type: 'ping'; readonly sequence: number; readonly rumors: readonly Rumor[] }
   | { readonly type: 'ack'; readonly sequence: number; readonly rumors: readonly Rumor[] }
@@ -23,12 +24,16 @@ export type Message =
       readonly target: NodeId
       readonly rumors: readonly Rumor[]
     }
-  /** From a helper that got no answer. So the sender of the request knows that its own network works (Lifeguard). */
+  /**
+   * Sent by a helper whose indirect probe got no ack. It shows the requester that its own network works (Lifeguard
+   * §IV.A).
+   */
   | { readonly type: 'nack'; readonly sequence: number; readonly rumors: readonly Rumor[] }
   | { readonly type: 'gossip'; readonly rumors: readonly Rumor[] }
   /**
-   * Compares the views of two nodes. `parts`: hashes of parts of the sender's view. `told`: hashes of the parts whose members are in
-   * `rumors`. Without `parts`, `rumors` is the sender's whole view, and `wantsReply` requests the receiver's.
+   * Anti-entropy (push-pull). `parts` holds hashes of parts of the sender's member list (see hash-tree.ts). `told`
+   * holds the hashes of the parts whose members are included in `rumors`. If `parts` is absent, this is a full state
+   * transfer: `wantsReply` requests the receiver's full member list, and the reply carries it in `rumors`.
    */
   | {
       readonly type: 'sync'
@@ -38,7 +43,7 @@ export type Message =
       readonly told?: readonly TreeHash[]
     }
 
-/** An estimate of the encoded size, with the field names. */
+/** Estimates the encoded size of a rumour, including field names. */
 export function bytesOf({ member, by }: Rumor): number {
   let bytes = 80 + member.id.length + by.length
   for (const address of member.addresses) bytes += 2 + address.length
@@ -47,14 +52,14 @@ export function bytesOf({ member, by }: Rumor): number {
 }
 
 const RUMORS_MAX = 20_000
-/** More than there are parts today. */
+/** Well above the number of parts in the current hash tree. */
 const PARTS_MAX = 1_024
 const ADDRESSES_MAX = 32
 const METADATA_ENTRIES_MAX = 64
-const TEXT_LENGTH_MAX = 1_024
+const STRING_LENGTH_MAX = 1_024
 const ID_LENGTH_MAX = 128
 
-/** Whether a decoded frame is a message of this protocol and within its limits. */
+/** Whether a decoded frame is a valid gossip message within the size limits. */
 export function isMessage(value: unknown): value is Message {
   if (!isRecord(value) || !isRumors(value.rumors)) return false
   switch (value.type) {
@@ -99,16 +104,16 @@ const isMember = (value: unknown): value is Member =>
     value.state === 'left') &&
   Array.isArray(value.addresses) &&
   value.addresses.length <= ADDRESSES_MAX &&
-  value.addresses.every(isText) &&
+  value.addresses.every(isShortString) &&
   isRecord(value.metadata) &&
   Object.keys(value.metadata).length <= METADATA_ENTRIES_MAX &&
-  Object.entries(value.metadata).every(([key, text]) => isText(key) && isText(text))
+  Object.entries(value.metadata).every(([key, text]) => isShortString(key) && isShortString(text))
 
 const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
-const isText = (value: unknown): value is string =>
-  typeof value === 'string' && value.length <= TEXT_LENGTH_MAX
+const isShortString = (value: unknown): value is string =>
+  typeof value === 'string' && value.length <= STRING_LENGTH_MAX
 
 const isId = (value: unknown): value is NodeId =>
   typeof value === 'string' && value.length > 0 && value.length <= ID_LENGTH_MAX

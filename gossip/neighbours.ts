@@ -6,20 +6,20 @@
  * - The relation is symmetric.
  * - Each ring alone connects all members, so a rumour reaches them all.
  * - The rings together are an expander: a rumour needs few steps, and a few failures do not split the cluster.
- * - A member that joins or leaves changes two places on each ring, so the others need few new connections. With the fingers of
+ * - A member that joins or leaves changes two links on each ring, so the others need few new connections. With the finger tables of
  *   Chord, half of the members would get new neighbours each time.
  */
 import { hashOfText, mixed } from './hash.ts'
 import type { NodeId } from './member.ts'
 
-/** Up to this number of members, this node included, all are neighbours. 15 connections cost little. */
+/** Clusters of up to this many members, including this node, are a full mesh. 15 connections per node are cheap. */
 export const FULL_MESH_MAX = 16
 
-/** An odd number without a pattern, so that the orders of two rings are unrelated. */
+/** An odd constant with well-mixed bits, so that the orders of two rings are uncorrelated. */
 const RING_STRIDE = 0x9e3779b1
-const PLACES = 2 ** 32
+const RING_SIZE = 2 ** 32
 
-/** `others`: the running members without this node, in any order. */
+/** Computes the neighbours of `self`. `others` lists all other running members, in any order. */
 export function neighboursOf(self: NodeId, others: readonly NodeId[]): ReadonlySet<NodeId> {
   const size = others.length + 1
   if (size <= FULL_MESH_MAX) return new Set(others)
@@ -33,8 +33,8 @@ export function neighboursOf(self: NodeId, others: readonly NodeId[]): ReadonlyS
     for (let index = 0; index < others.length; index++) {
       const id = others[index]!
       const steps = (positionOf(hashes[index]!, ring) - here) >>> 0
-      // For equal places the ids decide, so that all nodes see the same order.
-      const ahead = steps === 0 && id < self ? PLACES : steps
+      // Ids break ties between equal ring positions, so that all nodes compute the same order.
+      const ahead = steps === 0 && id < self ? RING_SIZE : steps
       if (ahead < nextAhead || (ahead === nextAhead && id < others[next]!)) [next, nextAhead] = [index, ahead]
       if (ahead > lastAhead || (ahead === lastAhead && id > others[last]!)) [last, lastAhead] = [index, ahead]
     }

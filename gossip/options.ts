@@ -1,47 +1,50 @@
-/** Times and limits of the protocol, as presets by the number of members. */
+/** The timeouts and limits of the gossip protocol, with presets that scale with the cluster size. */
 import assert from 'node:assert'
 
 export type Options = {
-  /** One member is probed in each interval. This limits the time until a failure is noticed. */
+  /** SWIM's protocol period: at most one member is probed per interval. It bounds the time to detect a failure. */
   readonly probeIntervalMs: number
-  /** How long a direct probe waits before it uses helpers. */
+  /** How long a direct probe waits for an ack before indirect probes start. */
   readonly probeTimeoutMs: number
-  /** How long a whole probe waits, with helpers. May exceed the interval, because probes overlap. */
+  /** The deadline of a whole probe, including indirect probes. It may exceed the interval, because probes overlap. */
   readonly probeDeadlineMs: number
-  /** The number of helpers. */
+  /** How many members ("helpers") are requested to probe a target indirectly. */
   readonly indirectProbes: number
   /** The worst local health score. Timeouts grow up to `1 + awarenessMax` times (Lifeguard §IV.A). */
   readonly awarenessMax: number
-  /** The least time between a suspicion and a death, so that the member can refute. */
+  /** The minimum suspicion timeout, which gives the member time to refute. */
   readonly suspicionMinMs: number
-  /** How long an unconfirmed suspicion lasts. */
+  /** The suspicion timeout without any confirmation. */
   readonly suspicionMaxMs: number
-  /** The same for a member whose host refuses connections. It can hardly refute. */
+  /** The suspicion timeout for a member whose host refuses connections. Such a member is very unlikely to refute. */
   readonly refusedSuspicionMs: number
-  /** Independent confirmations that bring the suspicion down to its minimum. */
+  /** The number of independent confirmations that reduces the suspicion timeout to its minimum. */
   readonly confirmationsWanted: number
-  /** While there are rumours to send, `gossipFanout` random members get them in each interval. */
+  /** While rumours are queued, they are sent to `gossipFanout` random neighbours per interval. */
   readonly gossipIntervalMs: number
   readonly gossipFanout: number
-  /** A rumour is repeated `retransmitFactor × log10(n + 1)` times by each node. */
+  /** Each node retransmits a rumour `retransmitFactor × log10(n + 1)` times. */
   readonly retransmitFactor: number
-  /** Estimated size of the rumours in one message. */
+  /** The maximum estimated size of the rumours piggybacked on one message. */
   readonly piggybackBytesMax: number
-  /** Between two comparisons of the view with a random live member. */
+  /** The interval of anti-entropy syncs with a random live neighbour. */
   readonly syncIntervalMs: number
-  /** Between two comparisons with a random dead member, so that healed partitions merge again. */
+  /** The interval of syncs with a random dead member, which merge the two sides of a healed partition. */
   readonly reconnectIntervalMs: number
-  /** A new member that has not sent anything yet is not probed for this long. */
+  /** How long a new member that has not sent anything yet is exempt from probes. */
   readonly joinGraceMs: number
-  /** A member is busy with its own start for this long, and gets more time to refute. */
+  /** For this long after joining, a member is assumed to be busy starting, and gets more time to refute. */
   readonly startGraceMs: number
-  /** A timer that is later than this shows that this node was stalled. */
+  /** A timer that fires at least this late indicates that this process stalled. */
   readonly stallMs: number
 }
 
-/** For machines on one network. A silent member is dead after about 1.2 to 2 s, one whose host refuses connections after 0.1 s. */
+/**
+ * The preset for machines on one network. An unresponsive member is declared dead after about 1.2 to 2 s, or after 0.1
+ * s if its host refuses connections.
+ */
 export function lan(size: number): Options {
-  /** Factors of ten above ten members. */
+  /** Orders of magnitude by which the cluster exceeds ten members. */
   const decades = Math.max(0, Math.log10(Math.max(1, size) / 10))
   // Rumours need few hops over pub/sub, so the time to refute grows slowly with the size.
   const suspicionMinMs = Math.round(750 * (1 + decades / 8))
@@ -50,7 +53,7 @@ export function lan(size: number): Options {
     // Equal to the interval, so that one wakeup starts a probe and checks the previous one.
     probeTimeoutMs: 250,
     probeDeadlineMs: 450,
-    // Each suspicion reaches all members. The more members there are, the fewer false ones each may start.
+    // Every suspicion reaches all members, so larger clusters need a lower false positive rate per node.
     indirectProbes: 5 + Math.round(decades),
     awarenessMax: 4,
     suspicionMinMs,
@@ -62,7 +65,7 @@ export function lan(size: number): Options {
     retransmitFactor: 4,
     piggybackBytesMax: 2_048,
     syncIntervalMs: Math.round(10_000 * (1 + Math.max(0, Math.log2(Math.max(1, size) / 32)))),
-    // All members together make at most eight a second. Each is a new connection, which costs as much as a hundred probes.
+    // At most eight attempts per second cluster-wide. Each opens a connection, which costs as much as a hundred probes.
     reconnectIntervalMs: 2_000 * Math.max(1, size / 16),
     joinGraceMs: 10_000,
     startGraceMs: 5_000,
@@ -70,13 +73,15 @@ export function lan(size: number): Options {
   }
 }
 
-/** For several nodes on one machine: as fast as `lan`, with longer timeouts on a busy processor. */
+/**
+ * The preset for several nodes on one machine: as fast as `lan`, but timeouts can grow further when the CPU is busy.
+ */
 export function local(size: number): Options {
-  const near = lan(size)
-  return { ...near, awarenessMax: 6, suspicionMaxMs: 4 * near.suspicionMinMs, syncIntervalMs: 5_000 }
+  const base = lan(size)
+  return { ...base, awarenessMax: 6, suspicionMaxMs: 4 * base.suspicionMinMs, syncIntervalMs: 5_000 }
 }
 
-/** Throws an AssertionError: a wrong preset is a bug. */
+/** Throws an AssertionError for invalid options, because an invalid preset is a bug. */
 export function checkOptions(options: Options): void {
   for (const [name, value] of Object.entries(options))
     assert(Number.isFinite(value) && value >= 0, `${name} is a number, not negative`)

@@ -1,29 +1,34 @@
-/** The other members: their claims, when each was last in contact, and random choices among them. */
+/**
+ * This node's table of the other members: their state, last contact and probe schedule, and random selection among
+ * them.
+ */
 import { HashTree } from './hash-tree.ts'
 import { isRunning, type Member, type MemberState, type NodeId } from './member.ts'
 import { neighboursOf } from './neighbours.ts'
 
-type Turn = { readonly id: NodeId; readonly sinceMs: number; readonly dueMs: number }
+type DueProbe = { readonly id: NodeId; readonly sinceMs: number; readonly dueMs: number }
 
 export class Peers {
   readonly #self: NodeId
   readonly #random: () => number
   readonly #members = new Map<NodeId, Member>()
   readonly #counts: Record<MemberState, number> = { alive: 0, suspect: 0, dead: 0, left: 0 }
-  /** Updated with every change, so that a comparison costs the same for any number of members. */
+  /** Updated incrementally, so that comparing member lists takes constant time. */
   readonly digest = new HashTree()
   /** When each peer last sent anything to this node. */
   readonly #heardMs = new Map<NodeId, number>()
-  /** When each peer last sent anything or was probed, and after how many rounds it is due again. */
-  readonly #turns = new Map<NodeId, { readonly sinceMs: number; readonly rounds: number }>()
-  /** When each peer joined or returned, if this node was running then. */
+  /**
+   * The probe schedule: when each peer was last heard from or probed, and after how many rounds its next probe is due.
+   */
+  readonly #schedule = new Map<NodeId, { readonly sinceMs: number; readonly rounds: number }>()
+  /** When each peer joined or rejoined. Recorded only while this node is running. */
   readonly #arrivedMs = new Map<NodeId, number>()
   readonly #roundTripsMs = new Map<NodeId, number>()
-  /** For random choices. The order does not matter. */
+  /** The member ids in arbitrary order, for random sampling. */
   readonly #ids: NodeId[] = []
-  /** A cache; null after a change. */
+  /** Caches the result of `all`. Reset to null on every change. */
   #sorted: Member[] | null = null
-  /** A cache; null after the set of running members has changed. */
+  /** Caches `neighbours`. Reset to null when the set of running members changes. */
   #neighbours: ReadonlySet<NodeId> | null = null
 
   constructor(self: NodeId, random: () => number) {
@@ -39,7 +44,7 @@ export class Peers {
     return this.#members.has(id)
   }
 
-  /** Suspects still run. */
+  /** Whether the member is alive or suspect. */
   isRunning(id: NodeId): boolean {
     const known = this.#members.get(id)
     return known !== undefined && isRunning(known)
@@ -61,13 +66,13 @@ export class Peers {
     return this.#counts.alive + this.#counts.suspect
   }
 
-  /** Sorted by id. */
+  /** All other members, sorted by id. */
   all(): readonly Member[] {
     this.#sorted ??= [...this.#members.values()].sort((a, b) => (a.id < b.id ? -1 : 1))
     return this.#sorted
   }
 
-  /** In a small cluster all running members. */
+  /** The members that this node probes and gossips with. In a small cluster these are all running members. */
   get neighbours(): ReadonlySet<NodeId> {
     this.#neighbours ??= neighboursOf(this.#self, this.#runningIds(this.#self))
     return this.#neighbours
@@ -94,7 +99,7 @@ export class Peers {
     this.#removeFromSums(known)
     this.#members.delete(id)
     this.#heardMs.delete(id)
-    this.#turns.delete(id)
+    this.#schedule.delete(id)
     this.#arrivedMs.delete(id)
     this.#roundTripsMs.delete(id)
     this.#neighbours = null
@@ -102,26 +107,31 @@ export class Peers {
     this.#sorted = null
   }
 
-  /** Records that a peer has sent something. Times may come repeatedly and in any order. */
+  /** Records that a peer has sent something. Duplicate and out-of-order times are harmless. */
   hear(id: NodeId, atMs: number): void {
     if (!this.#members.has(id) || this.silentMs(id, atMs) <= 0) return
     this.#heardMs.set(id, atMs)
     this.postpone(id, atMs)
   }
 
-  /** Milliseconds since that peer last sent anything to this node; Infinity: never. */
+  /** Milliseconds since the peer last sent anything to this node, or Infinity if it never did. */
   silentMs(id: NodeId, nowMs: number): number {
     return nowMs - (this.#heardMs.get(id) ?? Number.NEGATIVE_INFINITY)
   }
 
-  /** Falls at once and rises slowly, because a lost message or a busy process makes a single answer late. */
+  /**
+   * Updates the round-trip estimate. It falls at once but rises slowly, because a lost message or a busy process can
+   * delay a single ack.
+   */
   noteRoundTrip(id: NodeId, ms: number): void {
     if (!this.#members.has(id)) return
     const before = this.#roundTripsMs.get(id) ?? ms
     this.#roundTripsMs.set(id, Math.min(ms, before + (ms - before) * ROUND_TRIP_SHARE))
   }
 
-  /** How much longer an answer of the peer takes than the timeouts of the presets allow for. 0 on one network. */
+  /**
+   * The time to add to probe timeouts for a distant peer: its round trip beyond what the presets assume. 0 on a LAN.
+   */
   extraMs(id: NodeId): number {
     const ms = this.#roundTripsMs.get(id) ?? 0
     return Math.min(EXTRA_MS_MAX, Math.max(0, ms - NEAR_MS_MAX))
@@ -135,42 +145,44 @@ export class Peers {
     return (this.#arrivedMs.get(id) ?? Number.NEGATIVE_INFINITY) > sinceMs
   }
 
-  /** It has joined since then and has sent nothing yet, so it is still starting. */
+  /** Whether the member joined after `sinceMs` and has sent nothing yet, which means that it is still starting. */
   isAwaited(id: NodeId, sinceMs: number): boolean {
     return (
       this.hasArrivedSince(id, sinceMs) && !this.#heardMs.has(id) && this.#members.get(id)?.incarnation === 0
     )
   }
 
-  /** Its next probe is due a round after `sinceMs`, unless it is due later already. */
+  /**
+   * Schedules the peer's next probe about one round after `sinceMs`. Does nothing if the schedule already starts later.
+   */
   postpone(id: NodeId, sinceMs: number): void {
-    if (sinceMs <= (this.#turns.get(id)?.sinceMs ?? Number.NEGATIVE_INFINITY)) return
-    this.#turns.set(id, { sinceMs, rounds: ROUNDS_MIN + this.#random() * ROUNDS_SPAN })
+    if (sinceMs <= (this.#schedule.get(id)?.sinceMs ?? Number.NEGATIVE_INFINITY)) return
+    this.#schedule.set(id, { sinceMs, rounds: ROUNDS_MIN + this.#random() * ROUNDS_SPAN })
   }
 
   /**
-   * The neighbour whose next probe is due first. A round has one interval for each neighbour. Anything that a peer sends postpones its
-   * probe, so two neighbours together probe once in a round.
+   * Returns the neighbour whose next probe is due first. A round lasts one probe interval per neighbour. Any message
+   * from a peer postpones its probe, so each pair of neighbours exchanges one probe per round.
    */
-  quietest(intervalMs: number, nowMs: number): Turn | null {
+  quietest(intervalMs: number, nowMs: number): DueProbe | null {
     const roundMs = intervalMs * this.neighbours.size
-    let quietest: Turn | null = null
+    let quietest: DueProbe | null = null
     for (const id of this.neighbours) {
-      // A new neighbour gets a random place in the round, so that many new ones are not due together.
-      if (!this.#turns.has(id)) this.postpone(id, nowMs - this.#random() * roundMs)
-      const { sinceMs, rounds } = this.#turns.get(id)!
+      // A new neighbour gets a random offset in the round, so that many new ones are not due at once.
+      if (!this.#schedule.has(id)) this.postpone(id, nowMs - this.#random() * roundMs)
+      const { sinceMs, rounds } = this.#schedule.get(id)!
       const dueMs = sinceMs + rounds * roundMs
       if (quietest === null || dueMs < quietest.dueMs) quietest = { id, sinceMs, dueMs }
     }
     return quietest
   }
 
-  /** Up to `count` different members that match, in random order. */
+  /** Picks up to `count` distinct matching members at random. */
   pick(count: number, matches: (member: Member) => boolean): Member[] {
-    return this.#pickByTrial(count, matches) ?? this.#shuffled(this.all().filter(matches)).slice(0, count)
+    return this.#sample(count, matches) ?? this.#shuffled(this.all().filter(matches)).slice(0, count)
   }
 
-  /** The same among neighbours, which have a connection already. */
+  /** Like `pick`, but only among neighbours, which are already connected. */
   pickNear(count: number, matches: (member: Member) => boolean): Member[] {
     return this.isFullMesh
       ? this.pick(count, matches)
@@ -178,24 +190,23 @@ export class Peers {
   }
 
   /**
-   * Chooses helpers for a probe of `target`. Neighbours of both nodes come first, because they are connected to both. Each other helper
-   * needs a new connection, which is expensive on a busy host.
-   *
+   * Chooses the helpers for an indirect probe of `target`. Common neighbours come first, because they are connected to
+   * both nodes. Any other helper needs a new connection, which is expensive on a busy host. `scope` is one of:
    * - `all`: fills up with neighbours of the target and of this node, in equal parts.
-   * - `few`: uses one other helper, and only if there is no neighbour of both.
-   * - `near`: only own neighbours. A refused connection can be confirmed without a new one.
+   * - `few`: uses one other helper, and only if there is no common neighbour.
+   * - `near`: uses only this node's neighbours, which suffice to confirm a refused connection.
    */
-  pickHelpers(count: number, target: NodeId, who: 'near' | 'few' | 'all'): Member[] {
+  pickHelpers(count: number, target: NodeId, scope: 'near' | 'few' | 'all'): Member[] {
     const isFit = (member: Member) => member.state === 'alive' && member.id !== target
-    if (this.isFullMesh || who === 'near') return this.pickNear(count, isFit)
+    if (this.isFullMesh || scope === 'near') return this.pickNear(count, isFit)
     const near = neighboursOf(target, [this.#self, ...this.#runningIds(target)])
     const theirs = this.#shuffled(this.#known(near).filter(isFit))
-    const ofBoth = theirs.filter(({ id }) => this.neighbours.has(id)).slice(0, count)
-    const dialsMax = who === 'all' ? count : 1
-    const dialsLeft = Math.max(0, dialsMax - ofBoth.length)
+    const common = theirs.filter(({ id }) => this.neighbours.has(id)).slice(0, count)
+    const dialsMax = scope === 'all' ? count : 1
+    const dialsLeft = Math.max(0, dialsMax - common.length)
     const others = theirs.filter(({ id }) => !this.neighbours.has(id)).slice(0, Math.ceil(dialsLeft / 2))
     const ours = this.pickNear(dialsLeft - others.length, member => isFit(member) && !near.has(member.id))
-    return [...ofBoth, ...others, ...ours]
+    return [...common, ...others, ...ours]
   }
 
   #known(ids: ReadonlySet<NodeId>): Member[] {
@@ -207,13 +218,13 @@ export class Peers {
     return running.map(({ id }) => id)
   }
 
-  /** Tries random members, which is fast if most of many members match. Null: too few were found. */
-  #pickByTrial(count: number, matches: (member: Member) => boolean): Member[] | null {
+  /** Rejection sampling, which is fast if most members of a large cluster match. Returns null if it finds too few. */
+  #sample(count: number, matches: (member: Member) => boolean): Member[] | null {
     const triesMax = TRIES_PER_PICK * count
     if (this.#ids.length < triesMax) return null
     const picked: Member[] = []
     for (let tries = 0; tries < triesMax && picked.length < count; tries++) {
-      const member = this.#members.get(this.#ids[this.#below(this.#ids.length)] as NodeId)
+      const member = this.#members.get(this.#ids[this.#randomBelow(this.#ids.length)] as NodeId)
       if (member !== undefined && matches(member) && !picked.includes(member)) picked.push(member)
     }
     return picked.length === count ? picked : null
@@ -226,7 +237,7 @@ export class Peers {
 
   #shuffled<Item>(items: Item[]): Item[] {
     for (let i = items.length - 1; i > 0; i--) {
-      const j = this.#below(i + 1)
+      const j = this.#randomBelow(i + 1)
       const swapped = items[i] as Item
       items[i] = items[j] as Item
       items[j] = swapped
@@ -234,20 +245,20 @@ export class Peers {
     return items
   }
 
-  #below(limit: number): number {
+  #randomBelow(limit: number): number {
     return Math.floor(this.#random() * limit)
   }
 }
 
 const TRIES_PER_PICK = 6
 
-/** The part of a longer round trip that counts at once. */
+/** The weight of a slower sample in the moving average of the round trip. */
 const ROUND_TRIP_SHARE = 1 / 8
-/** Round trips on one network. */
+/** The longest round trip that the LAN presets allow for. */
 const NEAR_MS_MAX = 50
-/** A peer that answers late must not keep its own failure from being noticed. */
+/** Caps the extra timeout, so that a slow peer cannot delay the detection of its own failure indefinitely. */
 const EXTRA_MS_MAX = 1_000
 
-/** A random length of the round, so that the neighbours of a member do not all probe it at the same moment. */
+/** Jitters the length of a round, so that a member's neighbours do not all probe it at once. */
 const ROUNDS_MIN = 0.75
 const ROUNDS_SPAN = 0.5

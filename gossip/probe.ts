@@ -1,21 +1,27 @@
-/** Probes: first direct, then through helpers, then a suspicion. Also the helper's part. */
+/**
+ * SWIM's failure detector: a direct ping, then indirect pings through other members ("helpers"), then a suspicion. Also
+ * implements the helper's side.
+ */
 import type { Core } from './core.ts'
 import { rumorsFor, scaleTimeout } from './core.ts'
 import type { Timer } from './effects.ts'
 import { isRunning, type NodeId } from './member.ts'
 import { suspect } from './suspicion.ts'
 
-/** A helper sends its nack at this share of the time that it has, so that it arrives before the deadline (Lifeguard §IV.A). */
+/**
+ * A helper sends its nack after this fraction of its time, so that the nack arrives before the requester's deadline
+ * (Lifeguard §IV.A).
+ */
 const NACK_SHARE = 0.8
 
-/** Steps in which the times of probes are rounded up. */
+/** Probe times are rounded up to a grid with this many steps per interval. */
 const STEPS_PER_INTERVAL = 4
 
-/** For a target that refused the connection. Its neighbours notice that themselves. */
+/** Maximum number of helpers if the target refused the connection. Its neighbours detect that failure on their own. */
 const REFUSED_HELPERS_MAX = 2
 
-/** With timeouts that are this many times longer than usual, probes use few helpers. */
-const SLOW_TIMES = 2
+/** Once timeouts are scaled by this factor, the hosts are considered overloaded and probes use few helpers. */
+const SLOW_FACTOR = 2
 
 type Probe = {
   readonly target: NodeId
@@ -23,17 +29,17 @@ type Probe = {
   /** The target's incarnation when the probe began. */
   readonly incarnation: number
   readonly helpers: Set<NodeId>
-  readonly silentHelpers: Set<NodeId>
-  /** After a postponement, outdated timers carry an earlier time. */
+  readonly pendingHelpers: Set<NodeId>
+  /** The current deadline. After an extension, timers that carry the earlier deadline are stale. */
   deadlineMs: number
   isIndirect: boolean
-  /** The transport could not deliver to the target. */
+  /** True if the transport could not deliver to the target (connection refused, no route). */
   isRefused: boolean
-  /** The deadline has been postponed once, because this node was stalled. */
+  /** True once the deadline was extended because this node stalled. That happens at most once. */
   hasGrace: boolean
 }
 
-/** A probe for `origin`, with an own sequence. */
+/** An indirect probe that this node runs on behalf of `origin`, under a sequence number of its own. */
 type Relay = {
   readonly origin: NodeId
   readonly originSequence: number
@@ -78,32 +84,35 @@ export class Probes {
       const next = peers.quietest(options.probeIntervalMs, nowMs) ?? quietest
       return Math.max(intervalMs, this.#untilMs(next.dueMs, intervalMs))
     }
-    // Any other message of the peer counts like an answer.
+    // Any other message from the peer counts as an ack.
     if (peers.silentMs(quietest.id, nowMs) <= nowMs - quietest.sinceMs) this.#changeAwareness('improve')
     return this.#untilMs(quietest.dueMs, intervalMs)
   }
 
-  /** Rounded up to steps of this node's own. Otherwise both neighbours would probe each other at the same moment. */
+  /**
+   * Returns the delay until `dueMs`, rounded up to this node's own grid. Otherwise two neighbours would probe each
+   * other at the same moment.
+   */
   #untilMs(dueMs: number, intervalMs: number): number {
     const stepMs = intervalMs / STEPS_PER_INTERVAL
     return stepMs * Math.ceil((dueMs - this.#core.nowMs) / stepMs)
   }
 
-  /** Does nothing while a probe of the same member is under way, or while the member is still starting. */
+  /** Starts a probe, unless the member is already being probed or is still starting. */
   begin(target: NodeId): void {
     const { options, peers, nowMs } = this.#core
     if (peers.isAwaited(target, nowMs - options.joinGraceMs)) return
     for (const probe of this.#probes.values()) if (probe.target === target) return
     const sequence = this.#core.nextNumber++
     const extraMs = peers.extraMs(target)
-    // Once for the first ping, and once for the second.
+    // The extra round trip is added twice: for the first ping and for the second.
     const deadlineMs = nowMs + scaleTimeout(this.#core, options.probeDeadlineMs) + 2 * extraMs
     this.#probes.set(sequence, {
       target,
       startMs: nowMs,
       incarnation: peers.get(target)?.incarnation ?? 0,
       helpers: new Set(),
-      silentHelpers: new Set(),
+      pendingHelpers: new Set(),
       deadlineMs,
       isIndirect: false,
       isRefused: false,
@@ -118,7 +127,7 @@ export class Probes {
     const probe = this.#probes.get(timer.sequence)
     if (probe === undefined || probe.isIndirect) return
     if (isLate && this.#postpone(probe, timer.sequence)) return
-    this.#askHelpers(timer.sequence, probe)
+    this.#probeIndirect(timer.sequence, probe)
   }
 
   deadlineReached(timer: Timer & { type: 'probe-deadline' }, isLate: boolean): void {
@@ -128,7 +137,9 @@ export class Probes {
     this.#fail(timer.sequence, probe)
   }
 
-  /** An answer to an own probe, or to one for another node, which gets it. */
+  /**
+   * Handles an ack: completes this node's own probe, or forwards the ack to the node that requested the indirect probe.
+   */
   acknowledged(from: NodeId, sequence: number): void {
     const relay = this.#relays.get(sequence)
     if (relay !== undefined && relay.target === from) {
@@ -143,30 +154,33 @@ export class Probes {
     this.#changeAwareness('improve')
   }
 
-  /** A helper got no answer either. If the target also refused the connection, the last nack ends the probe. */
-  refused(from: NodeId, sequence: number): void {
+  /**
+   * Handles a helper's nack. If the target also refused the connection, the last nack fails the probe before its
+   * deadline.
+   */
+  nacked(from: NodeId, sequence: number): void {
     const probe = this.#probes.get(sequence)
-    if (!probe?.silentHelpers.delete(from)) return
-    if (probe.isRefused && probe.silentHelpers.size === 0) this.#fail(sequence, probe)
+    if (!probe?.pendingHelpers.delete(from)) return
+    if (probe.isRefused && probe.pendingHelpers.size === 0) this.#fail(sequence, probe)
   }
 
-  /** The transport could not deliver to `id`, so its probes go on to their next phase. */
+  /** The transport could not deliver to `id`, so probes of `id` advance to their next phase without waiting. */
   unreachable(id: NodeId): void {
     for (const relay of this.#relays.values()) if (relay.target === id) this.#sendNack(relay)
     for (const [sequence, probe] of this.#probes) {
       if (probe.target !== id || probe.isRefused) continue
       probe.isRefused = true
-      if (!probe.isIndirect) this.#askHelpers(sequence, probe)
-      if (probe.silentHelpers.size === 0) this.#fail(sequence, probe)
+      if (!probe.isIndirect) this.#probeIndirect(sequence, probe)
+      if (probe.pendingHelpers.size === 0) this.#fail(sequence, probe)
     }
   }
 
-  /** Whether this node probes `target` for another one. */
+  /** Whether this node is probing `target` on behalf of another node. */
   isHelping(target: NodeId): boolean {
     return [...this.#relays.values()].some(relay => relay.target === target)
   }
 
-  /** Probes `target` for `origin`. */
+  /** Handles a ping request: probes `target` on behalf of `origin`. */
   help(origin: NodeId, originSequence: number, target: NodeId): void {
     if (!this.#core.peers.has(target)) {
       this.#core.out.send(origin, { type: 'nack', sequence: originSequence, rumors: [] })
@@ -176,14 +190,14 @@ export class Probes {
     const relay: Relay = { origin, originSequence, target, hasSentNack: false }
     this.#relays.set(sequence, relay)
     this.#ping(target, sequence)
-    // The target has just refused this node too.
+    // Nack at once if the target has just refused this node's connection too.
     if (this.#isRefusing(target)) this.#sendNack(relay)
     const { probeTimeoutMs, probeDeadlineMs } = this.#core.options
     const waitMs = NACK_SHARE * (probeDeadlineMs - probeTimeoutMs)
     this.#startTimer('relay-deadline', sequence, this.#core.nowMs + waitMs)
   }
 
-  /** Sends a nack, then waits once more, because a late answer is still useful to `origin`. */
+  /** Sends a nack, then waits once more, because a late ack is still useful to `origin`. */
   relayTimedOut(timer: Timer & { type: 'relay-deadline' }): void {
     const relay = this.#relays.get(timer.sequence)
     if (relay === undefined) return
@@ -205,18 +219,19 @@ export class Probes {
     this.#core.out.send(relay.origin, { type: 'nack', sequence: relay.originSequence, rumors })
   }
 
-  #askHelpers(sequence: number, probe: Probe): void {
+  #probeIndirect(sequence: number, probe: Probe): void {
     const { peers, options, suspicions, out } = this.#core
     probe.isIndirect = true
     // A second ping, in case only one message was lost.
     if (!probe.isRefused) this.#ping(probe.target, sequence)
-    // Several members probe a suspect, so each needs few helpers. On slow hosts new connections make all members slower.
-    const isSaving = suspicions.has(probe.target) || scaleTimeout(this.#core, 1) >= SLOW_TIMES
-    const who = probe.isRefused ? 'near' : isSaving ? 'few' : 'all'
+    // Several members probe a suspect, so each needs few helpers. On overloaded hosts, new connections slow down all
+    // members.
+    const needsFew = suspicions.has(probe.target) || scaleTimeout(this.#core, 1) >= SLOW_FACTOR
+    const scope = probe.isRefused ? 'near' : needsFew ? 'few' : 'all'
     const helpersMax = probe.isRefused ? REFUSED_HELPERS_MAX : options.indirectProbes
-    for (const helper of peers.pickHelpers(helpersMax, probe.target, who)) {
+    for (const helper of peers.pickHelpers(helpersMax, probe.target, scope)) {
       probe.helpers.add(helper.id)
-      probe.silentHelpers.add(helper.id)
+      probe.pendingHelpers.add(helper.id)
       const rumors = rumorsFor(this.#core, helper.id)
       out.send(helper.id, { type: 'ping-request', sequence, target: probe.target, rumors })
     }
@@ -228,18 +243,18 @@ export class Probes {
     this.#end(sequence)
     const known = peers.get(probe.target)
     if (known === undefined || !isRunning(known)) return
-    // The target has sent something meanwhile, so only the ping or its answer was lost.
+    // If the target has sent something since the probe began, only the ping or its ack was lost.
     if (known.incarnation > probe.incarnation) return
     if (peers.silentMs(probe.target, nowMs) < nowMs - probe.startMs) return
     out.report({ type: 'probe-failed', id: probe.target, helpers: [...probe.helpers] })
-    // Without an answer from any helper the fault is probably in this node (Lifeguard §IV.A).
-    if (probe.helpers.size > 0 && probe.silentHelpers.size === probe.helpers.size)
+    // If not even a nack arrived from any helper, this node is probably the faulty one (Lifeguard §IV.A).
+    if (probe.helpers.size > 0 && probe.pendingHelpers.size === probe.helpers.size)
       this.#changeAwareness('worsen')
     const { isRefused } = probe
     suspect(this.#core, { claim: known, by: self.id, accuser: self.id, isRefused, outcome: 'dead' })
   }
 
-  /** False: it was postponed before. */
+  /** Extends a probe after this node stalled. Returns false if the probe was already extended. */
   #postpone(probe: Probe, sequence: number): boolean {
     if (probe.hasGrace) return false
     const { options, peers, nowMs } = this.#core

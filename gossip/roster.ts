@@ -1,9 +1,12 @@
-/** Adds members to the view. Only the caller can do that, by `join` and `admit`: gossip about unknown nodes is ignored. */
+/**
+ * Adds members to the member list. Only the `join` and `admit` inputs can do that: gossip about unknown nodes is
+ * ignored.
+ */
 import { mergeRumor } from './claims.ts'
 import type { Core } from './core.ts'
 import type { Member } from './member.ts'
 
-/** Adds members with their last known state. `isStarted`: this node runs the protocol. */
+/** Adds members with their last known state. `isStarted` is true if this node is already running the protocol. */
 export function learnMembers(core: Core, members: readonly Member[], isStarted: boolean): void {
   const { peers, self, out } = core
   for (const member of members) {
@@ -29,7 +32,8 @@ export function admitMember({ peers, self, out, nowMs }: Core, entry: RosterEntr
     metadata: { ...entry.metadata },
   }
   peers.set(member)
-  // A new member is still starting. Before the own start, members may have run for long.
+  // A member admitted while this node runs is new and still starting. One admitted earlier may have been up for a long
+  // time.
   if (isStarted) peers.noteArrival(entry.id, nowMs)
   out.report({ type: 'member-alive', member, before: null })
 }

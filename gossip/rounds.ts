@@ -1,4 +1,7 @@
-/** The periodic work of the protocol. Probe and sync rounds always run; gossip and reconnect rounds only while they are needed. */
+/**
+ * Schedules the periodic work of the gossip protocol. Probe and sync rounds always run. Gossip and reconnect rounds run
+ * only on demand.
+ */
 import { type Core, gossipRound } from './core.ts'
 import type { Timer } from './effects.ts'
 import type { Probes } from './probe.ts'
@@ -11,7 +14,7 @@ export class Rounds {
   readonly #probes: Probes
   /** The on-demand rounds whose timer is running. */
   readonly #scheduled = new Set<Round['type']>()
-  /** Timers from before the last `cancel` carry another token. */
+  /** Changes on each `cancel`, which makes all earlier timers stale. */
   #token = 0
 
   constructor(core: Core, probes: Probes) {
@@ -29,7 +32,7 @@ export class Rounds {
     this.#scheduled.clear()
   }
 
-  /** Called at the end of each step. */
+  /** Schedules the on-demand rounds that have work to do. Called at the end of each step. */
   scheduleNeeded(): void {
     if (this.#core.rumors.needsRounds) this.#schedule('gossip-round')
     if (this.#core.peers.deadCount > 0) this.#schedule('reconnect-round')
@@ -57,7 +60,7 @@ export class Rounds {
     return isJoined ? this.#jitter(syncIntervalMs) : probeIntervalMs
   }
 
-  /** Between 3/4 and 5/4, so that nodes that started together do not act at the same time. */
+  /** Multiplies by a random factor from 0.75 to 1.25, so that nodes that started together do not act in lockstep. */
   #jitter(ms: number): number {
     return ms * (0.75 + this.#core.random() / 2)
   }

@@ -1,14 +1,20 @@
-/** Chooses the rumours for each message, within a limit of bytes: the ones sent least often first, then the newest. */
+/**
+ * SWIM's dissemination buffer (§4.1). Selects the rumours to piggyback on each message, within a byte limit: least
+ * often sent first, then newest first.
+ */
 import type { NodeId } from './member.ts'
 import { bytesOf, type Rumor } from './message.ts'
 
-/** Repetitions of a rumour that pub/sub has sent to all. They are for the few members that it missed. */
+/**
+ * The retransmit limit for a rumour that pub/sub has already broadcast. Retransmits serve the few members that missed
+ * it.
+ */
 const PIGGYBACKS_MAX = 3
 
 type Queued = {
   readonly rumor: Rumor
   readonly bytes: number
-  /** It is sent in rounds of gossip, not only on other messages. */
+  /** True if the rumour is sent in dedicated gossip rounds, and not only piggybacked. */
   readonly needsRounds: boolean
   sentCount: number
 }
@@ -16,7 +22,7 @@ type Queued = {
 export class Rumors {
   /** At most one rumour about each node: a newer one replaces the older. */
   readonly #queue = new Map<NodeId, Queued>()
-  /** By how often they were sent. Entries that are no longer in the queue are skipped. */
+  /** The rumours, bucketed by how often they were sent. Entries that are no longer in `#queue` are skipped. */
   readonly #levels: Queued[][] = []
   #roundsCount = 0
 
@@ -50,24 +56,24 @@ export class Rumors {
     this.#roundsCount = 0
   }
 
-  /** Takes the rumours that fit, except the one about `to`. Drops each rumour after `repeatMax` times. */
+  /** Takes the rumours that fit, except the one about `to`. A rumour is dropped once it was sent `repeatMax` times. */
   take(to: NodeId, limits: { readonly bytesMax: number; readonly repeatMax: number }): Rumor[] {
     if (this.#queue.size === 0) return []
     const taken: Queued[] = []
     let bytesLeft = limits.bytesMax
     for (const [sentCount, level] of this.#levels.entries()) {
-      const staying: Queued[] = []
+      const remaining: Queued[] = []
       for (const queued of level) {
         const { id } = queued.rumor.member
         if (this.#queue.get(id) !== queued) continue
         if (id === to || queued.bytes > bytesLeft) {
-          staying.push(queued)
+          remaining.push(queued)
           continue
         }
         bytesLeft -= queued.bytes
         taken.push(queued)
       }
-      this.#levels[sentCount] = staying
+      this.#levels[sentCount] = remaining
     }
     for (const queued of taken) {
       queued.sentCount++

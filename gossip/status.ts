@@ -1,26 +1,29 @@
-/** A node's view of the cluster, for people and for the leader. */
+/** The gossip status of one node, for operators and for the Raft leader. */
 import type { Core } from './core.ts'
 import type { Member, NodeId } from './member.ts'
 
-/** Why a member is suspect or dead. The leader may require several accusers before it declares the death. */
+/**
+ * The evidence that a member is suspect or dead. The leader may require several accusers before it marks the node dead
+ * in the log.
+ */
 export type SuspicionStatus = {
   readonly id: NodeId
   readonly state: 'suspect' | 'dead'
   /** When the suspicion began, on this node's monotonic clock. */
   readonly sinceMs: number
-  /** Nodes whose own probes failed, by their own report. May contain this node. */
+  /** The nodes that reported first-hand that their probe failed. May include this node. */
   readonly confirmedBy: readonly NodeId[]
 }
 
 export type SwimStatus = {
   readonly phase: 'new' | 'running' | 'left' | 'expelled'
   readonly self: Member
-  /** Another member has answered with its full state, or there is no other member. */
+  /** True once another member has sent its full member list, or if there is no other member. */
   readonly hasJoined: boolean
-  /** Local health: 0 is healthy. Each point lengthens this node's timeouts. */
+  /** Lifeguard's local health score. 0 is healthy, and each point lengthens this node's timeouts. */
   readonly awareness: number
   readonly suspicions: readonly SuspicionStatus[]
-  /** Rumours that are still sent, and probes under way. */
+  /** The numbers of queued rumours and of probes in flight. */
   readonly rumorCount: number
   readonly probeCount: number
 }

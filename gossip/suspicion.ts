@@ -1,23 +1,26 @@
-/** Suspicions: their duration, their accusers, and the death of a member that does not refute (Lifeguard §IV.B). */
+/**
+ * SWIM's suspicion mechanism with Lifeguard's dynamic timeout (§IV.B). A suspect that does not refute in time is
+ * declared dead. An accuser is a member that reports first-hand that its probe of the suspect failed.
+ */
 import type { Core, Suspicion } from './core.ts'
 import { disseminate, rumorAbout, scalePeerTimeout, scaleTimeout } from './core.ts'
 import type { Timer } from './effects.ts'
 import type { Member, NodeId } from './member.ts'
 import type { Rumor } from './message.ts'
 
-/** Members whose own probes must have failed before a death. The own probe alone is enough. */
+/** The number of accusers required to declare a member dead, unless this node's own probe failed. */
 const ACCUSERS_MIN = 2
 
-/** More accusers change nothing. They are not passed on, because all members may notice a failure at once. */
+/** Further accusers are ignored and not gossiped, because all members may detect a failure at once. */
 const ACCUSERS_MAX = 4
 
-/** On average so many members publish a refused connection within `refusedSuspicionMs`. */
+/** The average number of members that publish a refused connection within `refusedSuspicionMs`. */
 const REFUSALS_PUBLISHED = 4
 
-/** Neighbours of a suspect that probe it themselves, on average. */
-const PROBERS_WANTED = 4
+/** The average number of a suspect's neighbours that probe it to confirm the suspicion. */
+const PROBERS_MEAN = 4
 
-/** Falls from `maxMs` to `minMs`. Each confirmation has less effect than the previous one. */
+/** The suspicion timeout falls logarithmically from `maxMs` to `minMs` as confirmations arrive. */
 export function suspicionTimeoutMs(span: {
   readonly minMs: number
   readonly maxMs: number
@@ -29,7 +32,9 @@ export function suspicionTimeoutMs(span: {
   return Math.max(span.minMs, span.maxMs - (span.maxMs - span.minMs) * share)
 }
 
-/** `accuser` is set when the sender's own probe failed. `isRefused`: the member's host refused the connection. */
+/**
+ * `accuser` is set if the sender's own probe failed. `isRefused` is true if the member's host refused the connection.
+ */
 export type Accusation = {
   readonly claim: Member
   readonly by: NodeId
@@ -38,13 +43,13 @@ export type Accusation = {
   readonly outcome: 'dead' | 'left'
 }
 
-/** Begins a suspicion or adds to it. The caller has checked that the claim is not outdated. */
+/** Starts a suspicion, or confirms an existing one. The caller has checked that the claim is not outdated. */
 export function suspect(core: Core, accusation: Accusation): void {
   const { claim } = accusation
   const known = core.peers.get(claim.id)
-  const running = core.suspicions.get(claim.id)
-  if (known?.state === 'suspect' && running?.incarnation === claim.incarnation) {
-    strengthen(core, known, running, accusation)
+  const existing = core.suspicions.get(claim.id)
+  if (known?.state === 'suspect' && existing?.incarnation === claim.incarnation) {
+    confirm(core, known, existing, accusation)
   } else {
     begin(core, accusation)
   }
@@ -70,11 +75,12 @@ function begin(core: Core, { claim, by, accuser, isRefused, outcome }: Accusatio
   core.out.report({ type: 'member-suspect', member, confirmedBy: [...suspicion.accusers] })
   spread(core, member, accuser)
   startDeadline(core, member, core.nowMs + timeoutMs(core, suspicion))
-  // If this node itself is the accuser, its neighbours have noticed the end of the connection too.
-  if (accuser !== core.self.id) maybeProbe(core, claim.id, isRefused ? ACCUSERS_MIN : PROBERS_WANTED)
+  // If this node is the accuser, no further probe is needed here. Other neighbours see a closed connection on their
+  // own.
+  if (accuser !== core.self.id) maybeProbe(core, claim.id, isRefused ? ACCUSERS_MIN : PROBERS_MEAN)
 }
 
-function strengthen(core: Core, member: Member, suspicion: Suspicion, accusation: Accusation): void {
+function confirm(core: Core, member: Member, suspicion: Suspicion, accusation: Accusation): void {
   if (accusation.outcome === 'left') suspicion.outcome = 'left'
   const { accuser } = accusation
   const { accusers, refused } = suspicion
@@ -82,7 +88,7 @@ function strengthen(core: Core, member: Member, suspicion: Suspicion, accusation
   const isRefusal = accusation.isRefused && !refused.includes(accuser)
   const isNew = !accusers.includes(accuser)
   if (!isNew && !isRefusal) return
-  // The own accusation always counts, more than ACCUSERS_MAX others do not.
+  // This node's own accusation always counts. Others count only up to ACCUSERS_MAX.
   if (isNew && accusers.length >= ACCUSERS_MAX && accuser !== core.self.id) return
   if (isRefusal) refused.push(accuser)
   if (isNew) accusers.push(accuser)
@@ -91,7 +97,7 @@ function strengthen(core: Core, member: Member, suspicion: Suspicion, accusation
   startDeadline(core, member, suspicion.sinceMs + timeoutMs(core, suspicion))
 }
 
-/** Adds accusers after the death too, because the leader counts them. */
+/** Records further accusers of a member that is already dead, because the Raft leader counts them. */
 export function addConfirmation(core: Core, { member, by }: Rumor, from: NodeId | null): void {
   const known = core.peers.get(member.id)
   const suspicion = core.suspicions.get(member.id)
@@ -103,7 +109,7 @@ export function addConfirmation(core: Core, { member, by }: Rumor, from: NodeId 
   core.out.report({ type: 'suspicion-confirmed', member: known, confirmedBy: [...suspicion.accusers] })
 }
 
-/** A suspicion has ended. Outdated deadlines, and those of members that have refuted, have no effect. */
+/** Handles a suspicion's deadline. Does nothing if the timer is stale or the member has refuted. */
 export function endSuspicion(
   core: Core,
   timer: Timer & { type: 'suspicion-deadline' },
@@ -113,37 +119,44 @@ export function endSuspicion(
   const known = core.peers.get(timer.id)
   if (suspicion?.token !== timer.token || known?.state !== 'suspect') return
   if (isLate && !suspicion.hasGrace) {
-    // This node was stalled, so the refutation may still be in its sockets.
+    // This node stalled, so a refutation may still be unread in its socket buffers.
     const { refusedSuspicionMs, suspicionMinMs } = core.options
     suspicion.hasGrace = true
     return startDeadline(
       core,
       known,
-      core.nowMs + (isGone(core, suspicion) ? refusedSuspicionMs : suspicionMinMs),
+      core.nowMs + (isDown(core, suspicion) ? refusedSuspicionMs : suspicionMinMs),
     )
   }
-  const graceMs = graceOf(core, known.id, suspicion)
+  const graceMs = extensionMs(core, known.id, suspicion)
   if (graceMs === 0) return declare(core, known, suspicion)
   core.probeSoon.add(timer.id)
   startDeadline(core, known, core.nowMs + graceMs)
 }
 
-/** How much longer a suspicion lasts, because the member still sends messages or has too few accusers; else 0. */
-function graceOf(core: Core, id: NodeId, suspicion: Suspicion): number {
+/**
+ * Returns how long to extend a suspicion because the member still sends messages or has too few accusers, or 0 to end
+ * it.
+ */
+function extensionMs(core: Core, id: NodeId, suspicion: Suspicion): number {
   const { suspicionMinMs, probeDeadlineMs } = core.options
   const { accusers, sinceMs } = suspicion
   const silentMs = core.peers.silentMs(id, core.nowMs)
-  // A member that sends messages here will learn of the suspicion and refute it. After a refused connection only newer messages
-  // count, and not for long: they may have been under way. Rounded up, because the clock may not advance by a small fraction.
-  const wantedMs = isGone(core, suspicion) ? Math.min(core.nowMs - sinceMs, suspicionMinMs) : suspicionMinMs
-  if (silentMs < wantedMs) return Math.ceil(Math.max(1, suspicionMinMs - silentMs))
-  // A single accuser may be faulty itself. Without a second one, this node probes first.
+  // A member that still sends to this node will learn of the suspicion and refute it. After a refused connection, only
+  // messages since the suspicion began count, and only briefly, because they may have been in flight. The result is
+  // rounded up, because the clock may not advance by a fraction of a millisecond.
+  const requiredMs = isDown(core, suspicion) ? Math.min(core.nowMs - sinceMs, suspicionMinMs) : suspicionMinMs
+  if (silentMs < requiredMs) return Math.ceil(Math.max(1, suspicionMinMs - silentMs))
+  // A single accuser may be the faulty one. Without a second accuser, this node probes the member first.
   const isConfirmed = accusers.includes(core.self.id) || accusers.length >= ACCUSERS_MIN
   return isConfirmed ? 0 : Math.ceil(scaleTimeout(core, probeDeadlineMs)) + 1
 }
 
-/** Its host has refused the connections of two members, or of the only other one. */
-const isGone = (core: Core, { refused, wanted }: Suspicion): boolean =>
+/**
+ * Whether the suspect's host has refused connections from two members, or from this node if no other member can
+ * confirm.
+ */
+const isDown = (core: Core, { refused, wanted }: Suspicion): boolean =>
   refused.length >= ACCUSERS_MIN || (wanted === 0 && refused.includes(core.self.id))
 
 function declare(core: Core, known: Member, suspicion: Suspicion): void {
@@ -152,12 +165,13 @@ function declare(core: Core, known: Member, suspicion: Suspicion): void {
   core.peers.set(member)
   if (member.state === 'left') core.out.report({ type: 'member-left', member })
   else core.out.report({ type: 'member-dead', member, confirmedBy: [...suspicion.accusers] })
-  // Each node declares the death itself. With one accuser only, the others need this rumour.
+  // Each node declares the death on its own. If there was only one accuser, the other nodes need this rumour as a
+  // confirmation.
   if (suspicion.accusers.length > 1) disseminate(core, rumorAbout(core, member), 'piggyback')
   else spread(core, member, core.self.id)
 }
 
-/** Publishes own observations only. Other members publish theirs. */
+/** Gossips a suspicion or death. It also goes to pub/sub only if this node observed the failure itself. */
 function spread(core: Core, member: Member, accuser: NodeId | null): void {
   const rumor = rumorAbout(core, member)
   if (accuser === core.self.id && rumor.by === core.self.id) {
@@ -168,8 +182,8 @@ function spread(core: Core, member: Member, accuser: NodeId | null): void {
 }
 
 /**
- * All neighbours notice the end of a process at the same moment, and a few of them are enough to publish it. So each waits a random
- * time, which grows with their number.
+ * All neighbours detect a process exit at the same moment, but a few publications suffice. So each neighbour waits for
+ * a random delay, which grows with the number of neighbours.
  */
 function publishRefusalSoon(core: Core, { id, incarnation }: Member): void {
   const delayMsMax =
@@ -178,7 +192,7 @@ function publishRefusalSoon(core: Core, { id, incarnation }: Member): void {
   core.out.startTimer({ type: 'publish-refusal', id, incarnation, dueMs }, core.nowMs)
 }
 
-/** Publishes the refused connection, unless enough others have done so meanwhile. */
+/** Publishes the refused connection, unless enough other members have already done so. */
 export function publishConnectionRefused(core: Core, timer: Timer & { type: 'publish-refusal' }): void {
   const suspicion = core.suspicions.get(timer.id)
   const known = core.peers.get(timer.id)
@@ -197,7 +211,7 @@ function startDeadline(core: Core, member: Member, dueMs: number): void {
       id: member.id,
       incarnation: member.incarnation,
       token: suspicion.token,
-      // After a confirmation the deadline may be in the past. That must not look like a stall.
+      // A confirmation can move the deadline into the past. Clamp it, so that the timer does not look like a stall.
       dueMs: Math.max(dueMs, core.nowMs),
     },
     core.nowMs,
@@ -207,7 +221,7 @@ function startDeadline(core: Core, member: Member, dueMs: number): void {
 function timeoutMs(core: Core, suspicion: Suspicion): number {
   const { suspicionMinMs, suspicionMaxMs, refusedSuspicionMs } = core.options
   const { wanted, accusers, isSettling } = suspicion
-  if (isGone(core, suspicion)) return refusedSuspicionMs
+  if (isDown(core, suspicion)) return refusedSuspicionMs
   if (isSettling) return scaleTimeout(core, suspicionMaxMs)
   const durationMs = suspicionTimeoutMs({
     minMs: suspicionMinMs,
@@ -215,24 +229,27 @@ function timeoutMs(core: Core, suspicion: Suspicion): number {
     wanted,
     confirmations: Math.max(0, accusers.length - 1),
   })
-  // With enough other accusers, the own health does not matter.
+  // With enough other accusers, this node's local health is irrelevant.
   const others = accusers.filter(id => id !== core.self.id).length
   return others > wanted ? scalePeerTimeout(core, durationMs) : scaleTimeout(core, durationMs)
 }
 
-/** Probes a peer after its connection has closed. In a large cluster all members may be connected to it, so only a few probe it. */
+/**
+ * Probes a peer whose connection has closed. In a large cluster every member may have been connected to the peer, so
+ * only a few probe it.
+ */
 export function onDisconnect(core: Core, id: NodeId): void {
   if (!core.peers.isRunning(id)) return
   if (core.peers.isFullMesh) return void core.probeSoon.add(id)
   core.falseSuspicions.noteDeath(core.nowMs)
-  maybeProbe(core, id, PROBERS_WANTED)
+  maybeProbe(core, id, PROBERS_MEAN)
 }
 
-/** About `wanted` neighbours of a member probe it at once, in a cluster of any size. */
-function maybeProbe(core: Core, id: NodeId, wanted: number): void {
+/** Probes a member with a probability chosen so that about `probers` of its neighbours do, in a cluster of any size. */
+function maybeProbe(core: Core, id: NodeId, probers: number): void {
   const { neighbours, isFullMesh } = core.peers
   if (!neighbours.has(id)) return
-  // The member has as many neighbours as this node, itself not included.
+  // Assumes that the member has as many neighbours as this node. In a full mesh, the member itself is not counted.
   const others = isFullMesh ? neighbours.size - 1 : neighbours.size
-  if (core.random() * others < wanted) core.probeSoon.add(id)
+  if (core.random() * others < probers) core.probeSoon.add(id)
 }

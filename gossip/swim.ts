@@ -1,4 +1,4 @@
-/** The protocol as one function: `step(input)` returns what to do. */
+/** The SWIM state machine: `step(input)` returns the effects to carry out. index.ts describes the protocol. */
 import assert from 'node:assert'
 import { Awareness } from './awareness.ts'
 import { announceLeave, announceSelf, mergeRumor, updateSelf } from './claims.ts'
@@ -28,7 +28,7 @@ export class Swim {
   #hasJoined = false
   #stalledMs = Number.NEGATIVE_INFINITY
 
-  /** `random` returns 0 ≤ x < 1. The incarnation of `self` may be outdated: other members correct it. */
+  /** `random` returns 0 ≤ x < 1. The incarnation of `self` may be stale: other members then report the newer one. */
   constructor(self: Member, options: Options, random: () => number) {
     checkOptions(options)
     this.#core = {
@@ -40,7 +40,8 @@ export class Swim {
       falseSuspicions: new FalseSuspicions(),
       suspicions: new Map(),
       probeSoon: new Set(),
-      // Members from the roster have incarnation 0, so that the first claim of the member itself overrides it.
+      // Members admitted from the roster start at incarnation 0, so this node starts at 1 or more to override that
+      // entry.
       self: { ...self, state: 'alive', incarnation: Math.max(1, self.incarnation) },
       dissemination: 'gossip',
       nowMs: 0,
@@ -72,7 +73,7 @@ export class Swim {
     return [this.#core.self, ...this.#core.peers.all()].sort((a, b) => (a.id < b.id ? -1 : 1))
   }
 
-  /** The members to stay connected to; null: all members, in any state. */
+  /** The members to stay connected to. Null means all members, in any state. */
   neighbours(): ReadonlySet<NodeId> | null {
     const { peers } = this.#core
     return peers.isFullMesh ? null : peers.neighbours
@@ -90,7 +91,7 @@ export class Swim {
     }
   }
 
-  /** Before the start, after leaving and after a removal this only updates the tables. */
+  /** Before the start, after leaving and after removal, inputs only update local state. Nothing is sent. */
   #stepStopped(input: Input): void {
     switch (input.type) {
       case 'start':
@@ -169,8 +170,8 @@ export class Swim {
         onConnect(core, input.id, this.#isJoined())
         break
       case 'peerUnreachable':
-        // A probe opens a connection, and a refused one comes back as this input. The own accusation ends this loop. A helper only
-        // reports to the node that asked.
+        // A probe dials the peer, and a refused dial comes back as this input. That loop ends once this node has
+        // accused the peer. A helper starts no probe of its own, and only reports to the requester.
         if (core.peers.isRunning(input.id) && !this.#isAccused(input.id) && !this.#probes.isHelping(input.id))
           this.#probes.begin(input.id)
         this.#probes.unreachable(input.id)
@@ -207,14 +208,14 @@ export class Swim {
         this.#probes.acknowledged(from, message.sequence)
         break
       case 'nack':
-        this.#probes.refused(from, message.sequence)
+        this.#probes.nacked(from, message.sequence)
         break
       case 'gossip':
         break
       default:
         unreachable(message)
     }
-    // A sender that counts as dead here must know that, to refute it.
+    // Notify a sender that this node considers dead, so that it can refute.
     if (core.peers.get(from)?.state === 'dead')
       core.out.send(from, { type: 'gossip', rumors: rumorsFor(core, from) })
   }
@@ -249,7 +250,10 @@ export class Swim {
     }
   }
 
-  /** A late timer shows that this node was stalled. Each stall counts once for the local health, not each timer. */
+  /**
+   * Returns whether the timer is late, which means that this process stalled. Local health worsens once per stall, not
+   * once per timer.
+   */
   #noteStall(timer: Timer): boolean {
     const { nowMs, options, awareness, out } = this.#core
     const lateMs = nowMs - timer.dueMs
@@ -298,7 +302,7 @@ export class Swim {
     out.report({ type: 'member-expelled', id })
   }
 
-  /** Ends all probes and rumours. Timers that still run become outdated. */
+  /** Drops all probes and rumours. Timers that are still pending become stale. */
   #stop(phase: 'left' | 'expelled'): void {
     this.#phase = phase
     this.#rounds.cancel()

@@ -1,7 +1,8 @@
 /**
- * Compares views with another member (push-pull): on joining, regularly with a live member, and with a dead one to heal partitions. Only
- * a node that is joining gets a whole view. Others first compare the hash of their whole view, then those of the parts that differ,
- * and exchange the members of these parts.
+ * Anti-entropy (push-pull) between the member lists ("views") of two nodes. It runs on joining, periodically with a
+ * live member, and with a dead member to heal partitions. Only a joining node gets a full view. Other nodes compare the
+ * root hash of their hash trees, descend into the parts (buckets) that differ, and exchange only the members of those
+ * parts.
  */
 import { mergeRumor } from './claims.ts'
 import { type Core, rumorAbout } from './core.ts'
@@ -11,43 +12,52 @@ import { bytesOf, type Message, type Rumor } from './message.ts'
 
 type Sync = Message & { readonly type: 'sync' }
 
-/** A joining node asks this many members at once, so that a dead one costs no time. */
+/** A joining node contacts this many members in parallel, so that a dead one causes no delay. */
 const JOIN_PARTNERS = 3
-/** Of one message. A whole view is sent in several. What does not fit into an answer follows in the next comparison. */
+/**
+ * The size limit of one message. A full view is split into several messages. Differences that do not fit wait for the
+ * next sync.
+ */
 const SYNC_BYTES_MAX = 64 * 1_024
 const PARTS_MAX = 256
-/** The members of a part with at most this many are sent at once. A larger part is divided. */
+/** A differing part with at most this many members is sent as it is. A larger part is split into its children. */
 const SENT_MEMBERS_MAX = 8
 
-/** Requests whole views. */
+/** Requests the full view from a few members. */
 export function askToJoin(core: Core): void {
-  for (const { id } of core.peers.pickNear(JOIN_PARTNERS, () => true)) requestWholeView(core, id)
+  for (const { id } of core.peers.pickNear(JOIN_PARTNERS, () => true)) requestFullView(core, id)
 }
 
-/** A connection has opened. A joining node requests the whole view. A peer that is suspect or dead here must know that, to refute. */
+/**
+ * Handles a new connection. A joining node requests the full view. A peer that is considered suspect or dead is
+ * notified, so that it can refute.
+ */
 export function onConnect(core: Core, partner: NodeId, hasJoined: boolean): void {
   const known = core.peers.get(partner)
   if (known === undefined) return
-  if (!hasJoined) requestWholeView(core, partner)
+  if (!hasJoined) requestFullView(core, partner)
   else if (known.state !== 'alive') compareWith(core, partner)
 }
 
-function requestWholeView(core: Core, partner: NodeId): void {
+function requestFullView(core: Core, partner: NodeId): void {
   core.out.send(partner, { type: 'sync', wantsReply: true, rumors: greeting(core, partner) })
 }
 
-/** Sends the hash of the own view. A partner that does not know hashes answers with its whole view. */
+/** Sends the root hash of this node's view. An older version without hash trees responds with its full view. */
 function compareWith(core: Core, partner: NodeId): void {
   const parts: TreeHash[] = [['', hashOfView(core, '')]]
   core.out.send(partner, { type: 'sync', wantsReply: true, rumors: greeting(core, partner), parts })
 }
 
-/** Compares views with a random live neighbour, for rumours that were lost. */
+/** Syncs with a random live neighbour, to repair lost rumours. */
 export function syncWithLive(core: Core): void {
   for (const { id } of core.peers.pickNear(1, member => member.state === 'alive')) compareWith(core, id)
 }
 
-/** Compares views with a random dead member. After a partition both sides are dead to each other, and dead members are not probed. */
+/**
+ * Syncs with a random dead member. After a partition each side considers the other dead, and dead members are not
+ * probed.
+ */
 export function syncWithDead(core: Core): void {
   if (core.peers.deadCount === 0) return
   for (const { id } of core.peers.pick(1, member => member.state === 'dead')) compareWith(core, id)
@@ -55,18 +65,20 @@ export function syncWithDead(core: Core): void {
 
 export function receiveSync(core: Core, from: NodeId, sync: Sync): void {
   for (const rumor of sync.rumors) mergeRumor(core, rumor, from)
-  if (sync.parts !== undefined) answerParts(core, from, { parts: sync.parts, told: sync.told ?? [] })
-  else if (sync.wantsReply) sendWholeView(core, from)
+  if (sync.parts !== undefined) replyWithDiff(core, from, { parts: sync.parts, told: sync.told ?? [] })
+  else if (sync.wantsReply) sendFullView(core, from)
 }
 
-/** The own claim, and the one about the partner, so that it can refute. */
+/**
+ * The rumours that open a sync: this node's own state, and its claim about the partner, which the partner may refute.
+ */
 function greeting(core: Core, partner: NodeId): Rumor[] {
   const known = core.peers.get(partner)
   const self: Rumor = { member: core.self, by: core.self.id }
   return known === undefined ? [self] : [rumorAbout(core, known), self]
 }
 
-function sendWholeView(core: Core, partner: NodeId): void {
+function sendFullView(core: Core, partner: NodeId): void {
   const rest = core.peers.all().filter(({ id }) => id !== partner)
   const rumors = [...greeting(core, partner), ...rest.map(member => rumorAbout(core, member))]
   let chunk: Rumor[] = []
@@ -84,24 +96,24 @@ function sendWholeView(core: Core, partner: NodeId): void {
 }
 
 /**
- * Answers with the parts that differ: the members of small ones, and the hashes of the parts of large ones. Parts whose members were in
- * this message are answered once, if they still differ. Some differences stay for a while: a roster that lags behind, or a death that
- * one side has not confirmed yet.
+ * Responds for the parts that differ: with the members of small parts, and the child hashes of large ones. For parts
+ * whose members the peer has just sent (`told`), it responds once if they still differ. That bounds the exchange,
+ * because some differences persist for a while: a stale roster, or a death that one side has not confirmed yet.
  */
-function answerParts(
+function replyWithDiff(
   core: Core,
   from: NodeId,
   theirs: { readonly parts: readonly TreeHash[]; readonly told: readonly TreeHash[] },
 ): void {
   const isDifferent = ([path, hash]: TreeHash): boolean => hashOfView(core, path) !== hash
-  const answered = theirs.told.filter(isDifferent)
-  const asked = theirs.parts.filter(isDifferent)
-  if (answered.length === 0 && asked.length === 0) return
+  const received = theirs.told.filter(isDifferent)
+  const requested = theirs.parts.filter(isDifferent)
+  if (received.length === 0 && requested.length === 0) return
   const view = new View(core)
   const parts: TreeHash[] = []
   const told: TreeHash[] = []
-  for (const [path] of answered) view.add(path)
-  for (const [path] of asked) {
+  for (const [path] of received) view.add(path)
+  for (const [path] of requested) {
     const isSmall = path.length === DEPTH_MAX || view.count(path) <= SENT_MEMBERS_MAX
     if (isSmall && view.add(path)) told.push([path, hashOfView(core, path)])
     if (!isSmall && parts.length < PARTS_MAX)
@@ -110,7 +122,7 @@ function answerParts(
   core.out.send(from, { type: 'sync', wantsReply: false, rumors: view.rumors, parts, told })
 }
 
-/** All members by smallest part, this node included, and the rumours for one message. */
+/** Builds the rumours of one sync message from all members, including this node, grouped by leaf. */
 class View {
   readonly rumors: Rumor[] = []
   readonly #core: Core
@@ -126,7 +138,7 @@ class View {
     return this.#in(path).length
   }
 
-  /** Adds the members of a part. False: the message is full. */
+  /** Adds the members of a part. Returns false if the message is full. */
   add(path: string): boolean {
     if (this.#bytes >= SYNC_BYTES_MAX) return false
     for (const member of this.#in(path)) {
@@ -139,10 +151,10 @@ class View {
 
   #in(path: string): Member[] {
     if (path.length === DEPTH_MAX) return this.#members.get(path) ?? []
-    return [...this.#members].flatMap(([smallest, members]) => (smallest.startsWith(path) ? members : []))
+    return [...this.#members].flatMap(([leaf, members]) => (leaf.startsWith(path) ? members : []))
   }
 }
 
-/** Of all members, this node included. */
+/** The hash of one part of the view, including this node's own entry. */
 const hashOfView = (core: Core, path: string): number =>
   (core.peers.digest.hash(path) + partHash(core.self, path)) >>> 0
