@@ -1,6 +1,7 @@
 /**
- * Writes a command to the log without the disk of this node, which may be full, broken or slow. The leader and the other voters hold the
- * entry, and one of them reports that it is applied. Nodes of older versions never report that.
+ * Announcements: commits a command without depending on this node's disk, which may be full, broken or slow. The leader
+ * and the other voters store the entry, and a peer reports back once it is applied. Older versions never send that
+ * report.
  */
 import type { Clock } from '../async/clock.ts'
 import type { PeerId } from './consensus.ts'
@@ -11,16 +12,19 @@ import { timedOut } from './submit-failures.ts'
 export type AnnouncementDeps = {
   readonly clock: Clock
   readonly random: () => number
-  /** The nodes that may lead or know the leader. */
+  /** The nodes that may be the leader or know the leader. */
   readonly peers: () => readonly PeerId[]
-  readonly send: (to: PeerId, ask: ProposeRequest) => void
+  readonly send: (to: PeerId, request: ProposeRequest) => void
 }
 
 export type Announcement = {
   readonly requestId: string
   readonly data: Uint8Array
   readonly timeoutMs: number
-  /** The same request on the usual way. The others are asked when it fails or takes long. Null: there is no such way. */
+  /**
+   * The same request, submitted through the normal path. Peers are contacted if it fails with a disk error or is slow.
+   * Null if the normal path is unavailable.
+   */
   readonly own: Promise<unknown> | null
 }
 
@@ -30,12 +34,12 @@ export type Announcements = {
   reported(report: ProposeReport): void
 }
 
-/** A write takes less on a healthy disk, unless there is an election. */
-const PATIENCE_MS = 500
-/** An entry is usually applied within this time. The next question finds it. */
+/** How long to wait for the normal path. A write on a healthy disk is faster, except during an election. */
+const FALLBACK_MS = 500
+/** The retry interval. An entry is usually applied within this time, so the next request gets a positive report. */
 const REPEAT_MS = 100
-/** Each question goes to so many nodes, and to the leader once one of them has named it. */
-const PEERS_ASKED_MAX = 8
+/** Each attempt goes to at most this many peers, and also to the leader once a peer has named it. */
+const FAN_OUT_MAX = 8
 
 type Pending = { leader: PeerId | null; readonly resolve: () => void }
 
@@ -45,44 +49,44 @@ export const createAnnouncements = ({ clock, random, peers, send }: Announcement
   const targets = (leader: PeerId | null): ReadonlySet<PeerId> => {
     const all = peers()
     const first = Math.floor(random() * all.length)
-    const some = [...all.slice(first), ...all.slice(0, first)].slice(0, PEERS_ASKED_MAX)
+    const some = [...all.slice(first), ...all.slice(0, first)].slice(0, FAN_OUT_MAX)
     return new Set(leader === null ? some : [leader, ...some])
   }
 
   return {
     async write({ requestId, data, timeoutMs, own }) {
       const { promise: applied, resolve } = Promise.withResolvers<void>()
-      const one: Pending = { leader: null, resolve }
+      const waiter: Pending = { leader: null, resolve }
       let attempt = 0
       let cancel = (): void => undefined
-      const ask = (): void => {
+      const sendToPeers = (): void => {
         cancel()
         if (!pending.has(requestId)) return
         const request = { type: 'ask', requestId, attempt: ++attempt, data, mustReport: true } as const
-        for (const peer of targets(one.leader)) send(peer, request)
-        cancel = clock.after(REPEAT_MS, ask)
+        for (const peer of targets(waiter.leader)) send(peer, request)
+        cancel = clock.after(REPEAT_MS, sendToPeers)
       }
-      pending.set(requestId, one)
-      cancel = clock.after(PATIENCE_MS, ask)
-      const { promise: late, reject } = Promise.withResolvers<never>()
-      const endWait = clock.after(timeoutMs, () => reject(timedOut(true)))
-      if (own === null) ask()
+      pending.set(requestId, waiter)
+      cancel = clock.after(FALLBACK_MS, sendToPeers)
+      const { promise: timeout, reject } = Promise.withResolvers<never>()
+      const cancelTimeout = clock.after(timeoutMs, () => reject(timedOut(true)))
+      if (own === null) sendToPeers()
       else
         own.then(
           () => resolve(),
-          thrown => (isOfDisk(thrown) ? ask() : reject(thrown)),
+          thrown => (isOfDisk(thrown) ? sendToPeers() : reject(thrown)),
         )
-      await Promise.race([applied, late]).finally(() => {
+      await Promise.race([applied, timeout]).finally(() => {
         pending.delete(requestId)
         cancel()
-        endWait()
+        cancelTimeout()
       })
     },
     reported({ requestId, isApplied, leader }) {
-      const one = pending.get(requestId)
-      if (one === undefined) return
-      if (isApplied) one.resolve()
-      else one.leader = leader ?? one.leader
+      const waiter = pending.get(requestId)
+      if (waiter === undefined) return
+      if (isApplied) waiter.resolve()
+      else waiter.leader = leader ?? waiter.leader
     },
   }
 }

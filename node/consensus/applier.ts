@@ -1,4 +1,4 @@
-/** Applies committed entries to the store in slices, and tells when a snapshot is due. */
+/** Applies committed Raft entries to the store in bounded slices, and decides when a snapshot is due. */
 import {
   type Configuration,
   type Entry,
@@ -10,10 +10,13 @@ import type { Steps } from '../actor/steps.ts'
 import type { Startup } from './startup.ts'
 import { decodeState, type RequestResult, type WritableStore } from './store.ts'
 
-/** Limit one slice, so that heartbeats are handled in between. A plan with a thousand pods has hundreds of kilobytes. */
+/**
+ * These limits bound one slice, so that heartbeats are handled between slices. A plan with a thousand pods is hundreds
+ * of kilobytes.
+ */
 const SLICE_ENTRIES_MAX = 256
 const SLICE_BYTES_MAX = 128 * 1024
-/** What an entry without data counts for. */
+/** The fixed overhead that is counted for each entry. */
 const ENTRY_BYTES_MIN = 64
 
 export type Applied = {
@@ -22,7 +25,7 @@ export type Applied = {
   readonly term: number
 }
 
-/** `trailing`: the log must keep this many entries before the snapshot. */
+/** A snapshot to take. `trailing` is the number of entries before the snapshot that compaction must retain. */
 export type NextSnapshot = {
   readonly meta: SnapshotMetadata
   readonly trailing: number
@@ -46,7 +49,10 @@ export class Applier {
   #bytesSinceSnapshot = 0
   #bytesAtSnapshot = 0
 
-  /** If only the core was restarted, the store may be ahead of the snapshot on disk. Then it keeps its state. */
+  /**
+   * If only the Raft core was restarted, the store may be ahead of the snapshot on disk. The store then keeps its
+   * state.
+   */
   constructor(store: WritableStore, policy: SnapshotPolicy, startup: Startup) {
     this.#store = store
     this.#policy = policy
@@ -62,7 +68,7 @@ export class Applier {
     this.#queue.push(...entries)
   }
 
-  /** A snapshot of the leader replaces the state and all queued entries. */
+  /** Installs a snapshot from the leader, which replaces the state and all queued entries. */
   install(meta: SnapshotMetadata, state: State): void {
     this.#queue = []
     this.#appliedIndex = meta.index
@@ -77,7 +83,7 @@ export class Applier {
     return this.#queue.length > 0
   }
 
-  /** Null if no entry is queued. */
+  /** Applies the next slice. Returns null if no entry is queued. */
   next(): Applied | null {
     const slice = this.#queue.splice(0, this.#sliceLength())
     const last = slice.at(-1)
@@ -102,15 +108,16 @@ export class Applier {
   }
 
   get isSnapshotDue(): boolean {
-    // A store ahead of the applied index belongs to a later entry, so the snapshot must wait.
+    // After a restart of the core, the store can be ahead of the applied index. The snapshot must wait until they
+    // match.
     if (this.#store.state().index !== this.#appliedIndex) return false
     const entries = this.#appliedIndex - this.#snapshotIndex
     return entries >= this.#policy.snapshotEntries || this.#bytesSinceSnapshot >= this.#policy.snapshotBytes
   }
 
   /**
-   * The log keeps the entries since the previous snapshot. With them, a damaged snapshot can be replaced, and slow peers catch up without
-   * a snapshot.
+   * Starts a snapshot. The log retains the entries since the previous snapshot, so that the node can fall back to that
+   * one if the new one is damaged, and slow peers can catch up from the log.
    */
   snapshot(): NextSnapshot {
     const { index, term } = this.#store.state()
@@ -119,7 +126,7 @@ export class Applier {
     return { meta, trailing: index - this.#snapshotIndex, data: this.#store.encoding() }
   }
 
-  /** The snapshot is durable. Returns false if a newer one was installed meanwhile. */
+  /** Records that a snapshot is durable. Returns false if a newer one was installed meanwhile. */
   snapshotTaken(index: number): boolean {
     if (index <= this.#snapshotIndex) return false
     this.#snapshotIndex = index

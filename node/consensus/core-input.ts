@@ -1,6 +1,6 @@
 /**
- * Turns reads, membership changes and transfers into inputs of the core. Requests that it cannot serve are refused at
- * once.
+ * Converts requests for reads, membership changes and leadership transfers into inputs of the Raft core. Requests that
+ * the core cannot serve get an immediate reply.
  */
 import type { Input } from '../../raft/index.ts'
 import { type PendingReplies, roleChanges } from './pending-replies.ts'
@@ -9,7 +9,7 @@ import type { RunningCore } from './running-core.ts'
 
 type CoreRequest = Extract<RaftRequest, { type: 'raft/Read' | 'raft/Configure' | 'raft/Transfer' }>
 
-/** Null: the core has nothing to do. `idleReason`: why this node does not lead. */
+/** Returns null if the request was replied to directly. `idleReason` explains why this node is not the leader. */
 export const inputFor = (
   request: CoreRequest,
   running: RunningCore | null,

@@ -30,23 +30,25 @@ export type ConsensusOptions = Partial<RaftSettings> & { readonly submit?: Parti
 
 export type ConsensusParts = {
   readonly system: ActorSystem
-  /** Must not be started yet, because the handlers for `raft` and `propose` are registered here. */
+  /**
+   * The transport must not be started yet, because `createConsensus` registers the handlers for `raft` and `propose`.
+   */
   readonly transport: Transport
   readonly clock: Clock
   readonly random: () => number
   readonly log: Log
   readonly logStore: LogStore
   readonly snapshotStore: SnapshotStore
-  /** Copies the files on disk and returns the path of the copy. Absent: nothing is copied. */
+  /** Backs up the Raft files and returns the path of the backup. If absent, no backup is made. */
   readonly keepCopy?: (name: string) => Promise<string>
   readonly id: PeerId
   /**
-   * With an empty disk, this node creates a cluster with itself as the only voter. Without it, the node waits to be
-   * added to a cluster.
+   * Applies only if the disk is empty. If true, this node creates a cluster with itself as the only voter. If false, it
+   * waits to be added to a cluster.
    */
   readonly bootstrap: boolean
   readonly options?: ConsensusOptions
-  /** Called for each message of a peer. */
+  /** Called for each Raft message from a peer. */
   readonly onHeard?: (from: PeerId) => void
 }
 
@@ -56,23 +58,24 @@ export type RunningConsensus = Consensus & {
    * no longer leads. Calls it at once if this node leads now. The returned function unsubscribes.
    */
   onLeadership(listener: (isLeading: boolean) => void): () => void
-  /** Equal on all nodes with a state of the same index. Reads the whole state. */
+  /** A hash of the state, equal on all nodes at the same index. Computing it reads the whole state. */
   digest(): string
-  /** Stops the actors and refuses all pending requests. The caller closes the stores. */
+  /** Stops the actors and rejects all pending requests. The caller closes the stores. */
   stop(): Promise<void>
 }
 
 const TICK_MS = 25
 /**
- * The transport's queues and the submit actor limit the messages. A full mailbox means that the event loop is blocked.
+ * The transport's queues and the submit actor already bound the number of messages, so a full mailbox means that the
+ * event loop is blocked.
  */
 const RAFT_MAILBOX_MAX = 65_536
 const SUBMIT_MAILBOX_MAX = 65_536
 
-const settingsOf = (
+const resolveSettings = (
   options: ConsensusOptions,
 ): { readonly raft: RaftSettings; readonly submit: SubmitSettings } => {
-  const { submit, ...given } = options
+  const { submit, ...overrides } = options
   const tickMs = options.tickMs ?? TICK_MS
   const core = options.core ?? defaultOptions(tickMs)
   const electionMsMax = core.electionTicksMax * tickMs
@@ -85,7 +88,7 @@ const settingsOf = (
       reluctantMs: 30_000,
       startingMs: 10_000,
       diskRetryMs: 2_000,
-      ...given,
+      ...overrides,
     },
     submit: {
       pendingMax: 4_096,
@@ -101,27 +104,27 @@ const settingsOf = (
 /** Resolves once the disk is read and its committed entries are applied. Throws the errors of storage.ts. */
 export const createConsensus = async (parts: ConsensusParts): Promise<RunningConsensus> => {
   const { system, transport, clock, id } = parts
-  const settings = settingsOf(parts.options ?? {})
+  const settings = resolveSettings(parts.options ?? {})
   const log = parts.log.child({ part: 'consensus' })
   const store = createStore(log)
   const view = { current: () => idleStatus(id, { appliedIndex: 0, fatal: null }) }
   const leadership = createLeadership()
   const { promise: started, resolve: onStarted, reject: onNotStarted } = Promise.withResolvers<void>()
 
-  const tellSubmit = (message: SubmitMessage): void => submit.send(message)
+  const toSubmit = (message: SubmitMessage): void => submit.send(message)
   const listener: RaftListener = {
     started() {
-      tellSubmit({ type: 'submit/Fatal', failure: null })
+      toSubmit({ type: 'submit/Fatal', failure: null })
       onStarted()
     },
     failed(failure) {
-      tellSubmit({ type: 'submit/Fatal', failure })
+      toSubmit({ type: 'submit/Fatal', failure })
       onNotStarted(failure)
     },
-    settled: settled => tellSubmit({ type: 'submit/Settled', settled }),
+    settled: settled => toSubmit({ type: 'submit/Settled', settled }),
     leaderChanged(leader, term) {
       once.forget()
-      tellSubmit({ type: 'submit/LeaderChanged', leader, term })
+      toSubmit({ type: 'submit/LeaderChanged', leader, term })
     },
     leading: leadership.set,
   }
@@ -149,7 +152,7 @@ export const createConsensus = async (parts: ConsensusParts): Promise<RunningCon
       submitActor({
         self: id,
         settings: settings.submit,
-        send: (to, ask) => transport.send(to, 'propose', ask),
+        send: (to, request) => transport.send(to, 'propose', request),
         raft,
         once,
         store,
@@ -164,7 +167,7 @@ export const createConsensus = async (parts: ConsensusParts): Promise<RunningCon
     clock,
     random: parts.random,
     peers: () => [...store.state().nodes.values()].filter(isOtherMember).map(node => node.id),
-    send: (to, ask) => transport.send(to, 'propose', ask),
+    send: (to, request) => transport.send(to, 'propose', request),
   })
 
   transport.onMessage('raft', (from, message) => {
@@ -178,10 +181,10 @@ export const createConsensus = async (parts: ConsensusParts): Promise<RunningCon
       store,
       entryBytesMax: settings.raft.core.entryBytesMax,
       leader: () => view.current().leader,
-      send: (to, answer) => transport.send(to, 'propose', answer),
+      send: (to, response) => transport.send(to, 'propose', response),
       onReported: announcements.reported,
       onRefused: ({ requestId, attempt, reason, detail }) =>
-        tellSubmit({
+        toSubmit({
           type: 'submit/Answered',
           key: requestId,
           attempt,
@@ -191,7 +194,7 @@ export const createConsensus = async (parts: ConsensusParts): Promise<RunningCon
   )
   transport.onPeer(event => {
     if (event.type !== 'disconnected' || event.cause === 'idle') return
-    tellSubmit({ type: 'submit/PeerGone', peer: event.peer })
+    toSubmit({ type: 'submit/PeerGone', peer: event.peer })
     if (event.cause !== 'timeout') raft.send({ type: 'raft/PeerGone', peer: event.peer })
   })
   await started.catch(failure => {
@@ -200,16 +203,16 @@ export const createConsensus = async (parts: ConsensusParts): Promise<RunningCon
     throw failure
   })
 
-  const encoded = (requestId: string, command: Command, by?: Author): Uint8Array => {
+  const encodeCommand = (requestId: string, command: Command, by?: Author): Uint8Array => {
     const afterIndex = Math.max(store.state().index, view.current().commitIndex)
     const author = by === undefined ? {} : { by: { ...by, node: id } }
     return encodeRequest({ requestId, command, afterIndex, ...author }, protocolLevel(store.state()))
   }
 
-  const submitted = (command: Command, options: SubmitOptions): Promise<Outcome> =>
+  const submitCommand = (command: Command, options: SubmitOptions): Promise<Outcome> =>
     new Promise<Outcome>((resolve, reject) => {
       const requestId = options.requestId ?? randomRequestId(parts.random)
-      const data = encoded(requestId, command, options.by)
+      const data = encodeCommand(requestId, command, options.by)
       if (data.byteLength > settings.raft.core.entryBytesMax) return reject(tooLarge())
       const settle = (outcome: Outcome): void => {
         if (outcome.ok || outcome.refusal.code !== 'E_TIMEOUT') resolve(outcome)
@@ -220,15 +223,15 @@ export const createConsensus = async (parts: ConsensusParts): Promise<RunningCon
     })
 
   return {
-    submit: submitted,
+    submit: submitCommand,
     async announce(command, { timeoutMs }) {
       const requestId = randomRequestId(parts.random)
-      const data = encoded(requestId, command)
+      const data = encodeCommand(requestId, command)
       await announcements.write({
         requestId,
         data,
         timeoutMs,
-        own: submitted(command, { requestId, timeoutMs }),
+        own: submitCommand(command, { requestId, timeoutMs }),
       })
     },
     barrier: ({ timeoutMs }) =>
@@ -259,11 +262,11 @@ export const createConsensus = async (parts: ConsensusParts): Promise<RunningCon
       ),
     transferLeadership: ({ to, timeoutMs }) =>
       new Promise((resolve, reject) => {
-        const cancel = clock.after(timeoutMs, () => reject(notHandedOver('timedOut')))
+        const cancel = clock.after(timeoutMs, () => reject(transferFailed('timedOut')))
         const replyTo = (reply: TransferReply): void => {
           cancel()
           if (reply.type === 'done') resolve()
-          else reject(notHandedOver(reply.reason))
+          else reject(transferFailed(reply.reason))
         }
         raft.send({ type: 'raft/Transfer', to: to ?? null, replyTo })
       }),
@@ -325,7 +328,7 @@ const settleRecover = (
   }
 }
 
-const notHandedOver = (reason: string): Failure =>
+const transferFailed = (reason: string): Failure =>
   reason === 'timedOut'
     ? new Failure('E_TIMEOUT', 'no other voter took over leadership in time')
     : new Failure('E_CONFLICT', `leadership cannot be transferred: ${reason}`)

@@ -1,4 +1,7 @@
-/** Turns errors of the disk into failures with a code, a reason and advice. Used by the node and by the worker. */
+/**
+ * Converts disk errors into Failures with a code, a reason and advice. Used by the main thread and by the SQLite
+ * worker.
+ */
 import { constants } from 'node:os'
 import { type ErrorText, Failure, messageOf } from '../diagnostics/errors.ts'
 import { damageText } from '../files/disk-damage.ts'
@@ -9,7 +12,7 @@ export type DiskCode = 'E_DISK_FULL' | 'E_DISK_FAILED' | 'E_DISK_DAMAGED' | 'E_C
 export type DiskError = {
   readonly code: DiskCode
   readonly text: ErrorText
-  /** An fsync failed: the content of the disk is unknown, and a retry cannot tell. */
+  /** True if an fsync failed. The content of the disk is then unknown, and a successful retry would prove nothing. */
   readonly isFinal?: boolean
 }
 
@@ -21,7 +24,7 @@ const SQLITE_CODES: ReadonlyMap<number, DiskCode> = new Map([
   [26, 'E_DISK_DAMAGED'],
 ])
 
-/** Compared by number, because Node has no name for an exceeded quota. */
+/** Compared by errno number, because Node has no error code for EDQUOT. */
 const NO_SPACE: ReadonlySet<unknown> = new Set([-constants.errno.ENOSPC, -constants.errno.EDQUOT])
 
 /** The low byte of an extended SQLite result code is the primary one (sqlite.org/rescode.html). */
@@ -35,13 +38,13 @@ const codeOf = (thrown: unknown): DiskCode => {
   return 'E_DISK_FAILED'
 }
 
-/** Damage found by Tutti's own checks. `what` is part of a sentence: `entry 17 has a wrong checksum`. */
+/** Corruption that Tutti's own checks found. `what` is a clause such as `entry 17 has a wrong checksum`. */
 export const damaged = (path: string, what: string): DiskError => ({
   code: 'E_DISK_DAMAGED',
   text: damageText(`the stored log ${path} is damaged: ${what}`),
 })
 
-/** This node acknowledged more entries than its log has: the disk holds an old copy, or lost data. */
+/** This node acknowledged more entries than its log has: the disk was restored from an old copy, or lost data. */
 export const ackedEntriesLost = ({
   acked,
   lastIndex,
@@ -55,7 +58,7 @@ export const ackedEntriesLost = ({
     try: 'stop this node, then: tutti repair --force, which gets the state from the other nodes',
   })
 
-/** Any error of SQLite or the file system for `path`. */
+/** Classifies any SQLite or file system error for `path`. */
 export const diskErrorOf = (path: string, thrown: unknown): DiskError => {
   const code = codeOf(thrown)
   const cause = messageOf(thrown)
@@ -96,7 +99,7 @@ export const diskErrorOf = (path: string, thrown: unknown): DiskError => {
 export const failureOfDiskError = ({ code, text, isFinal = false }: DiskError): Failure =>
   new Failure(code, text, { facts: { isFinal } })
 
-/** This node's disk took no write. Other nodes may still write. */
+/** Whether a write failed because of this node's disk. Other nodes may still be able to write. */
 export const isOfDisk = (thrown: unknown): boolean =>
   thrown instanceof Failure && (thrown.code === 'E_DISK_FULL' || thrown.code === 'E_DISK_FAILED')
 

@@ -1,4 +1,7 @@
-/** Requests that wait for an answer of the core: proposals, reads, a membership change, transfers. */
+/**
+ * Tracks the requests that await a result from the Raft core: proposals, reads, one membership change, and leadership
+ * transfers.
+ */
 import type { Configuration, Fact, ProposalResult, ReadResult, RoleChange } from '../../raft/index.ts'
 import type { PeerId } from './consensus.ts'
 import type { ConfigureReply, ProposeReply, ReadReply, ReplyTo, TransferReply } from './raft-protocol.ts'
@@ -25,8 +28,8 @@ export class PendingReplies {
   }
 
   /**
-   * Null during another change. Acceptance is not the final answer: the change must be committed and its joint phase
-   * over.
+   * Registers a membership change and returns its key, or null if another change is in progress. The reply is sent only
+   * when the change is committed and its joint phase is over.
    */
   configuring(target: Target, replyTo: ReplyTo<ConfigureReply>): string | null {
     if (this.#configuring !== null) return null
@@ -72,7 +75,7 @@ export class PendingReplies {
     }
   }
 
-  /** The core has stopped, so all requests are refused. */
+  /** Rejects all pending requests, because the core has stopped. */
   abandon(detail: string): void {
     const refused = { type: 'refused', reason: 'notLeader', detail } as const
     for (const replyTo of this.#proposals.values()) replyTo(refused)
@@ -114,11 +117,8 @@ export const isReached = (target: Target, configuration: Configuration): boolean
 /** The changes that turn `from` into `target`, ordered by id. */
 export const roleChanges = (from: Configuration, target: Target): readonly RoleChange[] => {
   const known = new Set([...from.voters, ...from.learners, ...target.voters, ...target.learners])
-  const roleIn = (lists: Target): RoleChange['role'] =>
+  const roleIn = (lists: Target, node: PeerId): RoleChange['role'] =>
     lists.voters.includes(node) ? 'voter' : lists.learners.includes(node) ? 'learner' : 'removed'
-  let node = ''
-  const changes: RoleChange[] = []
-  for (node of [...known].sort())
-    if (roleIn(from) !== roleIn(target)) changes.push({ node, role: roleIn(target) })
-  return changes
+  const changed = [...known].sort().filter(node => roleIn(from, node) !== roleIn(target, node))
+  return changed.map(node => ({ node, role: roleIn(target, node) }))
 }

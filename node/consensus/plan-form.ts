@@ -1,6 +1,7 @@
 /**
- * Plans as the log has them, once all members speak protocol 4. The new pods of a workload are alike but for a few fields, so the rest
- * stands there once. When a plan is read, such pods share it in memory, too.
+ * The compact encoding of scheduler plans in the Raft log, used once all members support protocol 4. The new pods of a
+ * workload differ in only a few fields, so the common fields are stored once (dictionary encoding). Decoded pods share
+ * those fields in memory too.
  */
 import assert from 'node:assert'
 import {
@@ -13,48 +14,51 @@ import {
 } from '../../scheduler/index.ts'
 
 type NewPod = Extract<PlanChange, { type: 'start' }>['pod']
-type Own = 'id' | 'slot' | 'node' | 'ports'
+type PerPod = 'id' | 'slot' | 'node' | 'ports'
 
-/** Several changes of type `start` in a row. The lists have one item for each pod; `kind` and `node` are places in `kinds` and `nodes`. */
+/**
+ * Consecutive `start` changes in columnar form, with one array element per pod. `kind` and `node` hold indexes into
+ * `kinds` (the common pod fields) and `nodes`.
+ */
 type Starts = {
   readonly type: 'starts'
-  readonly kinds: readonly Omit<NewPod, Own>[]
+  readonly kinds: readonly Omit<NewPod, PerPod>[]
   readonly nodes: readonly NodeId[]
   readonly kind: readonly number[]
   readonly id: readonly PodId[]
   readonly slot: readonly number[]
   readonly node: readonly number[]
-  /** Absent: no pod has one. */
+  /** Absent if no pod has a port. */
   readonly ports?: readonly (readonly PodPort[])[]
 }
 
-type ShortChange = Exclude<PlanChange, { type: 'start' }> | Starts
+type CompactChange = Exclude<PlanChange, { type: 'start' }> | Starts
 
 const NO_PORTS: readonly PodPort[] = []
 
-/** Other commands stay as they are. */
+/** Compacts the plan of a `plan/Apply` command. Returns other commands unchanged. */
 export const shortForm = (command: Command): unknown => {
   if (command.type !== 'plan/Apply') return command
-  const changes: ShortChange[] = []
+  const changes: CompactChange[] = []
   let pods: NewPod[] = []
-  const end = (): void => {
-    if (pods.length > 0) changes.push(startsOf(pods))
+  const flush = (): void => {
+    if (pods.length > 0) changes.push(encodeStarts(pods))
     pods = []
   }
   for (const change of command.plan.changes) {
     if (change.type === 'start') pods.push(change.pod)
     else {
-      end()
+      flush()
       changes.push(change)
     }
   }
-  end()
+  flush()
   return { ...command, plan: { ...command.plan, changes } }
 }
 
-const startsOf = (pods: readonly NewPod[]): Starts => {
-  const kinds: Omit<NewPod, Own>[] = []
-  /** By workload and generation. */
+const encodeStarts = (pods: readonly NewPod[]): Starts => {
+  const kinds: Omit<NewPod, PerPod>[] = []
+  /** Maps workload and generation to the index of their latest entry in `kinds`. */
   const last = new Map<string, number>()
   const nodes = new Map<NodeId, number>()
   const kind = pods.map(({ id: _id, slot: _slot, node: _node, ports: _ports, ...rest }) => {
@@ -65,9 +69,9 @@ const startsOf = (pods: readonly NewPod[]): Starts => {
     return kinds.push(rest) - 1
   })
   const node = pods.map(pod => {
-    const place = nodes.get(pod.node) ?? nodes.size
-    nodes.set(pod.node, place)
-    return place
+    const index = nodes.get(pod.node) ?? nodes.size
+    nodes.set(pod.node, index)
+    return index
   })
   return {
     type: 'starts',
@@ -81,7 +85,7 @@ const startsOf = (pods: readonly NewPod[]): Starts => {
   }
 }
 
-/** Throws when a short form has a place that does not exist. */
+/** The inverse of `compactPlan`. Throws if an index is out of range. */
 export const wholeForm = (command: Command): Command => {
   if (command.type !== 'plan/Apply') return command
   const changes = command.plan.changes as readonly (PlanChange | Starts)[]
@@ -90,18 +94,18 @@ export const wholeForm = (command: Command): Command => {
     ...command,
     plan: {
       ...command.plan,
-      changes: changes.flatMap(change => (change.type === 'starts' ? changesOf(change) : [change])),
+      changes: changes.flatMap(change => (change.type === 'starts' ? decodeStarts(change) : [change])),
     },
   }
 }
 
-const changesOf = ({ kinds, nodes, kind, id, slot, node, ports }: Starts): readonly PlanChange[] => {
+const decodeStarts = ({ kinds, nodes, kind, id, slot, node, ports }: Starts): readonly PlanChange[] => {
   assert(kind.length === id.length && slot.length === id.length && node.length === id.length)
-  return id.map((own, at) => {
-    const like = kinds[kind[at]!]
-    const home = nodes[node[at]!]
-    assert(like !== undefined && home !== undefined)
-    const pod = { id: own, ...like, slot: slot[at]!, node: home, ports: ports?.[at] ?? NO_PORTS }
+  return id.map((podId, at) => {
+    const common = kinds[kind[at]!]
+    const nodeId = nodes[node[at]!]
+    assert(common !== undefined && nodeId !== undefined)
+    const pod = { id: podId, ...common, slot: slot[at]!, node: nodeId, ports: ports?.[at] ?? NO_PORTS }
     return { type: 'start', pod } as const
   })
 }

@@ -1,17 +1,17 @@
-/** Collects proposals, so that they share one write and one message to each peer. */
+/** Batches Raft proposals, so that they share one disk write and one message to each peer. */
 import type { Input, Ready } from '../../raft/index.ts'
 
 /**
- * The longest delay of a proposal. It waits until the previous batch is committed, and then for other writers. Under
- * load, each batch holds all proposals that came during the last one. With distant peers, several batches are in
+ * The maximum batching delay. A proposal waits for the previous batch to commit, and then for other writers. Under
+ * load, each batch holds all proposals that arrived during the previous one. With distant peers, several batches are in
  * flight.
  */
 export const GATHER_MS_MAX = 5
 /**
- * Writers usually write again after each answer. A batch leaves when this share of them has. With half of them it would
- * cost as much, and the others would need another batch.
+ * Writers usually send their next write right after a response. A batch is sent once this fraction of them has done so.
+ * A batch with only half of them would cost as much, and the rest would need another batch.
  */
-const CROWD_SHARE = 0.9
+const WRITERS_SHARE = 0.9
 
 type Proposal = Extract<Input, { type: 'propose' }>['proposals'][number]
 
@@ -19,14 +19,14 @@ export class ProposalBatch {
   readonly #bytesMax: number
   #waiting: Proposal[] = []
   #bytes = 0
-  /** The last entry of all batches, and the last one known to be committed. */
+  /** The highest proposed index, and the highest index known to be committed. */
   #proposedIndex = 0
   #committedIndex = 0
-  /** Proposals in the batches in flight. */
-  #leftCount = 0
+  /** The number of proposals in the batches in flight. */
+  #sentCount = 0
   /** The estimated number of concurrent writers, as of the last committed batch. */
-  #crowd = 0
-  #isResting = false
+  #writers = 0
+  #isIdle = false
 
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax
@@ -43,7 +43,7 @@ export class ProposalBatch {
 
   /** Whether the previous batch is committed and most writers have written again. A single writer never waits. */
   get isComplete(): boolean {
-    return !this.isUnderWay && this.#waiting.length >= this.#crowd * CROWD_SHARE
+    return !this.isUnderWay && this.#waiting.length >= this.#writers * WRITERS_SHARE
   }
 
   /** Whether the previous batch is not committed yet. */
@@ -60,28 +60,34 @@ export class ProposalBatch {
     const taken = this.#waiting
     this.#waiting = []
     this.#bytes = 0
-    this.#leftCount += taken.length
-    this.#isResting = false
+    this.#sentCount += taken.length
+    this.#isIdle = false
     return taken
   }
 
-  /** If a leader loses entries, they are never reported as committed. Later commits make up for it. */
+  /**
+   * Updates the indexes from a `Ready`. Entries that a deposed leader loses are never reported as committed, but later
+   * commits pass their index.
+   */
   note({ proposals, apply }: Ready): void {
     for (const result of proposals) if (result.type === 'accepted') this.#proposedIndex = result.index
     const wasUnderWay = this.isUnderWay
     this.#committedIndex = apply.at(-1)?.index ?? this.#committedIndex
-    if (wasUnderWay && !this.isUnderWay) this.#count()
+    if (wasUnderWay && !this.isUnderWay) this.#countWriters()
   }
 
-  /** Without proposals between two ticks, the writers are gone. The next one must not wait for them. */
+  /**
+   * Resets the writer estimate after a whole tick without proposals, so that the next writer does not wait for writers
+   * that are gone.
+   */
   tick(): void {
-    if (this.#isResting) this.#crowd = 0
-    this.#isResting = this.isEmpty && !this.isUnderWay
+    if (this.#isIdle) this.#writers = 0
+    this.#isIdle = this.isEmpty && !this.isUnderWay
   }
 
-  /** Counts the writers that are answered now and those that wait. A lower number takes effect within a few batches. */
-  #count(): void {
-    this.#crowd = Math.max(this.#leftCount + this.#waiting.length, this.#crowd / 2)
-    this.#leftCount = 0
+  /** Estimates the writers as those just committed plus those waiting. The estimate falls by at most half per batch. */
+  #countWriters(): void {
+    this.#writers = Math.max(this.#sentCount + this.#waiting.length, this.#writers / 2)
+    this.#sentCount = 0
   }
 }

@@ -1,7 +1,7 @@
 /**
- * The `propose` channel: a follower asks the leader to append commands. The leader answers only if it refuses. Accepted
- * commands appear in the follower's own log. The submit actor repeats lost requests under the same request id. Each
- * request is a message, because opening a stream costs more than the rest of a write.
+ * The `propose` channel, on which a follower forwards commands to the leader. The leader responds only to reject a
+ * command: accepted commands appear in the follower's own log. The submit actor retries lost requests under the same
+ * request id. Each request is a one-way message, because opening a stream costs more than the rest of a write.
  */
 import type { PeerId } from './consensus.ts'
 import type { ProposeOnce } from './propose-once.ts'
@@ -9,22 +9,24 @@ import type { ProposeRefusalReason, ProposeReply } from './raft-protocol.ts'
 import { examineRequest, mayPropose } from './request.ts'
 import type { Store } from './store.ts'
 
-/** `requestId` and `attempt` identify the request in the answer. */
+/** A forwarded proposal. A rejection echoes `requestId` and `attempt`. */
 export type ProposeRequest = {
   readonly type: 'ask'
   readonly requestId: string
   readonly attempt: number
   readonly data: Uint8Array
-  /** The sender may not get the entry into its own log. Answered by any node, with a report. */
+  /**
+   * Set if the sender may be unable to store the entry in its own log. Any node then responds with a `ProposeReport`.
+   */
   readonly mustReport?: true
 }
 
 export type ProposeReport = {
   readonly type: 'report'
   readonly requestId: string
-  /** The sender of the report has applied the request. */
+  /** True if the reporting node has applied the request. */
   readonly isApplied: boolean
-  /** Known to the sender of the report. */
+  /** The leader as known to the reporting node. */
   readonly leader: PeerId | null
 }
 
@@ -50,14 +52,14 @@ const REASONS: ReadonlySet<string> = new Set<ProposeRefusalReason>([
 const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null
 
-/** Null for any other message. */
+/** Parses a `ProposeReport`. Returns null for any other message. */
 export const reportOf = (value: unknown): ProposeReport | null => {
   if (!isRecord(value) || value.type !== 'report' || typeof value.requestId !== 'string') return null
   const leader = typeof value.leader === 'string' ? value.leader : null
   return { type: 'report', requestId: value.requestId, isApplied: value.isApplied === true, leader }
 }
 
-/** Null if the message is invalid. */
+/** Returns null if the message is invalid. */
 const parse = (value: unknown): ProposeRequest | ProposeRefusal | ProposeReport | null => {
   if (!isRecord(value) || typeof value.requestId !== 'string') return null
   const { requestId } = value
@@ -84,7 +86,7 @@ export type ProposeDeps = {
   readonly entryBytesMax: number
   readonly leader: () => PeerId | null
   readonly send: (to: PeerId, message: ProposeRefusal | ProposeReport) => void
-  /** The leader refused a request of this node. */
+  /** Called when the leader has rejected a request from this node. */
   readonly onRefused: (refused: ProposeRefusal) => void
   readonly onReported: (report: ProposeReport) => void
 }
@@ -101,22 +103,22 @@ export const proposeHandler =
     if (message.type === 'refused') return onRefused(message)
     if (message.type === 'report') return onReported(message)
     const { requestId, attempt, data } = message
-    const answer = (reply: ProposeReply): void => {
+    const respond = (reply: ProposeReply): void => {
       if (reply.type === 'accepted') return
       send(from, { type: 'refused', requestId, attempt, reason: reply.reason, detail: reply.detail })
     }
     if (data.byteLength > entryBytesMax)
-      return answer({ type: 'refused', reason: 'tooLarge', detail: `at most ${entryBytesMax} bytes` })
+      return respond({ type: 'refused', reason: 'tooLarge', detail: `at most ${entryBytesMax} bytes` })
     const request = examineRequest(data)
     if (request === null)
-      return answer({ type: 'refused', reason: 'invalid', detail: 'the proposal is not a known command' })
+      return respond({ type: 'refused', reason: 'invalid', detail: 'the proposal is not a known command' })
     if (!mayPropose(from, request)) {
       const detail = `this node may not propose ${request.command.type}`
-      return answer({ type: 'refused', reason: 'forbidden', detail })
+      return respond({ type: 'refused', reason: 'forbidden', detail })
     }
     const isApplied = store.state().requests.has(request.requestId)
     if (message.mustReport) send(from, { type: 'report', requestId, isApplied, leader: leader() })
-    // The sender finds it in its own log.
+    // No response is needed, because the sender will see the entry in its own log.
     if (isApplied) return
-    once.propose(request.requestId, data, answer)
+    once.propose(request.requestId, data, respond)
   }

@@ -21,7 +21,7 @@ export type ProposeRefusalReason =
   | 'notReady'
   | 'changeInFlight'
   | 'invalid'
-  /** The sender may not propose this command. Only for requests of other nodes. */
+  /** The sender may not propose this command. Occurs only for requests forwarded by other nodes. */
   | 'forbidden'
 
 export type ReadReply =
@@ -32,10 +32,10 @@ export type ConfigureReply =
   | { readonly type: 'done' }
   | { readonly type: 'refused'; readonly reason: ProposeRefusalReason; readonly detail: string }
 
-/** `done`: this node does not lead, or no longer. */
+/** `done` means that this node is not, or is no longer, the leader. */
 export type TransferReply = { readonly type: 'done' } | { readonly type: 'aborted'; readonly reason: string }
 
-/** `keptIn`: the copy of the old files. Null: there is none. */
+/** `keptIn` is the path of the backup of the old files, or null if there is none. */
 export type RecoverReply =
   | { readonly type: 'done'; readonly keptIn: string | null; readonly index: number; readonly term: number }
   | { readonly type: 'failed'; readonly thrown: unknown }
@@ -59,25 +59,25 @@ export type RaftRequest =
       readonly replyTo: ReplyTo<TransferReply>
     }
   /**
-   * Recovers the cluster from this node's log, with this node as the only voter. `mark`: random, identifies this
+   * Recovers the cluster from this node's log, with this node as the only voter. `mark` is a random id for this
    * recovery.
    */
   | { readonly type: 'raft/Recover'; readonly mark: string; readonly replyTo: ReplyTo<RecoverReply> }
-  /** From the transport. The sender is authenticated, the message is not checked yet. */
+  /** A Raft message from the transport. The sender is authenticated, but the message is not validated yet. */
   | { readonly type: 'raft/Received'; readonly from: PeerId; readonly message: unknown }
   /** The connection was reset or refused. Not sent for a mere timeout. */
   | { readonly type: 'raft/PeerGone'; readonly peer: PeerId }
-  /** Gossip suspects the node. */
+  /** Gossip suspects the peer, so the leader should probe it now. */
   | { readonly type: 'raft/Ask'; readonly peer: PeerId }
 
 export type RaftSettings = SnapshotPolicy & {
   readonly tickMs: number
   readonly core: Options
-  /** How long a node should not lead after a stall. */
+  /** How long a node avoids leadership after a stall. */
   readonly reluctantMs: number
-  /** How long after its start a node may be silent without being reluctant. */
+  /** The startup grace period, in which an event loop stall does not make a follower avoid leadership. */
   readonly startingMs: number
-  /** The pause before a node tries again after its disk was full. */
+  /** The delay before Raft restarts after the disk was full. */
   readonly diskRetryMs: number
 }
 
@@ -101,15 +101,18 @@ export type RaftDeps = {
   readonly snapshotStore: SnapshotStore
   readonly store: WritableStore
   readonly listener: RaftListener
-  /** Copies the log and the snapshots on disk and returns the path. Null: there is no copy (simulation). */
+  /**
+   * Backs up the log and the snapshots, and returns the path of the backup. Returns null in simulation, which makes
+   * none.
+   */
   keepCopy(name: string): Promise<string | null>
   /** Returns false if the message was dropped. */
   send(to: PeerId, message: unknown): boolean
-  /** The actor stores a function here that returns its status. Called between messages. */
+  /** The actor stores a function here that returns its status. Other code calls it between the actor's messages. */
   readonly view: { current: () => ConsensusStatus }
 }
 
-/** Private messages carry the coreId of their core. Those of a stopped core are ignored. */
+/** Internal messages carry the `coreId` of the core that caused them. Messages of a stopped core are ignored. */
 export type RaftMessage =
   | RaftRequest
   | SnapshotMessage

@@ -1,4 +1,7 @@
-/** Converts the core's status into `ConsensusStatus`: ticks become milliseconds, roles get their product names. */
+/**
+ * Converts the Raft core's status into `ConsensusStatus`: ticks become milliseconds, and roles get the names that users
+ * see.
+ */
 import { epochOf, type PeerStatus, type Status } from '../../raft/index.ts'
 import { departedOf, type NodeId, type State } from '../../scheduler/index.ts'
 import type { ConsensusStatus, Follower, PeerId, Unfit, WriteTimes } from './consensus.ts'
@@ -12,12 +15,12 @@ export const roleOf = (status: Status): ConsensusStatus['role'] => {
 }
 
 /**
- * Ticks since the last contact with the leader, or on the leader with a quorum. Null if it tells nothing about the age
- * of the state.
+ * Ticks since the last contact with the leader (on the leader, with a quorum). Null if that contact does not bound the
+ * staleness of the state.
  */
 export const contactTicks = (status: Status, isLeading: boolean): number | null => {
   if (status.leader === null) return null
-  // A chunk of a snapshot proves that the leader is active, but not how much it has committed.
+  // A snapshot chunk proves that the leader is alive but carries no commit index, so `ticksSinceLeader` is not used.
   const ticks = status.role === 'leader' ? status.ticksSinceQuorum : status.ticksSinceCommitHeard
   // Until a new leader has applied an entry of its own term, it may lack committed entries.
   const isSure = status.role !== 'leader' || isLeading
@@ -41,7 +44,10 @@ export const isOnlyVoter = ({ id, configuration }: Status): boolean => {
   return votersOutgoing.length === 0 && voters.length === 1 && voters[0] === id
 }
 
-/** Whether a fit voter could take over at once. Its disk must have more entries than this one's, or all of them. */
+/**
+ * Whether a healthy voter could take over leadership at once. It must have persisted more entries than this node, or
+ * the whole log.
+ */
 export const hasTransferee = (status: Status): boolean =>
   status.peers.some(
     peer =>
@@ -51,7 +57,10 @@ export const hasTransferee = (status: Status): boolean =>
       (peer.match > status.persistedIndex || peer.match === status.lastIndex),
   )
 
-/** The leader, unless it was silent for an election timeout. The core of a learner never drops its leader. */
+/**
+ * The leader, or null if it was not heard from for an election timeout. The check is needed because a learner's core
+ * never forgets its leader.
+ */
 export const livingLeader = (status: Status, electionTicksMax: number): PeerId | null =>
   status.ticksSinceLeader <= electionTicksMax ? status.leader : null
 
@@ -74,8 +83,8 @@ export const statusOf = (
     readonly electionTicksMin: number
     readonly electionTicksMax: number
     /**
-     * Milliseconds since the last contact with the leader (on the leader: with a quorum) whose entries are all applied.
-     * Null: never.
+     * Milliseconds since the last contact with the leader (on the leader, with a quorum) whose commit index is applied.
+     * Null if there was none.
      */
     readonly contactAgeMs: number | null
     readonly writes: WriteTimes | null
@@ -118,12 +127,14 @@ export const statusOf = (
   }
 }
 
-/** Caches the status, because each API response includes it and many fall between two steps of the core. */
+/**
+ * Caches the status, because every API response includes it and many responses are sent between two steps of the core.
+ */
 export class StatusCache {
   #status: ConsensusStatus | null = null
   #atMs = 0
 
-  /** At most a millisecond old, and never from before the last change. */
+  /** Returns a status that is at most a millisecond old, and never older than the last change. */
   at(nowMs: number, take: (nowMs: number) => ConsensusStatus): ConsensusStatus {
     if (this.#status !== null && nowMs - this.#atMs < 1) return this.#status
     this.#atMs = nowMs
@@ -131,7 +142,7 @@ export class StatusCache {
     return this.#status
   }
 
-  /** Called for each change. */
+  /** Invalidates the cache. Called on every change. */
   forget(): void {
     this.#status = null
   }

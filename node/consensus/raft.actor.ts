@@ -122,7 +122,7 @@ class RaftActor implements Behavior<RaftMessage> {
     this.#deps.listener.started()
   }
 
-  /** A sole voter need not wait for an election timeout, once the others know no newer epoch. */
+  /** Elects a sole voter without waiting for an election timeout, once no other member has reported a newer epoch. */
   #electSoleVoter({ core, soleVoterCheck }: RunningCore, ctx: ActorContext<RaftMessage>): void {
     if (soleVoterCheck.isOpen || !isOnlyVoter(core.status())) return
     const ticksMax = this.#deps.settings.core.electionTicksMax
@@ -139,7 +139,10 @@ class RaftActor implements Behavior<RaftMessage> {
     this.#monitor.reportLostLeadership(this.#running)
   }
 
-  /** The disk failed. Messages that depend on the failed write have not left, so the core can be discarded. */
+  /**
+   * Handles a disk failure. Messages that depend on the failed write were not sent, so the core can safely be
+   * discarded.
+   */
   #onDiskFailure(thrown: unknown, ctx: ActorContext<RaftMessage>): void {
     const failure = failureOf(thrown, 'E_DISK_FAILED')
     if (this.#failure?.code !== failure.code)
@@ -150,19 +153,19 @@ class RaftActor implements Behavior<RaftMessage> {
     if (failure.code === 'E_DISK_FULL') ctx.after(this.#deps.settings.diskRetryMs, { type: 'raft/Load' })
   }
 
-  /** Inputs that arise while a `Ready` is carried out wait until it is done, which keeps their order. */
+  /** Steps the core. Inputs that arise while a `Ready` is being processed are queued, which preserves their order. */
   #step(input: Input | null, ctx: ActorContext<RaftMessage>): void {
     if (input !== null) this.#inputs.push(input)
     if (this.#isStepping) return
     this.#isStepping = true
     for (let next = this.#inputs.shift(); next !== undefined; next = this.#inputs.shift())
-      if (this.#running !== null) this.#carryOut(this.#running, this.#running.core.step(next), ctx)
+      if (this.#running !== null) this.#processReady(this.#running, this.#running.core.step(next), ctx)
     this.#isStepping = false
     this.#flush(ctx)
   }
 
   /** Carries out the numbered duties of raft/index.ts. */
-  #carryOut(running: RunningCore, ready: Ready, ctx: ActorContext<RaftMessage>): void {
+  #processReady(running: RunningCore, ready: Ready, ctx: ActorContext<RaftMessage>): void {
     this.#persist(running, ready, ctx)
     this.#send(running, ready.sendNow, ctx)
     this.#send(running, running.afterPersist.hold(ready.sendAfterPersist), ctx)
@@ -216,14 +219,14 @@ class RaftActor implements Behavior<RaftMessage> {
     if (running === null || typeof message !== 'object' || message === null) return
     if (isDeparted(from, this.#deps.store.state(), running.core.status()))
       return ctx.log.debug('message of a removed node ignored', { from })
-    const next = this.#epochs.meet(from, message, running, ctx)
-    if (next !== 'speaks') return this.#restart(next, ctx)
+    const next = this.#epochs.filter(from, message, running, ctx)
+    if (next !== 'deliver') return this.#restart(next, ctx)
     if (running.soleVoterCheck.heard(from)) this.#electSoleVoter(running, ctx)
     const envelope = { from, to: this.#deps.id, message: message as Message }
     this.#step({ type: 'receive', envelope }, ctx)
   }
 
-  /** Stops this core. The next one loads what `work` leaves on the disk. */
+  /** Stops the core, and loads a new one from disk once `work` has finished. */
   #restart(work: Promise<void> | null, ctx: ActorContext<RaftMessage>): void {
     if (work === null) return
     this.#stopCore('the cluster was recovered')
@@ -235,7 +238,9 @@ class RaftActor implements Behavior<RaftMessage> {
     )
   }
 
-  /** Followers get the commit index before this node applies the entries, so that all apply them together. */
+  /**
+   * Defers applying until the commit index was sent to the followers, so that all nodes apply the entries in parallel.
+   */
   #queueApply(running: RunningCore, ctx: ActorContext<RaftMessage>): void {
     if (running.isApplyQueued || !running.applier.hasMore) return
     running.isApplyQueued = true
@@ -265,7 +270,7 @@ class RaftActor implements Behavior<RaftMessage> {
     if (batch.isFull) this.#flush(ctx)
   }
 
-  /** The batch grows while the disk is busy, and then for a moment until other writers join. */
+  /** Proposes the batch when it is ready. It grows while the disk is busy, and then briefly waits for other writers. */
   #flush(ctx: ActorContext<RaftMessage>, { hasWaited } = { hasWaited: false }): void {
     if (this.#running === null || this.#running.batch.isEmpty) return
     const { afterPersist, batch } = this.#running
@@ -285,7 +290,7 @@ class RaftActor implements Behavior<RaftMessage> {
     if (fact.type === 'becameLeader') running.leaderTerm = fact.term
     if (fact.type === 'becameFollower') running.leaderTerm = null
     if (fact.type === 'leaderChanged') this.#monitor.noteLeader(running.core.status())
-    running.factLog.tell(fact, ctx)
+    running.factLog.write(fact, ctx)
   }
 
   /** Delivers the due ticks before any other message. */
@@ -297,7 +302,7 @@ class RaftActor implements Behavior<RaftMessage> {
     const stalled = this.#monitor.detectStall(nowMs, lastMs)
     const running = this.#running
     if (running === null) return
-    running.soleVoterCheck.ask(ctx, (to, question) => this.#deps.send(to, withEpoch(question, running.epoch)))
+    running.soleVoterCheck.ask(ctx, (to, query) => this.#deps.send(to, withEpoch(query, running.epoch)))
     if (!running.soleVoterCheck.isOpen) this.#step({ type: 'tick', held: dueMs.length - 1 }, ctx)
     for (const atMs of dueMs) this.#monitor.ticked(atMs)
     for (const _ of dueMs) running.batch.tick()
@@ -305,10 +310,10 @@ class RaftActor implements Behavior<RaftMessage> {
     const isReluctant = this.#monitor.unfit(nowMs) !== null
     if (isReluctant !== status.isReluctant) this.#step({ type: 'reluctance', isReluctant }, ctx)
     running.snapshots.forgetUnused(nowMs)
-    if (stalled !== null && running.leaderTerm !== null) this.#handOver(stalled, status, ctx)
+    if (stalled !== null && running.leaderTerm !== null) this.#transferLeadership(stalled, status, ctx)
   }
 
-  /** Sleeps through ticks that only count time. */
+  /** Schedules the next wake-up, skipping ticks that would only advance counters. */
   #scheduleTick(ctx: ActorContext<RaftMessage>): void {
     const running = this.#running
     const isBusy = running === null || running.soleVoterCheck.isOpen || running.afterPersist.isWriting
@@ -317,8 +322,8 @@ class RaftActor implements Behavior<RaftMessage> {
     this.#tickScheduler.rest(ticks, ctx)
   }
 
-  /** Transfers leadership only to a fit voter. If all are slow, a transfer would not help. */
-  #handOver(stalled: 'disk' | 'loop', status: Status, ctx: ActorContext<RaftMessage>): void {
+  /** Transfers leadership, but only to a healthy voter. If all voters are slow, a transfer would not help. */
+  #transferLeadership(stalled: 'disk' | 'loop', status: Status, ctx: ActorContext<RaftMessage>): void {
     if (status.transferTarget !== null || !hasTransferee(status)) return
     ctx.log.warn('transferring leadership', { because: stallText(stalled) })
     this.#step({ type: 'transferLeadership', to: null }, ctx)

@@ -1,4 +1,7 @@
-/** The requests in log entries: encoding, shape check, and which node may propose what. */
+/**
+ * The requests stored in Raft log entries: their encoding, their validation, and which node is authorized to propose
+ * each command.
+ */
 import { type Actor, type Command, type CommandType, PROTOCOL, type Request } from '../../scheduler/index.ts'
 import { decode, encode } from '../encoding/codec.ts'
 import type { PeerId } from './consensus.ts'
@@ -9,7 +12,8 @@ import { shortForm, wholeForm } from './plan-form.ts'
  * itself.
  */
 const SENDERS = {
-  // The first node repeats it if it returns under another leader. The state then refuses it as already done.
+  // The first node retries this command if it comes back under another leader. The state machine then rejects it as
+  // already done.
   'cluster/Init': 'subject',
   'cluster/SetVoters': 'member',
   'cluster/SetZoneLoss': 'member',
@@ -53,11 +57,11 @@ const SENDERS = {
 
 const REQUEST_ID_LENGTH_MAX = 128
 
-/** `level`: the protocol that all members speak (`protocolLevel`). Absent: an old one. */
+/** `level` is the protocol version that all members support (`protocolLevel`). It defaults to the oldest encoding. */
 export const encodeRequest = (request: Request, level = 0): Uint8Array =>
   encode(level >= 4 ? { ...request, command: shortForm(request.command) } : request)
 
-/** Null for a malformed request. All nodes decide alike, so such an entry changes nothing anywhere. */
+/** Returns null for a malformed request. The result is deterministic, so such an entry is a no-op on every node. */
 export const parseRequest = (data: Uint8Array): Request | null => {
   try {
     const value = decode(data)
@@ -67,7 +71,10 @@ export const parseRequest = (data: Uint8Array): Request | null => {
   }
 }
 
-/** Requests that were parsed before they entered the log, by their bytes, which the log keeps unchanged. */
+/**
+ * Caches requests that were parsed before they entered the log. The key is the byte array, whose identity the log
+ * preserves.
+ */
 const examined = new WeakMap<Uint8Array, Request>()
 
 /** Like `parseRequest`, but caches the result for `takeRequest`, so that the leader parses each request once. */
@@ -88,7 +95,7 @@ export const takeRequest = (data: Uint8Array): Request | null => {
 const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
-/** Checks the common fields only. Members of the cluster send the commands, and `apply` refuses invalid ones. */
+/** Checks only the common fields. Commands come from cluster members, and `apply` rejects invalid ones. */
 const isRequest = (value: unknown): value is Request => {
   if (!isRecord(value) || !isRecord(value.command)) return false
   const { requestId, command, afterIndex, by } = value
@@ -111,8 +118,8 @@ const isActor = (value: unknown): value is Actor =>
   (value.from === null || typeof value.from === 'string')
 
 /**
- * Whether the authenticated node `from` may propose this command to the leader. No node may act for callers of another
- * node.
+ * Whether the authenticated node `from` may propose this command to the leader. A node may not act on behalf of another
+ * node's clients.
  */
 export const mayPropose = (from: PeerId, { command, by }: Pick<Request, 'command' | 'by'>): boolean => {
   if (by !== undefined && by.node !== from) return false

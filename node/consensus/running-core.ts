@@ -1,4 +1,7 @@
-/** A running core and everything that belongs to it. The raft actor creates a new one for each load from the disk. */
+/**
+ * One running instance of the Raft core with its associated state. The raft actor creates a new instance each time it
+ * loads from disk.
+ */
 import assert from 'node:assert'
 import { type DropReason, type Envelope, type Epoch, epochOf, type Fact, Raft } from '../../raft/index.ts'
 import type { Log } from '../diagnostics/log.ts'
@@ -22,7 +25,7 @@ export type RunningCore = {
   readonly factLog: FactLog
   readonly soleVoterCheck: SoleVoterCheck
   isApplyQueued: boolean
-  /** The term in which this node leads, according to the core. */
+  /** The term in which this node leads, according to the core. Null if it does not lead. */
   leaderTerm: number | null
 }
 
@@ -49,22 +52,22 @@ export const startCore = (
   }
 }
 
-/** Dropped messages that a correct member never sends. */
-const OFFENCES: { readonly [Reason in DropReason]?: string } = {
+/** The warnings for dropped messages that a correct member would never send. */
+const VIOLATIONS: { readonly [Reason in DropReason]?: string } = {
   malformed: 'a peer sends malformed Raft messages',
   notVoter: 'a node without a vote claims to lead, and is ignored',
   notLeader: 'a node that does not lead transfers leadership, and is ignored',
 }
 
-/** Writes the core's facts to the node's log: important ones as info or warning, all others for debugging. */
+/** Logs the core's facts (events): important ones at info or warning level, all others at debug level. */
 class FactLog {
-  #incidents: ThrottledWarnings | null = null
+  #warnings: ThrottledWarnings | null = null
 
-  tell(fact: Fact, { log, monotonicMs }: { readonly log: Log; monotonicMs(): number }): void {
-    const offence = fact.type === 'messageDropped' ? OFFENCES[fact.reason] : undefined
-    if (fact.type === 'messageDropped' && offence !== undefined) {
-      this.#incidents ??= new ThrottledWarnings(log)
-      this.#incidents.note(offence, { peer: fact.from, nowMs: monotonicMs() })
+  write(fact: Fact, { log, monotonicMs }: { readonly log: Log; monotonicMs(): number }): void {
+    const violation = fact.type === 'messageDropped' ? VIOLATIONS[fact.reason] : undefined
+    if (fact.type === 'messageDropped' && violation !== undefined) {
+      this.#warnings ??= new ThrottledWarnings(log)
+      this.#warnings.note(violation, { peer: fact.from, nowMs: monotonicMs() })
     }
     if (fact.type === 'steppedDown') log.warn('stepped down', { ...fact })
     else if (fact.type === 'leaderChanged' || fact.type === 'configurationCommitted')
@@ -77,35 +80,35 @@ class FactLog {
 export class AfterPersistQueue {
   readonly #waiting: { readonly sequence: number; readonly envelopes: readonly Envelope[] }[] = []
   #durable = 0
-  #handed = 0
+  #submitted = 0
   #term = 0
 
   /** True while a write is in progress. */
   get isWriting(): boolean {
-    return this.#durable < this.#handed
+    return this.#durable < this.#submitted
   }
 
-  /** A write was handed to the disk, perhaps with a new term. Sequence numbers increase by one. */
+  /** Records that a write was submitted to the disk, possibly with a new term. Sequence numbers increase by one. */
   handed(sequence: number, term = 0): void {
-    assert(sequence === this.#handed + 1, 'writes are numbered without gaps')
-    this.#handed = sequence
+    assert(sequence === this.#submitted + 1, 'writes are numbered without gaps')
+    this.#submitted = sequence
     this.#term = Math.max(this.#term, term)
   }
 
-  /** Returns the messages that may leave at once. The others leave with the last write that was handed over. */
+  /** Returns the messages that may be sent at once. The others are held until the last submitted write is durable. */
   hold(envelopes: readonly Envelope[]): readonly Envelope[] {
     if (envelopes.length === 0 || !this.isWriting) return envelopes
-    this.#waiting.push({ sequence: this.#handed, envelopes })
+    this.#waiting.push({ sequence: this.#submitted, envelopes })
     return []
   }
 
   /**
-   * All writes up to this one are durable. Returns the messages that may leave now. Messages of an earlier term are
-   * dropped: a later write in the same transaction may have truncated the entries that they confirm, and no current
-   * leader or candidate waits for them.
+   * Records that all writes up to `sequence` are durable, and returns the messages that may now be sent. Messages of an
+   * earlier term are dropped: a later write in the same transaction may have truncated the entries that they confirm,
+   * and no current leader or candidate waits for them.
    */
   durable(sequence: number): readonly Envelope[] {
-    assert(sequence <= this.#handed, 'only what was handed out becomes durable')
+    assert(sequence <= this.#submitted, 'only what was handed out becomes durable')
     this.#durable = Math.max(this.#durable, sequence)
     const count = this.#waiting.findIndex(waiting => waiting.sequence > this.#durable)
     return this.#waiting

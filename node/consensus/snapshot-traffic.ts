@@ -1,6 +1,6 @@
 /**
- * Takes snapshots of the state when due, sends them to slow peers, and receives them from the leader. Files are sent
- * piece by piece and stay open, because a newer snapshot may replace them meanwhile.
+ * Takes snapshots of the state when due, sends them to slow peers, and receives them from the leader. A file is sent in
+ * chunks and stays open throughout, because a newer snapshot may replace it meanwhile.
  */
 import assert from 'node:assert'
 import type { Input, SnapshotMetadata, SnapshotRead, SnapshotWrite } from '../../raft/index.ts'
@@ -19,7 +19,7 @@ export type SnapshotMessage =
   { readonly type: 'raft/DiskFailed'; readonly coreId: symbol; readonly thrown: unknown } | SettledMessage
 
 export type SettledMessage =
-  /** More of it is to be encoded. */
+  /** Continues encoding the snapshot in the next time slice. */
   | { readonly type: 'snapshot/Encode'; readonly coreId: symbol; readonly next: NextSnapshot }
   | {
       readonly type: 'snapshot/Taken'
@@ -42,11 +42,11 @@ export type SettledMessage =
       readonly thrown: unknown
     }
 
-/** A file that was not read for this long is closed. Only an unusable link needs longer for one piece. */
-const KEEP_MS = 10 * 60_000
-/** The pause after a failed snapshot. The disk may be full, and the log works without the snapshot. */
+/** A file that was not read for this long is closed. Only an unusable link needs longer for one chunk. */
+const IDLE_MS_MAX = 10 * 60_000
+/** The delay before a failed snapshot is retried. The disk may be full, and the log works without the snapshot. */
 const RETRY_MS = 30_000
-/** Limits a received snapshot, to protect the memory. */
+/** The size limit of a received snapshot, which is buffered in memory. */
 const RECEIVED_BYTES_MAX = 1024 * 1024 * 1024
 
 type Ctx = ActorContext<SnapshotMessage>
@@ -76,25 +76,28 @@ export class SnapshotTraffic {
     this.#encode(this.#applier.snapshot(), ctx)
   }
 
-  /** A large state takes a second, which would cost a leader its lead. */
+  /**
+   * Encodes in time slices. A large state takes a second, and blocking for that long would cost a leader its
+   * leadership.
+   */
   #encode(next: NextSnapshot, ctx: Ctx): void {
     const coreId = this.#coreId
-    const end = takeTurn(next.data, ctx)
-    if (end === null) return ctx.afterSending({ type: 'snapshot/Encode', coreId, next })
+    const encoded = takeTurn(next.data, ctx)
+    if (encoded === null) return ctx.afterSending({ type: 'snapshot/Encode', coreId, next })
     const { meta, trailing } = next
     const { index } = meta
     ctx.pipe(
-      this.#snapshotStore.save({ meta, data: end.result }),
+      this.#snapshotStore.save({ meta, data: encoded.result }),
       () => ({ type: 'snapshot/Taken', coreId, index, trailing }),
       thrown => ({ type: isFinal(thrown) ? 'raft/DiskFailed' : 'snapshot/NotTaken', coreId, thrown }),
     )
   }
 
-  /** The core needs bytes of a snapshot. `settled` returns them. */
+  /** Starts reading a chunk that the core requested. `settled` later turns the result into an input. */
   read(read: SnapshotRead, ctx: Ctx): void {
     const coreId = this.#coreId
     ctx.pipe(
-      this.#bytesOf(read, ctx.monotonicMs()),
+      this.#readChunk(read, ctx.monotonicMs()),
       bytes => ({ type: 'snapshot/Read', coreId, read, bytes }),
       thrown => {
         ctx.log.warn('a snapshot could not be read', { reason: messageOf(thrown) })
@@ -104,8 +107,8 @@ export class SnapshotTraffic {
   }
 
   /**
-   * Collects a chunk. After the last one, checks and saves the snapshot. Returns an input at once only if the snapshot
-   * has failed.
+   * Buffers a received chunk. After the last chunk, validates and saves the snapshot. Returns an input only if
+   * receiving has failed.
    */
   write({ snapshot, offset, data, isLast }: SnapshotWrite, ctx: Ctx): Input | null {
     const { index } = snapshot
@@ -119,10 +122,10 @@ export class SnapshotTraffic {
     incoming.bytes += data.byteLength
     if (!isLast) return null
     this.#incoming = null
-    return this.#keep({ meta: snapshot, data: joined(incoming.chunks, incoming.bytes) }, ctx)
+    return this.#save({ meta: snapshot, data: concat(incoming.chunks, incoming.bytes) }, ctx)
   }
 
-  /** The state of the snapshot that the core installs now. */
+  /** Returns the decoded state of the received snapshot that the core is installing. */
   takeReceived(index: number): State {
     const received = this.#received
     assert(received?.index === index, 'only a snapshot that was received and kept is installed')
@@ -130,7 +133,7 @@ export class SnapshotTraffic {
     return received.state
   }
 
-  /** A disk operation has ended. Returns the input for the core, if any. */
+  /** Handles a completed disk operation. Returns the input for the core, if any. */
   settled(message: SettledMessage, ctx: Ctx): Input | null {
     switch (message.type) {
       case 'snapshot/Encode':
@@ -146,7 +149,7 @@ export class SnapshotTraffic {
         ctx.log.warn('a snapshot could not be written', { reason: messageOf(message.thrown) })
         return null
       case 'snapshot/Read':
-        return answerOf(message.read, message.bytes)
+        return toReadInput(message.read, message.bytes)
       case 'snapshot/Kept':
         return { type: 'snapshotReceived', index: message.index }
       case 'snapshot/Lost':
@@ -157,21 +160,25 @@ export class SnapshotTraffic {
   }
 
   forgetUnused(nowMs: number): void {
-    for (const [key, { usedAtMs }] of this.#outgoing) if (nowMs - usedAtMs > KEEP_MS) this.#forget(key)
+    for (const [key, { usedAtMs }] of this.#outgoing)
+      if (nowMs - usedAtMs > IDLE_MS_MAX) this.#closeReader(key)
   }
 
-  /** The core has stopped, so all files are closed. */
+  /** Closes all files. Called when the core stops. */
   close(): void {
-    for (const key of this.#outgoing.keys()) this.#forget(key)
+    for (const key of this.#outgoing.keys()) this.#closeReader(key)
   }
 
-  #forget(key: string): void {
+  #closeReader(key: string): void {
     const outgoing = this.#outgoing.get(key)
     this.#outgoing.delete(key)
     void outgoing?.reader.then(reader => reader?.close()).catch(() => undefined)
   }
 
-  async #bytesOf({ snapshot, offset, bytesMax }: SnapshotRead, nowMs: number): Promise<SnapshotBytes | null> {
+  async #readChunk(
+    { snapshot, offset, bytesMax }: SnapshotRead,
+    nowMs: number,
+  ): Promise<SnapshotBytes | null> {
     const key = `${snapshot.term}/${snapshot.index}`
     const outgoing = this.#outgoing.get(key) ?? {
       reader: this.#snapshotStore.open(snapshot),
@@ -182,15 +189,15 @@ export class SnapshotTraffic {
     try {
       const reader = await outgoing.reader
       if (reader !== null) return await reader.read(offset, bytesMax)
-      this.#forget(key)
+      this.#closeReader(key)
       return null
     } catch (thrown) {
-      this.#forget(key)
+      this.#closeReader(key)
       throw thrown
     }
   }
 
-  #keep(snapshot: StoredSnapshot, ctx: Ctx): Input | null {
+  #save(snapshot: StoredSnapshot, ctx: Ctx): Input | null {
     const coreId = this.#coreId
     const { index } = snapshot.meta
     try {
@@ -213,13 +220,13 @@ export class SnapshotTraffic {
   }
 }
 
-const answerOf = ({ to, snapshot, offset }: SnapshotRead, bytes: SnapshotBytes | null): Input =>
+const toReadInput = ({ to, snapshot, offset }: SnapshotRead, bytes: SnapshotBytes | null): Input =>
   bytes === null
     ? { type: 'snapshotReadFailed', to, index: snapshot.index }
     : { type: 'snapshotBytes', to, index: snapshot.index, offset, ...bytes }
 
-/** Releases each chunk as soon as it is copied. */
-const joined = (chunks: Uint8Array[], bytes: number): Uint8Array => {
+/** Concatenates the chunks, and releases each one as soon as it is copied. */
+const concat = (chunks: Uint8Array[], bytes: number): Uint8Array => {
   const whole = new Uint8Array(bytes)
   let at = 0
   for (let chunk = chunks.shift(); chunk !== undefined; chunk = chunks.shift()) {

@@ -22,7 +22,7 @@ const TEMPORARY = /^snapshot-(?:e\d+-)?\d+-\d+\.tmp$/
 
 export const openSnapshots = (options: { readonly directory: string; readonly log: Log }): SnapshotStore => {
   const { directory, log } = options
-  /** Calls run one after another, so that a load never sees a half-finished cleanup. */
+  /** Serializes all calls, so that a load never sees a half-finished cleanup. */
   let last: Promise<unknown> = Promise.resolve()
   /** Set after a failed fsync. The content of the disk is then unknown, and all further calls fail. */
   let broken: Failure | null = null
@@ -96,7 +96,7 @@ const saveOne = async (directory: string, snapshot: StoredSnapshot): Promise<voi
     await rm(join(directory, old), { force: true })
 }
 
-/** Several readers may share a file. Files never change, and a deleted one stays readable while it is open. */
+/** Several readers may share a file, because files are immutable and a deleted file stays readable while it is open. */
 const openOne = async (directory: string, meta: SnapshotMetadata, log: Log): Promise<SnapshotFile | null> => {
   const name = fileName(meta)
   try {

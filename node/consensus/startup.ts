@@ -12,12 +12,12 @@ import type { LogStore, LogWrite, SnapshotStore, StoredSnapshot } from './storag
 
 export type Startup = {
   readonly saved: SavedState
-  /** The content of `saved.snapshot`. Null: the state machine starts empty. */
+  /** The content of `saved.snapshot`. Null if the state machine starts empty. */
   readonly snapshot: StoredSnapshot | null
 }
 
 export type Choice = Startup & {
-  /** The log is older than the snapshot. The installation must be finished on disk first. */
+  /** True if the snapshot supersedes the stored log. Its installation must then be completed on disk first. */
   readonly mustReset: boolean
 }
 
@@ -30,7 +30,7 @@ export const loadStartup = async (options: {
   readonly bootstrap: boolean
   readonly logStore: LogStore
   readonly snapshotStore: SnapshotStore
-  /** The disk was full. It must accept a write before the node continues. */
+  /** True after the disk was full. A write must then succeed before the node continues. */
   readonly mustWrite: boolean
 }): Promise<Startup> => {
   const stored = await options.logStore.load()
@@ -50,23 +50,22 @@ export const loadStartup = async (options: {
 const NOTHING: LogWrite = { hardState: null, snapshot: null, truncateFrom: null, entries: [], compact: null }
 
 /**
- * Chooses the newest intact snapshot.
- *
- * - Newer than the log's record: it was saved just before a crash. If the log holds its last entry with the same term,
- *   the log continues after it. Otherwise it came from the leader and replaces the log.
- * - Older than the record: the recorded one is damaged. The older one serves if the log reaches back to it. A log from
- *   entry 1 needs none.
- * - Of a newer epoch: a crash interrupted a recovery, which is finished now.
- * - Of an older epoch: a recovery left it behind, and it is ignored.
+ * Chooses the newest intact snapshot file. Compared with the snapshot that the log records, the file may be:
+ * - Newer: it was saved just before a crash. If the log holds its last entry with the same term, the log continues
+ *   after it. Otherwise it came from the leader and replaces the log.
+ * - Older: the recorded snapshot is damaged. The older one is usable if the log reaches back to it. A log that starts
+ *   at entry 1 needs no snapshot.
+ * - From a newer epoch: a crash interrupted a cluster recovery, which is now completed.
+ * - From an older epoch: it predates a recovery, and is ignored.
  */
 export const chooseStart = (stored: SavedState, all: readonly StoredSnapshot[]): Choice => {
   const orderOf = ({ meta }: StoredSnapshot) =>
     compareEpochs(epochOf(meta.configuration), epochOf(stored.snapshot?.configuration))
-  const refounded = all.find(one => orderOf(one) === 'newer')
-  if (refounded !== undefined)
+  const recovered = all.find(one => orderOf(one) === 'newer')
+  if (recovered !== undefined)
     return {
-      saved: recoveredState(refounded.meta, stored.hardState.term),
-      snapshot: refounded,
+      saved: recoveredState(recovered.meta, stored.hardState.term),
+      snapshot: recovered,
       mustReset: true,
     }
   const snapshots = all.filter(one => orderOf(one) === 'same')
@@ -85,7 +84,8 @@ export const chooseStart = (stored: SavedState, all: readonly StoredSnapshot[]):
   const commit = Math.max(stored.hardState.commit, recordedIndex, found?.meta.index ?? 0)
   const saved = {
     hardState: { ...stored.hardState, commit },
-    // A node that entered an epoch but has none of its entries yet knows only the epoch.
+    // A node that has entered a new epoch but has no entries yet keeps its placeholder snapshot, which records only the
+    // epoch.
     snapshot: found?.meta ?? (recordedIndex === 0 ? stored.snapshot : null),
     entries: stored.entries,
   }
@@ -95,7 +95,10 @@ export const chooseStart = (stored: SavedState, all: readonly StoredSnapshot[]):
 const holds = (stored: SavedState, { meta }: StoredSnapshot): boolean =>
   stored.entries.some(entry => entry.index === meta.index && entry.term === meta.term)
 
-/** A node that knows a term, even from a snapshot, is in that term. It has not voted in it. */
+/**
+ * The saved state after installing a snapshot. If the snapshot's term is newer, the node adopts that term and clears
+ * its vote.
+ */
 const installed = ({ hardState }: SavedState, { meta }: StoredSnapshot): SavedState => ({
   hardState: {
     term: Math.max(hardState.term, meta.term),

@@ -13,8 +13,8 @@ export type LogWrite = Omit<Persist, 'sequence'>
  */
 export type LogStore = {
   /**
-   * Reads everything written so far, including waiting writes, and verifies checksums. Null if nothing was ever
-   * written. An interrupted write at the end that was never acknowledged is cut off. Other damage throws
+   * Reads everything written so far, including queued writes, and verifies checksums. Returns null if nothing was ever
+   * written. A torn write at the end that was never acknowledged is truncated. Any other corruption throws
    * E_DISK_DAMAGED.
    */
   load(): Promise<SavedState | null>
@@ -23,7 +23,7 @@ export type LogStore = {
    * failure, all later writes fail until `load` succeeds.
    */
   write(write: LogWrite): Promise<void>
-  /** Finishes the waiting writes first. Later calls fail. Idempotent. */
+  /** Completes the queued writes, then closes the store. Later calls fail. Idempotent. */
   close(): Promise<void>
 }
 
@@ -31,9 +31,9 @@ export type StoredSnapshot = { readonly meta: SnapshotMetadata; readonly data: U
 
 export type SnapshotBytes = { readonly data: Uint8Array; readonly isLast: boolean }
 
-/** Reads one snapshot piece by piece. It stays readable after newer ones have replaced it. */
+/** Reads one snapshot in chunks. The snapshot stays readable after newer ones have replaced it. */
 export type SnapshotReader = {
-  /** Reads at most `bytesMax` bytes from `offset`. It may return fewer. Rejects if they are damaged. */
+  /** Reads at most `bytesMax` bytes from `offset`, and may return fewer. Rejects if the data is corrupt. */
   read(offset: number, bytesMax: number): Promise<SnapshotBytes>
   close(): Promise<void>
 }
@@ -47,10 +47,13 @@ export type SnapshotStore = {
   open(meta: SnapshotMetadata): Promise<SnapshotReader | null>
 }
 
-/** The newest snapshot and a reserve in case it is damaged. The log keeps the entries since the older one. */
+/**
+ * The newest snapshot is retained, and one fallback in case it is damaged. The log retains the entries since the
+ * fallback.
+ */
 export const SNAPSHOTS_KEPT = 2
 
-/** Newest first. Snapshots of an older epoch are older, whatever their index. */
+/** Sorts snapshots newest first. The epoch takes precedence over the index. */
 export const byAge = (left: SnapshotMetadata, right: SnapshotMetadata): number =>
   epochOf(right.configuration).number - epochOf(left.configuration).number ||
   right.index - left.index ||

@@ -1,4 +1,7 @@
-/** The node's replica of the state: applies entries in order, keeps the recent row changes, tells subscribers. Written by the raft actor alone. */
+/**
+ * The node's replica of the state machine: applies entries in order, records recent row changes, and notifies
+ * subscribers. Only the raft actor writes to it.
+ */
 import assert from 'node:assert'
 import type { Entry } from '../../raft/index.ts'
 import {
@@ -27,24 +30,24 @@ export type RequestResult = { readonly requestId: string; readonly outcome: Outc
 export type Store = {
   state(): State
   subscribe(listener: (change: StateUpdate) => void): () => void
-  /** Another object after a snapshot was installed. */
+  /** The recent row changes. Installing a snapshot replaces the returned object. */
   changes(): ChangeLog
-  /** Equal on all nodes at the same index. Walks the whole state. */
+  /** A hash of the state, equal on all nodes at the same index. Computing it walks the whole state. */
   digest(): string
 }
 
 export type WritableStore = Store & {
-  /** Applies entries that follow the state's index; older ones are skipped. Tells subscribers once. */
+  /** Applies the entries after the state's index, and skips older ones. Notifies subscribers once. */
   applyAll(entries: readonly Entry[]): readonly RequestResult[]
-  /** The state as bytes, as of `state().index`. */
+  /** Serializes the state as of `state().index`. */
   encoded(): Uint8Array
-  /** The same in steps. Entries may be applied meanwhile. */
+  /** Like `encoded`, but in steps. Entries may be applied between the steps. */
   encoding(): Steps<Uint8Array>
-  /** Continues from another state. The row changes that led to it are not known. */
+  /** Replaces the state, and starts an empty change log. */
   replace(state: State): void
 }
 
-/** Throws when the bytes are no snapshot of this format. */
+/** Throws if the bytes are not a snapshot in a known format. */
 export const decodeState = (data: Uint8Array): State => restoreState(decode(data))
 
 export const createStore = (log: Log): WritableStore => {
@@ -52,7 +55,7 @@ export const createStore = (log: Log): WritableStore => {
   let changes = new ChangeLog(1)
   const listeners = new Set<(change: StateUpdate) => void>()
 
-  const tell = (): void => {
+  const notify = (): void => {
     for (const listener of [...listeners]) {
       try {
         listener({ state })
@@ -99,7 +102,7 @@ export const createStore = (log: Log): WritableStore => {
           entry.data.byteLength,
         )
       }
-      tell()
+      notify()
       return settled
     },
     encoded: () => encode(snapshotOf(state)),
@@ -107,7 +110,7 @@ export const createStore = (log: Log): WritableStore => {
     replace(next) {
       state = next
       changes = new ChangeLog(next.index + 1)
-      tell()
+      notify()
     },
   }
 }

@@ -9,15 +9,15 @@ import type { ProposeReply, RaftMessage, ReadReply } from './raft-protocol.ts'
 import type { RequestResult, Store } from './store.ts'
 
 export type SubmitSettings = {
-  /** Pending requests on this node. Further ones are refused with E_BUSY. */
+  /** The maximum number of pending requests on this node. Further ones are rejected with E_BUSY. */
   readonly pendingMax: number
-  /** The pause before a refused or failed attempt is repeated. */
+  /** The delay before a rejected or failed attempt is retried. */
   readonly retryMs: number
-  /** An attempt is repeated after this time without an answer, or if the accepted entry is not applied. */
+  /** The timeout of one attempt. The request is retried if it is not applied by then. */
   readonly attemptMs: number
-  /** After this time without a leader, there is no quorum on this side. */
+  /** After this long without a leader, this node assumes that it cannot reach a quorum. */
   readonly leaderlessMs: number
-  /** Each request waits at least this long before it fails without a quorum. */
+  /** The minimum time that a request waits before it fails for lack of a quorum. */
   readonly patienceMs: number
 }
 
@@ -25,11 +25,11 @@ export type SubmitDeps = {
   readonly self: PeerId
   readonly settings: SubmitSettings
   /** Returns false if the message was dropped. */
-  readonly send: (to: PeerId, ask: ProposeRequest) => boolean
+  readonly send: (to: PeerId, request: ProposeRequest) => boolean
   readonly raft: ActorRef<RaftMessage>
   readonly once: ProposeOnce
   readonly store: Pick<Store, 'state'>
-  /** The leader known to the raft actor. Read at the start. Changes come as messages. */
+  /** The leader known to the raft actor. Read once at the start. Later changes arrive as messages. */
   readonly leader: () => PeerId | null
   /** Whether this node was ever part of a configuration. */
   readonly hasConfiguration: () => boolean
@@ -52,14 +52,14 @@ export type SubmitMessage =
   | { readonly type: 'submit/LeaderChanged'; readonly leader: PeerId | null; readonly term: number }
   /** The connection closed, and requests in flight may be lost. */
   | { readonly type: 'submit/PeerGone'; readonly peer: PeerId }
-  /** The leader's answer to one attempt. A leader on another node answers only if it refuses. */
+  /** The leader's response to one attempt. A remote leader responds only to reject. */
   | {
       readonly type: 'submit/Answered'
       readonly key: string
       readonly attempt: number
       readonly reply: ProposeReply
     }
-  /** The disk failed, so all requests are refused. Null: it works again. */
+  /** The disk failed, so all requests are rejected. `failure` is null once the disk works again. */
   | { readonly type: 'submit/Fatal'; readonly failure: Failure | null }
   | Private
 

@@ -1,7 +1,7 @@
 /**
- * Completes each command and each read barrier submitted on this node. It asks the leader, and asks again under the
- * same request id when the leader changes or a connection breaks. It answers once the entry is applied here. If there
- * is no quorum, it fails early instead of at a long deadline.
+ * Drives each command and read barrier submitted on this node to completion. It forwards the request to the leader, and
+ * retries under the same request id when the leader changes or a connection breaks. It responds once the entry is
+ * applied locally. Without a quorum it fails fast instead of waiting for a long deadline.
  */
 import type { Outcome } from '../../scheduler/index.ts'
 import type { ActorContext, Behavior } from '../actor/actor.ts'
@@ -25,12 +25,12 @@ type Pending = {
     resolve(value: Outcome | number): void
     reject(failure: Failure): void
   }[]
-  /** Answers to earlier attempts are ignored. */
+  /** The number of the current attempt. Responses to earlier attempts are ignored. */
   attempt: number
-  /** A leader may have accepted it. Its result is unknown until it is applied. */
+  /** True if a leader may have accepted the request. The result is then unknown until the request is applied. */
   wasSent: boolean
   isWaitingForLeader: boolean
-  /** When to check it again. */
+  /** When the request is next retried or checked. */
   wakeAtMs: number
 }
 
@@ -43,7 +43,7 @@ class SubmitActor implements Behavior<SubmitMessage> {
   #leaderlessSinceMs = 0
   #fatal: Failure | null = null
   #readCount = 0
-  /** When the timer fires. It may be too early, never too late. */
+  /** When the shared timer fires. It may be earlier than needed, but never later. */
   #alarmAtMs = Number.POSITIVE_INFINITY
   #cancelAlarm: () => void = () => undefined
 
@@ -86,7 +86,7 @@ class SubmitActor implements Behavior<SubmitMessage> {
       case 'submit/Wake':
         return this.#wake(ctx)
       default:
-        return this.#continue(message, ctx)
+        return this.#onResponse(message, ctx)
     }
   }
 
@@ -101,7 +101,7 @@ class SubmitActor implements Behavior<SubmitMessage> {
     )
   }
 
-  /** A second caller with the same request id waits for the same attempts. */
+  /** Single-flight by request id: a second caller with the same id waits for the same attempts. */
   #wait(key: string, work: Work, waiter: Waiter<Outcome | number>, ctx: ActorContext<SubmitMessage>): void {
     if (this.#fatal !== null) return waiter.reject(this.#fatal)
     const known = this.#pending.get(key)
@@ -128,7 +128,7 @@ class SubmitActor implements Behavior<SubmitMessage> {
   }
 
   #attempt(pending: Pending, ctx: ActorContext<SubmitMessage>): void {
-    // The entry may have arrived in a snapshot, which reports no results.
+    // The entry may have been applied through a snapshot, which does not notify waiting requests.
     if (this.#settleFromState(pending)) return
     const { key, work } = pending
     const attempt = ++pending.attempt
@@ -150,8 +150,8 @@ class SubmitActor implements Behavior<SubmitMessage> {
       this.#again(pending, ctx)
   }
 
-  /** Handles the answer to one attempt. */
-  #continue(
+  /** Handles the response to one attempt. */
+  #onResponse(
     message: Extract<SubmitMessage, { type: 'submit/Answered' | 'submit/ReadAnswered' }>,
     ctx: ActorContext<SubmitMessage>,
   ): void {
@@ -159,7 +159,7 @@ class SubmitActor implements Behavior<SubmitMessage> {
     if (pending === undefined || pending.attempt !== message.attempt) return
     switch (message.type) {
       case 'submit/Answered':
-        return this.#answered(pending, message.reply, ctx)
+        return this.#onProposeReply(pending, message.reply, ctx)
       case 'submit/ReadAnswered':
         if (message.reply.type === 'granted') return this.#resolve(pending, message.reply.index)
         if (message.reply.reason === 'busy') return this.#reject(pending, busy('too many pending reads'))
@@ -167,7 +167,7 @@ class SubmitActor implements Behavior<SubmitMessage> {
     }
   }
 
-  #answered(pending: Pending, reply: ProposeReply, ctx: ActorContext<SubmitMessage>): void {
+  #onProposeReply(pending: Pending, reply: ProposeReply, ctx: ActorContext<SubmitMessage>): void {
     if (reply.type === 'accepted') {
       const { index } = this.#deps.store.state()
       // The index is applied, but the request is not: another leader replaced the entry.
@@ -197,7 +197,7 @@ class SubmitActor implements Behavior<SubmitMessage> {
     return outcome !== undefined
   }
 
-  /** Repeats the request after a pause. Late answers to earlier attempts are ignored. */
+  /** Retries the request after a jittered delay. Late responses to earlier attempts are ignored. */
   #again(pending: Pending, ctx: ActorContext<SubmitMessage>): void {
     pending.attempt += 1
     pending.isWaitingForLeader = false
@@ -234,7 +234,10 @@ class SubmitActor implements Behavior<SubmitMessage> {
     this.#setAlarm(nextMs, ctx)
   }
 
-  /** The new leader may lack what the old one accepted. The request id makes it safe to ask again. */
+  /**
+   * Retries all requests, because the new leader may lack entries that the old one accepted. The request id makes
+   * retries idempotent.
+   */
   #leaderChanged(leader: PeerId | null, ctx: ActorContext<SubmitMessage>): void {
     if (leader === null && this.#leader !== null) this.#leaderlessSinceMs = ctx.monotonicMs()
     this.#leader = leader
@@ -263,11 +266,11 @@ class SubmitActor implements Behavior<SubmitMessage> {
   }
 
   #expire(pending: Pending, nowMs: number): void {
-    const late = pending.waiters.filter(({ expiresAtMs }) => expiresAtMs <= nowMs)
-    if (late.length === 0) return
+    const expired = pending.waiters.filter(({ expiresAtMs }) => expiresAtMs <= nowMs)
+    if (expired.length === 0) return
     pending.waiters = pending.waiters.filter(({ expiresAtMs }) => expiresAtMs > nowMs)
-    if (pending.waiters.length === 0) this.#end(pending)
-    for (const { reject } of late) {
+    if (pending.waiters.length === 0) this.#remove(pending)
+    for (const { reject } of expired) {
       if (this.#leader !== null) reject(timedOut(pending.wasSent))
       else reject(this.#deps.hasConfiguration() ? noQuorum(pending.wasSent) : noLeader())
     }
@@ -279,14 +282,14 @@ class SubmitActor implements Behavior<SubmitMessage> {
   }
 
   #resolve(pending: Pending, value: Outcome | number): void {
-    for (const waiter of this.#end(pending)) waiter.resolve(value)
+    for (const waiter of this.#remove(pending)) waiter.resolve(value)
   }
 
   #reject(pending: Pending, failure: Failure): void {
-    for (const waiter of this.#end(pending)) waiter.reject(failure)
+    for (const waiter of this.#remove(pending)) waiter.reject(failure)
   }
 
-  #end(pending: Pending) {
+  #remove(pending: Pending) {
     this.#pending.delete(pending.key)
     const { waiters } = pending
     pending.waiters = []

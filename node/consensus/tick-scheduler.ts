@@ -1,7 +1,7 @@
 /**
- * Schedules the core's ticks. A wake-up costs the process more than a tick. So an idle node sleeps through ticks that
- * only count time, and delivers them with the next one that matters, or before any other input. Without this, a node of
- * an idle cluster of five uses 1.7 % of a core instead of 0.7 % (raft/README.md).
+ * Schedules the ticks of the Raft core. Waking the process costs more than a tick. So an idle node sleeps through ticks
+ * that only advance counters, and delivers them with the next tick that has an effect, or before any other input.
+ * Without this, a node of an idle five-node cluster uses 1.7 % of a CPU core instead of 0.7 % (raft/README.md).
  */
 
 /** Timers have a resolution of 1 ms and may fire this much early. */
@@ -18,7 +18,7 @@ export class TickScheduler {
   #tickedMs: number | null = null
   /** How many ticks the next wake-up delivers. */
   #awaited = 1
-  /** Null while no timer runs. */
+  /** When the timer fires. Null while no timer is set. */
   #wakesMs: number | null = null
   #cancel: () => void = () => undefined
 
@@ -27,8 +27,8 @@ export class TickScheduler {
   }
 
   /**
-   * Returns when each tick was due that the core must get now. After a stall, there are no more than planned, because
-   * messages of the leader may still wait in a queue.
+   * Returns the due times of the ticks to deliver now. After a stall it returns no more ticks than were planned,
+   * because messages from the leader may still be queued.
    */
   pass(nowMs: number): readonly number[] {
     const sinceMs = this.#tickedMs ?? nowMs
@@ -39,7 +39,7 @@ export class TickScheduler {
     return Array.from({ length: count }, (_, position) => sinceMs + (position + 1) * this.#tickMs)
   }
 
-  /** The timer has fired. */
+  /** Records that the timer has fired. */
   woke(): void {
     this.#wakesMs = null
   }

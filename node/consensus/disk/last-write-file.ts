@@ -1,13 +1,14 @@
 /**
- * The file `raft.tail` holds the number of the last committed transaction. It is written after each commit, before the
- * commit is reported. It is exact as long as the machine runs, even if the process is killed. After a power cut it may
- * be too low, because it is synced only when the log is idle. It distinguishes an interrupted write from a lost one.
+ * The file `raft.tail` holds the sequence number of the last committed SQLite transaction, which distinguishes a torn
+ * write from a lost one. It is written after each commit, before the commit is acknowledged. It is exact as long as the
+ * machine stays up, even if the process is killed. After a power loss it may be too low, because it is synced only when
+ * the log is idle.
  */
 import { closeSync, fdatasyncSync, openSync, readSync, writeFileSync, writeSync } from 'node:fs'
 import { crc32 } from 'node:zlib'
 
 export type LastWriteFile = {
-  /** Null if the file is unreadable. Then it proves nothing. */
+  /** Returns the sequence number, or null if the file is corrupt and so proves nothing. */
   read(): number | null
   write(sequence: number): void
   /** Syncs the file if it has changed. Called when the log is idle. */
@@ -18,10 +19,10 @@ export type LastWriteFile = {
 }
 
 const FORMAT = 2
-/** Format, number, and a CRC of both. */
+/** The layout: format version, sequence number, and a CRC of both. */
 const BYTES = 1 + 8 + 4
-/** The first format: number and CRC. */
-const FIRST_BYTES = 8 + 4
+/** The size of format 1, which has only the sequence number and a CRC. */
+const V1_BYTES = 8 + 4
 
 export const openLastWriteFile = (path: string): LastWriteFile => {
   closeSync(openSync(path, 'a', 0o600))
@@ -56,10 +57,10 @@ const encodeLastWrite = (sequence: number): Buffer => {
   return bytes
 }
 
-/** A new file is empty, which means no transaction. */
+/** A new file is empty, and decodes as 0 (no transaction yet). */
 const decodeLastWrite = (bytes: Buffer): number | null => {
   if (bytes.byteLength === 0) return 0
-  if (bytes.byteLength === FIRST_BYTES)
+  if (bytes.byteLength === V1_BYTES)
     return crc32(bytes.subarray(0, 8)) === bytes.readUInt32BE(8) ? bytes.readDoubleBE(0) : null
   if (bytes.byteLength !== BYTES || bytes[0] !== FORMAT) return null
   return crc32(bytes.subarray(0, 9)) === bytes.readUInt32BE(9) ? bytes.readDoubleBE(1) : null

@@ -4,7 +4,7 @@
  *
  * The rows have checksums (log-tables.ts), and each transaction has a number. If `raft.tail` has a higher number than
  * the database, acknowledged writes were lost. The write-ahead log is checked before SQLite opens it (wal-check.ts). So
- * only one kind of damage is repaired: an interrupted transaction at the very end, which `raft.tail` does not know. All
+ * only one kind of damage is repaired: an interrupted transaction at the very end, which is not in `raft.tail`. All
  * other damage stops the node.
  *
  * While SQLite has `raft.db` open, nothing else in this process may open it, not even to read. Closing any descriptor
@@ -40,7 +40,7 @@ import {
 } from './log-tables.ts'
 import { inspectWal } from './wal-check.ts'
 
-/** Damage that SQLite itself does not detect. */
+/** Corruption that SQLite itself does not detect. */
 export class DiskDamage extends Error {
   readonly error: DiskError
   constructor(path: string, what: string) {
@@ -49,15 +49,15 @@ export class DiskDamage extends Error {
   }
 }
 
-/** `notes`: what was found and repaired, for the log. */
+/** `notes` describes what was found and repaired, for the node's log output. */
 export type LoadedLog = { readonly saved: SavedState | null; readonly notes: readonly string[] }
 
 export type LogDatabase = {
   readonly path: string
   load(): LoadedLog
-  /** Carries out all writes with one transaction and one fsync. */
+  /** Performs all writes in one transaction with one fsync. */
   write(writes: readonly LogWrite[]): void
-  /** One small step of maintenance. Returns true if there is more to do. */
+  /** Runs one short step of deletion, vacuuming or checkpointing. Returns true if there is more to do. */
   maintain(): boolean
   /** Copies the files durably into an existing directory. */
   copyTo(directory: string): void
@@ -65,7 +65,7 @@ export type LogDatabase = {
 }
 
 const PAGE_BYTES = 4096
-/** SQLite's number for this mode of `auto_vacuum`. */
+/** The value of `PRAGMA auto_vacuum` for incremental mode. */
 const INCREMENTAL = 2
 /** Beyond this size, the write-ahead log is checkpointed even under load. */
 const WAL_BYTES_MAX = 16 * 1024 * 1024
@@ -73,7 +73,7 @@ const WAL_BYTES_MAX = 16 * 1024 * 1024
 const SLICE_ROWS = 2_000
 const SLICE_PAGES = 512
 
-/** Creates the file with the right mode. SQLite gives its other files the same mode. An existing file is not opened. */
+/** Creates the file with mode 0600, which SQLite copies to its other files. An existing file is not opened. */
 const createPrivately = (path: string): void => {
   if (!existsSync(path)) closeSync(openSync(path, 'wx', 0o600))
 }
@@ -84,7 +84,7 @@ const openFile = (path: string): DatabaseSync => {
   // The exclusive mode must come first. Then SQLite needs no shared-memory file, which it could not create on a full
   // disk.
   file.exec('PRAGMA locking_mode = EXCLUSIVE; PRAGMA page_size = 4096')
-  // Setting it is a write, even to the value that it has. A full disk must not keep the log from being read.
+  // Setting `auto_vacuum` is a write even if the value is unchanged, and the log must stay readable on a full disk.
   if (file.prepare('PRAGMA auto_vacuum').get()?.auto_vacuum !== INCREMENTAL)
     file.exec(`PRAGMA auto_vacuum = ${INCREMENTAL}`)
   file.exec('PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA wal_autocheckpoint = 0')
@@ -107,7 +107,7 @@ export const openLogDatabase = (options: {
   let opened: Opened | null = null
   let summary = EMPTY
 
-  /** What SQLite will cut from the write-ahead log, for the log. */
+  /** Describes the torn tail that SQLite will drop from the write-ahead log. The next `load` returns these notes. */
   let notes: readonly string[] = []
 
   const open = (): Opened => {
@@ -145,19 +145,19 @@ export const openLogDatabase = (options: {
 
   const write = (writes: readonly LogWrite[]): void => {
     const { file, run, lastWrite } = open()
-    // Before the transaction: if the checkpoint fails, nothing has been written.
+    // Checkpoint before the transaction, so that nothing has been written if the checkpoint fails.
     if (walBytes(path) > WAL_BYTES_MAX) file.exec('PRAGMA wal_checkpoint(TRUNCATE)')
     const before = summary
     file.exec('BEGIN IMMEDIATE')
     try {
-      for (const one of writes) summary = carryOut(run, summary, one)
+      for (const next of writes) summary = carryOut(run, summary, next)
       summary = { ...summary, sequence: before.sequence + 1 }
       const body = JSON.stringify(summary)
       run.putSummary.run(body, crc32(body))
       file.exec('COMMIT')
     } catch (thrown) {
       summary = before
-      // SQLite rolls back by itself after some errors.
+      // SQLite rolls back automatically after some errors.
       if (file.isTransaction) file.exec('ROLLBACK')
       throw thrown
     }
@@ -207,7 +207,7 @@ export const openLogDatabase = (options: {
 
 const LAST_WRITE_UNREADABLE = 'raft.tail is unreadable; the next write replaces it'
 
-/** Checks the files before SQLite opens them, because opening removes the evidence. */
+/** Checks the write-ahead log before SQLite opens it, because opening destroys the evidence of corruption. */
 const checkWal = (path: string): readonly string[] => {
   const wal = `${path}-wal`
   if (walBytes(path) === 0) return []
@@ -220,8 +220,8 @@ const checkWal = (path: string): readonly string[] => {
     case 'torn':
       return [`raft.db-wal ended with an interrupted write at byte ${end.atByte}, which was cut off`]
     case 'damaged': {
-      const place = end.frame === 0 ? 'its header' : `frame ${end.frame} of ${end.frames}`
-      throw new DiskDamage(wal, `${place} is damaged, and later writes follow it`)
+      const location = end.frame === 0 ? 'its header' : `frame ${end.frame} of ${end.frames}`
+      throw new DiskDamage(wal, `${location} is damaged, and later writes follow it`)
     }
   }
 }

@@ -1,23 +1,23 @@
 /**
- * The two tables of the log's database. The CRC of each entry continues the one before it. A summary row holds the hard state, the
- * snapshot, the first and last index and the last CRC. The caller writes it in the same transaction as the entries.
+ * The two SQLite tables of the Raft log. Entry CRCs are chained: each is seeded with the previous one. A summary row
+ * holds the hard state, the snapshot metadata, the first and last index and the last CRC. The caller writes that row in
+ * the same transaction as the entries.
  */
 import type { DatabaseSync } from 'node:sqlite'
 import { crc32 } from 'node:zlib'
-import type { Configuration, Entry, HardState, SnapshotMetadata } from '../../../raft/index.ts'
-import { decode, encode } from '../../encoding/codec.ts'
+import type { Entry, HardState, SnapshotMetadata } from '../../../raft/index.ts'
 import type { LogWrite } from '../storage.ts'
+import { contentOf, entryOf, KINDS } from './packed-entries.ts'
 
 const FORMAT = 1
 
-/** The summary row. */
 type Summary = {
   readonly format: number
   readonly sequence: number
   readonly hardState: HardState
   readonly snapshot: SnapshotMetadata | null
   readonly firstIndex: number
-  /** CRC of the entry before the first one, where the chain starts. */
+  /** The CRC of the entry before `firstIndex`, which seeds the chain. */
   readonly baseCrc: number
   readonly lastIndex: number
   readonly lastCrc: number
@@ -34,31 +34,14 @@ export const EMPTY: Summary = {
   lastCrc: 0,
 }
 
-const KINDS = ['normal', 'configuration', 'noop'] as const
-
 type Row = { readonly idx: number; readonly term: number; readonly kind: number; readonly data: Uint8Array }
-
-const NO_BYTES = new Uint8Array(0)
 
 const rowOf = (entry: Entry): Row => ({
   idx: entry.index,
   term: entry.term,
   kind: KINDS.indexOf(entry.type),
-  data:
-    entry.type === 'normal'
-      ? entry.data
-      : entry.type === 'configuration'
-        ? encode(entry.configuration)
-        : NO_BYTES,
+  data: contentOf(entry),
 })
-
-const entryOf = ({ idx: index, term, kind, data }: Row): Entry => {
-  const type = KINDS[kind]
-  if (type === 'normal') return { type, index, term, data }
-  // The CRC is correct, so these bytes were written by `rowOf`.
-  if (type === 'configuration') return { type, index, term, configuration: decode(data) as Configuration }
-  return { type: 'noop', index, term }
-}
 
 const chainedCrc = (row: Row, previous: number): number => {
   const head = Buffer.alloc(17)
@@ -115,7 +98,7 @@ export const readEntries = (
     if (row.idx !== expected) throw damage(`entry ${expected} is missing`)
     crc = chainedCrc(row, crc)
     if (crc !== row.crc) throw damage(`entry ${row.idx} has a wrong checksum`)
-    entries.push(entryOf(row))
+    entries.push(entryOf(KINDS[row.kind], { index: row.idx, term: row.term, content: row.data }))
   }
   if (summary.firstIndex + entries.length - 1 !== summary.lastIndex || crc !== summary.lastCrc)
     throw damage(`the log does not end with entry ${summary.lastIndex}`)

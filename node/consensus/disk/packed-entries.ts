@@ -1,18 +1,19 @@
 /**
- * Packs entries into two buffers for the worker thread. Buffers are transferred. A message with separate entries would
- * be cloned value by value, together with the larger buffers they are parts of.
+ * Packs Raft entries into two buffers, which `postMessage` transfers to the SQLite worker without copying. Separate
+ * entries would be cloned one by one, each together with the larger buffer that it is a view of.
  */
 import type { Configuration, Entry } from '../../../raft/index.ts'
 import { decode, encode } from '../../encoding/codec.ts'
 
 export type PackedEntries = {
-  /** Index, term, position in KINDS and length in bytes of each entry. */
+  /** Four numbers per entry: index, term, position in KINDS, and length in bytes. */
   readonly heads: Float64Array<ArrayBuffer>
-  /** The content of the entries, one after another. */
+  /** The concatenated payloads of the entries. */
   readonly bytes: Uint8Array<ArrayBuffer>
 }
 
-const KINDS = ['normal', 'configuration', 'noop'] as const
+/** The entry types. Their positions are also stored on disk (log-tables.ts), so the order must not change. */
+export const KINDS = ['normal', 'configuration', 'noop'] as const
 const HEAD_LENGTH = 4
 const NO_BYTES = new Uint8Array(0)
 
@@ -42,20 +43,20 @@ export const unpackEntries = ({ heads, bytes }: PackedEntries): readonly Entry[]
   return entries
 }
 
-/** The transfer list of the message. */
+/** The transfer list for `postMessage`. */
 export const buffersOf = ({ heads, bytes }: PackedEntries): readonly ArrayBuffer[] => [
   heads.buffer,
   bytes.buffer,
 ]
 
-const contentOf = (entry: Entry): Uint8Array => {
+export const contentOf = (entry: Entry): Uint8Array => {
   if (entry.type === 'normal') return entry.data
   return entry.type === 'configuration' ? encode(entry.configuration) : NO_BYTES
 }
 
 type Parts = { readonly index: number; readonly term: number; readonly content: Uint8Array }
 
-const entryOf = (type: Entry['type'] | undefined, { index, term, content }: Parts): Entry => {
+export const entryOf = (type: Entry['type'] | undefined, { index, term, content }: Parts): Entry => {
   if (type === 'normal') return { type, index, term, data: content }
   if (type === 'configuration') return { type, index, term, configuration: decode(content) as Configuration }
   return { type: 'noop', index, term }

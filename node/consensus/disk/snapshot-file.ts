@@ -1,7 +1,7 @@
 /**
- * A snapshot file: eight bytes that name the format, a header, then chunks. Header and chunks consist of a length, a
- * CRC and the bytes. Each CRC continues the one before, so that swapped chunks are detected. The previous CRC is in the
- * file, so that each chunk can be read and checked alone.
+ * The snapshot file format: an 8-byte magic number, a header, then chunks. The header and each chunk are framed by a
+ * length and a CRC. Each CRC is seeded with the previous one, which detects swapped chunks. Because the previous CRC is
+ * stored in the file, each chunk can be read and verified on its own.
  */
 import { type FileHandle, open } from 'node:fs/promises'
 import { crc32 } from 'node:zlib'
@@ -9,11 +9,11 @@ import type { SnapshotMetadata } from '../../../raft/index.ts'
 import type { SnapshotBytes, StoredSnapshot } from '../storage.ts'
 
 const MAGIC = Buffer.from('TUTTISN2', 'latin1')
-/** The first format has independent CRCs. It can still be read. */
-const FIRST_MAGIC = Buffer.from('TUTTISN1', 'latin1')
+/** Format 1 has unchained CRCs. It can still be read. */
+const V1_MAGIC = Buffer.from('TUTTISN1', 'latin1')
 const CHUNK_BYTES = 256 * 1024
 const FRAME_HEAD_BYTES = 8
-/** More than the largest configuration needs. */
+/** The header size limit, well above what the largest Raft configuration needs. */
 const HEADER_BYTES_MAX = 16 * 1024 * 1024
 
 type Header = { readonly meta: SnapshotMetadata; readonly bytes: number }
@@ -21,7 +21,7 @@ type Header = { readonly meta: SnapshotMetadata; readonly bytes: number }
 export type SnapshotFile = {
   readonly meta: SnapshotMetadata
   readonly bytes: number
-  /** Reads at most `bytesMax` bytes from `offset`, up to the end of the chunk. Throws if they are damaged. */
+  /** Reads at most `bytesMax` bytes from `offset`, up to the end of the chunk. Throws if the chunk is corrupt. */
   read(offset: number, bytesMax: number): Promise<SnapshotBytes>
   close(): Promise<void>
 }
@@ -49,7 +49,7 @@ export const writeSnapshotFile = async (path: string, { meta, data }: StoredSnap
 export const openSnapshotFile = async (path: string): Promise<SnapshotFile> => {
   const file = await open(path, 'r')
   try {
-    return await opened(file)
+    return await readHeader(file)
   } catch (thrown) {
     await file.close()
     throw thrown
@@ -72,11 +72,11 @@ export const readSnapshotFile = async (path: string): Promise<StoredSnapshot> =>
   }
 }
 
-const opened = async (file: FileHandle): Promise<SnapshotFile> => {
+const readHeader = async (file: FileHandle): Promise<SnapshotFile> => {
   const start = await bytesAt(file, 0, MAGIC.byteLength + FRAME_HEAD_BYTES)
   const magic = start.subarray(0, MAGIC.byteLength)
   const isChained = magic.equals(MAGIC)
-  if (!isChained && !magic.equals(FIRST_MAGIC)) throw new Error('the file is not a snapshot')
+  if (!isChained && !magic.equals(V1_MAGIC)) throw new Error('the file is not a snapshot')
   const length = start.readUInt32BE(MAGIC.byteLength)
   if (length > HEADER_BYTES_MAX) throw new Error('the header has an invalid length')
   const first = MAGIC.byteLength + FRAME_HEAD_BYTES + length
@@ -84,34 +84,39 @@ const opened = async (file: FileHandle): Promise<SnapshotFile> => {
   const { meta, bytes }: Header = JSON.parse(String(text))
   const { size } = await file.stat()
   const chunks = Math.ceil(bytes / CHUNK_BYTES)
-  const sizeWanted = first + bytes + chunks * FRAME_HEAD_BYTES
-  if (size !== sizeWanted) throw new Error(`the file has ${size} bytes instead of ${sizeWanted}`)
+  const expectedSize = first + bytes + chunks * FRAME_HEAD_BYTES
+  if (size !== expectedSize) throw new Error(`the file has ${size} bytes instead of ${expectedSize}`)
 
   const startOf = (chunk: number): number => first + chunk * (FRAME_HEAD_BYTES + CHUNK_BYTES)
-  const headOfBefore = (chunk: number): number => (chunk === 0 ? MAGIC.byteLength : startOf(chunk - 1))
+  const previousFrameAt = (chunk: number): number => (chunk === 0 ? MAGIC.byteLength : startOf(chunk - 1))
   const read = async (offset: number, bytesMax: number): Promise<SnapshotBytes> => {
     if (offset >= bytes) return { data: new Uint8Array(0), isLast: true }
     const chunk = Math.floor(offset / CHUNK_BYTES)
     const begin = chunk * CHUNK_BYTES
-    const before = isChained ? (await bytesAt(file, headOfBefore(chunk) + 4, 4)).readUInt32BE(0) : 0
-    const whole = await frameAt(file, startOf(chunk), Math.min(CHUNK_BYTES, bytes - begin), before)
+    const previousCrc = isChained ? (await bytesAt(file, previousFrameAt(chunk) + 4, 4)).readUInt32BE(0) : 0
+    const whole = await frameAt(file, startOf(chunk), Math.min(CHUNK_BYTES, bytes - begin), previousCrc)
     const data = whole.subarray(offset - begin, offset - begin + bytesMax)
     return { data, isLast: offset + data.byteLength >= bytes }
   }
   return { meta, bytes, read, close: () => file.close() }
 }
 
-const framed = (bytes: Uint8Array, before: number): readonly [Buffer, Uint8Array] => {
+const framed = (bytes: Uint8Array, previousCrc: number): readonly [Buffer, Uint8Array] => {
   const head = Buffer.alloc(FRAME_HEAD_BYTES)
   head.writeUInt32BE(bytes.byteLength, 0)
-  head.writeUInt32BE(crc32(bytes, before), 4)
+  head.writeUInt32BE(crc32(bytes, previousCrc), 4)
   return [head, bytes]
 }
 
-const frameAt = async (file: FileHandle, at: number, length: number, before: number): Promise<Buffer> => {
+const frameAt = async (
+  file: FileHandle,
+  at: number,
+  length: number,
+  previousCrc: number,
+): Promise<Buffer> => {
   const frame = await bytesAt(file, at, FRAME_HEAD_BYTES + length)
   const bytes = frame.subarray(FRAME_HEAD_BYTES)
-  if (frame.readUInt32BE(0) !== length || crc32(bytes, before) !== frame.readUInt32BE(4))
+  if (frame.readUInt32BE(0) !== length || crc32(bytes, previousCrc) !== frame.readUInt32BE(4))
     throw new Error(`wrong checksum at byte ${at}`)
   return bytes
 }

@@ -14,7 +14,9 @@ import type { Job, JobResult, PackedWrite, WorkerOptions } from './sqlite-worker
 
 /** Limits the writes in one transaction, and so the latency of the first one. */
 const GROUP_WRITES_MAX = 512
-/** The worker keeps only what it writes. The default of V8 would be 48 MB. */
+/**
+ * Caps the worker's young generation, which V8 would size at 48 MB. The worker holds only the data that it is writing.
+ */
 const YOUNG_MB_MAX = 4
 
 type Waiting = {
@@ -24,11 +26,14 @@ type Waiting = {
 }
 
 export type SqliteLog = LogStore & {
-  /** Copies the files, including waiting writes, into an existing directory. Durable when it resolves. */
+  /**
+   * Copies the files, including queued writes, into an existing directory. The copy is durable when the promise
+   * resolves.
+   */
   copyTo(directory: string): Promise<void>
 }
 
-/** Creates `directory` if it is missing. `bytesMax` limits the database file. Null: only the disk does. */
+/** Creates `directory` if it is missing. `bytesMax` limits the size of the database file, and null means no limit. */
 export const openSqliteLog = (options: {
   readonly directory: string
   readonly bytesMax?: number | null
@@ -43,10 +48,12 @@ export const openSqliteLog = (options: {
   })
   const queue: Waiting[] = []
   let running: readonly Waiting[] = []
-  /** Why writes are refused until the next load. After a lost write, a further one would leave a gap. */
+  /**
+   * While set, writes are rejected with this failure until the next load. A write after a failed one would leave a gap.
+   */
   let broken: Failure | null = new Failure('E_DISK_FAILED', 'the log was not loaded yet')
   let closing: Promise<void> | null = null
-  let hasEnded = false
+  let hasExited = false
 
   const next = (): readonly Waiting[] => {
     const isWrite = (waiting: Waiting | undefined): boolean => waiting?.job.type === 'write'
@@ -65,7 +72,7 @@ export const openSqliteLog = (options: {
       }
       running = group
       const job = first.type === 'write' ? merge(group) : first
-      worker.postMessage(job, handedOver(job))
+      worker.postMessage(job, transferList(job))
     }
   }
 
@@ -86,8 +93,8 @@ export const openSqliteLog = (options: {
     pump()
   })
 
-  const end = (cause: string): void => {
-    hasEnded = true
+  const onExit = (cause: string): void => {
+    hasExited = true
     const failure = new Failure('E_DISK_FAILED', `the disk worker ended: ${cause}`)
     for (const waiting of [...running, ...queue.splice(0)]) {
       if (waiting.job.type === 'close') waiting.resolve(null)
@@ -95,29 +102,30 @@ export const openSqliteLog = (options: {
     }
     running = []
   }
-  worker.on('error', thrown => end(messageOf(thrown)))
-  worker.on('exit', code => end(`exit ${code}`))
+  const terminate = async (): Promise<void> => void (await worker.terminate())
+  worker.on('error', thrown => onExit(messageOf(thrown)))
+  worker.on('exit', code => onExit(`exit ${code}`))
 
-  const ask = (job: Job): Promise<SavedState | null> =>
+  const enqueue = (job: Job): Promise<SavedState | null> =>
     new Promise((resolve, reject) => {
-      if (hasEnded) return reject(new Failure('E_DISK_FAILED', CLOSED))
+      if (hasExited) return reject(new Failure('E_DISK_FAILED', CLOSED))
       queue.push({ job, resolve, reject })
       pump()
     })
 
   return {
     load: () =>
-      closing === null ? ask({ type: 'load' }) : Promise.reject(new Failure('E_DISK_FAILED', CLOSED)),
+      closing === null ? enqueue({ type: 'load' }) : Promise.reject(new Failure('E_DISK_FAILED', CLOSED)),
     async write(write) {
       if (closing !== null) throw new Failure('E_DISK_FAILED', CLOSED)
-      await ask({ type: 'write', writes: [packed(write)] })
+      await enqueue({ type: 'write', writes: [packed(write)] })
     },
     async copyTo(directory) {
       if (closing !== null) throw new Failure('E_DISK_FAILED', CLOSED)
-      await ask({ type: 'copy', directory })
+      await enqueue({ type: 'copy', directory })
     },
     close() {
-      closing ??= hasEnded ? Promise.resolve() : ask({ type: 'close' }).then(() => exited(worker))
+      closing ??= hasExited ? Promise.resolve() : enqueue({ type: 'close' }).then(terminate)
       return closing
     },
   }
@@ -130,11 +138,7 @@ const merge = (group: readonly Waiting[]): Job => ({
   writes: group.flatMap(({ job }) => (job.type === 'write' ? job.writes : [])),
 })
 
-const exited = async (worker: Worker): Promise<void> => {
-  await worker.terminate()
-}
-
 const packed = (write: LogWrite): PackedWrite => ({ ...write, entries: packEntries(write.entries) })
 
-const handedOver = (job: Job): ArrayBuffer[] =>
+const transferList = (job: Job): ArrayBuffer[] =>
   job.type === 'write' ? job.writes.flatMap(({ entries }) => buffersOf(entries)) : []

@@ -37,12 +37,12 @@ const database = openLogDatabase(options)
 keepCompiled()
 dropStartGarbage()
 let idleTimer: NodeJS.Timeout | undefined
-let poison: DiskError | null = null
+let fatalError: DiskError | null = null
 
 const toDiskError = (thrown: unknown): DiskError =>
   thrown instanceof DiskDamage
     ? thrown.error
-    : diskErrorOf(database.path, explained(options.directory, thrown))
+    : diskErrorOf(database.path, findCause(options.directory, thrown))
 
 const unpacked = (write: PackedWrite): LogWrite => ({ ...write, entries: unpackEntries(write.entries) })
 
@@ -51,8 +51,8 @@ const maintain = (): void => {
     if (database.maintain()) idleTimer = setTimeout(maintain, 0)
   } catch (thrown) {
     const error = toDiskError(thrown)
-    // On a full disk, maintenance fails and the next write reports it. Other errors must be reported here.
-    if (error.code !== 'E_DISK_FULL') poison = error
+    // If maintenance fails on a full disk, the next write reports that anyway. Any other error fails all later jobs.
+    if (error.code !== 'E_DISK_FULL') fatalError = error
   }
 }
 
@@ -77,36 +77,39 @@ const run = (job: Job): LoadedLog => {
 
 port.on('message', (job: Job) => {
   clearTimeout(idleTimer)
-  const answer = (result: JobResult): void => port.postMessage(result)
-  if (poison !== null && job.type !== 'close') return answer({ type: 'failed', error: poison })
+  const reply = (result: JobResult): void => port.postMessage(result)
+  if (fatalError !== null && job.type !== 'close') return reply({ type: 'failed', error: fatalError })
   try {
-    answer({ type: 'done', ...run(job) })
+    reply({ type: 'done', ...run(job) })
   } catch (thrown) {
     const error = toDiskError(thrown)
-    if (error.code === 'E_DISK_FAILED') poison = error
-    answer({ type: 'failed', error })
+    if (error.code === 'E_DISK_FAILED') fatalError = error
+    reply({ type: 'failed', error })
   }
   if (job.type === 'close') port.close()
 })
 
-/** More than the page that SQLite could not write. */
+/** The size of the test file, which exceeds the page that SQLite failed to write. */
 const BYTES = 64 * 1024
 const FILE = 'space.tmp'
 
-/** SQLITE_IOERR_WRITE, and SQLITE_CANTOPEN, because a new file needs space, too (sqlite.org/rescode.html). */
-const UNEXPLAINED: ReadonlySet<unknown> = new Set([778, 14])
+/**
+ * The codes that may hide a full disk: SQLITE_IOERR_WRITE, and SQLITE_CANTOPEN, because a new file needs space too
+ * (sqlite.org/rescode.html).
+ */
+const AMBIGUOUS_CODES: ReadonlySet<unknown> = new Set([778, 14])
 
 /**
- * SQLite recognises only ENOSPC. It reports other reasons, such as an exceeded quota (EDQUOT), as a failed write, and hides the system's error.
- * If a full disk may have caused the SQLite error `thrown`, writes a test file and returns the system's error for it.
- * Otherwise returns `thrown`.
+ * SQLite recognises only ENOSPC. It reports other causes, such as an exceeded quota (EDQUOT), as a generic write error
+ * without the errno. If a full disk may have caused the SQLite error `thrown`, this writes a test file and returns the
+ * system error of that write. Otherwise it returns `thrown`.
  */
-const explained = (directory: string, thrown: unknown): unknown => {
+const findCause = (directory: string, thrown: unknown): unknown => {
   const code = typeof thrown === 'object' && thrown !== null && 'errcode' in thrown ? thrown.errcode : null
-  return UNEXPLAINED.has(code) ? (refusalIn(directory) ?? thrown) : thrown
+  return AMBIGUOUS_CODES.has(code) ? (tryWrite(directory) ?? thrown) : thrown
 }
 
-const refusalIn = (directory: string): unknown => {
+const tryWrite = (directory: string): unknown => {
   const path = join(directory, FILE)
   try {
     const file = openSync(path, 'w', 0o600)
@@ -116,8 +119,8 @@ const refusalIn = (directory: string): unknown => {
       closeSync(file)
     }
     return null
-  } catch (refusal) {
-    return refusal
+  } catch (thrown) {
+    return thrown
   } finally {
     rmSync(path, { force: true })
   }

@@ -7,11 +7,11 @@
 
 /** What follows the last complete transaction in the file. */
 export type WalTail =
-  /** Nothing. */
+  /** The file ends with a complete transaction, or is empty. */
   | { readonly type: 'clean' }
-  /** An incomplete transaction. `raft.tail` tells whether it was acknowledged. */
+  /** A torn write: an incomplete transaction. `raft.tail` shows whether it was acknowledged. */
   | { readonly type: 'torn'; readonly atByte: number }
-  /** A complete transaction that was durable: frame `frame` of `frames`, counted from 1. 0 is the header. */
+  /** A durable transaction is corrupt at frame `frame` of `frames`, counted from 1. Frame 0 is the header. */
   | { readonly type: 'damaged'; readonly frame: number; readonly frames: number }
 
 const HEADER_BYTES = 32
@@ -36,12 +36,13 @@ export const inspectWal = (bytes: Buffer, pageBytes: number): WalTail => {
   const frames = Math.floor((bytes.byteLength - HEADER_BYTES) / frameBytes)
   const isBigEndian = (bytes.readUInt32BE(0) & BIG_ENDIAN_BIT) === BIG_ENDIAN_BIT
   const file = { bytes, isBigEndian, frameBytes, frames }
-  if (!isHeaderSound(file, pageBytes)) return afterBreak(file, 0, 0)
+  if (!isHeaderValid(file, pageBytes)) return classifyBreak(file, 0, 0)
   let sum = sumAt(bytes, 24)
   let end = 0
   for (let frame = 1; frame <= frames; frame++) {
     const next = sumOfFrame(file, frame, sum)
-    if (!hasSalt(file, frame, 0) || !isSame(next, storedSum(file, frame))) return afterBreak(file, frame, end)
+    if (!hasSalt(file, frame, 0) || !isSame(next, storedSum(file, frame)))
+      return classifyBreak(file, frame, end)
     sum = next
     if (isCommit(file, frame)) end = frame
   }
@@ -49,40 +50,41 @@ export const inspectWal = (bytes: Buffer, pageBytes: number): WalTail => {
   return bytes.byteLength === endByte ? { type: 'clean' } : { type: 'torn', atByte: endByte }
 }
 
-const isHeaderSound = ({ bytes, isBigEndian }: File, pageBytes: number): boolean =>
+const isHeaderValid = ({ bytes, isBigEndian }: File, pageBytes: number): boolean =>
   (bytes.readUInt32BE(0) & ~BIG_ENDIAN_BIT) === MAGIC &&
   bytes.readUInt32BE(8) === pageBytes &&
   isSame(checksum(bytes, 0, 24, isBigEndian, [0, 0]), sumAt(bytes, 24))
 
 /**
- * The chain of checksums breaks at `broken`. Later frames can still be checked alone, because the previous frame holds
- * the sum that they continue. A correct frame after the broken transaction proves damage.
+ * Classifies a break of the checksum chain at frame `broken`. Later frames can still be verified on their own, because
+ * each is seeded with the checksum stored in the previous frame. A valid frame after the broken transaction proves
+ * corruption.
  */
-const afterBreak = (file: File, broken: number, end: number): WalTail => {
+const classifyBreak = (file: File, broken: number, end: number): WalTail => {
   const first = Math.max(1, broken)
   // If the header is broken, frames can only be compared with each other.
   const salted = broken === 0 ? 1 : 0
-  let isEnded = false
+  let hasSeenCommit = false
   for (let frame = first; frame <= file.frames; frame++) {
     if (!hasSalt(file, frame, salted)) continue
     const before = frame === 1 ? null : storedSum(file, frame - 1)
-    if (isEnded && before !== null && isSame(sumOfFrame(file, frame, before), storedSum(file, frame)))
+    if (hasSeenCommit && before !== null && isSame(sumOfFrame(file, frame, before), storedSum(file, frame)))
       return { type: 'damaged', frame: broken, frames: file.frames }
-    if (isCommit(file, frame)) isEnded = true
+    if (isCommit(file, frame)) hasSeenCommit = true
   }
   return { type: 'torn', atByte: startOf(file, end + 1) }
 }
 
 const startOf = ({ frameBytes }: File, frame: number): number => HEADER_BYTES + (frame - 1) * frameBytes
 
-/** Whether the frame has the same salt as another one. 0 is the header. */
+/** Whether `frame` has the same salt as frame `other`. Frame 0 is the header. */
 const hasSalt = (file: File, frame: number, other: number): boolean => {
   const at = startOf(file, frame) + 8
   const otherAt = other === 0 ? 16 : startOf(file, other) + 8
   return file.bytes.compare(file.bytes, otherAt, otherAt + 8, at, at + 8) === 0
 }
 
-/** The last frame of a transaction holds the size of the database. */
+/** Whether the frame is a commit frame. Only the last frame of a transaction records the database size. */
 const isCommit = (file: File, frame: number): boolean =>
   file.bytes.readUInt32BE(startOf(file, frame) + 4) !== 0
 
@@ -93,8 +95,8 @@ const sumAt = (bytes: Buffer, at: number): Sum => [bytes.readUInt32BE(at), bytes
 const sumOfFrame = (file: File, frame: number, before: Sum): Sum => {
   const { bytes, isBigEndian, frameBytes } = file
   const at = startOf(file, frame)
-  const ofHead = checksum(bytes, at, at + 8, isBigEndian, before)
-  return checksum(bytes, at + FRAME_HEADER_BYTES, at + frameBytes, isBigEndian, ofHead)
+  const headerSum = checksum(bytes, at, at + 8, isBigEndian, before)
+  return checksum(bytes, at + FRAME_HEADER_BYTES, at + frameBytes, isBigEndian, headerSum)
 }
 
 /** SQLite's checksum: two running sums over pairs of words. */

@@ -1,6 +1,6 @@
 /**
- * Lets only messages of the current epoch reach the core. Each Raft message carries its sender's epoch, unless the
- * cluster was never recovered.
+ * Fencing by epoch: only messages of the current epoch reach the Raft core. Each recovery from a lost quorum starts a
+ * new epoch. Every Raft message carries its sender's epoch, unless the cluster was never recovered.
  */
 import { compareEpochs, type Epoch, isEpoch, type Message } from '../../../raft/index.ts'
 import type { Log } from '../../diagnostics/log.ts'
@@ -10,7 +10,7 @@ import { livingLeader } from '../raft-status.ts'
 import type { RunningCore } from '../running-core.ts'
 import { enterEpoch, recoverCluster } from './recover-cluster.ts'
 
-/** The answer to a message of an older epoch. Its sender was left behind by a recovery. */
+/** The response to a message from an older epoch, whose sender missed a recovery. */
 type EpochNotice = { readonly type: 'epoch'; readonly term: 0; readonly epoch: Epoch }
 
 /** Adds the epoch to an outgoing message. */
@@ -23,7 +23,7 @@ type Ctx = { readonly log: Log }
 
 export class EpochFilter {
   readonly #deps: RaftDeps
-  /** Peers that were reported once. Each of their messages would cause a report. */
+  /** Peers of a rival epoch that were already logged. Without this set, each of their messages would log an error. */
   readonly #rivals = new Set<PeerId>()
 
   constructor(deps: RaftDeps) {
@@ -31,26 +31,34 @@ export class EpochFilter {
   }
 
   /**
-   * Returns `speaks` if the core may receive the message. Returns a promise if this node was left behind: the core must
-   * stop until it resolves. Returns null if there is nothing left to do.
+   * Returns `deliver` if the core may receive the message. Returns a promise if this node missed a recovery: the core
+   * must stop until the promise resolves. Returns null if the message is dropped.
    */
-  meet(from: PeerId, message: object, running: RunningCore, { log }: Ctx): 'speaks' | Promise<void> | null {
-    const arrival = classifyMessage(message, running.epoch)
-    switch (arrival.type) {
-      case 'speaks':
-        return 'speaks'
+  filter(
+    from: PeerId,
+    message: object,
+    running: RunningCore,
+    { log }: Ctx,
+  ): 'deliver' | Promise<void> | null {
+    const verdict = classifyMessage(message, running.epoch)
+    switch (verdict.type) {
+      case 'deliver':
+        return 'deliver'
       case 'isBehind':
         this.#deps.send(from, noticeOf(running.epoch))
         return null
       case 'isAhead':
-        return enterEpoch(this.#deps, arrival.epoch, running.core.status(), log)
+        return enterEpoch(this.#deps, verdict.epoch, running.core.status(), log)
       case 'ignored':
-        if (arrival.rival !== null) this.#noteRival(from, log)
+        if (verdict.rival !== null) this.#noteRival(from, log)
         return null
     }
   }
 
-  /** An operator recovers the cluster. The core must stop until the promise resolves. Null: refused. */
+  /**
+   * Handles an operator's recovery request. The core must stop until the promise resolves. Returns null if the request
+   * is rejected.
+   */
   recover(
     { mark, replyTo }: Extract<RaftRequest, { type: 'raft/Recover' }>,
     running: RunningCore | null,
@@ -77,23 +85,26 @@ export class EpochFilter {
   }
 }
 
-type Arrival =
-  /** The core may receive it. */
-  | { readonly type: 'speaks' }
-  /** The sender must learn this node's epoch. */
+type Verdict =
+  /** The message is from the current epoch, so the core may receive it. */
+  | { readonly type: 'deliver' }
+  /** The sender is in an older epoch, and must be sent the current one. */
   | { readonly type: 'isBehind' }
-  /** This node was left behind. */
+  /** The sender is in a newer epoch: this node missed a recovery. */
   | { readonly type: 'isAhead'; readonly epoch: Epoch }
-  /** Ignored. `rival`: the cluster was recovered twice, and the sender belongs to the other half. */
+  /**
+   * The message is dropped. `rival` is set on split brain: the cluster was recovered twice, and the sender is in the
+   * other half.
+   */
   | { readonly type: 'ignored'; readonly rival: Epoch | null }
 
 /** Decides what to do with a received message. */
-export const classifyMessage = (message: object, own: Epoch): Arrival => {
+export const classifyMessage = (message: object, own: Epoch): Verdict => {
   const { type, epoch = null } = message as { readonly type?: unknown; readonly epoch?: unknown }
   if (epoch !== null && !isEpoch(epoch)) return { type: 'ignored', rival: null }
   switch (compareEpochs(epoch ?? { number: 0, mark: '' }, own)) {
     case 'same':
-      return type === 'epoch' ? { type: 'ignored', rival: null } : { type: 'speaks' }
+      return type === 'epoch' ? { type: 'ignored', rival: null } : { type: 'deliver' }
     case 'older':
       return { type: 'isBehind' }
     case 'newer':

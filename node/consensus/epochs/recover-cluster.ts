@@ -1,6 +1,7 @@
 /**
- * Starts a newer epoch on disk while no core runs. Either this node recovers the cluster from its own log after a
- * permanent loss of quorum, or it discards its log because another node did so. Both first copy the old files.
+ * Moves the on-disk Raft state to a newer epoch while the core is stopped. Either this node recovers the cluster from
+ * its own log after a permanent loss of quorum, or it discards its log because another node did so. Both cases back up
+ * the old files first.
  */
 import {
   type Epoch,
@@ -39,12 +40,15 @@ export const recoverCluster = async (disk: Disk, epoch: Epoch, log: Log): Promis
   const { index, term } = store.state()
   const meta = { index, term, configuration: { ...emptyConfiguration, voters: [id], epoch } }
   await snapshotStore.save({ meta, data: store.encoded() })
-  await logStore.write(replacing(recoveredState(meta, saved.hardState.term)))
+  await logStore.write(resetWrite(recoveredState(meta, saved.hardState.term)))
   log.warn('cluster recovered from this node', { epoch: epoch.number, index, term, keptIn })
   return { type: 'done', keptIn, index, term }
 }
 
-/** A node that was left behind keeps its identity and its pods. It gets the state from the new leader. */
+/**
+ * Discards the log of a node that missed a recovery. The node keeps its identity and its pods, and gets the state from
+ * the new leader.
+ */
 export const enterEpoch = async (
   disk: Disk,
   epoch: Epoch,
@@ -55,7 +59,7 @@ export const enterEpoch = async (
   // A new node has no data to copy.
   if (lastIndex > 0) {
     const name = `left-behind-by-recovery-${epoch.number}-${epoch.mark}`
-    const keptIn = await keepCopyIfPossible(disk, name, log)
+    const keptIn = await tryBackup(disk, name, log)
     log.warn('the cluster was recovered without this node: it discards its log and rejoins', {
       epoch: epoch.number,
       term,
@@ -64,11 +68,11 @@ export const enterEpoch = async (
       keptIn,
     })
   }
-  await disk.logStore.write(replacing(rejoiningState(epoch)))
+  await disk.logStore.write(resetWrite(rejoiningState(epoch)))
 }
 
-/** A full disk must not keep the node out of its cluster. */
-const keepCopyIfPossible = async (disk: Disk, name: string, log: Log): Promise<string | null> => {
+/** The backup is best effort, because a full disk must not prevent the node from rejoining. */
+const tryBackup = async (disk: Disk, name: string, log: Log): Promise<string | null> => {
   try {
     return await disk.keepCopy(name)
   } catch (thrown) {
@@ -77,8 +81,8 @@ const keepCopyIfPossible = async (disk: Disk, name: string, log: Log): Promise<s
   }
 }
 
-/** Replaces everything on the disk. */
-const replacing = ({ hardState, snapshot }: ReturnType<typeof rejoiningState>): LogWrite => ({
+/** Builds a write that replaces the whole stored log. */
+const resetWrite = ({ hardState, snapshot }: ReturnType<typeof rejoiningState>): LogWrite => ({
   hardState,
   snapshot,
   truncateFrom: null,

@@ -1,6 +1,6 @@
 /**
- * A sole voter would lead as soon as it starts. But the cluster may have been recovered without it, and its writes
- * would then be lost. So it first asks the other members for a newer epoch.
+ * A sole voter would elect itself as soon as it starts. But the cluster may have been recovered without it into a newer
+ * epoch, and its writes would then be lost. So it first queries the other members for their epoch.
  */
 import type { Message, Raft } from '../../../raft/index.ts'
 import type { Log } from '../../diagnostics/log.ts'
@@ -8,51 +8,58 @@ import type { PeerId } from '../consensus.ts'
 import { isOnlyVoter } from '../raft-status.ts'
 
 /**
- * How long to wait for silent members. Two running nodes connect within this time, including a refused dial and the
- * pause after it. The wait must end, because the sole voter must also start when the other members never return.
+ * How long to wait for members that do not respond. Two running nodes connect within this time, including a refused
+ * dial and its backoff. The wait must be bounded, because the sole voter must start even if the other members never
+ * return.
  */
 export const ASK_MS_MAX = 4_000
-/** Questions are lost until the nodes are connected. */
-const ASK_AGAIN_MS = 100
+/** The retry interval. Queries are lost until the nodes are connected. */
+const RETRY_MS = 100
 
 type Now = { readonly log: Log; monotonicMs(): number }
 
 export class SoleVoterCheck {
   readonly #core: Raft
-  readonly #silent: Set<PeerId>
+  readonly #pending: Set<PeerId>
   #sinceMs: number | null = null
-  #askedMs = Number.NEGATIVE_INFINITY
+  #queriedMs = Number.NEGATIVE_INFINITY
 
   constructor(core: Raft) {
     this.#core = core
     const status = core.status()
-    this.#silent = new Set(isOnlyVoter(status) ? status.configuration.learners : [])
+    this.#pending = new Set(isOnlyVoter(status) ? status.configuration.learners : [])
   }
 
-  /** True while members have not answered. The core must not get ticks then. */
+  /** True while some members have not responded. The core must get no ticks during that time. */
   get isOpen(): boolean {
-    return this.#silent.size > 0
+    return this.#pending.size > 0
   }
 
-  /** A member sent a message of this epoch, so it knows no newer one. Returns true if it was the last one. */
+  /**
+   * Records that a member sent a message of this epoch, and so knows no newer one. Returns true if it was the last
+   * pending member.
+   */
   heard(from: PeerId): boolean {
-    return this.#silent.delete(from) && !this.isOpen
+    return this.#pending.delete(from) && !this.isOpen
   }
 
-  /** Called with each tick. The question is a pre-vote, because all members answer it and it has no side effects. */
-  ask(now: Now, send: (to: PeerId, question: Message) => void): void {
+  /**
+   * Queries the pending members. Called on each tick. The query is a pre-vote, because all members respond to it and it
+   * has no side effects.
+   */
+  ask(now: Now, send: (to: PeerId, query: Message) => void): void {
     if (!this.isOpen) return
     const nowMs = now.monotonicMs()
     this.#sinceMs ??= nowMs
     if (nowMs - this.#sinceMs >= ASK_MS_MAX) {
       now.log.warn('the only voter starts, although not all members have answered', {
-        silent: [...this.#silent],
+        silent: [...this.#pending],
       })
-      return this.#silent.clear()
+      return this.#pending.clear()
     }
-    if (nowMs - this.#askedMs < ASK_AGAIN_MS) return
-    this.#askedMs = nowMs
+    if (nowMs - this.#queriedMs < RETRY_MS) return
+    this.#queriedMs = nowMs
     const { term, lastIndex, lastTerm } = this.#core.status()
-    for (const member of this.#silent) send(member, { type: 'preVote', term: term + 1, lastIndex, lastTerm })
+    for (const member of this.#pending) send(member, { type: 'preVote', term: term + 1, lastIndex, lastTerm })
   }
 }

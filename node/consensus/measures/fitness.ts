@@ -6,17 +6,20 @@ import { SlidingMax } from '../../measures/sliding-max.ts'
 import type { Unfit, WriteTimes } from '../consensus.ts'
 
 export type FitnessPolicy = {
-  /** A longer write or a longer silence is a stall. */
+  /** A disk write or a gap between heartbeats that is longer than this counts as a stall. */
   readonly stallMs: number
-  /** How long a node should not lead after a stall. */
+  /** How long a node avoids leadership after a stall. */
   readonly reluctantMs: number
-  /** So long after its start, a program is still being loaded. Unless it leads, its silence says nothing about the machine. */
+  /**
+   * The startup grace period, during which the daemon is still loading code. Event loop stalls in this period are
+   * ignored unless the node leads.
+   */
   readonly startingMs: number
 }
 
-/** Writes in the median: few enough to follow changes of the disk. */
-const USUAL_OF = 32
-/** The period of the worst write. */
+/** The number of recent writes in the median. It is small, so that the median follows changes in disk latency. */
+const MEDIAN_SAMPLES = 32
+/** The sliding window for the slowest write. */
 const WINDOW_MS = 30_000
 
 export const stallText = (stalled: 'disk' | 'loop'): string =>
@@ -32,7 +35,7 @@ export class Fitness {
   #firstTickMs: number | null = null
   /** Durations of the last writes, oldest first. */
   readonly #tookMs: number[] = []
-  /** Their median. It is read far more often than it changes. */
+  /** The cached median of `#tookMs`, which is read far more often than it changes. */
   #medianMs = 0
   readonly #worstMs = new SlidingMax(WINDOW_MS)
   #stalled: 'disk' | 'loop' | null = null
@@ -42,16 +45,16 @@ export class Fitness {
     this.#policy = policy
   }
 
-  /** A write was handed to the disk. */
+  /** Records that a write was submitted to the disk. */
   writing(nowMs: number): void {
     this.#writingSinceMs ??= nowMs
   }
 
-  /** The write handed over at `sinceMs` is durable. `isIdle`: no other write is in progress. */
+  /** Records that the write submitted at `sinceMs` is durable. `isIdle` is true if no other write is in progress. */
   written(sinceMs: number, nowMs: number, isIdle: boolean): void {
     const tookMs = nowMs - sinceMs
     this.#tookMs.push(tookMs)
-    if (this.#tookMs.length > USUAL_OF) this.#tookMs.shift()
+    if (this.#tookMs.length > MEDIAN_SAMPLES) this.#tookMs.shift()
     const sorted = [...this.#tookMs].sort((left, right) => left - right)
     this.#medianMs = sorted[Math.floor(sorted.length / 2)] ?? 0
     this.#lastMs = tookMs
@@ -65,12 +68,13 @@ export class Fitness {
   }
 
   /**
-   * A tick came. `silentMs`: how long this node would have sent no heartbeat as leader. Returns what is stalled now.
+   * Checks for a stall on each tick, and returns what is stalled, or null. `silentMs` is how long this node would have
+   * sent no heartbeat if it were the leader.
    */
   ticked(nowMs: number, silentMs: number, isLeading = false): 'disk' | 'loop' | null {
     const { stallMs, reluctantMs, startingMs } = this.#policy
     this.#firstTickMs ??= nowMs
-    // A stalled process cannot tell how long the disk took.
+    // An event loop stall takes precedence, because a stalled process cannot measure disk latency.
     const stalled = silentMs > stallMs ? 'loop' : this.#writingMs(nowMs) > stallMs ? 'disk' : null
     if (stalled === 'loop' && !isLeading && nowMs - this.#firstTickMs < startingMs) return null
     if (stalled !== null) {
@@ -88,7 +92,7 @@ export class Fitness {
   times(nowMs: number): WriteTimes | null {
     if (this.#lastMs === null) return null
     const worstMs = Math.max(this.#worstMs.at(nowMs), this.#writingMs(nowMs))
-    // Includes the write in progress if it takes longer.
+    // The write in progress replaces the median if it has already taken longer.
     return { lastMs: this.#lastMs, usualMs: Math.max(this.#medianMs, this.#writingMs(nowMs)), worstMs }
   }
 

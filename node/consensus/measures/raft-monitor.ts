@@ -1,4 +1,7 @@
-/** Observes the Raft core for the rest of the node: reports changes of leadership, detects stalls, and builds the status. It outlives each core. */
+/**
+ * Observes the Raft core for the rest of the node: reports leadership changes, detects stalls, and builds the status.
+ * It survives restarts of the core.
+ */
 import type { Status } from '../../../raft/index.ts'
 import type { NodeId } from '../../../scheduler/index.ts'
 import type { Failure } from '../../diagnostics/errors.ts'
@@ -60,10 +63,11 @@ export class RaftMonitor {
     this.#replicaAge = new ReplicaAge(this.#deps.settings.core.electionTicksMax)
   }
 
-  /** `dueMs`: when the last tick was due. */
+  /** Returns what is stalled, or null. `dueMs` is when the last tick was due. */
   detectStall(nowMs: number, dueMs: number): 'disk' | 'loop' | null {
     const { tickMs, core } = this.#deps.settings
-    // Ticks are skipped until the next heartbeat is due. If that one is late, the silence began with the one before it.
+    // An idle node sleeps until the next heartbeat is due. If that tick is late, the gap began one heartbeat interval
+    // earlier.
     const silentMs = nowMs - dueMs + core.heartbeatTicks * tickMs
     return this.fitness.ticked(nowMs, silentMs, this.#isLeading)
   }
