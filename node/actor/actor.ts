@@ -1,10 +1,11 @@
 /**
- * The interface of actors. An actor has a mailbox and handles one message at a time. `receive` is synchronous, and results of async work
- * come back as messages. So state does not change during an await, and the simulator controls the order of everything.
+ * The actor interfaces. An actor has a bounded mailbox and handles one message at a time. `receive` is synchronous, and
+ * the results of async work come back as messages. So state never changes across an await, and the simulator controls
+ * the order of all events. An actor that throws is restarted by its supervisor, as in Erlang/OTP.
  */
 import type { Log } from '../diagnostics/log.ts'
 
-/** Sending never blocks or throws. The overflow rule of the mailbox applies when it is full. */
+/** The address of an actor. Sending never blocks or throws. If the mailbox is full, its overflow rule applies. */
 export type ActorRef<Message> = {
   readonly path: string
   send(message: Message): void
@@ -13,44 +14,52 @@ export type ActorRef<Message> = {
 export type ActorContext<Message> = {
   readonly self: ActorRef<Message>
   readonly log: Log
-  /** Milliseconds since the epoch. */
+  /** Wall-clock time in milliseconds since the Unix epoch. */
   wallMs(): number
-  /** Milliseconds that never go back. */
+  /** Monotonic time in milliseconds. */
   monotonicMs(): number
-  /** 0 ≤ x < 1. */
+  /** Returns a random number with 0 ≤ x < 1. */
   random(): number
-  /** Delivers `message` to this actor after `delayMs`. The returned function cancels it. All timers end with the actor. */
+  /**
+   * Delivers `message` to this actor after `delayMs`. Returns a function that cancels the timer. Timers are cancelled
+   * when the actor stops.
+   */
   after(delayMs: number, message: Message): () => void
   /**
-   * Delivers `message` to this actor after the messages of this turn were sent to other nodes. For work that no other node waits for.
-   * Dropped if the actor has ended or restarted.
+   * Delivers `message` to this actor after yielding to IO, so that pending messages to other nodes are sent first. Use
+   * it for work that no other node waits for. The message is dropped if the actor has stopped or restarted.
    */
   afterSending(message: Message): void
-  /** Delivers the result of `work` as one message. Dropped if the actor has ended or restarted. */
+  /** Delivers the result of `work` as one message. The message is dropped if the actor has stopped or restarted. */
   pipe<T>(work: Promise<T>, succeeded: (value: T) => Message, failed: (thrown: unknown) => Message): void
-  /** Starts a child, which stops with this actor. Names are unique among running siblings. */
+  /** Starts a child, which stops with this actor. The name must be unique among running siblings. */
   spawn<Child>(name: string, create: () => Behavior<Child>, options?: SpawnOptions): ActorRef<Child>
-  /** Stops a child, or this actor when no child is named. */
+  /** Stops a child, or this actor if `child` is absent. */
   stop(child?: ActorRef<never>): void
 }
 
 export type Behavior<Message> = {
-  /** Before the first message, and again after each restart. */
+  /** Called before the first message, and again after each restart. */
   start?(ctx: ActorContext<Message>): void
   receive(message: Message, ctx: ActorContext<Message>): void
-  /** Once, when the actor ends or before it restarts. Must not throw. */
+  /** Called once, when the actor stops or before it restarts. Must not throw. */
   stop?(): void
 }
 
-/** For a full mailbox: drop the oldest message, drop the new one, or crash the actor, because it is a bug. */
+/**
+ * What a full mailbox does: drop the oldest message, drop the new one, or crash the actor because overflow is a bug.
+ */
 export type OverflowRule = 'drop-oldest' | 'drop-new' | 'crash'
 
 export type SpawnOptions = {
-  /** Default 1,024. */
+  /** The mailbox capacity. Defaults to 1,024. */
   readonly mailboxMax?: number
-  /** Default `crash`: the senders limit their messages. */
+  /** Defaults to `crash`, which assumes that senders limit their messages. */
   readonly overflow?: OverflowRule
-  /** `restart` (default): with a delay, and like `escalate` after RESTARTS_PER_MINUTE_MAX. `stop`: ends it. `escalate`: crashes the parent. */
+  /**
+   * The supervision strategy. `restart` (default) restarts the actor with backoff, and escalates beyond
+   * RESTARTS_PER_MINUTE_MAX. `stop` stops the actor. `escalate` crashes the parent.
+   */
   readonly onCrash?: 'restart' | 'stop' | 'escalate'
 }
 

@@ -1,12 +1,15 @@
-/** Sends a message to an actor from outside of the actor system, and waits for the reply. Actors must not use this. */
+/**
+ * The ask pattern: sends a message to an actor from outside the actor system, and awaits the reply. Actors must not use
+ * it.
+ */
 import type { Clock } from '../async/clock.ts'
 import { Failure } from '../diagnostics/errors.ts'
 import type { ActorRef } from './actor.ts'
 
-/** Throws E_TIMEOUT. A later reply is ignored. */
+/** Rejects with E_TIMEOUT if no reply arrives in time. A later reply is ignored. */
 export const ask = <Message, Reply>(
   actor: ActorRef<Message>,
-  question: (replyTo: ActorRef<Reply>) => Message,
+  buildMessage: (replyTo: ActorRef<Reply>) => Message,
   options: { readonly clock: Clock; readonly timeoutMs: number },
 ): Promise<Reply> =>
   new Promise((resolve, reject) => {
@@ -14,7 +17,7 @@ export const ask = <Message, Reply>(
       reject(new Failure('E_TIMEOUT', `${actor.path} did not answer within ${options.timeoutMs} ms`)),
     )
     actor.send(
-      question({
+      buildMessage({
         path: `${actor.path}?`,
         send(reply) {
           cancel()

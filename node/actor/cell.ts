@@ -1,4 +1,4 @@
-/** One live actor: its mailbox, its timers, its children, and what happens when it crashes. */
+/** The runtime of one actor: its mailbox, timers, children and crash handling. */
 import assert from 'node:assert'
 import type { Clock } from '../async/clock.ts'
 import { messageOf } from '../diagnostics/errors.ts'
@@ -14,16 +14,18 @@ export type Host = {
   readonly log: Log
   /** Adds a cell to the run queue, which runs it once. */
   enqueue(cell: Runnable): void
-  /** Runs `turn` after other work of the event loop. */
+  /** Runs `turn` after yielding to pending IO on the event loop. */
   afterOthers(turn: () => void): void
-  /** A root actor has crashed too often. */
+  /** Called when a crash escalates beyond a root actor. */
   fatal(path: string, thrown: unknown): void
 }
 
 export type Runnable = { run(): void }
 
 const MAILBOX_MAX_DEFAULT = 1_024
-/** Messages in one turn, so that a busy actor does not delay the others. */
+/**
+ * The maximum number of messages that an actor handles before it yields, so that a busy actor cannot starve the others.
+ */
 const MESSAGES_PER_TURN_MAX = 64
 
 // biome-ignore lint/suspicious/noExplicitAny: a parent holds children of many protocols and only stops or lists them.
@@ -42,8 +44,8 @@ export class Cell<Message> implements Runnable {
   readonly #onEnd: () => void
   #behavior: Behavior<Message> | null = null
   #state: 'starting' | 'live' | 'waiting' | 'ended' = 'starting'
-  /** Increases with each restart and at the end, so that timers and results from before are ignored. */
-  #life = 0
+  /** Increases on each restart and on stop, so that timers and async results of an earlier generation are ignored. */
+  #generation = 0
   #isQueued = false
   #receivedCount = 0
   #droppedCount = 0
@@ -66,7 +68,7 @@ export class Cell<Message> implements Runnable {
     this.#mailbox = new Mailbox(options.mailboxMax ?? MAILBOX_MAX_DEFAULT, options.overflow ?? 'crash')
     this.#onEnd = onEnd
     this.ref = { path, send: message => this.#accept(message) }
-    this.#context = this.#makeContext(path)
+    this.#context = this.#createContext(path)
     this.#queue()
   }
 
@@ -86,7 +88,7 @@ export class Cell<Message> implements Runnable {
     if (this.#state === 'live' && this.#mailbox.size > 0) this.#queue()
   }
 
-  /** Children first, then the actor itself; nothing is delivered afterwards. */
+  /** Stops the children, then the actor itself. No message is delivered afterwards. */
   end(): void {
     if (this.#state === 'ended') return
     this.#halt()
@@ -108,10 +110,10 @@ export class Cell<Message> implements Runnable {
     this.#halt()
     this.#state = 'waiting'
     this.#restartCount++
-    const life = this.#life
+    const generation = this.#generation
     const cancel = this.#host.clock.after(directive.afterMs, () => {
       this.#timers.delete(cancel)
-      if (this.#life !== life || this.#state !== 'waiting') return
+      if (this.#generation !== generation || this.#state !== 'waiting') return
       this.#state = 'starting'
       this.#queue()
     })
@@ -159,7 +161,7 @@ export class Cell<Message> implements Runnable {
   }
 
   #halt(): void {
-    this.#life++
+    this.#generation++
     for (const cancel of this.#timers) cancel()
     this.#timers.clear()
     for (const child of [...this.#children.values()]) child.end()
@@ -189,7 +191,7 @@ export class Cell<Message> implements Runnable {
     return cell.ref
   }
 
-  #makeContext(path: string): ActorContext<Message> {
+  #createContext(path: string): ActorContext<Message> {
     const { clock, random, log } = this.#host
     return {
       self: this.ref,
@@ -199,14 +201,14 @@ export class Cell<Message> implements Runnable {
       random,
       after: (delayMs, message) => this.#after(delayMs, message),
       afterSending: message => {
-        const life = this.#life
-        this.#host.afterOthers(() => this.#deliver(life, () => message))
+        const generation = this.#generation
+        this.#host.afterOthers(() => this.#deliver(generation, () => message))
       },
       pipe: (work, succeeded, failed) => {
-        const life = this.#life
+        const generation = this.#generation
         void work.then(
-          value => this.#deliver(life, () => succeeded(value)),
-          thrown => this.#deliver(life, () => failed(thrown)),
+          value => this.#deliver(generation, () => succeeded(value)),
+          thrown => this.#deliver(generation, () => failed(thrown)),
         )
       },
       spawn: (name, create, options = {}) => this.#spawn(name, create, options),
@@ -217,9 +219,9 @@ export class Cell<Message> implements Runnable {
     }
   }
 
-  /** What was asked for in an earlier life comes too late. */
-  #deliver(life: number, message: () => Message): void {
-    if (this.#life !== life) return
+  /** Delivers an async result, unless the actor has restarted or stopped since it started the work. */
+  #deliver(generation: number, message: () => Message): void {
+    if (this.#generation !== generation) return
     try {
       this.#accept(message())
     } catch (thrown) {

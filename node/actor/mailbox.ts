@@ -1,4 +1,4 @@
-/** A limited queue of messages, with a rule for messages that do not fit. */
+/** An actor's mailbox: a bounded FIFO queue with an overflow rule. */
 import assert from 'node:assert'
 import type { OverflowRule } from './actor.ts'
 
@@ -7,7 +7,9 @@ export type Admission = 'queued' | 'dropped-oldest' | 'dropped-new' | 'overflow'
 export class Mailbox<Message> {
   readonly max: number
   readonly rule: OverflowRule
-  /** A ring buffer that doubles up to `max`. Empty slots are undefined, so that messages can be collected. */
+  /**
+   * A ring buffer that doubles as needed. Freed slots are set to undefined, so that messages can be garbage-collected.
+   */
   #ring: (Message | undefined)[] = new Array(8)
   #head = 0
   #size = 0

@@ -1,9 +1,12 @@
-/** Work of an actor that may fail, because the next check begins it again. */
+/** Runs an actor's best-effort async work. A failure is tolerated, because the actor's next check retries the work. */
 
 import { messageOf } from '../diagnostics/errors.ts'
 import type { ActorContext } from './actor.ts'
 
-/** Sends `done` when the work has ended. A failure is only noted in the log, as `failure` with these facts. */
+/**
+ * Sends `done` to the actor when `work` settles. A rejection is only logged at debug level, with the message `failure`
+ * and the fields `facts`.
+ */
 export const pipeEnd = <Message>(
   ctx: ActorContext<Message>,
   work: Promise<unknown>,

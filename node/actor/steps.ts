@@ -1,18 +1,18 @@
-/** Long calculations in short steps, so that a node does its other work in between. */
+/** Cooperative time slicing: runs a long computation in short steps, so that it does not block the event loop. */
 import type { Clock } from '../async/clock.ts'
 
-/** Yields after each step, and returns the result. */
+/** A computation that yields after each step and returns its result. */
 export type Steps<Result> = Generator<undefined, Result, undefined>
 
-/** A heartbeat or a request waits no longer than this, and one step. */
-const TURN_MS = 4
+/** The length of a time slice. A heartbeat or request waits at most this long, plus one step. */
+const SLICE_MS = 4
 
-/** Goes on for a few milliseconds. Null: more is left to do. */
+/** Runs steps for one time slice. Returns null if the computation is not finished. */
 export const takeTurn = <Result>(
   steps: Steps<Result>,
   clock: Pick<Clock, 'monotonicMs'>,
 ): { readonly result: Result } | null => {
-  const untilMs = clock.monotonicMs() + TURN_MS
+  const untilMs = clock.monotonicMs() + SLICE_MS
   do {
     const { done, value } = steps.next()
     if (done) return { result: value }
@@ -22,8 +22,8 @@ export const takeTurn = <Result>(
 
 export const inTurns = async <Result>(steps: Steps<Result>, clock: Clock): Promise<Result> => {
   for (;;) {
-    const end = takeTurn(steps, clock)
-    if (end !== null) return end.result
+    const finished = takeTurn(steps, clock)
+    if (finished !== null) return finished.result
     await new Promise<void>(resolve => {
       clock.after(0, resolve)
     })

@@ -1,7 +1,7 @@
 /** Decides whether a crashed actor restarts, and after which delay. */
 import { backoffMs } from '../../scheduler/primitives/backoff.ts'
 
-/** After more restarts within a minute, the parent crashes too. */
+/** If an actor needs more restarts than this within a minute, the crash escalates to its parent. */
 export const RESTARTS_PER_MINUTE_MAX = 3
 
 const MINUTE_MS = 60_000
@@ -10,7 +10,7 @@ const BACKOFF_MAX_MS = 5_000
 
 export type Directive = { readonly type: 'restart'; readonly afterMs: number } | { readonly type: 'escalate' }
 
-/** `crashedAtMs`: the crashes of the last minute. The result contains the new list for the next call. */
+/** `crashedAtMs` lists the times of recent crashes. The result contains the updated list for the next call. */
 export const superviseCrash = (
   crashedAtMs: readonly number[],
   nowMs: number,

@@ -1,4 +1,7 @@
-/** Runs actors: one run queue, root actors, counters. Time, dice and the way to yield are injected. */
+/**
+ * The actor system: one run queue and the root actors. The clock, the RNG and the scheduler are injected, so that
+ * simulations are deterministic.
+ */
 import assert from 'node:assert'
 import type { Clock } from '../async/clock.ts'
 import type { Log } from '../diagnostics/log.ts'
@@ -9,24 +12,24 @@ export type SystemOptions = {
   readonly clock: Clock
   readonly random: () => number
   readonly log: Log
-  /** A root actor has crashed too often. Must not throw. In production the process ends. */
+  /** Called when a crash escalates beyond a root actor. Must not throw. In production, the process exits. */
   readonly onFatal?: (path: string, thrown: unknown) => void
   /**
-   * Runs `turn` soon, after the current call stack. `isBusy`: many turns have run, so IO should come first. The default uses microtasks and
-   * setImmediate. The simulator has its own order.
+   * Schedules `turn` to run after the current call stack. If `isBusy` is true, pending IO should run first. The default
+   * uses microtasks and setImmediate. The simulator supplies its own order.
    */
   readonly yieldTo?: (turn: () => void, isBusy: boolean) => void
 }
 
 export type ActorSystem = {
   spawn<Message>(name: string, create: () => Behavior<Message>, options?: SpawnOptions): ActorRef<Message>
-  /** Ends one root actor, or all of them when none is named. Idempotent. */
+  /** Stops one root actor, or all of them if `actor` is absent. Idempotent. */
   stop(actor?: ActorRef<never>): void
-  /** Parents before children, in the order of their start. */
+  /** Lists all actors, parents before children, in start order. */
   statuses(): readonly ActorStatus[]
 }
 
-/** Turns before other work of the event loop may run. */
+/** The maximum number of actor turns before the system yields to the event loop. */
 const TURNS_PER_BREAK_MAX = 128
 
 const yieldToEventLoop = (turn: () => void, isBusy: boolean): void => {

@@ -1,9 +1,12 @@
 /** The clock interface: the system's clock in production, a virtual one in simulation. */
 
 export type Clock = {
-  /** Milliseconds since the epoch. May jump. For people and for commands in the log, never for durations. */
+  /**
+   * Milliseconds since the Unix epoch. May jump, so use it for display and for timestamps in the Raft log, never for
+   * durations.
+   */
   wallMs(): number
-  /** Milliseconds since an arbitrary start. Never goes back. For durations and deadlines. */
+  /** Monotonic milliseconds since an arbitrary origin. Use it for durations and deadlines. */
   monotonicMs(): number
   /** Runs `action` once after `delayMs`. The returned function cancels it. */
   after(delayMs: number, action: () => void): () => void
@@ -18,13 +21,13 @@ export const systemClock = (): Clock => ({
   },
 })
 
-/** The steps are powers of two, so that short and long timers fire together. */
+/** The coarsest rounding step. Steps are powers of two, so that short and long timers align. */
 const STEP_MS_MAX = 64
 const STEPS_PER_DELAY = 6
 
 /**
- * Rounds the timers of a clock up to common steps, because each wakeup of an idle process costs more than its work. A timer is late by a
- * sixth of its delay at most, and never by more than the largest step.
+ * Timer coalescing: rounds deadlines up to a shared grid, because waking an idle process costs more than the timer's
+ * work. A timer is late by at most a sixth of its delay, and never by more than STEP_MS_MAX.
  */
 export const coalescingClock = (clock: Clock): Clock => ({
   ...clock,

@@ -1,7 +1,10 @@
-/** Async streams with limits: waking a reader, merging sources without reading ahead, heartbeats and deadlines. */
+/** Building blocks for async iterables: a notifier, fan-in and merging with backpressure, heartbeats and deadlines. */
 import type { Clock } from './clock.ts'
 
-/** A reader calls `next` before it checks for news. So it does not miss a call of `notify` between the check and the wait. */
+/**
+ * A condition variable. A reader calls `next` before it checks its condition, so that it cannot miss a `notify` between
+ * the check and the wait.
+ */
 export type Notifier = { notify(): void; next(): Promise<void> }
 
 export const createNotifier = (): Notifier => {
@@ -15,7 +18,7 @@ export const createNotifier = (): Notifier => {
   }
 }
 
-/** Ends early when the signal aborts. */
+/** Sleeps for `ms`. Resolves early if the signal aborts. */
 export const pause = (clock: Clock, ms: number, signal: AbortSignal): Promise<void> =>
   new Promise(done => {
     const finish = (): void => {
@@ -29,40 +32,46 @@ export const pause = (clock: Clock, ms: number, signal: AbortSignal): Promise<vo
   })
 
 export type FanIn<T> = {
-  /** Reads one more source. At most one of its values waits, so a slow reader slows the source. */
+  /** Adds a source. At most one of its values is buffered, so a slow reader applies backpressure. */
   add(source: AsyncIterable<T>): void
-  /** No more sources will be added, so the values end with the last source. */
+  /** Declares that no more sources will be added, so `values` finishes when the last source does. */
   seal(): void
-  /** The values of all sources. Can be read once. Fails when a source fails. */
+  /** The values of all sources. Can be iterated only once. Throws if a source throws. */
   readonly values: AsyncIterable<T>
 }
 
-/** For sources that are ordered themselves. */
+/** Options for a best-effort ordered merge of sources that are each sorted. */
 export type FanInOrder<T> = {
   compare(a: T, b: T): number
-  /** So long a value waits for an earlier one of another source, from its beginning and after its last value. */
+  /**
+   * How long the merge waits for a source that may still produce an earlier value: `firstMs` for its first value,
+   * `nextMs` for each later one.
+   */
   readonly firstMs: number
   readonly nextMs: number
   readonly clock: Clock
 }
 
 type Source<T> = {
-  /** Null: the next one is awaited. */
+  /** The buffered value, or null while the next value is awaited. */
   head: { readonly value: T; taken(): void } | null
-  /** From then on the others don't wait for it. */
-  silentAtMs: number
+  /** After this time, the merge no longer waits for this source. */
+  deadlineMs: number
 }
 
-/** Interleaves sources until all have ended after `seal`, or `signal` aborts. Without an order, values go on as they come. */
+/**
+ * Interleaves sources until all have finished after `seal`, or until `signal` aborts. Without `order`, values are
+ * yielded as they arrive.
+ */
 export const createFanIn = <T>(signal: AbortSignal, order?: FanInOrder<T>): FanIn<T> => {
   const notifier = createNotifier()
-  /** That have not ended, those that have waited longest first. */
+  /** The unfinished sources, the one whose value has been buffered longest first. */
   const sources = new Set<Source<T>>()
   let isSealed = false
   let isClosed = false
   let failure: { readonly thrown: unknown } | null = null
 
-  const silentAfter = (ms: number): number => (order === undefined ? 0 : order.clock.monotonicMs() + ms)
+  const deadlineIn = (ms: number): number => (order === undefined ? 0 : order.clock.monotonicMs() + ms)
 
   const pump = async (values: AsyncIterable<T>, source: Source<T>): Promise<void> => {
     try {
@@ -92,10 +101,10 @@ export const createFanIn = <T>(signal: AbortSignal, order?: FanInOrder<T>): FanI
     )
   }
 
-  /** How long an earlier value may still come. */
-  const patienceMs = (): number => {
+  /** How much longer to wait for sources that may still produce an earlier value. */
+  const remainingWaitMs = (): number => {
     if (order === undefined) return 0
-    const awaited = [...sources].filter(({ head }) => head === null).map(({ silentAtMs }) => silentAtMs)
+    const awaited = [...sources].filter(({ head }) => head === null).map(({ deadlineMs }) => deadlineMs)
     return Math.max(0, ...awaited) - order.clock.monotonicMs()
   }
 
@@ -106,14 +115,14 @@ export const createFanIn = <T>(signal: AbortSignal, order?: FanInOrder<T>): FanI
         const notified = notifier.next()
         if (signal.aborted) return
         const source = first()
-        const waitMs = source === undefined ? 0 : patienceMs()
+        const waitMs = source === undefined ? 0 : remainingWaitMs()
         if (source?.head != null && waitMs <= 0) {
           const { value, taken } = source.head
           try {
             yield value
           } finally {
             source.head = null
-            source.silentAtMs = silentAfter(order?.nextMs ?? 0)
+            source.deadlineMs = deadlineIn(order?.nextMs ?? 0)
             taken()
           }
           continue
@@ -126,7 +135,7 @@ export const createFanIn = <T>(signal: AbortSignal, order?: FanInOrder<T>): FanI
       }
     } finally {
       signal.removeEventListener('abort', notifier.notify)
-      // Sources that wait continue, see that it is closed, and end. So do those that are added later.
+      // Unblock the waiting sources, so that they see `isClosed` and stop. Sources that are added later stop too.
       isClosed = true
       for (const { head } of sources) head?.taken()
     }
@@ -134,7 +143,7 @@ export const createFanIn = <T>(signal: AbortSignal, order?: FanInOrder<T>): FanI
 
   return {
     add(values) {
-      const source: Source<T> = { head: null, silentAtMs: silentAfter(order?.firstMs ?? 0) }
+      const source: Source<T> = { head: null, deadlineMs: deadlineIn(order?.firstMs ?? 0) }
       sources.add(source)
       void pump(values, source)
     },
@@ -146,7 +155,7 @@ export const createFanIn = <T>(signal: AbortSignal, order?: FanInOrder<T>): FanI
   }
 }
 
-/** Merges ordered sources into one ordered stream. Holds one value of each. Equal values keep the order of the sources. */
+/** A k-way merge of sorted sources. Buffers one value per source. Ties keep the order of the sources. */
 export async function* mergeOrdered<T>(
   sources: readonly AsyncIterable<T>[],
   compare: (a: T, b: T) => number,
@@ -167,11 +176,14 @@ export async function* mergeOrdered<T>(
       heads[first] = await iterators[first]!.next()
     }
   } finally {
-    iterators.forEach(letGo)
+    iterators.forEach(closeIterator)
   }
 }
 
-/** The same values, with `beat` after each `everyMs` of silence. So the reader can tell a silent source from a dead one. */
+/**
+ * Passes `values` through, and inserts `beat` after each `everyMs` without a value, so that the reader can distinguish
+ * an idle source from a dead one.
+ */
 export async function* withHeartbeats<T>(
   values: AsyncIterable<T>,
   beat: T,
@@ -191,27 +203,27 @@ export async function* withHeartbeats<T>(
       }
     }
   } finally {
-    letGo(iterator)
+    closeIterator(iterator)
   }
 }
 
-/** The same values. Throws the result of `late` when the next one takes longer than `withinMs`. */
+/** Passes `values` through, and throws `onTimeout()` if the next value takes longer than `withinMs`. */
 export async function* withDeadline<T>(
   values: AsyncIterable<T>,
   withinMs: number,
   clock: Clock,
-  late: () => Error,
+  onTimeout: () => Error,
 ): AsyncGenerator<T> {
   const iterator = values[Symbol.asyncIterator]()
   try {
     for (;;) {
       const result = await beforeTimeout(iterator.next(), withinMs, clock)
-      if (result === 'timeout') throw late()
+      if (result === 'timeout') throw onTimeout()
       if (result.done === true) return
       yield result.value
     }
   } finally {
-    letGo(iterator)
+    closeIterator(iterator)
   }
 }
 
@@ -225,7 +237,7 @@ const beforeTimeout = async <T>(work: Promise<T>, ms: number, clock: Clock): Pro
   }
 }
 
-/** Ends a source without waiting for it, because it may hang. */
-const letGo = (iterator: AsyncIterator<unknown>): void => {
+/** Closes an iterator without awaiting the result, because its source may hang. */
+const closeIterator = (iterator: AsyncIterator<unknown>): void => {
   iterator.return?.()?.catch(() => undefined)
 }
