@@ -20,7 +20,7 @@ export type Suspicion = {
    * The number of confirmations that shortens the timeout to its minimum (Lifeguard's K). It is capped by the number of
    * members that could confirm when the suspicion began.
    */
-  readonly wanted: number
+  readonly expected: number
   /**
    * True if the member had just joined or rejoined, and may be busy starting. Only refused connections shorten such a
    * suspicion.

@@ -3,7 +3,7 @@
  * disagree. Members are grouped into buckets ("parts") by the leading hex digits of the hash of their id. A part's hash
  * is the sum of its members' hashes.
  */
-import { hashOfText, mixed } from './hash.ts'
+import { hashString, mixBits } from './hash.ts'
 import { contentOf, type Member, type NodeId } from './member.ts'
 
 /**
@@ -45,7 +45,7 @@ export class HashTree {
 
 /** The path of the leaf that contains a node. */
 export const pathOf = (id: NodeId): string =>
-  (mixed(hashOfText(id)) >>> 24).toString(16).padStart(DEPTH_MAX, '0')
+  (mixBits(hashString(id)) >>> 24).toString(16).padStart(DEPTH_MAX, '0')
 
 /** A member's contribution to the hash of a part, or 0 if the member is not in that part. */
 export const partHash = (member: Member, path: string): number =>
@@ -65,7 +65,7 @@ const hashMember = (member: Member): number => {
   if (cached !== undefined) return cached
   const { id, incarnation, state } = member
   // The hashes are summed. Without `mixBits`, similar changes to two members could cancel out.
-  const hash = mixed(hashOfText(`${id} ${incarnation} ${state} ${contentOf(member)}`))
+  const hash = mixBits(hashString(`${id} ${incarnation} ${state} ${contentOf(member)}`))
   hashes.set(member, hash)
   return hash
 }

@@ -44,7 +44,7 @@ export type Message =
     }
 
 /** Estimates the encoded size of a rumour, including field names. */
-export function bytesOf({ member, by }: Rumor): number {
+export function estimateBytes({ member, by }: Rumor): number {
   let bytes = 80 + member.id.length + by.length
   for (const address of member.addresses) bytes += 2 + address.length
   for (const [key, text] of Object.entries(member.metadata)) bytes += 4 + key.length + text.length

@@ -9,7 +9,7 @@
  * - A member that joins or leaves changes two links on each ring, so the others need few new connections. With the finger tables of
  *   Chord, half of the members would get new neighbours each time.
  */
-import { hashOfText, mixed } from './hash.ts'
+import { hashString, mixBits } from './hash.ts'
 import type { NodeId } from './member.ts'
 
 /** Clusters of up to this many members, including this node, are a full mesh. 15 connections per node are cheap. */
@@ -20,11 +20,11 @@ const RING_STRIDE = 0x9e3779b1
 const RING_SIZE = 2 ** 32
 
 /** Computes the neighbours of `self`. `others` lists all other running members, in any order. */
-export function neighboursOf(self: NodeId, others: readonly NodeId[]): ReadonlySet<NodeId> {
+export function computeNeighbours(self: NodeId, others: readonly NodeId[]): ReadonlySet<NodeId> {
   const size = others.length + 1
   if (size <= FULL_MESH_MAX) return new Set(others)
-  const own = hashOfText(self)
-  const hashes = others.map(hashOfText)
+  const own = hashString(self)
+  const hashes = others.map(hashString)
   const found = new Set<NodeId>()
   for (let ring = 0; ring < Math.ceil(Math.log2(size)); ring++) {
     const here = positionOf(own, ring)
@@ -43,4 +43,4 @@ export function neighboursOf(self: NodeId, others: readonly NodeId[]): ReadonlyS
   return found
 }
 
-const positionOf = (hash: number, ring: number): number => mixed(hash + Math.imul(ring, RING_STRIDE))
+const positionOf = (hash: number, ring: number): number => mixBits(hash + Math.imul(ring, RING_STRIDE))

@@ -4,7 +4,7 @@
  */
 import { HashTree } from './hash-tree.ts'
 import { isRunning, type Member, type MemberState, type NodeId } from './member.ts'
-import { neighboursOf } from './neighbours.ts'
+import { computeNeighbours } from './neighbours.ts'
 
 type DueProbe = { readonly id: NodeId; readonly sinceMs: number; readonly dueMs: number }
 
@@ -74,7 +74,7 @@ export class Peers {
 
   /** The members that this node probes and gossips with. In a small cluster these are all running members. */
   get neighbours(): ReadonlySet<NodeId> {
-    this.#neighbours ??= neighboursOf(this.#self, this.#runningIds(this.#self))
+    this.#neighbours ??= computeNeighbours(this.#self, this.#runningIds(this.#self))
     return this.#neighbours
   }
 
@@ -146,7 +146,7 @@ export class Peers {
   }
 
   /** Whether the member joined after `sinceMs` and has sent nothing yet, which means that it is still starting. */
-  isAwaited(id: NodeId, sinceMs: number): boolean {
+  isStarting(id: NodeId, sinceMs: number): boolean {
     return (
       this.hasArrivedSince(id, sinceMs) && !this.#heardMs.has(id) && this.#members.get(id)?.incarnation === 0
     )
@@ -164,17 +164,17 @@ export class Peers {
    * Returns the neighbour whose next probe is due first. A round lasts one probe interval per neighbour. Any message
    * from a peer postpones its probe, so each pair of neighbours exchanges one probe per round.
    */
-  quietest(intervalMs: number, nowMs: number): DueProbe | null {
+  nextDue(intervalMs: number, nowMs: number): DueProbe | null {
     const roundMs = intervalMs * this.neighbours.size
-    let quietest: DueProbe | null = null
+    let nextDue: DueProbe | null = null
     for (const id of this.neighbours) {
       // A new neighbour gets a random offset in the round, so that many new ones are not due at once.
       if (!this.#schedule.has(id)) this.postpone(id, nowMs - this.#random() * roundMs)
       const { sinceMs, rounds } = this.#schedule.get(id)!
       const dueMs = sinceMs + rounds * roundMs
-      if (quietest === null || dueMs < quietest.dueMs) quietest = { id, sinceMs, dueMs }
+      if (nextDue === null || dueMs < nextDue.dueMs) nextDue = { id, sinceMs, dueMs }
     }
-    return quietest
+    return nextDue
   }
 
   /** Picks up to `count` distinct matching members at random. */
@@ -199,7 +199,7 @@ export class Peers {
   pickHelpers(count: number, target: NodeId, scope: 'near' | 'few' | 'all'): Member[] {
     const isFit = (member: Member) => member.state === 'alive' && member.id !== target
     if (this.isFullMesh || scope === 'near') return this.pickNear(count, isFit)
-    const near = neighboursOf(target, [this.#self, ...this.#runningIds(target)])
+    const near = computeNeighbours(target, [this.#self, ...this.#runningIds(target)])
     const theirs = this.#shuffled(this.#known(near).filter(isFit))
     const common = theirs.filter(({ id }) => this.neighbours.has(id)).slice(0, count)
     const dialsMax = scope === 'all' ? count : 1

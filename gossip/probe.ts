@@ -73,20 +73,20 @@ export class Probes {
   }
 
   /** Probes the neighbour that is due first. Returns the milliseconds until the next one can be due. */
-  takeTurn(): number {
+  probeNext(): number {
     const { options, peers, nowMs } = this.#core
     const intervalMs = scaleTimeout(this.#core, options.probeIntervalMs)
-    const quietest = peers.quietest(options.probeIntervalMs, nowMs)
-    if (quietest === null) return intervalMs
-    if (quietest.dueMs <= nowMs) {
-      peers.postpone(quietest.id, nowMs)
-      this.begin(quietest.id)
-      const next = peers.quietest(options.probeIntervalMs, nowMs) ?? quietest
+    const nextDue = peers.nextDue(options.probeIntervalMs, nowMs)
+    if (nextDue === null) return intervalMs
+    if (nextDue.dueMs <= nowMs) {
+      peers.postpone(nextDue.id, nowMs)
+      this.begin(nextDue.id)
+      const next = peers.nextDue(options.probeIntervalMs, nowMs) ?? nextDue
       return Math.max(intervalMs, this.#untilMs(next.dueMs, intervalMs))
     }
     // Any other message from the peer counts as an ack.
-    if (peers.silentMs(quietest.id, nowMs) <= nowMs - quietest.sinceMs) this.#changeAwareness('improve')
-    return this.#untilMs(quietest.dueMs, intervalMs)
+    if (peers.silentMs(nextDue.id, nowMs) <= nowMs - nextDue.sinceMs) this.#changeAwareness('improve')
+    return this.#untilMs(nextDue.dueMs, intervalMs)
   }
 
   /**
@@ -101,7 +101,7 @@ export class Probes {
   /** Starts a probe, unless the member is already being probed or is still starting. */
   begin(target: NodeId): void {
     const { options, peers, nowMs } = this.#core
-    if (peers.isAwaited(target, nowMs - options.joinGraceMs)) return
+    if (peers.isStarting(target, nowMs - options.joinGraceMs)) return
     for (const probe of this.#probes.values()) if (probe.target === target) return
     const sequence = this.#core.nextNumber++
     const extraMs = peers.extraMs(target)

@@ -5,7 +5,7 @@
 import { type Core, gossipRound } from './core.ts'
 import type { Timer } from './effects.ts'
 import type { Probes } from './probe.ts'
-import { askToJoin, syncWithDead, syncWithLive } from './sync.ts'
+import { requestJoin, syncWithDead, syncWithLive } from './sync.ts'
 
 type Round = Extract<Timer, { type: `${string}-round` }>
 
@@ -43,12 +43,12 @@ export class Rounds {
     this.#scheduled.delete(type)
     switch (type) {
       case 'probe-round':
-        return this.#startTimer(type, this.#probes.takeTurn())
+        return this.#startTimer(type, this.#probes.probeNext())
       case 'gossip-round':
         return gossipRound(this.#core)
       case 'sync-round':
         if (isJoined) syncWithLive(this.#core)
-        else askToJoin(this.#core)
+        else requestJoin(this.#core)
         return this.#startTimer(type, this.#syncDelayMs(isJoined))
       case 'reconnect-round':
         return syncWithDead(this.#core)

@@ -3,7 +3,7 @@
  * often sent first, then newest first.
  */
 import type { NodeId } from './member.ts'
-import { bytesOf, type Rumor } from './message.ts'
+import { estimateBytes, type Rumor } from './message.ts'
 
 /**
  * The retransmit limit for a rumour that pub/sub has already broadcast. Retransmits serve the few members that missed
@@ -37,7 +37,7 @@ export class Rumors {
 
   add(rumor: Rumor, needsRounds: boolean): void {
     this.forget(rumor.member.id)
-    const queued = { rumor, bytes: bytesOf(rumor), needsRounds, sentCount: 0 }
+    const queued = { rumor, bytes: estimateBytes(rumor), needsRounds, sentCount: 0 }
     if (needsRounds) this.#roundsCount++
     this.#queue.set(rumor.member.id, queued)
     this.#level(0).unshift(queued)

@@ -28,7 +28,7 @@ export type SwimStatus = {
   readonly probeCount: number
 }
 
-export function suspicionsOf(core: Core): SuspicionStatus[] {
+export function listSuspicions(core: Core): SuspicionStatus[] {
   const found: SuspicionStatus[] = []
   for (const { id, state } of core.peers.all()) {
     const suspicion = core.suspicions.get(id)

@@ -24,11 +24,11 @@ const PROBERS_MEAN = 4
 export function suspicionTimeoutMs(span: {
   readonly minMs: number
   readonly maxMs: number
-  readonly wanted: number
+  readonly expected: number
   readonly confirmations: number
 }): number {
-  if (span.wanted <= 0) return span.minMs
-  const share = Math.log(span.confirmations + 1) / Math.log(span.wanted + 1)
+  if (span.expected <= 0) return span.minMs
+  const share = Math.log(span.confirmations + 1) / Math.log(span.expected + 1)
   return Math.max(span.minMs, span.maxMs - (span.maxMs - span.minMs) * share)
 }
 
@@ -61,7 +61,7 @@ function begin(core: Core, { claim, by, accuser, isRefused, outcome }: Accusatio
   const suspicion: Suspicion = {
     incarnation: claim.incarnation,
     sinceMs: core.nowMs,
-    wanted: Math.min(core.options.confirmationsWanted, others),
+    expected: Math.min(core.options.confirmationsWanted, others),
     isSettling: core.peers.hasArrivedSince(claim.id, core.nowMs - core.options.startGraceMs),
     by,
     accusers: accuser === null ? [] : [accuser],
@@ -156,8 +156,8 @@ function extensionMs(core: Core, id: NodeId, suspicion: Suspicion): number {
  * Whether the suspect's host has refused connections from two members, or from this node if no other member can
  * confirm.
  */
-const isDown = (core: Core, { refused, wanted }: Suspicion): boolean =>
-  refused.length >= ACCUSERS_MIN || (wanted === 0 && refused.includes(core.self.id))
+const isDown = (core: Core, { refused, expected }: Suspicion): boolean =>
+  refused.length >= ACCUSERS_MIN || (expected === 0 && refused.includes(core.self.id))
 
 function declare(core: Core, known: Member, suspicion: Suspicion): void {
   const member: Member = { ...known, state: suspicion.outcome }
@@ -220,18 +220,18 @@ function startDeadline(core: Core, member: Member, dueMs: number): void {
 
 function timeoutMs(core: Core, suspicion: Suspicion): number {
   const { suspicionMinMs, suspicionMaxMs, refusedSuspicionMs } = core.options
-  const { wanted, accusers, isSettling } = suspicion
+  const { expected, accusers, isSettling } = suspicion
   if (isDown(core, suspicion)) return refusedSuspicionMs
   if (isSettling) return scaleTimeout(core, suspicionMaxMs)
   const durationMs = suspicionTimeoutMs({
     minMs: suspicionMinMs,
     maxMs: suspicionMaxMs,
-    wanted,
+    expected,
     confirmations: Math.max(0, accusers.length - 1),
   })
   // With enough other accusers, this node's local health is irrelevant.
   const others = accusers.filter(id => id !== core.self.id).length
-  return others > wanted ? scalePeerTimeout(core, durationMs) : scaleTimeout(core, durationMs)
+  return others > expected ? scalePeerTimeout(core, durationMs) : scaleTimeout(core, durationMs)
 }
 
 /**

@@ -14,9 +14,9 @@ import { Probes } from './probe.ts'
 import { admitMember, learnMembers } from './roster.ts'
 import { Rounds } from './rounds.ts'
 import { Rumors } from './rumors.ts'
-import { type SwimStatus, suspicionsOf } from './status.ts'
+import { listSuspicions, type SwimStatus } from './status.ts'
 import { endSuspicion, onDisconnect, publishConnectionRefused } from './suspicion.ts'
-import { askToJoin, onConnect, receiveSync } from './sync.ts'
+import { onConnect, receiveSync, requestJoin } from './sync.ts'
 
 const SEQUENCE_START_MAX = 2 ** 31
 
@@ -85,7 +85,7 @@ export class Swim {
       self: this.#core.self,
       hasJoined: this.#isJoined(),
       awareness: this.#core.awareness.score,
-      suspicions: suspicionsOf(this.#core),
+      suspicions: listSuspicions(this.#core),
       rumorCount: this.#core.rumors.size,
       probeCount: this.#probes.count,
     }
@@ -146,7 +146,7 @@ export class Swim {
         break
       case 'join':
         learnMembers(core, input.members, true)
-        if (!this.#isJoined()) askToJoin(core)
+        if (!this.#isJoined()) requestJoin(core)
         break
       case 'leave':
         this.#leave()
@@ -273,7 +273,7 @@ export class Swim {
     this.#rounds.cancel()
     core.self = { ...core.self, state: 'alive', incarnation }
     announceSelf(core)
-    askToJoin(core)
+    requestJoin(core)
     this.#rounds.start(this.#isJoined())
   }
 

@@ -8,7 +8,7 @@ import { mergeRumor } from './claims.ts'
 import { type Core, rumorAbout } from './core.ts'
 import { childrenOf, DEPTH_MAX, partHash, pathOf, type TreeHash } from './hash-tree.ts'
 import type { Member, NodeId } from './member.ts'
-import { bytesOf, type Message, type Rumor } from './message.ts'
+import { estimateBytes, type Message, type Rumor } from './message.ts'
 
 type Sync = Message & { readonly type: 'sync' }
 
@@ -24,7 +24,7 @@ const PARTS_MAX = 256
 const SENT_MEMBERS_MAX = 8
 
 /** Requests the full view from a few members. */
-export function askToJoin(core: Core): void {
+export function requestJoin(core: Core): void {
   for (const { id } of core.peers.pickNear(JOIN_PARTNERS, () => true)) requestFullView(core, id)
 }
 
@@ -90,7 +90,7 @@ function sendFullView(core: Core, partner: NodeId): void {
       bytes = 0
     }
     chunk.push(rumor)
-    bytes += bytesOf(rumor)
+    bytes += estimateBytes(rumor)
   }
   core.out.send(partner, { type: 'sync', wantsReply: false, rumors: chunk })
 }
@@ -144,7 +144,7 @@ class View {
     for (const member of this.#in(path)) {
       const rumor = rumorAbout(this.#core, member)
       this.rumors.push(rumor)
-      this.#bytes += bytesOf(rumor)
+      this.#bytes += estimateBytes(rumor)
     }
     return true
   }

@@ -51,7 +51,7 @@ const followerIdleTicks = (core: Core): number => {
 const relayIdleTicks = (core: Core): number => {
   let ticks = Number.POSITIVE_INFINITY
   for (const downstream of core.downstreams.values())
-    if (!downstream.isAnswered && hasNewsFor(downstream.asked, core.replicationPosition))
+    if (!downstream.isAnswered && hasNewsFor(downstream.requested, core.replicationPosition))
       ticks = Math.min(ticks, ticksToHeartbeat(core, downstream))
   return ticks
 }

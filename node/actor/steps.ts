@@ -8,7 +8,7 @@ export type Steps<Result> = Generator<undefined, Result, undefined>
 const SLICE_MS = 4
 
 /** Runs steps for one time slice. Returns null if the computation is not finished. */
-export const takeTurn = <Result>(
+export const runSlice = <Result>(
   steps: Steps<Result>,
   clock: Pick<Clock, 'monotonicMs'>,
 ): { readonly result: Result } | null => {
@@ -20,9 +20,9 @@ export const takeTurn = <Result>(
   return null
 }
 
-export const inTurns = async <Result>(steps: Steps<Result>, clock: Clock): Promise<Result> => {
+export const runInSlices = async <Result>(steps: Steps<Result>, clock: Clock): Promise<Result> => {
   for (;;) {
-    const finished = takeTurn(steps, clock)
+    const finished = runSlice(steps, clock)
     if (finished !== null) return finished.result
     await new Promise<void>(resolve => {
       clock.after(0, resolve)

@@ -5,7 +5,7 @@
  */
 import type { Clock } from '../async/clock.ts'
 import type { PeerId } from './consensus.ts'
-import { isOfDisk } from './disk-failure.ts'
+import { isDiskFailure } from './disk-failure.ts'
 import type { ProposeReport, ProposeRequest } from './propose.ts'
 import { timedOut } from './submit-failures.ts'
 
@@ -74,7 +74,7 @@ export const createAnnouncements = ({ clock, random, peers, send }: Announcement
       else
         own.then(
           () => resolve(),
-          thrown => (isOfDisk(thrown) ? sendToPeers() : reject(thrown)),
+          thrown => (isDiskFailure(thrown) ? sendToPeers() : reject(thrown)),
         )
       await Promise.race([applied, timeout]).finally(() => {
         pending.delete(requestId)

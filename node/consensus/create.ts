@@ -95,7 +95,7 @@ const resolveSettings = (
       retryMs: 50,
       attemptMs: 2 * electionMsMax,
       leaderlessMs: 1.5 * electionMsMax,
-      patienceMs: electionMsMax,
+      waitMsMin: electionMsMax,
       ...submit,
     },
   }

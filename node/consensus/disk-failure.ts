@@ -59,7 +59,7 @@ export const ackedEntriesLost = ({
   })
 
 /** Classifies any SQLite or file system error for `path`. */
-export const diskErrorOf = (path: string, thrown: unknown): DiskError => {
+export const classifyError = (path: string, thrown: unknown): DiskError => {
   const code = codeOf(thrown)
   const cause = messageOf(thrown)
   switch (code) {
@@ -100,7 +100,7 @@ export const failureOfDiskError = ({ code, text, isFinal = false }: DiskError): 
   new Failure(code, text, { facts: { isFinal } })
 
 /** Whether a write failed because of this node's disk. Other nodes may still be able to write. */
-export const isOfDisk = (thrown: unknown): boolean =>
+export const isDiskFailure = (thrown: unknown): boolean =>
   thrown instanceof Failure && (thrown.code === 'E_DISK_FULL' || thrown.code === 'E_DISK_FAILED')
 
 /** Whether the node must stop after this error. */

@@ -37,7 +37,7 @@ type CompactChange = Exclude<PlanChange, { type: 'start' }> | Starts
 const NO_PORTS: readonly PodPort[] = []
 
 /** Compacts the plan of a `plan/Apply` command. Returns other commands unchanged. */
-export const shortForm = (command: Command): unknown => {
+export const compactPlan = (command: Command): unknown => {
   if (command.type !== 'plan/Apply') return command
   const changes: CompactChange[] = []
   let pods: NewPod[] = []
@@ -86,7 +86,7 @@ const encodeStarts = (pods: readonly NewPod[]): Starts => {
 }
 
 /** The inverse of `compactPlan`. Throws if an index is out of range. */
-export const wholeForm = (command: Command): Command => {
+export const expandPlan = (command: Command): Command => {
   if (command.type !== 'plan/Apply') return command
   const changes = command.plan.changes as readonly (PlanChange | Starts)[]
   if (!changes.some(({ type }) => type === 'starts')) return command

@@ -43,11 +43,11 @@ export class ProposalBatch {
 
   /** Whether the previous batch is committed and most writers have written again. A single writer never waits. */
   get isComplete(): boolean {
-    return !this.isUnderWay && this.#waiting.length >= this.#writers * WRITERS_SHARE
+    return !this.isInFlight && this.#waiting.length >= this.#writers * WRITERS_SHARE
   }
 
   /** Whether the previous batch is not committed yet. */
-  get isUnderWay(): boolean {
+  get isInFlight(): boolean {
     return this.#proposedIndex > this.#committedIndex
   }
 
@@ -71,9 +71,9 @@ export class ProposalBatch {
    */
   note({ proposals, apply }: Ready): void {
     for (const result of proposals) if (result.type === 'accepted') this.#proposedIndex = result.index
-    const wasUnderWay = this.isUnderWay
+    const wasInFlight = this.isInFlight
     this.#committedIndex = apply.at(-1)?.index ?? this.#committedIndex
-    if (wasUnderWay && !this.isUnderWay) this.#countWriters()
+    if (wasInFlight && !this.isInFlight) this.#countWriters()
   }
 
   /**
@@ -82,7 +82,7 @@ export class ProposalBatch {
    */
   tick(): void {
     if (this.#isIdle) this.#writers = 0
-    this.#isIdle = this.isEmpty && !this.isUnderWay
+    this.#isIdle = this.isEmpty && !this.isInFlight
   }
 
   /** Estimates the writers as those just committed plus those waiting. The estimate falls by at most half per batch. */

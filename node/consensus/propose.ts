@@ -53,7 +53,7 @@ const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null
 
 /** Parses a `ProposeReport`. Returns null for any other message. */
-export const reportOf = (value: unknown): ProposeReport | null => {
+export const parseReport = (value: unknown): ProposeReport | null => {
   if (!isRecord(value) || value.type !== 'report' || typeof value.requestId !== 'string') return null
   const leader = typeof value.leader === 'string' ? value.leader : null
   return { type: 'report', requestId: value.requestId, isApplied: value.isApplied === true, leader }
@@ -63,7 +63,7 @@ export const reportOf = (value: unknown): ProposeReport | null => {
 const parse = (value: unknown): ProposeRequest | ProposeRefusal | ProposeReport | null => {
   if (!isRecord(value) || typeof value.requestId !== 'string') return null
   const { requestId } = value
-  if (value.type === 'report') return reportOf(value)
+  if (value.type === 'report') return parseReport(value)
   if (!Number.isSafeInteger(value.attempt)) return null
   const known = { requestId, attempt: value.attempt as number }
   if (value.type === 'ask' && value.data instanceof Uint8Array)

@@ -10,7 +10,7 @@ import type { PeerId } from './consensus.ts'
 import { inputFor } from './core-input.ts'
 import { ackedEntriesLost } from './disk-failure.ts'
 import { EpochFilter, withEpoch } from './epochs/epoch-filter.ts'
-import { stallText } from './measures/fitness.ts'
+import { describeStall } from './measures/fitness.ts'
 import { RaftMonitor } from './measures/raft-monitor.ts'
 import { PendingReplies } from './pending-replies.ts'
 import { GATHER_MS_MAX } from './proposal-batch.ts'
@@ -325,7 +325,7 @@ class RaftActor implements Behavior<RaftMessage> {
   /** Transfers leadership, but only to a healthy voter. If all voters are slow, a transfer would not help. */
   #transferLeadership(stalled: 'disk' | 'loop', status: Status, ctx: ActorContext<RaftMessage>): void {
     if (status.transferTarget !== null || !hasTransferee(status)) return
-    ctx.log.warn('transferring leadership', { because: stallText(stalled) })
+    ctx.log.warn('transferring leadership', { because: describeStall(stalled) })
     this.#step({ type: 'transferLeadership', to: null }, ctx)
   }
 

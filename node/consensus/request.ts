@@ -5,7 +5,7 @@
 import { type Actor, type Command, type CommandType, PROTOCOL, type Request } from '../../scheduler/index.ts'
 import { decode, encode } from '../encoding/codec.ts'
 import type { PeerId } from './consensus.ts'
-import { shortForm, wholeForm } from './plan-form.ts'
+import { compactPlan, expandPlan } from './plan-form.ts'
 
 /**
  * Which node may propose a command to the leader: any member, the node that the command is about, or only the leader
@@ -59,13 +59,13 @@ const REQUEST_ID_LENGTH_MAX = 128
 
 /** `level` is the protocol version that all members support (`protocolLevel`). It defaults to the oldest encoding. */
 export const encodeRequest = (request: Request, level = 0): Uint8Array =>
-  encode(level >= 4 ? { ...request, command: shortForm(request.command) } : request)
+  encode(level >= 4 ? { ...request, command: compactPlan(request.command) } : request)
 
 /** Returns null for a malformed request. The result is deterministic, so such an entry is a no-op on every node. */
 export const parseRequest = (data: Uint8Array): Request | null => {
   try {
     const value = decode(data)
-    return isRequest(value) ? { ...value, command: wholeForm(value.command) } : null
+    return isRequest(value) ? { ...value, command: expandPlan(value.command) } : null
   } catch {
     return null
   }

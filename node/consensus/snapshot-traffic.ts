@@ -6,7 +6,7 @@ import assert from 'node:assert'
 import type { Input, SnapshotMetadata, SnapshotRead, SnapshotWrite } from '../../raft/index.ts'
 import type { State } from '../../scheduler/index.ts'
 import type { ActorContext } from '../actor/actor.ts'
-import { takeTurn } from '../actor/steps.ts'
+import { runSlice } from '../actor/steps.ts'
 import { messageOf } from '../diagnostics/errors.ts'
 import type { Applier, NextSnapshot } from './applier.ts'
 import { isFinal } from './disk-failure.ts'
@@ -82,7 +82,7 @@ export class SnapshotTraffic {
    */
   #encode(next: NextSnapshot, ctx: Ctx): void {
     const coreId = this.#coreId
-    const encoded = takeTurn(next.data, ctx)
+    const encoded = runSlice(next.data, ctx)
     if (encoded === null) return ctx.afterSending({ type: 'snapshot/Encode', coreId, next })
     const { meta, trailing } = next
     const { index } = meta

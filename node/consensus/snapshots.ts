@@ -14,7 +14,7 @@ import {
   type SnapshotFile,
   writeSnapshotFile,
 } from './disk/snapshot-file.ts'
-import { diskErrorOf, failureOfDiskError, isFinal } from './disk-failure.ts'
+import { classifyError, failureOfDiskError, isFinal } from './disk-failure.ts'
 import { byAge, SNAPSHOTS_KEPT, type SnapshotStore, type StoredSnapshot } from './storage.ts'
 
 const NAME = /^snapshot-(?:e(\d+)-)?(\d+)-(\d+)$/
@@ -30,7 +30,7 @@ export const openSnapshots = (options: { readonly directory: string; readonly lo
     const done = last.then(async () => {
       if (broken !== null) throw broken
       return work().catch((thrown: unknown) => {
-        const failure = failureOfDiskError(diskErrorOf(directory, thrown))
+        const failure = failureOfDiskError(classifyError(directory, thrown))
         if (isFinal(failure)) broken = failure
         throw failure
       })

@@ -18,7 +18,7 @@ export type SubmitSettings = {
   /** After this long without a leader, this node assumes that it cannot reach a quorum. */
   readonly leaderlessMs: number
   /** The minimum time that a request waits before it fails for lack of a quorum. */
-  readonly patienceMs: number
+  readonly waitMsMin: number
 }
 
 export type SubmitDeps = {

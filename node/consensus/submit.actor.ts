@@ -251,9 +251,9 @@ class SubmitActor implements Behavior<SubmitMessage> {
   }
 
   #waitForLeader(pending: Pending, ctx: ActorContext<SubmitMessage>): void {
-    const { leaderlessMs, patienceMs } = this.#deps.settings
+    const { leaderlessMs, waitMsMin } = this.#deps.settings
     pending.isWaitingForLeader = true
-    const atMs = Math.max(this.#leaderlessSinceMs + leaderlessMs, pending.sinceMs + patienceMs)
+    const atMs = Math.max(this.#leaderlessSinceMs + leaderlessMs, pending.sinceMs + waitMsMin)
     this.#wakeIn(pending, Math.max(0, atMs - ctx.monotonicMs()), ctx)
   }
 

@@ -5,7 +5,7 @@
 import { closeSync, existsSync, openSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
-import { diskErrorOf, failureOfDiskError } from '../consensus/disk-failure.ts'
+import { classifyError, failureOfDiskError } from '../consensus/disk-failure.ts'
 import { Failure } from '../diagnostics/errors.ts'
 import { socketPath } from '../files/paths.ts'
 import { isAnswering } from '../files/unix-socket.ts'
@@ -38,7 +38,7 @@ export const lockDirectory = async (directory: string): Promise<DirectoryLock> =
     file.exec('PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE')
   } catch (thrown) {
     file?.close()
-    const failure = failureOfDiskError(diskErrorOf(path, thrown))
+    const failure = failureOfDiskError(classifyError(path, thrown))
     throw failure.code === 'E_CONFLICT' ? inUse(directory) : failure
   }
   const locked = file

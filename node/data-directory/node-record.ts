@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Cluster, RuntimeKind } from '../../scheduler/index.ts'
-import { diskErrorOf, failureOfDiskError } from '../consensus/disk-failure.ts'
+import { classifyError, failureOfDiskError } from '../consensus/disk-failure.ts'
 import { Failure, messageOf } from '../diagnostics/errors.ts'
 import { checksummedJson, parseChecksummedJson, writeDurably } from '../files/atomic-write.ts'
 import { DAMAGE_WHY } from '../files/disk-damage.ts'
@@ -132,7 +132,7 @@ export const keepRecord = (directory: string, stored: NodeRecord) => {
     const write = writing.then(async () => {
       if (textOf(next) === written) return
       await writeRecord(directory, next).catch(thrown => {
-        throw failureOfDiskError(diskErrorOf(join(directory, FILE), thrown))
+        throw failureOfDiskError(classifyError(join(directory, FILE), thrown))
       })
       written = textOf(next)
     })

@@ -6,7 +6,7 @@ import { accessSync, constants } from 'node:fs'
 import { KEEP_PODS_MS, type NodeId } from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
 import { createAnnouncements } from '../consensus/announcement.ts'
-import { reportOf } from '../consensus/propose.ts'
+import { parseReport } from '../consensus/propose.ts'
 import { encodeRequest, randomRequestId } from '../consensus/request.ts'
 import { Failure, messageOf } from '../diagnostics/errors.ts'
 import type { Log } from '../diagnostics/log.ts'
@@ -60,7 +60,7 @@ const keepPods = async ({ directory, clock, log }: Parts): Promise<{ stop(): Pro
     send: (to, ask) => transport.send(to, 'propose', ask),
   })
   transport.onMessage('propose', (_from, message) => {
-    const report = reportOf(message)
+    const report = parseReport(message)
     if (report !== null) announcements.reported(report)
   })
   transport.admit(new Set(peers.keys()))

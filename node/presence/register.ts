@@ -13,7 +13,7 @@ import {
 } from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
 import type { Consensus } from '../consensus/consensus.ts'
-import { isOfDisk } from '../consensus/disk-failure.ts'
+import { isDiskFailure } from '../consensus/disk-failure.ts'
 import type { NodeRecord } from '../data-directory/node-record.ts'
 import { type ErrorCode, Failure, messageOf } from '../diagnostics/errors.ts'
 import type { Log } from '../diagnostics/log.ts'
@@ -65,7 +65,7 @@ export const registerNode = async (deps: RegistrationDeps): Promise<Registration
         isUpgrade && UNKNOWN.has(thrown.code) ? checkProtocol(consensus.state(), deps.facts) : null
       if (refusal !== null) return refusal
       log.debug('node not registered yet', { code: thrown.code })
-      if (!isAnnounced && isOfDisk(thrown)) {
+      if (!isAnnounced && isDiskFailure(thrown)) {
         log.warn('this node waits for its disk; its pods run on as they are', {
           code: thrown.code,
           reason: thrown.message,

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { cp, mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { SqliteLog } from '../consensus/disk/sqlite-log.ts'
-import { diskErrorOf, failureOfDiskError } from '../consensus/disk-failure.ts'
+import { classifyError, failureOfDiskError } from '../consensus/disk-failure.ts'
 import { Failure } from '../diagnostics/errors.ts'
 
 /** To go back to the copy, stop the node, remove its raft.db-wal, and move the copied files over the others. */
@@ -18,6 +18,6 @@ export const backUpLogIn =
       if (existsSync(snapshots)) await cp(snapshots, join(copy, 'snapshots'), { recursive: true })
       return copy
     } catch (thrown) {
-      throw thrown instanceof Failure ? thrown : failureOfDiskError(diskErrorOf(copy, thrown))
+      throw thrown instanceof Failure ? thrown : failureOfDiskError(classifyError(copy, thrown))
     }
   }

@@ -47,7 +47,7 @@ export const onPulled = (core: Core, envelope: Envelope, message: Pulled): void 
   appendPulled(core, envelope, message)
   noteHeartbeat(core, pullState, message)
   if (core.mayCampaign) return leaveUpstreams(core)
-  if (hasNewsFor(pullState.asked, core.replicationPosition)) pull(core, pullState)
+  if (hasNewsFor(pullState.requested, core.replicationPosition)) pull(core, pullState)
   if (isReportNear(core, pullState)) report(core)
 }
 
@@ -109,9 +109,9 @@ const appendPulled = (core: Core, envelope: Envelope, { prevIndex, prevTerm, ent
 }
 
 const pull = (core: Core, pullState: PullState): void => {
-  pullState.asked = core.replicationPosition
+  pullState.requested = core.replicationPosition
   pullState.ticksSincePull = 0
-  core.send(upstreamOf(pullState), { type: 'pull', ...pullState.asked })
+  core.send(upstreamOf(pullState), { type: 'pull', ...pullState.requested })
 }
 
 /**

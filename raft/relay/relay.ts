@@ -24,7 +24,7 @@ export type PullState = {
   /** True if every upstream was tried and none forwarded a new heartbeat. */
   isExhausted: boolean
   /** The replication position sent in the last pull. */
-  asked: ReplicationPosition
+  requested: ReplicationPosition
   ticksSincePull: number
   ticksSinceReport: number
   /** Ticks since the current upstream forwarded a new heartbeat. */
@@ -36,21 +36,21 @@ export type PullState = {
  * there is something new.
  */
 export type Downstream = {
-  readonly asked: ReplicationPosition
+  readonly requested: ReplicationPosition
   isAnswered: boolean
   ticks: number
   /** Ticks since the last response to this downstream node. */
   ticksSinceAnswer: number
 }
 
-export const startPull = (assignment: AssignUpstreams, asked: ReplicationPosition): PullState => ({
+export const startPull = (assignment: AssignUpstreams, requested: ReplicationPosition): PullState => ({
   term: assignment.term,
   upstreams: assignment.upstreams,
   reportTicks: assignment.reportTicks,
   patienceTicks: assignment.patienceTicks,
   position: 0,
   isExhausted: false,
-  asked,
+  requested,
   ticksSincePull: 0,
   ticksSinceReport: 0,
   ticksSinceNews: 0,
@@ -60,12 +60,12 @@ export const startDownstream = (
   { term, commit, round }: Pull,
   ticksSinceAnswer = Number.POSITIVE_INFINITY,
 ): Downstream => ({
-  asked: { term, commit, round },
+  requested: { term, commit, round },
   isAnswered: false,
   ticks: 0,
   ticksSinceAnswer,
 })
 
 /** Whether `own` is ahead of `requested` in term, commit index or heartbeat round. */
-export const hasNewsFor = (asked: ReplicationPosition, own: ReplicationPosition): boolean =>
-  own.term > asked.term || own.commit > asked.commit || own.round > asked.round
+export const hasNewsFor = (requested: ReplicationPosition, own: ReplicationPosition): boolean =>
+  own.term > requested.term || own.commit > requested.commit || own.round > requested.round

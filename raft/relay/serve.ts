@@ -40,15 +40,15 @@ export const ticksToHeartbeat = ({ options }: Core, { ticksSinceAnswer }: Downst
 
 /** New commits are forwarded at once, but heartbeats alone are rate-limited. */
 const isResponseDue = (core: Core, downstream: Downstream, own: ReplicationPosition): boolean => {
-  const { asked } = downstream
-  if (!hasNewsFor(asked, own)) return false
-  const isHeartbeatOnly = own.term === asked.term && own.commit <= asked.commit
+  const { requested } = downstream
+  if (!hasNewsFor(requested, own)) return false
+  const isHeartbeatOnly = own.term === requested.term && own.commit <= requested.commit
   return !isHeartbeatOnly || ticksToHeartbeat(core, downstream) === 0
 }
 
 /** Sends only entries that are known to be committed, because the receiver may apply them. */
 const serve = (core: Core, to: NodeId, downstream: Downstream): void => {
-  const prevIndex = Math.min(downstream.asked.commit, core.commitIndex)
+  const prevIndex = Math.min(downstream.requested.commit, core.commitIndex)
   const prevTerm = core.log.termAt(prevIndex)
   if (prevTerm === null) return refuse(core, to, 'compacted')
   downstream.isAnswered = true

@@ -30,13 +30,13 @@ import { type DiskError, damaged } from '../disk-failure.ts'
 import type { LogWrite } from '../storage.ts'
 import { type LastWriteFile, openLastWriteFile } from './last-write-file.ts'
 import {
-  carryOut,
+  applyWrite,
   EMPTY,
+  prepareStatements,
   readEntries,
   readSummary,
   SCHEMA,
   type Statements,
-  statementsOf,
 } from './log-tables.ts'
 import { inspectWal } from './wal-check.ts'
 
@@ -119,7 +119,7 @@ export const openLogDatabase = (options: {
       file.exec(`PRAGMA max_page_count = ${Math.max(8, Math.floor(options.bytesMax / PAGE_BYTES))}`)
     opened = {
       file,
-      run: statementsOf(file),
+      run: prepareStatements(file),
       lastWrite: openLastWriteFile(join(options.directory, 'raft.tail')),
     }
     syncPath(options.directory)
@@ -150,7 +150,7 @@ export const openLogDatabase = (options: {
     const before = summary
     file.exec('BEGIN IMMEDIATE')
     try {
-      for (const next of writes) summary = carryOut(run, summary, next)
+      for (const next of writes) summary = applyWrite(run, summary, next)
       summary = { ...summary, sequence: before.sequence + 1 }
       const body = JSON.stringify(summary)
       run.putSummary.run(body, crc32(body))

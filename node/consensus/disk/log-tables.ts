@@ -58,7 +58,7 @@ export const SCHEMA = `
   CREATE TABLE IF NOT EXISTS summary (id INTEGER PRIMARY KEY CHECK (id = 1), body TEXT NOT NULL, crc INTEGER NOT NULL) STRICT;
 `
 
-export const statementsOf = (file: DatabaseSync) => ({
+export const prepareStatements = (file: DatabaseSync) => ({
   summary: file.prepare('SELECT body, crc FROM summary'),
   putSummary: file.prepare('INSERT OR REPLACE INTO summary (id, body, crc) VALUES (1, ?, ?)'),
   rows: file.prepare('SELECT idx, term, kind, data, crc FROM entries WHERE idx >= ? ORDER BY idx'),
@@ -69,7 +69,7 @@ export const statementsOf = (file: DatabaseSync) => ({
   dropBelow: file.prepare('DELETE FROM entries WHERE idx < ?'),
 })
 
-export type Statements = ReturnType<typeof statementsOf>
+export type Statements = ReturnType<typeof prepareStatements>
 
 export const readSummary = (run: Statements, damage: (what: string) => Error): Summary => {
   const row = run.summary.get()
@@ -105,7 +105,7 @@ export const readEntries = (
   return entries
 }
 
-export const carryOut = (run: Statements, summary: Summary, write: LogWrite): Summary => {
+export const applyWrite = (run: Statements, summary: Summary, write: LogWrite): Summary => {
   let { firstIndex, baseCrc, lastIndex, lastCrc, snapshot } = summary
   const crcAt = (index: number): number => {
     if (index === lastIndex) return lastCrc

@@ -7,7 +7,7 @@ import { closeSync, openSync, rmSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import { parentPort, workerData } from 'node:worker_threads'
 import { dropStartGarbage, keepCompiled } from '../../measures/memory-use.ts'
-import { type DiskError, diskErrorOf } from '../disk-failure.ts'
+import { classifyError, type DiskError } from '../disk-failure.ts'
 import type { LogWrite } from '../storage.ts'
 import { DiskDamage, type LoadedLog, openLogDatabase } from './log-database.ts'
 import { type PackedEntries, unpackEntries } from './packed-entries.ts'
@@ -42,7 +42,7 @@ let fatalError: DiskError | null = null
 const toDiskError = (thrown: unknown): DiskError =>
   thrown instanceof DiskDamage
     ? thrown.error
-    : diskErrorOf(database.path, findCause(options.directory, thrown))
+    : classifyError(database.path, findCause(options.directory, thrown))
 
 const unpacked = (write: PackedWrite): LogWrite => ({ ...write, entries: unpackEntries(write.entries) })
 

@@ -22,7 +22,7 @@ const MEDIAN_SAMPLES = 32
 /** The sliding window for the slowest write. */
 const WINDOW_MS = 30_000
 
-export const stallText = (stalled: 'disk' | 'loop'): string =>
+export const describeStall = (stalled: 'disk' | 'loop'): string =>
   stalled === 'disk'
     ? 'a disk write has taken more than half an election timeout'
     : 'the process stalled for more than half an election timeout'

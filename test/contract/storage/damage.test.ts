@@ -18,7 +18,7 @@ import { crc32 } from 'node:zlib'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { DiskDamage, type LoadedLog, openLogDatabase } from '../../../node/consensus/disk/log-database.ts'
-import { diskErrorOf } from '../../../node/consensus/disk-failure.ts'
+import { classifyError } from '../../../node/consensus/disk-failure.ts'
 import type { SavedState } from '../../../raft/index.ts'
 import { type Prng, prng } from '../../harness/prng.ts'
 import { entry, metaAt, write } from './contract.ts'
@@ -77,7 +77,7 @@ const opened = (directory: string): Found => {
   try {
     return log.load()
   } catch (thrown) {
-    const { code, text } = thrown instanceof DiskDamage ? thrown.error : diskErrorOf(log.path, thrown)
+    const { code, text } = thrown instanceof DiskDamage ? thrown.error : classifyError(log.path, thrown)
     if (code !== 'E_DISK_DAMAGED') throw thrown
     return { damage: text.message, hint: text.try ?? '' }
   } finally {

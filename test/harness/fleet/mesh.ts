@@ -1,5 +1,5 @@
 /** Who is connected to whom, and who passes published rumours on to whom: gossipsub's mesh is made of what connections there are. */
-import { neighboursOf } from '../../../gossip/neighbours.ts'
+import { computeNeighbours } from '../../../gossip/neighbours.ts'
 
 /** gossipsub keeps six links on average; each is asked for by one side. */
 const LINKS_ASKED = 3
@@ -16,7 +16,7 @@ export const meshOf = (ids: readonly string[], random: () => number): readonly L
   const indices = new Map(ids.map((id, index) => [id, index]))
   const neighbours = ids.map(self =>
     [
-      ...neighboursOf(
+      ...computeNeighbours(
         self,
         ids.filter(id => id !== self),
       ),

@@ -14,7 +14,7 @@ import {
   type Rumor,
   Swim,
 } from '../../../gossip/index.ts'
-import { neighboursOf } from '../../../gossip/neighbours.ts'
+import { computeNeighbours } from '../../../gossip/neighbours.ts'
 import { encode } from '../../../node/encoding/codec.ts'
 import { type Prng, prng } from '../prng.ts'
 import { meshOf, someOf } from './mesh.ts'
@@ -128,7 +128,7 @@ export class SwimFleet {
     const size = this.members.length
     const newcomer = this.add(size)
     const others = this.members.slice(0, size).map(({ id }) => id)
-    const near = [...neighboursOf(newcomer.id, others)].map(id => this.byId.get(id)!.index)
+    const near = [...computeNeighbours(newcomer.id, others)].map(id => this.byId.get(id)!.index)
     for (const index of near) this.link('neighbours', newcomer.index, index)
     for (const index of someOf(near, MESH_LINKS, this.#dice.random)) this.link('mesh', newcomer.index, index)
     for (const { id } of this.members)

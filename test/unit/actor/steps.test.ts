@@ -1,6 +1,6 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { inTurns, type Steps, takeTurn } from '../../../node/actor/steps.ts'
+import { runInSlices, runSlice, type Steps } from '../../../node/actor/steps.ts'
 import { type VirtualClock, virtualClock } from '../../harness/virtual-clock.ts'
 
 /** Each step takes a millisecond. */
@@ -18,7 +18,7 @@ test('a turn ends after a few milliseconds, and the next one goes on', () => {
   let turnCount = 0
   for (let end = null; end === null; turnCount++) {
     const startedMs = clock.monotonicMs()
-    end = takeTurn(steps, clock)
+    end = runSlice(steps, clock)
     assert.ok(clock.monotonicMs() - startedMs < 6)
     if (end !== null) assert.equal(end, { result: 'done' })
   }
@@ -33,7 +33,7 @@ test('between turns, the event loop does its other work', async () => {
     const pause = setImmediate(action)
     return () => clearImmediate(pause)
   }
-  assert.is(await inTurns(stepsOf(clock, 100), { ...clock, after }), 'done')
+  assert.is(await runInSlices(stepsOf(clock, 100), { ...clock, after }), 'done')
   assert.ok(pauseCount >= 20, `${pauseCount} pauses`)
 })
 

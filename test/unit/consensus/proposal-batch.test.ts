@@ -50,20 +50,20 @@ test('a batch is full at its byte limit, and empty after it was taken', () => {
 test('a batch is in flight until its last entry is committed', () => {
   const batch = new ProposalBatch(10)
   batch.note({ ...READY, proposals: [accepted(5), accepted(6)] })
-  assert.ok(batch.isUnderWay)
+  assert.ok(batch.isInFlight)
   batch.note({ ...READY, apply: [entry(4), entry(5)] })
-  assert.ok(batch.isUnderWay)
+  assert.ok(batch.isInFlight)
   batch.note(READY)
-  assert.ok(batch.isUnderWay)
+  assert.ok(batch.isInFlight)
   batch.note({ ...READY, apply: [entry(6)] })
-  assert.not(batch.isUnderWay)
+  assert.not(batch.isInFlight)
 })
 
 test('a batch whose entries were lost ends with later commits', () => {
   const batch = new ProposalBatch(10)
   batch.note({ ...READY, proposals: [accepted(5), accepted(6), accepted(7)] })
   batch.note({ ...READY, apply: [entry(5), entry(6), entry(7), entry(8)] })
-  assert.not(batch.isUnderWay)
+  assert.not(batch.isInFlight)
 })
 
 /** Sends `count` proposals as one batch, the last one as entry `index`, and commits them. */

@@ -5,7 +5,7 @@ import {
   createConsensus,
   type RunningConsensus,
 } from '../../../node/consensus/create.ts'
-import { diskErrorOf, failureOfDiskError } from '../../../node/consensus/disk-failure.ts'
+import { classifyError, failureOfDiskError } from '../../../node/consensus/disk-failure.ts'
 import type { LogStore, SnapshotStore } from '../../../node/consensus/storage.ts'
 import { Failure } from '../../../node/diagnostics/errors.ts'
 import { silentLog } from '../../../node/diagnostics/log.ts'
@@ -185,7 +185,7 @@ const unsyncable = (snapshots: SnapshotStore, isBroken: () => boolean): Snapshot
   save: one => {
     const eio = Object.assign(new Error('EIO: i/o error, fsync'), { code: 'EIO', syscall: 'fsync' })
     return isBroken()
-      ? Promise.reject(failureOfDiskError(diskErrorOf('snapshots', eio)))
+      ? Promise.reject(failureOfDiskError(classifyError('snapshots', eio)))
       : snapshots.save(one)
   },
 })

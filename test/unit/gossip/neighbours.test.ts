@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { FULL_MESH_MAX, neighboursOf } from '../../../gossip/neighbours.ts'
+import { computeNeighbours, FULL_MESH_MAX } from '../../../gossip/neighbours.ts'
 
 const idsOf = (size: number, salt = 0): string[] =>
   Array.from({ length: size }, (_, index) => `12D3KooW${salt}-${index}`)
@@ -13,7 +13,7 @@ const graphOf = (ids: readonly string[]): Graph =>
   new Map(
     ids.map(id => [
       id,
-      neighboursOf(
+      computeNeighbours(
         id,
         ids.filter(other => other !== id),
       ),
@@ -43,7 +43,7 @@ const clusters = fc.record({
 test('up to sixteen members all are neighbours', () => {
   const ids = idsOf(FULL_MESH_MAX)
   for (const neighbours of graphOf(ids).values()) assert.is(neighbours.size, FULL_MESH_MAX - 1)
-  assert.equal(neighboursOf('alone', []), new Set())
+  assert.equal(computeNeighbours('alone', []), new Set())
 })
 
 test('the relation between neighbours is symmetric', () => {
@@ -88,7 +88,10 @@ test('the remaining members are connected right after others have failed', () =>
 
 test('the order in which members are known does not matter', () => {
   const others = idsOf(50)
-  assert.equal(neighboursOf('self', others.toReversed()), new Set([...neighboursOf('self', others)]))
+  assert.equal(
+    computeNeighbours('self', others.toReversed()),
+    new Set([...computeNeighbours('self', others)]),
+  )
 })
 
 test('a member that joins or leaves changes two places on each ring', () => {

@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 import { Awareness } from '../../../gossip/awareness.ts'
 import { FalseSuspicions } from '../../../gossip/false-suspicions.ts'
 import { lan, local } from '../../../gossip/index.ts'
-import { neighboursOf } from '../../../gossip/neighbours.ts'
+import { computeNeighbours } from '../../../gossip/neighbours.ts'
 import { checkOptions } from '../../../gossip/options.ts'
 import { Peers } from '../../../gossip/peers.ts'
 import { Rumors } from '../../../gossip/rumors.ts'
@@ -14,11 +14,11 @@ import { dice, member } from './cluster.ts'
 const wide = { bytesMax: 1_000_000, repeatMax: 3 }
 
 test('an unconfirmed suspicion lasts its maximum', () => {
-  assert.is(suspicionTimeoutMs({ minMs: 800, maxMs: 2_400, wanted: 2, confirmations: 0 }), 2_400)
+  assert.is(suspicionTimeoutMs({ minMs: 800, maxMs: 2_400, expected: 2, confirmations: 0 }), 2_400)
 })
 
 test('each confirmation shortens a suspicion, the first most, down to the minimum', () => {
-  const span = { minMs: 800, maxMs: 2_400, wanted: 2 }
+  const span = { minMs: 800, maxMs: 2_400, expected: 2 }
   const [none, one, two] = [0, 1, 2].map(confirmations => suspicionTimeoutMs({ ...span, confirmations }))
   assert.ok(none! - one! > one! - two!)
   assert.is(two, 800)
@@ -26,15 +26,15 @@ test('each confirmation shortens a suspicion, the first most, down to the minimu
 
 test('a suspicion lasts its minimum with any number of confirmations', () => {
   fc.assert(
-    fc.property(fc.nat(10), fc.nat(5), (confirmations, wanted) => {
-      const ms = suspicionTimeoutMs({ minMs: 800, maxMs: 2_400, wanted, confirmations })
+    fc.property(fc.nat(10), fc.nat(5), (confirmations, expected) => {
+      const ms = suspicionTimeoutMs({ minMs: 800, maxMs: 2_400, expected, confirmations })
       assert.ok(ms >= 800 && ms <= 2_400)
     }),
   )
 })
 
 test('a suspicion that no other member could confirm lasts its minimum', () => {
-  assert.is(suspicionTimeoutMs({ minMs: 800, maxMs: 2_400, wanted: 0, confirmations: 0 }), 800)
+  assert.is(suspicionTimeoutMs({ minMs: 800, maxMs: 2_400, expected: 0, confirmations: 0 }), 800)
 })
 
 test('a bad local health lengthens timeouts up to a limit, and recovers', () => {
@@ -120,10 +120,10 @@ const asking = (peers: Peers): (() => string | null) => {
   let nowMs = 0
   return () => {
     nowMs += INTERVAL_MS
-    const quietest = peers.quietest(INTERVAL_MS, nowMs)
-    if (quietest === null || quietest.dueMs > nowMs) return null
-    peers.hear(quietest.id, nowMs)
-    return quietest.id
+    const nextDue = peers.nextDue(INTERVAL_MS, nowMs)
+    if (nextDue === null || nextDue.dueMs > nowMs) return null
+    peers.hear(nextDue.id, nowMs)
+    return nextDue.id
   }
 }
 
@@ -164,12 +164,12 @@ test('a message of a peer postpones its probe by about a round', () => {
     peers.hear('c', 2_000)
     peers.hear('c', 900)
     assert.is(peers.silentMs('c', 2_500), 500)
-    const first = peers.quietest(INTERVAL_MS, 2_000)
+    const first = peers.nextDue(INTERVAL_MS, 2_000)
     assert.is(first?.id, 'b')
     const rounds = (Number(first?.dueMs) - 1_000) / (2 * INTERVAL_MS)
     assert.ok(rounds >= 0.75 && rounds <= 1.25)
     peers.postpone('b', 3_000)
-    assert.is(peers.quietest(INTERVAL_MS, 3_000)?.id, 'c')
+    assert.is(peers.nextDue(INTERVAL_MS, 3_000)?.id, 'c')
     assert.is(peers.silentMs('b', 3_000), 2_000, 'a probe is no message of the member')
   }
 })
@@ -190,7 +190,7 @@ test('helpers are neighbours of both nodes first, then of either', () => {
   const peers = new Peers('a', dice(3))
   for (let i = 0; i < 100; i++) peers.set(member(`n${i}`))
   const [target] = peers.neighbours
-  const theirs = neighboursOf(
+  const theirs = computeNeighbours(
     target!,
     ['a', ...peers.all().map(({ id }) => id)].filter(id => id !== target),
   )
@@ -212,9 +212,9 @@ test('members that are dead or have left are not probed', () => {
   const peers = new Peers('a', dice(1))
   peers.set(member('b', { state: 'dead' }))
   peers.set(member('c', { state: 'left' }))
-  assert.is(peers.quietest(INTERVAL_MS, 0), null)
+  assert.is(peers.nextDue(INTERVAL_MS, 0), null)
   peers.set(member('d', { state: 'suspect' }))
-  assert.is(peers.quietest(INTERVAL_MS, 0)?.id, 'd')
+  assert.is(peers.nextDue(INTERVAL_MS, 0)?.id, 'd')
 })
 
 test('a random choice contains no member twice and only matching ones', () => {

@@ -1,6 +1,6 @@
 /** A backup as JSON lines: a head, then the encoded state in pieces. The state holds secrets. */
 import { digestSteps, type State, snapshotOf } from '../../../../scheduler/index.ts'
-import { inTurns } from '../../../actor/steps.ts'
+import { runInSlices } from '../../../actor/steps.ts'
 import type { Clock } from '../../../async/clock.ts'
 import type { ConsensusStatus } from '../../../consensus/consensus.ts'
 import { conflict, Failure } from '../../../diagnostics/errors.ts'
@@ -87,8 +87,8 @@ async function* linesOf(
   snapshot: ReturnType<typeof snapshotOf>,
   clock: Clock,
 ): AsyncGenerator<BackupLine> {
-  const digest = await inTurns(digestSteps(snapshot), clock)
-  const { buffer, byteOffset, byteLength } = await inTurns(encodeSteps(snapshot), clock)
+  const digest = await runInSlices(digestSteps(snapshot), clock)
+  const { buffer, byteOffset, byteLength } = await runInSlices(encodeSteps(snapshot), clock)
   const bytes = Buffer.from(buffer, byteOffset, byteLength)
   yield { ...head, digest, bytes: byteLength }
   for (let offset = 0; offset < bytes.byteLength; offset += PIECE_BYTES)
