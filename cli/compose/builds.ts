@@ -4,7 +4,10 @@ import type { BuiltImage, NamedContext } from '../images/build.ts'
 import { escapeLine } from '../output/escape.ts'
 import type { ComposeProject } from './read-compose.ts'
 
-/** By the names that the file has for them. Before anything is written: a build may fail. */
+/**
+ * Builds the images, and maps their names in the Compose file to the built names. Runs before any write, because a
+ * build may fail.
+ */
 export const builtImages = async (
   { builds }: ComposeProject,
   session: CommandContext,
@@ -25,23 +28,28 @@ export const builtImages = async (
       session.terminal.note(`${escapeLine(`${what} is not built: ${why}. ${build.name} must exist`)}\n`)
       continue
     }
-    // An image that is not built here, and has the name that the Dockerfile uses, is no part of the digest.
+    // // Skip bases that resolve to the name already in the Dockerfile. They are not built here, and must not affect
+    // the digest.
     const bases = new Map(
       [...named]
         .map(([name, base]) => [name, resolve(base)] as const)
         .filter(([name, { image }]) => image !== name),
     )
-    const wanted = { ...build, pushes: pushes && build.isNamed }
-    const result = await buildImage(wanted, session, { what: escapeLine(what), isDryRun, bases })
+    const request = { ...build, pushes: pushes && build.isNamed }
+    const result = await buildImage(request, session, { what: escapeLine(what), isDryRun, bases })
     built.set(what, result)
-    // A token for one namespace builds under other names, so the cluster cannot resolve those of the file.
+    // // A namespace-scoped token builds under prefixed names, so the cluster cannot resolve the file's names and tags.
+    // Map those too.
     const aliases = result.image.startsWith(build.name) ? [] : [`${build.name}:latest`, ...build.tags]
     for (const name of [build.name, ...aliases]) images.set(name, result.image)
   }
   return images
 }
 
-/** Other services may run the same image by its name. A built image is in no registry that could be asked for it. */
+/**
+ * Points containers at the built images, including services that only refer to one by name. The pull policy becomes
+ * `missing`, because no registry has a built image.
+ */
 export const withBuilt = (workload: Fields, images: ReadonlyMap<string, string>): Fields => {
   const { pod } = workload as { readonly pod: { readonly containers: readonly { readonly image: string }[] } }
   const containers = pod.containers.map(container => {

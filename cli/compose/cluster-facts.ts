@@ -1,15 +1,21 @@
-/** What applying a Compose project needs to know of the cluster. A token for one namespace learns less, and still deploys. */
+/**
+ * Fetches the cluster state that is needed to apply a Compose project. A namespace-scoped token sees less of it, but
+ * can still deploy.
+ */
 import type { NodeView } from '../../node/dialects/native/schema.ts'
 import { isLoopback, type WorkloadSpec } from '../../scheduler/index.ts'
 import { parseAddress } from '../client/http.ts'
 import type { CommandContext } from '../command.ts'
 
 export type ClusterFacts = {
-  /** Those that run images and have not left. Null: the caller may not list nodes. */
+  /** The nodes that run container images and have not left. Null if the caller may not list nodes. */
   readonly nodes: readonly NodeView[] | null
-  /** The node on this machine. Null: there is none, it runs no images, or the caller may not know it. */
+  /**
+   * Name of the node on the CLI's machine. Null if there is none, if it runs no images, or if the caller may not see
+   * it.
+   */
   readonly here: string | null
-  /** The workloads that the project has already, by name. */
+  /** The project's deployed workloads, by name. */
   readonly stored: ReadonlyMap<string, WorkloadSpec>
 }
 
@@ -29,10 +35,10 @@ export const fetchClusterFacts = async (
     isBound || !settings.connect.every(isOnThisMachine) ? null : client.status(),
   ])
   const nodes = all?.filter(({ state, runtime }) => state !== 'left' && runtime !== 'process') ?? null
-  const own = workloads.filter(({ name }) => name.startsWith(`${project}/`))
+  const deployed = workloads.filter(({ name }) => name.startsWith(`${project}/`))
   return {
     nodes,
     here: nodes?.find(({ name }) => name === status?.node)?.name ?? null,
-    stored: new Map(own.map(({ name, spec }) => [name, spec])),
+    stored: new Map(deployed.map(({ name, spec }) => [name, spec])),
   }
 }

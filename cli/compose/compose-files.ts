@@ -1,4 +1,7 @@
-/** Compose files as trees: each text as it stands in its file, with variables filled in, and each complaint with its place. */
+/**
+ * Loads and caches Compose files as trees. Scalars remain strings, variables are interpolated, and each error gets its
+ * source position.
+ */
 import { readFileSync } from 'node:fs'
 import { LineCounter } from 'yaml'
 import { Failure, messageOf } from '../../node/diagnostics/errors.ts'
@@ -16,66 +19,72 @@ const LIMITS: Limits = { parts: 300_000, documents: 100, values: VALUES_MAX, dep
 const COMMANDS = new Set(['command', 'entrypoint', 'test'])
 
 export type ComposeFiles = {
-  /** With the variables filled in. */
+  /** Returns the parsed file with its variables interpolated. */
   tree(file: string, variables: Variables): Tree
-  /** What it calls the project, before variables are filled in. */
+  /** Returns the file's top-level `name`, before interpolation. */
   nameIn(file: string): string | null
-  /** Null: there is no such file. */
+  /** Returns a file's content, or null if it does not exist. */
   text(file: string): string | null
-  /** `web.yaml:12:5` of the file that has most of the path. */
-  placeOf(path: Path): string
-  /** `web.yaml:12:5  …`: what is wrong with the texts of the files. */
-  readonly complaints: readonly string[]
+  /**
+   * Returns the source position of a field, such as `web.yaml:12:5`, in the file that contains the longest prefix of
+   * `path`.
+   */
+  positionOf(path: Path): string
+  /** Syntax and interpolation errors, each as `web.yaml:12:5  message`. */
+  readonly errors: readonly string[]
   /** Variables that are not set and have no default. */
   readonly missing: ReadonlySet<string>
 }
 
-type Read = {
-  /** Without those that are empty, or wrong. */
+type LoadedFile = {
+  /** The file's YAML documents, except empty and invalid ones. */
   readonly documents: readonly PlainDocument[]
-  /** By their variables, which differ between the project and what it includes. */
+  /** Interpolated trees, cached by variable set. A project and the files that it includes have different variables. */
   readonly trees: Map<Variables, Tree>
   readonly complain: Complain
-  place(offset: number): string
+  position(offset: number): string
 }
 
-/** `texts`: files that are read already, such as standard input; `shown`: how to name one. */
+/**
+ * `texts`: the contents of files that are already read, such as standard input. `shown`: formats a file name for
+ * messages.
+ */
 export const createComposeFiles = (
   texts: ReadonlyMap<string, string>,
   shown: (file: string) => string,
 ): ComposeFiles => {
-  const read = new Map<string, Read>()
-  const complaints: string[] = []
+  const loaded = new Map<string, LoadedFile>()
+  const errors: string[] = []
   const missing = new Set<string>()
   const inserted = { length: 0 }
 
-  const load = (file: string): Read => {
+  const load = (file: string): LoadedFile => {
     const text = texts.get(file) ?? readText(file)
     if (text === null) throw usage(`${shown(file)} cannot be read`, { why: 'there is no such file' })
     const lines = new LineCounter()
     lines.addNewLine(0)
     for (let at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) lines.addNewLine(at + 1)
-    const place = (offset: number): string => {
+    const position = (offset: number): string => {
       const { line, col } = lines.linePos(offset)
       return `${shown(file)}:${line}:${col}`
     }
-    const complain: Complain = (offset, sentence) => void complaints.push(`${place(offset)}  ${sentence}`)
-    const before = complaints.length
+    const complain: Complain = (offset, message) => void errors.push(`${position(offset)}  ${message}`)
+    const before = errors.length
     const documents = readDocuments(text, LIMITS, complain).flatMap(document => {
       const kindOf = (path: Path) => (COMMANDS.has(String(path.at(-1))) ? 'command' : 'word')
       const plain = plainOf(document, kindOf, { limits: LIMITS, complain, canDrop: true })
       return plain !== null && isTree(plain.value) ? [plain] : []
     })
-    if (complaints.length > before) complainOfSuspects(text, complain, 'compose')
-    return { documents, trees: new Map(), complain, place }
+    if (errors.length > before) complainOfSuspects(text, complain, 'compose')
+    return { documents, trees: new Map(), complain, position }
   }
-  const get = (file: string): Read => {
-    const known = read.get(file) ?? load(file)
-    read.set(file, known)
-    return known
+  const get = (file: string): LoadedFile => {
+    const entry = loaded.get(file) ?? load(file)
+    loaded.set(file, entry)
+    return entry
   }
-  const filled = (document: PlainDocument, { complain }: Read, variables: Variables): Tree => {
-    const tree = fill(document.value, [], (value, path) => {
+  const expand = (document: PlainDocument, { complain }: LoadedFile, variables: Variables): Tree => {
+    const tree = mapStrings(document.value, [], (value, path) => {
       const parsed = interpolate(value, variables, name => missing.add(name), inserted)
       if (parsed.ok) return parsed.value
       complain(document.offsetOf(path, false), `${path.join('.')}: ${parsed.message}`)
@@ -84,14 +93,14 @@ export const createComposeFiles = (
     return isTree(tree) ? tree : {}
   }
   return {
-    complaints,
+    errors,
     missing,
     tree(file, variables) {
-      const known = get(file)
+      const entry = get(file)
       const tree =
-        known.trees.get(variables) ??
-        mergeDocuments(known.documents.map(document => filled(document, known, variables)))
-      known.trees.set(variables, tree)
+        entry.trees.get(variables) ??
+        mergeDocuments(entry.documents.map(document => expand(document, entry, variables)))
+      entry.trees.set(variables, tree)
       return tree
     },
     nameIn(file) {
@@ -99,19 +108,19 @@ export const createComposeFiles = (
       return names.findLast(name => typeof name === 'string') ?? null
     },
     text: readText,
-    placeOf(path) {
-      const found = [...read.values()]
-        .flatMap(({ documents, place }) =>
-          documents.map(document => ({ depth: depthOf(document.value, path), document, place })),
+    positionOf(path) {
+      const found = [...loaded.values()]
+        .flatMap(({ documents, position }) =>
+          documents.map(document => ({ depth: depthOf(document.value, path), document, position })),
         )
         .sort((a, b) => a.depth - b.depth)
         .at(-1)
-      return found === undefined ? '' : found.place(found.document.offsetOf(path, false))
+      return found === undefined ? '' : found.position(found.document.offsetOf(path, false))
     },
   }
 }
 
-/** Null: there is no such file. */
+/** Reads a text file. Returns null if it does not exist. */
 export const readText = (file: string): string | null => {
   try {
     const bytes = readFileSync(file)
@@ -120,24 +129,25 @@ export const readText = (file: string): string | null => {
     return textOf(bytes, file)
   } catch (thrown) {
     if (thrown instanceof Failure) throw thrown
-    // A folder `.env` often holds a Python environment.
+    // // A directory counts as missing, because `.env` is often a Python virtual environment.
     if (['ENOENT', 'EISDIR'].includes((thrown as NodeJS.ErrnoException).code ?? '')) return null
     throw usage(`${file} cannot be read`, { why: messageOf(thrown) })
   }
 }
 
-/** A copy in which each text is replaced. Names stay as they are. */
-const fill = (value: unknown, path: Path, replace: (text: string, path: Path) => string): unknown => {
+/** Returns a deep copy in which `replace` is applied to each string value. Keys are unchanged. */
+const mapStrings = (value: unknown, path: Path, replace: (text: string, path: Path) => string): unknown => {
   if (typeof value === 'string') return replace(value, path)
-  // Numbers are only left where YAML was told a type by a tag.
+  // // Numbers and booleans occur only where the YAML has an explicit type tag.
   if (typeof value === 'number' || typeof value === 'boolean') return String(value)
-  if (Array.isArray(value)) return value.map((item, at) => fill(item, [...path, at], replace))
+  if (Array.isArray(value)) return value.map((item, at) => mapStrings(item, [...path, at], replace))
   if (!isTree(value)) return value
   return Object.fromEntries(
-    Object.entries(value).map(([name, inner]) => [name, fill(inner, [...path, name], replace)]),
+    Object.entries(value).map(([name, inner]) => [name, mapStrings(inner, [...path, name], replace)]),
   )
 }
 
+/** Returns the length of the longest prefix of `path` that exists in `value`. */
 const depthOf = (value: unknown, path: Path): number => {
   let inside = value
   for (const [depth, part] of path.entries()) {

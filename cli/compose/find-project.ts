@@ -6,7 +6,7 @@ import { createComposeFiles, readText } from './compose-files.ts'
 import { type ProjectSources, readProjectName, readVariables } from './project-variables.ts'
 import type { Variables } from './reader/interpolate.ts'
 
-/** The first that exists counts. Any override file goes with any Compose file. */
+/** In order of precedence. Any override file can be combined with any Compose file. */
 const FILE_NAMES = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml']
 const OVERRIDE_NAMES = [
   'compose.override.yml',
@@ -16,9 +16,12 @@ const OVERRIDE_NAMES = [
 ]
 
 export type FoundProject = {
-  /** Texts by path. Empty: there is no Compose file. */
+  /** File contents by path. Empty if no Compose file was found. */
   readonly files: ReadonlyMap<string, string>
-  /** With the variables of `.env` in the working directory, which take precedence over those of the project's `.env`. */
+  /**
+   * The environment, plus the variables of `.env` in the working directory. Both take precedence over the project's
+   * `.env`.
+   */
   readonly environment: Variables
   readonly notes: readonly string[]
 }
@@ -26,7 +29,10 @@ export type FoundProject = {
 const findIn = (directory: string, names: readonly string[]): readonly string[] =>
   names.map(name => join(directory, name)).filter(path => existsSync(path))
 
-/** The candidates for the Compose file and for its override file, in the nearest folder that has any. */
+/**
+ * Returns the candidates for the Compose file and for its override file, from the nearest ancestor folder that has a
+ * Compose file.
+ */
 const searchUpwards = (directory: string): readonly (readonly string[])[] => {
   const files = findIn(directory, FILE_NAMES)
   if (files.length > 0) return [files, findIn(directory, OVERRIDE_NAMES)]
@@ -58,18 +64,24 @@ export const findProject = (sources: ProjectSources, directory = process.cwd()):
   }
 }
 
-/** As with Compose, `-f` turns the search off. People expect the override file anyway. */
+/**
+ * Warns about override files that are not loaded. As in Docker Compose, `-f` disables the search for them, which
+ * surprises users.
+ */
 export const describeOmittedOverrides = (paths: readonly string[]): readonly string[] => {
   const given = new Set(paths.map(path => resolve(path)))
   return paths.flatMap(path => {
     const overrides = FILE_NAMES.includes(basename(path)) ? findIn(dirname(path), OVERRIDE_NAMES) : []
     const [first] = overrides
     if (first === undefined || overrides.some(override => given.has(resolve(override)))) return []
-    return [`${first} is left out, because -f names the files: add -f ${first}, or run without -f`]
+    return [`${first} is ignored, because -f names the files: add -f ${first}, or run without -f`]
   })
 }
 
-/** Without reading the services. `files`: those of `-f`. Null: there is no Compose file. */
+/**
+ * Finds the project name without validating the services. `files` are the values of `-f`. Returns null if there is no
+ * Compose file.
+ */
 export const findProjectName = (
   sources: ProjectSources & { readonly files: readonly string[] },
 ): string | null => {

@@ -1,4 +1,7 @@
-/** A config that remembers which node has each writable host path of a project. It outlives the services, as the data does. */
+/**
+ * A config that records which nodes hold each writable host path of a project. Like the data, it outlives the project's
+ * services.
+ */
 import { CONTENT_KEY } from '../../node/api/manifests/docker-flags.ts'
 import { hasCode, invalid } from '../../node/diagnostics/errors.ts'
 import type { Client } from '../client/client.ts'
@@ -9,7 +12,7 @@ type HostPaths = Map<string, readonly string[]>
 
 const nameIn = (project: string): string => `${project}/compose.host-paths`
 
-/** A line for each path: `ash,birch /srv/notes`. */
+/** The config has one line per path: the node names, then the path, as in `ash,birch /srv/notes`. */
 const LINE = /^([\w.,-]+) (\/.*)$/
 
 export const hostPathsConfig = (project: string, paths: HostPaths): ComposeConfig => {
@@ -22,7 +25,9 @@ export const hostPathsConfig = (project: string, paths: HostPaths): ComposeConfi
   }
 }
 
-/** Without the paths of nodes that have left. Throws E_INVALID when the config has another form. */
+/**
+ * Fetches the recorded paths, omitting nodes that have left the cluster. Throws E_INVALID if the config is malformed.
+ */
 export const fetchHostPaths = async (
   project: string,
   { nodes }: ClusterFacts,

@@ -1,6 +1,7 @@
 /**
- * Pins services to nodes. A service that writes to a path of a node stays with its data, wherever the command is typed. Where pods have no
- * addresses of their own, services that call each other by name share a node.
+ * Pins Compose services to nodes by adding constraints. A service that writes to a host path stays on the node with its
+ * data, regardless of where the CLI runs. In a cluster without per-pod IP addresses, services that resolve each other
+ * by name are co-located on one node.
  */
 
 import { Failure } from '../../node/diagnostics/errors.ts'
@@ -16,9 +17,15 @@ import type { ComposeProject } from './read-compose.ts'
 import { doPathsOverlap, type FormWorkload, mountsIn } from './workload-form.ts'
 
 type Nodes = readonly string[]
-type Placing = { readonly project: ComposeProject; readonly facts: ClusterFacts; readonly client: Client }
+type PlaceContext = {
+  readonly project: ComposeProject
+  readonly facts: ClusterFacts
+  readonly client: Client
+}
 
-/** Every machine has these, and they hold no data of a service, although files often mount them without `:ro`. */
+/**
+ * System paths exist on every machine and hold no service data, although Compose files often mount them without `:ro`.
+ */
 const SYSTEM_PATH =
   /^\/(?:dev|proc|sys|run|var\/run|lib\/modules|etc\/(?:localtime|timezone|machine-id))(?:\/|$)|\.sock$/
 const GPU_LABEL = 'gpu'
@@ -35,7 +42,7 @@ const dataPathsOf = (workload: FormWorkload): readonly string[] =>
 
 const constraintsOf = ({ place }: FormWorkload): readonly string[] => place?.constraints ?? []
 
-const isFree = (workload: FormWorkload): boolean =>
+const isUnconstrained = (workload: FormWorkload): boolean =>
   constraintsOf(workload).length === 0 && workload.kind !== 'global'
 
 const withConstraint = <Workload extends FormWorkload>(workload: Workload, constraint: string): Workload => ({
@@ -43,7 +50,10 @@ const withConstraint = <Workload extends FormWorkload>(workload: Workload, const
   place: { ...workload.place, constraints: [...constraintsOf(workload), constraint] },
 })
 
-/** Docker never replaces a running container unasked. A move would close its connections, and lose what it has outside volumes. */
+/**
+ * Disables rebalancing for single-replica services. Docker never moves a running container, and a move would close its
+ * connections and lose the data outside its volumes.
+ */
 const withoutRebalancing = <Workload extends FormWorkload>(workload: Workload): Workload =>
   workload.kind === undefined && Number(workload.count ?? 1) === 1
     ? { ...workload, place: { ...workload.place, rebalance: false } }
@@ -54,29 +64,35 @@ export const pinnedNodesOf = (spec: WorkloadSpec | undefined): Nodes =>
     attribute === 'node.name' && (operator === '==' || operator === 'in') ? values : [],
   )
 
-/** Adds constraints, notes, and the config that remembers the nodes of host paths. Throws E_PLACEMENT. */
+/**
+ * Returns the project with placement constraints, warnings, and the config that records the nodes of host paths. Throws
+ * E_PLACEMENT.
+ */
 export const placeProject = async (
   project: ComposeProject,
   facts: ClusterFacts,
   client: Client,
 ): Promise<ComposeProject> => {
   const gpus = placeGpus(project, facts)
-  const placing = { project: { ...project, workloads: gpus.workloads }, facts, client }
-  const { pins, paths } = await pinToHostPaths(placing)
+  const context = { project: { ...project, workloads: gpus.workloads }, facts, client }
+  const { pins, paths } = await pinToHostPaths(context)
   const notes = [...pins].map(([name, nodes]) => {
     const own = project.workloads.filter(workload => workload.name === name).flatMap(hostMountsOf)
     return `${name} runs on node ${nodes.join(' and ')}: it mounts ${own.map(({ path }) => path).join(', ')} there`
   })
   const named = project.workloads.filter(
-    workload => isFree(workload) && (workload.pod.networks as readonly unknown[] | undefined)?.length,
+    workload =>
+      isUnconstrained(workload) && (workload.pod.networks as readonly unknown[] | undefined)?.length,
   )
   const mustShare = named.length > 1 && !(await doNamesReachAllNodes(project.name, facts, client))
-  const shared = mustShare ? await findSharedNode(named, pins, placing) : null
+  const shared = mustShare ? await findSharedNode(named, pins, context) : null
   if (shared !== null) {
     for (const { name } of named) if (!pins.has(name)) pins.set(name, [shared])
     notes.push(`${project.name} runs on node ${shared}: services find each other by name on one node`)
     const apart = project.workloads.filter(each =>
-      pins.has(each.name) ? !pins.get(each.name)?.includes(shared) : !isFree(each) && each.kind !== 'global',
+      pins.has(each.name)
+        ? !pins.get(each.name)?.includes(shared)
+        : !isUnconstrained(each) && each.kind !== 'global',
     )
     if (apart.length > 0)
       notes.push(
@@ -96,7 +112,10 @@ export const placeProject = async (
   }
 }
 
-/** Before anything is written: the scheduler would stop the pods of an internal network, and start them nowhere. Throws E_PLACEMENT. */
+/**
+ * Throws E_PLACEMENT if no node can isolate a service's internal network. Runs before any write, because the scheduler
+ * would otherwise stop the service's pods and be unable to place new ones.
+ */
 export const checkInternalNetworks = ({ workloads }: ComposeProject, { nodes }: ClusterFacts): void => {
   const names = workloads.flatMap(({ at: _at, ...workload }) => {
     const parsed = isInternalOnly(workload.networks) ? parseWorkload(openOnEveryNode(workload)) : null
@@ -105,12 +124,15 @@ export const checkInternalNetworks = ({ workloads }: ComposeProject, { nodes }: 
   if (names.length === 0) return
   throw new Failure('E_PLACEMENT', {
     message: `no node can keep ${names.join(', ')} in an internal network; nothing was changed`,
-    why: 'that takes a node that runs as root, with nft and addresses for pods; or one without such addresses, for a service without ports',
+    why: 'this requires a node that runs as root, with nft and pod addresses; or, for a service without ports, a node without pod addresses',
     try: 'tutti doctor    or remove internal: true to run without that isolation',
   })
 }
 
-/** Nodes do not report their GPUs, so operators label them. */
+/**
+ * Constrains services that request GPUs to nodes with the `gpu` label. Nodes do not report GPUs, so operators must
+ * label them. If no node has the label, the constraint is soft (`~`).
+ */
 const placeGpus = ({ workloads }: ComposeProject, { nodes }: ClusterFacts) => {
   const users = workloads.filter(
     workload =>
@@ -131,15 +153,18 @@ const placeGpus = ({ workloads }: ComposeProject, { nodes }: ClusterFacts) => {
   }
 }
 
-/** Where the service has mounted one of its host paths so far. Empty: nowhere. */
-const findPresentNodes = async (workload: FormWorkload, { facts, client }: Placing): Promise<Nodes> => {
+/**
+ * Returns the nodes on which the deployed service mounts any of its host paths. Empty if it mounts none of them yet.
+ */
+const findCurrentNodes = async (workload: FormWorkload, { facts, client }: PlaceContext): Promise<Nodes> => {
   const stored = facts.stored.get(workload.name)
   const paths = new Set(hostMountsOf(workload).map(({ path }) => path))
   const mounts = stored?.pod.containers.flatMap(({ mounts = [] }) => mounts) ?? []
   if (!mounts.some(({ source }) => 'hostPath' in source && paths.has(source.hostPath))) return []
   const pinned = pinnedNodesOf(stored)
   if (pinned.length > 0) return pinned
-  // Earlier versions did not pin a service that was applied from another machine.
+  // // Earlier Tutti versions did not pin a service that was applied from another machine, so check where its pods run
+  // or last ran.
   const live = await client.pods({ workload: workload.name })
   const pods = live.some(({ node }) => node !== null)
     ? live
@@ -151,47 +176,51 @@ const findPresentNodes = async (workload: FormWorkload, { facts, client }: Placi
   return [...new Set([...bySlot.values()].flatMap(([pod]) => pod?.node ?? []))].sort()
 }
 
-/** `pins`: by workload. `paths`: the nodes of all writable host paths that the project has or had. */
-const pinToHostPaths = async (placing: Placing) => {
-  const { project, facts, client } = placing
+/**
+ * Returns `pins`, the nodes for each workload, and `paths`, the nodes for each writable host path that the project has
+ * or had.
+ */
+const pinToHostPaths = async (context: PlaceContext) => {
+  const { project, facts, client } = context
   const pins = new Map<string, Nodes>()
   const users = project.workloads.filter(each => each.kind !== 'global' && hostMountsOf(each).length > 0)
   const written = users.flatMap(dataPathsOf)
   const paths =
     written.length === 0 ? new Map<string, Nodes>() : await fetchHostPaths(project.name, facts, client)
-  const settle = (workload: FormWorkload, nodes: Nodes): void => {
+  const recordPaths = (workload: FormWorkload, nodes: Nodes): void => {
     for (const path of dataPathsOf(workload)) paths.set(path, nodes)
   }
   const unplaced: FormWorkload[] = []
   for (const workload of users) {
     const own = constraintsOf(workload).flatMap(text => /^node\.(name|id)==(.*)/.exec(text) ?? [])
-    if (own[1] === 'name') settle(workload, own.slice(2, 3))
+    if (own[1] === 'name') recordPaths(workload, own.slice(2, 3))
     if (own.length > 0) continue
     const usesData = hostMountsOf(workload).some(({ path }) =>
       written.some(data => doPathsOverlap(data, path)),
     )
     if (!usesData) {
-      // Read-only paths may exist on every node. They bind a service only to a node on which somebody has seen them.
-      if (!isFree(workload)) continue
+      // // Read-only paths may exist on every node. Pin the service only to a node that is known to have them: its
+      // current node, or the CLI's.
+      if (!isUnconstrained(workload)) continue
       const wasPinned = pinnedNodesOf(facts.stored.get(workload.name)).length > 0
-      const present = wasPinned || facts.here !== null ? await findPresentNodes(workload, placing) : []
-      const nodes = present.length > 0 || facts.here === null ? present : [facts.here]
+      const current = wasPinned || facts.here !== null ? await findCurrentNodes(workload, context) : []
+      const nodes = current.length > 0 || facts.here === null ? current : [facts.here]
       if (nodes.length > 0) pins.set(workload.name, nodes)
       continue
     }
-    const present = await findPresentNodes(workload, placing)
-    if (present.length === 0) unplaced.push(workload)
+    const current = await findCurrentNodes(workload, context)
+    if (current.length === 0) unplaced.push(workload)
     else {
-      pins.set(workload.name, present)
-      settle(workload, present)
+      pins.set(workload.name, current)
+      recordPaths(workload, current)
     }
   }
   for (const workload of unplaced) {
     const mounts = hostMountsOf(workload)
     const known = [...paths].find(([data]) => mounts.some(({ path }) => doPathsOverlap(data, path)))?.[1]
-    const nodes = known ?? [await chooseNodeForData(workload, pins, placing)]
+    const nodes = known ?? [await chooseNodeForData(workload, pins, context)]
     pins.set(workload.name, nodes)
-    settle(workload, nodes)
+    recordPaths(workload, nodes)
   }
   return { pins, paths }
 }
@@ -199,10 +228,10 @@ const pinToHostPaths = async (placing: Placing) => {
 const chooseNodeForData = async (
   workload: FormWorkload,
   pins: ReadonlyMap<string, Nodes>,
-  { project, facts, client }: Placing,
+  { project, facts, client }: PlaceContext,
 ): Promise<string> => {
-  if (facts.here !== null && isFree(workload)) return facts.here
-  // Services of a project often share volumes, or must share a node.
+  if (facts.here !== null && isUnconstrained(workload)) return facts.here
+  // // Prefer a node that the project already uses, because its services often share volumes or must be co-located.
   const [preferred = null] = [
     ...(facts.here === null ? [] : [facts.here]),
     ...pinnedNodesOf(facts.stored.get(workload.name)),
@@ -218,18 +247,21 @@ const chooseNodeForData = async (
   })
 }
 
-/** Null: no node can run the services now, and the scheduler says why. */
+/**
+ * Chooses the node on which to co-locate the services. Returns null if no node can run them now; the scheduler then
+ * reports why.
+ */
 const findSharedNode = async (
   named: readonly FormWorkload[],
   pins: ReadonlyMap<string, Nodes>,
-  { project, facts, client }: Placing,
+  { project, facts, client }: PlaceContext,
 ): Promise<string | null> => {
   const isMember = (node: string): boolean => facts.nodes?.some(({ name }) => name === node) ?? true
-  const present =
+  const current =
     named.flatMap(({ name }) => pins.get(name) ?? [])[0] ??
     named.flatMap(({ name }) => pinnedNodesOf(facts.stored.get(name))).find(isMember) ??
     [...facts.stored.values()].flatMap(pinnedNodesOf).find(isMember)
-  if (present !== undefined) return present
+  if (current !== undefined) return current
   const group = project.workloads.filter(({ name }) => named.some(other => other.name === name))
   return chooseNode(group, { project: project.name, preferred: null, facts }, client)
 }

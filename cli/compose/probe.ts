@@ -1,4 +1,7 @@
-/** Asks the scheduler where services would run, by the dry run of a stand-in workload. A token for one namespace may do that, too. */
+/**
+ * Finds out where the scheduler would place services, by a dry run of a probe workload. This also works with a
+ * namespace-scoped token.
+ */
 
 import { hasCode } from '../../node/diagnostics/errors.ts'
 import type { WriteResult } from '../../node/dialects/native/schema.ts'
@@ -8,7 +11,9 @@ import { type FormWorkload, mountsIn } from './workload-form.ts'
 
 const CONTAINERS_MAX = 16
 
-/** Null: a quota rejects the stand-in, or the node runs a version that does not tell. */
+/**
+ * Returns null if the probe is rejected, for example by a quota, or if the node's version does not report placements.
+ */
 const probe = async (
   project: string,
   fields: object,
@@ -22,7 +27,9 @@ const probe = async (
   return result?.placement ?? null
 }
 
-/** Whether pods of all nodes that run images have addresses of their own. A caller who cannot find out assumes that they do. */
+/**
+ * Whether pods have their own IP addresses on all nodes that run images. Assumes true if the caller cannot find out.
+ */
 export const doNamesReachAllNodes = async (
   project: string,
   { nodes }: ClusterFacts,
@@ -32,8 +39,11 @@ export const doNamesReachAllNodes = async (
     ? ((await probe(project, { count: 0 }, client))?.hasPodAddresses ?? true)
     : nodes.length > 0 && nodes.every(({ network }) => network?.pods === 'addresses')
 
-/** One pod with the constraints, volumes, networks and reservations of all these services. */
-const buildStandIn = (group: readonly FormWorkload[], more: readonly string[]): object => {
+/**
+ * Builds a probe workload: one pod with the constraints, volumes, networks and reservations of all services in the
+ * group.
+ */
+const buildProbe = (group: readonly FormWorkload[], extra: readonly string[]): object => {
   const volumes = new Set(
     group.flatMap(mountsIn).flatMap(({ volume, perSlot }) => (perSlot ? [] : (volume ?? []))),
   )
@@ -42,24 +52,25 @@ const buildStandIn = (group: readonly FormWorkload[], more: readonly string[]): 
     .flatMap(({ pod }) => pod.containers)
     .slice(0, CONTAINERS_MAX)
     .map(({ resources, limits }, at) => ({ name: `c${at}`, image: 'probe', resources, limits, mounts }))
-  const constraints = [...new Set([...group.flatMap(({ place }) => place?.constraints ?? []), ...more])]
+  const constraints = [...new Set([...group.flatMap(({ place }) => place?.constraints ?? []), ...extra])]
   return { pod: { containers }, place: { constraints }, networks: group[0]?.networks }
 }
 
 type Choice = { readonly project: string; readonly preferred: string | null; readonly facts: ClusterFacts }
 
-/** Null: no node can run all of these services now. */
+/** Chooses a node for the whole group, trying `preferred` first. Returns null if no node can run the group now. */
 export const chooseNode = async (
   group: readonly FormWorkload[],
   { project, preferred, facts }: Choice,
   client: Client,
 ): Promise<string | null> => {
-  for (const more of preferred === null ? [[]] : [[`node.name==${preferred}`], []]) {
-    const [node] = (await probe(project, buildStandIn(group, more), client))?.nodes ?? []
+  for (const extra of preferred === null ? [[]] : [[`node.name==${preferred}`], []]) {
+    const [node] = (await probe(project, buildProbe(group, extra), client))?.nodes ?? []
     if (node !== undefined) return node
   }
   if (group.some(({ place }) => place?.constraints?.some(text => !text.endsWith('~')))) return null
-  // The stand-in may not fit beside the pods that it stands for.
+  // // The probe may not fit while the services' current pods hold their resources. Fall back to the preferred or least
+  // loaded node.
   const open = (facts.nodes ?? []).filter(({ state, schedulable }) => state === 'alive' && schedulable)
   const [emptiest] = open.sort((a, b) => a.pods - b.pods || (a.name < b.name ? -1 : 1))
   return (open.find(({ name }) => name === preferred) ?? emptiest)?.name ?? null

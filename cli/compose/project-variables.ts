@@ -1,4 +1,4 @@
-/** The variables and the name of a Compose project, which are needed before its files are read. */
+/** Resolves the variables and the name of a Compose project. Both are needed before its files can be interpolated. */
 import { basename, resolve } from 'node:path'
 import { Failure, messageOf } from '../../node/diagnostics/errors.ts'
 import { usage } from '../command.ts'
@@ -9,12 +9,12 @@ import { projectNameOf } from './reader/project.ts'
 
 export type ProjectSources = {
   readonly projectName: string | null
-  /** In place of `.env`. */
+  /** The values of `--env-file`, which are read instead of `.env`. */
   readonly envFiles: readonly string[]
   readonly environment: Variables
 }
 
-/** The environment takes precedence over the files. */
+/** Merges the env files with the process environment, which takes precedence. */
 export const readVariables = (directory: string, { envFiles, environment }: ProjectSources): Variables => {
   const named =
     envFiles.length > 0 ? envFiles : (environment.COMPOSE_ENV_FILES ?? '').split(',').filter(Boolean)
@@ -35,7 +35,10 @@ export const readVariables = (directory: string, { envFiles, environment }: Proj
   return { ...found, ...environment }
 }
 
-/** Of several files, the last one with a name counts. */
+/**
+ * Precedence: the `-p` flag, COMPOSE_PROJECT_NAME, the `name` in the last file that has one, then the name of the
+ * folder.
+ */
 export const readProjectName = (
   { projectName }: ProjectSources,
   variables: Variables,

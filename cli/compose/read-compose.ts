@@ -1,4 +1,6 @@
-/** From compose files to workloads and configs, everything checked. `reader/` says what the fields mean. */
+/**
+ * Translates Compose files into validated workloads and configs. The meaning of each field is implemented in `reader/`.
+ */
 import { readFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { dirname, relative, resolve } from 'node:path'
@@ -22,54 +24,54 @@ import type { FormWorkload } from './workload-form.ts'
 export type ComposeOptions = ProjectSources & { readonly profiles: readonly string[] }
 
 export type ComposeConfig = {
-  /** With the namespace of the project. */
+  /** The full name, including the project's namespace. */
   readonly name: string
   readonly isSecret: boolean
-  /** In base64, by key. */
+  /** Base64-encoded values by key. */
   readonly data: Readonly<Record<string, string>>
   readonly labels?: Labels
-  /** It stays when the project is removed. */
+  /** Set if the config is retained when the project is removed. */
   readonly outlivesProject?: true
 }
 
-export type ComposeProject = Pick<Project, 'name' | 'left' | 'builds'> & {
+export type ComposeProject = Pick<Project, 'name' | 'inactive' | 'builds'> & {
   readonly workloads: readonly (Project['workloads'][number] & { readonly at: string })[]
   readonly configs: readonly ComposeConfig[]
-  /** Fields that have no effect, or another one than with Docker. */
+  /** Warnings about fields that have no effect, or that behave differently than in Docker. */
   readonly warnings: readonly string[]
-  /** The folder of the first file: paths in it exist on this machine only. */
+  /** The folder of the first Compose file. Paths inside it are assumed to exist only on this machine. */
   readonly directory: string
-  /** The sources of bind mounts that the files name by a relative path. */
+  /** The absolute sources of those bind mounts that the files specify as relative paths. */
   readonly relativePaths: ReadonlySet<string>
 }
 
 const BY_LINE = new Intl.Collator('en', { numeric: true })
 
-/** `files`: texts by path, `-` for standard input. Throws E_INVALID with every complaint. */
+/** `files` maps each path to its content; `-` is standard input. Throws E_INVALID with all validation errors. */
 export const readCompose = (files: ReadonlyMap<string, string>, options: ComposeOptions): ComposeProject => {
   const first = [...files.keys()].find(file => file !== '-') ?? '-'
-  const whole = (file: string): string => (file === '-' ? resolve('stdin') : resolve(file))
-  const directory = dirname(whole(first))
+  const absolute = (file: string): string => (file === '-' ? resolve('stdin') : resolve(file))
+  const directory = dirname(absolute(first))
   const outside = readVariables(directory, options)
   const shown = (file: string): string => {
     const short = relative('', file)
-    return file === whole('-') ? 'stdin' : short.startsWith('..') ? file : short
+    return file === absolute('-') ? 'stdin' : short.startsWith('..') ? file : short
   }
-  const texts = new Map([...files].map(([file, text]) => [whole(file), text]))
+  const texts = new Map([...files].map(([file, text]) => [absolute(file), text]))
   const sources = createComposeFiles(texts, shown)
-  const complaints: string[] = []
-  /** The same warning for a field of several services is given once. */
+  const errors: string[] = []
+  /** Deduplicated by field and message, so that a warning that applies to several services is printed once. */
   const warnings = new Map<string, { readonly text: string; readonly services: Set<string> }>()
-  /** Fields with a warning, by service. */
+  /** The fields that have a warning, by service. */
   const ignored = new Map<string, Set<string>>()
-  const say = (path: Path, message: string): string =>
-    `${sources.placeOf(path)}  ${path.join('.')} ${message}`
+  const format = (path: Path, message: string): string =>
+    `${sources.positionOf(path)}  ${path.join('.')} ${message}`
   const notes: Notes = {
-    refuse: (path, message) => void complaints.push(say(path, message)),
+    refuse: (path, message) => void errors.push(format(path, message)),
     warn(path, message) {
       const [section, service = '', ...field] = path.map(String)
       const key = `${(section === 'services' ? field : path).join('.')} ${message}`
-      const warning = warnings.get(key) ?? { text: say(path, message), services: new Set() }
+      const warning = warnings.get(key) ?? { text: format(path, message), services: new Set() }
       warnings.set(key, warning)
       warning.services.add(service)
       if (section === 'services')
@@ -77,7 +79,7 @@ export const readCompose = (files: ReadonlyMap<string, string>, options: Compose
     },
   }
   const refuse = (): void => {
-    const all = [...new Set([...sources.complaints, ...complaints])].sort(BY_LINE.compare)
+    const all = [...new Set([...sources.errors, ...errors])].sort(BY_LINE.compare)
     if (all.length > 0) throw refused([...files.keys()].join(', '), all)
   }
   const name = readProjectName(options, outside, [...texts.keys()].map(sources.nameIn), directory)
@@ -88,7 +90,7 @@ export const readCompose = (files: ReadonlyMap<string, string>, options: Compose
   refuse()
   if (!isNamespace(name) || name === 'default')
     throw usage(`"${name}" cannot be the name of a project`, {
-      why: 'it is a namespace: up to 63 characters of a-z, 0-9, _ and -, and neither default nor node',
+      why: 'the name is used as a namespace: up to 63 characters of a-z, 0-9, _ and -, and neither default nor node',
       try: 'tutti apply -f compose.yaml -p shop',
     })
   const profiles = [
@@ -98,22 +100,23 @@ export const readCompose = (files: ReadonlyMap<string, string>, options: Compose
   const project = projectOf(tree, { name, profiles }, notes)
   const workloads = project.workloads.map(workload => {
     const service = workload.name.slice(name.length + 1)
-    // With its ports open on every node, as it is applied: several of them may lead to one of the container.
+    // // Validate the workload as it will be applied, with ports published on every node. Several published ports may
+    // then map to one container port.
     const parsed = parseWorkload(openOnEveryNode(workload))
     for (const issue of parsed.ok ? [] : parsed.issues) {
       const path = locate(issue.path, service, workload, Object.keys(tree.services as Tree))
-      complaints.push(`${sources.placeOf(path)}  ${issueText({ ...issue, path })}`)
+      errors.push(`${sources.positionOf(path)}  ${issueText({ ...issue, path })}`)
     }
     const fields = [...(ignored.get(service) ?? [])].join(' ')
     const labels = {
       ...workload.labels,
       ...(fields === '' ? {} : { [IGNORED_FIELDS_LABEL]: fields }),
     }
-    return { ...workload, labels, at: sources.placeOf(['services', service]).replace(/:\d+$/, '') }
+    return { ...workload, labels, at: sources.positionOf(['services', service]).replace(/:\d+$/, '') }
   })
   const configs = project.configs.map((config): ComposeConfig => {
     const path = [config.isSecret ? 'secrets' : 'configs', config.name]
-    const bytes = bytesOf(config.source, message => notes.refuse(path, message))
+    const bytes = readSource(config.source, message => notes.refuse(path, message))
     return {
       name: `${name}/${config.name}`,
       isSecret: config.isSecret,
@@ -123,12 +126,13 @@ export const readCompose = (files: ReadonlyMap<string, string>, options: Compose
   refuse()
   if (workloads.length === 0)
     throw new Failure('E_INVALID', {
-      message: `${[...files.keys()].join(', ')} holds no service${project.left.length > 0 ? ' without a profile' : ''}`,
-      try: project.left.length > 0 ? 'tutti apply -f compose.yaml --profile NAME' : 'services with an image',
+      message: `${[...files.keys()].join(', ')} holds no service${project.inactive.length > 0 ? ' without a profile' : ''}`,
+      try:
+        project.inactive.length > 0 ? 'tutti apply -f compose.yaml --profile NAME' : 'services with an image',
     })
   return {
     name,
-    left: project.left,
+    inactive: project.inactive,
     builds: project.builds,
     workloads,
     configs,
@@ -136,7 +140,9 @@ export const readCompose = (files: ReadonlyMap<string, string>, options: Compose
       ...[...warnings.values()].map(
         ({ text, services }) => `${text}${describeOthers([...services].slice(1))}`,
       ),
-      ...[...sources.missing].map(variable => `the variable ${variable} is not set and counts as empty`),
+      ...[...sources.missing].map(
+        variable => `the variable ${variable} is not set and defaults to an empty string`,
+      ),
     ],
     directory,
     relativePaths,
@@ -150,18 +156,24 @@ const describeOthers = (services: readonly string[]): string => {
   return ` (also in ${services.length > SERVICES_NAMED_MAX ? `${services.length} other services` : services.join(', ')})`
 }
 
-/** Where a field of a workload stands in the file. Containers after the first are services that share its network. */
+/**
+ * Maps the path of a workload field to its path in the Compose file. Containers after the first are other services that
+ * share this service's network.
+ */
 const locate = (path: Path, service: string, workload: FormWorkload, services: readonly string[]): Path => {
   const [pod, containers, position, ...rest] = path
   const name =
     containers === 'containers' && position !== 0 ? workload.pod.containers[Number(position)]?.name : null
-  const guest = services.find(each => containerNameOf(each) === name)
-  return guest === undefined
+  const member = services.find(each => containerNameOf(each) === name)
+  return member === undefined
     ? ['services', service, ...placeInCompose(path)]
-    : ['services', guest, ...placeInCompose([String(pod), 'containers', 0, ...rest])]
+    : ['services', member, ...placeInCompose([String(pod), 'containers', 0, ...rest])]
 }
 
-const bytesOf = (source: Project['configs'][number]['source'], refuse: (message: string) => void): Buffer => {
+const readSource = (
+  source: Project['configs'][number]['source'],
+  refuse: (message: string) => void,
+): Buffer => {
   if ('content' in source) return Buffer.from(source.content)
   if ('variable' in source) {
     refuse(`needs the variable ${source.variable}, which is not set`)

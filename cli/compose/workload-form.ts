@@ -1,4 +1,7 @@
-/** The parts of a workload, in the form of a workload file, that are changed after a Compose file is read. */
+/**
+ * Types for the parts of a workload, in workload file format, that are modified after a Compose file is parsed. Also
+ * path helpers.
+ */
 import { isAbsolute, relative, sep } from 'node:path'
 
 type Fields = Readonly<Record<string, unknown>>
@@ -29,7 +32,7 @@ export type FormWorkload = Fields & {
 export const mountsIn = ({ pod }: FormWorkload): readonly FormMount[] =>
   pod.containers.flatMap(({ mounts = [] }) => mounts)
 
-/** Whether `path` is `folder` or lies below it. */
+/** Whether `path` is `folder` or is inside it. */
 export const isWithin = (path: string, folder: string): boolean => {
   const below = relative(folder, path)
   return below.split(sep)[0] !== '..' && !isAbsolute(below)

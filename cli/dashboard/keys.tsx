@@ -1,4 +1,4 @@
-/** Keys that open pages, and a list of them. */
+/** Keyboard shortcuts, and the dialog that lists them. */
 import { signal } from '@preact/signals'
 import { useEffect, useRef } from 'preact/hooks'
 import { pages } from './pages/pages.tsx'
@@ -6,7 +6,7 @@ import { goTo, linkTo } from './route.ts'
 
 const isShown = signal(false)
 
-/** Keys belong to a dialog while one is open, and to a field or a terminal while one has the focus. */
+/** Shortcuts are disabled while a dialog is open, or while an input field or terminal has the focus. */
 const isBusy = (target: EventTarget | null): boolean =>
   document.querySelector('dialog[open]') !== null ||
   (target instanceof Element && target.closest('input, select, textarea, .shell') !== null)
@@ -19,7 +19,7 @@ export const startKeys = (): void =>
     if (page !== undefined) goTo(linkTo(page.path))
     if (key === '?') isShown.value = true
     const filter = key === '/' ? document.querySelector<HTMLInputElement>('[data-key="/"]') : null
-    // Without a filter, the key stays the browser's.
+    // // If the page has no filter field, leave the key to the browser.
     if (filter === null) return
     event.preventDefault()
     filter.focus()

@@ -1,4 +1,9 @@
-/** The dashboard: a page that shows the cluster as it is, and changes it only after a question. */
+/**
+ * Entry point of the web dashboard, a Preact single-page application that every node serves. It uses only the node's
+ * native API. api/ holds the session and a live copy of the cluster state as signals, pages/ renders one page per
+ * route, and parts/ has the shared components. Every change requires confirmation in a dialog that also shows the
+ * equivalent CLI command.
+ */
 import './safe-text.ts'
 import { effect } from '@preact/signals'
 import { render } from 'preact'
@@ -38,7 +43,7 @@ const Shell = () => (
       <span class="node">{status.value && `as ${status.value.node} sees it`}</span>
       <Theme />
     </header>
-    {connection.value === 'lost' && <Lost />}
+    {connection.value === 'lost' && <ConnectionLost />}
     <main tabIndex={-1}>{connection.value === 'opening' ? <p class="empty">…</p> : <Content />}</main>
     <Notices />
     <Ask />
@@ -48,20 +53,26 @@ const Shell = () => (
 
 const isLoopback = (address: string): boolean => /^(127\.|\[::1\]|localhost)/.test(address)
 
-/** On another machine, a loopback address would lead to this one. Off loopback, nodes speak another protocol than on it. */
+/**
+ * Whether the browser can probably reach another node's API. A remote node's loopback address would point to the
+ * browser's machine, and nodes use a different scheme (HTTP or HTTPS) on loopback than elsewhere.
+ */
 const isReachable = (address: string | null): address is string =>
   address !== null && address !== location.host && isLoopback(address) === isLoopback(location.host)
 
-/** The page belongs to one node. The others have the same page, and know the same session. */
-const Lost = () => {
+/**
+ * The banner for a lost connection. It links to other nodes, which serve the same dashboard and accept the same
+ * session.
+ */
+const ConnectionLost = () => {
   const own = status.value?.node
   const others = nodes.value.filter(
     ({ name, state, apiAddress }) => name !== own && state === 'alive' && isReachable(apiAddress),
   )
   return (
     <p class="lost" role="alert">
-      <strong>{own ?? 'The node'} does not answer.</strong> You see what it knew.
-      {others.length > 0 && ' Go on at '}
+      <strong>{own ?? 'The node'} does not respond.</strong> This is the last known state.
+      {others.length > 0 && ' Continue on '}
       {others.slice(0, 5).map(({ name, apiAddress }) => (
         <a key={name} href={`${location.protocol}//${apiAddress}/#session=${session.value}`} rel="noreferrer">
           {name}

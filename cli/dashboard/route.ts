@@ -1,13 +1,13 @@
-/** The address of what is shown. Everything has one, after the `#`, so that it can be kept and sent. */
+/** Hash-based routing. Every view has its own URL fragment, so that it can be bookmarked and shared. */
 import { signal } from '@preact/signals'
 
 export type Route = {
-  /** Decoded: `['workloads', 'web']`. */
+  /** The decoded path segments, such as `['workloads', 'web']`. */
   readonly parts: readonly string[]
   readonly query: URLSearchParams
 }
 
-/** A lone `%` stands for itself. */
+/** Decodes a path segment. Invalid percent-encoding, such as a lone `%`, is left unchanged. */
 const decoded = (part: string): string => {
   try {
     return decodeURIComponent(part)
@@ -16,7 +16,7 @@ const decoded = (part: string): string => {
   }
 }
 
-const routeOf = (hash: string): Route => {
+const parseRoute = (hash: string): Route => {
   const [path = '', query = ''] = hash.replace(/^#\/?/, '').split('?')
   return {
     parts: path
@@ -29,13 +29,16 @@ const routeOf = (hash: string): Route => {
 
 export const place = signal<Route>({ parts: [], query: new URLSearchParams() })
 
-/** The way back leads to where its reader was. A link and a key lead to the top of another page. */
+/**
+ * True after a click on a link or a keyboard shortcut, which scroll to the top of the new page. The back button keeps
+ * the browser's restored scroll position.
+ */
 let isForward = false
 
-/** Once the page has taken a session out of the address. */
+/** Starts tracking the URL. Call it after the login credential has been removed from the fragment. */
 export const followAddress = (): void => {
   const read = (): void => {
-    const next = routeOf(location.hash)
+    const next = parseRoute(location.hash)
     if (isForward && next.parts.join('/') !== place.value.parts.join('/')) scrollTo(0, 0)
     isForward = false
     place.value = next
@@ -47,7 +50,7 @@ export const followAddress = (): void => {
   read()
 }
 
-/** `#/workloads/shop%2Fweb?tab=logs` */
+/** Builds a link such as `#/workloads/shop%2Fweb?tab=logs`. */
 export const linkTo = (parts: readonly string[], query: Readonly<Record<string, string>> = {}): string => {
   const path = `#/${parts.map(encodeURIComponent).join('/')}`
   return Object.keys(query).length === 0 ? path : `${path}?${new URLSearchParams(query)}`

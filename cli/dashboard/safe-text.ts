@@ -1,6 +1,7 @@
 /**
- * Writes out control and bidi characters in every text that the page shows. Much of it was written by others, such as log lines, and no
- * component can forget it. Preact itself never reads text as HTML.
+ * Escapes control and bidirectional characters in all text that the page renders. Much of that text is untrusted, such
+ * as log lines. A global Preact hook does the escaping, so that no component can omit it. Preact itself never
+ * interprets text as HTML.
  */
 import { options, type VNode } from 'preact'
 import { escapeText } from '../output/escape.ts'

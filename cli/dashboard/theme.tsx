@@ -1,4 +1,4 @@
-/** Dark or light: as the system has it, unless the reader says otherwise. */
+/** The colour theme switch. The theme follows the system setting unless the user chooses light or dark. */
 import { signal } from '@preact/signals'
 
 const KEY = 'tutti theme'

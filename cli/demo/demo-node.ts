@@ -1,4 +1,4 @@
-/** One node of the demo: a `tutti start` process of its own, with its own loopback address and data directory. */
+/** One node of the demo: a separate `tutti start` process with its own loopback address and data directory. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { closeSync, openSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -47,16 +47,18 @@ export class DemoNode {
     return new Client({ target: { addresses: [this.connection], token: null }, node: null, signal })
   }
 
-  /** Its own process group, so that Ctrl-C in the terminal reaches the demo only, which then stops things in order. */
+  /**
+   * Starts the daemon in its own process group, so that Ctrl-C reaches only the demo, which then shuts down in order.
+   */
   start(options: {
     readonly runtime: DemoRuntime
     readonly join: string | null
     readonly token: string | null
-    /** Beside the demo's own: `KEY=VALUE`. */
+    /** Additional node labels, as `KEY=VALUE`. */
     readonly labels?: readonly string[]
-    /** `HOST:PORT` for the API instead of the demo's own. */
+    /** Overrides the API address, as `HOST:PORT`. */
     readonly api?: string
-    /** The `bin.mjs` of another version than this one. */
+    /** Path of the `bin.mjs` to run, for starting a different Tutti version. */
     readonly launcher?: string
   }): void {
     const flags = [
@@ -89,21 +91,24 @@ export class DemoNode {
     closeSync(log)
   }
 
-  /** Resolves once the node answers, follows a leader and knows its cluster. Throws what the node said when it ended instead. */
+  /**
+   * Resolves once the node responds, has quorum and knows its cluster id. Throws with the end of its log if it exits or
+   * times out.
+   */
   async ready(signal: AbortSignal): Promise<StatusView> {
     const client = this.client(signal)
     const deadlineMs = performance.now() + READY_WITHIN_MS
     while (performance.now() < deadlineMs) {
       signal.throwIfAborted()
-      if (this.hasEnded()) throw this.#complaint('it ended at once')
+      if (this.hasEnded()) throw this.#startError('it exited during startup')
       const status = await client.status().catch(() => null)
       if (status?.hasQuorum === true && status.clusterId !== '') return status
       await pause(POLL_MS)
     }
-    throw this.#complaint(`it was not ready within ${READY_WITHIN_MS / 1_000} s`)
+    throw this.#startError(`it was not ready within ${READY_WITHIN_MS / 1_000} s`)
   }
 
-  /** While it runs, else null. */
+  /** The daemon's process id, or null if it is not running. */
   get pid(): number | null {
     return this.hasEnded() ? null : (this.#child?.pid ?? null)
   }
@@ -112,28 +117,28 @@ export class DemoNode {
     return this.#child === null || this.#child.exitCode !== null || this.#child.signalCode !== null
   }
 
-  /** SIGTERM, then SIGKILL; resolves when the process is gone. */
+  /** Sends SIGTERM, then SIGKILL after a timeout. Resolves when the process has exited. */
   async stop(): Promise<void> {
     const child = this.#child
     if (child === null || this.hasEnded()) return
-    const ended = new Promise<void>(resolve => child.once('exit', () => resolve()))
+    const exited = new Promise<void>(resolve => child.once('exit', () => resolve()))
     child.kill('SIGTERM')
-    const patience = setTimeout(() => child.pid !== undefined && killGroup(child.pid), STOP_WITHIN_MS)
-    await ended
-    clearTimeout(patience)
+    const killTimer = setTimeout(() => child.pid !== undefined && killGroup(child.pid), STOP_WITHIN_MS)
+    await exited
+    clearTimeout(killTimer)
   }
 
-  /** kill -9, at once. */
+  /** Sends SIGKILL to the process group immediately. */
   kill(): void {
     const { pid } = this
     if (pid !== null) killGroup(pid)
   }
 
-  #complaint(why: string): Failure {
-    const said = readFileSync(this.#log, 'utf8').trim().split('\n').slice(-12).join('\n    ')
+  #startError(why: string): Failure {
+    const logTail = readFileSync(this.#log, 'utf8').trim().split('\n').slice(-12).join('\n    ')
     return new Failure('E_INTERNAL', {
       message: `node ${this.name} did not start`,
-      why: `${why}; it said:\n    ${said}`,
+      why: `${why}; its log ends with:\n    ${logTail}`,
     })
   }
 }
@@ -142,7 +147,7 @@ const killGroup = (pid: number): void => {
   try {
     process.kill(-pid, 'SIGKILL')
   } catch {
-    // Gone in the meantime.
+    // // The process has already exited.
   }
 }
 

@@ -1,4 +1,8 @@
-/** The demo: three nodes on this machine and a sample web workload, timed; on Ctrl-C nothing of it is left. */
+/**
+ * `tutti demo`: starts a three-node cluster on this machine's loopback addresses, deploys a sample web service, and
+ * prints the elapsed time after each step. The nodes are real daemons in a temporary directory. Ctrl-C removes all
+ * processes, containers and files.
+ */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -23,16 +27,16 @@ export type DemoOptions = {
   readonly signal: AbortSignal
   readonly runtime: 'auto' | DemoRuntime
   readonly version: string
-  /** What a person types to call this program. */
+  /** The command by which the user runs Tutti, for hints. */
   readonly ownName: string
-  /** Keep the data directory at the end. */
+  /** Whether to retain the data directory on exit. */
   readonly isKept: boolean
 }
 
-/** Where containers may be left when a node was killed. */
+/** The container engine and cluster id, for removing containers that a killed node has left behind. */
 type EngineUse = { readonly socket: string; readonly clusterId: string }
 
-/** Runs until the signal aborts; whatever happened, nodes, pods and files are gone afterwards. */
+/** Runs until the signal aborts, and returns the exit code. Always cleans up the nodes, pods and files. */
 export const runDemo = async (options: DemoOptions): Promise<number> => {
   const directory = mkdtempSync(join(tmpdir(), 'tutti-demo-'))
   const nodes = [
@@ -42,7 +46,7 @@ export const runDemo = async (options: DemoOptions): Promise<number> => {
   ]
   let engine: EngineUse | null = null
   try {
-    await show(options, nodes, directory, use => {
+    await startDemo(options, nodes, directory, use => {
       engine = use
     })
     await new Promise<void>(resolve => {
@@ -54,11 +58,11 @@ export const runDemo = async (options: DemoOptions): Promise<number> => {
     if (options.signal.aborted) return 130
     throw thrown
   } finally {
-    await takeDown(options, nodes, directory, engine)
+    await cleanUp(options, nodes, directory, engine)
   }
 }
 
-const show = async (
+const startDemo = async (
   options: DemoOptions,
   nodes: readonly DemoNode[],
   directory: string,
@@ -86,7 +90,7 @@ const show = async (
   }
 
   await first.client(signal).apply({ spec: sampleSpec(choice.runtime) })
-  const pods = await healthyPods(first, signal)
+  const pods = await awaitHealthyPods(first, signal)
   await step(
     `web    ${PODS}/${PODS} healthy  (${pods
       .map(pod => pod.node)
@@ -96,10 +100,10 @@ const show = async (
   const [service] = await first.client(signal).services()
   const { path } = await first.client(signal).createLoginLink()
   const port = service?.ports[0]?.nodePort ?? null
-  await terminal.write(hints({ pods, port, path }, first, directory, options))
+  await terminal.write(formatHints({ pods, port, path }, first, directory, options))
 }
 
-const hints = (
+const formatHints = (
   {
     pods,
     port,
@@ -122,8 +126,8 @@ const hints = (
 
  in another terminal, try:
    curl ${service}
-   ${command('ps')}what runs where
-   ${command('scale web=6')}more of it
+   ${command('ps')}list the pods and their nodes
+   ${command('scale web=6')}scale the service
    ${command('shell')}a prompt with completion
    ${command('chaos break kill --leader')}lose a machine for 10 s, and see its pods move
  Ctrl-C stops everything${isKept ? `; ${directory} is kept` : ` and deletes ${directory}`}
@@ -140,7 +144,7 @@ const sampleSpec = (runtime: DemoRuntime): unknown => {
   return { name: 'web', kind: 'service', count: PODS, pod: { containers: [container] }, service }
 }
 
-const healthyPods = async (node: DemoNode, signal: AbortSignal): Promise<readonly PodView[]> => {
+const awaitHealthyPods = async (node: DemoNode, signal: AbortSignal): Promise<readonly PodView[]> => {
   const client = node.client(signal)
   const deadlineMs = performance.now() + HEALTHY_WITHIN_MS
   let pods: readonly PodView[] = []
@@ -154,8 +158,11 @@ const healthyPods = async (node: DemoNode, signal: AbortSignal): Promise<readonl
   throw new Failure('E_DEPLOY_FAILED', { message: 'the sample workload did not become healthy', why: states })
 }
 
-/** In order: the workload, so that the nodes end their pods; the nodes; what a killed node could not end; the files. */
-const takeDown = async (
+/**
+ * Cleans up in order: the workloads, so that the nodes stop their pods; the nodes; the orphans of killed nodes; the
+ * files.
+ */
+const cleanUp = async (
   options: DemoOptions,
   nodes: readonly DemoNode[],
   directory: string,
@@ -181,7 +188,7 @@ const removeWorkloads = async (nodes: readonly DemoNode[]): Promise<void> => {
   const client = node.client(AbortSignal.timeout(PODS_GONE_WITHIN_MS))
   for (const { name } of await client.workloads())
     await client.remove(name).catch(thrown => {
-      // A run goes with its schedule.
+      // // The runs of a scheduled workload are removed with it, so they may already be gone.
       if (!(thrown instanceof Failure && thrown.code === 'E_NOT_FOUND')) throw thrown
     })
   const deadlineMs = performance.now() + PODS_GONE_WITHIN_MS

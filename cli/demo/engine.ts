@@ -1,30 +1,32 @@
-/** Whether the demo can use Docker: an engine that answers, and the sample's image on it. */
+/**
+ * Chooses the demo's runtime. It uses containers if a Docker-compatible engine responds and has or can pull the sample
+ * image.
+ */
 
 import { usualSockets } from '../../node/runtime/engine/default-sockets.ts'
 import { fetchFromEngine } from '../../node/runtime/engine/http.ts'
 import type { DemoRuntime } from './demo-node.ts'
 
 export const SAMPLE_IMAGE = 'nginx:1.27-alpine'
-const ANSWER_WITHIN_MS = 2_000
-const PULL_WITHIN_MS = 60_000
+const TIMEOUT_MS = 2_000
+const PULL_TIMEOUT_MS = 60_000
 
 export type EngineChoice = {
   readonly runtime: DemoRuntime
   readonly reason: string
-  /** Of the engine, where one runs the pods. */
+  /** The engine's socket path. Absent for the process runtime. */
   readonly socket?: string
 }
 
-/** The engine is the one that the demo's nodes will find, too: the first that answers. */
+/** Picks the first socket that responds, which is the engine that the demo's nodes will also choose. */
 export const chooseEngine = async (
-  wanted: 'auto' | DemoRuntime,
+  requested: 'auto' | DemoRuntime,
   sockets: readonly string[] = usualSockets(process.env),
 ): Promise<EngineChoice> => {
-  if (wanted === 'process') return { runtime: 'process', reason: 'the built-in process runtime, as asked' }
-  const answers = await Promise.all(
-    sockets.map(socket => statusOf(socket, 'GET', '/_ping', ANSWER_WITHIN_MS)),
-  )
-  const socket = sockets[answers.indexOf(200)]
+  if (requested === 'process')
+    return { runtime: 'process', reason: 'the built-in process runtime, as requested' }
+  const statuses = await Promise.all(sockets.map(socket => fetchStatus(socket, 'GET', '/_ping', TIMEOUT_MS)))
+  const socket = sockets[statuses.indexOf(200)]
   if (socket === undefined)
     return { runtime: 'process', reason: 'no container engine found → the built-in process runtime' }
   if ((await hasImage(socket)) || (await pull(socket)))
@@ -36,16 +38,16 @@ export const chooseEngine = async (
 }
 
 const hasImage = async (socket: string): Promise<boolean> =>
-  (await statusOf(socket, 'GET', `/images/${SAMPLE_IMAGE}/json`, ANSWER_WITHIN_MS)) === 200
+  (await fetchStatus(socket, 'GET', `/images/${SAMPLE_IMAGE}/json`, TIMEOUT_MS)) === 200
 
 const pull = async (socket: string): Promise<boolean> => {
   const [name, tag] = SAMPLE_IMAGE.split(':')
-  await statusOf(socket, 'POST', `/images/create?fromImage=${name}&tag=${tag}`, PULL_WITHIN_MS)
+  await fetchStatus(socket, 'POST', `/images/create?fromImage=${name}&tag=${tag}`, PULL_TIMEOUT_MS)
   return hasImage(socket)
 }
 
-/** Null when there is no answer in time. */
-const statusOf = (
+/** Returns the HTTP status, or null if the request fails or times out. */
+const fetchStatus = (
   socketPath: string,
   method: 'GET' | 'POST',
   path: string,

@@ -1,4 +1,5 @@
-// The demo's web server: says which pod answered. Plain JavaScript, so that any Node can run it.
+// // The demo's web server, which responds with the name of its pod. Plain JavaScript, so that any Node.js version can
+// run it.
 import { createServer } from 'node:http'
 
 const { PORT, HOST, TUTTI_POD, TUTTI_NODE } = process.env

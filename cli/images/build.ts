@@ -1,6 +1,8 @@
 /**
- * Builds images from folders, on a node with an engine. Each image has a name that tells what it was made from. So an unchanged folder builds
- * nothing, and a workload gets new pods only for other files, or for another base image of the same project.
+ * Builds container images from local folders, on a cluster node that has a container engine. Images are
+ * content-addressed: the tag contains a digest of the build context and settings. An unchanged folder is therefore not
+ * rebuilt, and a workload's pods are replaced only when its files, its build settings or a base image of the same
+ * project change.
  */
 import { createHash } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
@@ -19,81 +21,89 @@ import { type SecretSource, secretsHeader } from './secrets.ts'
 import { sendBuild } from './send.ts'
 
 export type ImageBuild = {
-  /** `shop-web`, or `ghcr.io/team/shop:2`. */
+  /** The image name without the digest, such as `shop-web` or `ghcr.io/team/shop:2`. */
   readonly name: string
-  /** The user has chosen the name, so there may be such an image already. */
+  /** Whether the user chose the name. If so, an image with that name may already exist. */
   readonly isNamed: boolean
   readonly folder: string
-  /** Seen from the folder. Null: `Dockerfile`. */
+  /** Path of the Dockerfile, relative to `folder`. Null means `Dockerfile`. */
   readonly dockerfile: string | null
-  /** The text of a Dockerfile, in place of one. */
+  /** The content of an inline Dockerfile, which is used instead of a file. */
   readonly inline: string | null
   readonly args: Readonly<Record<string, string>>
-  /** By the names that the Dockerfile has for them. As with Docker, another value makes no other image. */
+  /**
+   * Build secrets, by their ids in the Dockerfile. As in Docker, changing a secret's value does not trigger a rebuild.
+   */
   readonly secrets: ReadonlyMap<string, SecretSource>
   readonly target: string | null
   readonly labels: Readonly<Record<string, string>>
   readonly network: string | null
-  /** `db:10.0.0.1` */
+  /** Extra entries for /etc/hosts during the build, such as `db:10.0.0.1`. */
   readonly hosts: readonly string[]
   readonly shmBytes: number | null
-  /** `linux/amd64,linux/arm64`. Null: for all nodes. */
+  /** Comma-separated target platforms, such as `linux/amd64,linux/arm64`. Null means the platforms of all nodes. */
   readonly platform: string | null
-  /** More names for the same image. */
+  /** Additional names for the image. */
   readonly tags: readonly string[]
-  /** Without what the engine knows from earlier builds. */
+  /** Whether to build without the engine's layer cache (`--no-cache`). */
   readonly isFresh: boolean
-  /** Under its name and tags, also when it was there already. */
+  /** Whether to push the image under its name and tags, even if it did not need to be rebuilt. */
   readonly pushes: boolean
-  /** With newer versions of the images that it begins with. */
+  /** Whether to pull newer versions of the base images (`--pull`). */
   readonly pulls: boolean
-  /** Further names that `FROM` and `COPY --from` may use. Absent: none. */
+  /** Named build contexts, which `FROM` and `COPY --from` may refer to. */
   readonly contexts?: ReadonlyMap<string, NamedContext>
 }
 
-/** `build`: another build of the project, such as `shop/base`. */
+/** A named build context: another build of the project, such as `shop/base`, or an existing image. */
 export type NamedContext = { readonly build: string } | { readonly image: string }
 
 export type BuiltImage = {
-  /** The name to run it by. */
+  /** The full image name, including the digest, for use in workloads. */
   readonly image: string
-  /** Each has an image of its own, if there are several. */
+  /** The target platforms. If there are several, each has its own image variant. */
   readonly platforms: readonly string[]
 }
 
 type Session = Pick<CommandContext, 'client' | 'terminal'>
 
-const DIGITS = 12
+const DIGEST_LENGTH = 12
 const INLINE_FILE = '.tutti.Dockerfile'
-/** BuildKit knows no other networks, and the classic builder no `RUN --mount`. */
-const KIT_NETWORKS: readonly (string | null)[] = [null, 'default', 'host', 'none']
+/** The network modes that BuildKit supports. Others require the classic builder, which lacks `RUN --mount`. */
+const BUILDKIT_NETWORKS: readonly (string | null)[] = [null, 'default', 'host', 'none']
 
-type How = {
-  /** For people. */
+type BuildOptions = {
+  /** Names the build in messages. */
   readonly what: string
-  /** Nothing is built. */
+  /** If true, only computes the image name and builds nothing. */
   readonly isDryRun: boolean
-  /** What names in the Dockerfile stand for. Absent: each means itself. */
+  /** Replacements for image names in the Dockerfile. Names without an entry are used as written. */
   readonly bases?: ReadonlyMap<string, BuiltImage>
 }
 
-/** The name to run it by. */
-export const imageOf = async (given: ImageBuild, session: Session, how: How): Promise<string> =>
-  (await buildImage(given, session, how)).image
+/** Builds the image if necessary, and returns its full name. */
+export const imageOf = async (given: ImageBuild, session: Session, options: BuildOptions): Promise<string> =>
+  (await buildImage(given, session, options)).image
 
-export const buildImage = async (given: ImageBuild, session: Session, how: How): Promise<BuiltImage> => {
+export const buildImage = async (
+  given: ImageBuild,
+  session: Session,
+  options: BuildOptions,
+): Promise<BuiltImage> => {
   const builders = await fetchBuilders(session)
   const build = { ...withPrefix(given, builders.prefix), platform: given.platform ?? platformsOf(builders) }
-  const image = await findOrBuild(build, { ...session, builders }, how)
+  const image = await findOrBuild(build, { ...session, builders }, options)
   const platforms = build.platform?.split(',') ?? []
-  if (!build.pushes || how.isDryRun) return { image, platforms }
+  if (!build.pushes || options.isDryRun) return { image, platforms }
   const names = [image, build.name, ...build.tags]
   if (platforms.length < 2) for (const name of names) await pushImage(name, session)
   else await pushVariants(image, { names, platforms }, session)
   return { image, platforms }
 }
 
-/** The images of a token for one namespace have names of their own, so that they shadow no others. */
+/**
+ * Prefixes the image names for a namespace-scoped token, so that its images cannot shadow those of other namespaces.
+ */
 const withPrefix = (build: ImageBuild, prefix: string): ImageBuild => {
   if (prefix === '') return build
   if (build.pushes)
@@ -102,7 +112,7 @@ const withPrefix = (build: ImageBuild, prefix: string): ImageBuild => {
       why: 'an engine pushes by name, and the names of registries are shared by all namespaces',
       try: 'the same without --push: the cluster needs no registry',
     })
-  // A registry's host becomes a part of the path, which has neither ports nor capitals.
+  // // The registry host becomes a path component, which may contain neither a port nor capital letters.
   const prefixed = (name: string): string =>
     name.startsWith(prefix)
       ? name
@@ -113,7 +123,7 @@ const withPrefix = (build: ImageBuild, prefix: string): ImageBuild => {
 const findOrBuild = async (
   build: ImageBuild,
   session: Session & { readonly builders: BuildersView },
-  { what, isDryRun, bases = new Map() }: How,
+  { what, isDryRun, bases = new Map() }: BuildOptions,
 ): Promise<string> => {
   const { client, terminal } = session
   const why = whyNotBuilt(build)
@@ -125,7 +135,8 @@ const findOrBuild = async (
   const dockerfile = relative(build.folder, fileOf(build))
   const inline = build.inline !== null || dockerfile.startsWith('..') ? readDockerfile(build) : null
   const context = contextOf(build.folder, dockerfile)
-  // Earlier versions hash the same text. Another digest for the same files would replace all pods after an upgrade.
+  // // The hashed JSON must stay identical across Tutti versions. A different digest for the same files would replace
+  // all pods after an upgrade.
   const {
     folder: _folder,
     isNamed: _isNamed,
@@ -140,9 +151,9 @@ const findOrBuild = async (
   const hash = createHash('sha256')
     .update(JSON.stringify({ ...settings, inline }))
     .update(await digestOf(context))
-  const withoutBases = withDigest(build.name, hash.copy().digest('hex').slice(0, DIGITS))
+  const withoutBases = withDigest(build.name, hash.copy().digest('hex').slice(0, DIGEST_LENGTH))
   for (const [name, { image }] of bases) hash.update(JSON.stringify([name, image]))
-  const digest = hash.digest('hex').slice(0, DIGITS)
+  const digest = hash.digest('hex').slice(0, DIGEST_LENGTH)
   const image = withDigest(build.name, digest)
   const baseImages = [...bases.values()].map(base => base.image)
   const found = await findBuild(client, { image, withoutBases, baseImages })
@@ -151,7 +162,7 @@ const findOrBuild = async (
     terminal.note(`${what} would be built from ${escapeLine(build.folder)}\n`)
     return image
   }
-  const hidden = secretsHeader(secrets)
+  const header = secretsHeader(secrets)
   for (const step of stepsOf(build.platform, [image, build.name, ...tags], session.builders)) {
     const size = megabytes(context.bytes)
     terminal.note(`building ${what}${escapeLine(step.what)} from ${escapeLine(build.folder)} (${size} MB)\n`)
@@ -164,7 +175,7 @@ const findOrBuild = async (
       query: {
         t: step.names,
         variant: step.variants,
-        version: KIT_NETWORKS.includes(build.network) ? 2 : 1,
+        version: BUILDKIT_NETWORKS.includes(build.network) ? 2 : 1,
         dockerfile: text === null ? dockerfile : INLINE_FILE,
         serve: 1,
         omit,
@@ -175,20 +186,23 @@ const findOrBuild = async (
         shmsize: build.shmBytes,
         platform: step.platform,
         nocache: isFresh ? 1 : null,
-        // It applies to all base images, and no registry has those of the project.
+        // // `pull` applies to all base images, and would fail for the project's own bases, which are in no registry.
         pull: pulls && bases.size === 0 ? 1 : null,
         rm: 1,
         forcerm: 1,
       },
       pack: () => packed(context, more),
-      headers: hidden === null ? {} : { 'tutti-build-secrets': hidden },
+      headers: header === null ? {} : { 'tutti-build-secrets': header },
     })
   }
   await forgetOld(client, build.name)
   return image
 }
 
-/** The Dockerfile names the very build of each base. The plain name means whichever was built last. */
+/**
+ * Rewrites the Dockerfile to refer to each base image by its digest tag. The plain name would mean whichever image was
+ * built last.
+ */
 const withBases = (build: ImageBuild, { platform }: Step, bases: ReadonlyMap<string, BuiltImage>): string => {
   const exact = ({ image, platforms }: BuiltImage): string =>
     platform !== null && platforms.length > 1 && platforms.includes(platform)
@@ -199,8 +213,8 @@ const withBases = (build: ImageBuild, { platform }: Step, bases: ReadonlyMap<str
 }
 
 /**
- * `more`: what is added to the archive. `omit`: what the node hides from BuildKit's `COPY`. The classic builder and Podman hide what
- * `.dockerignore` names.
+ * Returns `more`, the files to add to the archive, and `omit`, the files that the node must hide from BuildKit's
+ * `COPY`. The classic builder and Podman instead hide the files listed in `.dockerignore`.
  */
 const planFiles = (
   { entries, hidden }: BuildContext,
@@ -214,7 +228,7 @@ const planFiles = (
   return { omit: all, more: more.set(IGNORE_FILE, all.join('\n')) }
 }
 
-/** Null: it can be. */
+/** Returns the reason why the image cannot be built, or null if its folder and Dockerfile exist. */
 export const whyNotBuilt = (build: ImageBuild): string | null => {
   const { folder, dockerfile, inline } = build
   if (!existsSync(folder)) return `there is no folder ${folder}`

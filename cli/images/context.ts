@@ -1,4 +1,4 @@
-/** The files that an image is built from: those of a folder, without the ones that its `.dockerignore` leaves out. */
+/** The build context of an image: the files of a folder, except those that its `.dockerignore` excludes. */
 import { createHash } from 'node:crypto'
 import { createReadStream, lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import { join } from 'node:path'
@@ -9,13 +9,13 @@ import { pack } from 'tar-stream'
 import { textOf } from '../yaml/encoding.ts'
 
 type Entry = {
-  /** Within the folder, with slashes. */
+  /** Path relative to the folder, with `/` as the separator. */
   readonly path: string
   readonly type: 'file' | 'directory' | 'symlink'
   readonly mode: number
   readonly size: number
   readonly changedMs: number
-  /** Only of a link. */
+  /** The target of a symbolic link. Empty for other entries. */
   readonly target: string
 }
 
@@ -23,15 +23,21 @@ export type BuildContext = {
   readonly folder: string
   readonly entries: readonly Entry[]
   readonly bytes: number
-  /** The Dockerfile and `.dockerignore`, if they are ignored. They are among the entries, but `COPY` must not see them. */
+  /**
+   * The Dockerfile and `.dockerignore`, if they are ignored themselves. They are sent to the builder, but `COPY` must
+   * not see them.
+   */
   readonly hidden: readonly string[]
 }
 
 export const IGNORE_FILE = '.dockerignore'
 
-/** `dockerfile`: it belongs to the files whatever is left out. Throws what the system says of a file that can't be read. */
+/**
+ * Scans the folder. `dockerfile` is always included, even if it is ignored. Throws the system error if a file cannot be
+ * read.
+ */
 export const contextOf = (folder: string, dockerfile: string): BuildContext => {
-  const rules = rulesOf(folder, dockerfile)
+  const rules = readIgnoreRules(folder, dockerfile)
   const matcher = ignored.default({ ignorecase: false }).add([...rules])
   const hasExceptions = rules.some(rule => rule.trim().startsWith('!'))
   const entries: Entry[] = []
@@ -41,8 +47,8 @@ export const contextOf = (folder: string, dockerfile: string): BuildContext => {
       const path = below === '' ? name : `${below}/${name}`
       const stat = lstatSync(join(folder, path))
       const isIgnored = matcher.ignores(path)
-      const isLeftOut = isIgnored && path !== dockerfile && path !== IGNORE_FILE
-      if (isIgnored && !isLeftOut) hidden.push(path)
+      const isExcluded = isIgnored && path !== dockerfile && path !== IGNORE_FILE
+      if (isIgnored && !isExcluded) hidden.push(path)
       const type = stat.isDirectory()
         ? 'directory'
         : stat.isSymbolicLink()
@@ -50,9 +56,9 @@ export const contextOf = (folder: string, dockerfile: string): BuildContext => {
           : stat.isFile()
             ? 'file'
             : null
-      // Sockets and the like mean nothing in an image.
+      // // Skip sockets, pipes and devices, which are meaningless in an image.
       if (type === null) continue
-      if (!isLeftOut)
+      if (!isExcluded)
         entries.push({
           path,
           type,
@@ -61,7 +67,7 @@ export const contextOf = (folder: string, dockerfile: string): BuildContext => {
           changedMs: stat.mtimeMs,
           target: type === 'symlink' ? readlinkSync(join(folder, path)) : '',
         })
-      if (type === 'directory' && (!isLeftOut || hasExceptions || dockerfile.startsWith(`${path}/`)))
+      if (type === 'directory' && (!isExcluded || hasExceptions || dockerfile.startsWith(`${path}/`)))
         add(path)
     }
   }
@@ -69,8 +75,8 @@ export const contextOf = (folder: string, dockerfile: string): BuildContext => {
   return { folder, entries, hidden, bytes: entries.reduce((sum, { size }) => sum + size, 0) }
 }
 
-/** A file of its own for one Dockerfile comes first. */
-const rulesOf = (folder: string, dockerfile: string): readonly string[] => {
+/** Reads the ignore rules. A Dockerfile-specific `NAME.dockerignore` takes precedence over `.dockerignore`. */
+const readIgnoreRules = (folder: string, dockerfile: string): readonly string[] => {
   for (const file of [`${dockerfile}${IGNORE_FILE}`, IGNORE_FILE])
     try {
       return textOf(readFileSync(join(folder, file)), file).split('\n')
@@ -80,7 +86,7 @@ const rulesOf = (folder: string, dockerfile: string): readonly string[] => {
   return []
 }
 
-/** The same for the same names, rights and contents, whenever the files were written. */
+/** Hashes the paths, executable bits and contents of the files. Modification times do not affect the digest. */
 export const digestOf = async ({ folder, entries }: BuildContext): Promise<string> => {
   const hash = createHash('sha256')
   for (const { path, type, mode, size, target } of entries) {
@@ -90,7 +96,10 @@ export const digestOf = async ({ folder, entries }: BuildContext): Promise<strin
   return hash.digest('hex')
 }
 
-/** As a tar. Everything in it belongs to root, as with Docker's own client. `more`: texts by path, which replace such files. */
+/**
+ * Streams the context as a tar archive. All entries are owned by root, as with Docker's client. `more` maps paths to
+ * contents that are added, or that replace existing files.
+ */
 export const packed = (
   { folder, entries }: BuildContext,
   more: ReadonlyMap<string, string> = new Map(),
@@ -108,7 +117,7 @@ export const packed = (
       }
       const entry = archive.entry({ ...head, size })
       if (size === 0) entry.end(Buffer.alloc(0))
-      // A log that grows meanwhile is read to its former end.
+      // // Read only the size in the header, because a file such as a log may have grown since the scan.
       else await pipeline(createReadStream(join(folder, path), { end: size - 1 }), entry)
     }
     archive.finalize()

@@ -1,13 +1,13 @@
-/** The earlier builds of a name: one of them may be reused, and the oldest are removed. */
+/** Manages the earlier builds of an image name: finds one that can be reused, and garbage-collects the oldest. */
 import { hasCode } from '../../node/diagnostics/errors.ts'
 import type { Client } from '../client/client.ts'
 import { readJson } from '../client/http.ts'
 
-/** Workloads can go back by ten versions. */
-const KEPT_MAX = 11
-/** Of the image: the digest in its name. */
+/** Retains the current build plus ten, because a workload can be rolled back by ten versions. */
+const RETAINED_MAX = 11
+/** Image label that holds the digest in the image's tag. */
 const LABEL = 'build.digest'
-/** The digest covers the base images of the same project. Builds of earlier versions lack this label. */
+/** Image label that marks a digest that covers the project's base images. Builds by earlier Tutti versions lack it. */
 const COVERS_BASES = 'build.covers-bases'
 
 export const labelsFor = (digest: string): Readonly<Record<string, string>> => ({
@@ -15,7 +15,10 @@ export const labelsFor = (digest: string): Readonly<Record<string, string>> => (
   [COVERS_BASES]: 'true',
 })
 
-/** `shop-web:3f2a…` and `shop:2-3f2a…`. A port of a registry is no tag. */
+/**
+ * Appends the digest as a tag (`shop-web:3f2a…`) or to an existing tag (`shop:2-3f2a…`). A registry port does not count
+ * as a tag.
+ */
 export const withDigest = (name: string, digest: string): string =>
   /:[^/]*$/.test(name) ? `${name}-${digest}` : `${name}:${digest}`
 
@@ -33,17 +36,20 @@ const inspect = async (client: Client, image: string): Promise<Inspected | null>
   }
 }
 
-type Wanted = {
+type BuildNames = {
   readonly image: string
-  /** The name that earlier versions gave to the same build. */
+  /** The name that earlier Tutti versions gave the same build. Their digest did not cover base images. */
   readonly withoutBases: string
   readonly baseImages: readonly string[]
 }
 
-/** The name of an image that need not be built again. That of an earlier version will do if that version also built all its bases before it. */
+/**
+ * Returns the name of an existing image that makes the build unnecessary, or null. An image from an earlier Tutti
+ * version is reused if all its bases also come from such a version and are not newer than the image.
+ */
 export const findBuild = async (
   client: Client,
-  { image, withoutBases, baseImages }: Wanted,
+  { image, withoutBases, baseImages }: BuildNames,
 ): Promise<string | null> => {
   if ((await inspect(client, image)) !== null) return image
   const earlier = baseImages.length === 0 ? null : await inspect(client, withoutBases)
@@ -63,8 +69,8 @@ type Listed = {
 }
 
 /**
- * Removes earlier builds, but none that a workload names or can roll back to. Each may have an image for several kinds of processors. A tag of the user's that looks
- * like ours stays, because its image lacks the label.
+ * Removes old builds, except those that a workload uses or can roll back to. A build may have one image per platform. A
+ * user's tag that resembles a digest tag is retained, because its image lacks the digest label.
  */
 export const forgetOld = async (client: Client, name: string): Promise<void> => {
   const all = (await readJson(await client.engine('GET', 'images/json'))) as readonly Listed[]
@@ -78,13 +84,13 @@ export const forgetOld = async (client: Client, name: string): Promise<void> => 
     if (found.length > 0)
       builds.set(own, { createdAt: Math.max(createdAt, Created), tags: [...tags, ...found] })
   }
-  const old = [...builds].sort(([, a], [, b]) => b.createdAt - a.createdAt).slice(KEPT_MAX)
+  const old = [...builds].sort(([, a], [, b]) => b.createdAt - a.createdAt).slice(RETAINED_MAX)
   if (old.length === 0) return
   const named = JSON.stringify((await client.workloads()).map(({ spec }) => spec.pod))
   for (const [, { tags }] of old.filter(([own]) => !named.includes(`"${own}"`)))
     for (const tag of tags)
       await client.engine('DELETE', `images/${tag}`, { query: { unneeded: 1 } }).then(
-        answer => answer.resume(),
+        response => response.resume(),
         () => undefined,
       )
 }

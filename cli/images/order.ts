@@ -7,16 +7,19 @@ import { escapeLine } from '../output/escape.ts'
 import { type ImageBuild, type NamedContext, readDockerfile, whyNotBuilt } from './build.ts'
 
 export type OrderedBuild = {
-  /** `shop/web` */
+  /** The workload that the image is built for, such as `shop/web`. */
   readonly what: string
   readonly build: ImageBuild
-  /** By the names that its Dockerfile has for them. */
+  /** The base images that need resolving, by their names in the Dockerfile. */
   readonly bases: ReadonlyMap<string, NamedContext>
 }
 
 type Builds = ReadonlyMap<string, ImageBuild>
 
-/** Independent builds keep their order. Throws E_INVALID for a cycle, and for a context that names no build. */
+/**
+ * Independent builds keep their order. Throws E_INVALID for a cycle, and for a named context that refers to an unknown
+ * build.
+ */
 export const orderBuilds = (builds: Builds): readonly OrderedBuild[] => {
   const ordered = new Map<string, OrderedBuild>()
   const visit = (what: string, path: readonly string[]): void => {
@@ -45,13 +48,13 @@ export const orderBuilds = (builds: Builds): readonly OrderedBuild[] => {
 const findBases = (what: string, build: ImageBuild, builds: Builds): ReadonlyMap<string, NamedContext> => {
   const bases = new Map<string, NamedContext>()
   if (whyNotBuilt(build) !== null) return bases
-  const gives = ({ name, tags }: ImageBuild, image: string): boolean =>
+  const produces = ({ name, tags }: ImageBuild, image: string): boolean =>
     [name, ...tags].some(each => isSameImage(each, image))
   const findBuilder = (image: string): NamedContext | undefined => {
-    // `FROM nginx` in the build of an image that is called `nginx` means the registry's.
-    const found = gives(build, image)
+    // // In the build of an image named `nginx`, `FROM nginx` refers to the registry's image, not to the build itself.
+    const found = produces(build, image)
       ? undefined
-      : [...builds].findLast(([other, each]) => other !== what && gives(each, image))
+      : [...builds].findLast(([other, each]) => other !== what && produces(each, image))
     return found && { build: found[0] }
   }
   for (const name of findImagesOfTarget(readDockerfile(build), build.args, build.target)) {

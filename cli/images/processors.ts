@@ -1,4 +1,7 @@
-/** Images for several kinds of processors: each is built where there is such a one, and all have one name. */
+/**
+ * Multi-platform images. Each platform's variant is built on a node with that CPU architecture, and all variants share
+ * one image name.
+ */
 
 import { hasCode } from '../../node/diagnostics/errors.ts'
 import type { BuildersView } from '../../node/dialects/docker/images/build/schema.ts'
@@ -9,38 +12,44 @@ export const fetchBuilders = async ({ client }: Pick<CommandContext, 'client'>):
   try {
     return (await readJson(await client.engine('GET', 'build/nodes'))) as BuildersView
   } catch (thrown) {
-    // Earlier versions lack the route.
+    // // Nodes of earlier Tutti versions lack this route, so derive the builders from the node list.
     if (!hasCode(thrown, 'E_NOT_FOUND', 'E_VERSION')) throw thrown
-    const able = (await client.nodes()).filter(
+    const builders = (await client.nodes()).filter(
       ({ state, runtime }) => state === 'alive' && runtime === 'docker',
     )
-    return { prefix: '', nodes: able.map(({ name, platform }) => ({ name, platform: platform ?? null })) }
+    return { prefix: '', nodes: builders.map(({ name, platform }) => ({ name, platform: platform ?? null })) }
   }
 }
 
-/** `linux/amd64,linux/arm64`. Null in a cluster of one kind: there, images are built as with Docker. */
+/**
+ * Returns the nodes' platforms, such as `linux/amd64,linux/arm64`. Null in a single-platform cluster, where images are
+ * built as in Docker.
+ */
 export const platformsOf = ({ nodes }: BuildersView): string | null => {
   const platforms = new Set(nodes.flatMap(({ platform }) => platform ?? []))
   return platforms.size < 2 ? null : [...platforms].sort().join()
 }
 
-/** `shop-web:3f2a…-linux-arm64` */
+/** Returns the name of a platform's variant, such as `shop-web:3f2a…-linux-arm64`. */
 export const variantName = (image: string, platform: string): string =>
   `${image}-${platform.replaceAll('/', '-')}`
 
-/** Of one of several builds. */
+/** The build for one platform. */
 export type Step = {
-  /** For people: ` for linux/arm64`. */
+  /** Suffix for progress messages, such as ` for linux/arm64`. */
   readonly what: string
   readonly platform: string | null
   readonly names: readonly string[]
-  /** The images of the steps before, which the names of this one mean, too. */
+  /** The variants from earlier steps. This step's names refer to them as well as to its own image. */
   readonly variants: readonly string[]
-  /** The nodes to choose from. Null: any, also for processors that no node has, as far as its engine can build for them. */
+  /**
+   * The nodes that may run the build. Null means any node; its engine may then have to cross-build for a platform that
+   * no node has.
+   */
   readonly nodes: readonly string[] | null
 }
 
-/** `names`: what the image is called; the first one is its own. */
+/** Plans one build per platform. `names` are the image's names, starting with the one that contains the digest. */
 export const stepsOf = (
   platforms: string | null,
   names: readonly [string, ...string[]],

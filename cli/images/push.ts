@@ -1,4 +1,4 @@
-/** Sends built images to their registry, with the credentials that `docker login` has left on this machine. */
+/** Pushes built images to their registry, with the credentials that `docker login` has stored on this machine. */
 import { Failure, messageOf } from '../../node/diagnostics/errors.ts'
 import { findAuth } from '../../node/runtime/images/credentials.ts'
 import { type PushedImage, putList } from '../../node/runtime/images/registry.ts'
@@ -9,25 +9,25 @@ import { variantName } from './processors.ts'
 
 type Session = Pick<CommandContext, 'client' | 'terminal'>
 
-/** A colon before the last slash belongs to the port of a registry. */
+/** Matches the tag of an image name. A colon before the last slash belongs to a registry port. */
 const TAG = /:([^:/]+)$/
 const LIST_DEADLINE_MS = 30_000
 
-/** Throws E_INVALID with what the registry says. */
+/** Throws E_INVALID with the registry's error. */
 export const pushImage = async (name: string, { client, terminal }: Session): Promise<void> => {
   terminal.note(`pushing ${escapeLine(name)}\n`)
   const { auth, trouble } = await findAuth(name)
-  const answer = await client.engine('POST', `images/${name.replace(TAG, '')}/push`, {
+  const response = await client.engine('POST', `images/${name.replace(TAG, '')}/push`, {
     query: { tag: tagOf(name) },
-    headers: { 'x-registry-auth': headerOf(auth ?? {}) },
+    headers: { 'x-registry-auth': encodeAuth(auth ?? {}) },
   })
-  for await (const line of readLines(answer)) {
+  for await (const line of readLines(response)) {
     const { error } = line as { readonly error?: string }
-    if (error !== undefined) throw refusal(name, [error, ...(trouble === null ? [] : [trouble])])
+    if (error !== undefined) throw pushError(name, [error, ...(trouble === null ? [] : [trouble])])
   }
 }
 
-/** `image`: what was built, for each of the platforms. In the registry, each of the names means the images for all of them. */
+/** Pushes each platform's variant of `image`, and then a manifest list of all variants under each of `names`. */
 export const pushVariants = async (
   image: string,
   { names, platforms }: { readonly names: readonly string[]; readonly platforms: readonly string[] },
@@ -48,26 +48,29 @@ export const pushVariants = async (
     const { auth } = await findAuth(name)
     const options = { auth, signal: AbortSignal.timeout(LIST_DEADLINE_MS) }
     await putList(name, images, options).catch(thrown => {
-      throw refusal(name, [messageOf(thrown)])
+      throw pushError(name, [messageOf(thrown)])
     })
   }
 }
 
 const tag = async (from: string, to: string, { client }: Session): Promise<void> => {
   const query = { repo: to.replace(TAG, ''), tag: tagOf(to) }
-  const answer = await client.engine('POST', `images/${from}/tag`, { query })
-  answer.resume()
+  const response = await client.engine('POST', `images/${from}/tag`, { query })
+  response.resume()
 }
 
 const tagOf = (name: string): string => TAG.exec(name)?.[1] ?? 'latest'
 
-const refusal = (name: string, reasons: readonly string[]): Failure =>
+const pushError = (name: string, reasons: readonly string[]): Failure =>
   new Failure('E_INVALID', {
     message: `${escapeLine(name)} cannot be pushed`,
     why: reasons.map(escapeLine).join('; '),
     try: `docker login ${/^[^/]*[.:][^/]*(?=\/)/.exec(name)?.[0] ?? ''}`.trim(),
   })
 
-/** An engine refuses a push without it, and wants the padding, which Node leaves out of `base64url`. */
-const headerOf = (auth: object): string =>
+/**
+ * Encodes the `X-Registry-Auth` header, which the engine requires for a push. It needs padding, which Node's
+ * `base64url` omits.
+ */
+const encodeAuth = (auth: object): string =>
   Buffer.from(JSON.stringify(auth)).toString('base64').replaceAll('+', '-').replaceAll('/', '_')

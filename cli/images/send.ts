@@ -1,4 +1,7 @@
-/** Sends one build to the cluster and shows its progress. A build that finds the disk full is repeated, first on the same node, then on others. */
+/**
+ * Sends one build to the cluster and prints its progress. If the disk is full, the build is retried on the same node
+ * after an eviction, then on other nodes.
+ */
 import type { Readable } from 'node:stream'
 import { Failure } from '../../node/diagnostics/errors.ts'
 import type { BuildersView, FullDisk } from '../../node/dialects/docker/images/build/schema.ts'
@@ -10,22 +13,22 @@ import { BuildProgress } from './progress.ts'
 type Session = Pick<CommandContext, 'client' | 'terminal'> & { readonly builders: BuildersView }
 
 type BuildRequest = {
-  /** For people. */
+  /** Names the build in messages. */
   readonly what: string
-  /** The nodes to choose from. Null: any. */
+  /** The nodes that may run the build. Null means any node. */
   readonly nodes: readonly string[] | null
   readonly args: Readonly<Record<string, string>>
   readonly query: Readonly<Record<string, string | number | readonly string[] | null>>
   readonly headers: Readonly<Record<string, string>>
-  /** Called for each attempt. */
+  /** Creates the tar stream of the build context. Called once per attempt. */
   pack(): Readable
 }
 
 type Failed = { readonly error: string; readonly fullDisk?: FullDisk }
 
-/** A build that fills the disks of this many nodes is too large. */
+/** A build that fills the disks of this many nodes is considered too large, and is not retried. */
 const NODES_MAX = 3
-/** Bounds the regular expression of the constraint. */
+/** Limits the number of node names in the constraint's regular expression. */
 const CHOICES_MAX = 8
 
 /** Throws E_INVALID with the engine's reason, or E_DISK_FULL. */
@@ -59,7 +62,7 @@ export const sendBuild = async (session: Session, request: BuildRequest): Promis
   }
 }
 
-/** Null: the image is built. */
+/** Runs the build once. Returns null on success. */
 const attempt = async (
   { client, terminal }: Session,
   { args, query, headers, pack }: BuildRequest,
@@ -68,13 +71,13 @@ const attempt = async (
   const constraint =
     nodes === null ? {} : { 'constraint:node': `=/^(${nodes.slice(0, CHOICES_MAX).join('|')})$/` }
   const buildargs = JSON.stringify({ ...args, ...constraint })
-  const answer = await client.engine('POST', 'build', {
+  const response = await client.engine('POST', 'build', {
     query: { ...query, buildargs },
     bytes: pack(),
     headers,
   })
   const progress = new BuildProgress()
-  for await (const line of readLines(answer)) {
+  for await (const line of readLines(response)) {
     if ((line as Partial<Failed>).error !== undefined) return line as Failed
     for (const text of progress.read(line as object)) terminal.note(`  ${escapeLine(text)}\n`)
   }

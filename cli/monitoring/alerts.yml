@@ -1,4 +1,4 @@
-# Alert rules for a cluster of Tutti. `tutti monitoring DIRECTORY` puts them beside a configuration of Prometheus.
+# Alert rules for a Tutti cluster. `tutti monitoring DIRECTORY` writes them next to a Prometheus configuration.
 groups:
   - name: tutti
     rules:
@@ -8,7 +8,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: No node knows of a quorum. Pods run on, but nothing can be changed or replaced.
+          summary: No node reports a quorum. Pods keep running, but nothing can be changed or replaced.
           try: tutti status
       - alert: TuttiNodeDown
         expr: up{job="tutti"} == 0
@@ -16,7 +16,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Node {{ $labels.node }} does not answer.
+          summary: Node {{ $labels.node }} does not respond.
           try: tutti nodes
       - alert: TuttiNodeDead
         expr: max(tutti_nodes{state="dead"}) > 0
@@ -32,7 +32,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.program }} on node {{ $labels.member }} has not taken its configuration."
+          summary: "{{ $labels.program }} on node {{ $labels.member }} failed to reload its configuration."
           try: tutti doctor
       - alert: TuttiPodsMissing
         expr: max by (workload) (tutti_workload_wanted_pods) - max by (workload) (tutti_workload_healthy_pods) > 0
@@ -48,14 +48,14 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value }} pods of {{ $labels.workload }} find no node."
+          summary: "{{ $value }} pods of {{ $labels.workload }} cannot be scheduled."
           try: tutti explain {{ $labels.workload }}
       - alert: TuttiPodRestarts
         expr: sum by (workload) (increase(tutti_pod_restarts_total[15m])) > 5
         labels:
           severity: warning
         annotations:
-          summary: Containers of {{ $labels.workload }} restart again and again.
+          summary: Containers of {{ $labels.workload }} are restarting repeatedly.
           try: tutti logs --previous {{ $labels.workload }}
       - alert: TuttiSlowDisk
         expr: tutti_raft_write_seconds > 0.1
@@ -63,7 +63,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: A write to the log of {{ $labels.node }} takes {{ $value | humanizeDuration }}.
+          summary: A write to the Raft log of {{ $labels.node }} takes {{ $value | humanizeDuration }}.
           try: tutti doctor
       - alert: TuttiDiskFull
         expr: tutti_disk_used_bytes / tutti_disk_bytes > 0.9
@@ -81,7 +81,7 @@ groups:
           summary: The leader has changed often within the last hour.
           try: tutti raft
       - alert: TuttiCertificateExpiring
-        # Less than 14 days and less than a fifth of the lifetime are left. The cluster renews before that, also short-lived certificates.
+        # Less than 14 days and less than a fifth of the lifetime are left. The cluster renews before that, even for short-lived certificates.
         expr: >-
           0 < max by (host) (tutti_certificate_expiry_timestamp_seconds) - time() < 14 * 86400
           and max by (host) (tutti_certificate_expiry_timestamp_seconds) - time()

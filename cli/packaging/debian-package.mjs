@@ -1,4 +1,4 @@
-// Makes `tutti_VERSION_amd64.deb` of the program, its unit for systemd and the files in `debian/`.
+// // Builds `tutti_VERSION_amd64.deb` from the program files, the systemd unit and the files in `debian/`.
 import { mkdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -7,13 +7,13 @@ import { must } from './collect-program.mjs'
 const SOURCES = fileURLToPath(new URL('./debian/', import.meta.url))
 const ARCHITECTURES = { x64: 'amd64', arm64: 'arm64' }
 const HOME = '/usr/lib/tutti'
-/** Node.js keeps compiled code there (cli/bin.mjs). */
+/** Folder for the Node.js compile cache (see cli/bin.mjs). */
 const CACHE = '/var/cache/tutti'
 
-/** Takes the program's files. Returns the path of the package. */
+/** Moves the `program` folder into the package. Returns the path of the package. */
 export function makeDebianPackage({ program, version, folder, work, isFast }) {
   const root = join(work, 'debian')
-  const place = (path, text, mode = 0o644) => {
+  const write = (path, text, mode = 0o644) => {
     mkdirSync(dirname(join(root, path)), { recursive: true })
     writeFileSync(join(root, path), text, { mode })
   }
@@ -23,7 +23,7 @@ export function makeDebianPackage({ program, version, folder, work, isFast }) {
   mkdirSync(join(root, HOME, '..'), { recursive: true })
   renameSync(program, join(root, HOME))
   const launcher = join(HOME, 'cli/bin.mjs')
-  place(launcher, readFileSync(join(root, launcher), 'utf8').replace(/^#!.*/, `#!${HOME}/bin/node`), 0o755)
+  write(launcher, readFileSync(join(root, launcher), 'utf8').replace(/^#!.*/, `#!${HOME}/bin/node`), 0o755)
   mkdirSync(join(root, 'usr/bin'), { recursive: true })
   symlinkSync(`..${launcher.slice('/usr'.length)}`, join(root, 'usr/bin/tutti'))
   mkdirSync(join(root, CACHE), { recursive: true })
@@ -31,24 +31,24 @@ export function makeDebianPackage({ program, version, folder, work, isFast }) {
 
   mkdirSync(join(root, 'usr/lib/systemd'), { recursive: true })
   renameSync(join(root, HOME, 'node/systemd'), join(root, 'usr/lib/systemd/system'))
-  // It may hold a token.
-  place('/etc/default/tutti', source('default'), 0o600)
-  place(`${manual}/copyright`, source('copyright'))
+  // // Only root may read this file, because it may contain a join token.
+  write('/etc/default/tutti', source('default'), 0o600)
+  write(`${manual}/copyright`, source('copyright'))
   renameSync(join(root, HOME, '.build/LICENSES.txt'), join(root, manual, 'licences'))
   rmSync(join(root, HOME, 'LICENSE'))
   const date = must('date', ['-R']).trim()
-  place(`${manual}/changelog`, source('changelog').replace('@VERSION@', version).replace('@DATE@', date))
-  place('/usr/share/man/man1/tutti.1', source('tutti.1').replace('@VERSION@', version))
+  write(`${manual}/changelog`, source('changelog').replace('@VERSION@', version).replace('@DATE@', date))
+  write('/usr/share/man/man1/tutti.1', source('tutti.1').replace('@VERSION@', version))
   const compressed = [`${manual}/changelog`, `${manual}/licences`, '/usr/share/man/man1/tutti.1']
   must('gzip', ['-n9', ...compressed.map(path => join(root, path))])
-  place('/usr/share/lintian/overrides/tutti', source('lintian-overrides'))
+  write('/usr/share/lintian/overrides/tutti', source('lintian-overrides'))
 
   const size = must('du', ['-sk', '--exclude=DEBIAN', root]).split('\t')[0]
   const architecture = ARCHITECTURES[process.arch]
   const control = source('control').replace('@VERSION@', version).replace('@ARCH@', architecture)
-  place('/DEBIAN/control', control.replace('@SIZE@', size))
-  place('/DEBIAN/conffiles', '/etc/default/tutti\n')
-  for (const script of ['postinst', 'prerm', 'postrm']) place(`/DEBIAN/${script}`, source(script), 0o755)
+  write('/DEBIAN/control', control.replace('@SIZE@', size))
+  write('/DEBIAN/conffiles', '/etc/default/tutti\n')
+  for (const script of ['postinst', 'prerm', 'postrm']) write(`/DEBIAN/${script}`, source(script), 0o755)
   must('chmod', ['-R', 'go-w', root])
 
   const file = join(folder, `tutti_${version}_${architecture}.deb`)

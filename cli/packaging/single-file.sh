@@ -1,5 +1,5 @@
 #!/bin/sh
-# Tutti @VERSION@: all commands and a node in one file, with its own Node.js. Behind this script follows a compressed archive.
+# Tutti @VERSION@: all commands and a node in one file, with its own Node.js. A compressed archive follows this script.
 #
 # The first start unpacks the archive into a folder of the user's cache, and each start runs the program from there. Node.js can
 # also build one executable (SEA), but that holds a single script. A node needs more on disk: it starts workers and processes that
@@ -17,7 +17,7 @@ refuse() {
 if [ -n "${TUTTI_CACHE:-}" ]; then
   cache=$TUTTI_CACHE
 elif [ "$(id -u)" = 0 ]; then
-  # Never below a home: sudo may keep that of the user, who could then exchange what root runs.
+  # Never below $HOME: sudo may preserve the user's, who could then replace what root runs.
   cache=/var/cache/tutti-versions
 else
   cache=${XDG_CACHE_HOME:-${HOME:-/nonexistent}/.cache}/tutti-versions
@@ -39,14 +39,14 @@ unpack() {
   unfinished=$cache/unfinished.$$
   trap 'rm -rf "$unfinished"' EXIT
   trap 'exit 130' INT TERM HUP
-  # Of a start that was killed. In containers, the next one often has the same number.
+  # Remove the leftovers of a killed start. In containers, the next start often has the same process id.
   rm -rf "$unfinished"
   mkdir "$unfinished"
   tail -c +@START "$0" | gzip -dc | tar -xf - -C "$unfinished" ||
     refuse 'Tutti cannot unpack itself' "$cache is full, or this file is damaged" 'free 150 MB there, or copy the file again'
-  # Another start may have been faster.
+  # A concurrent start may already have unpacked this version.
   mv -T "$unfinished" "$program" 2>/dev/null || [ -d "$program" ]
-  # Other versions, unless something runs from them, such as a node that is still to be restarted.
+  # Remove other versions, unless a process runs from them, such as a daemon that has not been restarted yet.
   for other in "$cache"/[0-9]*; do
     [ "$other" = "$program" ] || ls -l /proc/[0-9]*/exe 2>/dev/null | grep -qF " $other/" || rm -rf "$other"
   done
@@ -57,7 +57,7 @@ unpack() {
 [ -d "$program" ] || unpack
 check_owner "$cache"
 check_owner "$program"
-# How the program calls itself in its hints.
+# The command name that Tutti shows in its hints.
 TUTTI_FILE=$0
 export TUTTI_FILE
 exec "$program/bin/node" "$program/cli/bin.mjs" "$@"

@@ -1,4 +1,7 @@
-/** Copies between this machine and a container. What the copy is called follows the rules of `docker cp`. */
+/**
+ * Implements `tutti cp`: copies files between this machine and a container as tar streams. Destination names follow the
+ * rules of `docker cp`.
+ */
 import { chmod, lstat, mkdir, unlink } from 'node:fs/promises'
 import { basename, dirname, join, posix, resolve } from 'node:path'
 import type { Readable } from 'node:stream'
@@ -10,23 +13,29 @@ import { Failure, messageOf } from '../../node/diagnostics/errors.ts'
 export type Kind = 'file' | 'folder'
 
 export type Container = {
-  /** A tar of the file or folder, under its own name. Throws E_NOT_FOUND. */
+  /** Returns a tar archive of the file or folder, with its base name as the root entry. Throws E_NOT_FOUND. */
   copyOut(path: string): Promise<Readable>
-  /** Unpacks a tar into a folder that is there. */
+  /** Extracts a tar archive into an existing folder. */
   copyIn(path: string, tar: Readable): Promise<void>
 }
 
-/** The name that the copy gets in a folder. Null: what is in the source goes into the folder itself. */
-type Landing = { readonly folder: string; readonly name: string | null }
+/**
+ * The destination folder and the copy's name in it. A null name means that the source's contents go directly into the
+ * folder.
+ */
+type Destination = { readonly folder: string; readonly name: string | null }
 
 type CopyPath = { readonly path: string; readonly kind: Kind | null }
 
-/** A path that ends with `/` names a folder; one that ends with `/.` its contents. Throws when the copy has no place. */
+/**
+ * Resolves the destination. A trailing `/` denotes a folder, and a trailing `/.` its contents. Throws if the
+ * destination is invalid.
+ */
 export const landingOf = (
   source: CopyPath,
   target: CopyPath,
   paths: Pick<typeof posix, 'basename' | 'dirname'>,
-): Landing => {
+): Destination => {
   if (target.kind === 'folder') {
     const isContents = source.kind === 'folder' && /(^|\/)\.$/.test(source.path)
     return { folder: target.path, name: isContents ? null : nameOf(source.path) }
@@ -44,21 +53,22 @@ const missing = (message: string): Failure =>
     try: 'a path that exists; in a container: tutti exec TARGET ls -l PATH',
   })
 
-/** `.` and `/` have no name that a copy could get: their contents are copied. */
+/** Returns the base name, or null for `.` and `/`, whose contents are copied instead. */
 const nameOf = (path: string): string | null => {
   const name = posix.basename(posix.resolve('/', path))
   return name === '' ? null : name
 }
 
 /**
- * The first part of each path in a tar is the source's own name, which only `/` lacks: it becomes another, or goes. Parts such as
- * `..` stay, so that they are refused: resolved here, they could name a file beside the copy. A hard link names its file likewise.
+ * Returns a tar header mapper that replaces the first path component with `name`, or removes it if `name` is null. That
+ * component is the source's base name, which only `/` lacks. Hard link targets are mapped too. Components such as `..`
+ * are preserved so that extraction rejects them; resolving them here could address a file outside the copy.
  */
-const renamed =
+const renameRoot =
   (name: string | null, source: string) =>
   (header: Headers): Headers => {
     if (nameOf(source) === null) return header
-    const place = (path: string): string => {
+    const mapPath = (path: string): string => {
       const inside = path
         .replace(/^\.?\/+/, '')
         .split('/')
@@ -67,33 +77,41 @@ const renamed =
       return [name ?? '', inside].filter(part => part !== '').join('/') || '.'
     }
     const { type, linkname = '' } = header as { readonly type: string | null; readonly linkname?: string }
-    return { ...header, name: place(header.name), ...(type === 'link' ? { linkname: place(linkname) } : {}) }
+    return {
+      ...header,
+      name: mapPath(header.name),
+      ...(type === 'link' ? { linkname: mapPath(linkname) } : {}),
+    }
   }
 
-/** `a/.` means what is in `a`, and the container would leave its name out. `a/` follows a link, too. */
+/**
+ * Rewrites `a/.` to `a/`, because the container would omit the name `a` from the archive. Like `a/.`, `a/` follows a
+ * symbolic link.
+ */
 const withName = (path: string): string => path.replace(/\/\.$/, '/')
 
 /**
- * Links are copied as links, but nothing is written through one. Whatever the container sends stays in the copy: a folder is
- * unpacked in itself, and a file can't be a second name of another one. Files belong to the user who copies.
+ * Copies from a container, whose archive is untrusted. Symbolic links are copied as links, but never written through.
+ * Nothing can escape the destination: a folder is extracted with itself as the root, and a single file may not be a
+ * hard link. The files are owned by the local user.
  */
 export const copyFrom = async (container: Container, from: string, to: string): Promise<void> => {
   const source = { path: from, kind: await kindInContainer(container, from) }
   if (source.kind === null) throw missing(`there is no ${from} in the container`)
-  const target = { path: to.endsWith('/') ? to : resolve(to), kind: await kindHere(to) }
+  const target = { path: to.endsWith('/') ? to : resolve(to), kind: await localKind(to) }
   const { folder, name } = landingOf(source, target, { basename, dirname })
-  if ((await kindHere(folder)) !== 'folder') throw missing(`there is no folder ${folder}`)
+  if ((await localKind(folder)) !== 'folder') throw missing(`there is no folder ${folder}`)
   const isFolder = source.kind === 'folder'
   const root = isFolder && name !== null ? join(folder, name) : folder
-  const isNew = root !== folder && (await makeFolder(root))
-  const rename = renamed(isFolder ? null : name, from)
+  const isNew = root !== folder && (await createFolder(root))
+  const rename = renameRoot(isFolder ? null : name, from)
   let mode = FOLDER_MODE
-  // Its types lack `chown` and `validateSymlinks`.
+  // // A separate object, because the types of tar-fs lack `chown` and `validateSymlinks`.
   const options = {
     map: (header: Headers): Headers => {
-      const placed = rename(header)
-      if (placed.name === '.') mode = placed.mode
-      return placed
+      const mapped = rename(header)
+      if (mapped.name === '.') mode = mapped.mode
+      return mapped
     },
     ignore: (_path: string, header?: Headers) => !isFolder && (header?.type as string) === 'link',
     chown: false,
@@ -110,8 +128,11 @@ export const copyFrom = async (container: Container, from: string, to: string): 
 
 const FOLDER_MODE = 0o755
 
-/** One that is there is kept: then false. A link in its place gives way. Nobody else looks into a new one before it has its own mode. */
-const makeFolder = async (path: string): Promise<boolean> => {
+/**
+ * Creates the folder, replacing a symbolic link at that path. Returns false if the folder already exists. A new folder
+ * has mode 0700 until the copy is complete.
+ */
+const createFolder = async (path: string): Promise<boolean> => {
   const found = await lstat(path).catch(() => null)
   if (found?.isSymbolicLink()) await unlink(path)
   else if (found !== null && !found.isDirectory())
@@ -121,13 +142,13 @@ const makeFolder = async (path: string): Promise<boolean> => {
   return true
 }
 
-/** Files belong to root in the container, as after `docker cp`. */
+/** Copies into a container. The files are owned by root there, as with `docker cp`. */
 export const copyTo = async (container: Container, from: string, to: string): Promise<void> => {
-  const source = { path: from, kind: await kindHere(from) }
+  const source = { path: from, kind: await localKind(from) }
   if (source.kind === null) throw missing(`there is no ${from} on this machine`)
   const { folder, name } = landingOf(source, { path: to, kind: await kindInContainer(container, to) }, posix)
   const path = resolve(from)
-  const rename = renamed(name, path)
+  const rename = renameRoot(name, path)
   const tar = pack(dirname(path), {
     entries: [basename(path)],
     map: header => ({ ...rename(header), uid: 0, gid: 0 }),
@@ -135,7 +156,7 @@ export const copyTo = async (container: Container, from: string, to: string): Pr
   await container.copyIn(folder, tar as unknown as Readable)
 }
 
-const kindHere = async (path: string): Promise<Kind | null> => {
+const localKind = async (path: string): Promise<Kind | null> => {
   const found = await lstat(path.endsWith('/') ? `${path}.` : path).catch(thrown => {
     if (['ENOENT', 'ENOTDIR'].includes((thrown as NodeJS.ErrnoException).code ?? '')) return null
     throw thrown
@@ -144,10 +165,10 @@ const kindHere = async (path: string): Promise<Kind | null> => {
   return found.isDirectory() ? 'folder' : 'file'
 }
 
-/** As the head of the tar tells; the rest is not read. */
+/** Determines the kind from the first tar header, without reading the rest. Returns null if the path does not exist. */
 const kindInContainer = async (container: Container, path: string): Promise<Kind | null> => {
   const tar = await container.copyOut(withName(path)).catch(thrown => {
-    // A missing pod has no path.
+    // // E_NOT_FOUND without a `path` fact means that the pod is missing, and is rethrown.
     if (thrown instanceof Failure && thrown.code === 'E_NOT_FOUND' && 'path' in thrown.facts) return null
     throw thrown
   })

@@ -1,10 +1,16 @@
-/** Carries one TCP connection of this machine to a port of a pod, and the end of each direction by itself. */
+/**
+ * Forwards one local TCP connection to a pod's port over a framed session. Each direction can be half-closed
+ * independently.
+ */
 import type { Socket } from 'node:net'
 import type { Duplex, Writable } from 'node:stream'
 import { decodeFrames, encodeFrame } from '../../node/dialects/native/sessions/frames.ts'
 import { FRAME_BYTES_MAX } from '../../node/runtime/session.ts'
 
-/** Resolves when both directions have ended, or the local program has gone. Throws when the way to the pod breaks. */
+/**
+ * Resolves when both directions are closed, or the local client has disconnected. Throws if the connection to the pod
+ * fails.
+ */
 export const carry = async (socket: Socket, session: Duplex): Promise<void> => {
   const end = (): void => void session.destroy()
   socket.once('close', end)
@@ -14,13 +20,13 @@ export const carry = async (socket: Socket, session: Duplex): Promise<void> => {
     for await (const frame of decodeFrames(session)) {
       if (frame.type === 'exit') return
       if (frame.type === 'end') socket.end()
-      if (frame.type === 'data' && !socket.write(frame.bytes)) await room(socket)
+      if (frame.type === 'data' && !socket.write(frame.bytes)) await drained(socket)
     }
   } catch (thrown) {
     if (!socket.destroyed) throw thrown
   } finally {
     end()
-    // A stream that was cut off must not look like one that is complete.
+    // // Reset the socket after a failure, so that the client cannot mistake a truncated stream for a complete one.
     if (socket.writableEnded) socket.destroySoon()
     else socket.resetAndDestroy()
   }
@@ -28,7 +34,7 @@ export const carry = async (socket: Socket, session: Duplex): Promise<void> => {
 
 const sendInput = async (socket: Socket, session: Duplex): Promise<void> => {
   const send = async (bytes: Uint8Array): Promise<void> => {
-    if (!session.destroyed && !session.write(bytes)) await room(session)
+    if (!session.destroyed && !session.write(bytes)) await drained(session)
   }
   for await (const chunk of socket.iterator({ destroyOnReturn: false })) {
     const bytes = chunk as Buffer
@@ -40,8 +46,8 @@ const sendInput = async (socket: Socket, session: Duplex): Promise<void> => {
   await send(encodeFrame({ type: 'end', stream: 'stdin' }))
 }
 
-/** Until a stream takes more, or nothing any more. */
-const room = (stream: Writable): Promise<void> =>
+/** Backpressure: resolves when the stream drains or closes. */
+const drained = (stream: Writable): Promise<void> =>
   new Promise(resolve => {
     const done = (): void => {
       stream.off('drain', done).off('close', done)

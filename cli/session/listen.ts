@@ -1,20 +1,23 @@
-/** Ports of this machine that take connections for a pod. */
+/** Opens the local listening ports for port forwarding to a pod. */
 import { createServer, type Server, type Socket } from 'node:net'
 import { Failure, messageOf } from '../../node/diagnostics/errors.ts'
 import { textOf } from '../../node/transport/host-port.ts'
 
-/** As `localhost` is resolved: programs try one of them, or both. */
+/** `localhost` listens on both loopback addresses, because clients may resolve it to either. */
 const LOOPBACK = ['127.0.0.1', '::1']
 
 export type Listener = {
-  /** As a client writes it: `localhost:8080`. */
+  /** The address for clients, such as `localhost:8080`. */
   readonly address: string
   readonly port: number
-  /** Takes no more connections; open ones go on. */
+  /** Stops accepting connections. Open connections continue. */
   close(): void
 }
 
-/** `port` 0 chooses a free one. Throws E_PORT_IN_USE, and E_INVALID for an address that this machine doesn't have. */
+/**
+ * Port 0 selects a free port. Throws E_PORT_IN_USE, or E_INVALID for a privileged port or an address that this machine
+ * does not have.
+ */
 export const listenOn = async (
   host: string,
   port: number,
@@ -28,24 +31,24 @@ export const listenOn = async (
   for (const address of host === 'localhost' ? LOOPBACK : [host]) {
     const server = createServer({ allowHalfOpen: true }, onConnection)
     try {
-      chosen = await bound(server, address, chosen)
+      chosen = await bind(server, address, chosen)
       servers.push(server)
     } catch (thrown) {
       // Machines without IPv6 have no ::1.
       if (servers.length > 0 && codeOf(thrown) !== 'EADDRINUSE') continue
       close()
-      throw refused(thrown, host, port)
+      throw listenError(thrown, host, port)
     }
   }
   return { address: textOf({ host, port: chosen }), port: chosen, close }
 }
 
-const bound = (server: Server, host: string, port: number): Promise<number> =>
+const bind = (server: Server, host: string, port: number): Promise<number> =>
   new Promise((resolve, reject) => {
     server.once('error', reject)
     server.listen({ host, port, exclusive: true }, () => {
       server.off('error', reject)
-      // A connection that cannot be accepted, such as for want of file handles, is no reason to end.
+      // // Ignore accept errors, such as running out of file descriptors, and keep listening.
       server.on('error', () => undefined)
       resolve((server.address() as { port: number }).port)
     })
@@ -53,7 +56,7 @@ const bound = (server: Server, host: string, port: number): Promise<number> =>
 
 const codeOf = (thrown: unknown): string | undefined => (thrown as NodeJS.ErrnoException).code
 
-const refused = (thrown: unknown, host: string, port: number): Failure => {
+const listenError = (thrown: unknown, host: string, port: number): Failure => {
   const address = textOf({ host, port })
   const message = `${address} cannot be listened on`
   if (codeOf(thrown) === 'EADDRINUSE')
@@ -65,7 +68,7 @@ const refused = (thrown: unknown, host: string, port: number): Failure => {
   if (codeOf(thrown) === 'EACCES')
     return new Failure('E_INVALID', {
       message,
-      why: `ports below 1024 are for root`,
+      why: 'ports below 1024 require root',
       try: `a higher one, such as ${port + 8000}`,
     })
   return new Failure('E_INVALID', { message, why: messageOf(thrown) }, { cause: thrown })

@@ -1,4 +1,7 @@
-/** Connects the terminal with a container: what is typed goes there, what it prints comes here, until the command ends. */
+/**
+ * Runs an exec or attach session: streams the terminal's input to a container and the container's output back, until
+ * the command exits.
+ */
 import { once } from 'node:events'
 import type { Duplex, Readable } from 'node:stream'
 import type { WriteStream } from 'node:tty'
@@ -9,16 +12,16 @@ import { borrowInput } from '../output/input.ts'
 import type { Streams } from '../output/terminal.ts'
 
 export type SessionOptions = {
-  /** Stdin goes to the container. Otherwise it gets none. */
+  /** Whether stdin is forwarded. Otherwise the container's stdin is closed immediately. */
   readonly hasInput: boolean
-  /** The container has a terminal: each key is sent at once, and the size of this one's window. */
+  /** Whether the container has a TTY. If so, input is sent in raw mode, and window size changes are forwarded. */
   readonly isTerminal: boolean
 }
 
-/** Ctrl-P and Ctrl-Q: leaves a terminal and lets its program run on, as in Docker. */
+/** Ctrl-P Ctrl-Q detaches from the TTY and leaves the process running, as in Docker. */
 const DETACH_KEYS = [0x10, 0x11]
 
-/** The exit code of the command; null when the person has left it running. Throws Failure when the session breaks. */
+/** Returns the command's exit code, or null if the user has detached. Throws a Failure if the connection is lost. */
 export const runSession = async (
   connection: Duplex,
   streams: Streams,
@@ -28,15 +31,15 @@ export const runSession = async (
   const send = async (frame: Frame): Promise<void> => {
     if (!connection.destroyed && !connection.write(encodeFrame(frame))) await once(connection, 'drain')
   }
-  let hasLeft = false
-  const leave = (): void => {
-    hasLeft = true
+  let isDetached = false
+  const detach = (): void => {
+    isDetached = true
     connection.destroy()
   }
-  const stopTelling = options.isTerminal ? tellSizes(streams, send) : () => {}
+  const stopResizes = options.isTerminal ? forwardResizes(streams, send) : () => {}
   const input = options.hasInput ? borrowInput(streams.input, { isRaw: options.isTerminal }) : null
-  // Its end is that of the connection, which tells more.
-  void sendInput(input?.source ?? null, options, send, leave).catch(() => {})
+  // // Sending fails only when the connection does, and the read loop below reports that with a better error.
+  void sendInput(input?.source ?? null, options, send, detach).catch(() => {})
   try {
     for await (const frame of decodeFrames(connection)) {
       if (frame.type === 'exit') return frame.code ?? 1
@@ -45,22 +48,22 @@ export const runSession = async (
       if (!stream.write(frame.bytes)) await once(stream, 'drain')
     }
   } catch (thrown) {
-    if (!hasLeft) throw thrown instanceof Failure ? thrown : broken(thrown)
+    if (!isDetached) throw thrown instanceof Failure ? thrown : interrupted(thrown)
   } finally {
-    stopTelling()
+    stopResizes()
     input?.release()
     connection.destroy()
   }
-  if (hasLeft) return null
-  throw broken(null)
+  if (isDetached) return null
+  throw interrupted(null)
 }
 
-const broken = (cause: unknown): Failure =>
+const interrupted = (cause: unknown): Failure =>
   new Failure(
     'E_UNREACHABLE',
     {
-      message: 'the session broke off',
-      why: 'the connection to the node ended before the command did; the command may still run',
+      message: 'the session was interrupted',
+      why: 'the connection to the node closed before the command exited; the command may still be running',
       try: 'tutti ps',
     },
     { cause },
@@ -70,7 +73,7 @@ const sendInput = async (
   input: Readable | null,
   { isTerminal }: SessionOptions,
   send: (frame: Frame) => Promise<void>,
-  leave: () => void,
+  detach: () => void,
 ): Promise<void> => {
   let last = -1
   if (input !== null)
@@ -80,20 +83,20 @@ const sendInput = async (
         await send({ type: 'data', stream: 'stdin', bytes: bytes.subarray(at, at + FRAME_BYTES_MAX) })
       if (!isTerminal) continue
       const [before, latest] = [bytes.at(-2) ?? last, bytes.at(-1) ?? -1]
-      if (before === DETACH_KEYS[0] && latest === DETACH_KEYS[1]) return leave()
+      if (before === DETACH_KEYS[0] && latest === DETACH_KEYS[1]) return detach()
       last = latest
     }
   await send({ type: 'end', stream: 'stdin' })
 }
 
-/** The container learns the size of the window, now and at each change. Returns what ends that. */
-const tellSizes = ({ output }: Streams, send: (frame: Frame) => Promise<void>): (() => void) => {
+/** Sends the window size now and after each resize. Returns a function that stops this. */
+const forwardResizes = ({ output }: Streams, send: (frame: Frame) => Promise<void>): (() => void) => {
   const screen = output as WriteStream
-  const tellSize = (): void => {
+  const sendSize = (): void => {
     const { columns, rows } = screen
     if (columns !== undefined) void send({ type: 'resize', columns, rows }).catch(() => {})
   }
-  screen.on('resize', tellSize)
-  tellSize()
-  return () => void screen.off('resize', tellSize)
+  screen.on('resize', sendSize)
+  sendSize()
+  return () => void screen.off('resize', sendSize)
 }

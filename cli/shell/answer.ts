@@ -1,17 +1,23 @@
-/** Answers the completion scripts of outer shells: `tutti complete -- WORDS… CURRENT`. Quick, and silent whatever fails. */
+/**
+ * Implements `tutti complete -- WORDS… CURRENT`, which the completion scripts of bash, zsh, fish and PowerShell call.
+ * It must be fast, and never prints errors.
+ */
 import { clientFor } from '../client/client-for.ts'
 import { VERBS } from '../commands/verbs.ts'
 import type { Host } from '../invoke.ts'
 import { readSettings } from '../settings.ts'
 import { complete, liveNames } from './complete.ts'
 
-/** How long live names may keep a person waiting after Tab; TUTTI_COMPLETION_MS says otherwise for slow machines. */
+/** Timeout for fetching names from the cluster after Tab. TUTTI_COMPLETION_MS overrides it for slow machines. */
 const LIVE_BUDGET_MS = 150
 
-/** What the last line tells the scripts below `scripts/`. */
+/**
+ * The last output line is a directive for the scripts in scripts.ts: complete files, or the listed names with or
+ * without a trailing space.
+ */
 const DIRECTIVE = { files: ':0', names: ':4', namesWithoutSpace: ':6' } as const
 
-/** Always 0. Lines of `value TAB description`, then `:directive`. */
+/** Prints lines of `value TAB description`, then the directive. Always returns exit code 0. */
 export const answerCompletion = async (argv: readonly string[], host: Host): Promise<number> => {
   const words = argv[0] === '--' ? argv.slice(1) : argv
   try {
@@ -26,7 +32,7 @@ export const answerCompletion = async (argv: readonly string[], host: Host): Pro
     let wantsFiles = false
     const found = await complete(words.slice(0, -1), words.at(-1) ?? '', {
       verbs: VERBS,
-      // An outer shell lists files by itself, in its own manner of quoting.
+      // // The calling shell completes file names itself, with its own quoting rules.
       live: async (kind, current, takesProject) => {
         wantsFiles ||= kind === 'file'
         return kind === 'file' ? [] : names(kind, current, takesProject)

@@ -1,4 +1,7 @@
-/** What could come next on a command line: verbs, flags and live names. Used by Tab in the shell and by every outer shell. */
+/**
+ * Tab completion for commands, flags and names of cluster objects. Used by `tutti shell` and by the completion scripts
+ * of system shells.
+ */
 import { readdir } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import type { Client } from '../client/client.ts'
@@ -10,24 +13,27 @@ import { escapeLine } from '../output/escape.ts'
 export type Completion = {
   readonly value: string
   readonly description: string
-  /** More of the same word follows: no space after it. */
+  /** Set if the value is only a prefix, so that no space is appended. */
   readonly isOpen?: boolean
 }
 
-/** Where candidates come from: the table of verbs and the live cluster. */
+/** The sources of candidates: the command table and the live cluster. */
 export type Sources = { readonly verbs: readonly Verb[]; readonly live: LiveNames }
 
-/** `current` is what stands there already. */
+/** Lists the names of one kind of object. `current` is the partial word typed so far. */
 export type LiveNames = (
   kind: LiveKind,
   current: string,
   takesProject?: boolean,
 ) => Promise<readonly Completion[]>
 
-// A name that an outer shell would have to quote is not offered: completion must never be a way to inject words.
+// // Names that would need shell quoting are not offered, so that completion cannot inject arguments.
 const SAFE = /^[\w@./:=+-]+$/
 
-/** Candidates for `current` after the finished `words` (the program's name not among them). Never throws. */
+/**
+ * Returns the candidates for the partial word `current`. `words` are the preceding arguments, without the program name.
+ * Never throws.
+ */
 export const complete = async (
   words: readonly string[],
   current: string,
@@ -59,7 +65,7 @@ const candidates = async (
   const verb = verbs.find(each => each.name === name || each.aliases.includes(name))
   if (verb === undefined) return []
   const { command } = await verb.load()
-  return ofCommand(command, words, plain.length - (isNoun ? 2 : 1), current, live)
+  return completeCommand(command, words, plain.length - (isNoun ? 2 : 1), current, live)
 }
 
 const firstWords = (verbs: readonly Verb[]): readonly Completion[] => {
@@ -75,7 +81,7 @@ const firstWords = (verbs: readonly Verb[]): readonly Completion[] => {
   const single = verbs
     .filter(verb => !verb.name.includes(' '))
     .map(verb => ({ value: verb.name, description: verb.summary }))
-  return [...single, ...groups, { value: 'help', description: 'what there is' }]
+  return [...single, ...groups, { value: 'help', description: 'list the commands' }]
 }
 
 const secondWords = (noun: string, verbs: readonly Verb[]): readonly Completion[] =>
@@ -83,7 +89,7 @@ const secondWords = (noun: string, verbs: readonly Verb[]): readonly Completion[
     .filter(verb => verb.name.startsWith(`${noun} `))
     .map(verb => ({ value: verb.name.slice(noun.length + 1), description: verb.summary }))
 
-const ofCommand = async (
+const completeCommand = async (
   command: Command,
   words: readonly string[],
   wordsAfterVerb: number,
@@ -95,14 +101,15 @@ const ofCommand = async (
   const assigned = /^(--[\w-]+)=/.exec(current)
   if (assigned !== null) {
     const typed = current.slice(assigned[0].length)
-    const values = await valuesOf(optionNamed(assigned[1] ?? '', options), typed, live)
+    const values = await completeValues(optionNamed(assigned[1] ?? '', options), typed, live)
     return values.map(each => ({ ...each, value: `${assigned[1]}=${each.value}` }))
   }
   const previous = words.at(-1)
-  if (takesValue(previous, options)) return valuesOf(optionNamed(previous ?? '', options), current, live)
+  if (takesValue(previous, options))
+    return completeValues(optionNamed(previous ?? '', options), current, live)
   if (current.startsWith('-')) return options.flatMap(flagsOf)
   const valueCount = words.filter((_, at) => takesValue(words[at - 1], own)).length
-  return valuesOf(argumentAt(specs, wordsAfterVerb - valueCount), current, live)
+  return completeValues(argumentAt(specs, wordsAfterVerb - valueCount), current, live)
 }
 
 const argumentAt = (specs: readonly ArgumentSpec[], position: number): ArgumentSpec | undefined => {
@@ -110,7 +117,7 @@ const argumentAt = (specs: readonly ArgumentSpec[], position: number): ArgumentS
   return specs[position] ?? (last?.count === 'many' || last?.count === 'any' ? last : undefined)
 }
 
-const valuesOf = async (
+const completeValues = async (
   spec: Pick<ArgumentSpec, 'choices' | 'completes' | 'takesProject'> | undefined,
   current: string,
   live: LiveNames,
@@ -133,7 +140,7 @@ const optionNamed = (name: string, options: readonly OptionSpec[]): OptionSpec |
 const takesValue = (word: string | undefined, options: readonly OptionSpec[]): boolean =>
   word?.startsWith('-') === true && optionNamed(word, options)?.flags.includes('<') === true
 
-/** Live names with what a person wants to know before choosing one. */
+/** Fetches names from the cluster, each with a short description such as its state. */
 export const liveNames =
   (client: Client): LiveNames =>
   async (kind, current, takesProject = false) => {
@@ -174,7 +181,7 @@ export const liveNames =
         const [workloads, pods, nodes] = await Promise.all([
           workloadNames(client, takesProject),
           podNames(client),
-          // A token for one namespace may not list them.
+          // // A namespace-scoped token may not list nodes.
           nodeNames(client).catch(() => []),
         ])
         return [...workloads, ...pods, ...nodes.map(node => ({ ...node, value: `node/${node.value}` }))]
@@ -208,7 +215,10 @@ const podNames = async (client: Client): Promise<readonly Completion[]> =>
 const nodeNames = async (client: Client): Promise<readonly Completion[]> =>
   (await client.nodes()).map(node => ({ value: node.name, description: `${node.state} ${node.role}` }))
 
-/** Files in the folder that `current` names so far; folders end with a slash. Throws when there is none. Outer shells list files by themselves. */
+/**
+ * Lists the entries of the folder part of `current`; folders get a trailing slash. Throws if the folder does not exist.
+ * Only `tutti shell` uses this, because system shells complete files themselves.
+ */
 export const fileNames = async (current: string): Promise<readonly string[]> => {
   const folder = current.slice(0, current.lastIndexOf('/') + 1)
   const wantsHidden = current.slice(folder.length).startsWith('.')

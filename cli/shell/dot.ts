@@ -1,4 +1,4 @@
-/** The shell's own commands, which begin with a dot. */
+/** The built-in commands of `tutti shell`, which start with a dot. */
 import { setTimeout as pause } from 'node:timers/promises'
 import { nearest } from '../../node/api/manifests/nearest.ts'
 import { splitWords } from '../../node/api/manifests/shell-words.ts'
@@ -6,13 +6,13 @@ import { type CommandContext, usage } from '../command.ts'
 import { parseDuration } from '../output/time.ts'
 import { nodeName } from '../target.ts'
 
-/** What a dot command may see and set of the shell. */
+/** The shell state that dot commands can read and change. */
 export type ShellState = {
   readonly session: CommandContext
-  /** The node that answers; null: the one that is connected to. */
+  /** The node to which requests are forwarded. Null means the node that the CLI is connected to. */
   node: string | null
   hasTiming: boolean
-  /** Runs words as a verb; resolves with the exit code. */
+  /** Runs the arguments as a CLI command, and resolves with its exit code. */
   runWords(words: readonly string[], signal: AbortSignal): Promise<number>
 }
 
@@ -20,16 +20,16 @@ export type DotCommand = {
   readonly name: string
   readonly usage: string
   readonly help: string
-  /** Throws Failure to tell what is wrong. */
+  /** `text` is the rest of the line. Throws a Failure, which the shell prints. */
   run(shell: ShellState, text: string, signal: AbortSignal): Promise<void>
 }
 
 const WATCH_MS_MIN = 100
 
 const help = async (shell: ShellState, _text: string, signal: AbortSignal): Promise<void> => {
-  const lines = [...DOT_COMMANDS, { usage: '.exit', help: 'leave (so does Ctrl-D)' }]
+  const lines = [...DOT_COMMANDS, { usage: '.exit', help: 'exit the shell (or press Ctrl-D)' }]
   await shell.session.terminal.write(lines.map(each => `  ${each.usage.padEnd(24)}${each.help}\n`).join(''))
-  await shell.session.terminal.write('\nEvery verb of the command line works here:\n\n')
+  await shell.session.terminal.write('\nEvery tutti command works here:\n\n')
   await shell.runWords(['help'], signal)
 }
 
@@ -67,7 +67,7 @@ const watch = async (shell: ShellState, text: string, signal: AbortSignal): Prom
 }
 
 export const DOT_COMMANDS: readonly DotCommand[] = [
-  { name: 'help', usage: '.help', help: 'what there is', run: help },
+  { name: 'help', usage: '.help', help: 'list the commands', run: help },
   {
     name: 'actors',
     usage: '.actors',
@@ -80,7 +80,7 @@ export const DOT_COMMANDS: readonly DotCommand[] = [
   {
     name: 'on',
     usage: '.on NODE',
-    help: 'look through another node; without a name, back to the first',
+    help: 'send commands to another node; without a name, to the connected node',
     run: on,
   },
   {

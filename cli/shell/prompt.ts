@@ -1,4 +1,7 @@
-/** Who answers the shell, for its prompt. */
+/**
+ * Fetches the status that the prompt of `tutti shell` shows: which node serves the requests, and whether it is the
+ * leader.
+ */
 import type { Client } from '../client/client.ts'
 import { escapeLine } from '../output/escape.ts'
 
@@ -8,7 +11,9 @@ export type PromptStatus = {
   readonly cluster: string | null
 }
 
-/** Never throws: a node that does not answer keeps its name when it was chosen, and has none otherwise. */
+/**
+ * Never throws. If the node does not respond, the status has only the name that the user has chosen with `.on`, if any.
+ */
 export const viewOf = async (client: Client, chosen: string | null): Promise<PromptStatus> => {
   try {
     const status = await client.status()

@@ -1,12 +1,17 @@
-/** The completion scripts of outer shells. What is typed only ever travels as a word: nothing expands or evaluates it. */
+/**
+ * Completion scripts for PowerShell, fish, zsh and bash. They pass the typed text only as arguments, and never expand
+ * or evaluate it.
+ */
 
-/** PowerShell offers file names by itself where it gets no answer. */
+/**
+ * This script ignores directives, because PowerShell completes file names automatically when there are no candidates.
+ */
 export const POWERSHELL_SCRIPT = `# PowerShell completion for tutti
 Register-ArgumentCompleter -Native -CommandName tutti -ScriptBlock {
     param($current, $line, $position)
     $words = @($line.CommandElements | Select-Object -Skip 1 |
         Where-Object { $_.Extent.EndOffset -lt $position } | ForEach-Object { $_.Extent.Text })
-    # Before 7.3, an empty word gets lost on its way unless it is quoted.
+    # Before 7.3, an empty argument is dropped unless it is quoted.
     $last = if ($current -eq '' -and $PSVersionTable.PSVersion -lt [version]'7.3') { '""' } else { $current }
     & tutti complete -- @words $last 2> $null | Where-Object { $_ -notmatch '^:' } | ForEach-Object {
         $value, $text = $_ -split "\`t", 2
@@ -37,7 +42,7 @@ export const ZSH_SCRIPT = `#compdef tutti
 _tutti() {
   local value text directive=4
   local -a typed values lines space
-  # (Q) takes the quotes off a word and does nothing else with it.
+  # (Q) only removes the quotes from a word, without expanding it.
   typed=("\${(@Q)words[2,CURRENT-1]}" "\${(Q)PREFIX}")
   while IFS=$'\\t' read -r value text; do
     case $value in
@@ -53,7 +58,7 @@ _tutti() {
   [[ $directive == 6 ]] && space=(-S '')
   compadd -l -d lines "\${space[@]}" -a values
 }
-# As a file in $fpath it is called at once; after source it has to be made known.
+# When autoloaded from $fpath, complete immediately; when sourced, register the function.
 if [[ $funcstack[1] == _tutti ]]; then _tutti "$@"; else compdef _tutti tutti; fi
 `
 
@@ -64,7 +69,7 @@ _tutti() {
   read -ra words <<< "$line"
   [[ $line == *[[:space:]] ]] && words+=('')
   current=\${words[\${#words[@]}-1]}
-  # Bash cuts words at = : and @ as well; what stands before the cut is not repeated in the answer.
+  # Bash also splits words at = : and @, so the part before the split is removed from each candidate.
   word=\${COMP_WORDS[COMP_CWORD]}
   if [[ $word == [=:@] ]]; then strip=$current; else strip=\${current%"$word"}; fi
   COMPREPLY=()

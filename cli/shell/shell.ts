@@ -1,4 +1,8 @@
-/** The interactive shell: reads a line, runs it as a verb in this process, and comes back to the prompt whatever happens. */
+/**
+ * `tutti shell`, an interactive REPL built on node:repl. Each line runs as a CLI command in this process, so there is
+ * no startup cost per command. Lines are queued and run one at a time. Errors and Ctrl-C always return to the prompt,
+ * which shows the node that serves the requests.
+ */
 import { type REPLServer, start } from 'node:repl'
 import { splitWords } from '../../node/api/manifests/shell-words.ts'
 import { type Failure, failureOf } from '../../node/diagnostics/errors.ts'
@@ -12,11 +16,11 @@ import { HISTORY_LINES_MAX, historyFile, isKept } from './history.ts'
 import { type PromptStatus, viewOf } from './prompt.ts'
 
 const REFRESH_MS = 2000
-const LOOK_MS = 1000
-/** Verbs that would take the terminal for themselves. */
-const NOT_HERE: ReadonlySet<string> = new Set(['shell', 'start', 'completion'])
+const BACKGROUND_TIMEOUT_MS = 1000
+/** Commands that would take over the terminal, and are therefore unavailable in the shell. */
+const UNAVAILABLE: ReadonlySet<string> = new Set(['shell', 'start', 'completion'])
 
-/** Resolves with 0 when the person leaves (Ctrl-D, `.exit`), after the lines that were already typed. */
+/** Resolves with 0 when the user exits (Ctrl-D, `.exit`) and all queued lines have run. */
 export const runShell = async (session: CommandContext): Promise<number> => {
   const shell = new Shell(session)
   return shell.run()
@@ -26,7 +30,7 @@ class Shell implements ShellState {
   readonly session: CommandContext
   node: string | null = null
   hasTiming = false
-  #view: PromptStatus = { node: null, isLeader: false, cluster: null }
+  #status: PromptStatus = { node: null, isLeader: false, cluster: null }
   #running: AbortController | null = null
   #queue: Promise<void> = Promise.resolve()
   #generation = 0
@@ -52,12 +56,13 @@ class Shell implements ShellState {
         void this.#complete(line).then(found => done(null, found))
       },
     })
-    // Text that was typed while a command ran keeps its cursor: Tab would complete it in the wrong place.
+    // // Preserve the cursor position for text typed while a command ran. Otherwise Tab would complete at the wrong
+    // position.
     const display = server.displayPrompt.bind(server)
     server.displayPrompt = () => display(true)
     this.#defineDotCommands(server)
-    this.#takeInterrupts(server)
-    if (history !== null) this.#remember(server, history)
+    this.#handleInterrupts(server)
+    if (history !== null) this.#setUpHistory(server, history)
     const timer = setInterval(() => void this.#refreshIdle(server), REFRESH_MS)
     await new Promise<void>(resolve => server.once('exit', resolve))
     clearInterval(timer)
@@ -67,25 +72,27 @@ class Shell implements ShellState {
 
   prompt(): string {
     if (!this.session.terminal.isInputTTY) return ''
-    return `${this.#view.node ?? '(no node)'}${this.#view.isLeader ? '*' : ''}> `
+    return `${this.#status.node ?? '(no node)'}${this.#status.isLeader ? '*' : ''}> `
   }
 
-  /** Looks who answers now, and whether it leads. */
+  /** Updates the prompt's status: which node responds, and whether it is the leader. */
   async refresh(): Promise<void> {
-    this.#view = await viewOf(this.#glance(), this.node)
+    this.#status = await viewOf(this.#backgroundClient(), this.node)
   }
 
-  /** For what the shell asks on its own account: at once or not at all, and in silence. */
-  #glance(): Client {
-    const signal = AbortSignal.timeout(LOOK_MS)
+  /** Returns a client for the shell's background requests: short timeout, local reads, and no printed notices. */
+  #backgroundClient(): Client {
+    const signal = AbortSignal.timeout(BACKGROUND_TIMEOUT_MS)
     return this.session.client.with({ node: this.node, signal, consistency: 'local', onMeta: () => {} })
   }
 
-  /** Runs one line of words as a verb. Ctrl-C aborts the signal and nothing else. */
+  /** Runs the arguments as a CLI command. Ctrl-C only aborts `signal`. */
   async runWords(words: readonly string[], signal: AbortSignal): Promise<number> {
     const [verb] = words
-    if (verb !== undefined && NOT_HERE.has(verb)) {
-      this.tell(usage(`${verb} is not for the shell`, { try: `tutti ${verb}    outside of it` }))
+    if (verb !== undefined && UNAVAILABLE.has(verb)) {
+      this.printError(
+        usage(`${verb} is not available in the shell`, { try: `tutti ${verb}    outside of it` }),
+      )
       return 2
     }
     const started = performance.now()
@@ -94,18 +101,21 @@ class Shell implements ShellState {
     return code
   }
 
-  tell(failure: Failure): void {
+  printError(failure: Failure): void {
     this.session.terminal.note(errorText(failure, this.session.errorStyle))
   }
 
   #greeting(): string {
-    const { cluster, node, isLeader } = this.#view
-    if (node === null) return 'tutti shell · no node answers yet · .help\n'
+    const { cluster, node, isLeader } = this.#status
+    if (node === null) return 'tutti shell · no node responds yet · .help\n'
     const through = `${node}${isLeader ? '* (leader)' : ''}`
     return `tutti shell · cluster ${cluster} · you are viewing through ${through} · Tab completes · .help\n`
   }
 
-  /** Lines run one after the other, also those that are typed or piped in while one is running. */
+  /**
+   * Queues a line. Lines run sequentially, including those typed or piped in while a command runs. Ctrl-C increments
+   * the generation, which discards the queued lines.
+   */
   #enqueue(text: string, done: () => void, server: REPLServer): void {
     const generation = this.#generation
     this.#queue = this.#queue.then(async () => {
@@ -119,7 +129,7 @@ class Shell implements ShellState {
   async #runLine(line: string, server: REPLServer): Promise<void> {
     if (line === '') return
     const split = splitWords(line)
-    if (!split.ok) return this.tell(usage(`the line ${split.message}`))
+    if (!split.ok) return this.printError(usage(`the line ${split.message}`))
     if (split.words[0] === 'exit' || split.words[0] === 'quit') {
       server.close()
       return
@@ -134,7 +144,7 @@ class Shell implements ShellState {
     try {
       await work(AbortSignal.any([running.signal, this.session.signal]))
     } catch (thrown) {
-      if (!running.signal.aborted) this.tell(failureOf(thrown))
+      if (!running.signal.aborted) this.printError(failureOf(thrown))
     } finally {
       this.#running = null
     }
@@ -143,7 +153,7 @@ class Shell implements ShellState {
   async #complete(line: string): Promise<[string[], string]> {
     const words = line.split(/\s+/)
     const current = words.pop() ?? ''
-    const sources = { verbs: this.session.verbs, live: liveNames(this.#glance()) }
+    const sources = { verbs: this.session.verbs, live: liveNames(this.#backgroundClient()) }
     const before = words.filter(word => word !== '')
     const isDot = before[0]?.startsWith('.') === true
     if (isDot || (before.length === 0 && current.startsWith('.')))
@@ -168,14 +178,14 @@ class Shell implements ShellState {
   }
 
   /**
-   * Called in the turn in which the server was made: input rests until the file is read, so no line that was typed
-   * early runs before there is a history to keep it in.
+   * Must be called in the same tick as the REPL server is created. Input is then paused until the history file is read,
+   * so no early line runs before it can be recorded.
    */
-  #remember(server: REPLServer, filePath: string): void {
+  #setUpHistory(server: REPLServer, filePath: string): void {
     server.on('history', (lines: string[]) => {
       if (lines[0] !== undefined && !isKept(lines[0])) lines.shift()
     })
-    // Without history when the file cannot be read: the shell is worth more than its memory.
+    // // If the file cannot be read, the shell continues without history.
     const options = { filePath, size: HISTORY_LINES_MAX, removeHistoryDuplicates: false }
     server.setupHistory(options, () => undefined)
   }
@@ -200,8 +210,8 @@ class Shell implements ShellState {
     })
   }
 
-  /** Ctrl-C ends what runs, or clears the line; it never ends the shell. */
-  #takeInterrupts(server: REPLServer): void {
+  /** Ctrl-C aborts the running command or clears the line. It never exits the shell. */
+  #handleInterrupts(server: REPLServer): void {
     server.removeAllListeners('SIGINT')
     server.on('SIGINT', () => {
       this.#generation++

@@ -1,4 +1,4 @@
-/** Unit files of systemd and fleet, as workloads: `tutti apply -f hello.service`. */
+/** Translates systemd and fleet unit files into workloads, for `tutti apply -f hello.service`. */
 import { basename } from 'node:path'
 import { Failure } from '../../node/diagnostics/errors.ts'
 import { translateUnits, unitOf } from '../../node/dialects/fleet/units/files.ts'
@@ -7,8 +7,8 @@ import { asFile } from '../../node/dialects/native/workload-file.ts'
 import type { FileWorkload } from '../workload-yaml.ts'
 
 /**
- * By path: the texts of services, and of their timers and sockets. Templates are left out, unless a socket starts them.
- * `warn` gets each line that has no effect. Throws E_INVALID with the file.
+ * `files` maps paths to the contents of service, timer and socket units. Template units are skipped unless a socket
+ * starts them. `warn` is called for each directive that has no effect. Throws E_INVALID with the file's path.
  */
 export const readUnits = (
   files: ReadonlyMap<string, string>,

@@ -1,45 +1,52 @@
-/** YAML documents out of a text, refused before they cost time or memory. */
+/**
+ * Parses YAML text into documents. Size limits are checked while lexing, so that an oversized file is rejected before
+ * it costs much time or memory.
+ */
 import { Composer, type CST, type Document, type ErrorCode, Lexer, Parser } from 'yaml'
 
 export type Limits = {
-  /** Words, signs, line ends and comments of the whole file: what its reading costs. */
+  /**
+   * Limit on lexer tokens (scalars, punctuation, line breaks, comments) in the whole file. Parsing time is proportional
+   * to their number.
+   */
   readonly parts: number
   readonly documents: number
-  /** Entries of maps and lists in one document. */
+  /** Limit on the entries of maps and lists in one document. */
   readonly values: number
   readonly depth: number
 }
 
-/** Takes a mistake: its offset, and a sentence without a full stop. */
-export type Complain = (offset: number, sentence: string) => void
+/** Reports an error at a character offset. The message has no final period. */
+export type Complain = (offset: number, message: string) => void
 
-const COMPLAINTS_MAX = 20
+const ERRORS_MAX = 20
 
-/** What people mean who make these mistakes. */
+/** Hints for the most common cause of these parser errors. */
 const HINTS: { readonly [Code in ErrorCode]?: string } = {
-  BLOCK_AS_IMPLICIT_KEY: 'text with a colon and a blank needs quotes around it',
-  BAD_SCALAR_START: 'text that begins so needs quotes around it',
+  BLOCK_AS_IMPLICIT_KEY: 'a string with a colon and a space must be quoted',
+  BAD_SCALAR_START: 'a string that starts with this character must be quoted',
 }
 
-/** Ends the parser, which reports every mistake of a text that may be one mistake after the other. */
-class Enough extends Error {}
+/** Thrown to abort the parser, which would otherwise report every error in a file that consists of errors. */
+class ParseAborted extends Error {}
 
 /**
- * The documents in order; what is wrong goes to `complain`, and then the answer is of no use. The time is linear in the
- * text: names said twice are left to the reader, since the parser would compare each with every other.
+ * Returns the documents in order. Errors go to `onError`, and the result is then unusable. Runs in linear time:
+ * duplicate keys are detected later in plain.ts, because the library's own check is quadratic.
  */
 export const readDocuments = (
   text: string,
   limits: Limits,
-  complain: Complain,
+  onError: Complain,
 ): readonly Document.Parsed[] => {
-  let complaints = 0
-  const refuse: Complain = (offset, sentence) => {
-    complain(offset, sentence)
-    if (++complaints === COMPLAINTS_MAX) throw new Enough()
+  let errorCount = 0
+  const refuse: Complain = (offset, message) => {
+    onError(offset, message)
+    if (++errorCount === ERRORS_MAX) throw new ParseAborted()
   }
   const composer = new Composer({ uniqueKeys: false, keepSourceTokens: true })
-  // The parser has no option for this. Its own listener makes an error with a stack trace of each mistake.
+  // // Replace the library's error handler, which creates an Error with a stack trace for each problem. There is no
+  // option for this.
   Object.assign(composer, {
     onError: (source: Source, code: ErrorCode, message: string, isWarning?: boolean): void => {
       const hint = HINTS[code]
@@ -47,9 +54,9 @@ export const readDocuments = (
     },
   })
   try {
-    return [...composer.compose(tokensOf(text, limits, refuse))] as Document.Parsed[]
+    return [...composer.compose(tokenize(text, limits, refuse))] as Document.Parsed[]
   } catch (thrown) {
-    if (thrown instanceof Enough) return []
+    if (thrown instanceof ParseAborted) return []
     throw thrown
   }
 }
@@ -59,26 +66,26 @@ type Source = number | readonly [number, number] | { readonly offset: number }
 const offsetOf = (source: Source): number =>
   typeof source === 'number' ? source : 'offset' in source ? source.offset : source[0]
 
-function* tokensOf(text: string, limits: Limits, refuse: Complain): Generator<CST.Token> {
+function* tokenize(text: string, limits: Limits, refuse: Complain): Generator<CST.Token> {
   const parser = new Parser()
-  const end = (sentence: string): never => {
-    refuse(parser.offset, sentence)
-    throw new Enough()
+  const abort = (message: string): never => {
+    refuse(parser.offset, message)
+    throw new ParseAborted()
   }
   let parts = 0
   let documents = 0
-  // A map in braces has a colon and a comma for each entry, so the two are counted apart.
+  // // A flow map has both a colon and a comma per entry, so the two are counted separately.
   let entries = 0
   let commas = 0
   for (const part of new Lexer().lex(text)) {
-    if (++parts > limits.parts) end(`the file holds more than ${limits.parts} words and signs`)
+    if (++parts > limits.parts) abort(`the file holds more than ${limits.parts} YAML tokens`)
     for (const token of parser.next(part)) {
       if (token.type === 'error') {
         refuse(token.offset, token.message)
         continue
       }
       if (token.type === 'document') {
-        if (++documents > limits.documents) end(`the file holds more than ${limits.documents} documents`)
+        if (++documents > limits.documents) abort(`the file holds more than ${limits.documents} documents`)
         entries = 0
         commas = 0
       }
@@ -86,9 +93,10 @@ function* tokensOf(text: string, limits: Limits, refuse: Complain): Generator<CS
     }
     if (part === ':' || part === '-') entries++
     else if (part === ',') commas++
-    if (Math.max(entries, commas) > limits.values) end(`the workload holds more than ${limits.values} values`)
-    // Around the values are the document and, at the end, a scalar.
-    if (parser.stack.length > limits.depth + 2) end(`is nested deeper than ${limits.depth} levels`)
+    if (Math.max(entries, commas) > limits.values)
+      abort(`the workload holds more than ${limits.values} values`)
+    // // The parser's stack also holds the document and the innermost scalar.
+    if (parser.stack.length > limits.depth + 2) abort(`is nested deeper than ${limits.depth} levels`)
   }
   for (const token of parser.end()) {
     if (token.type === 'error') refuse(token.offset, token.message)

@@ -1,19 +1,19 @@
-/** The text of a file that a person saved: UTF-8, or UTF-16 with its byte order mark, with the line ends of any system. */
+/** Decodes text files that users have saved: UTF-8 or UTF-16, with the line endings of any operating system. */
 import { isUtf8 } from 'node:buffer'
 import { Failure } from '../../node/diagnostics/errors.ts'
 
 const LINE_FEED = 0x0a
 const EXCERPT_LENGTH_MAX = 60
 
-/** Lines end with a line feed in the answer, and no mark stands before them. Throws E_INVALID. */
+/** Returns the text with LF line endings and without a byte order mark. Throws E_INVALID for invalid UTF-8. */
 export const textOf = (bytes: Buffer, file: string): string => {
-  const encoding = encodingOf(bytes)
+  const encoding = detectEncoding(bytes)
   if (encoding === 'utf-8' && !isUtf8(bytes)) throw notUtf8(bytes, file)
   return new TextDecoder(encoding).decode(bytes).replace(/\r\n?/g, '\n')
 }
 
-/** UTF-16 without a mark shows by the NUL beside its first letter (YAML 1.2 §5.2). */
-const encodingOf = ([first, second]: Buffer): 'utf-8' | 'utf-16le' | 'utf-16be' => {
+/** UTF-16 without a byte order mark is detected by the NUL byte of its first character (YAML 1.2 §5.2). */
+const detectEncoding = ([first, second]: Buffer): 'utf-8' | 'utf-16le' | 'utf-16be' => {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le'
   return (first === 0xfe && second === 0xff) || (first === 0 && second !== 0) ? 'utf-16be' : 'utf-8'
 }

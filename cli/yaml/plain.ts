@@ -1,4 +1,7 @@
-/** A YAML document as plain data, in which text is what stands in the file, with the place of each value. */
+/**
+ * Converts a YAML document into plain data. Scalars can keep their source text, and the source offset of each value is
+ * recorded.
+ */
 import {
   type Alias,
   type Document,
@@ -15,20 +18,27 @@ import type { Complain, Limits } from './documents.ts'
 export type Path = readonly (string | number)[]
 
 /**
- * Begins a name without a value beside a field that drops what earlier files say of it, by the tags `!reset` and `!override` of Compose files.
+ * Prefix of marker keys. A field with Compose's `!reset` or `!override` tag gets a sibling key with this prefix and a
+ * null value, which makes the merge discard the field's value from earlier files.
  */
 export const DROPS = '\0'
 const DROPPING: ReadonlySet<unknown> = new Set(['!reset', '!override'])
 
 /**
- * What a field takes: `text` the characters that stand in the file, whatever YAML makes of `1.10`, `0755` or `~`;
- * `word` the same, but `~` is nothing; `command` a word that may go over several lines; `value` what YAML makes of it.
+ * How a scalar is converted:
+ * - `text`: the source text, even where YAML would convert it (`1.10`, `0755`, `~`).
+ * - `word`: like `text`, but `~` is null.
+ * - `command`: like `word`, and lines that end with a backslash are joined.
+ * - `value`: YAML's own typed value.
  */
 export type FieldKind = 'text' | 'word' | 'command' | 'value'
 
 export type PlainDocument = {
   readonly value: unknown
-  /** Where the value stands, or its name; of a value that is missing, the nearest thing around it. */
+  /**
+   * Returns the source offset of the value at `path`, or of its key if `isName`. For a missing value, the offset of its
+   * nearest ancestor.
+   */
   offsetOf(path: Path, isName: boolean): number
 }
 
@@ -37,14 +47,14 @@ type Offsets = { readonly name: number; readonly value: number; readonly isScala
 type ReaderOptions = {
   readonly limits: Limits
   readonly complain: Complain
-  /** Whether fields may have the tags of Compose files. */
+  /** Whether fields may have the Compose tags `!reset` and `!override`. */
   readonly canDrop?: boolean
 }
 
-/** Ends the reading of a document; the complaint was made. */
-class Refused extends Error {}
+/** Thrown to abort the conversion of a document after the error has been reported. */
+class ReadAborted extends Error {}
 
-/** Null when something is wrong: that went to `complain`. */
+/** Returns null if the document is invalid. The errors are reported to `options.complain`. */
 export const plainOf = (
   document: Document.Parsed,
   kindOf: (path: Path) => FieldKind,
@@ -53,28 +63,31 @@ export const plainOf = (
   const reader = new Reader(kindOf, options)
   try {
     const value = reader.read(document.contents, [])
-    return reader.isRight
+    return reader.isValid
       ? { value, offsetOf: (path, isName) => reader.offsetOf(value, path, isName, document.contents) }
       : null
   } catch (thrown) {
-    if (thrown instanceof Refused) return null
+    if (thrown instanceof ReadAborted) return null
     throw thrown
   }
 }
 
 class Reader {
-  isRight = true
+  isValid = true
   readonly #kindOf: (path: Path) => FieldKind
   readonly #limits: Limits
   readonly #complain: Complain
   readonly #canDrop: boolean
   readonly #anchors = new Map<string, unknown>()
-  /** An alias means the last anchor before it, also when it is read again as a part of another. */
+  /**
+   * Caches each alias's target. An alias refers to the last anchor before it in the source, even when it is expanded
+   * again inside another alias.
+   */
   readonly #targets = new Map<Alias, unknown>()
-  readonly #places = new WeakMap<object, ReadonlyMap<string | number, Offsets>>()
+  readonly #offsets = new WeakMap<object, ReadonlyMap<string | number, Offsets>>()
   #count = 0
-  /** How many aliases and merges the reader is inside of. */
-  #borrowed = 0
+  /** The current nesting depth of alias and merge expansions. */
+  #aliasDepth = 0
 
   constructor(kindOf: (path: Path) => FieldKind, { limits, complain, canDrop = false }: ReaderOptions) {
     this.#kindOf = kindOf
@@ -83,21 +96,21 @@ class Reader {
     this.#canDrop = canDrop
   }
 
-  /** `isDropping`: the value has a tag that the map around it has read. */
+  /** `isDropping`: the node has a `!reset` or `!override` tag, which the enclosing map has already handled. */
   read(node: unknown, path: Path, isDropping = false): unknown {
     const { depth } = this.#limits
     this.#countValue(node)
-    if (isAlias(node)) return this.#borrow(node, () => this.read(this.#targetOf(node), path))
-    const isAnchor = this.#borrowed === 0 && isNode(node) && 'anchor' in node && node.anchor !== undefined
+    if (isAlias(node)) return this.#expand(node, () => this.read(this.#targetOf(node), path))
+    const isAnchor = this.#aliasDepth === 0 && isNode(node) && 'anchor' in node && node.anchor !== undefined
     if (isAnchor) this.#anchors.set(node.anchor as string, node)
     if (isNode(node) && !isDropping && /^!./.test(node.tag ?? ''))
-      this.#wrong(
+      this.#report(
         startOf(node),
-        `${node.tag} is no known tag: text that begins with ! needs quotes around it`,
+        `${node.tag} is not a known tag: a string that starts with ! must be quoted`,
       )
     if (isScalar(node)) return scalarValue(node, this.#kindOf(path))
     if (!isMap(node) && !isSeq(node)) return null
-    if (path.length >= depth) throw this.#refused(node, `is nested deeper than ${depth} levels`)
+    if (path.length >= depth) throw this.#abort(node, `is nested deeper than ${depth} levels`)
     return isMap(node) ? this.#readMap(node, path) : this.#readList(node.items, path)
   }
 
@@ -105,28 +118,28 @@ class Reader {
     let offset = startOf(root)
     let inside = value
     for (const [at, part] of path.entries()) {
-      const place = typeof inside === 'object' && inside !== null && this.#places.get(inside)?.get(part)
-      if (!place) return offset
-      const isValue = typeof part === 'number' || (at === path.length - 1 && !isName && place.isScalar)
-      offset = isValue ? place.value : place.name
+      const found = typeof inside === 'object' && inside !== null && this.#offsets.get(inside)?.get(part)
+      if (!found) return offset
+      const isValue = typeof part === 'number' || (at === path.length - 1 && !isName && found.isScalar)
+      offset = isValue ? found.value : found.name
       inside = (inside as Record<string | number, unknown>)[part]
     }
     return offset
   }
 
   #readList(items: readonly unknown[], path: Path): unknown[] {
-    const places = new Map<number, Offsets>()
+    const offsets = new Map<number, Offsets>()
     const list = items.map((item, at) => {
-      places.set(at, offsetsOf(item, item))
+      offsets.set(at, offsetsOf(item, item))
       return this.read(item, [...path, at])
     })
-    this.#places.set(list, places)
+    this.#offsets.set(list, offsets)
     return list
   }
 
   #readMap(map: YAMLMap, path: Path): Record<string, unknown> {
     const values = new Map<string, unknown>()
-    const places = new Map<string, Offsets>()
+    const offsets = new Map<string, Offsets>()
     const merged: unknown[] = []
     for (const { key, value } of map.items) {
       const named = isAlias(key) ? this.#targetOf(key) : key
@@ -135,73 +148,74 @@ class Reader {
         continue
       }
       const name = isScalar(named) ? String(scalarValue(named, 'text') ?? '') : null
-      if (name === null) this.#wrong(startOf(key), 'a name must be text')
+      if (name === null) this.#report(startOf(key), 'a key must be a string')
       else if (values.has(name))
-        this.#wrong(startOf(key), `Map keys must be unique: "${name}" is there already`)
+        this.#report(startOf(key), `Map keys must be unique: "${name}" is there already`)
       else {
         const isDropping = this.#canDrop && isNode(value) && DROPPING.has(value.tag)
         if (isDropping) values.set(`${DROPS}${name}`, null)
         if (!isDropping || value.tag !== '!reset')
           values.set(name, this.read(value, [...path, name], isDropping))
-        places.set(name, offsetsOf(key, value))
+        offsets.set(name, offsetsOf(key, value))
       }
     }
-    // What stands in the map itself wins over what is merged into it, and of several maps the first one.
+    // // Merge keys (`<<`): the map's own keys take precedence over merged keys, and earlier merged maps over later
+    // ones.
     for (const part of merged.flatMap(source => this.#mergedMaps(source, path))) {
       for (const [name, value] of Object.entries(part)) {
         if (values.has(name)) continue
         values.set(name, value)
-        places.set(name, this.#places.get(part)!.get(name)!)
+        offsets.set(name, this.#offsets.get(part)!.get(name)!)
       }
     }
     const plain = Object.fromEntries(values)
-    this.#places.set(plain, places)
+    this.#offsets.set(plain, offsets)
     return plain
   }
 
-  /** Of `<<: *a`, `<<: [*a, *b]` and `<<: { … }`. */
+  /** Returns the maps of a merge key: `<<: *a`, `<<: [*a, *b]` or `<<: { … }`. */
   #mergedMaps(source: unknown, path: Path): readonly Record<string, unknown>[] {
     this.#countValue(source)
-    return this.#borrow(source, () => {
+    return this.#expand(source, () => {
       const found = isAlias(source) ? this.#targetOf(source) : source
       if (isMap(found)) return [this.#readMap(found, path)]
       if (isSeq(found)) return found.items.flatMap(item => this.#mergedMaps(item, path))
-      throw this.#refused(source, '<< takes a map or a list of maps')
+      throw this.#abort(source, '<< requires a map or a list of maps')
     })
   }
 
   #countValue(node: unknown): void {
     const { values } = this.#limits
     if (++this.#count > values)
-      throw this.#refused(node, `the workload holds more than ${values} values, each alias written out`)
+      throw this.#abort(node, `the workload holds more than ${values} values after expanding aliases`)
   }
 
-  #borrow<T>(source: unknown, read: () => T): T {
-    if (++this.#borrowed > this.#limits.depth) throw this.#refused(source, 'an anchor holds itself')
+  #expand<T>(source: unknown, read: () => T): T {
+    if (++this.#aliasDepth > this.#limits.depth) throw this.#abort(source, 'an anchor refers to itself')
     const result = read()
-    this.#borrowed--
+    this.#aliasDepth--
     return result
   }
 
   #targetOf(alias: Alias): unknown {
     const target = this.#targets.get(alias) ?? this.#anchors.get(alias.source)
     if (target === undefined)
-      throw this.#refused(
+      throw this.#abort(
         alias,
-        `no anchor &${alias.source} stands before this: text that begins with * needs quotes around it`,
+        `no anchor &${alias.source} is defined before this: a string that starts with * must be quoted`,
       )
     this.#targets.set(alias, target)
     return target
   }
 
-  #wrong(offset: number, sentence: string): void {
-    this.isRight = false
-    this.#complain(offset, sentence)
+  #report(offset: number, message: string): void {
+    this.isValid = false
+    this.#complain(offset, message)
   }
 
-  #refused(node: unknown, sentence: string): Refused {
-    this.#wrong(startOf(node), sentence)
-    return new Refused()
+  #abort(node: unknown, message: string): ReadAborted {
+    this.#report(startOf(node), message)
+    return new ReadAborted()
   }
 }
 
@@ -215,18 +229,18 @@ const offsetsOf = (name: unknown, value: unknown): Offsets => ({
 
 const scalarValue = (scalar: Scalar, kind: FieldKind): unknown => {
   const { value, source = '', type, tag } = scalar
-  if (kind === 'command' && typeof value === 'string') return joined(scalar, value)
+  if (kind === 'command' && typeof value === 'string') return joinLines(scalar, value)
   if (type !== 'PLAIN' || tag !== undefined) return value
-  // YAML 1.1 reads 22:22 as a number to the base of sixty.
+  // // Keep values such as 22:22 as strings. YAML 1.1 would read them as base-60 numbers.
   if (kind === 'value') return typeof value === 'number' && source.includes(':') ? source : value
   return value === null && (kind !== 'text' || source === '') ? null : source
 }
 
 /**
- * Where YAML folds lines, the line end after a backslash has become a blank, which the backslash would make a part of a
- * word. A shell joins such lines.
+ * Joins continuation lines as a shell does. YAML line folding turns backslash-newline into backslash-space, which would
+ * make the space part of an argument.
  */
-const joined = ({ type, srcToken }: Scalar, value: string): string => {
+const joinLines = ({ type, srcToken }: Scalar, value: string): string => {
   if (type !== 'PLAIN' && type !== 'BLOCK_FOLDED') return value
   const raw = srcToken !== undefined && 'source' in srcToken ? srcToken.source : ''
   const ends = [...raw.matchAll(/\\([ \n])/g)].map(match => match[1])

@@ -1,12 +1,12 @@
-/** One error for all that is wrong with a file. */
+/** Combines all validation errors of a file into one Failure. */
 import { Failure } from '../../node/diagnostics/errors.ts'
 
-const COMPLAINTS_MAX = 20
+const ERRORS_MAX = 20
 
-/** `complaints`: a line for each, with its place. */
-export const refused = (file: string, complaints: readonly string[]): Failure => {
-  const shown = complaints.slice(0, COMPLAINTS_MAX)
-  const more = complaints.length - shown.length
+/** `errors` has one line per error, with its source position. */
+export const refused = (file: string, errors: readonly string[]): Failure => {
+  const shown = errors.slice(0, ERRORS_MAX)
+  const more = errors.length - shown.length
   return new Failure('E_INVALID', {
     message: [
       `${file} was refused; nothing was changed`,

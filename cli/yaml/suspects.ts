@@ -1,25 +1,28 @@
-/** What a wrong file often is: one of another tool, or one with characters that hardly show. */
+/**
+ * Hints at common causes of an invalid YAML file: it is meant for another tool, or it contains pasted or nearly
+ * invisible characters.
+ */
 import type { Complain } from './documents.ts'
 
-/** What the file is meant to be. */
+/** The format that the file is expected to have. */
 type FileForm = 'workload' | 'compose'
 
 const FORM = 'a workload has name, count and pod.containers'
 const OTHER_TOOLS: readonly (readonly [RegExp, string])[] = [
-  [/^services:/m, `is of a Compose file: ${FORM}`],
-  [/^apiVersion: *(?!tutti)[a-z0-9./]+$/m, `is of a Kubernetes manifest: ${FORM}`],
+  [/^services:/m, `belongs to a Compose file: ${FORM}`],
+  [/^apiVersion: *(?!tutti)[a-z0-9./]+$/m, `belongs to a Kubernetes manifest: ${FORM}`],
 ]
 const SUSPECTS: readonly (readonly [RegExp, string])[] = [
-  [/^```/m, 'is a fence of Markdown: remove the line'],
-  [/^[ \t]*\/\/ /m, 'is no comment: one begins with #'],
-  [/[\u00a0\u2007\u202f\u3000](?<=(?:^ *|[:-] *).)/m, 'is no common blank: type a blank there'],
+  [/^```/m, 'is a Markdown code fence: remove the line'],
+  [/^[ \t]*\/\/ /m, 'is not a comment: YAML comments start with #'],
+  [/[\u00a0\u2007\u202f\u3000](?<=(?:^ *|[:-] *).)/m, 'is a non-ASCII space: replace it with a normal space'],
   [/[“”„‘’](?<=[:[,-] *.)/, 'is a typographic quotation mark: type " there'],
 ]
 
-/** Tells the first of each kind, where a file is wrong anyway. */
-export const complainOfSuspects = (text: string, complain: Complain, form: FileForm): void => {
-  for (const [pattern, sentence] of [...(form === 'workload' ? OTHER_TOOLS : []), ...SUSPECTS]) {
+/** Reports the first match of each pattern. Call it only for a file that is already known to be invalid. */
+export const complainOfSuspects = (text: string, onError: Complain, form: FileForm): void => {
+  for (const [pattern, message] of [...(form === 'workload' ? OTHER_TOOLS : []), ...SUSPECTS]) {
     const found = pattern.exec(text)
-    if (found !== null) complain(found.index, sentence)
+    if (found !== null) onError(found.index, message)
   }
 }

@@ -1,13 +1,13 @@
-/** The cluster's ACME account key (P-256), and the proofs that are derived from it. */
+/** The cluster's ACME account key (P-256), and the challenge responses that are derived from it. */
 import { createHash, createPublicKey, generateKeyPairSync } from 'node:crypto'
 
-/** PEM. */
+/** Generates a P-256 private key in PEM format. */
 export const generateKey = (): string =>
   generateKeyPairSync('ec', { namedCurve: 'P-256' })
     .privateKey.export({ format: 'pem', type: 'pkcs8' })
     .toString()
 
-/** The required members in lexicographic order, as a thumbprint needs them (RFC 7638 §3). */
+/** Returns only the required JWK members, in lexicographic order, as a JWK thumbprint requires (RFC 7638 §3). */
 export const exportPublicJwk = (accountKey: string): object => {
   const { crv, kty, x, y } = createPublicKey(accountKey).export({ format: 'jwk' })
   return { crv, kty, x, y }

@@ -1,4 +1,4 @@
-/** The ACME client: registers the account and takes one hostname through an order (RFC 8555 §7). */
+/** The ACME client: registers the account and orders a certificate for one hostname (RFC 8555 §7). */
 import { backoffMs } from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
 import { generateKey } from './account-key.ts'
@@ -18,25 +18,25 @@ import { sleep } from './timers.ts'
 
 export type Solver = {
   readonly type: 'http-01' | 'dns-01'
-  /** Publishes the response to a challenge, calls `validate`, and withdraws the response whatever happens. */
+  /** Publishes the response to a challenge, calls `validate`, and always withdraws the response afterwards. */
   solve(token: string, validate: () => Promise<void>): Promise<void>
 }
 
 export type OrderRequest = {
   readonly host: string
   readonly server: AcmeServer
-  /** PEM. */
+  /** The account's private key in PEM format. */
   readonly accountKey: string
   readonly solver: Solver
-  /** The ARI identifier of the certificate that this order renews. */
+  /** The ACME Renewal Information (ARI) identifier of the certificate that this order renews. Null if there is none. */
   readonly replaces: string | null
   readonly signal: AbortSignal
 }
 
-/** PEM. */
+/** The certificate chain and its private key, in PEM format. */
 export type Ordered = { readonly certificate: string; readonly key: string }
 
-/** Every step has a time limit. Throws OrderError for what the server refuses. */
+/** Orders one certificate. Every step has a timeout. Throws OrderError if the server rejects a step. */
 export type OrderCertificate = (request: OrderRequest) => Promise<Ordered>
 
 type Order = {
@@ -58,18 +58,21 @@ type Authorization = { readonly status: string; readonly challenges?: readonly C
 
 type Context = OrderRequest & { readonly clock: Clock; readonly session: Session; readonly account: Account }
 
-/** For a validation, and again for the issuance. */
+/** Applies to each wait separately: for the validation, and for the issuance. */
 const POLL_TIMEOUT_MS = 5 * 60_000
 const POLL_MS = 250
 const POLL_MS_MAX = 60_000
 const POLL_BACKOFF_MS_MAX = 5_000
-/** An order for one name has one. */
+/** A safety limit. An order for one hostname normally has one authorization. */
 const AUTHORIZATIONS_MAX = 4
-/** RFC 5280, ub-common-name. */
+/** The maximum length of a common name (RFC 5280, ub-common-name). */
 const COMMON_NAME_LENGTH_MAX = 64
 
 export const createAcmeClient = (clock: Clock): OrderCertificate => {
-  /** Single-flight by settings and key. Servers rate-limit new accounts, and an external account key may work only once. */
+  /**
+   * Single-flight by server settings and account key. Servers rate-limit new accounts, and an external account key may
+   * work only once.
+   */
   const registrations = new Map<string, Promise<string>>()
 
   return async request => {
@@ -83,7 +86,7 @@ export const createAcmeClient = (clock: Clock): OrderCertificate => {
   }
 }
 
-/** Returns the URL of the account. */
+/** Looks up the account for the key, or creates it. Returns the account URL. */
 const register = async (session: Session, server: AcmeServer, key: string): Promise<string> => {
   const { newAccount, meta } = session.directory
   const { email, externalAccount } = server
@@ -109,8 +112,8 @@ const register = async (session: Session, server: AcmeServer, key: string): Prom
     .post({ key, url: null }, newAccount, { onlyReturnExisting: true })
     .catch(create)
   const url = response.headers.location
-  if (url === undefined) throw transientError('the ACME server did not name the account')
-  // Best effort, because some servers refuse updates, and the account works without.
+  if (url === undefined) throw transientError('the ACME server did not return an account URL')
+  // // Update the contact on a best-effort basis: some servers reject updates, and the account works without one.
   if (email !== null && response.status === 200 && !response.text.includes(email))
     await session.post({ key, url }, url, contact).catch(() => undefined)
   return url
@@ -125,22 +128,23 @@ const order = async (context: Context): Promise<Ordered> => {
     })
   const isReplacing = replaces !== null && session.directory.renewalInfo !== undefined
   const created = await create(isReplacing ? { replaces } : {}).catch(thrown => {
-    // The certificate may be of another account or server, or an earlier order has replaced it (RFC 9773 §5).
+    // // Retry without `replaces`: the old certificate may belong to another account or server, or may already be
+    // replaced (RFC 9773 §5).
     const isRefused = thrown instanceof OrderError && !thrown.facts.isTransient
     if (isReplacing && isRefused && thrown.facts.type !== 'rateLimited') return create({})
     throw thrown
   })
   const url = created.headers.location
-  if (url === undefined) throw transientError('the ACME server did not name the order')
+  if (url === undefined) throw transientError('the ACME server did not return an order URL')
   const { authorizations = [], finalize } = parseJson<Order>(created)
   for (const each of authorizations.slice(0, AUTHORIZATIONS_MAX)) await authorize(context, each)
 
   const ready = await poll<Order>(context, url, ['pending'])
-  if (ready.status !== 'ready') throw failureOf(`the order is ${ready.status}`, ready.error)
+  if (ready.status !== 'ready') throw orderFailure(`the order is ${ready.status}`, ready.error)
   const key = generateKey()
   await session.post(account, finalize, { csr: await createCsr(host, key) })
   const { status, certificate, error } = await poll<Order>(context, url, ['ready', 'processing'])
-  if (status !== 'valid' || certificate === undefined) throw failureOf(`the order is ${status}`, error)
+  if (status !== 'valid' || certificate === undefined) throw orderFailure(`the order is ${status}`, error)
   return { certificate: (await session.post(account, certificate, null)).text, key }
 }
 
@@ -150,16 +154,19 @@ const authorize = async (context: Context, url: string): Promise<void> => {
   if (status === 'valid') return
   const name = solver.type.toUpperCase()
   const challenge = challenges.find(({ type }) => type === solver.type)
-  if (challenge?.token === undefined) throw failureOf(`the ACME server offers no ${name} challenge`)
+  if (challenge?.token === undefined) throw orderFailure(`the ACME server offers no ${name} challenge`)
   await solver.solve(challenge.token, async () => {
     await session.post(account, challenge.url, {})
     const result = await poll<Authorization>(context, url, ['pending'])
     if (result.status !== 'valid')
-      throw failureOf(`the ${name} validation failed`, result.challenges?.find(({ error }) => error)?.error)
+      throw orderFailure(
+        `the ${name} validation failed`,
+        result.challenges?.find(({ error }) => error)?.error,
+      )
   })
 }
 
-/** Reads a resource until its status is none of `waiting`. */
+/** Polls a resource with backoff until its status is not in `waiting`. */
 const poll = async <Resource extends { readonly status: string }>(
   { session, account, clock, signal }: Context,
   url: string,
@@ -171,19 +178,19 @@ const poll = async <Resource extends { readonly status: string }>(
     const resource = parseJson<Resource>(response)
     if (!waiting.includes(resource.status)) return resource
     if (clock.monotonicMs() >= deadlineMs)
-      throw failureOf(
+      throw orderFailure(
         `the ACME server left the order ${resource.status} for ${POLL_TIMEOUT_MS / 60_000} minutes`,
       )
-    const askedMs = parseRetryAfterMs(response, clock.wallMs()) ?? 0
+    const retryAfterMs = parseRetryAfterMs(response, clock.wallMs()) ?? 0
     const delayMs = backoffMs(POLL_MS, POLL_BACKOFF_MS_MAX, polls)
-    await sleep(clock, Math.min(Math.max(askedMs, delayMs), POLL_MS_MAX), signal)
+    await sleep(clock, Math.min(Math.max(retryAfterMs, delayMs), POLL_MS_MAX), signal)
   }
 }
 
-const failureOf = (what: string, problem?: ProblemDocument): OrderError =>
+const orderFailure = (what: string, problem?: ProblemDocument): OrderError =>
   new OrderError(problem ? `${what}: ${formatProblem(problem)}` : what, { isTransient: false })
 
-/** DER in base64url. The library is loaded with the first order. */
+/** Returns a certificate signing request as base64url-encoded DER. The library is loaded lazily, on the first order. */
 const createCsr = async (host: string, key: string): Promise<string> => {
   const { default: acme } = await import('acme-client')
   const subject = host.length <= COMMON_NAME_LENGTH_MAX ? { commonName: host } : {}

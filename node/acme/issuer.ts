@@ -1,4 +1,7 @@
-/** The steps for one hostname: preflight, order, challenge, and storing the result. renewal.ts decides when they run. */
+/**
+ * Issues the certificate for one hostname: preflight check, order, challenge, and storing the result. renewal.ts
+ * decides when this runs.
+ */
 import { X509Certificate } from 'node:crypto'
 import type { State } from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
@@ -36,20 +39,25 @@ export type IssuerParts = {
 export type Job = {
   readonly host: string
   readonly server: AcmeServer
-  /** Null: HTTP-01. */
+  /** The DNS provider for a DNS-01 challenge. Null for HTTP-01. */
   readonly provider: DnsProvider | null
   readonly settingsVersion: number
-  /** The Raft term in which this node leads. */
+  /** The Raft term in which this node is the leader. */
   readonly term: number
   readonly signal: AbortSignal
 }
 
 export type Issuer = {
-  /** One attempt. Its outcome becomes the hostname's status. Throws only if that cannot be written. */
+  /**
+   * Makes one attempt, and stores its outcome as the hostname's status. Throws only if the status cannot be written.
+   */
   issue(job: Job): Promise<void>
-  /** Asks the server when to renew, and moves the renewal. Returns the server's `Retry-After`, if any. Throws. */
+  /**
+   * Fetches the server's suggested renewal window (ARI), and reschedules the renewal into it. Returns the server's
+   * `Retry-After`, if any. Throws on failure.
+   */
   followRenewalInfo(job: Job): Promise<number | null>
-  /** Withdraws the challenges that earlier leaders have left. */
+  /** Withdraws the challenges that earlier leaders have left behind. */
   sweep(term: number, providers: readonly DnsProvider[]): Promise<void>
 }
 
@@ -57,7 +65,9 @@ export const createIssuer = (parts: IssuerParts): Issuer => {
   const { consensus, vault, clock, log, order, fetchRenewalInfo, preflight, dns } = parts
   const store = createStore(parts)
 
-  /** Never throws: a leftover must not fail an order that has succeeded. */
+  /**
+   * Removes a challenge and its TXT record. Never throws, because a failed cleanup must not fail a successful order.
+   */
   const withdraw = async (
     name: string,
     pending: PendingChallenge,
@@ -97,7 +107,7 @@ export const createIssuer = (parts: IssuerParts): Issuer => {
       const text = await readValue(consensus.state(), secretNameOf(host), 'tls.crt', vault)
       return text === null ? null : buildCertificateId(new X509Certificate(text))
     } catch {
-      // A damaged certificate is renewed without it.
+      // // A corrupt certificate is renewed without an ARI identifier.
       return null
     }
   }
@@ -108,7 +118,13 @@ export const createIssuer = (parts: IssuerParts): Issuer => {
     if (provider === null) {
       const token = createPreflightToken()
       const expected = buildKeyAuthorization(token, accountKey)
-      const problem = await preflight({ host, token, expected, guard: guardOf(consensus.state()), signal })
+      const problem = await preflight({
+        host,
+        token,
+        expected,
+        guard: createGuard(consensus.state()),
+        signal,
+      })
       if (problem !== null) return { type: 'preflight', problem }
     }
     const [solver, replaces] = [createSolver(job, accountKey), await readCertificateId(host)]
@@ -126,7 +142,8 @@ export const createIssuer = (parts: IssuerParts): Issuer => {
       const { host, server, settingsVersion, term, signal } = job
       const outcome = await attempt(job).catch(outcomeOf)
       if (outcome.type !== 'ordered') {
-        // The next leader withdraws this one's challenges, so the failure says nothing about the hostname.
+        // // Do not record a failure after losing leadership. The next leader withdraws this leader's challenges, which
+        // may have caused it.
         if (signal.aborted || consensus.status().term !== term) return
         log.warn('certificate not ordered', { host, reason: outcome.problem })
       }
@@ -153,7 +170,7 @@ export const createIssuer = (parts: IssuerParts): Issuer => {
   }
 }
 
-const guardOf = ({ cluster }: State): AddressGuard =>
+const createGuard = ({ cluster }: State): AddressGuard =>
   denyNodeLocal(cluster?.network === undefined ? [] : [cluster.network.pods, cluster.network.services])
 
 const outcomeOf = (thrown: unknown): Outcome => {

@@ -1,25 +1,28 @@
-/** Validation of a certificate chain with its private key. Problems are sentences for the owner, and never quote the key. */
+/**
+ * Validates a certificate chain together with its private key. Error messages are shown to the site's owner, and never
+ * quote the key.
+ */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 import { createSecureContext } from 'node:tls'
 import { type ClusterObject, type Config, wildcardOf } from '../../scheduler/index.ts'
 import { messageOf } from '../diagnostics/errors.ts'
 import type { Vault } from '../secrets/vault.ts'
 
-/** A pair with which a TLS handshake succeeds. Clients may still distrust it. */
+/** A certificate and key with which a TLS handshake succeeds. Clients may still distrust the certificate. */
 export type KeyPair = {
-  /** PEM. */
+  /** `cert` (the chain) and `key` are in PEM format. */
   readonly cert: string
   readonly key: string
   readonly leaf: X509Certificate
-  /** An intermediate certificate is out of order, which strict clients reject. */
+  /** Whether an intermediate certificate is out of order, which strict clients reject. */
   readonly isMisordered: boolean
 }
 
 const BEGIN = '-----BEGIN CERTIFICATE-----'
-/** Real chains have up to four certificates. */
+/** A parsing limit. Real chains have up to four certificates. */
 const CHAIN_LENGTH_MAX = 10
 const ENCRYPTED = /-----BEGIN ENCRYPTED PRIVATE KEY-----|Proc-Type: *4,ENCRYPTED/
-/** Between the CA and this node. */
+/** The tolerated clock skew between the CA and this node. */
 const CLOCK_SKEW_MS = 5 * 60_000
 const WRONG_ORDER =
   "the chain in tls.crt is in the wrong order: the site's certificate must come first, and each issuer directly after what it has signed"
@@ -32,7 +35,7 @@ const attempt = <Value>(parse: () => Value): Value | null => {
   }
 }
 
-/** Returns the pair, or why no handshake could succeed with it. */
+/** Returns the key pair, or an error message if no handshake could succeed with it. */
 export const parseKeyPair = (cert: string, key: string): KeyPair | string => {
   const leaf = attempt(() => new X509Certificate(cert))
   if (leaf === null) return 'tls.crt is not a certificate in PEM format'
@@ -55,7 +58,7 @@ export const parseKeyPair = (cert: string, key: string): KeyPair | string => {
 const isKeyOf = (certificate: X509Certificate, key: KeyObject): boolean =>
   attempt(() => certificate.checkPrivateKey(key)) === true
 
-/** Without repetitions, which `cat cert.pem fullchain.pem` makes and clients ignore. */
+/** Parses the chain and drops duplicates, which `cat cert.pem fullchain.pem` produces and clients ignore. */
 const parseChain = (cert: string): readonly X509Certificate[] =>
   cert
     .split(BEGIN, CHAIN_LENGTH_MAX + 1)
@@ -70,7 +73,7 @@ const isMisordered = (chain: readonly X509Certificate[]): boolean =>
     return chain.slice(at + 2).some(later => each.checkIssued(later))
   })
 
-/** Why clients would reject a pair, whatever the hostname. Null: they would not. */
+/** Returns the reason why clients would reject the pair for any hostname, or null if there is none. */
 export const findDefect = ({ leaf, isMisordered }: KeyPair, nowMs: number): string | null => {
   const { validFromDate, validToDate } = leaf
   if (validToDate.getTime() < nowMs) return `the certificate expired at ${formatTime(validToDate.getTime())}`
@@ -79,13 +82,16 @@ export const findDefect = ({ leaf, isMisordered }: KeyPair, nowMs: number): stri
   return isMisordered ? WRONG_ORDER : null
 }
 
-/** ISO 8601, to the second. */
+/** Formats a time as ISO 8601, without milliseconds. */
 export const formatTime = (atMs: number): string => new Date(atMs).toISOString().replace(/\.\d+Z$/, 'Z')
 
 const listNames = ({ subjectAltName = '' }: X509Certificate): readonly string[] =>
   subjectAltName.split(', ').flatMap(name => (name.startsWith('DNS:') ? name.slice(4).toLowerCase() : []))
 
-/** `host`: of a site. The catch-all takes any certificate, and a wildcard site one for any of its names. */
+/**
+ * Whether the certificate is valid for a site's `host`. The catch-all site (empty host) accepts any certificate, and a
+ * wildcard site accepts a certificate for any hostname that it matches.
+ */
 export const coversHost = ({ leaf }: KeyPair, host: string): boolean => {
   if (host === '' || attempt(() => leaf.checkHost(host)) || attempt(() => leaf.checkIP(host))) return true
   return listNames(leaf).some(name => name === wildcardOf(host) || wildcardOf(name) === host)
@@ -100,7 +106,7 @@ export const formatWrongHost = ({ leaf }: KeyPair, host: string): string => {
   return `the certificate is not valid for ${host}${names.length === 0 ? '' : `, only for ${shown.join(', ')}${more}`}`
 }
 
-/** From the values of a secret. */
+/** Parses the key pair from the decrypted values of a secret. */
 export const parseValues = (values: ReadonlyMap<string, Uint8Array>): KeyPair | string => {
   const [cert, key] = [values.get('tls.crt'), values.get('tls.key')]
   if (cert === undefined || key === undefined) return 'it needs tls.crt and tls.key'
@@ -108,26 +114,32 @@ export const parseValues = (values: ReadonlyMap<string, Uint8Array>): KeyPair | 
 }
 
 type LoadedPair = {
-  /** What nodes serve: the newest usable version of the secret. Null: there is none. */
+  /** The pair that nodes serve: the newest usable version of the secret. Null if no version is usable. */
   readonly pair: KeyPair | null
-  /** Why the present version is not usable. Null: it is. */
+  /** Why the current version is not usable. Null if it is usable. */
   readonly problem: string | null
 }
 
-/** By row, which never changes. */
+/** Cache keyed by the secret's row in the state. Rows are immutable, so entries never become stale. */
 const loaded = new WeakMap<ClusterObject, Promise<LoadedPair>>()
 
-/** Throws while the secret cannot be decrypted. That is not cached, because the key of secrets may come later. */
+/**
+ * Throws while the secret cannot be decrypted. Such a failure is not cached, because the encryption key may arrive
+ * later.
+ */
 export const loadKeyPair = (row: ClusterObject, vault: Pick<Vault, 'open'>): Promise<LoadedPair> => {
-  const known = loaded.get(row)
-  if (known !== undefined) return known
+  const cached = loaded.get(row)
+  if (cached !== undefined) return cached
   const loading = findUsableVersion(row, vault)
   loaded.set(row, loading)
   loading.catch(() => loaded.delete(row))
   return loading
 }
 
-/** The API rejects unusable pairs, but earlier versions of Tutti did not, and a site may name a secret after it was written. */
+/**
+ * Falls back to earlier versions of the secret if the current one is unusable. The API rejects unusable pairs, but
+ * earlier Tutti versions did not, and a site may reference a secret only after it was written.
+ */
 const findUsableVersion = async (
   { spec, versions = [] }: ClusterObject,
   vault: Pick<Vault, 'open'>,
@@ -135,11 +147,11 @@ const findUsableVersion = async (
   if (spec.type !== 'config') return { pair: null, problem: 'it is not a secret' }
   const parse = async (data: Config['data']): Promise<KeyPair | string> =>
     parseValues(await vault.open({ ...spec, data }))
-  const present = await parse(spec.data)
-  if (typeof present !== 'string') return { pair: present, problem: null }
+  const current = await parse(spec.data)
+  if (typeof current !== 'string') return { pair: current, problem: null }
   for (const { data } of versions.toReversed()) {
     const earlier = await parse(data).catch(messageOf)
-    if (typeof earlier !== 'string') return { pair: earlier, problem: present }
+    if (typeof earlier !== 'string') return { pair: earlier, problem: current }
   }
-  return { pair: null, problem: present }
+  return { pair: null, problem: current }
 }

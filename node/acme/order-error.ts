@@ -1,10 +1,13 @@
-/** Why an order has failed. The owner of the site reads the message, so it has no URL, address or key of the cluster's settings. */
+/**
+ * The error of a failed ACME order. The site's owner sees the message, so it must not contain URLs, addresses or keys
+ * from the cluster's settings.
+ */
 import { messageOf } from '../diagnostics/errors.ts'
 
 type OrderFacts = {
-  /** No validation has failed, so an early retry costs nothing of the rate limits. */
+  /** True if no validation has failed, so that an early retry does not count against the server's rate limits. */
   readonly isTransient: boolean
-  /** The end of the server's `Retry-After`. */
+  /** The time at which the server's `Retry-After` expires. */
   readonly retryAtMs?: number
   /** The ACME error type without its prefix, such as `badNonce` (RFC 8555 §6.7). */
   readonly type?: string
@@ -21,7 +24,7 @@ export class OrderError extends Error {
 
 export const transientError = (message: string): OrderError => new OrderError(message, { isTransient: true })
 
-/** `ECONNREFUSED`. The messages of system errors contain addresses. */
+/** Returns the code of a system error, such as `ECONNREFUSED`, because its message would contain addresses. */
 export const codeOf = (thrown: unknown): string =>
   thrown instanceof Error && 'code' in thrown && typeof thrown.code === 'string'
     ? thrown.code

@@ -12,7 +12,7 @@ import { codeOf } from './order-error.ts'
 import { withTimeout } from './timers.ts'
 
 const CHALLENGE_PATH = '/.well-known/acme-challenge/'
-/** For all redirects together. */
+/** The timeout for the whole check, including redirects. */
 const TIMEOUT_MS = 10_000
 const DNS_LIMITS = { timeout: 2_000, tries: 2 }
 const REDIRECTS_MAX = 10
@@ -22,13 +22,16 @@ const REDIRECTS: ReadonlySet<number> = new Set([301, 302, 303, 307, 308])
 export type PreflightRequest = {
   readonly host: string
   readonly token: string
-  /** The response that only this cluster can give. */
+  /** The expected response body, which only this cluster can produce. */
   readonly expected: string
   readonly guard: AddressGuard
   readonly signal: AbortSignal
 }
 
-/** Returns why a validation would fail. Null: it would succeed, or this node cannot tell, as behind a router without hairpin NAT. */
+/**
+ * Returns the reason why a validation would fail. Returns null if it would succeed, or if the check is inconclusive, as
+ * it is behind a router without hairpin NAT.
+ */
 export type Preflight = (request: PreflightRequest) => Promise<string | null>
 
 export const createPreflight =
@@ -57,7 +60,8 @@ const follow = async ({ host, token, expected, guard, signal }: PreflightRequest
     }).catch(codeOf)
     if (typeof response === 'string') {
       if (isUnknownName(response)) return `${subject} has no address in DNS`
-      // The site's own name may be on loopback in the node's /etc/hosts, and still be public elsewhere.
+      // // Only a redirect to a denied address is an error. The site's own hostname may map to loopback in the node's
+      // /etc/hosts and still be public.
       if (isDenied && redirects > 0) return `${subject} has an internal address of the node or the cluster`
       return response === 'ECONNRESET' && url.protocol === 'https:'
         ? `${subject} closes the TLS connection`
@@ -67,7 +71,7 @@ const follow = async ({ host, token, expected, guard, signal }: PreflightRequest
     if (!REDIRECTS.has(statusCode) || headers.location === undefined) {
       const body = await readText(response, BODY_BYTES_MAX)
       if (statusCode === 200 && body?.trimEnd() === expected) return null
-      return `${subject} leads to another server, which answers on port ${url.protocol === 'http:' ? 80 : 443}`
+      return `${subject} resolves to another server, which responds on port ${url.protocol === 'http:' ? 80 : 443}`
     }
     response.destroy()
     const next = URL.parse(headers.location, url.href)
@@ -84,8 +88,9 @@ const isFollowed = ({ protocol, port, hostname }: URL): boolean =>
   isIP(hostname.replace(/^\[|\]$/g, '')) === 0
 
 /**
- * Asks DNS first, because the system's resolver runs on a few shared threads: hostnames whose name servers hang would delay every other lookup of
- * the node. Only a name that DNS does not know goes there, for /etc/hosts.
+ * Queries DNS directly first. The system resolver (getaddrinfo) runs on a small shared thread pool, so unresponsive
+ * name servers would delay every other lookup on the node. It is used only for names that DNS does not know, to honour
+ * /etc/hosts.
  */
 const resolveHost = async (host: string): Promise<readonly LookupAddress[]> => {
   const resolver = new Resolver(DNS_LIMITS)

@@ -1,8 +1,8 @@
-/** Values of configs and secrets that concern the certificates of sites. */
+/** Reads single values from the configs and secrets that configure ACME and hold certificates. */
 import type { State } from '../../scheduler/index.ts'
 import type { NamedConfig, Vault } from '../secrets/vault.ts'
 
-/** Null: there is none. */
+/** Returns the decrypted value, or null if the config or the key does not exist. */
 export const readValue = async (
   { objects }: Pick<State, 'objects'>,
   name: string,

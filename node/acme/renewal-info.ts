@@ -9,11 +9,11 @@ import type { AcmeServer } from './settings.ts'
 export type RenewalInfo = {
   readonly startMs: number
   readonly endMs: number
-  /** When to ask again. Null: the server does not say. */
+  /** The delay before the next poll. Null if the server sends no `Retry-After`. */
   readonly retryAfterMs: number | null
 }
 
-/** Null: the server does not support ARI. Throws OrderError. */
+/** Returns null if the server does not support ARI. Throws OrderError. */
 export type FetchRenewalInfo = (
   server: AcmeServer,
   certificateId: string,
@@ -34,7 +34,10 @@ export const createRenewalInfoClient =
     return { startMs, endMs, retryAfterMs: parseRetryAfterMs(response, clock.wallMs()) }
   }
 
-/** The authority key identifier and the serial number (RFC 9773 §4.1). Null: the certificate has no such identifier. */
+/**
+ * Builds the ARI identifier from the authority key identifier and the serial number (RFC 9773 §4.1). Null if the
+ * certificate lacks the former.
+ */
 export const buildCertificateId = ({ raw }: X509Certificate): string | null => {
   const { authorityKeyId, serial } = parseIdentifiers(raw)
   return authorityKeyId && `${authorityKeyId.toString('base64url')}.${serial.toString('base64url')}`

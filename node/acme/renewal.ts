@@ -1,6 +1,7 @@
 /**
- * The renewal loop, on the leader: starts a job for each hostname that is due. Jobs run concurrently and never sleep through a rate limit, so one
- * hostname delays no other. A site keeps its certificate whatever fails.
+ * The certificate renewal controller, which is active on the leader. It starts a job for each hostname that is due.
+ * Jobs run concurrently and never sleep through a rate limit, so one hostname cannot delay another. A site keeps its
+ * current certificate if a job fails.
  */
 import { setMaxListeners } from 'node:events'
 import { findHostNamespaces, type State, sitesOf } from '../../scheduler/index.ts'
@@ -15,38 +16,41 @@ import { EXTERNAL_ACCOUNT, PUBLIC_DIRECTORY, readAcmeServer } from './settings.t
 
 export type RenewalParts = IssuerParts & { readonly consensus: Pick<Consensus, 'subscribe'> }
 
-/** Finds what has become due, changed settings, and a new leadership. */
+/** The interval for detecting due hostnames, changed settings and leadership changes. */
 const CHECK_EVERY_MS = 10_000
-/** After a job whose status could not be written, which would otherwise start again at once. */
+/** The delay after a job whose status could not be written. Without it, the job would restart immediately. */
 const HOLD_MS = 60_000
-/** Bulkheads: each kind of job has its own limit, so first orders that hang take no slot of a renewal. */
+/** Bulkheads: each kind of job has its own concurrency limit, so that hanging first orders cannot starve renewals. */
 const JOBS_PER_KIND_MAX = 32
-/** Within one kind, so that the hostnames of one tenant leave slots for the others. */
+/** The limit per namespace within one kind, so that one tenant's hostnames leave slots for other tenants. */
 const JOBS_PER_NAMESPACE_MAX = 8
-/** RFC 9773 §4.3. The minimum also applies to a new certificate, so that a window in the past causes no loop of orders. */
-const RENEWAL_INFO_MS = { min: 3_600_000, usual: 6 * 3_600_000, max: 24 * 3_600_000 }
+/**
+ * The polling interval for ACME Renewal Information (RFC 9773 §4.3). The minimum also applies to a new certificate, so
+ * that a suggested window in the past cannot cause a loop of orders.
+ */
+const RENEWAL_INFO_MS = { min: 3_600_000, default: 6 * 3_600_000, max: 24 * 3_600_000 }
 
 type JobKind = 'first' | 'renewal' | 'renewal-info'
 type Slot = { readonly kind: JobKind; readonly namespace: string }
 
-/** What this node knows during one term as the leader. */
+/** The controller's in-memory state for one term as the leader. */
 type Leadership = {
   readonly term: number
   readonly controller: AbortController
   readonly running: Map<string, Slot>
-  /** By hostname, on the wall clock. */
+  /** Both maps hold wall-clock times by hostname. */
   readonly heldUntilMs: Map<string, number>
   readonly renewalInfoDueMs: Map<string, number>
   isSwept: boolean
 }
 
-/** The returned function stops the loop and its jobs. */
+/** Returns a function that stops the controller and its jobs. */
 export const startRenewal = (parts: RenewalParts): (() => void) => {
   const { consensus, vault, clock, log } = parts
   const issuer = createIssuer(parts)
   let isStopped = false
   let isChecking = false
-  let isCheckWanted = false
+  let isCheckQueued = false
   let cancelTimer = (): void => undefined
   let knownSites: ReturnType<typeof sitesOf> = []
   let leadership: Leadership | null = null
@@ -70,12 +74,12 @@ export const startRenewal = (parts: RenewalParts): (() => void) => {
     let waitMs = RENEWAL_INFO_MS.min
     try {
       if (slot.kind === 'renewal-info')
-        waitMs = (await issuer.followRenewalInfo(job)) ?? RENEWAL_INFO_MS.usual
+        waitMs = (await issuer.followRenewalInfo(job)) ?? RENEWAL_INFO_MS.default
       else await issuer.issue(job)
     } catch (thrown) {
       if (slot.kind === 'renewal-info') {
         const retryAtMs = thrown instanceof OrderError ? thrown.facts.retryAtMs : undefined
-        waitMs = retryAtMs === undefined ? RENEWAL_INFO_MS.usual : retryAtMs - clock.wallMs()
+        waitMs = retryAtMs === undefined ? RENEWAL_INFO_MS.default : retryAtMs - clock.wallMs()
         log.debug('renewal information not read', { host, error: messageOf(thrown) })
       } else {
         heldUntilMs.set(host, clock.wallMs() + HOLD_MS)
@@ -87,7 +91,7 @@ export const startRenewal = (parts: RenewalParts): (() => void) => {
       clock.wallMs() + Math.min(Math.max(waitMs, RENEWAL_INFO_MS.min), RENEWAL_INFO_MS.max),
     )
     running.delete(host)
-    checkIn(0)
+    scheduleCheck(0)
   }
 
   const check = async (): Promise<void> => {
@@ -104,9 +108,9 @@ export const startRenewal = (parts: RenewalParts): (() => void) => {
     const version = providers.reduce((sum, { index }) => sum + index, serverVersion)
     const nowMs = clock.wallMs()
     const hosts = hostsToCertify(state, { isPublic: server.directory === PUBLIC_DIRECTORY })
-    const wanted = new Set(hosts)
+    const desired = new Set(hosts)
     for (const times of [heldUntilMs, renewalInfoDueMs])
-      for (const host of times.keys()) if (!wanted.has(host)) times.delete(host)
+      for (const host of times.keys()) if (!desired.has(host)) times.delete(host)
 
     const findDue = (host: string): readonly DueJob[] => {
       if (running.has(host) || (heldUntilMs.get(host) ?? 0) > nowMs) return []
@@ -122,7 +126,7 @@ export const startRenewal = (parts: RenewalParts): (() => void) => {
         { host, dueMs, kind, namespace, provider: challenge.type === 'dns-01' ? challenge.provider : null },
       ]
     }
-    // The longest wait is served first.
+    // // Start the most overdue jobs first.
     for (const { host, provider, kind, namespace } of hosts
       .flatMap(findDue)
       .sort((a, b) => a.dueMs - b.dueMs)) {
@@ -131,21 +135,21 @@ export const startRenewal = (parts: RenewalParts): (() => void) => {
     }
   }
 
-  /** Single-flight. A check that was asked for meanwhile follows. */
+  /** Single-flight. A check that is requested while one runs is started afterwards. */
   const checkOnce = async (): Promise<void> => {
     isChecking = true
     await check().catch(thrown => log.warn('certificates not checked', { error: messageOf(thrown) }))
     isChecking = false
-    if (isCheckWanted) checkIn(0)
-    isCheckWanted = false
+    if (isCheckQueued) scheduleCheck(0)
+    isCheckQueued = false
   }
 
-  const checkIn = (delayMs: number): void => {
+  const scheduleCheck = (delayMs: number): void => {
     cancelTimer()
     if (isStopped) return
     cancelTimer = clock.after(delayMs, () => {
-      if (knownSites.length > 0) checkIn(CHECK_EVERY_MS)
-      if (isChecking) isCheckWanted = true
+      if (knownSites.length > 0) scheduleCheck(CHECK_EVERY_MS)
+      if (isChecking) isCheckQueued = true
       else void checkOnce()
     })
   }
@@ -154,7 +158,7 @@ export const startRenewal = (parts: RenewalParts): (() => void) => {
     const sites = sitesOf(state)
     if (sites === knownSites) return
     knownSites = sites
-    checkIn(0)
+    scheduleCheck(0)
   }
   const unsubscribe = consensus.subscribe(({ state }) => followSites(state))
   followSites(consensus.state())
@@ -171,7 +175,7 @@ type DueJob = Slot & { readonly host: string; readonly dueMs: number; readonly p
 
 const createLeadership = (term: number): Leadership => {
   const controller = new AbortController()
-  // Each job listens, and the jobs have their own limits.
+  // // Every job adds an abort listener. The number of jobs is already limited, so disable the listener leak warning.
   setMaxListeners(0, controller.signal)
   return {
     term,
@@ -189,6 +193,6 @@ const hasFreeSlot = (running: ReadonlyMap<string, Slot>, { kind, namespace }: Sl
   return ofKind.length < JOBS_PER_KIND_MAX && ofNamespace.length < JOBS_PER_NAMESPACE_MAX
 }
 
-/** Changes whenever one of the configs is written or removed. */
+/** Returns a version number that changes whenever one of the configs is written or removed. */
 const sumIndexes = ({ objects }: State, names: readonly string[]): number =>
   names.reduce((sum, name) => sum + (objects.get(`config/${name}`)?.modifiedIndex ?? 0), 0)

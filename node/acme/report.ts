@@ -1,4 +1,4 @@
-/** The state of certificates, for `tutti sites`, `tutti doctor` and the metrics. */
+/** Reports the state of certificates, for `tutti sites`, `tutti doctor` and the metrics. */
 import { type ClusterObject, findHostNamespaces, type SiteView, type State } from '../../scheduler/index.ts'
 import { messageOf } from '../diagnostics/errors.ts'
 import type { Vault } from '../secrets/vault.ts'
@@ -7,12 +7,14 @@ import { coversHost, findDefect, formatTime, formatWrongHost, loadKeyPair } from
 import { findUploadedCertificate, secretNameOf, statusOf } from './names.ts'
 
 export type CertificateReport = {
-  /** The validity of the certificate. Null: there is none yet. */
+  /** The validity period of the certificate. Null if there is no certificate yet. */
   readonly beganMs: number | null
   readonly endsMs: number | null
-  /** The cluster orders and renews it. */
+  /** Whether the cluster orders and renews the certificate through ACME. */
   readonly isOrdered: boolean
-  /** Why there is none or no newer one, or why clients reject it. Null: nothing is wrong. */
+  /**
+   * Why the certificate is missing, cannot be renewed, or would be rejected by clients. Null if there is no problem.
+   */
   readonly problem: string | null
 }
 
@@ -20,7 +22,10 @@ type Described = Omit<CertificateReport, 'isOrdered'>
 
 const NONE: Described = { beganMs: null, endsMs: null, problem: null }
 
-/** The returned function describes the certificate of a site. Null: the site has none, and needs none. */
+/**
+ * Returns a function that describes a site's certificate. That function returns null if the site has no certificate and
+ * needs none.
+ */
 export const createCertificateReporter = (
   state: State,
   vault: Pick<Vault, 'open'>,
@@ -28,7 +33,7 @@ export const createCertificateReporter = (
 ): ((site: Pick<SiteView, 'host' | 'certificate' | 'https'>) => Promise<CertificateReport | null>) => {
   let providers: Promise<readonly DnsProvider[]> | null = null
 
-  /** `subject`: how the secret is called in a problem. */
+  /** `subject` names the secret in error messages. */
   const describe = async (row: ClusterObject, host: string, subject: string): Promise<Described> => {
     const { pair, problem } = await loadKeyPair(row, vault).catch(thrown => ({
       pair: null,
@@ -62,7 +67,8 @@ export const createCertificateReporter = (
   return async ({ host, certificate, https }) => {
     if (https === 'off') return null
     const named = state.objects.get(certificate ?? '')
-    // Another site of the hostname may bring the certificate, and that site may be of another namespace.
+    // // The certificate may come from another site with the same hostname. That site may be in another namespace, so
+    // its secret is not named.
     const row = named ?? (host === '' ? undefined : findUploadedCertificate(state, host))
     if (row === undefined) return host === '' ? null : describeOrdered(host)
     const subject = named === undefined ? "the secret of the hostname's owner" : `the secret ${row.spec.name}`

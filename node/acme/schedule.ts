@@ -1,24 +1,30 @@
-/** When the cluster orders the certificate of a hostname. Each hostname has its own backoff and its own `Retry-After`. Pure. */
+/**
+ * Computes when the cluster orders the certificate for a hostname. Each hostname has its own backoff and its own
+ * `Retry-After`. Pure.
+ */
 import { backoffMs, type State } from '../../scheduler/index.ts'
 import { type CertificateStatus, secretNameOf, statusOf } from './names.ts'
 
 const MINUTE_MS = 60_000
 const HOUR_MS = 60 * MINUTE_MS
-/** Let's Encrypt allows five failed validations of a name in an hour. */
+/** Let's Encrypt allows five failed validations per hostname per hour. */
 const REFUSED_BACKOFF = { firstMs: 15 * MINUTE_MS, maxMs: 24 * HOUR_MS }
 const TRANSIENT_BACKOFF = { firstMs: MINUTE_MS, maxMs: HOUR_MS }
-/** A failed preflight has asked no ACME server, so repeating it costs nothing. */
+/** A failed preflight check has not contacted the ACME server, so it can be retried often. */
 const PREFLIGHT_RETRY_MS = MINUTE_MS
-/** Shares of the lifetime. The rest is left for failures. */
+/** Fractions of the certificate's lifetime after which it is renewed. The remainder leaves time for retries. */
 const RENEW_AFTER = 2 / 3
 const RENEW_AFTER_MAX = 3 / 4
-/** Prevents a loop of orders when a new certificate already looks old, as with a wrong clock. */
+/**
+ * The minimum delay before a renewal, as a fraction of the lifetime. Prevents a loop of orders if a new certificate
+ * already looks old, as with a wrong clock.
+ */
 const RENEWAL_GAP = 0.05
 
-/** What an attempt depends on. */
+/** Identifies the settings with which an attempt is made. */
 export type SettingsVersion = {
   readonly directory: string
-  /** Changes with the settings of the ACME server and the DNS providers. */
+  /** Changes whenever the settings of the ACME server or of a DNS provider change. */
   readonly version: number
 }
 
@@ -27,14 +33,14 @@ export type Outcome =
   | { readonly type: 'preflight'; readonly problem: string }
   | { readonly type: 'refused' | 'transient'; readonly problem: string; readonly retryAtMs?: number }
 
-/** The time of the next order. */
+/** Returns the time of the next order. 0 means immediately. */
 export const computeDueMs = (state: State, host: string, { directory, version }: SettingsVersion): number => {
   const status = statusOf(state, host)
   if (status === null) return 0
-  // Whoever removes a certificate wants another one.
+  // // If a user has removed the certificate's secret, order a new certificate immediately.
   if (status.problem === null) return state.objects.has(`config/${secretNameOf(host)}`) ? status.nextMs : 0
   if (status.settingsVersion === version) return status.nextMs
-  // Whoever changes the settings wants to see whether that helps. A rate limit outlasts them, unless the server changes.
+  // // Changed settings trigger an immediate retry. A rate limit still applies, unless the ACME server has changed.
   return status.retryAfter?.directory === directory ? status.retryAfter.untilMs : 0
 }
 
@@ -65,7 +71,10 @@ export const statusAfter = (
 
 type Window = { readonly startMs: number; readonly endMs: number }
 
-/** Moves the renewal into the window that the server suggests (RFC 9773 §4.2). `random`: from 0 to 1. The same object if it stays. */
+/**
+ * Moves the renewal to a random time in the server's suggested window (RFC 9773 §4.2). `random` is between 0 and 1.
+ * Returns the same object if nothing changes.
+ */
 export const statusInWindow = (
   status: CertificateStatus,
   { startMs, endMs }: Window,

@@ -1,4 +1,7 @@
-/** The certificates of sites, as the proxy of every node needs them: decrypted at the first handshake that asks for one. */
+/**
+ * Provides site certificates and HTTP-01 responses to each node's reverse proxy. A certificate is decrypted at the
+ * first handshake that needs it.
+ */
 import { createSecureContext, type SecureContext } from 'node:tls'
 import type { ClusterObject } from '../../scheduler/index.ts'
 import type { Consensus } from '../consensus/consensus.ts'
@@ -17,22 +20,25 @@ export type ServingParts = {
   readonly log: Log
 }
 
-/** Visitors choose the names. */
+/** The cache is limited because HTTP clients choose the hostnames. */
 const HOSTS_CACHED_MAX = 1_000
 
 export const serveCertificates = ({ consensus, vault, log }: ServingParts): Certificates => {
-  /** Plain HTTP asks for each request. The state changes in place, so its index says when the answers are outdated. */
-  let known = { index: -1, rows: new Map<string, ClusterObject | null>() }
+  /**
+   * Caches the certificate lookup by hostname, because plain HTTP needs it on every request. The state is mutated in
+   * place, so the cache is invalidated by its log index.
+   */
+  let cache = { index: -1, rows: new Map<string, ClusterObject | null>() }
   const contexts = new WeakMap<KeyPair, SecureContext>()
   const reported = new WeakSet<ClusterObject>()
   const isOwnToken = createTokenCheck(consensus)
 
   const findRow = (host: string): ClusterObject | null => {
     const state = consensus.state()
-    if (known.index !== state.index || known.rows.size >= HOSTS_CACHED_MAX)
-      known = { index: state.index, rows: new Map() }
-    if (!known.rows.has(host)) known.rows.set(host, findCertificate(state, host))
-    return known.rows.get(host) ?? null
+    if (cache.index !== state.index || cache.rows.size >= HOSTS_CACHED_MAX)
+      cache = { index: state.index, rows: new Map() }
+    if (!cache.rows.has(host)) cache.rows.set(host, findCertificate(state, host))
+    return cache.rows.get(host) ?? null
   }
 
   const findPair = async (host: string): Promise<KeyPair | null> => {

@@ -1,6 +1,7 @@
 /**
- * Requests to an ACME server: timeouts, nonces, signatures and error documents (RFC 8555 §6). The package acme-client is not used for them. Its
- * HTTP settings are global to the process, its requests cannot be cancelled, and it sleeps through a `Retry-After` of any length.
+ * The HTTP layer of the ACME client: timeouts, nonces, JWS signatures and problem documents (RFC 8555 §6). The package
+ * acme-client is not used for this, because its HTTP settings are process-global, its requests cannot be cancelled, and
+ * it sleeps through a `Retry-After` of any length.
  */
 import { createHmac, sign } from 'node:crypto'
 import { type IncomingHttpHeaders, type IncomingMessage, request as requestPlain } from 'node:http'
@@ -12,16 +13,19 @@ import { codeOf, OrderError, transientError } from './order-error.ts'
 import type { AcmeServer, ExternalAccount } from './settings.ts'
 import { sleep, withTimeout } from './timers.ts'
 
-/** For a whole request, so that a server that trickles its response ends too. */
+/** The timeout covers the whole request, so that it also applies to a server that trickles its response. */
 const REQUEST_TIMEOUT_MS = 30_000
-/** Certificate chains have a few kilobytes. */
+/** A generous limit: certificate chains have a few kilobytes. */
 const BODY_BYTES_MAX = 1024 * 1024
-/** A longer `Retry-After` ends the order, and the schedule waits for it. */
+/** A longer `Retry-After` fails the order, and schedule.ts delays the next attempt accordingly. */
 const SHORT_RETRY_MS_MAX = 10_000
 const RETRY_MS = 1_000
 const ATTEMPTS_MAX = 3
 const NONCE_ATTEMPTS_MAX = 10
-/** The longest rate limits of Let's Encrypt last a week. A wrong header must not stop a name for good. */
+/**
+ * Caps `Retry-After`, so that a wrong header cannot block a hostname forever. The longest rate limits of Let's Encrypt
+ * last a week.
+ */
 const RETRY_AFTER_MS_MAX = 8 * 86_400_000
 const DETAIL_LENGTH_MAX = 400
 
@@ -39,26 +43,29 @@ export type Directory = {
   readonly meta?: { readonly externalAccountRequired?: boolean }
 }
 
-/** RFC 7807. */
+/** An error response in the format of RFC 7807. */
 export type ProblemDocument = { readonly type?: unknown; readonly detail?: unknown }
 
 export type Account = {
-  /** PEM. */
+  /** The account's private key in PEM format. */
   readonly key: string
-  /** Null: the account is not known yet, so requests carry the public key. */
+  /** The account URL. Null if it is not known yet; requests then carry the public key instead. */
   readonly url: string | null
 }
 
 export type Session = {
   readonly directory: Directory
   get(url: string): Promise<AcmeResponse>
-  /** `payload` null: POST-as-GET. Throws OrderError for a status of 400 or above. */
+  /** Sends a signed request. A null `payload` means POST-as-GET. Throws OrderError for a status of 300 or above. */
   post(account: Account, url: string, payload: object | null): Promise<AcmeResponse>
 }
 
 type Connection = { readonly server: AcmeServer; readonly clock: Clock; readonly signal: AbortSignal }
 
-/** Fetches the directory. A session serves one sequence of requests. Throws OrderError. */
+/**
+ * Fetches the directory and returns a session. Its requests must be sequential, because they share one nonce. Throws
+ * OrderError.
+ */
 export const openSession = async (connection: Connection): Promise<Session> => {
   const { server, clock, signal } = connection
   let nonce: string | null = null
@@ -67,7 +74,7 @@ export const openSession = async (connection: Connection): Promise<Session> => {
     const response = await send(connection, method, url, body)
     const fresh = response.headers['replay-nonce']
     if (typeof fresh === 'string') nonce = fresh
-    if (response.status >= 300) throw refusalOf(response, clock.wallMs())
+    if (response.status >= 300) throw responseError(response, clock.wallMs())
     return response
   }
 
@@ -79,7 +86,7 @@ export const openSession = async (connection: Connection): Promise<Session> => {
     return taken
   }
 
-  /** A request that changes something is repeated only if the server has said that it was not processed. */
+  /** Retries transient failures. A write is retried only if the server has indicated that it was not processed. */
   const retry = async (isRead: boolean, request: () => Promise<AcmeResponse>): Promise<AcmeResponse> => {
     for (let attempt = 1; ; attempt++) {
       try {
@@ -115,7 +122,7 @@ const send = (
   url: string,
   body?: string,
 ): Promise<AcmeResponse> => {
-  const error = transientError(`the ACME server did not answer within ${REQUEST_TIMEOUT_MS / 1_000} s`)
+  const error = transientError(`the ACME server did not respond within ${REQUEST_TIMEOUT_MS / 1_000} s`)
   return withTimeout({ clock, timeoutMs: REQUEST_TIMEOUT_MS, error, signal: outer }, async signal => {
     try {
       const response = await new Promise<IncomingMessage>((resolve, reject) => {
@@ -135,7 +142,7 @@ const send = (
   })
 }
 
-/** Follows `HTTPS_PROXY` and `NO_PROXY`. */
+/** Creates an HTTPS agent that honours `HTTPS_PROXY` and `NO_PROXY`. */
 const createAgent = ({ ca }: AcmeServer): Agent =>
   new Agent({ proxyEnv: process.env, ...(ca === null ? {} : { ca }) })
 
@@ -148,14 +155,14 @@ const parseObject = (text: string): object | null => {
   }
 }
 
-/** Throws OrderError. */
+/** Throws OrderError if the body is not a JSON object. */
 export const parseJson = <Shape>({ text }: AcmeResponse): Shape => {
   const value = parseObject(text)
   if (value === null) throw transientError('the response of the ACME server is not JSON')
   return value as Shape
 }
 
-/** In seconds or as a date (RFC 9110 §10.2.3). Null: the response has no valid one. */
+/** Parses `Retry-After`, in seconds or as a date (RFC 9110 §10.2.3). Returns null if it is missing or invalid. */
 export const parseRetryAfterMs = ({ headers }: AcmeResponse, nowMs: number): number | null => {
   const text = headers['retry-after'] ?? ''
   const delayMs = /^\d+$/.test(text) ? Number(text) * 1_000 : Date.parse(text) - nowMs
@@ -165,13 +172,13 @@ export const parseRetryAfterMs = ({ headers }: AcmeResponse, nowMs: number): num
 const typeOf = ({ type }: ProblemDocument): string | null =>
   typeof type === 'string' ? (/:error:(\w{1,40})$/.exec(type)?.[1] ?? null) : null
 
-/** One line of limited length: the text ends up in the log of the cluster and in terminals. */
+/** Formats a problem as one line of limited length, because it is stored in the Raft log and printed in terminals. */
 export const formatProblem = (problem: ProblemDocument): string => {
   const detail = typeof problem.detail === 'string' ? problem.detail.slice(0, DETAIL_LENGTH_MAX) : ''
   return [typeOf(problem), detail.replace(/[\s\p{C}]+/gu, ' ').trim()].filter(Boolean).join(': ')
 }
 
-const refusalOf = (response: AcmeResponse, nowMs: number): OrderError => {
+const responseError = (response: AcmeResponse, nowMs: number): OrderError => {
   const { status, text } = response
   const problem: ProblemDocument = parseObject(text) ?? {}
   const type = typeOf(problem) ?? (status === 429 ? 'rateLimited' : null)
@@ -186,7 +193,7 @@ const refusalOf = (response: AcmeResponse, nowMs: number): OrderError => {
 
 type Jws = { readonly protected: string; readonly payload: string; readonly signature: string }
 
-/** The flattened JSON serialization (RFC 7515 §7.2.2). */
+/** Builds a JWS in the flattened JSON serialization (RFC 7515 §7.2.2). */
 const buildJws = (header: object, payload: object | null, signer: (input: Buffer) => Buffer): Jws => {
   const encode = (value: object): string => Buffer.from(JSON.stringify(value)).toString('base64url')
   const [head, body] = [encode(header), payload === null ? '' : encode(payload)]
@@ -203,7 +210,7 @@ const signRequest = ({ key, url: kid }: Account, header: object, payload: object
     ),
   )
 
-/** External account binding (RFC 8555 §7.3.4). `url`: of newAccount. */
+/** Signs an external account binding (RFC 8555 §7.3.4). `url` is the directory's `newAccount` URL. */
 export const signAccountBinding = (
   { keyId, hmacKey }: ExternalAccount,
   url: string,

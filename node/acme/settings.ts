@@ -1,28 +1,31 @@
-/** Which ACME server the cluster uses, and how it identifies itself there. */
+/** Reads the ACME settings: which server the cluster uses, and the account's contact and credentials. */
 import type { State } from '../../scheduler/index.ts'
 import type { Vault } from '../secrets/vault.ts'
 import { AUTHORITY, secretNameOf } from './names.ts'
 import { readValue } from './read-value.ts'
 
-/** Let's Encrypt. Whoever publishes a site accepts its terms. */
+/** The default server, Let's Encrypt. Publishing a site implies accepting its terms of service. */
 export const PUBLIC_DIRECTORY = 'https://acme-v02.api.letsencrypt.org/directory'
-/** `off` in place of a directory. */
+/** The value of the `directory` setting that disables ACME. */
 const OFF = 'off'
 
-/** The secret for external account binding. It has the reserved prefix of certificates, whose hostnames always contain a dot. */
+/**
+ * Name of the secret for external account binding. It shares the reserved prefix of certificate secrets, but cannot
+ * collide with one, because their hostnames always contain a dot.
+ */
 export const EXTERNAL_ACCOUNT = secretNameOf('eab')
 
 export type ExternalAccount = {
   readonly keyId: string
-  /** In base64url. */
+  /** The HMAC key, encoded as base64url. */
   readonly hmacKey: string
 }
 
 export type AcmeServer = {
   readonly directory: string
-  /** The contact of the account. */
+  /** The account's contact address. */
   readonly email: string | null
-  /** Signs the server's own TLS certificate. Null: a public CA does. */
+  /** The CA certificate for verifying the ACME server's TLS certificate. Null means the public CAs. */
   readonly ca: string | null
   readonly externalAccount: ExternalAccount | null
 }
@@ -37,7 +40,7 @@ export const validateExternalAccount = (values: ReadonlyMap<string, Uint8Array>)
   return /^[\w+/-]{2,}={0,2}$/.test(text('hmac-key')) ? null : 'it needs hmac-key, in base64url'
 }
 
-/** Null: the cluster orders no certificates. */
+/** Returns null if ACME is disabled. */
 export const readAcmeServer = async (
   state: State,
   vault: Pick<Vault, 'open'>,

@@ -1,9 +1,11 @@
 /**
- * The certificates of sites. The leader orders and renews them by ACME, and every node serves them.
+ * Automatic TLS certificates for sites (the hostnames that the built-in reverse proxy serves). The leader orders and
+ * renews them through ACME, and every node serves them.
  *
- * renewal.ts starts a job for each hostname that schedule.ts finds due. issuer.ts runs it: the preflight, then an order (client.ts, session.ts)
- * with an HTTP-01 challenge, or a DNS-01 challenge through dns/. Certificates, statuses and pending challenges are objects in the log (store.ts),
- * so a new leader continues where the last one stopped. serving.ts hands them to the proxy, and report.ts to the API.
+ * renewal.ts starts a job for each hostname that schedule.ts finds due. issuer.ts runs the job: a preflight check, then
+ * an order (client.ts, session.ts) with an HTTP-01 challenge, or a DNS-01 challenge through dns/. Certificates,
+ * statuses and pending challenges are objects in the replicated state (store.ts), so a new leader continues where the
+ * previous one stopped. serving.ts provides them to the proxy, and report.ts to the API.
  */
 import type { Clock } from '../async/clock.ts'
 import type { Consensus } from '../consensus/consensus.ts'
@@ -24,7 +26,7 @@ export type CertificateParts = {
   readonly log: Log
 }
 
-/** The returned function ends it. */
+/** Returns a function that stops the renewal controller. */
 export const startCertificates = ({ node, network, clock, log }: CertificateParts): (() => void) => {
   const { consensus, vault } = node
   network.certify(serveCertificates({ consensus, vault, log }))

@@ -1,4 +1,6 @@
-/** What the leader writes to the log for certificates. Each write throws if it is refused or not committed in time. */
+/**
+ * The leader's writes to the Raft log for certificates. Each write throws if it is rejected or not committed in time.
+ */
 import type { Command, ObjectKind } from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
 import type { Consensus } from '../consensus/consensus.ts'
@@ -16,7 +18,10 @@ import {
 import { readValue } from './read-value.ts'
 
 const SUBMIT_TIMEOUT_MS = 10_000
-/** A new account key must reach all nodes before the preflight asks one of them. */
+/**
+ * The delay after creating the account key, so that it is replicated to all nodes before the preflight check reaches
+ * one of them.
+ */
 const SETTLE_MS = 1_000
 
 export type StoreParts = {
@@ -26,7 +31,7 @@ export type StoreParts = {
 }
 
 export type Store = {
-  /** PEM. Creates the key if the cluster has none. */
+  /** Returns the account key in PEM format, and creates it if the cluster has none. */
   ensureAccountKey(): Promise<string>
   putCertificate(host: string, certificate: string, key: string): Promise<void>
   putStatus(host: string, status: CertificateStatus): Promise<void>
@@ -69,8 +74,8 @@ export const createStore = ({ consensus, vault, clock }: StoreParts): Store => {
 
   const loadAccountKey = async (): Promise<string> => {
     const row = consensus.state().objects.get(`config/${ACCOUNT}`)
-    const known = await readValue(consensus.state(), ACCOUNT, ACCOUNT_KEY, vault)
-    if (known !== null) return known
+    const existing = await readValue(consensus.state(), ACCOUNT, ACCOUNT_KEY, vault)
+    if (existing !== null) return existing
     const key = generateKey()
     await putSecret(ACCOUNT, { [ACCOUNT_KEY]: key }, row?.modifiedIndex ?? 0)
     await new Promise<void>(resolve => void clock.after(SETTLE_MS, resolve))

@@ -1,4 +1,4 @@
-/** Delays and timeouts that run on the node's clock, and end with an abort signal. */
+/** Abortable delays and timeouts that use the node's injected clock. */
 import type { Clock } from '../async/clock.ts'
 import { pause } from '../async/stream.ts'
 
@@ -11,9 +11,9 @@ export const sleep = async (clock: Clock, delayMs: number, signal: AbortSignal):
 type Timeout = {
   readonly clock: Clock
   readonly timeoutMs: number
-  /** The rejection after `timeoutMs`. */
+  /** The error to reject with after `timeoutMs`. */
   readonly error: Error
-  /** Absent: only the timeout ends the work. */
+  /** Aborts the work early. If absent, only the timeout does. */
   readonly signal?: AbortSignal
 }
 

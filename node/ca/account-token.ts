@@ -1,25 +1,26 @@
 /**
- * Tokens of service accounts: JSON Web Tokens (RFC 7519) as Kubernetes makes them. Their key is derived from the cluster's private key, which
- * all members have. So each node makes and checks them alone, and none is stored.
+ * Service account tokens: JSON Web Tokens (RFC 7519) with the same claims as in Kubernetes. The signing key is derived
+ * from the cluster's private key, which all members have. Each node can therefore issue and verify tokens locally, and
+ * no token is stored.
  */
 import { createHmac, hkdfSync, timingSafeEqual } from 'node:crypto'
 import type { Cluster } from '../../scheduler/index.ts'
 
 export const TOKEN_ISSUER = 'https://kubernetes.default.svc.cluster.local'
-/** The only algorithm that is made and taken, whatever a header says. */
+/** HS256 is the only algorithm for signing and verifying. The header of a presented token is ignored. */
 const HEADER = { alg: 'HS256', typ: 'JWT' } as const
 
 export type AccountClaims = {
   readonly namespace: string
   readonly account: string
-  /** Of the account. Absent: whichever has the name. */
+  /** The service account's UID. If absent, the token is valid for any account with this name. */
   readonly uid?: string
-  /** The token is valid as long as this pod runs. */
+  /** Binds the token to a pod. The token is valid only while that pod runs. */
   readonly pod?: { readonly name: string; readonly uid: string }
-  /** Those who may take it as a proof. */
+  /** The recipients that may accept the token (the `aud` claim). */
   readonly audiences: readonly string[]
   readonly issuedAtMs: number
-  /** Absent: it ends with its pod. */
+  /** If absent, the token expires only with its pod. */
   readonly expiresAtMs?: number
 }
 
@@ -37,7 +38,7 @@ type Payload = {
   }
 }
 
-/** As Kubernetes names the caller. */
+/** Returns the user name that Kubernetes gives a service account. */
 export const accountUserName = ({ namespace, account }: Pick<AccountClaims, 'namespace' | 'account'>) =>
   `system:serviceaccount:${namespace}:${account}`
 
@@ -60,17 +61,20 @@ export const signAccountToken = (cluster: Cluster, claims: AccountClaims): strin
   const signed = [HEADER, payload]
     .map(part => Buffer.from(JSON.stringify(part)).toString('base64url'))
     .join('.')
-  return `${signed}.${signatureOf(cluster, signed).toString('base64url')}`
+  return `${signed}.${computeMac(cluster, signed).toString('base64url')}`
 }
 
-/** Whether this text has the form of such a token, real or not. */
+/** Whether the string has the syntax of a JWT. Does not verify it. */
 export const isAccountToken = (text: string): boolean => /^[\w-]+\.[\w-]+\.[\w-]+$/.test(text)
 
-/** Null: this cluster has not made it. Whether it is still valid is for the caller to find out. */
+/**
+ * Verifies the signature and returns the claims, or null if this cluster did not issue the token. The caller must check
+ * expiry and pod binding.
+ */
 export const readAccountToken = (cluster: Cluster, text: string): AccountClaims | null => {
   const end = text.lastIndexOf('.')
   const [signed, given] = [text.slice(0, end), Buffer.from(text.slice(end + 1), 'base64url')]
-  const expected = signatureOf(cluster, signed)
+  const expected = computeMac(cluster, signed)
   if (given.length !== expected.length || !timingSafeEqual(given, expected)) return null
   const payload = JSON.parse(Buffer.from(signed.split('.')[1] ?? '', 'base64url').toString()) as Payload
   const { namespace, serviceaccount, pod } = payload['kubernetes.io']
@@ -85,7 +89,7 @@ export const readAccountToken = (cluster: Cluster, text: string): AccountClaims 
   }
 }
 
-const signatureOf = ({ id, privateKey }: Cluster, signed: string): Buffer => {
+const computeMac = ({ id, privateKey }: Cluster, signed: string): Buffer => {
   const key = hkdfSync('sha256', Buffer.from(privateKey, 'base64'), id, 'tutti service accounts 1', 32)
   return createHmac('sha256', Buffer.from(key)).update(signed).digest()
 }

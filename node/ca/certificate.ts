@@ -1,6 +1,6 @@
 /**
- * Encodes and parses X.509 certificates (RFC 5280). Every node loads this file, so it uses only the ASN.1 packages below `@peculiar/x509`
- * (node/docs/costs.md), and signs with `node:crypto`.
+ * Encodes and parses X.509 certificates (RFC 5280). Every node loads this file, so to save memory it uses only the
+ * ASN.1 packages on which `@peculiar/x509` is built (see node/docs/costs.md), and signs with `node:crypto`.
  */
 import { createHash, createPublicKey, type KeyObject, sign } from 'node:crypto'
 import { isIP } from 'node:net'
@@ -8,24 +8,24 @@ import { AsnConvert, OctetString } from '@peculiar/asn1-schema'
 import * as x509 from '@peculiar/asn1-x509'
 
 export type CertificateParts = {
-  /** An unsigned integer, big-endian. */
+  /** The serial number as an unsigned big-endian integer. */
   readonly serial: Uint8Array
-  /** Common names. */
+  /** `issuer` and `subject` are common names (CN). */
   readonly issuer: string
   readonly subject: string
   readonly fromMs: number
   readonly untilMs: number
-  /** SPKI, DER. */
+  /** The subject's public key, as DER-encoded SPKI. */
   readonly publicKey: Buffer
   readonly extensions: readonly x509.Extension[]
-  /** The issuer's key: EC, P-256. */
+  /** The issuer's private key, which must be EC P-256. */
   readonly signedBy: KeyObject
 }
 
 const ECDSA_WITH_SHA256 = '1.2.840.10045.4.3.2'
 const COMMON_NAME = '2.5.4.3'
 
-/** Returns DER. */
+/** Builds and signs a certificate, and returns it in DER. */
 export const certificate = (parts: CertificateParts): Buffer => {
   const signatureAlgorithm = new x509.AlgorithmIdentifier({ algorithm: ECDSA_WITH_SHA256 })
   const tbsCertificate = new x509.TBSCertificate({
@@ -44,7 +44,7 @@ export const certificate = (parts: CertificateParts): Buffer => {
   return Buffer.from(AsnConvert.serialize(signed))
 }
 
-/** The library writes these bytes as they are, and DER requires the shortest two's complement. */
+/** DER requires the shortest two's complement encoding of an integer, and the library writes the bytes unchanged. */
 const encodeSerial = (serial: Uint8Array): ArrayBuffer => {
   const digits = serial.subarray(serial.findIndex(byte => byte !== 0))
   return Uint8Array.from(digits[0]! < 0x80 ? digits : [0, ...digits]).buffer
@@ -67,7 +67,7 @@ const extension = (extnID: string, value: object, { critical = false } = {}): x5
 const CRITICAL = { critical: true }
 const { cRLSign, digitalSignature, keyCertSign } = x509.KeyUsageFlags
 
-/** The CA may sign server certificates, but no intermediate CAs. */
+/** The extensions of a CA certificate that may sign server certificates, but no intermediate CAs. */
 export const authorityExtensions = (spki: Buffer): readonly x509.Extension[] => [
   extension(
     x509.id_ce_basicConstraints,
@@ -78,10 +78,13 @@ export const authorityExtensions = (spki: Buffer): readonly x509.Extension[] => 
   extension(x509.id_ce_subjectKeyIdentifier, new x509.SubjectKeyIdentifier(keyIdOf(spki))),
 ]
 
-/** For a TLS server with these host names and addresses. */
+/**
+ * The extensions of a TLS server certificate for these hostnames and IP addresses. `ca` is the issuer's public key
+ * (SPKI).
+ */
 export const serverExtensions = (
   spki: Buffer,
-  authority: Buffer,
+  ca: Buffer,
   hosts: readonly string[],
 ): readonly x509.Extension[] => [
   extension(x509.id_ce_basicConstraints, new x509.BasicConstraints(), CRITICAL),
@@ -91,13 +94,13 @@ export const serverExtensions = (
   extension(x509.id_ce_subjectKeyIdentifier, new x509.SubjectKeyIdentifier(keyIdOf(spki))),
   extension(
     x509.id_ce_authorityKeyIdentifier,
-    new x509.AuthorityKeyIdentifier({ keyIdentifier: new x509.KeyIdentifier(keyIdOf(authority)) }),
+    new x509.AuthorityKeyIdentifier({ keyIdentifier: new x509.KeyIdentifier(keyIdOf(ca)) }),
   ),
 ]
 
 /**
- * A private value, as a subject alternative name of the type otherName. A private extension would have a UUID as its OID, and Go's clients
- * reject a certificate with such an extension: they allow at most 31 bits in each arc.
+ * Embeds application data as a subject alternative name of type otherName. A custom extension would need a UUID-based
+ * OID, and Go clients reject certificates with such an extension, because they allow at most 31 bits per OID arc.
  */
 export const ownExtension = (typeId: string, bytes: Buffer): x509.Extension => {
   // The value is encoded like an extension, because released clients search for the OID followed by the bytes.
@@ -110,13 +113,17 @@ export const ownExtension = (typeId: string, bytes: Buffer): x509.Extension => {
 
 const buildHostName = (host: string): x509.GeneralName => {
   if (isIP(host) === 0) return new x509.GeneralName({ dNSName: host })
-  // The library parses neither a zone nor the dotted end of `::ffff:1.2.3.4`. The URL parser rewrites the latter.
+  // // The library parses neither an IPv6 zone nor the dotted suffix of `::ffff:1.2.3.4`. Strip the zone, and let the
+  // URL parser normalize the suffix.
   const iPAddress =
     isIP(host) === 4 ? host : new URL(`http://[${host.replace(/%.*$/, '')}]/`).hostname.slice(1, -1)
   return new x509.GeneralName({ iPAddress })
 }
 
-/** The serial number with its sign byte, and the authority key identifier if there is one. Throws for invalid DER. */
+/**
+ * Returns the serial number, including its sign byte, and the authority key identifier if there is one. Throws for
+ * invalid DER.
+ */
 export const parseIdentifiers = (der: Buffer): { serial: Buffer; authorityKeyId: Buffer | null } => {
   const { serialNumber, extensions } = AsnConvert.parse(der, x509.Certificate).tbsCertificate
   const value = extensions?.find(({ extnID }) => extnID === x509.id_ce_authorityKeyIdentifier)?.extnValue

@@ -1,6 +1,8 @@
 /**
- * The cluster's certificate authority. Its key is derived from the cluster's private key, which all members have. So each node issues its own
- * certificate, a backup contains the authority, and there is no further secret.
+ * The cluster's certificate authority (CA), which signs the TLS certificates of the nodes' APIs. Its key is derived
+ * (HKDF) from the cluster's private key, which all members have. Each node therefore issues its own certificate, a
+ * backup includes the CA, and there is no additional secret to manage. The keys for service account tokens
+ * (account-token.ts) and browser sessions (session-key.ts) are derived in the same way.
  */
 import {
   createECDH,
@@ -16,15 +18,17 @@ import { authorityExtensions, certificate, ownExtension, serverExtensions, spkiO
 import { ENDORSEMENT, endorse } from './endorsement.ts'
 
 const DAY_MS = 24 * 3_600_000
-/** Long, because clients store the authority's certificate, and the cluster's key never changes. */
-const AUTHORITY_LIFE_MS = 25 * 365 * DAY_MS
+/** The lifetime is long because clients store the CA certificate, and the cluster's key never changes. */
+const CA_LIFE_MS = 25 * 365 * DAY_MS
 export const CERTIFICATE_LIFE_MS = 30 * DAY_MS
-/** Certificates are valid earlier, for clients whose clock is behind. */
-const EARLIER_MS = 3_600_000
+/** Certificates are backdated, for clients whose clock is behind. */
+const BACKDATE_MS = 3_600_000
 const SERIAL_BYTES = 16
 
 export type Issued = {
-  /** PEM: the server's own key, and its certificate followed by that of the authority. */
+  /**
+   * `key` is the server's private key, and `cert` its certificate followed by the CA certificate, both in PEM format.
+   */
   readonly key: string
   readonly cert: string
   readonly fromMs: number
@@ -33,63 +37,66 @@ export type Issued = {
 
 export type CertificateRequest = {
   readonly name: string
-  /** Host names and addresses. */
+  /** The hostnames and IP addresses for the subject alternative names. */
   readonly hosts: readonly string[]
   readonly nowMs: number
 }
 
-/** Creates a key, and a certificate for it by the cluster's authority. */
+/** Generates a server key, and a certificate for it that is signed by the cluster CA. */
 export const issue = (cluster: Cluster, { name, hosts, nowMs }: CertificateRequest): Issued => {
-  const authority = authorityKey(cluster)
+  const caKey = deriveCaKey(cluster)
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   const spki = spkiOf(privateKey)
-  const [fromMs, untilMs] = [nowMs - EARLIER_MS, nowMs + CERTIFICATE_LIFE_MS]
-  const own = certificate({
+  const [fromMs, untilMs] = [nowMs - BACKDATE_MS, nowMs + CERTIFICATE_LIFE_MS]
+  const leaf = certificate({
     serial: randomBytes(SERIAL_BYTES),
-    issuer: authorityName(cluster),
+    issuer: caName(cluster),
     subject: name,
     fromMs,
     untilMs,
     publicKey: spki,
-    extensions: serverExtensions(spki, spkiOf(authority), hosts),
-    signedBy: authority,
+    extensions: serverExtensions(spki, spkiOf(caKey), hosts),
+    signedBy: caKey,
   })
   return {
     key: privateKey.export({ format: 'pem', type: 'pkcs8' }).toString(),
-    cert: pemOf(own) + pemOf(authorityCertificate(cluster, authority)),
+    cert: toPem(leaf) + toPem(buildCaCertificate(cluster, caKey)),
     fromMs,
     untilMs,
   }
 }
 
-/** What clients need to trust the certificates of all nodes. */
+/** Returns the CA certificate, with which clients can verify every node. */
 export const authorityPem = (cluster: Cluster): string =>
-  pemOf(authorityCertificate(cluster, authorityKey(cluster)))
+  toPem(buildCaCertificate(cluster, deriveCaKey(cluster)))
 
-const authorityName = ({ id }: Cluster): string => `tutti ${id}`
+const caName = ({ id }: Cluster): string => `tutti ${id}`
 
-/** The same on all nodes, except for the signature, which is random. */
-const authorityCertificate = (cluster: Cluster, authority: KeyObject): Buffer => {
-  const spki = spkiOf(authority)
+/** Builds the self-signed CA certificate. It is identical on all nodes, except for the randomized ECDSA signature. */
+const buildCaCertificate = (cluster: Cluster, caKey: KeyObject): Buffer => {
+  const spki = spkiOf(caKey)
   const fromMs = cluster.createdAtMs - DAY_MS
   return certificate({
     serial: createHash('sha256').update(spki).digest().subarray(0, SERIAL_BYTES),
-    issuer: authorityName(cluster),
-    subject: authorityName(cluster),
+    issuer: caName(cluster),
+    subject: caName(cluster),
     fromMs,
-    untilMs: fromMs + AUTHORITY_LIFE_MS,
+    untilMs: fromMs + CA_LIFE_MS,
     publicKey: spki,
     extensions: [...authorityExtensions(spki), ownExtension(ENDORSEMENT, endorse(cluster, spki))],
-    signedBy: authority,
+    signedBy: caKey,
   })
 }
 
-/** P-256, because browsers do not support certificates with Ed25519 keys like the cluster's own. */
-const authorityKey = (cluster: Cluster): KeyObject => {
+/**
+ * Derives the CA's private key. It is P-256, because browsers do not support certificates with Ed25519 keys such as the
+ * cluster's own.
+ */
+const deriveCaKey = (cluster: Cluster): KeyObject => {
   const secret = Buffer.from(cluster.privateKey, 'base64')
   for (let counter = 0; ; counter++) {
     const d = Buffer.from(hkdfSync('sha256', secret, cluster.id, `tutti api authority 1 ${counter}`, 32))
-    const point = publicPointOf(d)
+    const point = computePublicPoint(d)
     if (point === null) continue
     const [x, y] = [point.subarray(1, 33), point.subarray(33)].map(part => part.toString('base64url'))
     return createPrivateKey({
@@ -99,8 +106,11 @@ const authorityKey = (cluster: Cluster): KeyObject => {
   }
 }
 
-/** Null: the number is no valid key of this curve, which is one in 2^32. */
-const publicPointOf = (d: Buffer): Buffer | null => {
+/**
+ * Returns the public point for the private scalar `d`, or null if `d` is out of range for the curve (probability
+ * 2^-32).
+ */
+const computePublicPoint = (d: Buffer): Buffer | null => {
   const curve = createECDH('prime256v1')
   try {
     curve.setPrivateKey(d)
@@ -110,7 +120,7 @@ const publicPointOf = (d: Buffer): Buffer | null => {
   }
 }
 
-const pemOf = (der: Buffer): string => {
+const toPem = (der: Buffer): string => {
   const lines = der.toString('base64').match(/.{1,64}/g) ?? []
   return `-----BEGIN CERTIFICATE-----\n${lines.join('\n')}\n-----END CERTIFICATE-----\n`
 }

@@ -1,9 +1,12 @@
-/** What a pod needs to call the API: a token of its service account, and the certificate by which it knows the server. */
+/**
+ * Issues the credentials with which a pod calls the API: a service account token, and the CA certificate for verifying
+ * the server.
+ */
 import type { Cluster } from '../../scheduler/index.ts'
 import { type AccountClaims, signAccountToken, TOKEN_ISSUER } from './account-token.ts'
 import { authorityPem } from './cluster-ca.ts'
 
-/** The token ends with the pod, so it is never renewed. */
+/** The token is valid for the pod's lifetime, so it is never rotated. */
 export const issuePodCredentials = (
   cluster: Cluster,
   claims: Pick<AccountClaims, 'namespace' | 'account' | 'pod'>,

@@ -1,4 +1,7 @@
-/** The key that proves the sessions of browsers. Like the authority's, it is derived from the cluster's private key, so all members have it. */
+/**
+ * The key that authenticates browser sessions. Like the CA key, it is derived from the cluster's private key, so all
+ * members have it.
+ */
 import { hkdfSync } from 'node:crypto'
 import type { Cluster } from '../../scheduler/index.ts'
 

@@ -1,6 +1,7 @@
 /**
- * What a bind mount of a local path becomes on another machine. Most Compose files mount configuration without `:ro`, so the flag alone does
- * not tell configuration from data. Wherever the guess is wrong, a write fails or a file is missing; no choice discards data silently. Pure.
+ * Chooses what replaces a bind mount of a local path when the service runs on another machine. Most Compose files mount
+ * configuration without `:ro`, so heuristics on names and contents distinguish configuration from data. If a guess is
+ * wrong, a write fails or a file is missing; no choice discards data silently. Pure.
  */
 import { basename } from 'node:path'
 import type { LocalContent, LocalFile } from './local-files.ts'
@@ -11,7 +12,7 @@ export type BindForm =
   /** A volume, with each local file mounted read-only on top of it. */
   | { readonly type: 'overlay' }
   | { readonly type: 'volume' }
-  /** The image was built from these files. */
+  /** No mount, because the image is built from these files. */
   | { readonly type: 'omitted' }
   | { readonly type: 'refused'; readonly why: string }
 
@@ -20,15 +21,18 @@ export type BindFacts = {
   readonly target: string
   readonly content: LocalContent
   readonly isReadOnly: boolean
-  /** Docker would create a missing source. */
+  /** Whether Docker would create the source if it is missing. */
   readonly mayCreate: boolean
-  /** Where the source lies in relation to the service's build context. `same`: it is the context, and the Dockerfile copies all of it. */
+  /**
+   * The source's relation to the service's build context. `same`: the source is the context, and the Dockerfile copies
+   * all of it. `inside`: the source is elsewhere within the context. Null if it is outside.
+   */
   readonly context: 'same' | 'inside' | null
-  /** The form that the service runs with now, if that has a volume. */
+  /** The form of this mount in the deployed version of the service. Null if that form uses no volume. */
   readonly stored: 'volume' | 'overlay' | null
 }
 
-/** Each file is a mount of its own, and a container has at most 200. */
+/** Each overlay file is a separate mount, and a container may have at most 200 mounts. */
 const OVERLAY_FILES_MAX = 50
 const PLACEHOLDER = /(?:^|\/)\.(?:gitkeep|keep|gitignore|DS_Store)$/
 const FILE_NAME =
@@ -40,7 +44,7 @@ const DATA_NAME =
 const DATA_TARGET = /^\/var\/(?:lib|log)\/[^/]+\/?$/
 const DATA_FILE = /\.(?:db|sqlite3?|rdb|aof|wal|log|pid)$|(?:^|\/)(?:PG_VERSION|ibdata1|acme\.json)$/
 
-/** Without the files that only keep a folder in git. */
+/** Returns the files of a folder, except placeholders such as `.gitkeep`. */
 export const realFilesOf = (content: LocalContent): readonly LocalFile[] =>
   content.type === 'folder' ? content.files.filter(({ name }) => !PLACEHOLDER.test(name)) : []
 

@@ -4,15 +4,15 @@ import { join } from 'node:path'
 import { messageOf } from '../../../node/diagnostics/errors.ts'
 import { isWithin } from '../workload-form.ts'
 
-/** In base64, a file must fit into one request of 1 MiB. */
+/** A base64-encoded file must fit into one API request of 1 MiB. */
 export const FILE_BYTES_MAX = 700 * 1024
-/** Every node keeps all configs in memory. */
+/** Folders are limited because every node holds all configs in memory. */
 const FOLDER_BYTES_MAX = 4 * 1024 * 1024
-/** Files and subfolders. It also ends a cycle of symbolic links. */
+/** Limit on files and subfolders together. It also stops cycles of symbolic links. */
 const ENTRIES_MAX = 500
 
 export type LocalFile = {
-  /** Below the folder, with `/`. */
+  /** Path relative to the folder, with `/` as the separator. */
   readonly name: string
   readonly bytes: Buffer
   readonly mode: number
@@ -26,19 +26,23 @@ export type LocalContent =
       /** Sorted by name. */
       readonly files: readonly LocalFile[]
       readonly emptyFolders: readonly string[]
-      /** Sockets, and symbolic links that lead out of the folder or nowhere. */
+      /** Entries that are not sent: sockets, dangling symbolic links, and links that point outside the folder. */
       readonly skipped: readonly string[]
     }
-  /** `why` is a clause. */
+  /** The source cannot be stored in the cluster. `why` is a clause for the error message. */
   | { readonly type: 'unfit'; readonly isFolder: boolean; readonly why: string }
 
 const readFile = (path: string, name: string, { size, mode }: Stats): LocalFile => {
   if (size > FILE_BYTES_MAX) throw new Error(`${path} is larger than ${FILE_BYTES_MAX / 1024} KiB`)
-  // Write permissions of group and others depend on the umask of a checkout, and must not replace pods.
+  // // Drop the write bits of group and others. They depend on the umask of the checkout, and a difference must not
+  // replace pods.
   return { name, bytes: readFileSync(path), mode: mode & 0o755 }
 }
 
-/** Null: the link leads nowhere, or out of `root`, where a container would not find this machine's files either. */
+/**
+ * Returns null if the link dangles, loops, or points outside `root`. A container could not follow such a link to this
+ * machine's files either.
+ */
 const followLink = (path: string, root: string): Stats | null => {
   try {
     const target = realpathSync(path)
@@ -61,8 +65,8 @@ const readFolder = (root: string): LocalContent => {
       if (++entryCount > ENTRIES_MAX) throw new Error(`it has more than ${ENTRIES_MAX} files and folders`)
       const name = folder === '' ? entry : `${folder}/${entry}`
       const path = join(root, name)
-      const own = lstatSync(path)
-      const stats = own.isSymbolicLink() ? followLink(path, root) : own
+      const entryStats = lstatSync(path)
+      const stats = entryStats.isSymbolicLink() ? followLink(path, root) : entryStats
       if (stats?.isDirectory()) visit(name)
       else if (stats?.isFile()) {
         bytes += stats.size
@@ -75,7 +79,7 @@ const readFolder = (root: string): LocalContent => {
   return { type: 'folder', files, emptyFolders, skipped }
 }
 
-/** A `source` that is a symbolic link is followed, as Docker does. */
+/** If `source` is a symbolic link, it is followed, as Docker does. */
 export const readLocalContent = (source: string): LocalContent => {
   let isFolder = false
   try {

@@ -1,4 +1,6 @@
-/** Decides for each bind mount of a local path whether it stays a path of a node, and what it becomes otherwise. */
+/**
+ * Decides for each bind mount of a local path whether it remains a host path on a node, and otherwise what replaces it.
+ */
 import { join, relative, resolve, sep } from 'node:path'
 import type { Mount } from '../../../scheduler/index.ts'
 import type { ImageBuild } from '../../images/build.ts'
@@ -15,10 +17,13 @@ type LocalBind = {
   readonly workload: string
   readonly mount: FormMount
   readonly source: string
-  /** `./conf`, `../shared`: the same on each machine that has the project. */
+  /** The source relative to the project, such as `./conf` or `../shared`. It is the same in every checkout. */
   readonly shown: string
   readonly context: BindFacts['context']
-  /** The mounts of the running version at the same target, and below it. */
+  /**
+   * `stored`: the deployed version's mount at the same target. `hasStoredBelow`: that version has generated file mounts
+   * below the target.
+   */
   readonly stored: Mount | undefined
   readonly hasStoredBelow: boolean
 }
@@ -30,7 +35,10 @@ export type PlannedBind = LocalBind & {
 
 const COPIES_CONTEXT = /^[ \t]*(?:COPY|ADD)[ \t]+(?:--(?!from)\S+[ \t]+)*(?:\[[ \t]*)?"?\.\/?"?[ \t,]/im
 
-/** Some Dockerfiles copy nothing, and leave the files to the bind mount. */
+/**
+ * Returns `same` only if the Dockerfile copies the whole context. Some Dockerfiles copy nothing and rely on the bind
+ * mount.
+ */
 const locateInContext = (source: string, build: ImageBuild | undefined): BindFacts['context'] => {
   if (build === undefined || !isWithin(source, build.folder)) return null
   if (!isWithin(build.folder, source)) return 'inside'
@@ -41,17 +49,18 @@ const locateInContext = (source: string, build: ImageBuild | undefined): BindFac
 const findLocalBinds = (project: ComposeProject, { here, stored }: ClusterFacts): readonly LocalBind[] =>
   project.workloads.flatMap(({ name: workload, pod }) =>
     pod.containers.flatMap(({ name, image, mounts = [] }) => {
-      const present = stored.get(workload)?.pod.containers.find(other => other.name === name)?.mounts ?? []
+      const deployed = stored.get(workload)?.pod.containers.find(other => other.name === name)?.mounts ?? []
       const build = [...project.builds.values()].find(each => each.name === image)
       return mounts.flatMap((mount): readonly LocalBind[] => {
         const source = mount.hostPath
         if (source === undefined) return []
-        const own = present.find(({ path }) => path === mount.path)
-        // `${PWD}/conf` means this machine, too. On a node, an absolute path is the way to keep a bind mount.
+        const storedMount = deployed.find(({ path }) => path === mount.path)
+        // // An absolute path inside the project (`${PWD}/conf`) also counts as local. The exception is a CLI that runs
+        // on a node: an absolute path then remains a host path, unless it is already deployed as a copy or volume.
         const isInProject =
           project.directory !== sep &&
           isWithin(source, project.directory) &&
-          (here === null || (own !== undefined && !('hostPath' in own.source)))
+          (here === null || (storedMount !== undefined && !('hostPath' in storedMount.source)))
         if (!project.relativePaths.has(source) && !isInProject) return []
         const shown = relative(project.directory, source).replaceAll(sep, '/')
         return [
@@ -61,8 +70,8 @@ const findLocalBinds = (project: ComposeProject, { here, stored }: ClusterFacts)
             source,
             shown: isWithin(source, project.directory) ? `./${shown}` : shown,
             context: locateInContext(source, build),
-            stored: own,
-            hasStoredBelow: present.some(
+            stored: storedMount,
+            hasStoredBelow: deployed.some(
               ({ path, source: from }) =>
                 isWithin(path, mount.path) &&
                 'config' in from &&
@@ -74,8 +83,11 @@ const findLocalBinds = (project: ComposeProject, { here, stored }: ClusterFacts)
     }),
   )
 
-/** The path of a node that the service mounts already. Its data must not be replaced because the command is typed elsewhere. */
-const findKeptPath = (bind: LocalBind, all: readonly LocalBind[], facts: ClusterFacts): string | null => {
+/**
+ * Returns the host path that the deployed service already mounts, if it must be retained. Running `apply` from another
+ * machine or folder must not replace the service's data.
+ */
+const findRetainedPath = (bind: LocalBind, all: readonly LocalBind[], facts: ClusterFacts): string | null => {
   const { stored, source, shown, workload } = bind
   if (stored === undefined || !('hostPath' in stored.source)) return null
   const { hostPath } = stored.source
@@ -95,7 +107,10 @@ const storedFormOf = ({ stored, shown, hasStoredBelow }: LocalBind): BindFacts['
   return hasStoredBelow ? 'overlay' : 'volume'
 }
 
-/** A copy or a volume of a local path, as opposed to a volume or config that the file named before. */
+/**
+ * Whether the deployed mount is a generated copy or volume of a local path, rather than a volume or config that the
+ * file declared.
+ */
 const wasSent = ({ stored }: LocalBind): boolean => {
   if (stored === undefined) return false
   const { source } = stored
@@ -105,7 +120,7 @@ const wasSent = ({ stored }: LocalBind): boolean => {
 
 export const planBinds = (project: ComposeProject, facts: ClusterFacts): readonly PlannedBind[] => {
   const binds = findLocalBinds(project, facts)
-  const kept = new Map(binds.map(bind => [bind, findKeptPath(bind, binds, facts)]))
+  const retained = new Map(binds.map(bind => [bind, findRetainedPath(bind, binds, facts)]))
   const contents = new Map<string, LocalContent>()
   const planned = binds.map((bind): PlannedBind => {
     const { source, mount, context } = bind
@@ -114,10 +129,10 @@ export const planBinds = (project: ComposeProject, facts: ClusterFacts): readonl
       content: { type: 'missing' },
       form: { type: 'host', hostPath },
     })
-    const own = kept.get(bind) ?? null
-    if (own !== null) return onNode(own)
+    const retainedPath = retained.get(bind) ?? null
+    if (retainedPath !== null) return onNode(retainedPath)
     const isNew = !binds.some(other => wasSent(other) && isWithin(source, other.source))
-    for (const [other, path] of isNew ? kept : [])
+    for (const [other, path] of isNew ? retained : [])
       if (path !== null && other.mount.readOnly !== true && isWithin(source, other.source))
         return onNode(join(path, relative(other.source, source)))
     const mayStay = isNew && facts.here !== null
@@ -136,7 +151,7 @@ export const planBinds = (project: ComposeProject, facts: ClusterFacts): readonl
     })
     return { ...bind, content, form }
   })
-  // A service that reads a data folder must see what the others write.
+  // // If a source becomes a volume for one service, it does so for all, so that readers see what the writers write.
   const volumes = planned.filter(({ form }) => form.type === 'volume')
   return planned.map(bind => {
     const { form, content, source } = bind

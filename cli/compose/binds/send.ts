@@ -1,4 +1,6 @@
-/** Replaces the bind mounts of local paths by configs, secrets and volumes, so that a project runs on other machines. */
+/**
+ * Replaces bind mounts of local paths with configs, secrets and volumes, so that a project can run on other machines.
+ */
 import { posix, relative, sep } from 'node:path'
 import { CONTENT_KEY } from '../../../node/api/manifests/docker-flags.ts'
 import { Failure } from '../../../node/diagnostics/errors.ts'
@@ -10,7 +12,7 @@ import type { LocalFile } from './local-files.ts'
 import { type PlannedBind, planBinds } from './plan.ts'
 import { classifySecrecy, nameForPath, type StoredFile, storeFiles } from './stored-files.ts'
 
-type Sending = {
+type SendContext = {
   readonly project: string
   readonly mayWriteSecrets: boolean
   readonly binds: ReadonlyMap<FormMount, PlannedBind>
@@ -18,7 +20,10 @@ type Sending = {
   readonly notes: Set<string>
 }
 
-/** Throws E_INVALID with all mounts that cannot be sent, and E_FORBIDDEN for a private key without the permission `secrets`. */
+/**
+ * Throws E_INVALID with all mounts that cannot be sent, and E_FORBIDDEN for a private key if the token lacks the
+ * `secrets` permission.
+ */
 export const sendLocalFiles = (
   project: ComposeProject,
   facts: ClusterFacts,
@@ -35,7 +40,7 @@ export const sendLocalFiles = (
       message: `${refusals.join('\n')}\nnothing was changed`,
       try: 'COPY large files into the image, keep data in a named volume, or mount an absolute path of a node',
     })
-  const sending: Sending = {
+  const context: SendContext = {
     project: project.name,
     mayWriteSecrets,
     binds: new Map(binds.map(bind => [bind.mount, bind])),
@@ -46,15 +51,15 @@ export const sendLocalFiles = (
     const containers = workload.pod.containers.map(container => {
       const { mounts } = container
       if (mounts === undefined) return container
-      return { ...container, mounts: mounts.flatMap(mount => replaceMount(mount, mounts, sending)) }
+      return { ...container, mounts: mounts.flatMap(mount => replaceMount(mount, mounts, context)) }
     })
     return { ...workload, pod: { ...workload.pod, containers } }
   })
   return {
     ...project,
     workloads,
-    configs: [...project.configs, ...sending.configs.values()],
-    warnings: [...project.warnings, ...sending.notes],
+    configs: [...project.configs, ...context.configs.values()],
+    warnings: [...project.warnings, ...context.notes],
   }
 }
 
@@ -90,7 +95,7 @@ const describe = ({ workload, shown, source, mount, form, content }: PlannedBind
     }
     case 'omitted':
       return [
-        `${subject} is not mounted, because the image is built from it. Writes to ${mount.path} end with the pod`,
+        `${subject} is not mounted, because the image is built from it. Writes to ${mount.path} are lost with the pod`,
       ]
     case 'refused':
       return []
@@ -100,9 +105,9 @@ const describe = ({ workload, shown, source, mount, form, content }: PlannedBind
 const replaceMount = (
   mount: FormMount,
   siblings: readonly FormMount[],
-  sending: Sending,
+  context: SendContext,
 ): readonly FormMount[] => {
-  const bind = sending.binds.get(mount)
+  const bind = context.binds.get(mount)
   if (bind === undefined) return [mount]
   const { form, content } = bind
   const { path } = mount
@@ -113,20 +118,20 @@ const replaceMount = (
     case 'host':
       return [{ ...mount, hostPath: form.hostPath }]
     case 'volume':
-      return [mountVolume(bind, sending)]
+      return [mountVolume(bind, context)]
     case 'overlay': {
       const files = overlayFilesOf(content).filter(({ name }) => !isHidden(name))
-      const stored = store(files, bind, sending)
-      return [mountVolume(bind, sending), ...stored.map(file => mountFile(posix.join(path, file.name), file))]
+      const stored = store(files, bind, context)
+      return [mountVolume(bind, context), ...stored.map(file => mountFile(posix.join(path, file.name), file))]
     }
     case 'copy': {
       if (content.type === 'file')
-        return store([content.file], bind, sending).map(file => mountFile(path, file))
-      const shared = mountVolumesBelow(bind, sending).filter(
+        return store([content.file], bind, context).map(file => mountFile(path, file))
+      const shared = mountVolumesBelow(bind, context).filter(
         volume => !isHidden(posix.relative(path, volume.path)),
       )
-      const files = withMountPoints(bind, [...below, ...shared], sending)
-      return [mountFolder(path, store(files, bind, sending)), ...shared]
+      const files = withMountPoints(bind, [...below, ...shared], context)
+      return [mountFolder(path, store(files, bind, context)), ...shared]
     }
     case 'omitted':
     case 'refused':
@@ -134,14 +139,14 @@ const replaceMount = (
   }
 }
 
-const volumesOf = ({ binds }: Sending): readonly PlannedBind[] =>
+const volumesOf = ({ binds }: SendContext): readonly PlannedBind[] =>
   [...binds.values()].filter(({ form }) => form.type === 'volume')
 
 const pathBelow = (folder: string, path: string): string => relative(folder, path).replaceAll(sep, '/')
 
-/** Nested data folders are one volume, as they are one tree on a host. */
-const mountVolume = (bind: PlannedBind, sending: Sending): FormMount => {
-  const outermost = volumesOf(sending).reduce(
+/** Nested data folders share one volume through sub-paths, because they are one directory tree on a host. */
+const mountVolume = (bind: PlannedBind, context: SendContext): FormMount => {
+  const outermost = volumesOf(context).reduce(
     (outer, other) => (isWithin(outer.source, other.source) ? other : outer),
     bind,
   )
@@ -154,24 +159,30 @@ const mountVolume = (bind: PlannedBind, sending: Sending): FormMount => {
   }
 }
 
-/** A service that mounts `./www` sees what another one writes to `./www/uploads`. */
-const mountVolumesBelow = ({ source, mount }: PlannedBind, sending: Sending): readonly FormMount[] => {
-  const mounts = volumesOf(sending)
+/**
+ * Adds mounts for the volumes below a copied folder, so that a service that mounts `./www` sees what another writes to
+ * `./www/uploads`.
+ */
+const mountVolumesBelow = ({ source, mount }: PlannedBind, context: SendContext): readonly FormMount[] => {
+  const mounts = volumesOf(context)
     .filter(other => isWithin(other.source, source))
     .map(other => {
       const path = posix.join(mount.path, pathBelow(source, other.source))
-      return mountVolume({ ...other, mount: { ...mount, path } }, sending)
+      return mountVolume({ ...other, mount: { ...mount, path } }, context)
     })
   return [...new Map(mounts.map(each => [each.path, each])).values()]
 }
 
 const placeholder = (name: string): LocalFile => ({ name, bytes: Buffer.alloc(0), mode: 0o644 })
 
-/** An engine cannot create a mount point in a read-only folder. A config holds only files, so an empty folder gets the file `.keep`. */
+/**
+ * Adds placeholder files for nested mount points and empty folders. A container engine cannot create a mount point in a
+ * read-only folder, and a config holds only files, so each such folder gets a `.keep` file.
+ */
 const withMountPoints = (
   { content, mount }: PlannedBind,
   below: readonly FormMount[],
-  { binds }: Sending,
+  { binds }: SendContext,
 ): readonly LocalFile[] => {
   const { files = [], emptyFolders = [] } = content.type === 'folder' ? content : {}
   const points = below.map(other => {
@@ -185,8 +196,12 @@ const withMountPoints = (
   return all.length === 0 ? [placeholder('.keep')] : all
 }
 
-const store = (files: readonly LocalFile[], bind: PlannedBind, sending: Sending): readonly StoredFile[] => {
-  const { project, mayWriteSecrets, configs, notes } = sending
+const store = (
+  files: readonly LocalFile[],
+  bind: PlannedBind,
+  context: SendContext,
+): readonly StoredFile[] => {
+  const { project, mayWriteSecrets, configs, notes } = context
   const { shown, content } = bind
   const secrets = files.filter(file => classifySecrecy(file) !== null)
   const show = ({ name }: LocalFile): string =>
@@ -219,7 +234,7 @@ const mountFile = (path: string, { config, key, mode }: StoredFile): FormMount =
   mode,
 })
 
-/** A source has one mode for all of its files. */
+/** Groups the files by config and mode, because a projected source has a single mode for all its files. */
 const mountFolder = (path: string, files: readonly StoredFile[]): FormMount => ({
   path,
   projected: [...Map.groupBy(files, ({ config, mode }) => `${config} ${mode}`).values()].map(group => ({

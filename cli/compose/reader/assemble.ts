@@ -1,4 +1,4 @@
-/** One tree of several compose files: with what they include, what their services extend, and the files of variables they name. */
+/** Merges several Compose files into one tree, resolving `include`, `extends`, `env_file` and `label_file`. */
 import { homedir } from 'node:os'
 import { dirname, isAbsolute, resolve } from 'node:path'
 import { isRemote } from './build.ts'
@@ -9,11 +9,11 @@ import { withFilesOfService } from './service-files.ts'
 import { isTree, type Notes, type Tree } from './values.ts'
 
 export type Sources = {
-  /** A compose file with its variables filled in. Throws a Failure when it can't be read. */
+  /** Returns a Compose file with its variables interpolated. Throws a Failure if the file cannot be read. */
   tree(file: string, variables: Variables): Tree
-  /** Null: there is no such file. */
+  /** Returns a file's content, or null if it does not exist. */
   text(file: string): string | null
-  /** Called with the absolute form of each bind mount's source that is written relative to its file. */
+  /** Called with the absolute path of each bind mount source that the file specifies as a relative path. */
   noteRelative(path: string): void
 }
 
@@ -39,7 +39,7 @@ export const assemble = (files: readonly string[], project: Scope, sources: Sour
     const reading = { sources, notes, included: servicesOf(included) }
     const services = Object.keys(servicesOf(tree)).map(name => [
       name,
-      serviceOf({ file, name, scope }, reading, new Set()),
+      resolveService({ file, name, scope }, reading, new Set()),
     ])
     return mergeSections(included, {
       ...withFiles(tree, scope),
@@ -58,7 +58,7 @@ export const assemble = (files: readonly string[], project: Scope, sources: Sour
 
 const servicesOf = ({ services }: Tree): Tree => (isTree(services) ? services : {})
 
-/** The documents of one file change each other in order, as files do. */
+/** Merges the YAML documents of one file in order, by the same rules as separate files. */
 export const mergeDocuments = (documents: readonly Tree[]): Tree => {
   const [first = {}, ...others] = documents.map(tree => ({
     ...tree,
@@ -92,13 +92,13 @@ type ServiceSource = { readonly file: string; readonly name: string; readonly sc
 type Reading = {
   readonly sources: Sources
   readonly notes: Notes
-  /** Services of included files, with all that they extend. */
+  /** The services of included files, with `extends` already resolved. */
   readonly included: Tree
 }
 
-/** A service with all that it extends. */
-const serviceOf = (place: ServiceSource, reading: Reading, below: ReadonlySet<string>): unknown => {
-  const { file, name, scope } = place
+/** Returns a service merged with the services that it extends. `visited` detects cycles. */
+const resolveService = (source: ServiceSource, reading: Reading, visited: ReadonlySet<string>): unknown => {
+  const { file, name, scope } = source
   const { sources, notes, included } = reading
   const service = servicesOf(sources.tree(file, scope.variables))[name]
   if (service === undefined) return included[name] ?? null
@@ -115,19 +115,19 @@ const serviceOf = (place: ServiceSource, reading: Reading, below: ReadonlySet<st
     return own
   }
   const key = `${parentFile} ${parentName}`
-  if (below.has(key)) {
-    notes.refuse(path, `leads back to ${parentName}`)
+  if (visited.has(key)) {
+    notes.refuse(path, `forms a cycle with ${parentName}`)
     return own
   }
   const isHere = parentFile === file
-  const base = serviceOf(
+  const base = resolveService(
     {
       file: parentFile,
       name: parentName,
       scope: isHere ? scope : { ...scope, directory: dirname(parentFile) },
     },
     isHere ? reading : { ...reading, included: {} },
-    new Set([...below, key]),
+    new Set([...visited, key]),
   )
   if (isTree(base)) return mergeTrees(base, own)
   notes.refuse(path, `names ${parentName}, and ${parentFile} has no such service`)
@@ -137,7 +137,10 @@ const serviceOf = (place: ServiceSource, reading: Reading, below: ReadonlySet<st
 const absolute = (path: string, directory: string): string =>
   path === '~' || path.startsWith('~/') ? resolve(homedir(), path.slice(2)) : resolve(directory, path)
 
-/** Configs and secrets with what they take from this scope: the paths of their files, and the values of variables that are set. */
+/**
+ * Resolves top-level configs and secrets in this scope: makes file paths absolute, and inlines the values of
+ * environment variables that are set.
+ */
 const withFiles = (tree: Tree, { directory, variables }: Scope): Tree => {
   const filled = (item: unknown): unknown => {
     if (!isTree(item)) return item
@@ -154,12 +157,15 @@ const withFiles = (tree: Tree, { directory, variables }: Scope): Tree => {
   return { ...tree, ...Object.fromEntries(sections) }
 }
 
-/** A service with absolute paths and the values of the variables that it only names. */
+/**
+ * Resolves a service in this scope: makes paths absolute, and fills in environment variables that are listed without a
+ * value.
+ */
 const withScope = (service: Tree, { directory, variables }: Scope, sources: Sources): Tree => {
   const sourceOf = (path: string): string => {
-    const whole = absolute(path, directory)
-    if (!path.startsWith('~')) sources.noteRelative(whole)
-    return whole
+    const resolved = absolute(path, directory)
+    if (!path.startsWith('~')) sources.noteRelative(resolved)
+    return resolved
   }
   const fileOf = (item: unknown): unknown => {
     if (typeof item === 'string') return absolute(item, directory)
@@ -175,18 +181,20 @@ const withScope = (service: Tree, { directory, variables }: Scope, sources: Sour
     )
   return {
     ...rest,
-    ...(isTree(build) ? { build: buildIn(build, directory, filled) } : {}),
+    ...(isTree(build) ? { build: resolveBuild(build, directory, filled) } : {}),
     ...(env_file === undefined ? {} : { env_file: filesOf(env_file) }),
     ...(label_file === undefined ? {} : { label_file: filesOf(label_file) }),
-    ...(Array.isArray(volumes) ? { volumes: volumes.map(volume => volumeOf(volume, sourceOf)) } : {}),
+    ...(Array.isArray(volumes) ? { volumes: volumes.map(volume => resolveVolume(volume, sourceOf)) } : {}),
     ...(environment === undefined
       ? {}
       : { environment: isTree(environment) ? filled(environment) : environment }),
   }
 }
 
-/** An argument without a value takes that of the variable. */
-const buildIn = (build: Tree, directory: string, filled: (pairs: Tree) => Tree): Tree => {
+/**
+ * Makes the build context absolute. A build argument without a value gets the value of the variable with the same name.
+ */
+const resolveBuild = (build: Tree, directory: string, filled: (pairs: Tree) => Tree): Tree => {
   const { context = '.', args } = build
   return {
     ...build,
@@ -195,7 +203,7 @@ const buildIn = (build: Tree, directory: string, filled: (pairs: Tree) => Tree):
   }
 }
 
-const volumeOf = (volume: unknown, sourceOf: (path: string) => string): unknown => {
+const resolveVolume = (volume: unknown, sourceOf: (path: string) => string): unknown => {
   if (typeof volume === 'string') {
     const [source = '', ...rest] = volume.split(':')
     return rest.length > 0 && /^[.~]/.test(source) ? [sourceOf(source), ...rest].join(':') : volume

@@ -1,14 +1,14 @@
-/** The part `build` of a service: how its image is made from a folder. */
+/** Parses the `build` section of a Compose service, which describes how its image is built from a folder. */
 import type { ImageBuild, NamedContext } from '../../images/build.ts'
 import type { SecretSource } from '../../images/secrets.ts'
 import { isTree, type Notes, type Tree, TreeReader } from './values.ts'
 
-/** Another machine would have to fetch it. */
+/** Whether a build context is a URL or Git repository rather than a local folder. */
 export const isRemote = (context: string): boolean => /^(\w+:\/\/|git@|github\.com\/)/.test(context)
 
-/** They only make builds faster, or describe them. */
-const STORED = ['cache_from', 'cache_to', 'provenance', 'sbom', 'isolation', 'ulimits']
-const REFUSED: Readonly<Record<string, string>> = {
+/** Fields that are accepted and ignored. They only speed up a build or describe it. */
+const IGNORED = ['cache_from', 'cache_to', 'provenance', 'sbom', 'isolation', 'ulimits']
+const UNSUPPORTED: Readonly<Record<string, string>> = {
   ssh: 'is not supported: give the build a secret, such as a token',
   entitlements: 'is not supported',
   privileged: 'is not supported',
@@ -16,11 +16,13 @@ const REFUSED: Readonly<Record<string, string>> = {
 
 type BuildScope = {
   readonly project: string
-  /** Of the secrets at the top of the file. Null: the cluster has it. */
+  /**
+   * The sources of the file's top-level secrets, by key. Null for an external secret, which exists only in the cluster.
+   */
   readonly sources: ReadonlyMap<string, SecretSource | null>
 }
 
-/** `name`: of the image, without a tag. Null: the image is not built. */
+/** Returns null if the service has no valid `build` section. */
 export const buildOf = (
   service: string,
   { build, image }: Tree,
@@ -34,12 +36,11 @@ export const buildOf = (
     return null
   }
   const reader = new TreeReader(build, path, notes)
-  for (const field of STORED) reader.value(field)
-  for (const [field, why] of Object.entries(REFUSED))
+  for (const field of IGNORED) reader.value(field)
+  for (const [field, why] of Object.entries(UNSUPPORTED))
     if (reader.value(field) !== null) reader.refuse(field, why)
   const folder = reader.text('context') ?? '.'
-  if (isRemote(folder))
-    reader.refuse('context', 'must be a folder of this machine: clone the repository first')
+  if (isRemote(folder)) reader.refuse('context', 'must be a local folder: clone the repository first')
   const platforms = reader.texts('platforms')
   const read: ImageBuild = {
     name: typeof image === 'string' ? image : builtName(project, service),
@@ -48,13 +49,13 @@ export const buildOf = (
     dockerfile: reader.text('dockerfile'),
     inline: reader.text('dockerfile_inline'),
     args: withValues(reader.pairs('args')),
-    secrets: secretsOf(reader, sources),
+    secrets: readSecrets(reader, sources),
     target: reader.text('target'),
     labels: withValues(reader.pairs('labels')),
     network: reader.text('network'),
     hosts: Object.entries(reader.pairs('extra_hosts', /[=:]/)).map(([host, address]) => `${host}:${address}`),
     shmBytes: reader.bytes('shm_size'),
-    // As one text, for it is part of the digest.
+    // // Joined into one string, because this value is part of the build digest.
     platform: platforms.length === 0 ? null : platforms.join(),
     tags: reader.texts('tags'),
     isFresh: reader.flag('no_cache') === true,
@@ -73,15 +74,21 @@ const readContexts = (reader: TreeReader, project: string): ReadonlyMap<string, 
     if (scheme === undefined)
       reader.refuse(
         'additional_contexts',
-        `takes service:NAME and docker-image://IMAGE, but no folder or URL as for "${name}": move the files into the context`,
+        `accepts service:NAME and docker-image://IMAGE, but no folder or URL as for "${name}": move the files into the context`,
       )
     else contexts.set(name, scheme === 'service:' ? { build: `${project}/${rest}` } : { image: rest })
   }
   return contexts
 }
 
-/** `npm`, or `{source: npm, target: token}` where the Dockerfile has another name for it. */
-const secretsOf = (reader: TreeReader, sources: BuildScope['sources']): ReadonlyMap<string, SecretSource> => {
+/**
+ * Parses build secrets. An item is a name such as `npm`, or `{source: npm, target: token}` if the Dockerfile uses
+ * another id.
+ */
+const readSecrets = (
+  reader: TreeReader,
+  sources: BuildScope['sources'],
+): ReadonlyMap<string, SecretSource> => {
   const secrets = new Map<string, SecretSource>()
   for (const item of [reader.value('secrets') ?? []].flat()) {
     const { source, target = source } = isTree(item) ? item : { source: item }
@@ -91,14 +98,14 @@ const secretsOf = (reader: TreeReader, sources: BuildScope['sources']): Readonly
     else if (found === null)
       reader.refuse(
         'secrets',
-        `names "${source}", a secret of the cluster: a build takes those with a file or variable`,
+        `names "${source}", a secret of the cluster: a build requires a secret with a file or variable`,
       )
     else secrets.set(String(target), found)
   }
   return secrets
 }
 
-/** As docker compose calls it. */
+/** The default image name for a service, as Docker Compose forms it. */
 export const builtName = (project: string, service: string): string => `${project}-${service}`.toLowerCase()
 
 const withValues = (pairs: Readonly<Record<string, string | null>>): Readonly<Record<string, string>> =>

@@ -1,16 +1,17 @@
-/** The section `deploy` of a service, as Docker's swarm reads it, and the fields of a service with the same meaning. */
+/**
+ * Parses the `deploy` section of a Compose service as Docker Swarm does, plus the equivalent service-level fields
+ * (`scale`, `restart`).
+ */
 import { type Amounts, amountsOf } from './resources.ts'
-import { present, some, type TreeReader } from './values.ts'
-
-type Fields = Readonly<Record<string, unknown>>
+import { present, some, type Tree, type TreeReader } from './values.ts'
 
 export type Deployment = {
   readonly kind?: string
   readonly count?: string
-  readonly labels?: Fields
-  readonly place?: Fields
-  readonly restart?: Fields
-  readonly update?: Fields
+  readonly labels?: Tree
+  readonly place?: Tree
+  readonly restart?: Tree
+  readonly update?: Tree
 }
 
 const KINDS: Readonly<Record<string, string>> = {
@@ -33,12 +34,12 @@ export const deploymentOf = (service: TreeReader): readonly [Deployment, Amounts
     kind: kind === 'service' ? null : kind,
     count,
     labels: labels && Object.fromEntries(Object.entries(labels).map(([name, value]) => [name, value ?? ''])),
-    place: some(placementOf(deploy?.map('placement') ?? null)),
-    restart: some(restartOf(service, deploy?.map('restart_policy') ?? null)),
-    update: some(updateOf(deploy?.map('update_config') ?? null)),
+    place: some(readPlacement(deploy?.map('placement') ?? null)),
+    restart: some(readRestart(service, deploy?.map('restart_policy') ?? null)),
+    update: some(readUpdate(deploy?.map('update_config') ?? null)),
   })
   const amounts = amountsOf(service, deploy?.map('resources') ?? null)
-  // Addresses of services come from Tutti. The way back follows `update_config`, too.
+  // // Accepted and ignored: Tutti assigns service addresses itself, and rollbacks also follow `update_config`.
   for (const name of ['endpoint_mode', 'rollback_config']) deploy?.value(name)
   deploy?.end()
   return [result, amounts]
@@ -53,13 +54,14 @@ const RESTARTS: Readonly<Record<string, string>> = {
   'on-failure': 'on-failure',
 }
 
-const restartOf = (service: TreeReader, policy: TreeReader | null): Fields => {
+const readRestart = (service: TreeReader, policy: TreeReader | null): Tree => {
   const restart = service.text('restart')
   const [word = '', attempts = null] = restart?.split(':') ?? []
   if (restart !== null && !Object.hasOwn(RESTARTS, word))
     service.refuse('restart', `must be no, always, on-failure or unless-stopped, got "${restart}"`)
   if (policy === null)
-    // Compose would leave a service down that doesn't say so. Here it must survive the restart of a node, and a job must not run twice.
+    // // Compose defaults to no restart. The default here is `on-failure`, so that a service survives a node restart
+    // and a job that has succeeded does not run again.
     return present({ policy: RESTARTS[word] ?? 'on-failure', attempts })
   const condition = policy.text('condition') ?? 'any'
   if (!Object.hasOwn(RESTARTS, condition))
@@ -76,10 +78,10 @@ const restartOf = (service: TreeReader, policy: TreeReader | null): Fields => {
 
 const FAILURE_ACTIONS: ReadonlySet<string> = new Set(['pause', 'continue', 'rollback'])
 
-const updateOf = (update: TreeReader | null): Fields => {
+const readUpdate = (update: TreeReader | null): Tree => {
   if (update === null) return {}
   const parallelism = update.text('parallelism')
-  // As in Docker. A file without this section has the default of Tutti, which goes back.
+  // // `pause` is Docker's default. A file without `update_config` gets Tutti's default, which is to roll back.
   const onFailure = update.text('failure_action') ?? 'pause'
   if (!FAILURE_ACTIONS.has(onFailure))
     update.refuse('failure_action', `must be pause, continue or rollback, got "${onFailure}"`)
@@ -102,7 +104,7 @@ const ATTRIBUTES: Readonly<Record<string, string>> = {
   'node.platform.arch': 'node.arch',
 }
 
-const placementOf = (placement: TreeReader | null): Fields => {
+const readPlacement = (placement: TreeReader | null): Tree => {
   if (placement === null) return {}
   const constraints = placement.texts('constraints').flatMap((text, at) => {
     const [, attribute = '', sign = '', value = ''] =
@@ -112,7 +114,7 @@ const placementOf = (placement: TreeReader | null): Fields => {
     const path = [...placement.path, 'constraints', at]
     if (attribute === 'node.role') placement.notes.warn(path, 'has no effect: all nodes of Tutti are equal')
     else
-      placement.notes.refuse(path, 'must be about node.labels.NAME, node.hostname, node.id or node.platform')
+      placement.notes.refuse(path, 'must refer to node.labels.NAME, node.hostname, node.id or node.platform')
     return []
   })
   const spread = placement.items('preferences').flatMap((item, at) => {

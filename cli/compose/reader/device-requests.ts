@@ -1,10 +1,14 @@
-/** `gpus`, reserved devices and CDI names of a service, as `DeviceRequests` of a Docker engine. Pure. */
+/**
+ * Translates a service's `gpus`, reserved devices and CDI device names into the Docker Engine's `DeviceRequests`. Pure.
+ */
 import { isTree, present, type Tree, TreeReader } from './values.ts'
 
-/** Docker's count for all devices. */
+/** The `Count` that means all devices in Docker's API. */
 const ALL = -1
 
-/** `nvidia.com/gpu=all`: a name of the Container Device Interface, where `devices` otherwise has a path. */
+/**
+ * Whether an item of `devices` is a Container Device Interface name, such as `nvidia.com/gpu=all`, rather than a path.
+ */
 export const isCdiName = (device: string): boolean => /^[\w.-]+\/[\w.-]+=[\w.:-]+$/.test(device)
 
 const readRequest = (request: TreeReader, implied: readonly string[]): Tree => {
@@ -19,7 +23,7 @@ const readRequest = (request: TreeReader, implied: readonly string[]): Tree => {
     Capabilities: [capabilities],
     Options: Object.keys(options).length > 0 ? options : null,
   })
-  if (count !== null && ids.length > 0) request.refuse('count', 'cannot go with device_ids')
+  if (count !== null && ids.length > 0) request.refuse('count', 'cannot be combined with device_ids')
   if (capabilities.length === 0) request.refuse('capabilities', 'is missing: name one, such as gpu')
   request.end()
   return fields
@@ -38,7 +42,7 @@ const readRequests = (
     return []
   })
 
-/** `reservations`: `deploy.resources.reservations`. Null: the service asks for none. */
+/** `reservations` is the section `deploy.resources.reservations`. Returns null if the service requests no devices. */
 export const deviceRequestsOf = (
   service: TreeReader,
   reservations: TreeReader | null,

@@ -1,7 +1,7 @@
-/** Fields of a compose file that only a Docker engine has, by Docker's own names. */
+/** Translates the Compose fields that only a Docker engine supports into options with Docker's `HostConfig` names. */
 import { isTree, TreeReader } from './values.ts'
 
-type Range = readonly [option: string, least: number, most: number]
+type Range = readonly [option: string, min: number, max: number]
 
 const NUMBERS: Readonly<Record<string, Range>> = {
   cpu_shares: ['CpuShares', 0, Number.MAX_SAFE_INTEGER],
@@ -12,7 +12,7 @@ const PERIODS: Readonly<Record<string, string>> = {
   cpu_rt_period: 'CpuRealtimePeriod',
   cpu_rt_runtime: 'CpuRealtimeRuntime',
 }
-const TEXTS: Readonly<Record<string, string>> = {
+const STRINGS: Readonly<Record<string, string>> = {
   cgroup: 'CgroupnsMode',
   cgroup_parent: 'CgroupParent',
   cpuset: 'CpusetCpus',
@@ -22,8 +22,8 @@ const FLAGS: Readonly<Record<string, string>> = { init: 'Init', oom_kill_disable
 
 export const dockerOptionsOf = (service: TreeReader): Readonly<Record<string, unknown>> => {
   const options: Record<string, unknown> = {}
-  for (const [name, [option, least, most]] of Object.entries(NUMBERS)) {
-    const value = service.whole(name, least, most)
+  for (const [name, [option, min, max]] of Object.entries(NUMBERS)) {
+    const value = service.whole(name, min, max)
     if (value !== null) options[option] = value
   }
   const read = (names: Readonly<Record<string, string>>, readValue: (name: string) => unknown): void => {
@@ -34,7 +34,7 @@ export const dockerOptionsOf = (service: TreeReader): Readonly<Record<string, un
   }
   read({ shm_size: 'ShmSize' }, name => service.bytes(name))
   read(PERIODS, name => service.microseconds(name))
-  read(TEXTS, name => service.text(name))
+  read(STRINGS, name => service.text(name))
   read(FLAGS, name => service.flag(name))
   const rules = service.texts('device_cgroup_rules')
   if (rules.length > 0) options.DeviceCgroupRules = rules
@@ -42,7 +42,7 @@ export const dockerOptionsOf = (service: TreeReader): Readonly<Record<string, un
   return { ...options, ...blockOptions(service.map('blkio_config')), ...logOptions(service.map('logging')) }
 }
 
-/** Tutti reads the logs back from the engine, which only some drivers allow. */
+/** Tutti reads logs back from the engine, which only these logging drivers support. */
 const READABLE_DRIVERS = ['json-file', 'local', 'journald']
 
 const logOptions = (logging: TreeReader | null): Readonly<Record<string, unknown>> => {
@@ -62,7 +62,7 @@ const DEVICE_LIMITS: Readonly<Record<string, string>> = {
   device_write_iops: 'BlkioDeviceWriteIOps',
 }
 
-/** Docker's range; 0 stands for none. */
+/** Docker's upper limit for block IO weights. 0 means unset. */
 const BLOCK_WEIGHT_MAX = 1000
 
 const blockOptions = (block: TreeReader | null): Readonly<Record<string, unknown>> => {

@@ -1,18 +1,21 @@
-/** Files of variables as Compose reads them: `.env` beside a compose file, and `env_file` of a service. */
+/** Parses dotenv files as Docker Compose does: the `.env` next to a Compose file, and a service's `env_file`. */
 import { interpolate, type Variables, valueIn } from './interpolate.ts'
 
 export type Found = Readonly<Record<string, string>>
 
-/** What stands before a statement: blank lines and comments. */
+/** Matches the blank lines and comments before a statement. */
 const PADDING = /(?:\s+|#.*)*/y
-/** `export` may stand before the name, and `:` in place of `=`. A name at the end of its line has no value. */
+/**
+ * Matches a name and its separator. `export` may precede the name, and `:` may replace `=`. A name without a separator
+ * has no value.
+ */
 const NAME = /(?:export[^\S\n]+)?([^=:\n]*)([=:]?)[^\S\n]*/y
-/** A value in quotes may go over several lines, and the next statement follows its end. */
+/** Matches a quoted value, which may span several lines. The next statement starts right after the closing quote. */
 const QUOTED = /"((?:\\.|[^\\"])*)"|'((?:\\.|[^\\'])*)'/sy
 const LINE = /.*/y
 const NOT_IN_NAME = /[^\p{L}\p{N}_.[\]-]/u
 
-/** Of the shell. `\$` becomes the sign that is not followed by a variable. */
+/** Shell escape sequences. `\$` becomes `$$`, which interpolation turns into a literal dollar sign. */
 const ESCAPES: Readonly<Record<string, string>> = {
   a: '\x07',
   b: '\b',
@@ -27,9 +30,10 @@ const ESCAPES: Readonly<Record<string, string>> = {
 }
 
 /**
- * `earlier` with the variables of this file, whose lines end with a line feed. A name without a value takes the one of `outside`, and is left out when that has none.
- * Values fill in `$NAME`, unless they are in single quotes: first from `outside`, then from what was found before. Throws an Error that
- * names the line.
+ * Returns `earlier` merged with the variables of this file. `text` must have LF line endings. A name without a value
+ * gets its value from `outside`, and is omitted if it is not set there. Values that are not single-quoted are
+ * interpolated: `$NAME` is looked up in `outside` first, then in the variables parsed so far. Throws an Error with the
+ * line number.
  */
 export const readDotEnv = (text: string, outside: Variables, earlier: Found = {}): Found => {
   const found = new Map(Object.entries(earlier))
@@ -47,15 +51,15 @@ export const readDotEnv = (text: string, outside: Variables, earlier: Found = {}
     at += match?.[0].length ?? 0
     return match
   }
-  const wrong = (message: string, place: number): Error =>
-    new Error(`line ${text.slice(0, place).split('\n').length} ${message}`)
+  const syntaxError = (message: string, offset: number): Error =>
+    new Error(`line ${text.slice(0, offset).split('\n').length} ${message}`)
   for (next(PADDING); at < text.length; next(PADDING)) {
     const start = at
     const [, written = '', sign] = next(NAME) ?? []
     const name = written.trimEnd()
-    if (name === '') throw wrong('has no name before the value', start)
+    if (name === '') throw syntaxError('has no name before the value', start)
     if (NOT_IN_NAME.test(name))
-      throw wrong(`is no NAME=VALUE: "${name}" has more than letters, digits, _, . and -`, start)
+      throw syntaxError(`is not NAME=VALUE: "${name}" may contain only letters, digits, _, . and -`, start)
     if (sign === '') {
       const value = valueIn(outside, name)
       if (value !== undefined) set(name, value)
@@ -63,7 +67,8 @@ export const readDotEnv = (text: string, outside: Variables, earlier: Found = {}
     }
     const quoted = next(QUOTED)
     const [, double, single] = quoted ?? []
-    if (quoted === null && /["']/.test(text.charAt(at))) throw wrong(`has an unclosed ${text[at]}`, start)
+    if (quoted === null && /["']/.test(text.charAt(at)))
+      throw syntaxError(`has an unclosed ${text[at]}`, start)
     if (single !== undefined) {
       set(name, single.replaceAll("\\'", "'"))
       continue
@@ -71,7 +76,7 @@ export const readDotEnv = (text: string, outside: Variables, earlier: Found = {}
     const plain =
       double === undefined ? (next(LINE)?.[0] ?? '').replace(/ #.*/, '').trimEnd() : unescaped(double)
     const filled = interpolate(plain, variables, () => {}, inserted)
-    if (!filled.ok) throw wrong(filled.message, start)
+    if (!filled.ok) throw syntaxError(filled.message, start)
     set(name, filled.value)
   }
   return Object.fromEntries(found)

@@ -1,9 +1,12 @@
-/** Files of variables as `docker run --env-file` reads them, and Compose with `format: raw`: each value as it stands in its line. */
+/**
+ * Parses env files as `docker run --env-file` and Compose's `format: raw` do: values are literal, without quoting or
+ * interpolation.
+ */
 import { type Variables, valueIn } from './interpolate.ts'
 
 /**
- * A name without `=` takes the value of `outside`, and is left out when that has none. Docker refuses `export` before a name and blanks
- * behind it; here both are passed over. Throws an Error that names the line.
+ * A name without `=` gets its value from `outside`, and is omitted if it is not set there. Docker rejects `export`
+ * before a name and whitespace after it; this parser ignores both. Throws an Error with the line number.
  */
 export const readEnvFile = (text: string, outside: Variables): Readonly<Record<string, string>> =>
   Object.fromEntries(
@@ -14,7 +17,7 @@ export const readEnvFile = (text: string, outside: Variables): Readonly<Record<s
       const name = (sign < 0 ? pair : pair.slice(0, sign)).replace(/^export\s+(?=\S)/, '').trimEnd()
       if (name === '' || /\s/.test(name))
         throw new Error(
-          `line ${at + 1} is no NAME=VALUE: ${name === '' ? 'it has no name' : `"${name}" has a space`}`,
+          `line ${at + 1} is not NAME=VALUE: ${name === '' ? 'it has no name' : `"${name}" has a space`}`,
         )
       const value = sign >= 0 ? pair.slice(sign + 1) : valueIn(outside, name)
       return value === undefined ? [] : [[name, value]]

@@ -1,4 +1,7 @@
-/** A project that runs Traefik or Caddy itself may use every label of that proxy, including the protections that Tutti's proxy lacks. */
+/**
+ * Detects projects that run their own Traefik or Caddy. Such a project may use every label of that reverse proxy,
+ * including access controls that Tutti's built-in proxy does not implement.
+ */
 import { type Labels, reviewSiteLabels } from '../../../scheduler/index.ts'
 
 type Workload = {
@@ -8,7 +11,10 @@ type Workload = {
 
 const PROXY_IMAGE = /(?:^|\/)(?:traefik|caddy-docker-proxy)(?:$|[:@])/
 
-/** Marks only the workloads that some cluster would reject, so that all others stay as they are. Tutti's proxy denies their protected routes. */
+/**
+ * Adds the label `tutti.sites.proxy=external`, but only to workloads whose proxy labels a cluster could reject, so that
+ * all others are unchanged. Tutti's proxy denies requests to the protected routes of labelled workloads.
+ */
 export const withExternalProxy = <Fields extends object>(workloads: readonly Fields[]): readonly Fields[] => {
   const all = workloads as readonly (Fields & Workload)[]
   if (!all.some(({ pod }) => pod.containers.some(({ image }) => PROXY_IMAGE.test(image ?? ''))))

@@ -1,17 +1,23 @@
-/** `healthcheck` of a service: a check of its own, or labels that ask for the HEALTHCHECK of its image. Pure. */
+/**
+ * Translates a service's `healthcheck` into a health check, or into labels that enable the HEALTHCHECK of its image.
+ * Pure.
+ */
 import { shown } from '../../../node/api/manifests/quantities.ts'
 import { present, type Tree, type TreeReader } from './values.ts'
 
 const LABEL = 'tutti.healthcheck'
 
 type Health = {
-  /** As in a workload file. Null: the file has no test. */
+  /** The check in workload file format. Null if the Compose file specifies no test. */
   readonly check: Tree | null
-  /** Of the workload, so that they replace no pod. */
+  /** Workload labels. They are not on the pod template, so changing them replaces no pod. */
   readonly labels: Tree
 }
 
-/** Docker only reports a failed check; its defaults are longer than those of a workload file. `isAwaited`: by `service_healthy`. */
+/**
+ * Follows Docker: a failed check is only reported, and the default intervals are longer than in a workload file.
+ * `isAwaited`: another service depends on this one with `service_healthy`.
+ */
 export const healthOf = (service: TreeReader, isAwaited: boolean): Health => {
   const required = isAwaited ? { [`${LABEL}.required`]: 'true' } : {}
   const section = service.map('healthcheck')

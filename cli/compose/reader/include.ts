@@ -1,23 +1,26 @@
-/** Which files a compose file includes, where their relative paths begin, and which variables they have (Compose Specification, include). */
+/**
+ * Parses `include` (Compose Specification): the included files, the base folder of their relative paths, and their
+ * variables.
+ */
 import { dirname, resolve } from 'node:path'
 import { type Found, readDotEnv } from './dot-env.ts'
 import type { Variables } from './interpolate.ts'
 import { isTree, type Notes, TreeReader } from './values.ts'
 
 export type Scope = {
-  /** Relative paths begin here. */
+  /** The folder against which relative paths are resolved. */
   readonly directory: string
   readonly variables: Variables
 }
 
 export type Included = {
-  /** Later ones take precedence. */
+  /** Later files take precedence. */
   readonly files: readonly string[]
   readonly scope: Scope
 }
 
 type Texts = {
-  /** Null: there is no such file. */
+  /** Returns a file's content, or null if it does not exist. */
   text(file: string): string | null
 }
 
@@ -39,10 +42,10 @@ export const includesOf = (
       notes.refuse(['include', at], 'must be the path of a compose file')
       return []
     }
-    const own = directory === null ? dirname(first) : resolve(scope.directory, directory)
+    const base = directory === null ? dirname(first) : resolve(scope.directory, directory)
     const isNamed = envFiles.length > 0
     let found: Found = {}
-    for (const file of isNamed ? envFiles : [resolve(own, '.env')]) {
+    for (const file of isNamed ? envFiles : [resolve(base, '.env')]) {
       const text = texts.text(file)
       if (text === null && isNamed) reader.refuse('env_file', `names ${file}, and there is no such file`)
       try {
@@ -51,7 +54,7 @@ export const includesOf = (
         reader.refuse('env_file', `is ${file}, of which ${(thrown as Error).message}`)
       }
     }
-    // The variables of the project take precedence.
-    return [{ files, scope: { directory: own, variables: { ...found, ...scope.variables } } }]
+    // // The including project's variables take precedence over the env files.
+    return [{ files, scope: { directory: base, variables: { ...found, ...scope.variables } } }]
   })
 }

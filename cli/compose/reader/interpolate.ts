@@ -1,4 +1,7 @@
-/** Fills in variables in the texts of a compose file: `$NAME`, `${NAME:-default}` and their kin (Compose Specification, interpolation). */
+/**
+ * Variable interpolation for Compose files: `$NAME`, `${NAME:-default}` and the related forms (Compose Specification,
+ * interpolation).
+ */
 import type { Parsed } from '../../../node/api/manifests/quantities.ts'
 
 export type Variables = Readonly<Record<string, string | undefined>>
@@ -10,12 +13,15 @@ const NESTED_MAX = 20
 export const valueIn = (variables: Variables, name: string): string | undefined =>
   Object.hasOwn(variables, name) ? variables[name] : undefined
 
-class Wrong extends Error {}
+class InterpolationError extends Error {}
 
-/** What variables insert into the texts of one project or `.env` file. Each line of the latter could double the last. */
+/**
+ * Limits the total text that variables insert into one project or `.env` file. Each line of a `.env` file could
+ * otherwise double the previous one.
+ */
 export const INSERTED_LENGTH_MAX = 16 * 1024 * 1024
 
-/** The characters that variables have inserted so far. */
+/** Counts the characters that variables have inserted so far. */
 type Inserted = { length: number }
 
 type Context = {
@@ -25,8 +31,9 @@ type Context = {
 }
 
 /**
- * A `$` that begins neither a variable nor `${` stays as it is, as in `$(date)` and `$1`. `onMissing` is told of each variable that is
- * neither set nor has a default: it counts as empty. Texts that are read together share `inserted`.
+ * A `$` that starts neither a variable name nor `${` is literal, as in `$(date)` and `$1`. `onMissing` is called for
+ * each variable that is unset and has no default; such a variable expands to an empty string. Strings of one project or
+ * file share the `inserted` counter.
  */
 export const interpolate = (
   text: string,
@@ -36,40 +43,42 @@ export const interpolate = (
 ): Parsed<string> => {
   if (!text.includes('$')) return { ok: true, value: text }
   try {
-    return { ok: true, value: fill(text, { variables, onMissing, inserted }, 0) }
+    return { ok: true, value: expand(text, { variables, onMissing, inserted }, 0) }
   } catch (thrown) {
-    if (thrown instanceof Wrong) return { ok: false, message: thrown.message }
+    if (thrown instanceof InterpolationError) return { ok: false, message: thrown.message }
     throw thrown
   }
 }
 
-const fill = (text: string, context: Context, depth: number): string => {
-  if (depth > NESTED_MAX) throw new Wrong(`nests variables deeper than ${NESTED_MAX} levels`)
+const expand = (text: string, context: Context, depth: number): string => {
+  if (depth > NESTED_MAX) throw new InterpolationError(`nests variables deeper than ${NESTED_MAX} levels`)
   const { variables, onMissing, inserted } = context
   const readValue = (name: string): string => {
     const value = valueIn(variables, name)
     if (value === undefined) onMissing(name)
     inserted.length += value?.length ?? 0
     if (inserted.length > INSERTED_LENGTH_MAX)
-      throw new Wrong(
+      throw new InterpolationError(
         `has $${name}, with which variables expand to more than ${INSERTED_LENGTH_MAX} characters`,
       )
     return value ?? ''
   }
-  const valueOfBraces = (inner: string): string => {
+  const expandBraces = (inner: string): string => {
     const name = NAME.exec(inner)?.[0] ?? ''
     const operator = OPERATOR.exec(inner.slice(name.length))?.[0] ?? ''
     const argument = inner.slice(name.length + operator.length)
     if (name === '' || (operator === '' && argument !== ''))
-      throw new Wrong(`has \${${inner}}, which is no form of a variable: write $$ for the sign itself`)
+      throw new InterpolationError(
+        `has \${${inner}}, which is not a valid variable reference: write $$ for a literal $`,
+      )
     if (operator === '') return readValue(name)
     const value = valueIn(variables, name)
     const isSet = value !== undefined && (value !== '' || !operator.startsWith(':'))
-    const other = () => fill(argument, context, depth + 1)
+    const other = () => expand(argument, context, depth + 1)
     if (operator.endsWith('+')) return isSet ? other() : ''
     if (isSet) return readValue(name)
     if (operator.endsWith('-')) return other()
-    throw new Wrong(`needs the variable ${name}${argument === '' ? '' : `: ${other()}`}`)
+    throw new InterpolationError(`needs the variable ${name}${argument === '' ? '' : `: ${other()}`}`)
   }
   let unclosed: ReadonlySet<number> | null = null
   let result = ''
@@ -80,19 +89,22 @@ const fill = (text: string, context: Context, depth: number): string => {
     if (rest.startsWith('{')) {
       unclosed ??= findUnclosedBraces(text)
       const end = unclosed.has(text.length - rest.length) ? lastBraceOfLine(rest) : closingBrace(rest)
-      result += valueOfBraces(rest.slice(1, end))
+      result += expandBraces(rest.slice(1, end))
       rest = rest.slice(end + 1)
       continue
     }
     const name = NAME.exec(rest)?.[0]
     result += name === undefined ? '$' : readValue(name)
-    // `$$` is the sign itself, also before a name.
+    // // `$$` is a literal dollar sign, even before a name.
     rest = rest.slice(name?.length ?? (rest.startsWith('$') ? 1 : 0))
   }
   return result + rest
 }
 
-/** Their offsets, in one pass: a search from each of them to the end of the text would take quadratic time. */
+/**
+ * Returns the offsets of all unmatched opening braces in one pass. Searching forward from each brace would take
+ * quadratic time.
+ */
 const findUnclosedBraces = (text: string): ReadonlySet<number> => {
   const open: number[] = []
   for (let at = 0; at < text.length; at++) {
@@ -102,7 +114,7 @@ const findUnclosedBraces = (text: string): ReadonlySet<number> => {
   return new Set(open)
 }
 
-/** `text` begins with an opening brace that is closed. Braces inside come in pairs. */
+/** Returns the offset of the matching closing brace. `text` must start with an opening brace that has one. */
 const closingBrace = (text: string): number => {
   let at = 0
   for (let depth = 1; depth > 0; ) {
@@ -113,9 +125,9 @@ const closingBrace = (text: string): number => {
   return at
 }
 
-/** Where a closing brace is missing, the last one of the line ends the variable. */
+/** Fallback for unbalanced braces: the last closing brace on the line terminates the variable. */
 const lastBraceOfLine = (text: string): number => {
   const last = text.split('\n', 1)[0]?.lastIndexOf('}') ?? -1
   if (last > 0) return last
-  throw new Wrong(`has $${text.slice(0, 20)} without a closing brace`)
+  throw new InterpolationError(`has $${text.slice(0, 20)} without a closing brace`)
 }

@@ -1,8 +1,8 @@
-/** How one compose file changes another, and a service the one that it extends (Compose Specification, merge). */
+/** The merge rules for override files and for `extends` (Compose Specification, merge). */
 import { DROPS } from '../../yaml/plain.ts'
 import { isTree, pairsOf, type Tree } from './values.ts'
 
-/** Fields that may be a list of pairs or a map. */
+/** Fields that may be either a list of `KEY=VALUE` strings or a map, with the separator of their list form. */
 const PAIRS: Readonly<Record<string, RegExp>> = {
   environment: /=/,
   labels: /=/,
@@ -10,12 +10,12 @@ const PAIRS: Readonly<Record<string, RegExp>> = {
   sysctls: /=/,
   extra_hosts: /[=:]/,
 }
-/** A list or a text that is replaced as a whole. */
+/** Fields whose value is replaced as a whole rather than merged. */
 const REPLACED = new Set(['command', 'entrypoint', 'test'])
-/** Lists of names that may also be maps with settings. */
+/** Fields that may be either a list of names or a map from names to settings. */
 const NAMED = new Set(['depends_on', 'networks'])
 
-/** One form for fields that have several, as far as merging needs it. */
+/** Normalizes fields that have several syntaxes to one syntax, as far as merging requires. */
 export const canonical = (service: Tree): Tree =>
   Object.fromEntries(Object.entries(service).map(([name, value]) => [name, canonicalValue(name, value)]))
 
@@ -39,7 +39,10 @@ const canonicalBuild = (value: unknown): unknown => {
   return { ...value, ...Object.fromEntries(lists) }
 }
 
-/** What makes two items of a list the same one: where a volume is mounted, or where a config is put. */
+/**
+ * Returns the merge key of a list item: the mount target for volumes, configs and secrets, and otherwise the whole
+ * item.
+ */
 const keyOf = (list: string, item: unknown): string => {
   if (list === 'volumes') {
     if (isTree(item)) return String(item.target)
@@ -51,11 +54,11 @@ const keyOf = (list: string, item: unknown): string => {
   return JSON.stringify(item)
 }
 
-/** Without the fields that `over` drops. */
+/** Returns `base` without the fields that `over` discards with the tags `!reset` or `!override`. */
 export const keptOf = (base: Tree, over: Tree): Tree =>
   Object.fromEntries(Object.entries(base).filter(([name]) => !Object.hasOwn(over, `${DROPS}${name}`)))
 
-/** After all merging: without the names that say what to drop. */
+/** Removes the marker keys of `!reset` and `!override`. Called after all merging. */
 export const finished = (value: unknown): unknown => {
   if (Array.isArray(value)) return value.map(finished)
   if (!isTree(value)) return value
@@ -63,7 +66,7 @@ export const finished = (value: unknown): unknown => {
   return Object.fromEntries(fields.map(([name, inner]) => [name, finished(inner)]))
 }
 
-/** `over` takes precedence. */
+/** Deep merge in which `over` takes precedence. */
 export const mergeTrees = (given: Tree, over: Tree): Tree => {
   const base = keptOf(given, over)
   const merged: Record<string, unknown> = { ...base }

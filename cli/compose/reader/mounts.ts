@@ -1,4 +1,4 @@
-/** Volumes, configs and secrets of a service as mounts of a workload file. */
+/** Translates a service's volumes, tmpfs, configs and secrets into mounts in workload file format. */
 
 import {
   CONTENT_KEY,
@@ -11,9 +11,8 @@ import { ENGINE_SOCKET, hostPathFor } from '../../../node/api/manifests/engine-s
 import { parseTmpfsOptions, tmpfsOptionsOf } from '../../../node/api/manifests/tmpfs-options.ts'
 import { type Tree, TreeReader } from './values.ts'
 
-/** The top-level sections, by the names in them. */
+/** The top-level sections of the Compose file. Each maps a key in the file to the object's name in the cluster. */
 export type Named = {
-  /** The volume's own name; null: it has none, and a name that is missing is refused. */
   readonly volumes: ReadonlyMap<string, string>
   readonly configs: ReadonlyMap<string, string>
   readonly secrets: ReadonlyMap<string, string>
@@ -22,14 +21,14 @@ export type Named = {
 type Mount = Readonly<Record<string, unknown>> & { readonly path: string; readonly hostPath?: string }
 
 export const mountsOf = (service: TreeReader, name: string, named: Named): readonly Mount[] => {
-  const mounts = mountsIn(service, name, named)
+  const mounts = listMounts(service, name, named)
   if ((service.value('deploy') as Tree | null)?.mode === 'global') return mounts
   return mounts.map(mount =>
     mount.hostPath === undefined ? mount : { ...mount, hostPath: hostPathFor(mount.hostPath) },
   )
 }
 
-const mountsIn = (service: TreeReader, name: string, named: Named): readonly Mount[] => [
+const listMounts = (service: TreeReader, name: string, named: Named): readonly Mount[] => [
   ...service.items('volumes').flatMap((item, at) => {
     const reader = new TreeReader(
       typeof item === 'string' ? {} : item,
@@ -38,14 +37,17 @@ const mountsIn = (service: TreeReader, name: string, named: Named): readonly Mou
     )
     return typeof item === 'string' ? shortMount(item, name, named, reader) : longMount(name, named, reader)
   }),
-  ...service.texts('tmpfs').map(tmpfsOf),
+  ...service.texts('tmpfs').map(parseTmpfs),
   ...(service.flag('use_api_socket') === true ? [{ path: ENGINE_SOCKET, hostPath: ENGINE_SOCKET }] : []),
-  ...filesOf(service, 'configs', named.configs),
-  ...filesOf(service, 'secrets', named.secrets),
+  ...readFileMounts(service, 'configs', named.configs),
+  ...readFileMounts(service, 'secrets', named.secrets),
 ]
 
-/** Docker names a volume without a name by chance. Here it is found again by its place, and each pod has its own. */
-const unnamed = (service: string, path: string): Mount => ({
+/**
+ * An anonymous volume. Docker gives it a random name; here the name is derived from the mount path, and each replica
+ * has its own volume.
+ */
+const anonymous = (service: string, path: string): Mount => ({
   path,
   volume: `${service}.${emptyDirName(path)}`,
   perSlot: true,
@@ -58,7 +60,7 @@ const shortMount = (text: string, service: string, named: Named, reader: TreeRea
     return []
   }
   const mount = parsed.value
-  if (mount.emptyDir !== undefined) return [unnamed(service, mount.path)]
+  if (mount.emptyDir !== undefined) return [anonymous(service, mount.path)]
   return mount.volume === undefined ? [mount] : withVolume(mount, mount.volume, named, reader)
 }
 
@@ -68,9 +70,9 @@ const withVolume = (
   { volumes }: Named,
   { notes, path }: TreeReader,
 ): readonly Mount[] => {
-  const own = volumes.get(volume)
-  if (own !== undefined) return [{ ...mount, volume: own }]
-  notes.refuse(path, `names the volume ${volume}, which is missing below volumes`)
+  const name = volumes.get(volume)
+  if (name !== undefined) return [{ ...mount, volume: name }]
+  notes.refuse(path, `names the volume ${volume}, which is not declared under volumes`)
   return []
 }
 
@@ -82,7 +84,7 @@ const longMount = (service: string, named: Named, reader: TreeReader): readonly 
   const bind = reader.map('bind')
   const volume = reader.map('volume')
   const tmpfs = reader.map('tmpfs')
-  const makesPath = bind?.flag('create_host_path') !== false
+  const createsPath = bind?.flag('create_host_path') !== false
   const propagation = propagationOf(bind?.text('propagation') ?? '')
   const subPath = volume?.text('subpath') ?? null
   const size = tmpfs?.bytes('size') ?? null
@@ -92,7 +94,7 @@ const longMount = (service: string, named: Named, reader: TreeReader): readonly 
   if (volume?.flag('nocopy') === true)
     volume.warn('nocopy', 'has no effect: a new volume has the files of the image')
   volume?.value('labels')
-  const options = tmpfs === null ? [] : tmpfsModeOf(tmpfs)
+  const options = tmpfs === null ? [] : readTmpfsMode(tmpfs)
   reader.text('consistency')
   for (const each of [bind, volume, tmpfs, reader]) each?.end()
   if (target === null) {
@@ -111,7 +113,7 @@ const longMount = (service: string, named: Named, reader: TreeReader): readonly 
           {
             ...mount,
             hostPath: source,
-            ...(makesPath ? { create: 'directory' } : {}),
+            ...(createsPath ? { create: 'directory' } : {}),
             ...(propagation.ok ? propagation.value : {}),
           },
         ]
@@ -121,7 +123,7 @@ const longMount = (service: string, named: Named, reader: TreeReader): readonly 
       return [{ ...mount, emptyDir: emptyDirName(target), memory: size ?? 0, ...tmpfsOptionsOf(options) }]
     case 'volume':
       return source === null
-        ? [{ ...unnamed(service, target), ...mount }]
+        ? [{ ...anonymous(service, target), ...mount }]
         : withVolume(mount, source, named, reader)
     default:
       reader.refuse('type', `must be volume, bind or tmpfs, got ${type === null ? 'nothing' : `"${type}"`}`)
@@ -129,8 +131,11 @@ const longMount = (service: string, named: Named, reader: TreeReader): readonly 
   }
 }
 
-/** YAML reads `0700` and `0o700` as octal, and `448` as decimal. `1777` is what Compose's documentation shows for the default. */
-const tmpfsModeOf = (tmpfs: TreeReader): readonly string[] => {
+/**
+ * Parses a tmpfs `mode`. YAML reads `0700` and `0o700` as octal, and `448` as decimal. `1777` is treated as the
+ * default, because Compose's documentation writes the default that way.
+ */
+const readTmpfsMode = (tmpfs: TreeReader): readonly string[] => {
   const text = tmpfs.text('mode')
   if (text === null || text === '1777') return []
   const mode = Number(text.replace(/^0(?=\d)/, '0o'))
@@ -139,15 +144,15 @@ const tmpfsModeOf = (tmpfs: TreeReader): readonly string[] => {
   return []
 }
 
-/** `/run`, `/tmp:size=64m,mode=1777`. */
-const tmpfsOf = (text: string): Mount => {
+/** Parses an item of `tmpfs`, such as `/run` or `/tmp:size=64m,mode=1777`. */
+const parseTmpfs = (text: string): Mount => {
   const [path = '', options = ''] = text.split(':')
   const size = /(?:^|,)size=(\w+)/.exec(options)?.[1]
   const { restrictions, access } = parseTmpfsOptions(options)
   return { path, emptyDir: emptyDirName(path), memory: size ?? 0, ...restrictions, ...access }
 }
 
-const filesOf = (
+const readFileMounts = (
   service: TreeReader,
   section: 'configs' | 'secrets',
   known: ReadonlyMap<string, string>,
@@ -163,7 +168,7 @@ const filesOf = (
     reader.end()
     const config = known.get(source)
     if (config === undefined) {
-      service.notes.refuse(path, `names ${source || 'nothing'}, which is missing below ${section}`)
+      service.notes.refuse(path, `names ${source || 'nothing'}, which is not declared under ${section}`)
       return []
     }
     const file = target.startsWith('/') ? target : `${section === 'secrets' ? '/run/secrets' : ''}/${target}`
@@ -172,7 +177,7 @@ const filesOf = (
         path: file,
         config,
         subPath: CONTENT_KEY,
-        // Compose mounts the file itself, which every user of the container may read.
+        // // World-readable by default, like the host file that Docker Compose would bind-mount.
         mode: mode === null ? '0444' : mode,
         ...(uid === null && gid === null ? {} : { user: `${uid ?? 0}:${gid ?? 0}` }),
       },

@@ -1,16 +1,19 @@
-/** The networks of a project, and the names of each service in them. Pure. */
+/** Parses the networks of a Compose project, and each service's DNS aliases in them. Pure. */
 import { classifyNetworkOptions } from '../../../node/api/manifests/network-options.ts'
 import { NAMELESS_NETWORK, type PodNetwork } from '../../../scheduler/index.ts'
 import { isTree, type Tree, type TreeReader } from './values.ts'
 
 const DEFAULT = 'default'
-/** Names that mean something else in the cluster or in Docker's API, or that no network may have there. */
+/**
+ * Network names that are reserved by the cluster or by Docker's API, or are invalid there. They get the prefix
+ * `network.`.
+ */
 const RESERVED = new RegExp(`^(?:${NAMELESS_NETWORK}|host|none|ingress|docker_gwbridge)$|^[._-]`)
 
 export type ProjectNetworks = {
-  /** By their keys in the file. Two keys with one `name` are one network. */
+  /** The networks by their keys in the file. Two keys with the same `name` refer to one network. */
   readonly declared: ReadonlyMap<string, Omit<PodNetwork, 'aliases'>>
-  /** The services use several networks, or an internal one. */
+  /** Whether the services must be isolated: they use several networks, or an internal network. */
   readonly isSeparated: boolean
 }
 
@@ -21,7 +24,7 @@ const keysOf = (networks: unknown): readonly string[] => {
   return keys.length === 0 ? [DEFAULT] : keys
 }
 
-/** `services`: those that run. */
+/** `services` are the services in active profiles. */
 export const readNetworks = (
   readers: readonly (readonly [string, TreeReader])[],
   services: readonly unknown[],
@@ -54,13 +57,16 @@ export const readNetworks = (
 }
 
 export type ServiceNetworks = {
-  /** For the pod template: one network with all aliases. Earlier versions stored that, and another form would replace the pods. */
+  /**
+   * The networks for the pod template: a single network with all aliases. Earlier Tutti versions stored this form, and
+   * changing it would replace the pods.
+   */
   readonly merged: readonly PodNetwork[]
-  /** For the workload, where they take precedence. */
+  /** The real networks, for the workload's `networks` field, which takes precedence over the pod template. */
   readonly separate: readonly PodNetwork[]
 }
 
-/** `linked`: what other services call this one by `links`. */
+/** `linked`: the aliases that other services give this service through `links`. */
 export const networksOf = (
   service: TreeReader,
   { declared }: ProjectNetworks,

@@ -1,8 +1,11 @@
-/** Where a field of a workload file comes from in a compose file, for errors. */
+/** Maps the fields of a workload file back to the Compose fields that they came from, for error messages. */
 type Path = readonly (string | number)[]
 
-/** By the beginning of the path in a workload; the longest first. Null: the rest stays. */
-const PLACES: readonly (readonly [string, string])[] = [
+/**
+ * Pairs of a workload path prefix and its Compose replacement, longest prefix first. An empty replacement only removes
+ * the prefix.
+ */
+const PREFIXES: readonly (readonly [string, string])[] = [
   ['pod.containers.0.health.exec', 'healthcheck.test'],
   ['pod.containers.0.health.startPeriod', 'healthcheck.start_period'],
   ['pod.containers.0.health.threshold', 'healthcheck.retries'],
@@ -37,8 +40,8 @@ const PLACES: readonly (readonly [string, string])[] = [
 
 export const placeInCompose = (path: Path): Path => {
   const text = path.join('.')
-  const found = PLACES.find(([place]) => text === place || text.startsWith(`${place}.`))
+  const found = PREFIXES.find(([prefix]) => text === prefix || text.startsWith(`${prefix}.`))
   if (found === undefined) return path
-  const [place, name] = found
-  return [...(name === '' ? [] : name.split('.')), ...path.slice(place.split('.').length)]
+  const [prefix, name] = found
+  return [...(name === '' ? [] : name.split('.')), ...path.slice(prefix.split('.').length)]
 }

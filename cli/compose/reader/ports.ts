@@ -1,4 +1,6 @@
-/** Ports of a compose file, in both of their forms and with ranges, as those of a workload file. */
+/**
+ * Translates Compose `ports` (short syntax, long syntax and ranges) and `expose` into ports in workload file format.
+ */
 import { parsePort } from '../../../node/api/manifests/quantities.ts'
 import { isTree, type Path, TreeReader } from './values.ts'
 
@@ -41,9 +43,10 @@ const shortPort = (text: string, path: Path, { notes }: TreeReader): readonly Po
   if (from === '' || (outer && first === undefined) || length < 1 || length > PORTS_MAX)
     return refuse(`must be a port or a range of at most ${PORTS_MAX}, such as "3000-3005:3000-3005"`)
   if (!isPool && first !== undefined && Number(last) - Number(first) + 1 !== length)
-    return refuse('must have as many ports of the host as of the container')
-  // Any port of a range: the node's own range serves as well.
-  if (isPool) notes.warn(path, `takes any free port of the node, not one from ${first} to ${last}`)
+    return refuse('must have as many host ports as container ports')
+  // // A host range for one container port means any free port in that range. The node allocates from its own range
+  // instead.
+  if (isPool) notes.warn(path, `uses any free port of the node, not one from ${first} to ${last}`)
   return Array.from({ length }, (_, at) => {
     const host = first === undefined || isPool ? '' : `${Number(first) + at}`
     const parts = [
@@ -75,7 +78,8 @@ const longPort = (tree: unknown, path: Path, { notes }: TreeReader): readonly Po
   const published = port.text('published') ?? ''
   const address = port.text('host_ip')
   const protocol = port.text('protocol') ?? 'tcp'
-  // A port is open on every node in both modes; the others say something for people.
+  // // Accepted and ignored: a port is published on every node in both modes, and the other two fields are only
+  // descriptive.
   for (const name of ['mode', 'name', 'app_protocol']) port.text(name)
   port.end()
   if (target === null) {

@@ -1,4 +1,7 @@
-/** What a compose file asks for: one workload for each service, and the volumes, configs and secrets that they use. Pure. */
+/**
+ * Translates a merged Compose tree into one workload per service, plus the configs, secrets and builds that they use.
+ * Pure.
+ */
 
 import { nearest } from '../../../node/api/manifests/nearest.ts'
 import type { ImageBuild } from '../../images/build.ts'
@@ -13,27 +16,27 @@ import { joinSharedPods } from './shared-pods.ts'
 import { isTree, type Notes, present, type Tree, TreeReader } from './values.ts'
 
 export type ProjectConfig = {
-  /** In the namespace of the project. */
+  /** The name within the project's namespace. */
   readonly name: string
   readonly isSecret: boolean
-  /** `variable`: it is not set. */
+  /** A `variable` source remains only if that variable is not set. */
   readonly source: SecretSource
 }
 
 export type Project = {
   readonly name: string
-  /** In the form of a workload file, in the order of the file. */
+  /** In workload file format, in the order of the Compose file. */
   readonly workloads: readonly FormWorkload[]
   readonly configs: readonly ProjectConfig[]
-  /** By workload: what their images are built from. */
+  /** The image builds, by workload name. */
   readonly builds: ReadonlyMap<string, ImageBuild>
-  /** Services that another profile would start. */
-  readonly left: readonly string[]
+  /** The services that are skipped because none of their profiles is active. */
+  readonly inactive: readonly string[]
 }
 
 const SECTIONS = ['services', 'volumes', 'networks', 'configs', 'secrets', 'name', 'version', 'include']
 
-/** Compose makes the same of the name of a folder. */
+/** Normalizes a folder name into a project name, as Docker Compose does. */
 export const projectNameOf = (text: string): string =>
   text
     .toLowerCase()
@@ -53,20 +56,22 @@ export const projectOf = (
     notes.refuse([section], section === 'models' ? 'is not supported' : `is not a known section${hint}`)
   }
   const all = Object.entries(isTree(tree.services) ? tree.services : {})
-  const isOn = ([, service]: readonly [string, unknown]): boolean => {
-    const wanted = isTree(service) && Array.isArray(service.profiles) ? service.profiles : []
-    return wanted.length === 0 || profiles.includes('*') || wanted.some(profile => profiles.includes(profile))
+  const isActive = ([, service]: readonly [string, unknown]): boolean => {
+    const required = isTree(service) && Array.isArray(service.profiles) ? service.profiles : []
+    return (
+      required.length === 0 || profiles.includes('*') || required.some(profile => profiles.includes(profile))
+    )
   }
-  const active = all.filter(isOn)
-  const configs = [...configsOf(tree, 'configs', notes), ...configsOf(tree, 'secrets', notes)]
+  const active = all.filter(isActive)
+  const configs = [...readConfigs(tree, 'configs', notes), ...readConfigs(tree, 'secrets', notes)]
   checkNames(configs, notes)
   const named: Named = {
-    volumes: volumesOf(tree, notes),
+    volumes: readVolumes(tree, notes),
     configs: namesIn(configs, 'configs'),
     secrets: namesIn(configs, 'secrets'),
   }
   const networks = readNetworks(
-    readersOf(tree, 'networks', notes),
+    readSection(tree, 'networks', notes),
     active.map(([, service]) => service),
   )
   const services = new Set(active.map(([service]) => service))
@@ -84,7 +89,7 @@ export const projectOf = (
     project: name,
     named,
     services,
-    aliases: linkedNames(active, notes),
+    aliases: findLinkAliases(active, notes),
     networks,
     awaitedHealthy,
   }
@@ -101,11 +106,11 @@ export const projectOf = (
     name,
     workloads: withExternalProxy(workloads),
     builds: new Map(builds),
-    // As with compose, what no service uses is not made.
+    // // As in Docker Compose, configs and secrets that no service uses are not created.
     configs: configs.flatMap(({ config }) =>
       config !== null && mounted.has(JSON.stringify(config.name)) ? [config] : [],
     ),
-    left: all.filter(entry => !isOn(entry)).map(([service]) => service),
+    inactive: all.filter(entry => !isActive(entry)).map(([service]) => service),
   }
 }
 
@@ -118,8 +123,11 @@ const findAwaitedHealthy = (services: Iterable<Tree>): ReadonlySet<string> =>
       ),
   )
 
-/** `db:database` lets the service find db as database. Here all services of the project do. */
-const linkedNames = (
+/**
+ * Collects the aliases from `links`. In Docker, `db:database` lets only the linking service resolve db as database;
+ * here all services of the project can.
+ */
+const findLinkAliases = (
   services: readonly (readonly [string, unknown])[],
   notes: Notes,
 ): ReadonlyMap<string, readonly string[]> => {
@@ -134,19 +142,19 @@ const linkedNames = (
   return aliases
 }
 
-type Found = {
+type Declared = {
   readonly section: 'configs' | 'secrets'
-  /** In the file. */
+  /** The key in the Compose file. */
   readonly key: string
   readonly name: string
-  /** Null: it exists already. */
+  /** Null if the config is external (it already exists in the cluster) or invalid. */
   readonly config: ProjectConfig | null
 }
 
-/** Both are configs of the cluster. */
-const checkNames = (found: readonly Found[], notes: Notes): void => {
-  const names = new Map<string, Found>()
-  for (const each of found) {
+/** Rejects duplicate names. Configs and secrets share one name space in the cluster. */
+const checkNames = (declared: readonly Declared[], notes: Notes): void => {
+  const names = new Map<string, Declared>()
+  for (const each of declared) {
     const other = names.get(each.name)
     if (other !== undefined && (other.config !== null || each.config !== null))
       notes.refuse(
@@ -157,10 +165,14 @@ const checkNames = (found: readonly Found[], notes: Notes): void => {
   }
 }
 
-const namesIn = (found: readonly Found[], section: Found['section']): ReadonlyMap<string, string> =>
-  new Map(found.filter(each => each.section === section).map(({ key, name }) => [key, name]))
+const namesIn = (declared: readonly Declared[], section: Declared['section']): ReadonlyMap<string, string> =>
+  new Map(declared.filter(each => each.section === section).map(({ key, name }) => [key, name]))
 
-const readersOf = (tree: Tree, section: string, notes: Notes): readonly (readonly [string, TreeReader])[] => {
+const readSection = (
+  tree: Tree,
+  section: string,
+  notes: Notes,
+): readonly (readonly [string, TreeReader])[] => {
   const items = tree[section]
   if (items === undefined || items === null) return []
   if (!isTree(items)) {
@@ -175,12 +187,12 @@ const readersOf = (tree: Tree, section: string, notes: Notes): readonly (readonl
 
 const isExternal = (reader: TreeReader): boolean => {
   const value = reader.value('external')
-  // The old form has the name in it.
+  // // The legacy syntax is a map: `external: {name: …}`.
   return isTree(value) || reader.flag('external') === true
 }
 
-const configsOf = (tree: Tree, section: Found['section'], notes: Notes): readonly Found[] =>
-  readersOf(tree, section, notes).map(([key, reader]): Found => {
+const readConfigs = (tree: Tree, section: Declared['section'], notes: Notes): readonly Declared[] =>
+  readSection(tree, section, notes).map(([key, reader]): Declared => {
     const name = reader.text('name') ?? key
     const [file, variable, content] = [
       reader.text('file'),
@@ -208,9 +220,9 @@ const configsOf = (tree: Tree, section: Found['section'], notes: Notes): readonl
     return { section, key, name, config: { name, isSecret, source } }
   })
 
-const volumesOf = (tree: Tree, notes: Notes): ReadonlyMap<string, string> =>
+const readVolumes = (tree: Tree, notes: Notes): ReadonlyMap<string, string> =>
   new Map(
-    readersOf(tree, 'volumes', notes).map(([key, reader]) => {
+    readSection(tree, 'volumes', notes).map(([key, reader]) => {
       const name = reader.text('name') ?? key
       isExternal(reader)
       reader.pairs('labels')

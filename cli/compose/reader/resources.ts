@@ -1,31 +1,34 @@
-/** What a service may use of its node: `deploy.resources`, and the older fields with the same meaning. */
+/**
+ * Parses a service's resource limits and reservations: `deploy.resources`, and the equivalent legacy fields such as
+ * `mem_limit`.
+ */
 import { parseMemory } from '../../../node/api/manifests/quantities.ts'
 import { deviceRequestsOf } from './device-requests.ts'
 import { present, some, type Tree, type TreeReader } from './values.ts'
 
 export type Amounts = {
-  /** As a container of a workload file has them. */
+  /** `limits` and `resources` (the reservations) are in the format of a container in a workload file. */
   readonly limits: Tree | null
   readonly resources: Tree | null
-  /** By Docker's own names. */
+  /** Engine options, with Docker's `HostConfig` names. */
   readonly options: Tree
 }
 
-/** Microseconds, as an engine has it. */
+/** Docker's default CFS period, in microseconds. */
 const CPU_PERIOD = 100_000
 
 export const amountsOf = (service: TreeReader, resources: TreeReader | null): Amounts => {
   const limits = resources?.map('limits') ?? null
   const reservations = resources?.map('reservations') ?? null
-  const cpu = shareOf(service, eitherOf(limits, 'cpus', service, 'cpus'))
-  const memory = eitherOf(limits, 'memory', service, 'mem_limit')
-  const pids = eitherOf(limits, 'pids', service, 'pids_limit')
-  // They also check that it is a number.
+  const cpu = readCpuLimit(service, readEither(limits, 'cpus', service, 'cpus'))
+  const memory = readEither(limits, 'memory', service, 'mem_limit')
+  const pids = readEither(limits, 'pids', service, 'pids_limit')
+  // // Called only to validate that the values are integers.
   limits?.whole('pids', -1, Number.MAX_SAFE_INTEGER)
   service.whole('pids_limit', -1, Number.MAX_SAFE_INTEGER)
-  const least = present({
+  const reserved = present({
     cpu: reservations?.text('cpus'),
-    memory: eitherOf(reservations, 'memory', service, 'mem_reservation'),
+    memory: readEither(reservations, 'memory', service, 'mem_reservation'),
   })
   const deviceRequests = deviceRequestsOf(service, reservations)
   if ((reservations?.items('generic_resources').length ?? 0) > 0)
@@ -35,45 +38,49 @@ export const amountsOf = (service: TreeReader, resources: TreeReader | null): Am
     )
   for (const each of [limits, reservations, resources]) each?.end()
   return {
-    // A reservation alone would be the limit, too. In Docker it limits nothing.
-    limits: some({ ...unlimited(least), ...present({ cpu, memory }) }),
-    resources: some(least),
+    // // In a workload file a reservation without a limit is also the limit. In Docker it is not, so set such limits to
+    // 0 (unlimited).
+    limits: some({ ...unlimited(reserved), ...present({ cpu, memory }) }),
+    resources: some(reserved),
     options: present({
       DeviceRequests: deviceRequests,
-      MemorySwap: swapOf(service, memory),
+      MemorySwap: readSwapLimit(service, memory),
       PidsLimit: pids === null ? null : Number(pids),
     }),
   }
 }
 
-const unlimited = (least: Tree): Tree => Object.fromEntries(Object.keys(least).map(name => [name, 0]))
+const unlimited = (reserved: Tree): Tree => Object.fromEntries(Object.keys(reserved).map(name => [name, 0]))
 
-/** An amount that may stand at two places. Compose refuses different ones. */
-const eitherOf = (
+/**
+ * Reads a value that may be set both under `deploy.resources` and on the service. As in Docker Compose, the two must be
+ * equal.
+ */
+const readEither = (
   section: TreeReader | null,
   name: string,
   service: TreeReader,
   other: string,
 ): string | null => {
   const [inner, outer] = [section?.text(name) ?? null, service.text(other)]
-  if (inner !== null && outer !== null && amountOf(inner) !== amountOf(outer))
-    service.refuse(other, `must be the same as ${section?.path.slice(2).join('.')}.${name}, or left out`)
+  if (inner !== null && outer !== null && parseAmount(inner) !== parseAmount(outer))
+    service.refuse(other, `must be the same as ${section?.path.slice(2).join('.')}.${name}, or omitted`)
   return inner ?? outer
 }
 
-const amountOf = (text: string): number | string => {
+const parseAmount = (text: string): number | string => {
   if (!Number.isNaN(Number(text))) return Number(text)
   const parsed = parseMemory(text)
   return parsed.ok ? parsed.value : text
 }
 
-/** In processors. A quota is the time in each period. */
-const shareOf = (service: TreeReader, cpus: string | null): string | null => {
+/** Returns the CPU limit in cores: `cpus` if set, otherwise `cpu_quota` divided by `cpu_period`. */
+const readCpuLimit = (service: TreeReader, cpus: string | null): string | null => {
   const quota = service.microseconds('cpu_quota') ?? 0
   const period = service.microseconds('cpu_period') ?? 0
   if (cpus !== null) {
     for (const [name, value] of Object.entries({ cpu_quota: quota, cpu_period: period }))
-      if (value > 0) service.warn(name, 'has no effect: the limit of cpus counts')
+      if (value > 0) service.warn(name, 'has no effect: cpus takes precedence')
     return cpus
   }
   if (quota > 0) return String(Math.max(1, Math.round((quota * 1000) / (period || CPU_PERIOD))) / 1000)
@@ -81,11 +88,11 @@ const shareOf = (service: TreeReader, cpus: string | null): string | null => {
   return null
 }
 
-/** Memory and swap together. -1: any amount; 0: as without the field. */
-const swapOf = (service: TreeReader, memory: string | null): number | null => {
+/** Reads `memswap_limit`, the limit on memory plus swap. -1 means unlimited, and 0 means unset. */
+const readSwapLimit = (service: TreeReader, memory: string | null): number | null => {
   const swap = service.bytes('memswap_limit')
   if (swap === null || swap <= 0) return swap || null
-  const least = memory === null ? 0 : amountOf(memory)
+  const least = memory === null ? 0 : parseAmount(memory)
   if (least === 0) return service.refuse('memswap_limit', 'needs mem_limit, which it includes')
   return typeof least === 'number' && swap < least
     ? service.refuse('memswap_limit', 'must be at least mem_limit, which it includes')

@@ -1,29 +1,30 @@
-/** The files that a service names for its variables and labels: `env_file` and `label_file`. */
+/** Loads the files that a Compose service references in `env_file` and `label_file`. */
 import { type Found, readDotEnv } from './dot-env.ts'
 import { readEnvFile } from './env-file.ts'
 import type { Variables } from './interpolate.ts'
 import { isTree, type Notes, type Path, type Tree, TreeReader } from './values.ts'
 
 type Context = {
-  /** Null: there is no such file. */
+  /** Returns a file's content, or null if it does not exist. */
   text(file: string): string | null
   readonly variables: Variables
   readonly notes: Notes
 }
 
 /**
- * The service with the contents of its files; what it says itself takes precedence. A variable without a value that nothing outside sets
- * is left out, also when a file has it.
+ * Returns the service with the contents of its files merged in. Its own `environment` and `labels` take precedence. A
+ * variable that `environment` lists without a value, and that the caller's environment does not set, is omitted even if
+ * an env file sets it.
  */
 export const withFilesOfService = (service: Tree, path: Path, context: Context): Tree => {
   const { env_file, label_file, ...rest } = service
   const own = rest.environment ?? {}
   if (!isTree(own)) return rest
   const set = Object.fromEntries(Object.entries(own).filter(([, value]) => value !== null))
-  // Variables of the project take precedence over those of the service when a value of a file names one.
+  // // For interpolation inside env files, the project's variables take precedence over the service's `environment`.
   const outside = { ...(set as Variables), ...context.variables }
-  const variables = { ...contentsOf(env_file, [...path, 'env_file'], outside, context), ...own }
-  const labels = contentsOf(label_file, [...path, 'label_file'], {}, context)
+  const variables = { ...readFiles(env_file, [...path, 'env_file'], outside, context), ...own }
+  const labels = readFiles(label_file, [...path, 'label_file'], {}, context)
   return {
     ...rest,
     ...(rest.environment === undefined && env_file === undefined
@@ -37,8 +38,8 @@ export const withFilesOfService = (service: Tree, path: Path, context: Context):
   }
 }
 
-/** A later file knows the variables of the earlier ones. */
-const contentsOf = (value: unknown, path: Path, outside: Variables, { text, notes }: Context): Found => {
+/** Reads the files in order. A file can interpolate the variables of earlier files. */
+const readFiles = (value: unknown, path: Path, outside: Variables, { text, notes }: Context): Found => {
   let found: Found = {}
   for (const [at, file] of [value ?? []].flat().entries()) {
     const reader = new TreeReader(isTree(file) ? file : { path: file }, [...path, at], notes)

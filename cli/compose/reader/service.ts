@@ -1,4 +1,4 @@
-/** A service of a compose file as a workload, in the form of a workload file. */
+/** Translates one Compose service into a workload in workload file format. */
 import { SEPARATE_NETWORKS_LABEL } from '../../../scheduler/index.ts'
 import type { FormContainer, FormWorkload } from '../workload-form.ts'
 import { builtName } from './build.ts'
@@ -15,22 +15,20 @@ import { usesImagePort, withSitePorts } from './site-ports.ts'
 import { readSites } from './sites.ts'
 import { isTree, type Notes, present, type Tree, TreeReader } from './values.ts'
 
-type Fields = Readonly<Record<string, unknown>>
-
 export type ServiceContext = {
   readonly project: string
   readonly named: Named
-  /** Those that run: others count as missing. */
+  /** The services in active profiles. A dependency on any other service counts as missing. */
   readonly services: ReadonlySet<string>
-  /** What others call a service, by `links`. */
+  /** The aliases that `links` give each service. */
   readonly aliases: ReadonlyMap<string, readonly string[]>
   readonly networks: ProjectNetworks
-  /** Those that another service awaits with `service_healthy`. */
+  /** The services that another service depends on with the condition `service_healthy`. */
   readonly awaitedHealthy: ReadonlySet<string>
 }
 
-/** They mean something to other tools only. */
-const STORED = ['annotations', 'attach', 'develop', 'profiles', 'pull_refresh_after']
+/** Tree that are accepted and ignored here. They matter only to other tools, or are handled elsewhere. */
+const IGNORED = ['annotations', 'attach', 'develop', 'profiles', 'pull_refresh_after']
 const WARNED: Readonly<Record<string, string>> = {
   mac_address: 'has no effect: pods have no fixed addresses',
   credential_spec: 'is for Windows and has no effect',
@@ -39,25 +37,28 @@ const WARNED: Readonly<Record<string, string>> = {
   cpu_percent: 'is for Windows and has no effect',
   platform: 'has no effect: an image runs on nodes of its own architecture',
 }
-const REFUSED: Readonly<Record<string, string>> = {
-  provider: 'is not supported: start what it provides by itself',
+const UNSUPPORTED: Readonly<Record<string, string>> = {
+  provider: 'is not supported: start what it provides separately',
   models: 'is not supported: run the model as a service',
   volumes_from: 'is not supported: name the volumes of the other service here too',
-  external_links: 'is not supported: write the address below extra_hosts',
+  external_links: 'is not supported: add the address under extra_hosts',
 }
 
 export const workloadOf = (name: string, tree: Tree, context: ServiceContext, notes: Notes): FormWorkload => {
   const service = new TreeReader(tree, ['services', name], notes)
-  for (const [field, why] of Object.entries(REFUSED))
+  for (const [field, why] of Object.entries(UNSUPPORTED))
     if (service.value(field) !== null) service.refuse(field, why)
   for (const [field, why] of Object.entries(WARNED))
     if (service.value(field) !== null) service.warn(field, why)
-  for (const field of [...STORED, 'links']) service.value(field)
+  for (const field of [...IGNORED, 'links']) service.value(field)
   const [deployment, amounts] = deploymentOf(service)
   const health = healthOf(service, context.awaitedHealthy.has(name))
-  const container = { ...containerOf(service, name, context, amounts), ...present({ health: health.check }) }
+  const container = {
+    ...readContainer(service, name, context, amounts),
+    ...present({ health: health.check }),
+  }
   const networks = networksOf(service, context.networks, context.aliases.get(name) ?? [])
-  const pod = podOf(service, networks) as Fields & { readonly labels?: Readonly<Record<string, string>> }
+  const pod = readPod(service, networks) as Tree & { readonly labels?: Readonly<Record<string, string>> }
   const siteLabels = { ...pod.labels, ...(deployment.labels as typeof pod.labels) }
   const isOnHost = tree.network_mode === 'host'
   const { sites, ports } = readSites(service, { container, secrets: context.named.secrets, isOnHost })
@@ -71,12 +72,12 @@ export const workloadOf = (name: string, tree: Tree, context: ServiceContext, no
       ...(!isOnHost && usesImagePort(container, siteLabels) ? { 'tutti.port': 'image' } : {}),
       ...deployment.labels,
       ...(isSeparated ? { [SEPARATE_NETWORKS_LABEL]: 'separate' } : {}),
-      // By these, other clients of Docker recognise what belongs to a project.
+      // // Docker clients identify a project's containers by these labels.
       'com.docker.compose.project': context.project,
       'com.docker.compose.service': name,
     },
     ...(isSeparated ? { networks: networks.separate } : {}),
-    ...present(dependenciesOf(service, context)),
+    ...present(readDependencies(service, context)),
     ...(sites.length === 0 ? {} : { sites }),
     pod: { ...pod, containers: [withSitePorts(container, siteLabels, isOnHost, ports) as FormContainer] },
   }
@@ -84,20 +85,23 @@ export const workloadOf = (name: string, tree: Tree, context: ServiceContext, no
   return workload
 }
 
-const containerOf = (
+const readContainer = (
   service: TreeReader,
   name: string,
   { named, project }: ServiceContext,
   { limits, resources, options }: Amounts,
-): Fields => {
+): Tree => {
   const isBuilt = service.value('build') !== null
   const image = service.text('image') ?? (isBuilt ? builtName(project, name) : null)
   if (image === null) service.refuse('image', 'is missing, and so is build')
   const environment = Object.entries(service.pairs('environment'))
-  const hooks = present({ postStart: hookOf(service, 'post_start'), preStop: hookOf(service, 'pre_stop') })
+  const hooks = present({
+    postStart: readHook(service, 'post_start'),
+    preStop: readHook(service, 'pre_stop'),
+  })
   return present({
     name: 'main',
-    // Whatever stands there, the whole is refused without one.
+    // // A placeholder: a missing image has already been reported above, so the project will be rejected.
     image: image ?? 'missing',
     entrypoint: service.words('entrypoint'),
     command: service.words('command'),
@@ -111,7 +115,7 @@ const containerOf = (
     stopSignal: service.text('stop_signal'),
     tty: service.flag('tty'),
     stdin: service.flag('stdin_open') === true ? 'open' : null,
-    pullPolicy: pullPolicyOf(service, isBuilt),
+    pullPolicy: readPullPolicy(service, isBuilt),
     ulimits: service.map('ulimits') === null ? null : service.value('ulimits'),
     security: present({
       privileged: service.flag('privileged'),
@@ -136,14 +140,14 @@ const PULL_POLICIES: Readonly<Record<string, string>> = {
   weekly: 'always',
 }
 
-const pullPolicyOf = (service: TreeReader, isBuilt: boolean): string | null => {
+const readPullPolicy = (service: TreeReader, isBuilt: boolean): string | null => {
   const policy = service.text('pull_policy')
   if (policy === null || (isBuilt && policy === 'build')) return null
   const known = PULL_POLICIES[policy.replace(/^every_.*/, 'always')]
   return known ?? service.refuse('pull_policy', `must be always, missing or never, got "${policy}"`)
 }
 
-const hookOf = (service: TreeReader, field: string): readonly string[] | null => {
+const readHook = (service: TreeReader, field: string): readonly string[] | null => {
   const [hook, more] = service.items(field)
   if (hook === undefined) return null
   const reader = new TreeReader(
@@ -154,7 +158,7 @@ const hookOf = (service: TreeReader, field: string): readonly string[] | null =>
   const command = reader.words('command')
   for (const name of ['user', 'privileged', 'working_dir', 'environment'])
     if (reader.value(name) !== null)
-      reader.refuse(name, 'is not supported: the hook runs as the service does')
+      reader.refuse(name, 'is not supported: the hook runs with the settings of the service')
   reader.end()
   if (more !== undefined) service.refuse(field, 'must be one command: join them in a script')
   return command
@@ -167,10 +171,11 @@ const CONDITIONS: ReadonlySet<string> = new Set([
 ])
 
 /**
- * The services that must be ready before this one starts, and those that must have done their work. Docker waits for health only where the
- * file says so; here a dependency is always ready.
+ * Translates `depends_on` into `dependsOn` (services that must be ready first) and `dependsOnSuccess` (services that
+ * must have completed). Docker waits for health only with `service_healthy`; Tutti always waits until a dependency is
+ * ready.
  */
-const dependenciesOf = (service: TreeReader, { services }: ServiceContext): Fields => {
+const readDependencies = (service: TreeReader, { services }: ServiceContext): Tree => {
   const all = service.map('depends_on')
   const dependsOn: string[] = []
   const dependsOnSuccess: string[] = []
@@ -181,13 +186,14 @@ const dependenciesOf = (service: TreeReader, { services }: ServiceContext): Fiel
     if (!CONDITIONS.has(condition))
       settings?.refuse('condition', `must be one of ${[...CONDITIONS].join(', ')}, got "${condition}"`)
     if (settings?.flag('restart') === true)
-      settings.warn('restart', `has no effect: it runs on when ${name} is replaced`)
+      settings.warn('restart', `has no effect: the service keeps running when ${name} is replaced`)
     settings?.end()
     if (services.has(name)) {
       if (!isRequired) settings?.warn('required', `has no effect: ${name} is in the file, and is waited for`)
       if (condition === 'service_completed_successfully') dependsOnSuccess.push(name)
       else dependsOn.push(name)
-    } else if (isRequired) all?.refuse(name, 'is no service of the file, or belongs to a profile that is off')
+    } else if (isRequired)
+      all?.refuse(name, 'is not a service in the file, or belongs to an inactive profile')
   }
   return { dependsOn: nonEmpty(dependsOn), dependsOnSuccess: nonEmpty(dependsOnSuccess) }
 }
@@ -199,10 +205,10 @@ const NAMESPACES: Readonly<Record<string, string>> = {
   uts: 'uts',
   userns_mode: 'user',
 }
-/** What these fields have without being written. */
+/** Namespace modes that are equivalent to the default: the pod has its own namespace. */
 const OWN_NAMESPACE = new Set(['bridge', 'default', 'private', 'shareable', ''])
 
-const podOf = (service: TreeReader, { merged }: ServiceNetworks): Fields => {
+const readPod = (service: TreeReader, { merged }: ServiceNetworks): Tree => {
   const networkMode = service.text('network_mode')
   const shared = Object.entries(NAMESPACES).flatMap(([field, namespace]) => {
     const mode = service.text(field)

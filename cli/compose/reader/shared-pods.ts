@@ -1,10 +1,13 @@
-/** `network_mode: service:NAME`. Only the containers of one pod share a network, so such a service joins the pod of the one that it names. Pure. */
+/**
+ * Implements `network_mode: service:NAME`. Only containers of one pod share a network namespace, so such a service (a
+ * member) becomes a container in the pod of the named service (the owner). Pure.
+ */
 import { emptyDirName } from '../../../node/api/manifests/docker-flags.ts'
 import { isSame } from '../../../scheduler/index.ts'
 import type { FormContainer, FormWorkload } from '../workload-form.ts'
 import { isTree, type Notes, present, some, type Tree } from './values.ts'
 
-/** Docker rejects them beside a shared network, because they belong to its owner. */
+/** Fields that only the owner of a network namespace may set. Docker also rejects them with a shared network. */
 const OWNER_FIELDS = [
   'ports',
   'expose',
@@ -15,7 +18,10 @@ const OWNER_FIELDS = [
   'dns_opt',
   'extra_hosts',
 ]
-/** An owner that is not healthy after about half an hour is started again. */
+/**
+ * Startup probe for an owner whose health a member waits for. The owner is restarted if it is not healthy after about
+ * 30 minutes.
+ */
 const STARTUP = { interval: '2s', startPeriod: '30m', threshold: 3 }
 
 type Services = ReadonlyMap<string, Tree>
@@ -26,7 +32,7 @@ export const sharedServiceOf = (mode: unknown): string | null =>
 export const containerNameOf = (service: string): string =>
   emptyDirName(service).replace(/^main$/, 'main-service')
 
-/** The owner of each service's network, through chains of them. */
+/** Maps each member to its owner, following chains of `service:` references. */
 const findOwners = (services: Services, notes: Notes): ReadonlyMap<string, string> => {
   const owners = new Map<string, string>()
   for (const name of services.keys()) {
@@ -38,15 +44,15 @@ const findOwners = (services: Services, notes: Notes): ReadonlyMap<string, strin
     }
     if (next !== null) {
       const why = services.has(next)
-        ? 'which leads back to it'
-        : 'which is no service of the file, or is in a profile that is off'
+        ? 'which forms a cycle'
+        : 'which is not a service in the file, or is in an inactive profile'
       notes.refuse(['services', name, 'network_mode'], `names ${next}, ${why}`)
     } else if (chain.length > 1) owners.set(name, chain.at(-1) ?? name)
   }
   return owners
 }
 
-type Guest = { readonly name: string; readonly tree: Tree; readonly workload: FormWorkload }
+type Member = { readonly name: string; readonly tree: Tree; readonly workload: FormWorkload }
 
 const listOf = (value: unknown): readonly string[] => (Array.isArray(value) ? value : [])
 
@@ -55,15 +61,16 @@ const conditionOf = ({ depends_on: all }: Tree, service: string): unknown => {
   return isTree(settings) ? settings.condition : null
 }
 
-const checkGuest = (
-  { name, tree, workload }: Guest,
+const validateMember = (
+  { name, tree, workload }: Member,
   owner: FormWorkload,
   ownerName: string,
   notes: Notes,
 ): void => {
   const at = (field: string) => ['services', name, field]
   for (const field of OWNER_FIELDS)
-    if (tree[field] != null) notes.refuse(at(field), `cannot go with network_mode: move it to ${ownerName}`)
+    if (tree[field] != null)
+      notes.refuse(at(field), `cannot be combined with network_mode: move it to ${ownerName}`)
   const why = `the service is a container in the pod of ${ownerName}`
   if (listOf(workload.pod.hostNamespaces).some(each => !listOf(owner.pod.hostNamespaces).includes(each)))
     notes.refuse(at('network_mode'), `needs the same pid, ipc, uts and userns_mode as ${ownerName}: ${why}`)
@@ -73,9 +80,9 @@ const checkGuest = (
     notes.warn(at('restart'), `has no effect: ${why}`)
 }
 
-const joinGuest = (owner: FormWorkload, ownerName: string, guest: Guest, notes: Notes): FormWorkload => {
-  checkGuest(guest, owner, ownerName, notes)
-  const { name, tree, workload } = guest
+const joinMember = (owner: FormWorkload, ownerName: string, member: Member, notes: Notes): FormWorkload => {
+  validateMember(member, owner, ownerName, notes)
+  const { name, tree, workload } = member
   const [main, ...others] = owner.pod.containers as readonly [FormContainer, ...FormContainer[]]
   const awaitsHealth = conditionOf(tree, ownerName) === 'service_healthy'
   const health = isTree(main.health) ? main.health : null
@@ -93,7 +100,7 @@ const joinGuest = (owner: FormWorkload, ownerName: string, guest: Guest, notes: 
   const added = workload.pod.containers.map(container => ({
     ...container,
     name: containerNameOf(name),
-    // The containers of a pod share directories of one name, and each service has its own tmpfs.
+    // // Containers of a pod share emptyDirs with the same name, so rename them to give each service its own tmpfs.
     mounts: (container.mounts ?? []).map((mount, at) =>
       mount.emptyDir === undefined ? mount : { ...mount, emptyDir: `tmpfs.${others.length + 1}.${at}` },
     ),
@@ -115,7 +122,7 @@ const joinGuest = (owner: FormWorkload, ownerName: string, guest: Guest, notes: 
   }
 }
 
-/** `workloads`: one for each of `services`, by the same names. */
+/** Merges the workload of each member into its owner's. `workloads` and `services` are both keyed by service name. */
 export const joinSharedPods = (
   workloads: ReadonlyMap<string, FormWorkload>,
   services: Services,
@@ -129,15 +136,15 @@ export const joinSharedPods = (
     if (owner !== undefined && workload !== undefined)
       joined.set(
         ownerName,
-        joinGuest(owner, ownerName, { name, tree: services.get(name) ?? {}, workload }, notes),
+        joinMember(owner, ownerName, { name, tree: services.get(name) ?? {}, workload }, notes),
       )
   }
-  const guests = new Set([...owners.keys(), ...owners.values()])
+  const sharing = new Set([...owners.keys(), ...owners.values()])
   return [...joined].map(([name, workload]) => {
-    for (const awaited of listOf(workload.dependsOnSuccess).filter(each => guests.has(each)))
+    for (const awaited of listOf(workload.dependsOnSuccess).filter(each => sharing.has(each)))
       notes.refuse(
         ['services', name, 'depends_on'],
-        `cannot wait for the end of ${awaited}, which shares a pod with another service`,
+        `cannot wait for the completion of ${awaited}, which shares a pod with another service`,
       )
     const dependsOn = new Set(listOf(workload.dependsOn).map(each => owners.get(each) ?? each))
     dependsOn.delete(name)

@@ -1,22 +1,32 @@
-/** Sites that labels ask for need their port on the node, where pods have no addresses of their own. */
+/**
+ * Publishes the container ports that sites (routes of the built-in reverse proxy) use. Without per-pod IP addresses,
+ * the proxy can reach a container only through a host port.
+ */
 import { sitesInLabels } from '../../../scheduler/index.ts'
 
-type Fields = Readonly<Record<string, unknown>>
+import type { Tree } from './values.ts'
+
 type Labels = Readonly<Record<string, string>>
 
 const PORT_DEFAULT = 80
 
-/** The ports of a container, with those of its sites. `isOnHost`: it uses the network of its node. `named`: by `x-tutti-sites`. */
+/**
+ * Returns the container with the ports of its sites added. `isOnHost`: it uses host networking. `named`: the ports in
+ * `x-tutti-sites`.
+ */
 export const withSitePorts = (
-  container: Fields,
+  container: Tree,
   labels: Labels,
   isOnHost: boolean,
   named: readonly number[],
-): Fields => {
-  const { ports = [] } = container as { readonly ports?: readonly Fields[] }
+): Tree => {
+  const { ports = [] } = container as { readonly ports?: readonly Tree[] }
   const first = ports.find(({ protocol }) => protocol !== 'udp')?.container ?? PORT_DEFAULT
-  const asked = new Set([...sitesInLabels(labels, Number(first)).map(({ port }) => Number(port)), ...named])
-  const missing = [...asked].filter(
+  const sitePorts = new Set([
+    ...sitesInLabels(labels, Number(first)).map(({ port }) => Number(port)),
+    ...named,
+  ])
+  const missing = [...sitePorts].filter(
     number =>
       number > 0 && !ports.some(({ container: own, internal }) => own === number && internal !== true),
   )
@@ -26,11 +36,16 @@ export const withSitePorts = (
   return { ...container, ports: [...others, ...added] }
 }
 
-/** Whether a site gets port 80 only because the file names none. The image's only exposed port then takes its place. */
-export const usesImagePort = (container: Fields, labels: Labels): boolean => {
-  const { ports = [] } = container as { readonly ports?: readonly Fields[] }
-  const asked = sitesInLabels(labels, 0).map(({ port }) => Number(port))
+/**
+ * Whether a site defaults to port 80 only because the file specifies no port. If the image exposes exactly one port,
+ * that port is used instead.
+ */
+export const usesImagePort = (container: Tree, labels: Labels): boolean => {
+  const { ports = [] } = container as { readonly ports?: readonly Tree[] }
+  const sitePorts = sitesInLabels(labels, 0).map(({ port }) => Number(port))
   return (
-    ports.every(({ protocol }) => protocol === 'udp') && asked.includes(0) && !asked.includes(PORT_DEFAULT)
+    ports.every(({ protocol }) => protocol === 'udp') &&
+    sitePorts.includes(0) &&
+    !sitePorts.includes(PORT_DEFAULT)
   )
 }

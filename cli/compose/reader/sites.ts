@@ -1,21 +1,27 @@
-/** `x-tutti-sites` of a service: the `sites` of a workload file, which checks them. */
+/**
+ * Translates a service's `x-tutti-sites` into the `sites` (reverse proxy routes) of a workload file. The workload
+ * parser validates them.
+ */
 import { CONTENT_KEY } from '../../../node/api/manifests/docker-flags.ts'
 import { isTree, type Tree, type TreeReader } from './values.ts'
 
 const PORT_DEFAULT = 80
 
-type Surroundings = {
+type SiteContext = {
   readonly container: Tree
-  /** The names in the cluster, by the names in the file. */
+  /** Maps each secret's key in the Compose file to its name in the cluster. */
   readonly secrets: ReadonlyMap<string, string>
-  /** The service uses the network of its node. */
+  /** Whether the service uses host networking. */
   readonly isOnHost: boolean
 }
 
-/** `ports`: those of the container that the sites name. Without one, a site takes the image's port. */
+/**
+ * Also returns `ports`, the container ports that the sites route to. A site without a port uses the port that the image
+ * exposes.
+ */
 export const readSites = (
   service: TreeReader,
-  { container, secrets, isOnHost }: Surroundings,
+  { container, secrets, isOnHost }: SiteContext,
 ): { readonly sites: readonly unknown[]; readonly ports: readonly number[] } => {
   const { ports = [] } = container as { readonly ports?: readonly Tree[] }
   const port = ports.find(({ protocol }) => protocol !== 'udp')?.container ?? (isOnHost ? PORT_DEFAULT : null)
@@ -33,8 +39,10 @@ export const readSites = (
   }
 }
 
-/** A secret of the file has its content in one key. */
-const withSecret = (site: Tree, secrets: Surroundings['secrets']): Tree => {
+/**
+ * Resolves `basicAuth.secret` to its name in the cluster. A Compose secret stores its content under a single fixed key.
+ */
+const withSecret = (site: Tree, secrets: SiteContext['secrets']): Tree => {
   const { basicAuth } = site
   const secret = isTree(basicAuth) ? secrets.get(String(basicAuth.secret)) : undefined
   return secret === undefined

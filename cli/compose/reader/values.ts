@@ -1,4 +1,7 @@
-/** The values of a compose file by their form. All scalars are texts here, as they stand in the file; what is absent is null. */
+/**
+ * Typed access to the fields of a parsed Compose file. All scalars arrive as strings, exactly as written. Absent fields
+ * are read as null.
+ */
 import { nearest } from '../../../node/api/manifests/nearest.ts'
 import { durationOf, parseMemory, shown } from '../../../node/api/manifests/quantities.ts'
 import { splitWords } from '../../../node/api/manifests/shell-words.ts'
@@ -8,23 +11,26 @@ export type Tree = Readonly<Record<string, unknown>>
 export type Pairs = Readonly<Record<string, string | null>>
 
 export type Notes = {
-  /** `message` completes a sentence that begins with the place. */
+  /** Reports a validation error. `message` continues a sentence that starts with the field's path. */
   refuse(path: Path, message: string): void
-  /** Something that has no effect, or another one than with Docker. */
+  /** Reports a field that has no effect, or that behaves differently than in Docker. */
   warn(path: Path, message: string): void
 }
 
 export const isTree = (value: unknown): value is Tree =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
-/** Without the fields that are null. */
+/** Returns the object without its null and undefined fields. */
 export const present = (fields: Tree): Tree =>
   Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null && value !== undefined))
 
-/** Null when it is empty. */
+/** Returns null if the object has no fields. */
 export const some = (fields: Tree): Tree | null => (Object.keys(fields).length === 0 ? null : fields)
 
-/** `A=1` and `A` of a list, or a map, as a map. Null: a name without a value. Anything else: null. */
+/**
+ * Converts a map, or a list of `A=1` and `A`, into a map. A name without a value maps to null. Returns null for any
+ * other input.
+ */
 export const pairsOf = (value: unknown, separator = /=/): Pairs | null => {
   if (isTree(value))
     return Object.values(value).every(item => item === null || typeof item === 'string')
@@ -39,7 +45,10 @@ export const pairsOf = (value: unknown, separator = /=/): Pairs | null => {
   )
 }
 
-/** Reads the fields of one map, and tells what has the wrong form or is not known. */
+/**
+ * Reads the fields of one YAML map, and reports invalid and unknown fields to `notes`. Invalid fields are read as null
+ * or empty.
+ */
 export class TreeReader {
   readonly path: Path
   readonly notes: Notes
@@ -52,7 +61,7 @@ export class TreeReader {
     this.notes = notes
   }
 
-  /** Null when it is absent. */
+  /** Returns the raw value, or null if the field is absent. Marks the field as known. */
   value(name: string): unknown {
     this.#read.add(name)
     return Object.hasOwn(this.#tree, name) ? (this.#tree[name] ?? null) : null
@@ -70,7 +79,7 @@ export class TreeReader {
   text(name: string): string | null {
     const value = this.value(name)
     if (value === null || typeof value === 'string') return value
-    return this.refuse(name, `must be text, got ${shown(value)}`)
+    return this.refuse(name, `must be a string, got ${shown(value)}`)
   }
 
   flag(name: string): boolean | null {
@@ -91,15 +100,14 @@ export class TreeReader {
       : this.refuse(name, `must be a number, got ${shown(text)}`)
   }
 
-  /** Null also when it is refused. */
-  whole(name: string, least: number, most: number): number | null {
+  whole(name: string, min: number, max: number): number | null {
     const value = this.number(name)
-    if (value === null || (Number.isInteger(value) && value >= least && value <= most)) return value
-    const range = most === Number.MAX_SAFE_INTEGER ? `from ${least}` : `from ${least} to ${most}`
-    return this.refuse(name, `must be a whole number ${range}, got ${value}`)
+    if (value === null || (Number.isInteger(value) && value >= min && value <= max)) return value
+    const range = max === Number.MAX_SAFE_INTEGER ? `from ${min}` : `from ${min} to ${max}`
+    return this.refuse(name, `must be an integer ${range}, got ${value}`)
   }
 
-  /** A number without a unit is one of microseconds. */
+  /** Reads a duration in microseconds, which is also the default unit. */
   microseconds(name: string): number | null {
     const text = this.text(name)
     if (text === null) return null
@@ -109,7 +117,7 @@ export class TreeReader {
     return Math.round(Number(amount) * (unit === 's' ? 1_000_000 : unit === 'ms' ? 1000 : 1))
   }
 
-  /** Milliseconds. */
+  /** Reads a duration in milliseconds. */
   duration(name: string): number | null {
     const text = this.text(name)
     if (text === null) return null
@@ -119,23 +127,23 @@ export class TreeReader {
   bytes(name: string): number | null {
     const text = this.text(name)
     if (text === null) return null
-    // Docker's sign for "no limit".
+    // // -1 means unlimited in Docker.
     if (text === '-1') return -1
     const parsed = parseMemory(text)
     return parsed.ok ? parsed.value : this.refuse(name, parsed.message)
   }
 
-  /** One text counts as a list of one. */
+  /** Reads a list of strings. A single string counts as a list of one. */
   texts(name: string): readonly string[] {
     const value = this.value(name)
     if (value === null) return []
     const list = typeof value === 'string' ? [value] : value
     if (Array.isArray(list) && list.every(item => typeof item === 'string')) return list
-    this.refuse(name, `must be a list of texts, got ${shown(value)}`)
+    this.refuse(name, `must be a list of strings, got ${shown(value)}`)
     return []
   }
 
-  /** Each a text or a map. */
+  /** Reads a list whose items are strings or maps. */
   items(name: string): readonly (string | Tree)[] {
     const value = this.value(name)
     if (value === null) return []
@@ -147,11 +155,11 @@ export class TreeReader {
   pairs(name: string, separator?: RegExp): Pairs {
     const value = this.value(name)
     const pairs = value === null ? {} : pairsOf(value, separator)
-    if (pairs === null) this.refuse(name, 'must be a map of texts, or a list of NAME=VALUE')
+    if (pairs === null) this.refuse(name, 'must be a map of strings, or a list of NAME=VALUE')
     return pairs ?? {}
   }
 
-  /** A command: a list, or a text that is split as a shell does it. Null: none. */
+  /** Reads a command: a list of arguments, or a string that is split by shell rules. Null if the field is absent. */
   words(name: string): readonly string[] | null {
     const value = this.value(name)
     if (typeof value !== 'string') return value === null ? null : this.texts(name)
@@ -159,7 +167,7 @@ export class TreeReader {
     return split.ok ? split.words : this.refuse(name, split.message)
   }
 
-  /** Null when it is absent. */
+  /** Returns a reader for a nested map, or null if the field is absent. */
   map(name: string): TreeReader | null {
     const value = this.value(name)
     if (value === null) return null
@@ -167,7 +175,7 @@ export class TreeReader {
     return this.refuse(name, `must be a map, got ${shown(value)}`)
   }
 
-  /** Refuses each field that nobody has read. Names that begin with `x-` belong to the user. */
+  /** Rejects each field that has not been read as unknown. Extension fields (`x-…`) are allowed. */
   end(others: readonly string[] = []): void {
     for (const name of Object.keys(this.#tree)) {
       if (this.#read.has(name) || name.startsWith('x-')) continue

@@ -1,4 +1,6 @@
-/** What a reader can change, with the command that does the same. */
+/**
+ * The changes that a user can make in the dashboard, each with its confirmation text and the equivalent CLI command.
+ */
 import type { FaultName } from '../../../node/dialects/native/chaos/schema.ts'
 import type { NodeView, WorkloadView } from '../../../node/dialects/native/schema.ts'
 import type { TokenView } from '../../../node/dialects/native/schema-access.ts'
@@ -10,7 +12,7 @@ const at = (kind: 'workloads' | 'nodes', name: string, verb: string): string =>
 
 export const scale = ({ name, spec }: WorkloadView): Change => ({
   title: `Scale ${name}`,
-  text: 'Pods start or stop until there are as many. No other pod restarts.',
+  text: 'Pods are started or stopped to reach this count. No other pod restarts.',
   verb: 'Scale',
   field: { label: 'Pods', value: String(spec.count) },
   command: count => `tutti scale ${name}=${count}`,
@@ -18,7 +20,7 @@ export const scale = ({ name, spec }: WorkloadView): Change => ({
     write(requestId, 'POST', at('workloads', name, 'scale'), { count: Number(count) }),
 })
 
-/** Starts a stopped one. */
+/** Restarts a running workload, or starts a stopped one. */
 export const restart = ({ name, stopped }: WorkloadView): Change => ({
   title: `${stopped ? 'Start' : 'Restart'} ${name}`,
   text: stopped
@@ -29,10 +31,10 @@ export const restart = ({ name, stopped }: WorkloadView): Change => ({
   act: requestId => write(requestId, 'POST', at('workloads', name, 'restart')),
 })
 
-/** Of a batch with a schedule or parameters. */
+/** Starts a run of a scheduled or parameterized batch workload. */
 export const dispatch = ({ name }: WorkloadView): Change => ({
   title: `Run ${name} now`,
-  text: 'One more run begins. The schedule stays as it is.',
+  text: 'An additional run starts. The schedule is unchanged.',
   verb: 'Run',
   command: () => `tutti dispatch ${name}`,
   act: requestId => write(requestId, 'POST', at('workloads', name, 'run')),
@@ -41,8 +43,8 @@ export const dispatch = ({ name }: WorkloadView): Change => ({
 export const stop = ({ name, template }: WorkloadView): Change => ({
   title: `Stop ${name}`,
   text: template
-    ? 'No run begins by itself until you start it again.'
-    : 'All its pods stop. It stays here until you start it again.',
+    ? 'No run starts automatically until you start it again.'
+    : 'All its pods stop. The workload remains stopped until you start it again.',
   verb: 'Stop',
   isDangerous: true,
   command: () => `tutti stop ${name}`,
@@ -51,7 +53,7 @@ export const stop = ({ name, template }: WorkloadView): Change => ({
 
 export const remove = ({ name }: WorkloadView): Change => ({
   title: `Remove ${name}`,
-  text: 'Its pods stop, and its definition and history are deleted. Volumes stay.',
+  text: 'Its pods stop, and its definition and history are deleted. Volumes are retained.',
   verb: 'Remove',
   isDangerous: true,
   command: () => `tutti rm ${name}`,
@@ -68,12 +70,12 @@ export const rollBack = (name: string, version: number): Change => ({
 
 const STEPS = {
   pause: ['Pause', 'No further pod is replaced until you resume.'],
-  resume: ['Resume', 'The update goes on.'],
-  promote: ['Promote', 'The new pods are good: the others follow.'],
-  abort: ['Abort', 'The pods go back to the version before.'],
+  resume: ['Resume', 'The update continues.'],
+  promote: ['Promote', 'The new pods are accepted, and the remaining pods are updated.'],
+  abort: ['Abort', 'The pods are rolled back to the previous version.'],
 } as const
 
-/** Steers an update that goes on. */
+/** Pauses, resumes, promotes or aborts a rolling update that is in progress. */
 export const steer = (name: string, action: keyof typeof STEPS): Change => {
   const [verb, text] = STEPS[action]
   return {
@@ -96,7 +98,7 @@ export const drain = ({ name, pods }: NodeView): Change => ({
 
 export const activate = ({ name }: NodeView): Change => ({
   title: `Activate ${name}`,
-  text: 'It gets pods again.',
+  text: 'It accepts new pods again.',
   verb: 'Activate',
   command: () => `tutti activate ${name}`,
   act: requestId => write(requestId, 'POST', at('nodes', name, 'activate')),
@@ -104,7 +106,7 @@ export const activate = ({ name }: NodeView): Change => ({
 
 export const revoke = ({ id, name }: TokenView): Change => ({
   title: `Revoke ${name ?? id}`,
-  text: 'The token and the sessions that came from it stop working at once.',
+  text: 'The token and its sessions stop working immediately.',
   verb: 'Revoke',
   isDangerous: true,
   command: () => `tutti token revoke ${id}`,
@@ -112,15 +114,15 @@ export const revoke = ({ id, name }: TokenView): Change => ({
 })
 
 const FAULTS: Readonly<Record<FaultName, string>> = {
-  kill: 'Its program ends without a word. Its containers run on, but nobody hears of them.',
-  pause: 'Its program stands still.',
-  'cut-off': 'No message reaches it or leaves it.',
-  slow: 'Its messages are late.',
-  'disk-full': 'It behaves as with a full disk, and gets no new pods.',
-  clock: 'Its clock is wrong.',
+  kill: 'Its daemon is killed. Its containers keep running, but their status is not reported.',
+  pause: 'Its daemon is frozen.',
+  'cut-off': 'It is partitioned from all other nodes.',
+  slow: 'Its messages are delayed.',
+  'disk-full': 'It behaves as if its disk were full, and gets no new pods.',
+  clock: 'Its clock is skewed.',
   'kill-container': 'One of its containers is killed.',
 }
-const LATE_MS = 200
+const DELAY_MS = 200
 
 export const breakNode = (name: string, fault: FaultName, verb: string): Change => ({
   title: `${verb}: ${name}`,
@@ -130,7 +132,7 @@ export const breakNode = (name: string, fault: FaultName, verb: string): Change 
   field: { label: 'For how many seconds', value: '20' },
   command: seconds => `tutti chaos break ${fault} ${name} --for ${seconds}s`,
   act: (requestId, seconds) => {
-    const amount = fault === 'slow' ? { ms: LATE_MS } : {}
+    const amount = fault === 'slow' ? { ms: DELAY_MS } : {}
     return write(
       requestId,
       'POST',

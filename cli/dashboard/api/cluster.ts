@@ -1,28 +1,31 @@
-/** What the node tells of the cluster, always up to date while the page is open. */
+/**
+ * The dashboard's copy of the cluster state, as signals. A streaming request to the node keeps it up to date while the
+ * page is open.
+ */
 import { computed, signal } from '@preact/signals'
 import type { LiveUpdate, LiveWorkload } from '../../../node/dialects/native/live/schema.ts'
 import type { NodeView, PodView, StatusView, WorkloadView } from '../../../node/dialects/native/schema.ts'
 import { lines } from './request.ts'
 import { session } from './session.ts'
 
-/** One line comes each second. */
-const SILENCE_MS = 4_000
+/** The node sends an update every second, so a stream that is idle for this long is considered dead. */
+const IDLE_TIMEOUT_MS = 4_000
 const RETRY_MS = 700
 
 export const status = signal<StatusView | null>(null)
 export const nodes = signal<readonly NodeView[]>([])
 const rows = signal<ReadonlyMap<string, LiveWorkload>>(new Map())
-/** `lost`: the node does not answer, and the page shows what it knew. */
+/** `lost` means that the node does not respond, and the page shows the last known state. */
 export const connection = signal<'opening' | 'open' | 'lost'>('opening')
-/** When the newest update came, on this machine's clock. */
+/** When the latest update arrived, on the browser's clock. */
 export const updatedAtMs = signal(0)
 
-/** What a view tells of ages and remaining times was true when it came. */
-const heardAtMs = new WeakMap<NodeView | PodView, number>()
+/** When each view arrived. The ages and remaining times in a view are relative to that moment. */
+const receivedAtMs = new WeakMap<NodeView | PodView, number>()
 export const msSinceHeard = (view: NodeView | PodView): number =>
-  updatedAtMs.value - (heardAtMs.get(view) ?? updatedAtMs.value)
+  updatedAtMs.value - (receivedAtMs.get(view) ?? updatedAtMs.value)
 
-/** `node-2` comes before `node-10`. */
+/** Natural sort order: `node-2` comes before `node-10`. */
 const { compare } = new Intl.Collator('en', { numeric: true })
 const byName = (a: { readonly name: string }, b: { readonly name: string }): number => compare(a.name, b.name)
 
@@ -38,7 +41,10 @@ export const pods = computed<readonly PodView[]>(() =>
 export const podsOf = (workload: string): readonly PodView[] => rows.value.get(workload)?.pods ?? []
 
 let lists: ReadonlyMap<string | null, readonly PodView[]> = new Map()
-/** Null: those without a node. A list in which nothing has changed stays the same, so that nobody draws it again. */
+/**
+ * Pods by node name, with unscheduled pods under null. An unchanged list keeps its identity, so that it is not rendered
+ * again.
+ */
 export const podsByNode = computed(() => {
   lists = new Map(
     [...Map.groupBy(pods.value, ({ node }) => node)].map(([node, list]) => {
@@ -50,12 +56,19 @@ export const podsByNode = computed(() => {
   return lists
 })
 
-const take = ({ isWhole, status: told, nodes: changed, workloads: some, removed }: LiveUpdate): void => {
+const applyUpdate = ({
+  isWhole,
+  status: current,
+  nodes: changed,
+  workloads: some,
+  removed,
+}: LiveUpdate): void => {
   const nowMs = Date.now()
   for (const view of [...(changed ?? []), ...Object.values(some).flatMap(row => row.pods)])
-    heardAtMs.set(view, nowMs)
-  // Readers who are bound to a namespace are told neither. What another session has shown must not stay.
-  if (told !== null || isWhole) status.value = told
+    receivedAtMs.set(view, nowMs)
+  // // Namespace-scoped users receive neither status nor nodes. A full update clears both, so that no data from a
+  // previous session remains.
+  if (current !== null || isWhole) status.value = current
   if (changed !== null || isWhole) nodes.value = (changed ?? []).toSorted(byName)
   const names = Object.keys(some)
   if (isWhole || names.length > 0 || removed.length > 0) {
@@ -68,21 +81,21 @@ const take = ({ isWhole, status: told, nodes: changed, workloads: some, removed 
   connection.value = 'open'
 }
 
-/** Goes on until the session ends. */
+/** Streams updates, and reconnects after errors, until the login session changes. */
 export const follow = async (): Promise<void> => {
-  const own = session.value
+  const initial = session.value
   connection.value = 'opening'
-  while (own !== null && session.value === own) {
+  while (initial !== null && session.value === initial) {
     const abort = new AbortController()
-    let watchdog = setTimeout(() => abort.abort(), SILENCE_MS)
+    let watchdog = setTimeout(() => abort.abort(), IDLE_TIMEOUT_MS)
     try {
       for await (const update of lines<LiveUpdate>('live', { follow: 1 }, abort)) {
         clearTimeout(watchdog)
-        watchdog = setTimeout(() => abort.abort(), SILENCE_MS)
-        take(update)
+        watchdog = setTimeout(() => abort.abort(), IDLE_TIMEOUT_MS)
+        applyUpdate(update)
       }
     } catch {
-      // The next try tells more.
+      // // Reconnect below. The page shows the lost connection.
     }
     clearTimeout(watchdog)
     abort.abort()

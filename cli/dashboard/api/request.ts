@@ -2,12 +2,12 @@
 import type { ErrorBody, List, WriteResult } from '../../../node/dialects/native/schema.ts'
 import { leave, session } from './session.ts'
 
-/** What the node refused, in its own words. */
+/** An error response from the API. */
 export class Refusal extends Error {
   readonly code: string
   readonly why: string | undefined
   readonly hint: string | undefined
-  /** The same request would be refused again. */
+  /** Whether retrying the same request would fail again. */
   readonly isFinal: boolean
 
   constructor({ error }: ErrorBody, status: number) {
@@ -28,7 +28,7 @@ type Options = {
   readonly signal?: AbortSignal
 }
 
-const pathOf = (path: string, query: Query): string => {
+const buildPath = (path: string, query: Query): string => {
   const search = new URLSearchParams()
   for (const [key, value] of Object.entries(query))
     for (const each of Array.isArray(value) ? value : [value])
@@ -36,47 +36,47 @@ const pathOf = (path: string, query: Query): string => {
   return `/tutti/v1/${path}${search.size === 0 ? '' : `?${search}`}`
 }
 
-/** Browsers have words of their own for this, and each has others. */
-const answered = async <Answer>(
-  answer: Promise<Answer>,
+/** Replaces network errors with one message, because each browser words them differently. */
+const orNetworkError = async <Result>(
+  pending: Promise<Result>,
   signal: AbortSignal | undefined,
-): Promise<Answer> => {
+): Promise<Result> => {
   try {
-    return await answer
+    return await pending
   } catch (thrown) {
-    throw signal?.aborted ? thrown : new Error('the node does not answer', { cause: thrown })
+    throw signal?.aborted ? thrown : new Error('the node does not respond', { cause: thrown })
   }
 }
 
 const send = async (path: string, { method = 'GET', body, headers = {}, signal }: Options) => {
-  const asked = fetch(path, {
+  const request = fetch(path, {
     method,
     headers: { authorization: `Bearer ${session.value}`, ...headers },
     credentials: 'omit',
     ...(body === undefined ? {} : { body: JSON.stringify(body) }),
     ...(signal === undefined ? {} : { signal }),
   })
-  const response = await answered(asked, signal)
+  const response = await orNetworkError(request, signal)
   if (response.ok) return response
-  const told = (await response.json().catch(() => null)) as ErrorBody | null
-  // From a proxy, or before the node has read the request.
-  if (told === null) throw new Error(`the answer has status ${response.status}`)
-  const refusal = new Refusal(told, response.status)
+  const errorBody = (await response.json().catch(() => null)) as ErrorBody | null
+  // // A non-JSON error comes from a proxy, or from the node before it has parsed the request.
+  if (errorBody === null) throw new Error(`the response has status ${response.status}`)
+  const refusal = new Refusal(errorBody, response.status)
   if (response.status === 401) leave(refusal.message)
   throw refusal
 }
 
-/** The items of a list. */
+/** Fetches a list and returns its items. */
 export const get = async <Item>(
   path: string,
   query: Query = {},
   signal?: AbortSignal,
 ): Promise<readonly Item[]> => {
-  const response = await send(pathOf(path, query), signal === undefined ? {} : { signal })
+  const response = await send(buildPath(path, query), signal === undefined ? {} : { signal })
   return ((await response.json()) as List<Item>).items
 }
 
-/** One with the same id as before is applied once. */
+/** Sends a write. `requestId` is an idempotency key: requests with the same id are applied only once. */
 export const write = async (
   requestId: string,
   method: 'POST' | 'DELETE',
@@ -86,23 +86,23 @@ export const write = async (
 ): Promise<WriteResult> => {
   const headers = { 'tutti-request-id': requestId }
   const given = method === 'POST' ? { body: body ?? {} } : {}
-  const response = await send(pathOf(path, query), { method, headers, ...given })
+  const response = await send(buildPath(path, query), { method, headers, ...given })
   return (await response.json()) as WriteResult
 }
 
-/** The values of a stream of JSON lines, as they come. */
+/** Yields the values of a newline-delimited JSON stream as they arrive. */
 export async function* lines<Line>(
   path: string,
   query: Query,
   { signal, onOpen }: { readonly signal: AbortSignal; readonly onOpen?: () => void },
 ): AsyncGenerator<Line> {
-  const response = await send(pathOf(path, query), { signal })
+  const response = await send(buildPath(path, query), { signal })
   onOpen?.()
   if (response.body === null) return
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader()
   let rest = ''
   for (;;) {
-    const { value, done } = await answered(reader.read(), signal)
+    const { value, done } = await orNetworkError(reader.read(), signal)
     if (done) return
     const parts = (rest + value).split('\n')
     rest = parts.pop() ?? ''
@@ -110,9 +110,11 @@ export async function* lines<Line>(
   }
 }
 
-/** Of a WebSocket, with the protocols that prove who asks. */
+/**
+ * Opens a WebSocket. Browsers cannot set headers on it, so the bearer token is sent as a subprotocol, as in Kubernetes.
+ */
 export const openSocket = (path: string, query: Query, protocol: string): WebSocket => {
-  const url = new URL(pathOf(path, query), location.href)
+  const url = new URL(buildPath(path, query), location.href)
   url.protocol = location.protocol === 'https:' ? 'wss:' : 'ws:'
   const bearer = btoa(session.value ?? '')
     .replaceAll('+', '-')

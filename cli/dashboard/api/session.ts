@@ -1,17 +1,17 @@
 /**
- * The session of this browser. It stays in `sessionStorage`, which belongs to this address and port alone. A cookie would also go to the
- * workloads on other ports of the same machine.
+ * The browser's login session. It is stored in `sessionStorage`, which is scoped to this origin, including its port. A
+ * cookie would also be sent to workloads on other ports of the same host.
  */
 import { signal } from '@preact/signals'
 
 const KEY = 'tutti session'
-/** Other tabs of the same address answer within this time. */
+/** How long to wait for another tab of the same origin to share its session. */
 const TABS_MS = 200
 
-/** Null: nobody is logged in. */
+/** The session token, or null if the user is not logged in. */
 export const session = signal<string | null>(sessionStorage.getItem(KEY))
 
-/** Why the last one ended. */
+/** Why the last session or login attempt failed, for the login page. */
 export const loginProblem = signal<string | null>(null)
 
 export const enter = (text: string): void => {
@@ -20,7 +20,7 @@ export const enter = (text: string): void => {
   loginProblem.value = null
 }
 
-/** In this tab. */
+/** Clears the session in this tab only. */
 export const leave = (why: string | null = null): void => {
   sessionStorage.removeItem(KEY)
   session.value = null
@@ -29,28 +29,30 @@ export const leave = (why: string | null = null): void => {
 
 const tabs = new BroadcastChannel('tutti sessions')
 
-/** In all tabs. Otherwise one of them would let this one in again. */
+/** Logs out in all tabs. Otherwise another tab would share its session with this tab again. */
 export const logOut = (): void => {
   leave()
   tabs.postMessage('log out')
 }
 
-/** From the one-time link, the page of another node, or another tab. */
+/** Obtains a session from a one-time login link, from a link on another node's dashboard, or from another tab. */
 export const findSession = async (): Promise<void> => {
   tabs.addEventListener('message', ({ data }) => {
     if (data === 'who has one?' && session.value !== null) tabs.postMessage({ session: session.value })
     if (data === 'log out') leave()
   })
-  // A link may also be pasted into an open page, which is not loaded again.
+  // // A login link may also be pasted into an open page, which changes only the fragment and does not reload.
   addEventListener('hashchange', () => void followLink())
-  if (!(await followLink()) && session.value === null) await askTabs()
+  if (!(await followLink()) && session.value === null) await requestFromTabs()
 }
 
-/** Whether the address lets its reader in, or tries to. */
+/**
+ * Logs in with the code or session in the URL fragment. Returns whether the fragment had one, even if the login fails.
+ */
 const followLink = async (): Promise<boolean> => {
   const [, kind, given] = /^#(code|session)=([\w.-]+)$/.exec(location.hash) ?? []
   if (given === undefined) return false
-  // A link that is copied from the address bar must not let anybody in.
+  // // Remove the credential from the URL, so that a link copied from the address bar does not grant access.
   history.replaceState(null, '', '/')
   if (kind === 'session') enter(given)
   else await redeem(given)
@@ -59,27 +61,27 @@ const followLink = async (): Promise<boolean> => {
 
 const redeem = async (code: string): Promise<void> => {
   try {
-    const answer = await fetch('/ui/login', { method: 'POST', body: JSON.stringify({ code }) })
-    const { session: given, error } = await answer.json()
-    if (answer.ok) enter(given)
+    const response = await fetch('/ui/login', { method: 'POST', body: JSON.stringify({ code }) })
+    const { session: given, error } = await response.json()
+    if (response.ok) enter(given)
     else leave([error.message, error.why].filter(Boolean).join(': '))
   } catch {
-    leave('The node does not answer.')
+    leave('The node does not respond.')
   }
 }
 
-const askTabs = (): Promise<void> =>
+const requestFromTabs = (): Promise<void> =>
   new Promise(done => {
     const finish = (): void => {
-      tabs.removeEventListener('message', take)
+      tabs.removeEventListener('message', onMessage)
       done()
     }
-    const take = ({ data }: MessageEvent): void => {
+    const onMessage = ({ data }: MessageEvent): void => {
       if (typeof data?.session !== 'string') return
       enter(data.session)
       finish()
     }
-    tabs.addEventListener('message', take)
+    tabs.addEventListener('message', onMessage)
     tabs.postMessage('who has one?')
     setTimeout(finish, TABS_MS)
   })

@@ -1,4 +1,4 @@
-/** Who may do what, and who did. */
+/** The Access page: the current user's permissions and, for admins, the tokens and the audit trail. */
 import type { AuditLine, TokenView, WhoamiView } from '../../../node/dialects/native/schema-access.ts'
 import type { AuditRecord, TrailName } from '../../../scheduler/index.ts'
 import { day } from '../../output/time.ts'
@@ -11,7 +11,7 @@ import { Table } from '../parts/table.tsx'
 import { Facts, State } from '../parts/words.tsx'
 
 const RECORDS_MAX = 300
-/** More than a node keeps of both trails. */
+/** Larger than the number of lines that a node retains in both audit trails together. */
 const LINES_MAX = 6_000
 const REFRESH_MS = 5_000
 
@@ -61,7 +61,7 @@ const Tokens = () => {
         keyOf={({ id }) => id}
         empty={
           <>
-            No token yet. Make one: <code>tutti token create --role viewer</code>
+            No token yet. Create one: <code>tutti token create --role viewer</code>
           </>
         }
         columns={[
@@ -71,7 +71,7 @@ const Tokens = () => {
           { title: 'Role', cell: ({ kind, role }) => (kind === 'join' ? '' : role) },
           { title: 'Namespace', cell: ({ namespace }) => namespace },
           { title: 'State', cell: ({ state }) => <State word={state} /> },
-          { title: 'Until', cell: ({ expiresAt }) => day(expiresAt) },
+          { title: 'Expires', cell: ({ expiresAt }) => day(expiresAt) },
           {
             title: 'Change',
             cell: token =>
@@ -83,7 +83,10 @@ const Tokens = () => {
   )
 }
 
-/** The newest of both trails. A trail that begins again repeats its records. */
+/**
+ * Returns the newest records of both audit trails (`done` and `tried`). A `trail` line restarts a trail and repeats its
+ * records, so earlier lines are skipped.
+ */
 const newestRecords = (lines: Streamed<AuditLine>['lines']): readonly AuditRecord[] => {
   const recordsOf = (name: TrailName): readonly AuditRecord[] =>
     lines
@@ -109,11 +112,11 @@ const Audit = () => {
         empty="There is no record yet."
         columns={[
           { title: 'Time', cell: ({ atMs }) => day(new Date(atMs).toISOString(), true) },
-          { title: 'Who', cell: ({ who, name }) => name ?? who },
+          { title: 'User', cell: ({ who, name }) => name ?? who },
           { title: 'From', cell: ({ from, node }) => from ?? node },
           { title: 'Action', cell: ({ action }) => action },
           {
-            title: 'On',
+            title: 'Target',
             cell: ({ target, detail }) => <span class="text">{`${target} ${detail}`}</span>,
           },
           { title: 'Result', cell: ({ outcome }) => <State word={outcome} /> },

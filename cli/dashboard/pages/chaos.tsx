@@ -1,4 +1,4 @@
-/** Breaks nodes for a while, and shows what the cluster makes of it. */
+/** The Chaos page: injects temporary faults into nodes, and shows how the cluster reacts. */
 import type { FaultName } from '../../../node/dialects/native/chaos/schema.ts'
 import type { NodeView } from '../../../node/dialects/native/schema.ts'
 import { breakNode } from '../api/changes.tsx'

@@ -1,4 +1,4 @@
-/** How the nodes agree: the log of each voter, who leads, and what the nodes think of each other. */
+/** The Consensus page: the Raft log of each voter, the leader, and the gossip membership. */
 import { useEffect, useState } from 'preact/hooks'
 import type { MemberView, RaftView } from '../../../node/dialects/native/schema.ts'
 import { nodes, status } from '../api/cluster.ts'
@@ -13,20 +13,20 @@ import { Timeline } from './timeline.tsx'
 
 const REFRESH_MS = 1_000
 
-/** One that is slow to answer must not hold up what the others tell. */
-const ANSWER_MS = 1_500
+/** Timeout for each voter's status, so that a slow voter does not delay the others. */
+const TIMEOUT_MS = 1_500
 
 export const Consensus = () =>
   status.value === null ? (
     <>
       <h1>Consensus</h1>
-      <p class="empty">This is about the whole cluster, and you are bound to a namespace.</p>
+      <p class="empty">This page covers the whole cluster, and your token is bound to a namespace.</p>
     </>
   ) : (
-    <Agreement />
+    <ConsensusView />
   )
 
-const Agreement = () => {
+const ConsensusView = () => {
   const voters = useVoters()
   const members = useList<MemberView>('members', {}, REFRESH_MS)
   const lastIndex = Math.max(0, ...voters.map(({ raft }) => raft?.lastIndex ?? 0))
@@ -62,11 +62,11 @@ const Agreement = () => {
             cell: ({ raft }) => raft && Math.max(0, lastIndex - raft.lastIndex),
             isNumber: true,
           },
-          { title: 'Writes take', cell: ({ raft }) => msText(raft?.usualWriteMs), isNumber: true },
-          { title: 'Worst', cell: ({ raft }) => msText(raft?.worstWriteMs), isNumber: true },
+          { title: 'Write latency', cell: ({ raft }) => formatMs(raft?.usualWriteMs), isNumber: true },
+          { title: 'Worst', cell: ({ raft }) => formatMs(raft?.worstWriteMs), isNumber: true },
         ]}
       />
-      <h2>Members, as gossip has them</h2>
+      <h2>Gossip members</h2>
       {members.problem && <Problem problem={members.problem} />}
       <Table
         caption="Members"
@@ -86,12 +86,12 @@ const Agreement = () => {
   )
 }
 
-const msText = (ms: number | null | undefined): string => (ms == null ? '' : `${ms.toFixed(1)} ms`)
+const formatMs = (ms: number | null | undefined): string => (ms == null ? '' : `${ms.toFixed(1)} ms`)
 
-const askRaft = (node: string): Promise<readonly RaftView[]> =>
-  get<RaftView>('raft', { node }, AbortSignal.timeout(ANSWER_MS)).catch(() => [])
+const fetchRaft = (node: string): Promise<readonly RaftView[]> =>
+  get<RaftView>('raft', { node }, AbortSignal.timeout(TIMEOUT_MS)).catch(() => [])
 
-/** Each is asked itself, by way of this node. */
+/** Polls the Raft status of each voter. The node that serves the page forwards the requests. */
 const useVoters = (): readonly Voter[] => {
   const [asked, setVoter] = useState<readonly Voter[]>([])
   useEffect(() => {
@@ -99,7 +99,7 @@ const useVoters = (): readonly Voter[] => {
     let timer: ReturnType<typeof setTimeout> | undefined
     const askOne = async (node: string): Promise<Voter> => {
       const isDead = nodes.value.find(({ name }) => name === node)?.state === 'dead'
-      const found = isDead ? [] : await askRaft(node)
+      const found = isDead ? [] : await fetchRaft(node)
       return { node, raft: found[0] ?? null }
     }
     const askAll = async (): Promise<void> => {

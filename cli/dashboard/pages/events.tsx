@@ -1,4 +1,4 @@
-/** What happens in the cluster, as it happens. */
+/** The Events page: a live, filterable list of cluster events. */
 import { useState } from 'preact/hooks'
 import { EventTable } from '../parts/events.tsx'
 import { Filter } from '../parts/table.tsx'
@@ -16,7 +16,7 @@ export const Events = () => {
       <EventTable
         max={EVENTS_MAX}
         filter={filter}
-        empty={filter === '' ? 'Nothing has happened yet.' : `No event has "${filter}".`}
+        empty={filter === '' ? 'Nothing has happened yet.' : `No event matches "${filter}".`}
       />
     </>
   )

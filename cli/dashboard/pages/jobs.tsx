@@ -1,4 +1,7 @@
-/** The batches with a schedule as a picture: each stands to the right of those that it follows. */
+/**
+ * The Batches page: scheduled batch workloads as a dependency graph. Each is drawn to the right of the batches that it
+ * runs after.
+ */
 import { computed } from '@preact/signals'
 import { type Job, jobState, jobsOf } from '../../output/job-graph.ts'
 import { GLYPHS, toneOf } from '../../output/state-tone.ts'
@@ -9,17 +12,20 @@ const [WIDTH, HEIGHT, GAP_X, GAP_Y] = [176, 40, 64, 12]
 
 type Spot = { readonly job: Job; readonly x: number; readonly y: number }
 
-/** Each is at the height of those that it follows, if there is space. */
-const placed = (jobs: readonly Job[]): ReadonlyMap<string, Spot> => {
+/**
+ * Lays out the graph by columns. Each box is placed at the mean height of its predecessors, or lower if that position
+ * is taken.
+ */
+const layOut = (jobs: readonly Job[]): ReadonlyMap<string, Spot> => {
   const spots = new Map<string, Spot>()
   for (const [level, column] of Map.groupBy(jobs, job => job.level)) {
-    const wishes = column.map(job => {
+    const preferred = column.map(job => {
       const heights = job.after.flatMap(name => spots.get(name)?.y ?? [])
-      return { job, wish: heights.reduce((sum, y) => sum + y, 0) / Math.max(1, heights.length) }
+      return { job, idealY: heights.reduce((sum, y) => sum + y, 0) / Math.max(1, heights.length) }
     })
     let free = 0
-    for (const { job, wish } of wishes.toSorted((a, b) => a.wish - b.wish)) {
-      const y = Math.max(free, wish)
+    for (const { job, idealY } of preferred.toSorted((a, b) => a.idealY - b.idealY)) {
+      const y = Math.max(free, idealY)
       spots.set(job.workload.name, { job, x: level * (WIDTH + GAP_X), y })
       free = y + HEIGHT + GAP_Y
     }
@@ -31,7 +37,7 @@ const jobs = computed(() => jobsOf(workloads.value))
 export const hasJobs = computed(() => jobs.value.length > 0)
 
 export const Jobs = () => {
-  const spots = placed(jobs.value)
+  const spots = layOut(jobs.value)
   const all = [...spots.values()]
   const width = Math.max(0, ...all.map(({ x }) => x)) + WIDTH
   const height = Math.max(0, ...all.map(({ y }) => y)) + HEIGHT
@@ -40,7 +46,7 @@ export const Jobs = () => {
       <header class="bar">
         <h1>Batches</h1>
       </header>
-      {/* It can be scrolled by keys, so it must take the focus. */}
+      {/* Focusable, so that it can be scrolled with the keyboard. */}
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: a region that scrolls */}
       <section class="jobs" aria-label="Which batches follow which" tabIndex={0}>
         <div style={{ width: `${width}px`, height: `${height}px` }}>
@@ -72,12 +78,12 @@ export const Jobs = () => {
 const Box = ({ job: { workload, after }, x, y }: Spot) => {
   const state = jobState(workload)
   const tone = toneOf(state)
-  const told = after.length > 0 ? `, after ${after.join(' and ')}` : ''
+  const suffix = after.length > 0 ? `, after ${after.join(' and ')}` : ''
   return (
     <a
       class={tone}
       href={linkTo(['workloads', workload.name])}
-      title={`${workload.name}: ${state}${told}`}
+      title={`${workload.name}: ${state}${suffix}`}
       style={{ left: `${x}px`, top: `${y}px`, width: `${WIDTH}px`, height: `${HEIGHT}px` }}
     >
       <b>{workload.name}</b>

@@ -1,10 +1,10 @@
-/** The newest entries in the log of each voter. */
+/** Draws the latest entries of each voter's Raft log as one lane per voter. */
 import type { RaftView } from '../../../node/dialects/native/schema.ts'
 import { NodeLink } from '../parts/words.tsx'
 
 const ENTRIES_MAX = 30
 
-/** Null: it does not answer. */
+/** `raft` is null if the voter does not respond. */
 export type Voter = { readonly node: string; readonly raft: RaftView | null }
 
 export const LogLanes = ({ voters }: { readonly voters: readonly Voter[] }) => {
@@ -43,7 +43,7 @@ const Lane = ({
 }) => {
   const { lastIndex = 0, commitIndex = 0 } = raft ?? {}
   const behind = last - lastIndex
-  const text = raft === null ? 'no answer' : behind === 0 ? 'has all' : `${behind} behind`
+  const text = raft === null ? 'no response' : behind === 0 ? 'up to date' : `${behind} behind`
   return (
     <>
       <span>

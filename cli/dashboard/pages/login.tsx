@@ -1,8 +1,8 @@
-/** For readers without a session. */
+/** The login page, for users without a session. */
 import { useState } from 'preact/hooks'
 import { enter, loginProblem } from '../api/session.ts'
 
-/** Of a token or a session. */
+/** Matches the characters of an API token or session token. */
 const TOKEN = /^[\w.-]+$/
 
 export const Login = () => {
@@ -11,7 +11,7 @@ export const Login = () => {
     event.preventDefault()
     const given = token.trim()
     if (TOKEN.test(given)) enter(given)
-    else loginProblem.value = 'This is no token: it has characters that no token has.'
+    else loginProblem.value = 'This is not a token: it contains invalid characters.'
   }
   return (
     <main class="login">
@@ -22,7 +22,7 @@ export const Login = () => {
         </p>
       )}
       <p>
-        Open this page with a link that lets you in: <code>tutti ui</code>
+        Get a login link with: <code>tutti ui</code>
       </p>
       <form onSubmit={submit}>
         <label>

@@ -1,4 +1,4 @@
-/** The logs of some workloads together, or of all. */
+/** The Logs page: the logs of one workload, or of all workloads combined. */
 import { workloads } from '../api/cluster.ts'
 import { LogLines } from '../parts/log-lines.tsx'
 import { goTo, linkTo, place } from '../route.ts'

@@ -1,4 +1,7 @@
-/** Shows where a pod went: the block of its replacement comes from where the old one was. */
+/**
+ * Animates rescheduled pods: the block of a replacement pod slides in from the position of the old pod (a FLIP
+ * animation).
+ */
 import type { RefObject } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import { pods } from '../api/cluster.ts'
@@ -7,7 +10,7 @@ const MOVE_MS = 700
 
 type Moved = { readonly slot: string; readonly node: string; readonly x: number; readonly y: number }
 
-const blockOf = (stage: HTMLElement | null, slot: string, node: string): HTMLElement | null =>
+const findBlock = (stage: HTMLElement | null, slot: string, node: string): HTMLElement | null =>
   stage?.querySelector<HTMLElement>(`[data-slot="${CSS.escape(slot)}"][data-node="${CSS.escape(node)}"]`) ??
   null
 
@@ -15,11 +18,11 @@ export const useMoves = (stage: RefObject<HTMLElement | null>): void => {
   const before = useRef<ReadonlyMap<string, readonly string[]>>(new Map())
   const now = new Map<string, string[]>()
   for (const { name, node } of pods.value) now.set(name, [...(now.get(name) ?? []), node ?? ''])
-  // While this runs, the page still shows the old places.
-  const moved = [...now].flatMap(([slot, places]): Moved[] => {
+  // // This runs during rendering, so the DOM still has the old positions.
+  const moved = [...now].flatMap(([slot, hosts]): Moved[] => {
     const old = before.current.get(slot)
-    const node = old && places.find(place => !old.includes(place))
-    const from = node === undefined ? null : blockOf(stage.current, slot, old?.[0] ?? '')
+    const node = old && hosts.find(host => !old.includes(host))
+    const from = node === undefined ? null : findBlock(stage.current, slot, old?.[0] ?? '')
     if (node === undefined || from === null) return []
     const { x, y } = from.getBoundingClientRect()
     return [{ slot, node, x, y }]
@@ -28,10 +31,10 @@ export const useMoves = (stage: RefObject<HTMLElement | null>): void => {
   useLayoutEffect(() => {
     if (matchMedia('(prefers-reduced-motion: reduce)').matches) return
     for (const { slot, node, x, y } of moved) {
-      const block = blockOf(stage.current, slot, node)
+      const block = findBlock(stage.current, slot, node)
       const to = block?.getBoundingClientRect()
       if (to === undefined) continue
-      // Above the boxes on its way.
+      // // Raise the block above the node boxes that it crosses.
       block?.closest('.machine')?.animate([{ zIndex: 1 }, { zIndex: 1 }], MOVE_MS)
       block?.animate(
         [

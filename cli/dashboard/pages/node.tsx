@@ -1,4 +1,4 @@
-/** One machine: what it uses, its pods, and the actors of its program. */
+/** The page of one node: its resource usage, its pods, and the actors of its daemon. */
 import type { ActorView, NodeView } from '../../../node/dialects/native/schema.ts'
 import { bytes, cores } from '../../output/time.ts'
 import { activate, drain } from '../api/changes.tsx'
@@ -18,7 +18,7 @@ export const Node = ({ name }: { readonly name: string }) => {
   const node = nodes.value.find(each => each.name === name)
   if (node === undefined) return <Missing>There is no node {name}.</Missing>
   const { schedulable, state, role, ailing, ailments = [] } = node
-  const news = typeof ailing === 'string' ? [`Drained by the cluster: ${ailing}`] : ailments
+  const warnings = typeof ailing === 'string' ? [`Drained by the cluster: ${ailing}`] : ailments
   return (
     <>
       <header class="bar">
@@ -33,11 +33,11 @@ export const Node = ({ name }: { readonly name: string }) => {
           )}
         </div>
       </header>
-      {news.length > 0 && <p class="news">{news.join('. ')}</p>}
+      {warnings.length > 0 && <p class="news">{warnings.join('. ')}</p>}
       <Facts
         facts={[
           ['Address', node.address],
-          ['Runs pods with', node.runtime],
+          ['Runtime', node.runtime],
           ['Version', node.version],
           ['Health', node.health == null ? null : `${node.health} of 100`],
           ['Reserved', `${cores(node.reserved.cpuMillis)} cores, ${bytes(node.reserved.memoryBytes)}`],
@@ -50,7 +50,7 @@ export const Node = ({ name }: { readonly name: string }) => {
           ['Id', node.id],
         ]}
       />
-      <Use node={node} />
+      <Usage node={node} />
       <h2>Pods</h2>
       <PodTable pods={podsByNode.value.get(name) ?? []} />
       {state === 'alive' && <Actors name={name} />}
@@ -58,7 +58,7 @@ export const Node = ({ name }: { readonly name: string }) => {
   )
 }
 
-const Use = ({ node: { name, capacity } }: { readonly node: NodeView }) => {
+const Usage = ({ node: { name, capacity } }: { readonly node: NodeView }) => {
   useNodeUses()
   const use = uses.value.get(name)
   if (use === undefined) return null
@@ -69,15 +69,15 @@ const Use = ({ node: { name, capacity } }: { readonly node: NodeView }) => {
     <div class="charts">
       <figure>
         <figcaption>
-          Processor <b>{show(use.cpuMillis, cores)}</b> of {cores(capacity.cpuMillis)} cores
+          CPU <b>{show(use.cpuMillis, cores)}</b> of {cores(capacity.cpuMillis)} cores
         </figcaption>
-        <Chart values={use.course.cpu} max={capacity.cpuMillis} label="Use of the processor" />
+        <Chart values={use.course.cpu} max={capacity.cpuMillis} label="CPU usage" />
       </figure>
       <figure>
         <figcaption>
           Memory <b>{show(use.memoryBytes, bytes)}</b> of {bytes(capacity.memoryBytes)}
         </figcaption>
-        <Chart values={use.course.memory} max={capacity.memoryBytes} label="Use of the memory" />
+        <Chart values={use.course.memory} max={capacity.memoryBytes} label="Memory usage" />
       </figure>
       <figure>
         <figcaption>
@@ -89,12 +89,15 @@ const Use = ({ node: { name, capacity } }: { readonly node: NodeView }) => {
   )
 }
 
-/** Each part of the node's program has a mailbox. One that fills up, or restarts, shows where something is wrong. */
+/**
+ * Lists the daemon's actors, its internal components. A full mailbox or a rising restart count shows which component
+ * has a problem.
+ */
 const Actors = ({ name }: { readonly name: string }) => {
   const { items, problem } = useList<ActorView>('actors', { node: name }, REFRESH_MS)
   return (
     <details>
-      <summary>Actors of its program</summary>
+      <summary>Actors of the daemon</summary>
       {problem && <Problem problem={problem} />}
       <Table
         caption={`Actors of ${name}`}

@@ -1,4 +1,4 @@
-/** Which page belongs to an address. */
+/** Maps routes to pages. */
 import { computed } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { nodes } from '../api/cluster.ts'
@@ -42,7 +42,7 @@ const PAGES: readonly Page[] = [
 
 const allowsChaos = computed(() => nodes.value.some(isBreakable))
 
-/** In the order of the menu; the number opens each. */
+/** The pages in menu order. A page's position is also its keyboard shortcut. */
 export const pages = computed(() => [
   ...PAGES,
   ...(hasJobs.value ? [JOBS] : []),

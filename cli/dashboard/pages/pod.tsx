@@ -1,4 +1,4 @@
-/** One pod: its containers, its logs, a terminal, and why it is where it is. */
+/** The page of one pod: its containers, its logs, a terminal, and the reasons for its placement. */
 import type { ComponentChildren } from 'preact'
 import type { PodView } from '../../../node/dialects/native/schema.ts'
 import { pods } from '../api/cluster.ts'
@@ -21,7 +21,7 @@ const TITLES: Readonly<Record<Tab, string>> = {
 }
 
 export const Pod = ({ name }: { readonly name: string }) => {
-  // The old pod of a slot may still stop when the new one runs.
+  // // A terminating pod and its replacement can have the same name. Show the newer one.
   const pod = pods.value.findLast(each => each.name === name)
   if (pod === undefined) return <Missing>There is no pod {name} now.</Missing>
   const tab = TABS.find(each => each === place.value.query.get('tab')) ?? 'state'
@@ -47,12 +47,12 @@ export const Pod = ({ name }: { readonly name: string }) => {
           </a>
         ))}
       </nav>
-      {contentOf(tab, pod)}
+      {renderTab(tab, pod)}
     </>
   )
 }
 
-const contentOf = (tab: Tab, pod: PodView): ComponentChildren => {
+const renderTab = (tab: Tab, pod: PodView): ComponentChildren => {
   switch (tab) {
     case 'state':
       return <Containers pod={pod} />
@@ -72,7 +72,7 @@ const Containers = ({ pod }: { readonly pod: PodView }) => (
         ['Id', pod.id],
         ['Version', pod.generation],
         ['Restarts', pod.restarts],
-        ['Own address', pod.ownAddress ?? null],
+        ['Pod address', pod.ownAddress ?? null],
         [
           'Ports',
           pod.ports.length === 0

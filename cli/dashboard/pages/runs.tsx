@@ -1,4 +1,4 @@
-/** The runs of a batch with a schedule or parameters, which it has in place of pods. */
+/** Lists the runs of a scheduled or parameterized batch workload, which has runs instead of pods. */
 import type { RunView } from '../../../node/dialects/native/schedules/schema.ts'
 import { day } from '../../output/time.ts'
 import { Problem } from '../parts/ask.tsx'

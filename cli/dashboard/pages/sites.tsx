@@ -1,4 +1,4 @@
-/** The host names that the cluster answers. */
+/** The Sites page: the hostnames that the cluster's reverse proxy serves, with their certificates. */
 import type { SiteView } from '../../../node/dialects/native/sites/schema.ts'
 import { day } from '../../output/time.ts'
 import { Problem } from '../parts/ask.tsx'
@@ -17,7 +17,7 @@ const Address = ({ site: { host, url } }: { readonly site: SiteView }) =>
     </a>
   )
 
-const certificateText = ({ certificate }: SiteView): string => {
+const formatCertificate = ({ certificate }: SiteView): string => {
   if (certificate === null) return ''
   const { endsAt, isOrdered, problem } = certificate
   if (endsAt !== null) return `until ${day(endsAt)}`
@@ -38,13 +38,13 @@ export const Sites = () => {
         keyOf={({ url, owner, pathPattern }) => `${url} ${owner} ${pathPattern}`}
         empty={
           <>
-            No site yet. Make one: <code>tutti run --name shop --site shop.example.com IMAGE</code>
+            No site yet. Create one: <code>tutti run --name shop --site shop.example.com IMAGE</code>
           </>
         }
         columns={[
           { title: 'Site', cell: site => <Address site={site} /> },
           {
-            title: 'Leads to',
+            title: 'Routes to',
             cell: ({ service, owner }) =>
               owner.startsWith('workload/') ? (
                 <a href={linkTo(['workloads', service])}>{service}</a>
@@ -53,7 +53,7 @@ export const Sites = () => {
               ),
           },
           { title: 'Pods', cell: ({ ready }) => ready, isNumber: true },
-          { title: 'Certificate', cell: certificateText },
+          { title: 'Certificate', cell: formatCertificate },
           {
             title: 'Reason',
             cell: ({ problem: why, certificate }) => <span class="text">{why ?? certificate?.problem}</span>,

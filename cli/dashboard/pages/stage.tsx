@@ -1,4 +1,7 @@
-/** The machines as boxes, with their pods in them, and what else there is to know at first. */
+/**
+ * The overview page: a health summary, each node as a box with its pods, the least healthy workloads and the latest
+ * events.
+ */
 import { computed } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useRef } from 'preact/hooks'
@@ -15,9 +18,9 @@ import { linkTo } from '../route.ts'
 import { useMoves } from './moves.ts'
 import { WorkloadTable } from './workloads.tsx'
 
-/** With more pods, their blocks have no names. */
+/** With more pods than this, the pod blocks are drawn without names. */
 const NAMED_PODS_MAX = 200
-/** With more nodes, their boxes are small. */
+/** With more nodes than this, the node boxes are drawn compactly. */
 const LARGE_NODES_MAX = 12
 const EVENTS_MAX = 8
 const WORKLOADS_MAX = 8
@@ -33,7 +36,7 @@ const isBound = computed(() => status.value === null)
 
 export const Stage = () => (isBound.value ? <OwnPods /> : <Overview />)
 
-/** For readers who are bound to a namespace: they are told nothing of the nodes. */
+/** The overview for namespace-scoped users, who receive no information about nodes. */
 const OwnPods = () => (
   <>
     <h1>Pods</h1>
@@ -65,20 +68,20 @@ const Overview = () => (
 export const Machines = ({
   actions,
 }: {
-  /** Below the pods of each. */
+  /** Renders additional controls below the pods of each node. */
   readonly actions?: (node: NodeView) => ComponentChildren
 }) => {
   const stage = useRef<HTMLDivElement>(null)
   useNodeUses()
   useMoves(stage)
-  const present = nodes.value.filter(({ state }) => state !== 'left')
+  const members = nodes.value.filter(({ state }) => state !== 'left')
   const isSmall = pods.value.length > NAMED_PODS_MAX
-  const isDense = present.length > LARGE_NODES_MAX && actions === undefined
+  const isDense = members.length > LARGE_NODES_MAX && actions === undefined
   return (
     <div ref={stage}>
       <Waiting isSmall={isSmall} />
       <div class={`machines ${isDense ? 'dense' : ''}`}>
-        {present.map(node => (
+        {members.map(node => (
           <Machine key={node.id} node={node} isSmall={isSmall}>
             {actions?.(node)}
           </Machine>
@@ -103,14 +106,14 @@ const Fact = ({
 )
 
 const Summary = () => {
-  const told = status.value
-  if (told === null) return null
-  const { pods: counts, nodes: machines, hasQuorum, failureTolerance = 0 } = told
+  const current = status.value
+  if (current === null) return null
+  const { pods: counts, nodes: machines, hasQuorum, failureTolerance = 0 } = current
   const areHealthy = counts.healthy >= counts.wanted
   const areAlive = machines.alive === machines.total
   return (
     <header class="summary">
-      <h1>{told.cluster || 'Pods'}</h1>
+      <h1>{current.cluster || 'Pods'}</h1>
       <Fact tone={areHealthy ? 'good' : 'busy'} count={`${counts.healthy} of ${counts.wanted}`}>
         pods healthy
       </Fact>
@@ -122,7 +125,7 @@ const Summary = () => {
           {failureTolerance === 1 ? 'voter' : 'voters'} may fail
         </Fact>
       ) : (
-        <Fact tone="bad">no quorum: pods run on, nothing can be changed</Fact>
+        <Fact tone="bad">no quorum: pods keep running, nothing can be changed</Fact>
       )}
     </header>
   )
@@ -133,7 +136,7 @@ const Waiting = ({ isSmall }: { readonly isSmall: boolean }) => {
   if (waiting.length === 0) return null
   return (
     <section class="waiting" aria-label="Pods without a node">
-      <h2>Waiting for a place</h2>
+      <h2>Waiting to be scheduled</h2>
       <div class="pods">
         {waiting.map(pod => (
           <PodBlock key={pod.name} pod={pod} isSmall={isSmall} />

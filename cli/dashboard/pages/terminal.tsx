@@ -1,4 +1,4 @@
-/** A terminal in a container. What draws it is loaded with the first one. */
+/** An interactive terminal in a container, over a WebSocket. The terminal emulator is loaded on first use. */
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { TERMINAL_PROTOCOL, type TerminalEnd } from '../../../node/dialects/native/sessions/schema.ts'
 import { openSocket } from '../api/request.ts'
@@ -10,17 +10,17 @@ export const Terminal = ({ target }: { readonly target: string }) => {
   const [end, setEnd] = useState<string | null>(null)
   const [run, setRun] = useState(0)
   useEffect(() => {
-    let isOver = false
+    let isDisposed = false
     let close = (): void => {
-      isOver = true
+      isDisposed = true
     }
     setEnd(null)
     open(frame.current as HTMLElement, target, setEnd).then(
       closeIt => {
         close = closeIt
-        if (isOver) closeIt()
+        if (isDisposed) closeIt()
       },
-      () => setEnd('The terminal could not be loaded: the node does not answer.'),
+      () => setEnd('The terminal could not be loaded: the node does not respond.'),
     )
     return () => close()
   }, [target, run])
@@ -39,11 +39,11 @@ export const Terminal = ({ target }: { readonly target: string }) => {
   )
 }
 
-/** The returned function ends the session. */
+/** Opens the terminal in `frame`. Returns a function that closes it. */
 const open = async (
   frame: HTMLElement,
   target: string,
-  onEnd: (how: string) => void,
+  onEnd: (reason: string) => void,
 ): Promise<() => void> => {
   const { FitAddon, Screen } = await import('./screen.ts')
   const screen = new Screen({ theme: COLOURS, fontSize: 13, cursorBlink: true, screenReaderMode: true })
@@ -58,15 +58,15 @@ const open = async (
     const { cols: columns, rows } = screen
     if (socket.readyState === WebSocket.OPEN) socket.send(JSON.stringify({ columns, rows }))
   }
-  let how: string | null = null
+  let reason: string | null = null
   socket.addEventListener('open', resize)
   socket.addEventListener('message', ({ data }) => {
     if (typeof data !== 'string') return screen.write(new Uint8Array(data))
     const { code, error } = JSON.parse(data) as TerminalEnd
-    how = error ?? `The shell has ended with code ${code}.`
+    reason = error ?? `The shell exited with code ${code}.`
   })
   socket.addEventListener('close', () =>
-    onEnd(how ?? 'No terminal could be opened: the pod does not run, or you may not run commands in it.'),
+    onEnd(reason ?? 'No terminal could be opened: the pod does not run, or you may not run commands in it.'),
   )
   screen.onData(text => {
     if (socket.readyState === WebSocket.OPEN) socket.send(input.encode(text))
@@ -77,7 +77,7 @@ const open = async (
   screen.focus()
   return () => {
     observer.disconnect()
-    // The console would tell of a connection that is closed before it is open.
+    // // Wait until the socket is open, because closing it while it connects logs an error in the browser console.
     if (socket.readyState === WebSocket.CONNECTING) socket.addEventListener('open', () => socket.close())
     else socket.close()
     screen.dispose()

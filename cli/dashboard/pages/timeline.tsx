@@ -1,4 +1,4 @@
-/** Elections and suspicions, since the page was opened. */
+/** A timeline of leader elections and node state changes (such as suspect or dead) since the page was opened. */
 import { effect, signal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { toneOf } from '../../output/state-tone.ts'
@@ -12,7 +12,7 @@ type Entry = { readonly id: number; readonly at: string; readonly text: Componen
 
 const entries = signal<readonly Entry[]>([])
 let lastId = 0
-let led = ''
+let lastLeadership = ''
 let states: ReadonlyMap<string, string> = new Map()
 
 const note = (text: ComponentChildren): void => {
@@ -23,8 +23,8 @@ const note = (text: ComponentChildren): void => {
 effect(() => {
   const { term = 0, leader = null } = status.value ?? {}
   const now = `${term} ${leader}`
-  if (term === 0 || now === led) return
-  led = now
+  if (term === 0 || now === lastLeadership) return
+  lastLeadership = now
   note(
     leader === null ? (
       `term ${term}: no leader`

@@ -1,4 +1,4 @@
-/** The buttons of a workload. */
+/** The action buttons on a workload's page. */
 import type { WorkloadView } from '../../../node/dialects/native/schema.ts'
 import { dispatch, remove, restart, rollBack, scale, steer, stop } from '../api/changes.tsx'
 import { ChangeButton } from '../parts/ask.tsx'

@@ -1,4 +1,4 @@
-/** The versions of a workload, and the way back to each. */
+/** The version history of a workload, with a rollback button for each earlier version. */
 import type { WorkloadView } from '../../../node/dialects/native/schema.ts'
 import type { HistoryView } from '../../../node/dialects/native/updates/schema.ts'
 import { day } from '../../output/time.ts'
@@ -29,10 +29,10 @@ export const History = ({ workload: { name, generation } }: { readonly workload:
         { title: 'By', cell: ({ by }) => by ?? '' },
         { title: 'Reason', cell: ({ reason }) => reason ?? '' },
         {
-          title: 'Way back',
+          title: 'Rollback',
           cell: ({ version }) =>
             version === generation ? (
-              'this one runs'
+              'current version'
             ) : (
               <ChangeButton change={rollBack(name, version)}>Roll back</ChangeButton>
             ),

@@ -1,4 +1,4 @@
-/** One workload: its pods, logs, versions and reasons, and what can be done with it. */
+/** The page of one workload: its pods, logs, version history, scheduling decisions and actions. */
 import type { ComponentChildren } from 'preact'
 import type { WorkloadView } from '../../../node/dialects/native/schema.ts'
 import type { ServiceView } from '../../../node/dialects/native/services/schema.ts'
@@ -53,7 +53,7 @@ export const Workload = ({ name }: { readonly name: string }) => {
           </a>
         ))}
       </nav>
-      {contentOf(tab, workload)}
+      {renderTab(tab, workload)}
     </>
   )
 }
@@ -66,7 +66,7 @@ const TITLES: Readonly<Record<Tab, string>> = {
   spec: 'Definition',
 }
 
-const contentOf = (tab: Tab, workload: WorkloadView): ComponentChildren => {
+const renderTab = (tab: Tab, workload: WorkloadView): ComponentChildren => {
   const { name } = workload
   switch (tab) {
     case 'pods':
@@ -101,7 +101,7 @@ const About = ({ workload }: { readonly workload: WorkloadView }) => {
         ['Version', generation],
         ['Next run', template?.nextRunAt ? day(template.nextRunAt, true) : null],
         [
-          'Open on every node',
+          'Published ports',
           published.length === 0
             ? null
             : published.flatMap(({ nodePort, protocol }, position) => [

@@ -1,4 +1,4 @@
-/** All workloads, and how each is. */
+/** The Workloads page: all workloads with their health. */
 import { useState } from 'preact/hooks'
 import type { WorkloadView } from '../../../node/dialects/native/schema.ts'
 import { updateText } from '../../output/update-text.ts'
@@ -16,7 +16,7 @@ const columns: readonly Column<WorkloadView>[] = [
   { title: 'Name', cell: ({ name }) => <a href={linkTo(['workloads', name])}>{name}</a> },
   { title: 'State', cell: workload => <State word={workloadCondition(workload)} /> },
   { title: 'Pods', cell: ({ healthy, wanted }) => `${healthy}/${wanted}`, isNumber: true },
-  { title: 'Lately', cell: ({ name }) => <HealthStrip name={name} /> },
+  { title: 'Recent health', cell: ({ name }) => <HealthStrip name={name} /> },
   { title: 'Kind', cell: ({ kind, template }) => (template ? 'schedule' : kind) },
   { title: 'Runs', cell: workload => <span class="text">{imagesOf(workload)}</span> },
   { title: 'Version', cell: ({ generation }) => generation, isNumber: true },
@@ -24,7 +24,7 @@ const columns: readonly Column<WorkloadView>[] = [
 ]
 const FIRST_COLUMNS = 4
 
-/** `isShort`: for a place with little space. */
+/** `isShort` shows only the first columns, for narrow layouts. */
 export const WorkloadTable = ({
   shown,
   isShort = false,
@@ -45,7 +45,7 @@ export const WorkloadTable = ({
           No workload yet. Start one: <code>tutti run --name web --count 3 nginx</code>
         </>
       ) : (
-        `No workload has "${filter}".`
+        `No workload matches "${filter}".`
       )
     }
   />

@@ -1,4 +1,4 @@
-/** Asks before anything changes, and shows the command that does the same. */
+/** The confirmation dialog that precedes every change. It also shows the equivalent CLI command. */
 import { signal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
@@ -8,26 +8,26 @@ import { say } from './notices.tsx'
 
 export type Change = {
   readonly title: string
-  /** What follows from it. */
+  /** Describes the consequences of the change. */
   readonly text: ComponentChildren
-  /** On the button: a verb. */
+  /** The label of the confirm button. */
   readonly verb: string
-  /** For the command line. A field in the dialog may change it. */
+  /** Returns the equivalent CLI command for the current value of `field`. */
   readonly command: (value: string) => string
-  /** Asks for a number, too. */
+  /** An optional numeric input, such as a replica count. */
   readonly field?: { readonly label: string; readonly value: string }
   readonly isDangerous?: boolean
   readonly act: (requestId: string, value: string) => Promise<WriteResult>
 }
 
-const asked = signal<Change | null>(null)
+const pending = signal<Change | null>(null)
 
 export const ask = (change: Change): void => {
-  asked.value = change
+  pending.value = change
 }
 
 export const Ask = () => {
-  const change = asked.value
+  const change = pending.value
   return change === null ? null : <Dialog key={change.title} change={change} />
 }
 
@@ -37,16 +37,17 @@ const Dialog = ({ change }: { readonly change: Change }) => {
   const [value, setValue] = useState(field?.value ?? '')
   const [problem, setProblem] = useState<Refusal | Error | null>(null)
   const [isBusy, setBusy] = useState(false)
-  // Without an answer, it may have been applied. So the next try keeps its id, unless it asks for something else.
+  // // Idempotency key. A request without a response may have been applied, so a retry reuses the id unless the input
+  // has changed.
   const requestId = useRef(crypto.randomUUID())
   const renewId = (): void => {
     requestId.current = crypto.randomUUID()
   }
   useEffect(() => dialog.current?.showModal(), [])
-  // Its answer may come when it is closed, and another question is open.
-  const isOpen = (): boolean => asked.peek() === change
+  // // The response may arrive after this dialog was closed and another was opened.
+  const isOpen = (): boolean => pending.peek() === change
   const close = (): void => {
-    if (isOpen()) asked.value = null
+    if (isOpen()) pending.value = null
   }
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault()
@@ -102,7 +103,7 @@ const Dialog = ({ change }: { readonly change: Change }) => {
   )
 }
 
-/** What went wrong, why, and what to try. */
+/** Displays an error, with its cause and a hint if the API has provided them. */
 export const Problem = ({ problem }: { readonly problem: Error }) => (
   <div class="problem" role="alert">
     <strong>{problem.message}</strong>
@@ -115,7 +116,7 @@ export const Problem = ({ problem }: { readonly problem: Error }) => (
   </div>
 )
 
-/** Opens the question before a change. */
+/** A button that opens the confirmation dialog for a change. */
 export const ChangeButton = ({
   change,
   children,

@@ -1,6 +1,6 @@
-/** The course of a value over the last minutes, as a small line. */
+/** A sparkline of a value over the last few minutes. */
 
-/** With fewer values, the line begins further to the right. */
+/** With fewer values than this, the line does not fill the width, and is aligned to the right. */
 const POINTS_MIN = 15
 const [WIDTH, HEIGHT] = [180, 40]
 
@@ -9,13 +9,13 @@ export const Chart = ({
   max,
   label,
 }: {
-  /** The last one is the newest. */
+  /** The samples, oldest first. */
   readonly values: readonly number[]
   readonly max: number
   readonly label: string
 }) => {
   const top = Math.max(max, ...values, 1)
-  // One value alone is a line, too.
+  // // Duplicate a single sample, because a line needs two points.
   const shown = values.length === 1 ? [...values, ...values] : values
   const steps = Math.max(POINTS_MIN, shown.length) - 1
   const xOf = (at: number): number => WIDTH - ((shown.length - 1 - at) * WIDTH) / steps

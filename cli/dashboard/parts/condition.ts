@@ -1,8 +1,8 @@
-/** How something is, in one word. */
+/** Summarizes the status of a pod or workload in one word. */
 import type { PodView, WorkloadView } from '../../../node/dialects/native/schema.ts'
 import { podHealth, podState } from '../../output/pod-state.ts'
 
-/** The worse of its state and its health. */
+/** Returns the health of a running pod if it has a health status, and otherwise the pod's state. */
 export const podCondition = (pod: PodView): string => {
   const [state, health] = [podState(pod), podHealth(pod)]
   return state === 'running' && health !== null ? health : state

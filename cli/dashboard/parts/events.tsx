@@ -1,4 +1,4 @@
-/** What happens in the cluster, as it happens. */
+/** A live table of cluster events. */
 import type { ComponentChildren } from 'preact'
 import type { EventView } from '../../../node/dialects/native/schema.ts'
 import { Problem } from './ask.tsx'
@@ -28,9 +28,9 @@ export const EventTable = ({
         empty={empty}
         columns={[
           { title: 'Time', cell: ({ at }) => <Moment at={at} /> },
-          { title: 'What', cell: ({ subject }) => <Thing subject={subject} /> },
+          { title: 'Object', cell: ({ subject }) => <Thing subject={subject} /> },
           { title: 'Event', cell: ({ verb }) => verb },
-          { title: 'More', cell: ({ text }) => text && <span class="text">{text}</span> },
+          { title: 'Details', cell: ({ text }) => text && <span class="text">{text}</span> },
         ]}
       />
     </>

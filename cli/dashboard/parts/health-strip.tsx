@@ -1,4 +1,4 @@
-/** How a workload was in the last minutes, as a strip of colours. */
+/** Shows a workload's health over the last few minutes as a coloured strip. */
 import { computed, effect } from '@preact/signals'
 import { type StateTone, toneOf } from '../../output/state-tone.ts'
 import { age } from '../../output/time.ts'
@@ -7,13 +7,16 @@ import { workloadCondition } from './condition.ts'
 
 const SHOWN_MS = { min: 30_000, max: 300_000 } as const
 const DRAW_MS = 5_000
-const SPELLS_MAX = 100
+const PERIODS_MAX = 100
 
-type Spell = { readonly sinceMs: number; readonly tone: StateTone }
+type Period = { readonly sinceMs: number; readonly tone: StateTone }
 
-/** Since the page was opened. */
-const courses = new Map<string, readonly Spell[]>()
-/** Each run of a schedule has a name of its own, so those that are gone are forgotten. */
+/** The health history of each workload since the page was opened. */
+const histories = new Map<string, readonly Period[]>()
+/**
+ * When each workload disappeared. Its history is dropped later, because each scheduled run has a new name and the map
+ * would grow without limit.
+ */
 const goneAtMs = new Map<string, number>()
 const drawnAtMs = computed(() => Math.ceil(updatedAtMs.value / DRAW_MS) * DRAW_MS)
 
@@ -22,16 +25,17 @@ effect(() => {
   for (const workload of workloads.value) {
     const { name } = workload
     const tone = toneOf(workloadCondition(workload))
-    const course = courses.get(name) ?? []
-    if (course.at(-1)?.tone !== tone) courses.set(name, [...course, { sinceMs, tone }].slice(-SPELLS_MAX))
+    const periods = histories.get(name) ?? []
+    if (periods.at(-1)?.tone !== tone)
+      histories.set(name, [...periods, { sinceMs, tone }].slice(-PERIODS_MAX))
   }
-  const present = new Set(workloads.value.map(({ name }) => name))
-  for (const name of courses.keys()) {
+  const existing = new Set(workloads.value.map(({ name }) => name))
+  for (const name of histories.keys()) {
     const goneMs = sinceMs - (goneAtMs.get(name) ?? sinceMs)
-    if (present.has(name)) goneAtMs.delete(name)
+    if (existing.has(name)) goneAtMs.delete(name)
     else if (goneMs <= SHOWN_MS.max) goneAtMs.set(name, sinceMs - goneMs)
     else {
-      courses.delete(name)
+      histories.delete(name)
       goneAtMs.delete(name)
     }
   }
@@ -39,14 +43,14 @@ effect(() => {
 
 export const HealthStrip = ({ name }: { readonly name: string }) => {
   const untilMs = drawnAtMs.value
-  const course = courses.get(name) ?? []
-  const knownMs = untilMs - (course[0]?.sinceMs ?? untilMs)
+  const periods = histories.get(name) ?? []
+  const knownMs = untilMs - (periods[0]?.sinceMs ?? untilMs)
   const shownMs = Math.max(SHOWN_MS.min, Math.min(SHOWN_MS.max, knownMs))
   const at = (ms: number): number => Math.max(0, Math.min(100, 100 - (100 * (untilMs - ms)) / shownMs))
-  const parts = course.map(({ sinceMs, tone }, position) => ({
+  const parts = periods.map(({ sinceMs, tone }, position) => ({
     tone,
     from: at(sinceMs),
-    to: at(course[position + 1]?.sinceMs ?? untilMs),
+    to: at(periods[position + 1]?.sinceMs ?? untilMs),
   }))
   const known = 100 - (parts[0]?.from ?? 100)
   const good = parts.reduce((sum, { tone, from, to }) => sum + (tone === 'good' ? to - from : 0), 0)

@@ -1,9 +1,9 @@
-/** What a page asks the node for by itself, again and again while it is shown. */
+/** Hooks that poll the API while a component is mounted. */
 import { useEffect, useState } from 'preact/hooks'
 import { get, type Query } from '../api/request.ts'
 
 export type Loaded<Item> = {
-  /** Null: not yet. */
+  /** Null until the first response arrives. */
   readonly items: readonly Item[] | null
   readonly problem: Error | null
 }

@@ -1,4 +1,4 @@
-/** What pods print, as it comes. */
+/** A live view of pod logs. */
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { LogView } from '../../../node/dialects/native/schema.ts'
 import { pods } from '../api/cluster.ts'
@@ -8,17 +8,17 @@ import { useStream } from './stream.ts'
 import { Filter, matches } from './table.tsx'
 import { Moment } from './words.tsx'
 
-/** Scrolling up ends following. Otherwise the next line would scroll down again. */
+/** Keys that scroll up. Scrolling up turns off following, because the next line would otherwise scroll down again. */
 const UP: readonly string[] = ['ArrowUp', 'PageUp', 'Home']
 const LINES_MAX = 2_000
 const TAIL = 200
-/** The codes for colours in a terminal, which are left out. */
-// biome-ignore lint/suspicious/noControlCharactersInRegex: they begin with one
+/** Matches ANSI colour escape sequences, which are stripped. */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: ANSI sequences start with ESC
 const COLOURS = /\u001b\[[0-9;:]{0,32}m/g
 
 export const LogLines = ({ targets }: { readonly targets: readonly string[] }) => {
   const query = { target: targets, tail: TAIL }
-  const { lines, problem } = useStream<LogView>('logs', query, { max: LINES_MAX, isKeptHidden: true })
+  const { lines, problem } = useStream<LogView>('logs', query, { max: LINES_MAX, staysOpen: true })
   const [filter, setFilter] = useState('')
   const [isFollowing, setFollowing] = useState(true)
   const list = useRef<HTMLElement>(null)
@@ -27,8 +27,8 @@ export const LogLines = ({ targets }: { readonly targets: readonly string[] }) =
     if (isFollowing) list.current?.scrollTo({ top: list.current.scrollHeight })
   }, [lines, isFollowing])
 
-  // Names of containers are told only where a pod has several.
-  const crowded = new Set(
+  // // Container names are shown only for pods with several containers.
+  const multiContainer = new Set(
     pods.value.filter(({ containers }) => containers.length > 1).map(({ name }) => name),
   )
   const matching = filter === '' ? lines : lines.filter(({ line }) => matches(line, filter))
@@ -53,7 +53,7 @@ export const LogLines = ({ targets }: { readonly targets: readonly string[] }) =
         {matching.map(({ key, at, pod, container, stream, line }) => (
           <p key={key} class={stream}>
             <Moment at={at} /> <a href={linkTo(['pods', pod])}>{pod}</a>{' '}
-            {crowded.has(pod) && <span class="dim">{container} </span>}
+            {multiContainer.has(pod) && <span class="dim">{container} </span>}
             <span>{line.replaceAll(COLOURS, '')}</span>
           </p>
         ))}

@@ -1,4 +1,4 @@
-/** A node as a box, with its pods in it. */
+/** Draws a node as a box that contains its pods. */
 import { useComputed } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import type { NodeView } from '../../../node/dialects/native/schema.ts'
@@ -13,7 +13,7 @@ const ROLES = { leader: '★ leader', voter: 'voter', learner: 'learner' } as co
 
 const DISK_STATES = { full: 'disk full', failed: 'disk failed', images: 'image disk full' } as const
 
-/** What it is to the scheduler, as `tutti nodes` says it. */
+/** Returns the node's scheduling status, in the same words as `tutti nodes`. */
 export const nodeCondition = (node: NodeView): string => {
   const { state, schedulable, pods, probationMs, podsKeptMs, diskProblem } = node
   if (typeof podsKeptMs === 'number') return 'stopped'
@@ -29,7 +29,7 @@ export const Machine = ({
   children,
 }: {
   readonly node: NodeView
-  /** Without names of pods. */
+  /** Whether pods are drawn without their names. */
   readonly isSmall: boolean
   readonly children?: ComponentChildren
 }) => (
@@ -42,15 +42,18 @@ export const Machine = ({
       <State word={nodeCondition(node)} />
     </header>
     {node.state !== 'dead' && (
-      <Use name={node.name} cpu={node.capacity.cpuMillis} memory={node.capacity.memoryBytes} />
+      <Usage name={node.name} cpu={node.capacity.cpuMillis} memory={node.capacity.memoryBytes} />
     )}
     <Pods node={node.name} isSmall={isSmall} />
     {children}
   </section>
 )
 
-/** Each part reads only the signals that it shows. So a change draws little, whatever the size of the cluster. */
-const Use = ({
+/**
+ * A separate component, so that it subscribes only to the signals that it displays. An update then re-renders little,
+ * regardless of cluster size.
+ */
+const Usage = ({
   name,
   cpu,
   memory,

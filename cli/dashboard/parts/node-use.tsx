@@ -1,4 +1,4 @@
-/** What the machines use. The courses are kept for the next page that shows them. */
+/** Polls the CPU and memory usage of all nodes. The time series are retained across page changes. */
 import { signal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
 import type { NodeStatsView } from '../../../node/dialects/native/stats/schema.ts'
@@ -6,32 +6,32 @@ import { useList } from './loaded.ts'
 
 const REFRESH_MS = 2_000
 const POINTS_MAX = 90
-/** After a longer time on other pages, a course begins again. */
+/** After a gap of this length without polling, the time series start again. */
 const GAP_MS = 15_000
 
 export type Course = { readonly cpu: readonly number[]; readonly memory: readonly number[] }
-type Use = NodeStatsView & { readonly course: Course }
+type Usage = NodeStatsView & { readonly course: Course }
 
-export const uses = signal<ReadonlyMap<string, Use>>(new Map())
+export const uses = signal<ReadonlyMap<string, Usage>>(new Map())
 
-const longer = (course: readonly number[] = [], value: number | null): readonly number[] =>
+const append = (course: readonly number[] = [], value: number | null): readonly number[] =>
   value === null ? course : [...course, value].slice(-POINTS_MAX)
 
-let askedAtMs = 0
+let polledAtMs = 0
 
-/** Keeps `uses` up to date while the caller is on the page. */
+/** Keeps the signal `usageByNode` up to date while the calling component is mounted. */
 export const useNodeUses = (): void => {
   const { items } = useList<NodeStatsView>('stats/nodes', {}, REFRESH_MS)
   useEffect(() => {
     if (items === null) return
     const nowMs = Date.now()
-    const known: typeof uses.value = nowMs - askedAtMs > GAP_MS ? new Map() : uses.value
-    askedAtMs = nowMs
+    const known: typeof uses.value = nowMs - polledAtMs > GAP_MS ? new Map() : uses.value
+    polledAtMs = nowMs
     uses.value = new Map(
       items.map(use => {
         const before = known.get(use.node)?.course
-        const cpu = longer(before?.cpu, use.cpuMillis)
-        return [use.node, { ...use, course: { cpu, memory: longer(before?.memory, use.memoryBytes) } }]
+        const cpu = append(before?.cpu, use.cpuMillis)
+        return [use.node, { ...use, course: { cpu, memory: append(before?.memory, use.memoryBytes) } }]
       }),
     )
   }, [items])

@@ -1,4 +1,4 @@
-/** Short news about what the reader has done. */
+/** Toast notifications that report the results of the user's actions. */
 import { signal } from '@preact/signals'
 
 const SHOWN_MS = 6_000

@@ -1,10 +1,10 @@
-/** A pod as a block: its colour tells the workload, its glyph and word how it is. */
+/** Draws a pod as a block. Its colour identifies the workload, and its glyph and label show its status. */
 import type { PodView } from '../../../node/dialects/native/schema.ts'
 import { GLYPHS, toneOf } from '../../output/state-tone.ts'
 import { linkTo } from '../route.ts'
 import { podCondition } from './condition.ts'
 
-/** Always the same for a name. */
+/** Hashes a name to a stable hue. */
 const hueOf = (name: string): number => {
   let sum = 0
   for (const character of name) sum = (sum * 31 + (character.codePointAt(0) ?? 0)) % 3_600
@@ -25,7 +25,7 @@ export const PodBlock = ({ pod, isSmall }: { readonly pod: PodView; readonly isS
       title={label}
       aria-label={label}
     >
-      {/* Among many, only those with a problem have one. */}
+      {/* In the compact view, healthy pods have no glyph. */}
       {!(isSmall && tone === 'good') && <span aria-hidden="true">{GLYPHS[tone]}</span>}
       {!isSmall && <span class="name">{pod.name}</span>}
     </a>

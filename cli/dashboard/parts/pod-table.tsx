@@ -1,4 +1,4 @@
-/** Pods in a table. */
+/** A table of pods. */
 import type { PodView } from '../../../node/dialects/native/schema.ts'
 import { age } from '../../output/time.ts'
 import { msSinceHeard } from '../api/cluster.ts'

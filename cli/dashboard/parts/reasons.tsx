@@ -1,4 +1,6 @@
-/** Why something is as it is: where pods were placed, and what ruled the other nodes out. */
+/**
+ * Shows the scheduler's decisions, like `tutti explain`: where pods were placed, and why other nodes were ruled out.
+ */
 import type { ExplainView } from '../../../node/dialects/native/schema.ts'
 import { Problem } from './ask.tsx'
 import { useList } from './loaded.ts'
@@ -10,14 +12,14 @@ const REFRESH_MS = 3_000
 export const Reasons = ({ target }: { readonly target: string }) => {
   const { items, problem } = useList<ExplainView>(`explain/${encodeURIComponent(target)}`, {}, REFRESH_MS)
   if (problem !== null) return <Problem problem={problem} />
-  const [told] = items ?? []
-  if (told === undefined) return <p class="empty">…</p>
+  const [explanation] = items ?? []
+  if (explanation === undefined) return <p class="empty">…</p>
   return (
     <div class="reasons">
-      {told.sentences.map(sentence => (
+      {explanation.sentences.map(sentence => (
         <p key={sentence}>{sentence}</p>
       ))}
-      {told.decisions.map((decision, at) => (
+      {explanation.decisions.map((decision, at) => (
         <details key={decision.podId} open={at === 0}>
           <summary>
             {decision.pod} went to {decision.node} at <Moment at={decision.at} />: {decision.cause}

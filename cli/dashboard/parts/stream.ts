@@ -1,13 +1,13 @@
-/** The newest values of a stream, as they come. It begins again after the node has ended it or did not answer. */
+/** A hook that holds the latest values of a streaming API response. It reconnects when the stream closes or fails. */
 import { useEffect, useState } from 'preact/hooks'
 import { lines, type Query, Refusal } from '../api/request.ts'
 
-/** Values come in bursts. */
+/** Values arrive in bursts, so rendering is batched at this interval. */
 const DRAW_MS = 80
 const RETRY_MS = 1_000
 
 export type Streamed<Line> = {
-  /** The oldest first. */
+  /** The values, oldest first. */
   readonly lines: readonly (Line & { readonly key: number })[]
   readonly problem: Error | null
 }
@@ -20,16 +20,19 @@ const visible = (): Promise<void> =>
   })
 
 type Options = {
-  /** The older ones are forgotten. */
+  /** The number of values to retain. Older values are dropped. */
   readonly max: number
-  /** Browsers open at most six connections to a node, for all tabs together. So a hidden tab ends the streams that can be read again. */
-  readonly isKeptHidden?: boolean
+  /**
+   * Keeps the stream open while the tab is hidden. By default a hidden tab closes its streams, because browsers allow
+   * only six connections per node across all tabs.
+   */
+  readonly staysOpen?: boolean
 }
 
 export const useStream = <Line>(
   path: string,
   query: Query,
-  { max, isKeptHidden = false }: Options,
+  { max, staysOpen = false }: Options,
 ): Streamed<Line> => {
   const [shown, setShown] = useState<Streamed<Line>['lines']>([])
   const [problem, setProblem] = useState<Error | null>(null)
@@ -40,7 +43,7 @@ export const useStream = <Line>(
     let isFirst = true
     let hidden = new AbortController()
     const hide = (): void => {
-      if (document.hidden && !isKeptHidden) hidden.abort()
+      if (document.hidden && !staysOpen) hidden.abort()
     }
     document.addEventListener('visibilitychange', hide, { signal: abort.signal })
     setShown([])
@@ -58,7 +61,7 @@ export const useStream = <Line>(
     }
     const read = async (): Promise<void> => {
       while (!abort.signal.aborted) {
-        if (!isKeptHidden) await visible()
+        if (!staysOpen) await visible()
         hidden = new AbortController()
         try {
           await readOnce(AbortSignal.any([abort.signal, hidden.signal]))
@@ -68,7 +71,7 @@ export const useStream = <Line>(
           if (thrown instanceof Refusal && thrown.isFinal) return
         }
         draw()
-        // The next stream tells again what this one has told.
+        // // The next stream replays the same values, so its first batch replaces the list.
         isFirst = true
         if (!hidden.signal.aborted) await new Promise(resolve => setTimeout(resolve, RETRY_MS))
       }
@@ -79,6 +82,6 @@ export const useStream = <Line>(
       abort.abort()
       clearInterval(timer)
     }
-  }, [path, JSON.stringify(query), max, isKeptHidden])
+  }, [path, JSON.stringify(query), max, staysOpen])
   return { lines: shown, problem }
 }

@@ -1,4 +1,4 @@
-/** A table that scrolls sideways on small screens. Columns without anything in them are left out. */
+/** A table that scrolls horizontally on small screens. Empty columns are hidden. */
 import type { ComponentChildren } from 'preact'
 
 export type Column<Row> = {
@@ -16,7 +16,7 @@ export const Table = <Row,>({
   keyOf,
   empty,
 }: {
-  /** For those who can't see it. */
+  /** The accessible name, for screen readers. */
   readonly caption: string
   readonly columns: readonly Column<Row>[]
   readonly rows: readonly Row[]
@@ -27,7 +27,7 @@ export const Table = <Row,>({
   const cells = rows.map(row => columns.map(({ cell }) => cell(row)))
   const shown = columns.map((_, at) => cells.some(row => !isBlank(row[at])))
   return (
-    // It can be scrolled by keys, so it must take the focus.
+    // Focusable, so that it can be scrolled with the keyboard.
     // biome-ignore lint/a11y/noNoninteractiveTabindex: a region that scrolls
     <section class="table" tabIndex={0} aria-label={caption}>
       <table>
@@ -62,7 +62,7 @@ export const Table = <Row,>({
   )
 }
 
-/** In any case. */
+/** Case-insensitive substring match. */
 export const matches = (text: string, filter: string): boolean =>
   text.toLowerCase().includes(filter.toLowerCase())
 

@@ -1,10 +1,10 @@
-/** Small parts that stand in tables, facts and headings. */
+/** Small display components for tables, detail lists and headings. */
 import type { ComponentChildren } from 'preact'
 import { GLYPHS, toneOf } from '../../output/state-tone.ts'
 import { clock, day, isToday } from '../../output/time.ts'
 import { linkTo } from '../route.ts'
 
-/** A state: a glyph and a word, never a colour alone. */
+/** Displays a state as a glyph and a word, so that it never depends on colour alone. */
 export const State = ({ word }: { readonly word: string }) => {
   const tone = toneOf(word)
   return (
@@ -14,7 +14,7 @@ export const State = ({ word }: { readonly word: string }) => {
   )
 }
 
-/** When something was: the time of day, and the day unless it is today. */
+/** Displays a timestamp: the time of day, plus the date unless it is today. */
 export const Moment = ({ at }: { readonly at: string }) => (
   <time dateTime={at} title={day(at, true)}>
     {isToday(new Date(at)) ? clock(at) : day(at, true)}
@@ -25,7 +25,7 @@ const PAGES: Readonly<Record<string, string>> = { pod: 'pods', node: 'nodes', wo
 
 export const NodeLink = ({ name }: { readonly name: string }) => <a href={linkTo(['nodes', name])}>{name}</a>
 
-/** As events name it: `pod/web.2`. */
+/** Links to the subject of an event, such as `pod/web.2`, if it has a page. */
 export const Thing = ({ subject }: { readonly subject: string }) => {
   const [kind = '', ...rest] = subject.split('/')
   const page = PAGES[kind]
@@ -38,7 +38,7 @@ export const Thing = ({ subject }: { readonly subject: string }) => {
   )
 }
 
-/** How much of something is used, as a bar and in words. */
+/** Displays the usage of a resource as a bar and as text. */
 export const Meter = ({
   name,
   used,
@@ -62,11 +62,11 @@ export const Meter = ({
   )
 }
 
-/** Names with their values. */
+/** A description list of names and values. */
 export const Facts = ({
   facts,
 }: {
-  /** Null: left out. */
+  /** Entries with a null value are omitted. */
   readonly facts: readonly (readonly [string, ComponentChildren | null])[]
 }) => (
   <dl class="facts">
@@ -81,7 +81,7 @@ export const Facts = ({
   </dl>
 )
 
-/** In place of a page whose thing is gone, or never was. */
+/** Displayed instead of a page whose object does not exist. */
 export const Missing = ({ children }: { readonly children: ComponentChildren }) => (
   <>
     <h1>Not found</h1>

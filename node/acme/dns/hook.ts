@@ -1,4 +1,7 @@
-/** Runs an admin's program to change a TXT record, with the arguments of lego's `exec` provider (go-acme.github.io/lego/dns/exec). */
+/**
+ * Runs an admin's hook program to add or remove a TXT record. The arguments are those of lego's `exec` provider
+ * (go-acme.github.io/lego/dns/exec).
+ */
 import { spawn } from 'node:child_process'
 import type { Log } from '../../diagnostics/log.ts'
 import { codeOf, transientError } from '../order-error.ts'
@@ -10,11 +13,14 @@ type HookCall = {
   readonly action: 'add' | 'remove'
   readonly record: TxtRecord
   readonly log: Log
-  /** Kills the program with its process group. */
+  /** Aborting kills the hook's whole process group. */
   readonly signal: AbortSignal
 }
 
-/** No shell is involved. The output may contain credentials, so it goes only to the node's log. Throws OrderError. */
+/**
+ * Runs the hook without a shell. Its output may contain credentials, so it goes only to the node's log. Throws
+ * OrderError.
+ */
 export const runHook = ({ program, env }: Hook, { action, record, log, signal }: HookCall): Promise<void> =>
   new Promise((resolve, reject) => {
     const { PATH = '', HOME = '' } = process.env
@@ -33,19 +39,19 @@ export const runHook = ({ program, env }: Hook, { action, record, log, signal }:
       try {
         if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL')
       } catch {
-        // The group has already ended.
+        // // The process group has already exited.
       }
     }
     signal.addEventListener('abort', kill, { once: true })
     child.on('error', thrown =>
       reject(transientError(`the DNS hook did not start on the leader: ${codeOf(thrown)}`)),
     )
-    // A background process of the hook may keep the pipes open, so the result does not wait for them.
+    // // Use `exit` rather than `close`, because a background process of the hook may keep the pipes open.
     child.on('exit', (code, killedBy) => {
       signal.removeEventListener('abort', kill)
       if (code === 0) return resolve()
       child.on('close', () => log.warn('DNS hook failed', { program, verb, record: record.name, output }))
       const how = killedBy ?? `exit code ${code}`
-      reject(transientError(`the DNS hook ended with ${how}; its output is in the log of the leader`))
+      reject(transientError(`the DNS hook failed with ${how}; its output is in the log of the leader`))
     })
   })

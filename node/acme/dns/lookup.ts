@@ -1,4 +1,7 @@
-/** The DNS queries of DNS-01: where the record belongs, and whether the authoritative name servers have it. */
+/**
+ * The DNS queries for DNS-01 challenges: finds the name and zone of the TXT record, and checks whether the
+ * authoritative name servers have it.
+ */
 import { Resolver } from 'node:dns/promises'
 import { codeOf, transientError } from '../order-error.ts'
 import { type DnsProvider, isInZone, normalizeName, type TxtRecord } from './providers.ts'
@@ -6,20 +9,23 @@ import { type DnsProvider, isInZone, normalizeName, type TxtRecord } from './pro
 const QUERY_LIMITS = { timeout: 2_000, tries: 2 }
 const CNAMES_MAX = 8
 const NAME_SERVERS_MAX = 13
-/** Whoever controls a CNAME chooses the name, and a hook gets it as an argument. */
+/**
+ * Record names are validated because the owner of a CNAME chooses its target, which is then passed to a hook as an
+ * argument.
+ */
 const RECORD_NAME = /^(?=.{1,253}$)[a-z0-9_][a-z0-9_-]{0,62}(?:\.[a-z0-9_-]{1,63})+$/
 
-/** A new one for each step, so that no answer comes from its cache. */
+/** Each step creates a new resolver, so that it never sees cached responses. */
 const createResolver = (servers: readonly string[]): Resolver => {
   const resolver = new Resolver(QUERY_LIMITS)
   if (servers.length > 0) resolver.setServers(servers)
   return resolver
 }
 
-/** Null: the name has no such record. Throws OrderError if no server answers. */
-const query = async <Answer>(name: string, answer: Promise<Answer>): Promise<Answer | null> => {
+/** Returns null if the name has no such record. Throws OrderError if the lookup fails. */
+const query = async <Answer>(name: string, pending: Promise<Answer>): Promise<Answer | null> => {
   try {
-    return await answer
+    return await pending
   } catch (thrown) {
     const code = codeOf(thrown)
     if (code === 'ENODATA' || code === 'ENOTFOUND') return null
@@ -41,15 +47,15 @@ export const locateRecord = async (
     const target = await findAlias(name)
     if (target === undefined) break
     if (count === CNAMES_MAX)
-      throw transientError(`${first} leads through more than ${CNAMES_MAX} CNAME records`)
+      throw transientError(`${first} has a chain of more than ${CNAMES_MAX} CNAME records`)
     name = normalizeName(target)
   }
-  if (!RECORD_NAME.test(name)) throw transientError(`${first} does not lead to a valid DNS name`)
+  if (!RECORD_NAME.test(name)) throw transientError(`${first} does not resolve to a valid DNS name`)
   if (!zones.some(zone => isInZone(name, zone)))
     throw transientError(`${first} is a CNAME for ${name}, which is outside the zones of the DNS provider`)
   const labels = name.split('.')
   for (const zone of labels.map((_, at) => labels.slice(at).join('.'))) {
-    // A query for an alias would return the SOA record of its target.
+    // // Skip CNAMEs, because a SOA query for a CNAME would return the record of its target.
     if (zone !== name && (await findAlias(zone)) !== undefined) continue
     if ((await query(zone, resolver.resolveSoa(zone))) !== null) return { name, zone }
   }
@@ -58,7 +64,7 @@ export const locateRecord = async (
 
 export type NameServer = { readonly name: string; readonly addresses: readonly string[] }
 
-/** Throws OrderError. */
+/** Returns the zone's authoritative name servers with their addresses. Throws OrderError. */
 export const findNameServers = async (
   { resolvers }: DnsProvider,
   zone: string,
@@ -74,7 +80,7 @@ export const findNameServers = async (
   )
 }
 
-/** Asks the name server itself, because a recursive resolver would cache the absence of the record. */
+/** Queries the authoritative name server directly, because a recursive resolver would cache a negative response. */
 export const probeRecord = async (
   { addresses }: NameServer,
   { name, value }: TxtRecord,

@@ -1,7 +1,8 @@
 /**
- * The settings of DNS-01. Each provider is a secret named `site.dns` or `site.dns-NAME`. A provider may run a command on the leader, so it counts
- * only with an approval: a stored object with the digest of its data, which the API writes for admins. Earlier versions of Tutti let any operator
- * write these secrets, but none of them can write an approval.
+ * DNS providers for DNS-01 challenges. Each provider is configured by a secret named `site.dns` or `site.dns-NAME`. A
+ * provider can run a command on the leader, so it is used only if it has an approval: a stored object with the digest
+ * of the secret's data, which the API writes only for admins. Earlier Tutti versions let any operator write these
+ * secrets, but no earlier version can write an approval.
  */
 import { createHash } from 'node:crypto'
 import { isIP } from 'node:net'
@@ -33,34 +34,37 @@ export type Hook = {
 }
 
 type DnsSettings = {
-  /** The domains for whose names it orders certificates, and in which it writes records. */
+  /** The domains for which this provider is used, and in which it may write records. */
   readonly zones: readonly string[]
-  /** Whose sites may use it. `*`: those of all namespaces. */
+  /** The namespaces whose sites may use this provider. `*` means all namespaces. */
   readonly namespaces: readonly string[]
-  /** False: only for wildcards. */
+  /** If false, the provider is used only for wildcard hostnames. */
   readonly isForAllNames: boolean
-  /** Recursive resolvers, for CNAME, SOA and NS records. Empty: those of the node. */
+  /** Recursive resolvers for CNAME, SOA and NS lookups. If empty, the node's resolvers are used. */
   readonly resolvers: readonly string[]
   readonly propagationTimeoutMs: number
   readonly updater: Rfc2136 | Hook
 }
 
 export type DnsProvider = DnsSettings & {
-  /** The name of its secret. */
+  /** The name of the provider's secret. */
   readonly name: string
-  /** The log index of its approval. */
+  /** The Raft log index at which the provider's approval was last written. */
   readonly index: number
 }
 
-/** Names are in lower case, without the final dot. */
+/** `name` and `zone` are in lower case, without the trailing dot. */
 export type TxtRecord = { readonly name: string; readonly zone: string; readonly value: string }
 
-/** These names have the reserved prefix of certificates, whose hostnames always contain a dot. */
+/**
+ * Provider secrets share the reserved `site.` prefix with certificate secrets. They cannot collide, because a
+ * certificate's hostname always contains a dot.
+ */
 export const isDnsProviderName = (name: string): boolean => /^site\.dns(?:-[^./]+)?$/.test(name)
 
 export const APPROVAL_KIND = defineKind<string>('dns-approval')
 
-/** `data`: encrypted, as in the log. */
+/** Returns the digest that an approval holds. `data` is the secret's encrypted data, as stored. */
 export const computeApproval = (data: Config['data']): string =>
   createHash('sha256')
     .update(JSON.stringify(Object.entries(data).sort(([a], [b]) => (a < b ? -1 : 1))))
@@ -68,12 +72,15 @@ export const computeApproval = (data: Config['data']): string =>
 
 export const isApproved = (state: State, name: string): boolean => {
   const spec = CONFIG_KIND.get(state, name)?.spec
-  // Compared as text, so that a malformed approval throws nothing.
+  // // Compare the raw JSON, so that a malformed approval cannot cause a parse error.
   const approval = APPROVAL_KIND.get(state, name)?.manifests?.[APPROVAL_KIND.dialect]
   return spec !== undefined && approval === JSON.stringify(computeApproval(spec.data))
 }
 
-/** The approved providers, by name. One that cannot be read is left out, so that it stops no other order. */
+/**
+ * Returns the approved providers, sorted by name. An unreadable or invalid provider is skipped, so that it does not
+ * block other orders.
+ */
 export const readDnsProviders = async (
   state: State,
   vault: Pick<Vault, 'open'>,
@@ -97,7 +104,10 @@ type ChallengeChoice =
   | { readonly type: 'dns-01'; readonly provider: DnsProvider }
   | { readonly type: 'none'; readonly reason: string }
 
-/** `namespace`: the owner of the hostname. Of several providers, the one with the longest zone wins. */
+/**
+ * Chooses the challenge type for a hostname that `namespace` owns. If several providers match, the one with the longest
+ * zone wins.
+ */
 export const chooseChallenge = (
   providers: readonly DnsProvider[],
   host: string,
@@ -133,29 +143,29 @@ export const normalizeName = (name: string): string => name.toLowerCase().replac
 
 /** Returns the settings, or the first error. An unknown key is an error, because a misspelled restriction would have no effect. */
 export const parseDnsSettings = (values: ReadonlyMap<string, Uint8Array>): DnsSettings | string => {
-  const texts = new Map([...values].map(([key, value]) => [key, Buffer.from(value).toString().trim()]))
-  const list = (key: string): readonly string[] => (texts.get(key) ?? '').split(/[\s,]+/).filter(Boolean)
-  const isHook = texts.has('hook')
-  if (isHook === texts.has('server')) return 'it needs either server (RFC 2136) or hook'
+  const settings = new Map([...values].map(([key, value]) => [key, Buffer.from(value).toString().trim()]))
+  const list = (key: string): readonly string[] => (settings.get(key) ?? '').split(/[\s,]+/).filter(Boolean)
+  const isHook = settings.has('hook')
+  if (isHook === settings.has('server')) return 'it needs either server (RFC 2136) or hook'
   const known = [...COMMON_KEYS, ...(isHook ? ['hook'] : RFC_2136_KEYS)]
-  const unknown = [...texts.keys()].find(key => !known.includes(key) && !(isHook && VARIABLE.test(key)))
+  const unknown = [...settings.keys()].find(key => !known.includes(key) && !(isHook && VARIABLE.test(key)))
   if (unknown !== undefined) return `${unknown} is not one of its settings: ${known.join(', ')}`
 
   const zones = list('zones').map(normalizeName)
   if (zones.length === 0 || !zones.every(zone => DOMAIN.test(zone)))
     return 'zones must list domains, such as example.com'
-  const namespaces = texts.has('namespaces') ? list('namespaces') : [DEFAULT_NAMESPACE]
+  const namespaces = settings.has('namespaces') ? list('namespaces') : [DEFAULT_NAMESPACE]
   if (!namespaces.every(each => each === '*' || isNamespace(each)))
     return 'namespaces must list namespaces, or be *'
-  const names = texts.get('names') ?? 'wildcards'
+  const names = settings.get('names') ?? 'wildcards'
   if (names !== 'wildcards' && names !== 'all') return 'names must be wildcards or all'
   const resolvers = list('resolvers')
   if (!resolvers.every(each => isIP(parseAddress(each)?.host ?? '') !== 0))
     return 'resolvers must list IP addresses, each with an optional port'
-  const seconds = Number(texts.get('propagation-seconds') ?? PROPAGATION_SECONDS)
+  const seconds = Number(settings.get('propagation-seconds') ?? PROPAGATION_SECONDS)
   if (!(seconds >= 1 && seconds <= PROPAGATION_SECONDS_MAX))
     return `propagation-seconds must be a number from 1 to ${PROPAGATION_SECONDS_MAX}`
-  const updater = isHook ? parseHook(texts) : parseRfc2136(texts)
+  const updater = isHook ? parseHook(settings) : parseRfc2136(settings)
   if (typeof updater === 'string') return updater
   return {
     zones,
@@ -167,31 +177,36 @@ export const parseDnsSettings = (values: ReadonlyMap<string, Uint8Array>): DnsSe
   }
 }
 
-const parseHook = (texts: ReadonlyMap<string, string>): Hook | string => {
-  const program = texts.get('hook') ?? ''
+const parseHook = (settings: ReadonlyMap<string, string>): Hook | string => {
+  const program = settings.get('hook') ?? ''
   if (!program.startsWith('/')) return 'hook must be the absolute path of a program on the nodes'
-  // Node would quote the value in its error.
-  if ([...texts.values()].some(text => text.includes('\0'))) return 'a value must not contain a NUL character'
-  return { type: 'hook', program, env: Object.fromEntries([...texts].filter(([key]) => VARIABLE.test(key))) }
+  // // Reject NUL here, because the error from `spawn` would quote the value, which may be a credential.
+  if ([...settings.values()].some(text => text.includes('\0')))
+    return 'a value must not contain a NUL character'
+  return {
+    type: 'hook',
+    program,
+    env: Object.fromEntries([...settings].filter(([key]) => VARIABLE.test(key))),
+  }
 }
 
-const parseRfc2136 = (texts: ReadonlyMap<string, string>): Rfc2136 | string => {
-  const address = parseAddress(texts.get('server') ?? '')
+const parseRfc2136 = (settings: ReadonlyMap<string, string>): Rfc2136 | string => {
+  const address = parseAddress(settings.get('server') ?? '')
   if (address === null) return 'server must be a host with an optional port, such as ns1.example.com:53'
-  const keyName = normalizeName(texts.get('tsig-key') ?? '')
+  const keyName = normalizeName(settings.get('tsig-key') ?? '')
   if (!DOMAIN.test(keyName)) return 'tsig-key must be the name of the TSIG key'
-  const secret = texts.get('tsig-secret') ?? ''
+  const secret = settings.get('tsig-secret') ?? ''
   if (!/^[A-Za-z0-9+/]{2,}={0,2}$/.test(secret))
     return 'tsig-secret must be the secret of the TSIG key, in base64'
-  const wanted = normalizeName(texts.get('tsig-algorithm') ?? TSIG_ALGORITHMS[0])
-  const algorithm = TSIG_ALGORITHMS.find(each => each === wanted)
+  const requested = normalizeName(settings.get('tsig-algorithm') ?? TSIG_ALGORITHMS[0])
+  const algorithm = TSIG_ALGORITHMS.find(each => each === requested)
   if (algorithm === undefined) return `tsig-algorithm must be one of ${TSIG_ALGORITHMS.join(', ')}`
   return { type: 'rfc2136', ...address, keyName, algorithm, secret: Buffer.from(secret, 'base64') }
 }
 
 const DNS_PORT = 53
 
-/** `host`, `host:port`, an IPv6 address, or `[address]:port`. */
+/** Parses `host`, `host:port`, an IPv6 address, or `[address]:port`. */
 const parseAddress = (text: string): { readonly host: string; readonly port: number } | null => {
   if (isIP(text) !== 0) return { host: text, port: DNS_PORT }
   const [, bracketed, plain, digits] = /^(?:\[([\da-f:.]+)\]|([\w.-]+))(?::(\d{1,5}))?$/i.exec(text) ?? []

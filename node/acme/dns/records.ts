@@ -9,25 +9,28 @@ import { findNameServers, locateRecord, probeRecord } from './lookup.ts'
 import type { DnsProvider, TxtRecord } from './providers.ts'
 import { sendUpdate } from './rfc2136.ts'
 
-/** Hooks call the APIs of providers, and some wait for the change to take effect. */
+/** Hooks get a longer timeout, because they call provider APIs, and some wait for the change to take effect. */
 const TIMEOUT_MS = { rfc2136: 30_000, hook: 120_000 } as const
 const PROBE_MS = 250
 const PROBE_MS_MAX = 5_000
 
-/** Each function has a time limit, and throws OrderError. */
+/** Each operation has a timeout, and throws OrderError. */
 export type DnsRecords = {
-  /** Where the record for a hostname belongs. Never outside the provider's zones. */
+  /** Returns the name and zone of the TXT record for a hostname. They are never outside the provider's zones. */
   locate(provider: DnsProvider, host: string): Promise<Omit<TxtRecord, 'value'>>
-  /** Resolves when the record has reached the name servers of its zone. */
+  /** Adds the record, and resolves when it has propagated to the name servers of its zone. */
   add(provider: DnsProvider, record: TxtRecord, signal: AbortSignal): Promise<void>
-  /** Idempotent. It takes no signal, because it also cleans up after an abort. */
+  /** Removes the record. Idempotent. It has no abort signal, because it also cleans up after an abort. */
   remove(provider: DnsProvider, record: TxtRecord): Promise<void>
-  /** A domain and its wildcard share a record name. Hooks written for lego may replace all its values, so their challenges take turns. */
+  /**
+   * Serializes a hook's challenges per record name. A domain and its wildcard share one record name, and hooks written
+   * for lego may replace all of its values.
+   */
   withLock(provider: DnsProvider, record: TxtRecord, work: () => Promise<void>): Promise<void>
 }
 
 export const createDnsRecords = (clock: Clock, log: Log): DnsRecords => {
-  /** The end of the queue for each record name. */
+  /** The tail of the promise queue for each record name. */
   const locks = new Map<string, Promise<void>>()
 
   const update = (
@@ -37,9 +40,9 @@ export const createDnsRecords = (clock: Clock, log: Log): DnsRecords => {
     outer?: AbortSignal,
   ): Promise<void> => {
     const timeoutMs = TIMEOUT_MS[updater.type]
-    const who =
-      updater.type === 'hook' ? 'the DNS hook did not end' : 'the name server did not answer the update'
-    const error = transientError(`${who} within ${timeoutMs / 1_000} s`)
+    const what =
+      updater.type === 'hook' ? 'the DNS hook did not exit' : 'the name server did not respond to the update'
+    const error = transientError(`${what} within ${timeoutMs / 1_000} s`)
     return withTimeout({ clock, timeoutMs, error, ...(outer && { signal: outer }) }, signal =>
       updater.type === 'hook'
         ? runHook(updater, { action, record, log, signal })
@@ -59,7 +62,8 @@ export const createDnsRecords = (clock: Clock, log: Log): DnsRecords => {
       if (results.every(result => result === 'present')) return
       if (clock.monotonicMs() >= deadlineMs) {
         const lagging = servers[results.indexOf('absent')]
-        // A firewall may keep this node from name servers that the CA reaches. The timeout has then served as a fixed delay.
+        // // A firewall may block this node from name servers that the ACME server can reach. Proceed, with the timeout
+        // having served as a fixed delay.
         if (lagging === undefined) return
         const seconds = provider.propagationTimeoutMs / 1_000
         throw transientError(
@@ -79,12 +83,12 @@ export const createDnsRecords = (clock: Clock, log: Log): DnsRecords => {
     remove: (provider, record) => update(provider, 'remove', record),
     async withLock({ updater }, { name }, work) {
       if (updater.type !== 'hook') return work()
-      const turn = (locks.get(name) ?? Promise.resolve()).then(work, work)
-      locks.set(name, turn)
+      const queued = (locks.get(name) ?? Promise.resolve()).then(work, work)
+      locks.set(name, queued)
       try {
-        await turn
+        await queued
       } finally {
-        if (locks.get(name) === turn) locks.delete(name)
+        if (locks.get(name) === queued) locks.delete(name)
       }
     },
   }

@@ -1,6 +1,6 @@
 /**
- * Dynamic updates (RFC 2136) of one TXT record, signed with TSIG (RFC 8945), over TCP. The package dns-packet has neither TSIG nor the class
- * NONE, so the messages are encoded here.
+ * Dynamic DNS updates (RFC 2136) of one TXT record, signed with TSIG (RFC 8945), over TCP. The messages are encoded by
+ * hand, because the package dns-packet supports neither TSIG nor the class NONE.
  */
 import { createHmac, randomInt, timingSafeEqual } from 'node:crypto'
 import { connect } from 'node:net'
@@ -11,16 +11,16 @@ const TYPE = { soa: 6, txt: 16, tsig: 250 }
 const CLASS = { internet: 1, none: 254, any: 255 }
 const OPCODE_UPDATE = 5 << 11
 const HEADER_BYTES = 12
-/** Resolvers of the CA must not cache a record into the next attempt. */
+/** The TTL is short, so that the ACME server's resolvers do not still cache the record at the next attempt. */
 const TTL_SECONDS = 60
-/** The allowed clock difference (RFC 8945 §10). */
+/** The allowed clock skew (RFC 8945 §10). */
 const FUDGE_SECONDS = 300
 
 /** Response codes (RFC 2136 §2.2) and TSIG errors (RFC 8945 §3). */
 const ERRORS: Readonly<Record<number, string>> = {
   1: 'FORMERR',
   2: 'SERVFAIL',
-  4: 'NOTIMP (it takes no dynamic updates)',
+  4: 'NOTIMP (it does not support dynamic updates)',
   5: 'REFUSED (its policy does not let the key change this record)',
   9: 'NOTAUTH (it is not the primary of the zone, or the key may not change it)',
   10: 'NOTZONE',
@@ -50,7 +50,7 @@ type Update = {
   readonly signal: AbortSignal
 }
 
-/** Other values of the same name stay. Throws OrderError. */
+/** Adds or removes one value, and leaves the record's other values unchanged. Throws OrderError. */
 export const sendUpdate = async (
   server: Rfc2136,
   { action, record, nowMs, signal }: Update,
@@ -81,7 +81,7 @@ export const sendUpdate = async (
     throw transientError(`the name server answered the update of ${record.name} with ${problem}`)
 }
 
-/** RFC 8945 §4.3. `trailer`: the error and the other data of the TSIG record. */
+/** Computes the TSIG MAC (RFC 8945 §4.3). `trailer` holds the TSIG fields Error, Other Len and Other Data. */
 const computeMac = (
   { algorithm, secret, keyName }: Rfc2136,
   message: readonly Buffer[],
@@ -113,7 +113,10 @@ const exchange = async ({ host, port }: Rfc2136, request: Buffer, signal: AbortS
   throw new Error('the name server closed the connection')
 }
 
-/** Returns what is wrong, or null for a success that is signed with the key. Its MAC covers that of the request, so it cannot be a replay. */
+/**
+ * Returns the error, or null for a correctly signed success. The response's MAC covers the request's MAC, which
+ * prevents replays.
+ */
 const checkResponse = (server: Rfc2136, response: Buffer, requestMac: Buffer): string | null => {
   try {
     const tsig = findTsig(response)
@@ -126,7 +129,7 @@ const checkResponse = (server: Rfc2136, response: Buffer, requestMac: Buffer): s
     const mac = computeMac(server, [withLength(2, requestMac), signed], tsig.timers, tsig.trailer)
     return mac.length === tsig.mac.length && timingSafeEqual(mac, tsig.mac) ? null : 'a wrong signature'
   } catch {
-    // A read beyond the end of the message.
+    // // The parser read beyond the end of the message.
     return 'a malformed response'
   }
 }
@@ -140,7 +143,7 @@ type Tsig = {
   readonly trailer: Buffer
 }
 
-/** The last record of the message, if it is a TSIG record. */
+/** Parses the last record of the message. Returns null if it is not a TSIG record. */
 const findTsig = (message: Buffer): Tsig | null => {
   const count = (section: number): number => message.readUInt16BE(4 + 2 * section)
   if (count(3) === 0) return null
@@ -163,7 +166,7 @@ const findTsig = (message: Buffer): Tsig | null => {
   }
 }
 
-/** A name ends with an empty label or a compression pointer (RFC 1035 §4.1.4). */
+/** Returns the offset after a name, which ends with an empty label or a compression pointer (RFC 1035 §4.1.4). */
 const skipName = (message: Buffer, start: number): number => {
   for (let at = start; ; ) {
     const length = message.readUInt8(at)
