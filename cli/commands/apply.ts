@@ -62,7 +62,7 @@ export const command: Command = {
     }
     // One workload alone takes nothing from others.
     const present = compose !== null || ordered.length > 1 ? await session.client.workloads() : []
-    const leaving = compose?.orphansOf(present) ?? []
+    const leaving = compose?.findOrphans(present) ?? []
     const { passingPorts, wantedOf } = await import('../apply/passing-ports.ts')
     const wanted = wantedOf(present.length === 0 ? [] : ordered)
     const steps = passingPorts(wanted, present, new Set(leaving.map(({ name }) => name)))

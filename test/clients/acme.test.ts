@@ -178,7 +178,7 @@ test('the preflight follows a redirect to HTTPS, whatever certificate the front 
 
 test("the preflight reports what an ACME server would refuse, and never reaches the node's loopback", async () => {
   const reasons = {
-    'other.front.example.com': /leads to another server/,
+    'other.front.example.com': /resolves to another server/,
     'loop.front.example.com': /redirects more than 10 times/,
     'inside.front.example.com': /internal address/,
     'literal.front.example.com': /do not follow/,

@@ -377,7 +377,7 @@ test('a service that is no longer in the file runs on until it is to be removed'
   const rest = FILE.replace(cache, '').replace('      cache: { condition: service_started }\n', '')
   writeFileSync(join(directory, 'compose.yaml'), rest)
   const file = ['apply', '-f', join(directory, 'compose.yaml'), '--detach']
-  assert.match(await tutti(...file), /shop\/cache is no longer in the file: it runs on/)
+  assert.match(await tutti(...file), /shop\/cache is no longer in the file: it keeps running/)
   assert.match(await tutti(...file, '--remove-orphans'), /shop\/cache removed/)
 })
 

@@ -85,7 +85,7 @@ test('a request ends after 30 s, whether the server is silent or never ends its 
     await until('the order', 20_000, () => asked[0] ?? null, undefined, 5)
     clock.advance(30_000)
     const { message, facts } = await failing
-    assert.equal([message, facts.isTransient], ['the ACME server did not answer within 30 s', true])
+    assert.equal([message, facts.isTransient], ['the ACME server did not respond within 30 s', true])
   }
 })
 

@@ -148,7 +148,7 @@ pod:
       ],
     },
   })
-  assert.match(refusalOf(`${GOOD}<<: 5\n`), /<< takes a map or a list of maps/)
+  assert.match(refusalOf(`${GOOD}<<: 5\n`), /<< requires a map or a list of maps/)
 })
 
 test('a command may go over several lines, as in a shell', () => {
@@ -171,7 +171,7 @@ test('whatever is too large or too deep is refused in no time', () => {
     [`a: ${'{a: '.repeat(10_000)}`, /deeper than 32 levels/],
     [`a:\n  ${'- '.repeat(10_000)}a`, /deeper than 32 levels/],
     ['---\n'.repeat(100_000), /more than 100 documents/],
-    ['#\n'.repeat(500_000), /more than 300000 words and signs/],
+    ['#\n'.repeat(500_000), /more than 300000 YAML tokens/],
     ['}'.repeat(500_000), /Unexpected flow-map-end/],
   ]
   for (const [text, pattern] of cases) {
@@ -186,7 +186,7 @@ test('text that needs quotes is told so', () => {
   for (const text of ['a: b', '@home', '`x`', '*.example.com', '!secret'])
     assert.match(
       refusalOf(`${GOOD}      env:\n        A: ${text}\n`),
-      /web\.yaml:6:\d+ .* needs quotes around it/,
+      /web\.yaml:6:\d+ .* must be quoted/,
       text,
     )
 })
@@ -194,16 +194,22 @@ test('text that needs quotes is told so', () => {
 test('files of other tools and characters that hardly show are told first', () => {
   assert.match(
     refusalOf('services:\n  web: { image: nginx }\n'),
-    /changed\nweb\.yaml:1:1 {2}is of a Compose file/,
+    /changed\nweb\.yaml:1:1 {2}belongs to a Compose file/,
   )
   assert.match(
     refusalOf('apiVersion: apps/v1\nkind: Deployment\n'),
-    /changed\nweb\.yaml:1:1 {2}is of a Kubernetes/,
+    /changed\nweb\.yaml:1:1 {2}belongs to a Kubernetes/,
   )
-  assert.match(refusalOf(`\`\`\`yaml\n${GOOD}\`\`\`\n`), /changed\nweb\.yaml:1:1 {2}is a fence of Markdown/)
-  assert.match(refusalOf(GOOD.replace(': web', ':\u00a0web')), /changed\nweb\.yaml:1:6 {2}is no common blank/)
+  assert.match(refusalOf(`\`\`\`yaml\n${GOOD}\`\`\`\n`), /changed\nweb\.yaml:1:1 {2}is a Markdown code fence/)
+  assert.match(
+    refusalOf(GOOD.replace(': web', ':\u00a0web')),
+    /changed\nweb\.yaml:1:6 {2}is a non-ASCII space/,
+  )
   assert.match(refusalOf(GOOD.replace('nginx', '“nginx”')), /changed\nweb\.yaml:4:14 {2}is a typographic/)
-  assert.match(refusalOf('{\n  // the shop\n  "name": "web"\n}'), /changed\nweb\.yaml:2:1 {2}is no comment/)
+  assert.match(
+    refusalOf('{\n  // the shop\n  "name": "web"\n}'),
+    /changed\nweb\.yaml:2:1 {2}is not a comment/,
+  )
   assert.match(refusalOf(`${GOOD}# 5\u00a0“x”\ncount: lots\n`), /changed\nweb\.yaml:6:8 {2}count/)
 })
 

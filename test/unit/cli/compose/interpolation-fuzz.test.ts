@@ -84,7 +84,7 @@ test('the texts of a Compose file share one limit on expansion', () => {
   const file = `services:\n  web:\n    command:\n${`      - ${'$LONG'.repeat(100)}\n`.repeat(20)}`
   const files = createComposeFiles(new Map([['compose.yaml', file]]), name => name)
   files.tree('compose.yaml', VARIABLES)
-  assert.match(files.complaints[0] ?? '', /variables expand to more than/)
+  assert.match(files.errors[0] ?? '', /variables expand to more than/)
 })
 
 test.run()

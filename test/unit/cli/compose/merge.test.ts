@@ -108,7 +108,7 @@ test('a tag that replaces no field is refused', ({ directory }) => {
   const message = refusalOf(() =>
     read(directory, { 'compose.yml': 'services: { web: { image: nginx, ports: [!reset "80:80"] } }' }),
   )
-  assert.match(message, /compose\.yml:1:\d+ {2}!reset is no known tag/)
+  assert.match(message, /compose\.yml:1:\d+ {2}!reset is not a known tag/)
 })
 
 test.run()

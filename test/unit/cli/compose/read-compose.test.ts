@@ -258,8 +258,8 @@ services:
   for (const line of [
     /compose\.yml:5:13 {2}services\.web\.imagee is not a known field — did you mean "image"\?/,
     /compose\.yml:6:5 {2}services\.web\.volumes_from is not supported/,
-    /compose\.yml:7:15 {2}services\.web\.volumes\.0 names the volume dta, which is missing below volumes/,
-    /compose\.yml:8:\d+ {2}services\.web\.depends_on\.cache is no service of the file/,
+    /compose\.yml:7:15 {2}services\.web\.volumes\.0 names the volume dta, which is not declared under volumes/,
+    /compose\.yml:8:\d+ {2}services\.web\.depends_on\.cache is not a service in the file/,
     /compose\.yml:9:16 {2}services\.web\.mem_limit: must be a number of bytes/,
     /compose\.yml:10:19 {2}services\.web\.network_mode must be host/,
     /compose\.yml:12:\d+ {2}services\.db\.build\.secrets names "token", which is not among the secrets/,

@@ -36,7 +36,7 @@ test('a quota of processor time is a limit', () => {
     assert.equal([limits?.cpu, refused], [cpu, []], JSON.stringify(service))
   }
   assert.equal(read({ cpus: '2', cpu_quota: '1000' }).warned, [
-    'cpu_quota has no effect: the limit of cpus counts',
+    'cpu_quota has no effect: cpus takes precedence',
   ])
   assert.equal(read({ cpu_period: '1000' }).warned, ['cpu_period has no effect without cpu_quota'])
 })
@@ -102,9 +102,9 @@ test('amounts that an engine would refuse are refused before anything runs', () 
   const cases: readonly (readonly [Tree, string])[] = [
     [{ memswap_limit: '1g' }, 'memswap_limit needs mem_limit, which it includes'],
     [{ mem_limit: '2g', memswap_limit: '1g' }, 'memswap_limit must be at least mem_limit, which it includes'],
-    [{ oom_score_adj: '2000' }, 'oom_score_adj must be a whole number from -1000 to 1000, got 2000'],
-    [{ mem_swappiness: '101' }, 'mem_swappiness must be a whole number from -1 to 100, got 101'],
-    [{ cpu_shares: '0.5' }, 'cpu_shares must be a whole number from 0, got 0.5'],
+    [{ oom_score_adj: '2000' }, 'oom_score_adj must be an integer from -1000 to 1000, got 2000'],
+    [{ mem_swappiness: '101' }, 'mem_swappiness must be an integer from -1 to 100, got 101'],
+    [{ cpu_shares: '0.5' }, 'cpu_shares must be an integer from 0, got 0.5'],
     [{ pids_limit: 'x' }, 'pids_limit must be a number, got "x"'],
     [{ cpu_quota: 'half' }, 'cpu_quota must be a number of microseconds, or such as 50ms, got "half"'],
     [

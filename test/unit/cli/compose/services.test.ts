@@ -54,7 +54,7 @@ web: { image: d, depends_on: [My_app] }`)
   )
   assert.equal([dependsOn, specOf(project, 'web').dependsOn], [['db'], ['vpn']])
   const cases = [
-    ['ports: ["80"]', 'services.b.ports cannot go with network_mode'],
+    ['ports: ["80"]', 'services.b.ports cannot be combined with network_mode'],
     ['scale: 2', 'services.b.deploy must have the mode, replicas and placement of a'],
     ['pid: host', 'needs the same pid'],
     ['working_dir: relative', 'services.b.working_dir'],

@@ -51,10 +51,10 @@ test('a $ that begins no variable stays as it is', () => {
 test('braces that hold no variable are refused with the way to write them', () => {
   const cases: readonly (readonly [string, string])[] = [
     ['${SET', 'refused: has ${SET without a closing brace'],
-    ['${SET!x}', 'refused: has ${SET!x}, which is no form of a variable: write $$ for the sign itself'],
+    ['${SET!x}', 'refused: has ${SET!x}, which is not a valid variable reference: write $$ for a literal $'],
   ]
   for (const inner of ['', ' ', ' SET', 'SET ', '1', '!SET', '#SET', 'SET%%x', 'SET/a/b', 'SET[0]', 'SET:x'])
-    assert.match(filled(`\${${inner}}`), 'which is no form of a variable')
+    assert.match(filled(`\${${inner}}`), 'which is not a valid variable reference')
   for (const [text, expected] of cases) assert.is(filled(text), expected, text)
 })
 
@@ -92,8 +92,8 @@ test('files of variables are read as Compose reads them', () => {
 
 test('a file of variables is refused with the line and the reason', () => {
   const cases: readonly (readonly [string, RegExp])[] = [
-    ['A=1\n\nnot a pair', /^line 3 is no NAME=VALUE: "not a pair" has more than letters/],
-    ['A+B=1', /^line 1 is no NAME=VALUE: "A\+B"/],
+    ['A=1\n\nnot a pair', /^line 3 is not NAME=VALUE: "not a pair" may contain only letters/],
+    ['A+B=1', /^line 1 is not NAME=VALUE: "A\+B"/],
     ['A=1\n=x', /^line 2 has no name before the value/],
     ['A="one\ntwo"\nB="1', /^line 3 has an unclosed "/],
     ["A='x\\'", /^line 1 has an unclosed '/],
@@ -118,8 +118,8 @@ test('files of docker run have values as they stand in their lines', () => {
     'D:E': '1',
     F: '1',
   })
-  assert.throws(() => readEnvFile('A=1\nA B=1', {}), /line 2 is no NAME=VALUE: "A B" has a space/)
-  assert.throws(() => readEnvFile('=1', {}), /line 1 is no NAME=VALUE: it has no name/)
+  assert.throws(() => readEnvFile('A=1\nA B=1', {}), /line 2 is not NAME=VALUE: "A B" has a space/)
+  assert.throws(() => readEnvFile('=1', {}), /line 1 is not NAME=VALUE: it has no name/)
 })
 
 test.run()

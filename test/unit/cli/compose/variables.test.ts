@@ -199,7 +199,7 @@ services:
     /compose\.yml:2:\d+ {2}include\.0\.env_file names \S+none\.env, and there is no such file/,
     /compose\.yml:2:\d+ {2}include\.0\.colour is not a known field/,
     /compose\.yml:6:\d+ {2}services\.web\.env_file\.0\.format must be raw, got "json"/,
-    /compose\.yml:6:\d+ {2}services\.web\.env_file\.1 names \S+bad\.env, of which line 2 is no NAME=VALUE/,
+    /compose\.yml:6:\d+ {2}services\.web\.env_file\.1 names \S+bad\.env, of which line 2 is not NAME=VALUE/,
     /compose\.yml:6:\d+ {2}services\.web\.env_file\.2 names \S+none\.env, and there is no such file/,
     /compose\.yml:6:\d+ {2}services\.web\.env_file\.3\.needed is not a known field/,
   ])

@@ -69,7 +69,7 @@ test('a change that is tried again after it had no answer is applied once', asyn
   })
   await ask(page, 'Restart')
   await page.submit()
-  await page.shows('does not answer')
+  await page.shows('does not respond')
   await page.submit()
   await page.shows('not now')
   await page.submit()

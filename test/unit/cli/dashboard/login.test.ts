@@ -26,7 +26,7 @@ test('an answer that is not from a node is told by its status', async () => {
   const page = await openPage('#/events', asked =>
     asked.path.startsWith('events') ? new Response('<html>', { status: 431 }) : usual(asked),
   )
-  await page.shows('the answer has status 431')
+  await page.shows('the response has status 431')
 })
 
 test('the title of the page has no characters that turn its direction', async () => {
@@ -47,7 +47,7 @@ test('a login link that is pasted into an open tab lets its reader in', async ()
 
 test('when the node does not answer to a login link, the page says so', async () => {
   const page = await openPage('#code=abc', () => null, { session: null })
-  await page.shows('does not answer')
+  await page.shows('does not respond')
 })
 
 test('text that can be no token is refused at once', async () => {
@@ -55,7 +55,7 @@ test('text that can be no token is refused at once', async () => {
   await page.shows('Or enter a token')
   page.type(page.find('input'), 'tutti1_abc…')
   await page.submit()
-  await page.shows('This is no token')
+  await page.shows('This is not a token')
 })
 
 test('a log-out ends the session in all tabs', async () => {

@@ -67,7 +67,7 @@ test('a reader who is bound to a namespace sees its pods first', async () => {
   )
   await page.shows('web.1')
   page.location.hash = '#/consensus'
-  await page.shows('about the whole cluster')
+  await page.shows('covers the whole cluster')
 })
 
 test('a schedule tells its next run, and lists the others', async () => {
@@ -146,8 +146,8 @@ test('a page whose node is gone leads only to nodes that this machine can reach'
   })
   await page.shows('as ash sees it')
   first?.breakOff()
-  await page.shows('Go on at cedar')
-  assert.not.match(page.text(), 'Go on at cedarbirch')
+  await page.shows('Continue on cedar')
+  assert.not.match(page.text(), 'Continue on cedarbirch')
   assert.not.match(page.text(), 'cedardouglas')
 })
 

@@ -72,7 +72,7 @@ test('events make room for other tabs while nobody sees them', async () => {
   )
   page.hide(false)
   await page.shows('news 2')
-  assert.not.match(page.text(), 'does not answer')
+  assert.not.match(page.text(), 'does not respond')
 })
 
 test('logs go on after their node has ended them', async () => {
