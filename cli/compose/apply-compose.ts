@@ -77,12 +77,8 @@ export const prepareCompose = async (
       }
       const put = async (config: ComposeConfig): Promise<Written> => {
         const { name, isSecret, data } = config
-        const projectLabel = config.outlivesProject ? {} : { 'com.docker.compose.project': project.name }
-        const labels = {
-          ...stored.find(other => other.name === name)?.labels,
-          ...config.labels,
-          ...projectLabel,
-        }
+        const owner = config.outlivesProject ? {} : { PROJECT_LABEL: project.name }
+        const labels = { ...stored.find(other => other.name === name)?.labels, ...config.labels, ...owner }
         const mode = existing.has(name) ? { replace: true as const } : { create: true as const }
         return {
           name,
@@ -104,13 +100,10 @@ export const prepareCompose = async (
         ...project.inactive.map(name => `${project.name}/${name}`),
       ])
       const orphans = existing.filter(
-        ({ name, spec }) =>
-          spec.labels?.['com.docker.compose.project'] === project.name && !declared.has(name),
+        ({ name, spec }) => spec.labels?.[PROJECT_LABEL] === project.name && !declared.has(name),
       )
       if (isDryRun || !flags.is('removeOrphans')) {
-        const fate = flags.is('removeOrphans')
-          ? 'would be removed'
-          : 'keeps running; --remove-orphans removes it'
+        const fate = flags.is('removeOrphans') ? 'would be removed' : 'keeps running; use --remove-orphans'
         for (const { name } of orphans)
           session.terminal.note(`${name} is no longer in the file: it ${fate}\n`)
       }

@@ -17,11 +17,7 @@ import type { ComposeProject } from './read-compose.ts'
 import { doPathsOverlap, type FormWorkload, mountsIn } from './workload-form.ts'
 
 type Nodes = readonly string[]
-type PlaceContext = {
-  readonly project: ComposeProject
-  readonly facts: ClusterFacts
-  readonly client: Client
-}
+type Inputs = { readonly project: ComposeProject; readonly facts: ClusterFacts; readonly client: Client }
 
 /**
  * System paths exist on every machine and hold no service data, although Compose files often mount them without `:ro`.
@@ -42,7 +38,8 @@ const dataPathsOf = (workload: FormWorkload): readonly string[] =>
 
 const constraintsOf = ({ place }: FormWorkload): readonly string[] => place?.constraints ?? []
 
-const isUnconstrained = (workload: FormWorkload): boolean =>
+/** Whether the CLI may choose the node: the workload has no constraints of its own, and is not global. */
+const isPinnable = (workload: FormWorkload): boolean =>
   constraintsOf(workload).length === 0 && workload.kind !== 'global'
 
 const withConstraint = <Workload extends FormWorkload>(workload: Workload, constraint: string): Workload => ({
@@ -74,25 +71,24 @@ export const placeProject = async (
   client: Client,
 ): Promise<ComposeProject> => {
   const gpus = placeGpus(project, facts)
-  const context = { project: { ...project, workloads: gpus.workloads }, facts, client }
-  const { pins, paths } = await pinToHostPaths(context)
+  const inputs = { project: { ...project, workloads: gpus.workloads }, facts, client }
+  const { pins, paths } = await pinToHostPaths(inputs)
   const notes = [...pins].map(([name, nodes]) => {
     const own = project.workloads.filter(workload => workload.name === name).flatMap(hostMountsOf)
     return `${name} runs on node ${nodes.join(' and ')}: it mounts ${own.map(({ path }) => path).join(', ')} there`
   })
   const named = project.workloads.filter(
-    workload =>
-      isUnconstrained(workload) && (workload.pod.networks as readonly unknown[] | undefined)?.length,
+    workload => isPinnable(workload) && (workload.pod.networks as readonly unknown[] | undefined)?.length,
   )
   const mustShare = named.length > 1 && !(await doNamesReachAllNodes(project.name, facts, client))
-  const shared = mustShare ? await findSharedNode(named, pins, context) : null
+  const shared = mustShare ? await findSharedNode(named, pins, inputs) : null
   if (shared !== null) {
     for (const { name } of named) if (!pins.has(name)) pins.set(name, [shared])
     notes.push(`${project.name} runs on node ${shared}: services find each other by name on one node`)
     const apart = project.workloads.filter(each =>
       pins.has(each.name)
         ? !pins.get(each.name)?.includes(shared)
-        : !isUnconstrained(each) && each.kind !== 'global',
+        : !isPinnable(each) && each.kind !== 'global',
     )
     if (apart.length > 0)
       notes.push(
@@ -156,7 +152,7 @@ const placeGpus = ({ workloads }: ComposeProject, { nodes }: ClusterFacts) => {
 /**
  * Returns the nodes on which the deployed service mounts any of its host paths. Empty if it mounts none of them yet.
  */
-const findCurrentNodes = async (workload: FormWorkload, { facts, client }: PlaceContext): Promise<Nodes> => {
+const findCurrentNodes = async (workload: FormWorkload, { facts, client }: Inputs): Promise<Nodes> => {
   const stored = facts.stored.get(workload.name)
   const paths = new Set(hostMountsOf(workload).map(({ path }) => path))
   const mounts = stored?.pod.containers.flatMap(({ mounts = [] }) => mounts) ?? []
@@ -180,8 +176,8 @@ const findCurrentNodes = async (workload: FormWorkload, { facts, client }: Place
  * Returns `pins`, the nodes for each workload, and `paths`, the nodes for each writable host path that the project has
  * or had.
  */
-const pinToHostPaths = async (context: PlaceContext) => {
-  const { project, facts, client } = context
+const pinToHostPaths = async (inputs: Inputs) => {
+  const { project, facts, client } = inputs
   const pins = new Map<string, Nodes>()
   const users = project.workloads.filter(each => each.kind !== 'global' && hostMountsOf(each).length > 0)
   const written = users.flatMap(dataPathsOf)
@@ -201,14 +197,14 @@ const pinToHostPaths = async (context: PlaceContext) => {
     if (!usesData) {
       // // Read-only paths may exist on every node. Pin the service only to a node that is known to have them: its
       // current node, or the CLI's.
-      if (!isUnconstrained(workload)) continue
+      if (!isPinnable(workload)) continue
       const wasPinned = pinnedNodesOf(facts.stored.get(workload.name)).length > 0
-      const current = wasPinned || facts.here !== null ? await findCurrentNodes(workload, context) : []
+      const current = wasPinned || facts.here !== null ? await findCurrentNodes(workload, inputs) : []
       const nodes = current.length > 0 || facts.here === null ? current : [facts.here]
       if (nodes.length > 0) pins.set(workload.name, nodes)
       continue
     }
-    const current = await findCurrentNodes(workload, context)
+    const current = await findCurrentNodes(workload, inputs)
     if (current.length === 0) unplaced.push(workload)
     else {
       pins.set(workload.name, current)
@@ -218,7 +214,7 @@ const pinToHostPaths = async (context: PlaceContext) => {
   for (const workload of unplaced) {
     const mounts = hostMountsOf(workload)
     const known = [...paths].find(([data]) => mounts.some(({ path }) => doPathsOverlap(data, path)))?.[1]
-    const nodes = known ?? [await chooseNodeForData(workload, pins, context)]
+    const nodes = known ?? [await chooseNodeForData(workload, pins, inputs)]
     pins.set(workload.name, nodes)
     recordPaths(workload, nodes)
   }
@@ -228,9 +224,9 @@ const pinToHostPaths = async (context: PlaceContext) => {
 const chooseNodeForData = async (
   workload: FormWorkload,
   pins: ReadonlyMap<string, Nodes>,
-  { project, facts, client }: PlaceContext,
+  { project, facts, client }: Inputs,
 ): Promise<string> => {
-  if (facts.here !== null && isUnconstrained(workload)) return facts.here
+  if (facts.here !== null && isPinnable(workload)) return facts.here
   // // Prefer a node that the project already uses, because its services often share volumes or must be co-located.
   const [preferred = null] = [
     ...(facts.here === null ? [] : [facts.here]),
@@ -254,7 +250,7 @@ const chooseNodeForData = async (
 const findSharedNode = async (
   named: readonly FormWorkload[],
   pins: ReadonlyMap<string, Nodes>,
-  { project, facts, client }: PlaceContext,
+  { project, facts, client }: Inputs,
 ): Promise<string | null> => {
   const isMember = (node: string): boolean => facts.nodes?.some(({ name }) => name === node) ?? true
   const current =

@@ -21,7 +21,7 @@ const probe = async (
 ): Promise<WriteResult['placement'] | null> => {
   const spec = { name: `${project}/compose.probe`, pod: { containers: [{ image: 'probe' }] }, ...fields }
   const result = await client.apply({ spec, dryRun: true }).catch(thrown => {
-    if ((['E_FORBIDDEN', 'E_INVALID', 'E_VERSION'] as const).some(code => hasCode(thrown, code))) return null
+    if (hasCode(thrown, 'E_FORBIDDEN', 'E_INVALID', 'E_VERSION')) return null
     throw thrown
   })
   return result?.placement ?? null

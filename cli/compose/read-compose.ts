@@ -16,7 +16,7 @@ import { type ProjectSources, readProjectName, readVariables } from './project-v
 import { assemble } from './reader/assemble.ts'
 import type { Variables } from './reader/interpolate.ts'
 import { placeInCompose } from './reader/places.ts'
-import { type Project, projectOf } from './reader/project.ts'
+import { type Project, type ProjectConfig, projectOf } from './reader/project.ts'
 import { containerNameOf } from './reader/shared-pods.ts'
 import type { Notes, Path, Tree } from './reader/values.ts'
 import type { FormWorkload } from './workload-form.ts'
@@ -124,11 +124,11 @@ export const readCompose = (files: ReadonlyMap<string, string>, options: Compose
     }
   })
   refuse()
+  const hasInactive = project.inactive.length > 0
   if (workloads.length === 0)
     throw new Failure('E_INVALID', {
-      message: `${[...files.keys()].join(', ')} holds no service${project.inactive.length > 0 ? ' without a profile' : ''}`,
-      try:
-        project.inactive.length > 0 ? 'tutti apply -f compose.yaml --profile NAME' : 'services with an image',
+      message: `${[...files.keys()].join(', ')} holds no service${hasInactive ? ' without a profile' : ''}`,
+      try: hasInactive ? 'tutti apply -f compose.yaml --profile NAME' : 'services with an image',
     })
   return {
     name,
@@ -140,9 +140,7 @@ export const readCompose = (files: ReadonlyMap<string, string>, options: Compose
       ...[...warnings.values()].map(
         ({ text, services }) => `${text}${describeOthers([...services].slice(1))}`,
       ),
-      ...[...sources.missing].map(
-        variable => `the variable ${variable} is not set and defaults to an empty string`,
-      ),
+      ...[...sources.missing].map(variable => `the variable ${variable} is not set and expands to ""`),
     ],
     directory,
     relativePaths,
@@ -170,10 +168,7 @@ const locate = (path: Path, service: string, workload: FormWorkload, services: r
     : ['services', member, ...placeInCompose([String(pod), 'containers', 0, ...rest])]
 }
 
-const readSource = (
-  source: Project['configs'][number]['source'],
-  refuse: (message: string) => void,
-): Buffer => {
+const readSource = (source: ProjectConfig['source'], refuse: (message: string) => void): Buffer => {
   if ('content' in source) return Buffer.from(source.content)
   if ('variable' in source) {
     refuse(`needs the variable ${source.variable}, which is not set`)

@@ -123,7 +123,7 @@ export class DemoNode {
     if (child === null || this.hasEnded()) return
     const exited = new Promise<void>(resolve => child.once('exit', () => resolve()))
     child.kill('SIGTERM')
-    const killTimer = setTimeout(() => child.pid !== undefined && killGroup(child.pid), STOP_WITHIN_MS)
+    const killTimer = setTimeout(() => child.pid !== undefined && sigkill(-child.pid), STOP_WITHIN_MS)
     await exited
     clearTimeout(killTimer)
   }
@@ -131,7 +131,7 @@ export class DemoNode {
   /** Sends SIGKILL to the process group immediately. */
   kill(): void {
     const { pid } = this
-    if (pid !== null) killGroup(pid)
+    if (pid !== null) sigkill(-pid)
   }
 
   #startError(why: string): Failure {
@@ -143,9 +143,10 @@ export class DemoNode {
   }
 }
 
-const killGroup = (pid: number): void => {
+/** Kills a process, or a process group if `pid` is negative. */
+export const sigkill = (pid: number): void => {
   try {
-    process.kill(-pid, 'SIGKILL')
+    process.kill(pid, 'SIGKILL')
   } catch {
     // // The process has already exited.
   }

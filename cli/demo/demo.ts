@@ -100,15 +100,13 @@ const startDemo = async (
   const [service] = await first.client(signal).services()
   const { path } = await first.client(signal).createLoginLink()
   const port = service?.ports[0]?.nodePort ?? null
-  await terminal.write(formatHints({ pods, port, path }, first, directory, options))
+  await terminal.write(formatHints(pods, port, path, first, directory, options))
 }
 
 const formatHints = (
-  {
-    pods,
-    port,
-    path,
-  }: { readonly pods: readonly PodView[]; readonly port: number | null; readonly path: string },
+  pods: readonly PodView[],
+  port: number | null,
+  path: string,
   first: DemoNode,
   directory: string,
   { style, isKept, ownName }: DemoOptions,

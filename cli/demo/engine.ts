@@ -47,13 +47,5 @@ const pull = async (socket: string): Promise<boolean> => {
 }
 
 /** Returns the HTTP status, or null if the request fails or times out. */
-const fetchStatus = (
-  socketPath: string,
-  method: 'GET' | 'POST',
-  path: string,
-  timeoutMs: number,
-): Promise<number | null> =>
-  fetchFromEngine(socketPath, method, path, timeoutMs).then(
-    ({ status }) => status,
-    () => null,
-  )
+const fetchStatus = async (...request: Parameters<typeof fetchFromEngine>): Promise<number | null> =>
+  (await fetchFromEngine(...request).catch(() => null))?.status ?? null

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs'
 import { basename } from 'node:path'
 import { fetchFromEngine } from '../../node/runtime/engine/http.ts'
-import { pause } from './demo-node.ts'
+import { pause, sigkill } from './demo-node.ts'
 
 const ROUNDS_MAX = 20
 const ROUND_MS = 50
@@ -24,7 +24,7 @@ const killAll = async (directory: string): Promise<void> => {
   for (let round = 0; round < ROUNDS_MAX; round++) {
     const strays = findProcesses(directory)
     if (strays.length === 0) return
-    for (const pid of strays) kill(pid)
+    for (const pid of strays) sigkill(pid)
     await pause(ROUND_MS)
   }
 }
@@ -70,14 +70,6 @@ const readOrEmpty = (read: () => string): string => {
     return read()
   } catch {
     return ''
-  }
-}
-
-const kill = (pid: number): void => {
-  try {
-    process.kill(pid, 'SIGKILL')
-  } catch {
-    // // The process has already exited.
   }
 }
 

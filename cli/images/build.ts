@@ -72,7 +72,7 @@ const INLINE_FILE = '.tutti.Dockerfile'
 /** The network modes that BuildKit supports. Others require the classic builder, which lacks `RUN --mount`. */
 const BUILDKIT_NETWORKS: readonly (string | null)[] = [null, 'default', 'host', 'none']
 
-type BuildOptions = {
+type Options = {
   /** Names the build in messages. */
   readonly what: string
   /** If true, only computes the image name and builds nothing. */
@@ -82,16 +82,16 @@ type BuildOptions = {
 }
 
 /** Builds the image if necessary, and returns its full name. */
-export const imageOf = async (given: ImageBuild, session: Session, options: BuildOptions): Promise<string> =>
-  (await buildImage(given, session, options)).image
+export const imageOf = async (spec: ImageBuild, session: Session, options: Options): Promise<string> =>
+  (await buildImage(spec, session, options)).image
 
 export const buildImage = async (
-  given: ImageBuild,
+  spec: ImageBuild,
   session: Session,
-  options: BuildOptions,
+  options: Options,
 ): Promise<BuiltImage> => {
   const builders = await fetchBuilders(session)
-  const build = { ...withPrefix(given, builders.prefix), platform: given.platform ?? platformsOf(builders) }
+  const build = { ...withPrefix(spec, builders.prefix), platform: spec.platform ?? platformsOf(builders) }
   const image = await findOrBuild(build, { ...session, builders }, options)
   const platforms = build.platform?.split(',') ?? []
   if (!build.pushes || options.isDryRun) return { image, platforms }
@@ -123,7 +123,7 @@ const withPrefix = (build: ImageBuild, prefix: string): ImageBuild => {
 const findOrBuild = async (
   build: ImageBuild,
   session: Session & { readonly builders: BuildersView },
-  { what, isDryRun, bases = new Map() }: BuildOptions,
+  { what, isDryRun, bases = new Map() }: Options,
 ): Promise<string> => {
   const { client, terminal } = session
   const why = whyNotBuilt(build)

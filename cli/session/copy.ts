@@ -68,7 +68,7 @@ const renameRoot =
   (name: string | null, source: string) =>
   (header: Headers): Headers => {
     if (nameOf(source) === null) return header
-    const mapPath = (path: string): string => {
+    const remap = (path: string): string => {
       const inside = path
         .replace(/^\.?\/+/, '')
         .split('/')
@@ -77,11 +77,7 @@ const renameRoot =
       return [name ?? '', inside].filter(part => part !== '').join('/') || '.'
     }
     const { type, linkname = '' } = header as { readonly type: string | null; readonly linkname?: string }
-    return {
-      ...header,
-      name: mapPath(header.name),
-      ...(type === 'link' ? { linkname: mapPath(linkname) } : {}),
-    }
+    return { ...header, name: remap(header.name), ...(type === 'link' ? { linkname: remap(linkname) } : {}) }
   }
 
 /**

@@ -21,7 +21,7 @@ export type DotCommand = {
   readonly usage: string
   readonly help: string
   /** `text` is the rest of the line. Throws a Failure, which the shell prints. */
-  run(shell: ShellState, text: string, signal: AbortSignal): Promise<void>
+  run(shell: ShellState, text: string, signal: AbortSignal): Promise<unknown>
 }
 
 const WATCH_MS_MIN = 100
@@ -72,9 +72,7 @@ export const DOT_COMMANDS: readonly DotCommand[] = [
     name: 'actors',
     usage: '.actors',
     help: 'the live actors of the node, as a tree',
-    run: async (shell, _text, signal) => {
-      await shell.runWords(['actors'], signal)
-    },
+    run: (shell, _text, signal) => shell.runWords(['actors'], signal),
   },
   { name: 'watch', usage: '.watch SECONDS COMMAND', help: 'repeat a command until Ctrl-C', run: watch },
   {

@@ -21,10 +21,7 @@ const BACKGROUND_TIMEOUT_MS = 1000
 const UNAVAILABLE: ReadonlySet<string> = new Set(['shell', 'start', 'completion'])
 
 /** Resolves with 0 when the user exits (Ctrl-D, `.exit`) and all queued lines have run. */
-export const runShell = async (session: CommandContext): Promise<number> => {
-  const shell = new Shell(session)
-  return shell.run()
-}
+export const runShell = (session: CommandContext): Promise<number> => new Shell(session).run()
 
 class Shell implements ShellState {
   readonly session: CommandContext
@@ -166,12 +163,10 @@ class Shell implements ShellState {
   }
 
   async #completeDot(before: readonly string[], current: string, sources: Sources): Promise<string[]> {
-    if (before.length === 0) {
+    if (before.length === 0)
       return [...DOT_COMMANDS.map(each => `.${each.name}`), '.exit'].filter(name => name.startsWith(current))
-    }
-    if (before[0] === '.watch' && before.length > 1) {
+    if (before[0] === '.watch' && before.length > 1)
       return (await complete(before.slice(2), current, sources)).map(each => each.value)
-    }
     if (before[0] !== '.on') return []
     const nodes = await sources.live('node', current).catch(() => [])
     return nodes.map(each => each.value).filter(name => name.startsWith(current))

@@ -44,13 +44,8 @@ export const readUnits = (
       ({ unit }) => !unit.name.isTemplate || triggers.some(each => each.unit.starts === unit.name.whole),
     )
     .map(({ path, unit }) => {
-      const own = triggers.filter(each => each.unit.starts === unit.name.whole)
-      const { spec, warnings } = inFile(path, () =>
-        translateUnits(
-          unit,
-          own.map(each => each.unit),
-        ),
-      )
+      const own = triggers.map(each => each.unit).filter(({ starts }) => starts === unit.name.whole)
+      const { spec, warnings } = inFile(path, () => translateUnits(unit, own))
       for (const warning of new Set(warnings)) warn(`${path}: ${warning}`)
       return { name: spec.name, value: asFile(spec), isStopped: false, at: path }
     })

@@ -140,11 +140,11 @@ const order = async (context: Context): Promise<Ordered> => {
   for (const each of authorizations.slice(0, AUTHORIZATIONS_MAX)) await authorize(context, each)
 
   const ready = await poll<Order>(context, url, ['pending'])
-  if (ready.status !== 'ready') throw orderFailure(`the order is ${ready.status}`, ready.error)
+  if (ready.status !== 'ready') throw failure(`the order is ${ready.status}`, ready.error)
   const key = generateKey()
   await session.post(account, finalize, { csr: await createCsr(host, key) })
   const { status, certificate, error } = await poll<Order>(context, url, ['ready', 'processing'])
-  if (status !== 'valid' || certificate === undefined) throw orderFailure(`the order is ${status}`, error)
+  if (status !== 'valid' || certificate === undefined) throw failure(`the order is ${status}`, error)
   return { certificate: (await session.post(account, certificate, null)).text, key }
 }
 
@@ -154,15 +154,12 @@ const authorize = async (context: Context, url: string): Promise<void> => {
   if (status === 'valid') return
   const name = solver.type.toUpperCase()
   const challenge = challenges.find(({ type }) => type === solver.type)
-  if (challenge?.token === undefined) throw orderFailure(`the ACME server offers no ${name} challenge`)
+  if (challenge?.token === undefined) throw failure(`the ACME server offers no ${name} challenge`)
   await solver.solve(challenge.token, async () => {
     await session.post(account, challenge.url, {})
     const result = await poll<Authorization>(context, url, ['pending'])
     if (result.status !== 'valid')
-      throw orderFailure(
-        `the ${name} validation failed`,
-        result.challenges?.find(({ error }) => error)?.error,
-      )
+      throw failure(`the ${name} validation failed`, result.challenges?.find(({ error }) => error)?.error)
   })
 }
 
@@ -178,7 +175,7 @@ const poll = async <Resource extends { readonly status: string }>(
     const resource = parseJson<Resource>(response)
     if (!waiting.includes(resource.status)) return resource
     if (clock.monotonicMs() >= deadlineMs)
-      throw orderFailure(
+      throw failure(
         `the ACME server left the order ${resource.status} for ${POLL_TIMEOUT_MS / 60_000} minutes`,
       )
     const retryAfterMs = parseRetryAfterMs(response, clock.wallMs()) ?? 0
@@ -187,7 +184,7 @@ const poll = async <Resource extends { readonly status: string }>(
   }
 }
 
-const orderFailure = (what: string, problem?: ProblemDocument): OrderError =>
+const failure = (what: string, problem?: ProblemDocument): OrderError =>
   new OrderError(problem ? `${what}: ${formatProblem(problem)}` : what, { isTransient: false })
 
 /** Returns a certificate signing request as base64url-encoded DER. The library is loaded lazily, on the first order. */

@@ -118,13 +118,8 @@ export const createIssuer = (parts: IssuerParts): Issuer => {
     if (provider === null) {
       const token = createPreflightToken()
       const expected = buildKeyAuthorization(token, accountKey)
-      const problem = await preflight({
-        host,
-        token,
-        expected,
-        guard: createGuard(consensus.state()),
-        signal,
-      })
+      const guard = createGuard(consensus.state())
+      const problem = await preflight({ host, token, expected, guard, signal })
       if (problem !== null) return { type: 'preflight', problem }
     }
     const [solver, replaces] = [createSolver(job, accountKey), await readCertificateId(host)]

@@ -86,10 +86,8 @@ export const startRenewal = (parts: RenewalParts): (() => void) => {
         log.warn('status of a certificate not written', { host, error: messageOf(thrown) })
       }
     }
-    renewalInfoDueMs.set(
-      host,
-      clock.wallMs() + Math.min(Math.max(waitMs, RENEWAL_INFO_MS.min), RENEWAL_INFO_MS.max),
-    )
+    waitMs = Math.min(Math.max(waitMs, RENEWAL_INFO_MS.min), RENEWAL_INFO_MS.max)
+    renewalInfoDueMs.set(host, clock.wallMs() + waitMs)
     running.delete(host)
     scheduleCheck(0)
   }
@@ -127,9 +125,8 @@ export const startRenewal = (parts: RenewalParts): (() => void) => {
       ]
     }
     // // Start the most overdue jobs first.
-    for (const { host, provider, kind, namespace } of hosts
-      .flatMap(findDue)
-      .sort((a, b) => a.dueMs - b.dueMs)) {
+    const due = hosts.flatMap(findDue).sort((a, b) => a.dueMs - b.dueMs)
+    for (const { host, provider, kind, namespace } of due) {
       const job = { host, server, provider, settingsVersion: version, term, signal: controller.signal }
       if (hasFreeSlot(running, { kind, namespace })) void run(current, { kind, namespace }, job)
     }

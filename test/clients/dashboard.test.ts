@@ -119,7 +119,7 @@ story('when the node of the page dies, the page leads to the others', async () =
   assert.equal(visit.takeErrors(), [])
   cluster.node(0).kill()
   const alert = page.getByRole('alert')
-  await alert.getByText('ash does not answer').waitFor()
+  await alert.getByText('ash does not respond').waitFor()
   await alert.getByRole('link', { name: 'birch' }).click()
   await page.getByText('as birch sees it').waitFor()
   assert.not.match(page.url(), 'session')

@@ -12,7 +12,7 @@ import type { LocalFile } from './local-files.ts'
 import { type PlannedBind, planBinds } from './plan.ts'
 import { classifySecrecy, nameForPath, type StoredFile, storeFiles } from './stored-files.ts'
 
-type SendContext = {
+type Upload = {
   readonly project: string
   readonly mayWriteSecrets: boolean
   readonly binds: ReadonlyMap<FormMount, PlannedBind>
@@ -40,7 +40,7 @@ export const sendLocalFiles = (
       message: `${refusals.join('\n')}\nnothing was changed`,
       try: 'COPY large files into the image, keep data in a named volume, or mount an absolute path of a node',
     })
-  const context: SendContext = {
+  const upload: Upload = {
     project: project.name,
     mayWriteSecrets,
     binds: new Map(binds.map(bind => [bind.mount, bind])),
@@ -51,7 +51,7 @@ export const sendLocalFiles = (
     const containers = workload.pod.containers.map(container => {
       const { mounts } = container
       if (mounts === undefined) return container
-      return { ...container, mounts: mounts.flatMap(mount => replaceMount(mount, mounts, context)) }
+      return { ...container, mounts: mounts.flatMap(mount => replaceMount(mount, mounts, upload)) }
     })
     return { ...workload, pod: { ...workload.pod, containers } }
   })
@@ -105,9 +105,9 @@ const describe = ({ workload, shown, source, mount, form, content }: PlannedBind
 const replaceMount = (
   mount: FormMount,
   siblings: readonly FormMount[],
-  context: SendContext,
+  upload: Upload,
 ): readonly FormMount[] => {
-  const bind = context.binds.get(mount)
+  const bind = upload.binds.get(mount)
   if (bind === undefined) return [mount]
   const { form, content } = bind
   const { path } = mount
@@ -118,20 +118,20 @@ const replaceMount = (
     case 'host':
       return [{ ...mount, hostPath: form.hostPath }]
     case 'volume':
-      return [mountVolume(bind, context)]
+      return [mountVolume(bind, upload)]
     case 'overlay': {
       const files = overlayFilesOf(content).filter(({ name }) => !isHidden(name))
-      const stored = store(files, bind, context)
-      return [mountVolume(bind, context), ...stored.map(file => mountFile(posix.join(path, file.name), file))]
+      const stored = store(files, bind, upload)
+      return [mountVolume(bind, upload), ...stored.map(file => mountFile(posix.join(path, file.name), file))]
     }
     case 'copy': {
       if (content.type === 'file')
-        return store([content.file], bind, context).map(file => mountFile(path, file))
-      const shared = mountVolumesBelow(bind, context).filter(
+        return store([content.file], bind, upload).map(file => mountFile(path, file))
+      const shared = mountVolumesBelow(bind, upload).filter(
         volume => !isHidden(posix.relative(path, volume.path)),
       )
-      const files = withMountPoints(bind, [...below, ...shared], context)
-      return [mountFolder(path, store(files, bind, context)), ...shared]
+      const files = withMountPoints(bind, [...below, ...shared], upload)
+      return [mountFolder(path, store(files, bind, upload)), ...shared]
     }
     case 'omitted':
     case 'refused':
@@ -139,14 +139,14 @@ const replaceMount = (
   }
 }
 
-const volumesOf = ({ binds }: SendContext): readonly PlannedBind[] =>
+const volumesOf = ({ binds }: Upload): readonly PlannedBind[] =>
   [...binds.values()].filter(({ form }) => form.type === 'volume')
 
 const pathBelow = (folder: string, path: string): string => relative(folder, path).replaceAll(sep, '/')
 
 /** Nested data folders share one volume through sub-paths, because they are one directory tree on a host. */
-const mountVolume = (bind: PlannedBind, context: SendContext): FormMount => {
-  const outermost = volumesOf(context).reduce(
+const mountVolume = (bind: PlannedBind, upload: Upload): FormMount => {
+  const outermost = volumesOf(upload).reduce(
     (outer, other) => (isWithin(outer.source, other.source) ? other : outer),
     bind,
   )
@@ -163,12 +163,12 @@ const mountVolume = (bind: PlannedBind, context: SendContext): FormMount => {
  * Adds mounts for the volumes below a copied folder, so that a service that mounts `./www` sees what another writes to
  * `./www/uploads`.
  */
-const mountVolumesBelow = ({ source, mount }: PlannedBind, context: SendContext): readonly FormMount[] => {
-  const mounts = volumesOf(context)
+const mountVolumesBelow = ({ source, mount }: PlannedBind, upload: Upload): readonly FormMount[] => {
+  const mounts = volumesOf(upload)
     .filter(other => isWithin(other.source, source))
     .map(other => {
       const path = posix.join(mount.path, pathBelow(source, other.source))
-      return mountVolume({ ...other, mount: { ...mount, path } }, context)
+      return mountVolume({ ...other, mount: { ...mount, path } }, upload)
     })
   return [...new Map(mounts.map(each => [each.path, each])).values()]
 }
@@ -182,7 +182,7 @@ const placeholder = (name: string): LocalFile => ({ name, bytes: Buffer.alloc(0)
 const withMountPoints = (
   { content, mount }: PlannedBind,
   below: readonly FormMount[],
-  { binds }: SendContext,
+  { binds }: Upload,
 ): readonly LocalFile[] => {
   const { files = [], emptyFolders = [] } = content.type === 'folder' ? content : {}
   const points = below.map(other => {
@@ -196,12 +196,8 @@ const withMountPoints = (
   return all.length === 0 ? [placeholder('.keep')] : all
 }
 
-const store = (
-  files: readonly LocalFile[],
-  bind: PlannedBind,
-  context: SendContext,
-): readonly StoredFile[] => {
-  const { project, mayWriteSecrets, configs, notes } = context
+const store = (files: readonly LocalFile[], bind: PlannedBind, upload: Upload): readonly StoredFile[] => {
+  const { project, mayWriteSecrets, configs, notes } = upload
   const { shown, content } = bind
   const secrets = files.filter(file => classifySecrecy(file) !== null)
   const show = ({ name }: LocalFile): string =>

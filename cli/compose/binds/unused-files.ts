@@ -26,8 +26,7 @@ export const removeUnusedFiles = async (
     await client.removeConfig(kind, name).catch(thrown => {
       // // Expected errors: a concurrent deploy has removed the config or started to use it, or this token may not
       // remove secrets.
-      if (!(['E_NOT_FOUND', 'E_CONFLICT', 'E_FORBIDDEN'] as const).some(code => hasCode(thrown, code)))
-        throw thrown
+      if (!hasCode(thrown, 'E_NOT_FOUND', 'E_CONFLICT', 'E_FORBIDDEN')) throw thrown
     })
   }
 }

@@ -26,7 +26,7 @@ type BuildScope = {
 export const buildOf = (
   service: string,
   { build, image }: Tree,
-  { project, sources }: BuildScope,
+  scope: BuildScope,
   notes: Notes,
 ): ImageBuild | null => {
   if (build === undefined || build === null) return null
@@ -43,13 +43,13 @@ export const buildOf = (
   if (isRemote(folder)) reader.refuse('context', 'must be a local folder: clone the repository first')
   const platforms = reader.texts('platforms')
   const read: ImageBuild = {
-    name: typeof image === 'string' ? image : builtName(project, service),
+    name: typeof image === 'string' ? image : builtName(scope.project, service),
     isNamed: typeof image === 'string',
     folder,
     dockerfile: reader.text('dockerfile'),
     inline: reader.text('dockerfile_inline'),
     args: withValues(reader.pairs('args')),
-    secrets: readSecrets(reader, sources),
+    secrets: readSecrets(reader, scope),
     target: reader.text('target'),
     labels: withValues(reader.pairs('labels')),
     network: reader.text('network'),
@@ -61,7 +61,7 @@ export const buildOf = (
     isFresh: reader.flag('no_cache') === true,
     pulls: reader.flag('pull') === true,
     pushes: false,
-    contexts: readContexts(reader, project),
+    contexts: readContexts(reader, scope.project),
   }
   reader.end()
   return read
@@ -85,10 +85,7 @@ const readContexts = (reader: TreeReader, project: string): ReadonlyMap<string, 
  * Parses build secrets. An item is a name such as `npm`, or `{source: npm, target: token}` if the Dockerfile uses
  * another id.
  */
-const readSecrets = (
-  reader: TreeReader,
-  sources: BuildScope['sources'],
-): ReadonlyMap<string, SecretSource> => {
+const readSecrets = (reader: TreeReader, { sources }: BuildScope): ReadonlyMap<string, SecretSource> => {
   const secrets = new Map<string, SecretSource>()
   for (const item of [reader.value('secrets') ?? []].flat()) {
     const { source, target = source } = isTree(item) ? item : { source: item }

@@ -29,13 +29,8 @@ const readRequest = (request: TreeReader, implied: readonly string[]): Tree => {
   return fields
 }
 
-const readRequests = (
-  section: TreeReader | null,
-  field: string,
-  implied: readonly string[],
-): readonly Tree[] =>
-  (section?.items(field) ?? []).flatMap((item, at) => {
-    if (section === null) return []
+const readRequests = (section: TreeReader, field: string, implied: readonly string[]): readonly Tree[] =>
+  section.items(field).flatMap((item, at) => {
     const path = [...section.path, field, at]
     if (isTree(item)) return [readRequest(new TreeReader(item, path, section.notes), implied)]
     section.notes.refuse(path, 'must be a map, such as {driver: nvidia, count: 1, capabilities: [gpu]}')
@@ -52,7 +47,7 @@ export const deviceRequestsOf = (
     ...(service.value('gpus') === 'all'
       ? [{ Count: ALL, Capabilities: [['gpu']] }]
       : readRequests(service, 'gpus', ['gpu'])),
-    ...readRequests(reservations, 'devices', []),
+    ...(reservations === null ? [] : readRequests(reservations, 'devices', [])),
     ...(cdiNames.length === 0 ? [] : [{ Driver: 'cdi', DeviceIDs: cdiNames }]),
   ]
   return requests.length === 0 ? null : requests

@@ -13,7 +13,7 @@ const NESTED_MAX = 20
 export const valueIn = (variables: Variables, name: string): string | undefined =>
   Object.hasOwn(variables, name) ? variables[name] : undefined
 
-class InterpolationError extends Error {}
+class BadVariable extends Error {}
 
 /**
  * Limits the total text that variables insert into one project or `.env` file. Each line of a `.env` file could
@@ -45,20 +45,20 @@ export const interpolate = (
   try {
     return { ok: true, value: expand(text, { variables, onMissing, inserted }, 0) }
   } catch (thrown) {
-    if (thrown instanceof InterpolationError) return { ok: false, message: thrown.message }
+    if (thrown instanceof BadVariable) return { ok: false, message: thrown.message }
     throw thrown
   }
 }
 
 const expand = (text: string, context: Context, depth: number): string => {
-  if (depth > NESTED_MAX) throw new InterpolationError(`nests variables deeper than ${NESTED_MAX} levels`)
+  if (depth > NESTED_MAX) throw new BadVariable(`nests variables deeper than ${NESTED_MAX} levels`)
   const { variables, onMissing, inserted } = context
   const readValue = (name: string): string => {
     const value = valueIn(variables, name)
     if (value === undefined) onMissing(name)
     inserted.length += value?.length ?? 0
     if (inserted.length > INSERTED_LENGTH_MAX)
-      throw new InterpolationError(
+      throw new BadVariable(
         `has $${name}, with which variables expand to more than ${INSERTED_LENGTH_MAX} characters`,
       )
     return value ?? ''
@@ -68,9 +68,7 @@ const expand = (text: string, context: Context, depth: number): string => {
     const operator = OPERATOR.exec(inner.slice(name.length))?.[0] ?? ''
     const argument = inner.slice(name.length + operator.length)
     if (name === '' || (operator === '' && argument !== ''))
-      throw new InterpolationError(
-        `has \${${inner}}, which is not a valid variable reference: write $$ for a literal $`,
-      )
+      throw new BadVariable(`has \${${inner}}, which is not a valid variable: write $$ for a literal $`)
     if (operator === '') return readValue(name)
     const value = valueIn(variables, name)
     const isSet = value !== undefined && (value !== '' || !operator.startsWith(':'))
@@ -78,7 +76,7 @@ const expand = (text: string, context: Context, depth: number): string => {
     if (operator.endsWith('+')) return isSet ? other() : ''
     if (isSet) return readValue(name)
     if (operator.endsWith('-')) return other()
-    throw new InterpolationError(`needs the variable ${name}${argument === '' ? '' : `: ${other()}`}`)
+    throw new BadVariable(`needs the variable ${name}${argument === '' ? '' : `: ${other()}`}`)
   }
   let unclosed: ReadonlySet<number> | null = null
   let result = ''
@@ -129,5 +127,5 @@ const closingBrace = (text: string): number => {
 const lastBraceOfLine = (text: string): number => {
   const last = text.split('\n', 1)[0]?.lastIndexOf('}') ?? -1
   if (last > 0) return last
-  throw new InterpolationError(`has $${text.slice(0, 20)} without a closing brace`)
+  throw new BadVariable(`has $${text.slice(0, 20)} without a closing brace`)
 }

@@ -2,14 +2,12 @@
  * Translates Compose `ports` (short syntax, long syntax and ranges) and `expose` into ports in workload file format.
  */
 import { parsePort } from '../../../node/api/manifests/quantities.ts'
-import { isTree, type Path, TreeReader } from './values.ts'
-
-type PortFields = Readonly<Record<string, unknown>>
+import { isTree, type Path, type Tree, TreeReader } from './values.ts'
 
 const RANGE = /^(\d{1,5})(?:-(\d{1,5}))?$/
 const PORTS_MAX = 64
 
-export const portsOf = (service: TreeReader): readonly PortFields[] => {
+export const portsOf = (service: TreeReader): readonly Tree[] => {
   const ports = service.items('ports').flatMap((item, at) => {
     const path = [...service.path, 'ports', at]
     return typeof item === 'string' ? shortPort(item, path, service) : longPort(item, path, service)
@@ -25,8 +23,8 @@ export const portsOf = (service: TreeReader): readonly PortFields[] => {
   return [...ports, ...inner.filter(port => !published.has(`${port.container}/${port.protocol ?? 'tcp'}`))]
 }
 
-const shortPort = (text: string, path: Path, { notes }: TreeReader): readonly PortFields[] => {
-  const refuse = (message: string): readonly PortFields[] => {
+const shortPort = (text: string, path: Path, { notes }: TreeReader): readonly Tree[] => {
+  const refuse = (message: string): readonly Tree[] => {
     notes.refuse(path, message)
     return []
   }
@@ -64,14 +62,14 @@ const fieldsOf = ({
   host,
   protocol,
   hostAddress,
-}: Extract<ReturnType<typeof parsePort>, { ok: true }>['value']): PortFields => ({
+}: Extract<ReturnType<typeof parsePort>, { ok: true }>['value']): Tree => ({
   container,
   ...(host === null ? {} : { host }),
   ...(protocol === 'udp' ? { protocol } : {}),
   ...(hostAddress === undefined ? {} : { hostAddress }),
 })
 
-const longPort = (tree: unknown, path: Path, { notes }: TreeReader): readonly PortFields[] => {
+const longPort = (tree: unknown, path: Path, { notes }: TreeReader): readonly Tree[] => {
   if (!isTree(tree)) return []
   const port = new TreeReader(tree, path, notes)
   const target = port.text('target')

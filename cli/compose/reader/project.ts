@@ -185,20 +185,14 @@ const readSection = (
   ])
 }
 
-const isExternal = (reader: TreeReader): boolean => {
-  const value = reader.value('external')
-  // // The legacy syntax is a map: `external: {name: …}`.
-  return isTree(value) || reader.flag('external') === true
-}
+/** The legacy syntax is a map: `external: {name: …}`. */
+const isExternal = (reader: TreeReader): boolean =>
+  isTree(reader.value('external')) || reader.flag('external') === true
 
 const readConfigs = (tree: Tree, section: Declared['section'], notes: Notes): readonly Declared[] =>
   readSection(tree, section, notes).map(([key, reader]): Declared => {
     const name = reader.text('name') ?? key
-    const [file, variable, content] = [
-      reader.text('file'),
-      reader.text('environment'),
-      reader.text('content'),
-    ]
+    const [file, variable, content] = ['file', 'environment', 'content'].map(field => reader.text(field))
     const isOutside = isExternal(reader)
     reader.pairs('labels')
     for (const field of ['driver', 'driver_opts', 'template_driver'])

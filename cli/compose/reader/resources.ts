@@ -92,9 +92,9 @@ const readCpuLimit = (service: TreeReader, cpus: string | null): string | null =
 const readSwapLimit = (service: TreeReader, memory: string | null): number | null => {
   const swap = service.bytes('memswap_limit')
   if (swap === null || swap <= 0) return swap || null
-  const least = memory === null ? 0 : parseAmount(memory)
-  if (least === 0) return service.refuse('memswap_limit', 'needs mem_limit, which it includes')
-  return typeof least === 'number' && swap < least
+  const limit = memory === null ? 0 : parseAmount(memory)
+  if (limit === 0) return service.refuse('memswap_limit', 'needs mem_limit, which it includes')
+  return typeof limit === 'number' && swap < limit
     ? service.refuse('memswap_limit', 'must be at least mem_limit, which it includes')
     : swap
 }

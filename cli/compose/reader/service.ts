@@ -53,12 +53,9 @@ export const workloadOf = (name: string, tree: Tree, context: ServiceContext, no
   for (const field of [...IGNORED, 'links']) service.value(field)
   const [deployment, amounts] = deploymentOf(service)
   const health = healthOf(service, context.awaitedHealthy.has(name))
-  const container = {
-    ...readContainer(service, name, context, amounts),
-    ...present({ health: health.check }),
-  }
+  const container = { ...toContainer(service, name, context, amounts), ...present({ health: health.check }) }
   const networks = networksOf(service, context.networks, context.aliases.get(name) ?? [])
-  const pod = readPod(service, networks) as Tree & { readonly labels?: Readonly<Record<string, string>> }
+  const pod = toPod(service, networks) as Tree & { readonly labels?: Readonly<Record<string, string>> }
   const siteLabels = { ...pod.labels, ...(deployment.labels as typeof pod.labels) }
   const isOnHost = tree.network_mode === 'host'
   const { sites, ports } = readSites(service, { container, secrets: context.named.secrets, isOnHost })
@@ -85,7 +82,7 @@ export const workloadOf = (name: string, tree: Tree, context: ServiceContext, no
   return workload
 }
 
-const readContainer = (
+const toContainer = (
   service: TreeReader,
   name: string,
   { named, project }: ServiceContext,
@@ -95,10 +92,7 @@ const readContainer = (
   const image = service.text('image') ?? (isBuilt ? builtName(project, name) : null)
   if (image === null) service.refuse('image', 'is missing, and so is build')
   const environment = Object.entries(service.pairs('environment'))
-  const hooks = present({
-    postStart: readHook(service, 'post_start'),
-    preStop: readHook(service, 'pre_stop'),
-  })
+  const hooks = present({ postStart: hookOf(service, 'post_start'), preStop: hookOf(service, 'pre_stop') })
   return present({
     name: 'main',
     // // A placeholder: a missing image has already been reported above, so the project will be rejected.
@@ -147,7 +141,7 @@ const readPullPolicy = (service: TreeReader, isBuilt: boolean): string | null =>
   return known ?? service.refuse('pull_policy', `must be always, missing or never, got "${policy}"`)
 }
 
-const readHook = (service: TreeReader, field: string): readonly string[] | null => {
+const hookOf = (service: TreeReader, field: string): readonly string[] | null => {
   const [hook, more] = service.items(field)
   if (hook === undefined) return null
   const reader = new TreeReader(
@@ -192,8 +186,7 @@ const readDependencies = (service: TreeReader, { services }: ServiceContext): Tr
       if (!isRequired) settings?.warn('required', `has no effect: ${name} is in the file, and is waited for`)
       if (condition === 'service_completed_successfully') dependsOnSuccess.push(name)
       else dependsOn.push(name)
-    } else if (isRequired)
-      all?.refuse(name, 'is not a service in the file, or belongs to an inactive profile')
+    } else if (isRequired) all?.refuse(name, 'is not a service in the file, or its profile is inactive')
   }
   return { dependsOn: nonEmpty(dependsOn), dependsOnSuccess: nonEmpty(dependsOnSuccess) }
 }
@@ -208,7 +201,7 @@ const NAMESPACES: Readonly<Record<string, string>> = {
 /** Namespace modes that are equivalent to the default: the pod has its own namespace. */
 const OWN_NAMESPACE = new Set(['bridge', 'default', 'private', 'shareable', ''])
 
-const readPod = (service: TreeReader, { merged }: ServiceNetworks): Tree => {
+const toPod = (service: TreeReader, { merged }: ServiceNetworks): Tree => {
   const networkMode = service.text('network_mode')
   const shared = Object.entries(NAMESPACES).flatMap(([field, namespace]) => {
     const mode = service.text(field)

@@ -22,11 +22,8 @@ export const withSitePorts = (
 ): Tree => {
   const { ports = [] } = container as { readonly ports?: readonly Tree[] }
   const first = ports.find(({ protocol }) => protocol !== 'udp')?.container ?? PORT_DEFAULT
-  const sitePorts = new Set([
-    ...sitesInLabels(labels, Number(first)).map(({ port }) => Number(port)),
-    ...named,
-  ])
-  const missing = [...sitePorts].filter(
+  const used = new Set([...sitesInLabels(labels, Number(first)).map(({ port }) => Number(port)), ...named])
+  const missing = [...used].filter(
     number =>
       number > 0 && !ports.some(({ container: own, internal }) => own === number && internal !== true),
   )
@@ -42,10 +39,6 @@ export const withSitePorts = (
  */
 export const usesImagePort = (container: Tree, labels: Labels): boolean => {
   const { ports = [] } = container as { readonly ports?: readonly Tree[] }
-  const sitePorts = sitesInLabels(labels, 0).map(({ port }) => Number(port))
-  return (
-    ports.every(({ protocol }) => protocol === 'udp') &&
-    sitePorts.includes(0) &&
-    !sitePorts.includes(PORT_DEFAULT)
-  )
+  const used = sitesInLabels(labels, 0).map(({ port }) => Number(port))
+  return ports.every(({ protocol }) => protocol === 'udp') && used.includes(0) && !used.includes(PORT_DEFAULT)
 }

@@ -3,7 +3,7 @@
  * are read as null.
  */
 import { nearest } from '../../../node/api/manifests/nearest.ts'
-import { durationOf, parseMemory, shown } from '../../../node/api/manifests/quantities.ts'
+import { parseMemory, shown } from '../../../node/api/manifests/quantities.ts'
 import { splitWords } from '../../../node/api/manifests/shell-words.ts'
 
 export type Path = readonly (string | number)[]
@@ -117,13 +117,6 @@ export class TreeReader {
     return Math.round(Number(amount) * (unit === 's' ? 1_000_000 : unit === 'ms' ? 1000 : 1))
   }
 
-  /** Reads a duration in milliseconds. */
-  duration(name: string): number | null {
-    const text = this.text(name)
-    if (text === null) return null
-    return durationOf(text) ?? this.refuse(name, `must be a duration such as 1m30s, got ${shown(text)}`)
-  }
-
   bytes(name: string): number | null {
     const text = this.text(name)
     if (text === null) return null
@@ -176,10 +169,10 @@ export class TreeReader {
   }
 
   /** Rejects each field that has not been read as unknown. Extension fields (`x-…`) are allowed. */
-  end(others: readonly string[] = []): void {
+  end(): void {
     for (const name of Object.keys(this.#tree)) {
       if (this.#read.has(name) || name.startsWith('x-')) continue
-      const guess = nearest(name, [...this.#read, ...others])
+      const guess = nearest(name, [...this.#read])
       this.refuse(name, `is not a known field${guess === null ? '' : ` — did you mean "${guess}"?`}`)
     }
   }

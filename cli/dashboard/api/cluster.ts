@@ -56,13 +56,8 @@ export const podsByNode = computed(() => {
   return lists
 })
 
-const applyUpdate = ({
-  isWhole,
-  status: current,
-  nodes: changed,
-  workloads: some,
-  removed,
-}: LiveUpdate): void => {
+const applyUpdate = (update: LiveUpdate): void => {
+  const { isWhole, status: current, nodes: changed, workloads: some, removed } = update
   const nowMs = Date.now()
   for (const view of [...(changed ?? []), ...Object.values(some).flatMap(row => row.pods)])
     receivedAtMs.set(view, nowMs)

@@ -37,16 +37,10 @@ const buildPath = (path: string, query: Query): string => {
 }
 
 /** Replaces network errors with one message, because each browser words them differently. */
-const orNetworkError = async <Result>(
-  pending: Promise<Result>,
-  signal: AbortSignal | undefined,
-): Promise<Result> => {
-  try {
-    return await pending
-  } catch (thrown) {
+const orNetworkError = <Result>(pending: Promise<Result>, signal: AbortSignal | undefined): Promise<Result> =>
+  pending.catch(thrown => {
     throw signal?.aborted ? thrown : new Error('the node does not respond', { cause: thrown })
-  }
-}
+  })
 
 const send = async (path: string, { method = 'GET', body, headers = {}, signal }: Options) => {
   const request = fetch(path, {

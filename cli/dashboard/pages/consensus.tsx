@@ -1,12 +1,10 @@
 /** The Consensus page: the Raft log of each voter, the leader, and the gossip membership. */
-import { useEffect, useState } from 'preact/hooks'
 import type { MemberView, RaftView } from '../../../node/dialects/native/schema.ts'
 import { nodes, status } from '../api/cluster.ts'
 import { get } from '../api/request.ts'
-import { Problem } from '../parts/ask.tsx'
-import { useList } from '../parts/loaded.ts'
+import { useList, usePolled } from '../parts/loaded.ts'
 import { Table } from '../parts/table.tsx'
-import { NodeLink, State } from '../parts/words.tsx'
+import { NodeLink, Problem, State } from '../parts/words.tsx'
 import { LogLanes, type Voter } from './log-lanes.tsx'
 import { Ring } from './ring.tsx'
 import { Timeline } from './timeline.tsx'
@@ -27,7 +25,7 @@ export const Consensus = () =>
   )
 
 const ConsensusView = () => {
-  const voters = useVoters()
+  const voters = usePolled('voters', fetchVoters, REFRESH_MS).items ?? []
   const members = useList<MemberView>('members', {}, REFRESH_MS)
   const lastIndex = Math.max(0, ...voters.map(({ raft }) => raft?.lastIndex ?? 0))
   return (
@@ -88,31 +86,11 @@ const ConsensusView = () => {
 
 const formatMs = (ms: number | null | undefined): string => (ms == null ? '' : `${ms.toFixed(1)} ms`)
 
-const fetchRaft = (node: string): Promise<readonly RaftView[]> =>
-  get<RaftView>('raft', { node }, AbortSignal.timeout(TIMEOUT_MS)).catch(() => [])
-
-/** Polls the Raft status of each voter. The node that serves the page forwards the requests. */
-const useVoters = (): readonly Voter[] => {
-  const [asked, setVoter] = useState<readonly Voter[]>([])
-  useEffect(() => {
-    let isOver = false
-    let timer: ReturnType<typeof setTimeout> | undefined
-    const askOne = async (node: string): Promise<Voter> => {
-      const isDead = nodes.value.find(({ name }) => name === node)?.state === 'dead'
-      const found = isDead ? [] : await fetchRaft(node)
-      return { node, raft: found[0] ?? null }
-    }
-    const askAll = async (): Promise<void> => {
-      const all = await Promise.all((status.value?.voters ?? []).map(askOne))
-      if (isOver) return
-      setVoter(all)
-      timer = setTimeout(askAll, REFRESH_MS)
-    }
-    void askAll()
-    return () => {
-      isOver = true
-      clearTimeout(timer)
-    }
-  }, [])
-  return asked
+/** Fetches a voter's Raft status. The node that serves the page forwards the request. */
+const fetchVoter = async (node: string): Promise<Voter> => {
+  if (nodes.value.find(({ name }) => name === node)?.state === 'dead') return { node, raft: null }
+  const [raft = null] = await get<RaftView>('raft', { node }, AbortSignal.timeout(TIMEOUT_MS)).catch(() => [])
+  return { node, raft }
 }
+
+const fetchVoters = (): Promise<readonly Voter[]> => Promise.all((status.value?.voters ?? []).map(fetchVoter))

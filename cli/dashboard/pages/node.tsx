@@ -3,14 +3,14 @@ import type { ActorView, NodeView } from '../../../node/dialects/native/schema.t
 import { bytes, cores } from '../../output/time.ts'
 import { activate, drain } from '../api/changes.tsx'
 import { nodes, podsByNode } from '../api/cluster.ts'
-import { ChangeButton, Problem } from '../parts/ask.tsx'
+import { ChangeButton } from '../parts/ask.tsx'
 import { Chart } from '../parts/chart.tsx'
 import { useList } from '../parts/loaded.ts'
 import { nodeCondition } from '../parts/machine.tsx'
 import { useNodeUses, uses } from '../parts/node-use.tsx'
 import { PodTable } from '../parts/pod-table.tsx'
 import { Table } from '../parts/table.tsx'
-import { Facts, Meter, Missing, State } from '../parts/words.tsx'
+import { Facts, Meter, Missing, Problem, State } from '../parts/words.tsx'
 
 const REFRESH_MS = 2_000
 

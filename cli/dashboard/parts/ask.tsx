@@ -5,6 +5,7 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import type { WriteResult } from '../../../node/dialects/native/schema.ts'
 import { Refusal } from '../api/request.ts'
 import { say } from './notices.tsx'
+import { Problem } from './words.tsx'
 
 export type Change = {
   readonly title: string
@@ -22,7 +23,7 @@ export type Change = {
 
 const pending = signal<Change | null>(null)
 
-export const ask = (change: Change): void => {
+const openDialog = (change: Change): void => {
   pending.value = change
 }
 
@@ -103,19 +104,6 @@ const Dialog = ({ change }: { readonly change: Change }) => {
   )
 }
 
-/** Displays an error, with its cause and a hint if the API has provided them. */
-export const Problem = ({ problem }: { readonly problem: Error }) => (
-  <div class="problem" role="alert">
-    <strong>{problem.message}</strong>
-    {problem instanceof Refusal && problem.why && <p>{problem.why}</p>}
-    {problem instanceof Refusal && problem.hint && (
-      <p>
-        Try: <code>{problem.hint}</code>
-      </p>
-    )}
-  </div>
-)
-
 /** A button that opens the confirmation dialog for a change. */
 export const ChangeButton = ({
   change,
@@ -124,7 +112,7 @@ export const ChangeButton = ({
   readonly change: Change
   readonly children: string
 }) => (
-  <button type="button" onClick={() => ask(change)}>
+  <button type="button" onClick={() => openDialog(change)}>
     {children}
   </button>
 )

@@ -1,10 +1,9 @@
 /** A live table of cluster events. */
 import type { ComponentChildren } from 'preact'
 import type { EventView } from '../../../node/dialects/native/schema.ts'
-import { Problem } from './ask.tsx'
 import { useStream } from './stream.ts'
 import { matches, Table } from './table.tsx'
-import { Moment, Thing } from './words.tsx'
+import { Moment, Problem, Thing } from './words.tsx'
 
 export const EventTable = ({
   max,

@@ -8,26 +8,33 @@ export type Loaded<Item> = {
   readonly problem: Error | null
 }
 
-export const useList = <Item>(path: string, query: Query, everyMs: number): Loaded<Item> => {
+/** Calls `fetchItems` again `everyMs` after each result. Polling restarts when `key` changes. */
+export const usePolled = <Item>(
+  key: string,
+  fetchItems: () => Promise<readonly Item[]>,
+  everyMs: number,
+): Loaded<Item> => {
   const [loaded, setLoaded] = useState<Loaded<Item>>({ items: null, problem: null })
-  const asked = JSON.stringify([path, query])
   useEffect(() => {
-    let isOver = false
+    let isDisposed = false
     let timer: ReturnType<typeof setTimeout> | undefined
     const load = async (): Promise<void> => {
       try {
-        const items = await get<Item>(path, query)
-        if (!isOver) setLoaded({ items, problem: null })
+        const items = await fetchItems()
+        if (!isDisposed) setLoaded({ items, problem: null })
       } catch (thrown) {
-        if (!isOver) setLoaded(({ items }) => ({ items, problem: thrown as Error }))
+        if (!isDisposed) setLoaded(({ items }) => ({ items, problem: thrown as Error }))
       }
-      if (!isOver) timer = setTimeout(load, everyMs)
+      if (!isDisposed) timer = setTimeout(load, everyMs)
     }
     void load()
     return () => {
-      isOver = true
+      isDisposed = true
       clearTimeout(timer)
     }
-  }, [asked, everyMs])
+  }, [key, everyMs])
   return loaded
 }
+
+export const useList = <Item>(path: string, query: Query, everyMs: number): Loaded<Item> =>
+  usePolled(JSON.stringify([path, query]), () => get<Item>(path, query), everyMs)

@@ -2,6 +2,7 @@
 import type { ComponentChildren } from 'preact'
 import { GLYPHS, toneOf } from '../../output/state-tone.ts'
 import { clock, day, isToday } from '../../output/time.ts'
+import { Refusal } from '../api/request.ts'
 import { linkTo } from '../route.ts'
 
 /** Displays a state as a glyph and a word, so that it never depends on colour alone. */
@@ -79,6 +80,19 @@ export const Facts = ({
         </div>
       ))}
   </dl>
+)
+
+/** Displays an error, with its cause and a hint if the API has provided them. */
+export const Problem = ({ problem }: { readonly problem: Error }) => (
+  <div class="problem" role="alert">
+    <strong>{problem.message}</strong>
+    {problem instanceof Refusal && problem.why && <p>{problem.why}</p>}
+    {problem instanceof Refusal && problem.hint && (
+      <p>
+        Try: <code>{problem.hint}</code>
+      </p>
+    )}
+  </div>
 )
 
 /** Displayed instead of a page whose object does not exist. */

@@ -143,29 +143,29 @@ export const normalizeName = (name: string): string => name.toLowerCase().replac
 
 /** Returns the settings, or the first error. An unknown key is an error, because a misspelled restriction would have no effect. */
 export const parseDnsSettings = (values: ReadonlyMap<string, Uint8Array>): DnsSettings | string => {
-  const settings = new Map([...values].map(([key, value]) => [key, Buffer.from(value).toString().trim()]))
-  const list = (key: string): readonly string[] => (settings.get(key) ?? '').split(/[\s,]+/).filter(Boolean)
-  const isHook = settings.has('hook')
-  if (isHook === settings.has('server')) return 'it needs either server (RFC 2136) or hook'
+  const pairs = new Map([...values].map(([key, value]) => [key, Buffer.from(value).toString().trim()]))
+  const list = (key: string): readonly string[] => (pairs.get(key) ?? '').split(/[\s,]+/).filter(Boolean)
+  const isHook = pairs.has('hook')
+  if (isHook === pairs.has('server')) return 'it needs either server (RFC 2136) or hook'
   const known = [...COMMON_KEYS, ...(isHook ? ['hook'] : RFC_2136_KEYS)]
-  const unknown = [...settings.keys()].find(key => !known.includes(key) && !(isHook && VARIABLE.test(key)))
+  const unknown = [...pairs.keys()].find(key => !known.includes(key) && !(isHook && VARIABLE.test(key)))
   if (unknown !== undefined) return `${unknown} is not one of its settings: ${known.join(', ')}`
 
   const zones = list('zones').map(normalizeName)
   if (zones.length === 0 || !zones.every(zone => DOMAIN.test(zone)))
     return 'zones must list domains, such as example.com'
-  const namespaces = settings.has('namespaces') ? list('namespaces') : [DEFAULT_NAMESPACE]
+  const namespaces = pairs.has('namespaces') ? list('namespaces') : [DEFAULT_NAMESPACE]
   if (!namespaces.every(each => each === '*' || isNamespace(each)))
     return 'namespaces must list namespaces, or be *'
-  const names = settings.get('names') ?? 'wildcards'
+  const names = pairs.get('names') ?? 'wildcards'
   if (names !== 'wildcards' && names !== 'all') return 'names must be wildcards or all'
   const resolvers = list('resolvers')
   if (!resolvers.every(each => isIP(parseAddress(each)?.host ?? '') !== 0))
     return 'resolvers must list IP addresses, each with an optional port'
-  const seconds = Number(settings.get('propagation-seconds') ?? PROPAGATION_SECONDS)
+  const seconds = Number(pairs.get('propagation-seconds') ?? PROPAGATION_SECONDS)
   if (!(seconds >= 1 && seconds <= PROPAGATION_SECONDS_MAX))
     return `propagation-seconds must be a number from 1 to ${PROPAGATION_SECONDS_MAX}`
-  const updater = isHook ? parseHook(settings) : parseRfc2136(settings)
+  const updater = isHook ? parseHook(pairs) : parseRfc2136(pairs)
   if (typeof updater === 'string') return updater
   return {
     zones,
@@ -177,28 +177,23 @@ export const parseDnsSettings = (values: ReadonlyMap<string, Uint8Array>): DnsSe
   }
 }
 
-const parseHook = (settings: ReadonlyMap<string, string>): Hook | string => {
-  const program = settings.get('hook') ?? ''
+const parseHook = (pairs: ReadonlyMap<string, string>): Hook | string => {
+  const program = pairs.get('hook') ?? ''
   if (!program.startsWith('/')) return 'hook must be the absolute path of a program on the nodes'
   // // Reject NUL here, because the error from `spawn` would quote the value, which may be a credential.
-  if ([...settings.values()].some(text => text.includes('\0')))
-    return 'a value must not contain a NUL character'
-  return {
-    type: 'hook',
-    program,
-    env: Object.fromEntries([...settings].filter(([key]) => VARIABLE.test(key))),
-  }
+  if ([...pairs.values()].some(text => text.includes('\0'))) return 'a value must not contain a NUL character'
+  return { type: 'hook', program, env: Object.fromEntries([...pairs].filter(([key]) => VARIABLE.test(key))) }
 }
 
-const parseRfc2136 = (settings: ReadonlyMap<string, string>): Rfc2136 | string => {
-  const address = parseAddress(settings.get('server') ?? '')
+const parseRfc2136 = (pairs: ReadonlyMap<string, string>): Rfc2136 | string => {
+  const address = parseAddress(pairs.get('server') ?? '')
   if (address === null) return 'server must be a host with an optional port, such as ns1.example.com:53'
-  const keyName = normalizeName(settings.get('tsig-key') ?? '')
+  const keyName = normalizeName(pairs.get('tsig-key') ?? '')
   if (!DOMAIN.test(keyName)) return 'tsig-key must be the name of the TSIG key'
-  const secret = settings.get('tsig-secret') ?? ''
+  const secret = pairs.get('tsig-secret') ?? ''
   if (!/^[A-Za-z0-9+/]{2,}={0,2}$/.test(secret))
     return 'tsig-secret must be the secret of the TSIG key, in base64'
-  const requested = normalizeName(settings.get('tsig-algorithm') ?? TSIG_ALGORITHMS[0])
+  const requested = normalizeName(pairs.get('tsig-algorithm') ?? TSIG_ALGORITHMS[0])
   const algorithm = TSIG_ALGORITHMS.find(each => each === requested)
   if (algorithm === undefined) return `tsig-algorithm must be one of ${TSIG_ALGORITHMS.join(', ')}`
   return { type: 'rfc2136', ...address, keyName, algorithm, secret: Buffer.from(secret, 'base64') }

@@ -51,10 +51,10 @@ test('a $ that begins no variable stays as it is', () => {
 test('braces that hold no variable are refused with the way to write them', () => {
   const cases: readonly (readonly [string, string])[] = [
     ['${SET', 'refused: has ${SET without a closing brace'],
-    ['${SET!x}', 'refused: has ${SET!x}, which is not a valid variable reference: write $$ for a literal $'],
+    ['${SET!x}', 'refused: has ${SET!x}, which is not a valid variable: write $$ for a literal $'],
   ]
   for (const inner of ['', ' ', ' SET', 'SET ', '1', '!SET', '#SET', 'SET%%x', 'SET/a/b', 'SET[0]', 'SET:x'])
-    assert.match(filled(`\${${inner}}`), 'which is not a valid variable reference')
+    assert.match(filled(`\${${inner}}`), 'which is not a valid variable')
   for (const [text, expected] of cases) assert.is(filled(text), expected, text)
 })
 
