@@ -24,8 +24,8 @@ const main = async (argv: readonly string[]): Promise<number> => {
     node: null,
   }
   if (argv[0] === 'complete') {
-    const { answerCompletion } = await import('./shell/answer.ts')
-    return answerCompletion(argv.slice(1), host)
+    const { printCompletions } = await import('./shell/print-completions.ts')
+    return printCompletions(argv.slice(1), host)
   }
   const code = await invoke(argv, host, interruption.signal)
   return code === EXIT_INTERRUPTED ? exitOfSignal : code

@@ -11,9 +11,9 @@ import {
   WORKLOAD_BYTES_MAX,
 } from '../node/dialects/native/workload-file.ts'
 import { type Complain, type Limits, readDocuments } from './yaml/documents.ts'
-import { type Path, plainOf } from './yaml/plain.ts'
+import { type Path, toPlain } from './yaml/plain.ts'
 import { refused } from './yaml/refusal.ts'
-import { complainOfSuspects } from './yaml/suspects.ts'
+import { reportSuspects } from './yaml/suspects.ts'
 
 export { WORKLOAD_BYTES_MAX }
 
@@ -51,7 +51,7 @@ export const readWorkloads = (text: string, file: string): readonly FileWorkload
   const refuse = (): void => {
     if (complaints.length === 0) return
     const others = complaints.splice(0).sort((a, b) => a.offset - b.offset)
-    complainOfSuspects(text, complain, 'workload')
+    reportSuspects(text, complain, 'workload')
     const told = [...complaints, ...others].map(({ offset, sentence }) => {
       const { line, col } = lines.linePos(offset)
       return `${file}:${line}:${col}  ${sentence}`
@@ -76,7 +76,7 @@ export const readWorkloads = (text: string, file: string): readonly FileWorkload
 type Found = Omit<FileWorkload, 'at'> & { readonly offset: number }
 
 const readDocument = (document: Document.Parsed, complain: Complain): readonly Found[] => {
-  const plain = plainOf(document, path => fieldKind(path.slice(specPathOf(path).length)), {
+  const plain = toPlain(document, path => fieldKind(path.slice(specPathOf(path).length)), {
     limits: LIMITS,
     complain,
   })

@@ -11,7 +11,7 @@ import type { Written } from '../output/report.ts'
 import type { FileWorkload } from '../workload-yaml.ts'
 import { sendLocalFiles } from './binds/send.ts'
 import { removeUnusedFiles } from './binds/unused-files.ts'
-import { builtImages, withBuilt } from './builds.ts'
+import { buildImages, withBuilt } from './builds.ts'
 import { fetchClusterFacts } from './cluster-facts.ts'
 import { checkInternalNetworks, placeProject } from './place.ts'
 import { type ComposeConfig, readCompose } from './read-compose.ts'
@@ -57,7 +57,7 @@ export const prepareCompose = async (
   const { workloads } = project
   for (const note of project.warnings) session.terminal.note(`${escapeLine(note)}\n`)
   const isDryRun = flags.is('dryRun')
-  const images = await builtImages(project, session, { isDryRun, pushes: flags.is('push') })
+  const images = await buildImages(project, session, { isDryRun, pushes: flags.is('push') })
   return {
     workloads: workloads.map(({ at, ...value }) => ({
       name: value.name,

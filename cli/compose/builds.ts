@@ -8,14 +8,14 @@ import type { ComposeProject } from './read-compose.ts'
  * Builds the images, and maps their names in the Compose file to the built names. Runs before any write, because a
  * build may fail.
  */
-export const builtImages = async (
+export const buildImages = async (
   { builds }: ComposeProject,
   session: CommandContext,
   { isDryRun, pushes }: { readonly isDryRun: boolean; readonly pushes: boolean },
 ): Promise<ReadonlyMap<string, string>> => {
   const images = new Map<string, string>()
   if (builds.size === 0) return images
-  const { buildImage, whyNotBuilt } = await import('../images/build.ts')
+  const { buildImage, checkSource } = await import('../images/build.ts')
   const { orderBuilds } = await import('../images/order.ts')
   const built = new Map<string, BuiltImage>()
   const resolve = (base: NamedContext): BuiltImage =>
@@ -23,7 +23,7 @@ export const builtImages = async (
       ? (built.get(base.build) ?? { image: builds.get(base.build)!.name, platforms: [] })
       : { image: base.image, platforms: [] }
   for (const { what, build, bases: named } of orderBuilds(builds)) {
-    const why = whyNotBuilt(build)
+    const why = checkSource(build)
     if (why !== null && build.isNamed) {
       session.terminal.note(`${escapeLine(`${what} is not built: ${why}. ${build.name} must exist`)}\n`)
       continue

@@ -9,8 +9,8 @@ import { DEPTH_MAX, VALUES_MAX, WORKLOAD_BYTES_MAX } from '../../node/dialects/n
 import { usage } from '../command.ts'
 import { type Complain, type Limits, readDocuments } from '../yaml/documents.ts'
 import { textOf } from '../yaml/encoding.ts'
-import { type PlainDocument, plainOf } from '../yaml/plain.ts'
-import { complainOfSuspects } from '../yaml/suspects.ts'
+import { type PlainDocument, toPlain } from '../yaml/plain.ts'
+import { reportSuspects } from '../yaml/suspects.ts'
 import { mergeDocuments } from './reader/assemble.ts'
 import { interpolate, type Variables } from './reader/interpolate.ts'
 import { isTree, type Path, type Tree } from './reader/values.ts'
@@ -72,10 +72,10 @@ export const createComposeFiles = (
     const before = errors.length
     const documents = readDocuments(text, LIMITS, complain).flatMap(document => {
       const kindOf = (path: Path) => (COMMANDS.has(String(path.at(-1))) ? 'command' : 'word')
-      const plain = plainOf(document, kindOf, { limits: LIMITS, complain, canDrop: true })
+      const plain = toPlain(document, kindOf, { limits: LIMITS, complain, canDrop: true })
       return plain !== null && isTree(plain.value) ? [plain] : []
     })
-    if (errors.length > before) complainOfSuspects(text, complain, 'compose')
+    if (errors.length > before) reportSuspects(text, complain, 'compose')
     return { documents, trees: new Map(), complain, position }
   }
   const get = (file: string): LoadedFile => {

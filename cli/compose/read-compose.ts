@@ -14,9 +14,9 @@ import { refused } from '../yaml/refusal.ts'
 import { createComposeFiles } from './compose-files.ts'
 import { type ProjectSources, readProjectName, readVariables } from './project-variables.ts'
 import { assemble } from './reader/assemble.ts'
+import { toComposePath } from './reader/field-paths.ts'
 import type { Variables } from './reader/interpolate.ts'
-import { placeInCompose } from './reader/places.ts'
-import { type Project, type ProjectConfig, projectOf } from './reader/project.ts'
+import { type Project, type ProjectConfig, toProject } from './reader/project.ts'
 import { containerNameOf } from './reader/shared-pods.ts'
 import type { Notes, Path, Tree } from './reader/values.ts'
 import type { FormWorkload } from './workload-form.ts'
@@ -97,7 +97,7 @@ export const readCompose = (files: ReadonlyMap<string, string>, options: Compose
     ...options.profiles,
     ...(options.profiles.length > 0 ? [] : (variables.COMPOSE_PROFILES ?? '').split(',')),
   ].filter(profile => profile !== '')
-  const project = projectOf(tree, { name, profiles }, notes)
+  const project = toProject(tree, { name, profiles }, notes)
   const workloads = project.workloads.map(workload => {
     const service = workload.name.slice(name.length + 1)
     // // Validate the workload as it will be applied, with ports published on every node. Several published ports may
@@ -164,8 +164,8 @@ const locate = (path: Path, service: string, workload: FormWorkload, services: r
     containers === 'containers' && position !== 0 ? workload.pod.containers[Number(position)]?.name : null
   const member = services.find(each => containerNameOf(each) === name)
   return member === undefined
-    ? ['services', service, ...placeInCompose(path)]
-    : ['services', member, ...placeInCompose([String(pod), 'containers', 0, ...rest])]
+    ? ['services', service, ...toComposePath(path)]
+    : ['services', member, ...toComposePath([String(pod), 'containers', 0, ...rest])]
 }
 
 const readSource = (source: ProjectConfig['source'], refuse: (message: string) => void): Buffer => {

@@ -13,9 +13,9 @@ import { findSession, session } from './api/session.ts'
 import { Keys, startKeys } from './keys.tsx'
 import { Login } from './pages/login.tsx'
 import { Content, pages } from './pages/pages.tsx'
-import { Ask } from './parts/ask.tsx'
+import { Confirm } from './parts/confirm.tsx'
 import { Notices } from './parts/notices.tsx'
-import { followAddress, linkTo, place } from './route.ts'
+import { followAddress, linkTo, route } from './route.ts'
 import { Theme } from './theme.tsx'
 
 const App = () => (session.value === null ? <Login /> : <Shell />)
@@ -34,7 +34,7 @@ const Shell = () => (
           <a
             key={title}
             href={linkTo(path)}
-            aria-current={place.value.parts[0] === path[0] ? 'page' : undefined}
+            aria-current={route.value.parts[0] === path[0] ? 'page' : undefined}
           >
             {title}
           </a>
@@ -46,7 +46,7 @@ const Shell = () => (
     {connection.value === 'lost' && <ConnectionLost />}
     <main tabIndex={-1}>{connection.value === 'opening' ? <p class="empty">…</p> : <Content />}</main>
     <Notices />
-    <Ask />
+    <Confirm />
     <Keys />
   </>
 )
@@ -89,7 +89,7 @@ effect(() => {
   if (session.value !== null) void follow()
 })
 effect(() => {
-  const parts = [...place.value.parts.slice(0, 2).reverse(), status.value?.cluster || 'Tutti']
+  const parts = [...route.value.parts.slice(0, 2).reverse(), status.value?.cluster || 'Tutti']
   document.title = escapeText(parts.join(' · '))
 })
 render(<App />, document.body)

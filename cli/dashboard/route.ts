@@ -27,7 +27,7 @@ const parseRoute = (hash: string): Route => {
   }
 }
 
-export const place = signal<Route>({ parts: [], query: new URLSearchParams() })
+export const route = signal<Route>({ parts: [], query: new URLSearchParams() })
 
 /**
  * True after a click on a link or a keyboard shortcut, which scroll to the top of the new page. The back button keeps
@@ -39,9 +39,9 @@ let isForward = false
 export const followAddress = (): void => {
   const read = (): void => {
     const next = parseRoute(location.hash)
-    if (isForward && next.parts.join('/') !== place.value.parts.join('/')) scrollTo(0, 0)
+    if (isForward && next.parts.join('/') !== route.value.parts.join('/')) scrollTo(0, 0)
     isForward = false
-    place.value = next
+    route.value = next
   }
   addEventListener('click', ({ target }) => {
     isForward = target instanceof Element && target.closest('a') !== null

@@ -13,9 +13,9 @@ import type { BuildersView } from '../../node/dialects/docker/images/build/schem
 import type { CommandContext } from '../command.ts'
 import { escapeLine } from '../output/escape.ts'
 import { textOf } from '../yaml/encoding.ts'
-import { type BuildContext, contextOf, digestOf, IGNORE_FILE, packed } from './context.ts'
-import { findBuild, forgetOld, labelsFor, withDigest } from './history.ts'
-import { fetchBuilders, platformsOf, type Step, stepsOf, variantName } from './processors.ts'
+import { type BuildContext, hashContext, IGNORE_FILE, packTar, scanContext } from './context.ts'
+import { findBuild, labelsFor, pruneBuilds, withDigest } from './history.ts'
+import { fetchBuilders, planSteps, platformsOf, type Step, variantName } from './platforms.ts'
 import { pushImage, pushVariants } from './push.ts'
 import { type SecretSource, secretsHeader } from './secrets.ts'
 import { sendBuild } from './send.ts'
@@ -126,7 +126,7 @@ const findOrBuild = async (
   { what, isDryRun, bases = new Map() }: Options,
 ): Promise<string> => {
   const { client, terminal } = session
-  const why = whyNotBuilt(build)
+  const why = checkSource(build)
   if (why !== null)
     throw new Failure('E_INVALID', {
       message: `${what} cannot be built: ${why}`,
@@ -134,7 +134,7 @@ const findOrBuild = async (
     })
   const dockerfile = relative(build.folder, fileOf(build))
   const inline = build.inline !== null || dockerfile.startsWith('..') ? readDockerfile(build) : null
-  const context = contextOf(build.folder, dockerfile)
+  const context = scanContext(build.folder, dockerfile)
   // // The hashed JSON must stay identical across Tutti versions. A different digest for the same files would replace
   // all pods after an upgrade.
   const {
@@ -150,7 +150,7 @@ const findOrBuild = async (
   } = build
   const hash = createHash('sha256')
     .update(JSON.stringify({ ...settings, inline }))
-    .update(await digestOf(context))
+    .update(await hashContext(context))
   const withoutBases = withDigest(build.name, hash.copy().digest('hex').slice(0, DIGEST_LENGTH))
   for (const [name, { image }] of bases) hash.update(JSON.stringify([name, image]))
   const digest = hash.digest('hex').slice(0, DIGEST_LENGTH)
@@ -163,7 +163,7 @@ const findOrBuild = async (
     return image
   }
   const header = secretsHeader(secrets)
-  for (const step of stepsOf(build.platform, [image, build.name, ...tags], session.builders)) {
+  for (const step of planSteps(build.platform, [image, build.name, ...tags], session.builders)) {
     const size = megabytes(context.bytes)
     terminal.note(`building ${what}${escapeLine(step.what)} from ${escapeLine(build.folder)} (${size} MB)\n`)
     const text = bases.size === 0 ? inline : withBases(build, step, bases)
@@ -191,11 +191,11 @@ const findOrBuild = async (
         rm: 1,
         forcerm: 1,
       },
-      pack: () => packed(context, more),
+      pack: () => packTar(context, more),
       headers: header === null ? {} : { 'tutti-build-secrets': header },
     })
   }
-  await forgetOld(client, build.name)
+  await pruneBuilds(client, build.name)
   return image
 }
 
@@ -229,7 +229,7 @@ const planFiles = (
 }
 
 /** Returns the reason why the image cannot be built, or null if its folder and Dockerfile exist. */
-export const whyNotBuilt = (build: ImageBuild): string | null => {
+export const checkSource = (build: ImageBuild): string | null => {
   const { folder, dockerfile, inline } = build
   if (!existsSync(folder)) return `there is no folder ${folder}`
   if (inline !== null || existsSync(fileOf(build))) return null

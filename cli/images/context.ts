@@ -36,7 +36,7 @@ export const IGNORE_FILE = '.dockerignore'
  * Scans the folder. `dockerfile` is always included, even if it is ignored. Throws the system error if a file cannot be
  * read.
  */
-export const contextOf = (folder: string, dockerfile: string): BuildContext => {
+export const scanContext = (folder: string, dockerfile: string): BuildContext => {
   const rules = readIgnoreRules(folder, dockerfile)
   const matcher = ignored.default({ ignorecase: false }).add([...rules])
   const hasExceptions = rules.some(rule => rule.trim().startsWith('!'))
@@ -87,7 +87,7 @@ const readIgnoreRules = (folder: string, dockerfile: string): readonly string[] 
 }
 
 /** Hashes the paths, executable bits and contents of the files. Modification times do not affect the digest. */
-export const digestOf = async ({ folder, entries }: BuildContext): Promise<string> => {
+export const hashContext = async ({ folder, entries }: BuildContext): Promise<string> => {
   const hash = createHash('sha256')
   for (const { path, type, mode, size, target } of entries) {
     hash.update(JSON.stringify([path, type, mode & 0o111, size, target]))
@@ -100,7 +100,7 @@ export const digestOf = async ({ folder, entries }: BuildContext): Promise<strin
  * Streams the context as a tar archive. All entries are owned by root, as with Docker's client. `more` maps paths to
  * contents that are added, or that replace existing files.
  */
-export const packed = (
+export const packTar = (
   { folder, entries }: BuildContext,
   more: ReadonlyMap<string, string> = new Map(),
 ): Readable => {

@@ -72,7 +72,7 @@ type Listed = {
  * Removes old builds, except those that a workload uses or can roll back to. A build may have one image per platform. A
  * user's tag that resembles a digest tag is retained, because its image lacks the digest label.
  */
-export const forgetOld = async (client: Client, name: string): Promise<void> => {
+export const pruneBuilds = async (client: Client, name: string): Promise<void> => {
   const all = (await readJson(await client.engine('GET', 'images/json'))) as readonly Listed[]
   const builds = new Map<string, { readonly createdAt: number; readonly tags: readonly string[] }>()
   for (const { Created, RepoTags, Labels } of all) {

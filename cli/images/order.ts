@@ -4,7 +4,7 @@ import { Failure } from '../../node/diagnostics/errors.ts'
 import { findImagesOfTarget } from '../../node/dialects/docker/images/build/dockerfile.ts'
 import { isSameImage } from '../../node/runtime/images/name.ts'
 import { escapeLine } from '../output/escape.ts'
-import { type ImageBuild, type NamedContext, readDockerfile, whyNotBuilt } from './build.ts'
+import { checkSource, type ImageBuild, type NamedContext, readDockerfile } from './build.ts'
 
 export type OrderedBuild = {
   /** The workload that the image is built for, such as `shop/web`. */
@@ -47,7 +47,7 @@ export const orderBuilds = (builds: Builds): readonly OrderedBuild[] => {
 
 const findBases = (what: string, build: ImageBuild, builds: Builds): ReadonlyMap<string, NamedContext> => {
   const bases = new Map<string, NamedContext>()
-  if (whyNotBuilt(build) !== null) return bases
+  if (checkSource(build) !== null) return bases
   const produces = ({ name, tags }: ImageBuild, image: string): boolean =>
     [name, ...tags].some(each => isSameImage(each, image))
   const findBuilder = (image: string): NamedContext | undefined => {

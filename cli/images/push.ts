@@ -5,7 +5,7 @@ import { type PushedImage, putList } from '../../node/runtime/images/registry.ts
 import { readLines } from '../client/http.ts'
 import type { CommandContext } from '../command.ts'
 import { escapeLine } from '../output/escape.ts'
-import { variantName } from './processors.ts'
+import { variantName } from './platforms.ts'
 
 type Session = Pick<CommandContext, 'client' | 'terminal'>
 

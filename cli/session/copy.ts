@@ -31,7 +31,7 @@ type CopyPath = { readonly path: string; readonly kind: Kind | null }
  * Resolves the destination. A trailing `/` denotes a folder, and a trailing `/.` its contents. Throws if the
  * destination is invalid.
  */
-export const landingOf = (
+export const planCopy = (
   source: CopyPath,
   target: CopyPath,
   paths: Pick<typeof posix, 'basename' | 'dirname'>,
@@ -95,7 +95,7 @@ export const copyFrom = async (container: Container, from: string, to: string): 
   const source = { path: from, kind: await kindInContainer(container, from) }
   if (source.kind === null) throw missing(`there is no ${from} in the container`)
   const target = { path: to.endsWith('/') ? to : resolve(to), kind: await localKind(to) }
-  const { folder, name } = landingOf(source, target, { basename, dirname })
+  const { folder, name } = planCopy(source, target, { basename, dirname })
   if ((await localKind(folder)) !== 'folder') throw missing(`there is no folder ${folder}`)
   const isFolder = source.kind === 'folder'
   const root = isFolder && name !== null ? join(folder, name) : folder
@@ -142,7 +142,7 @@ const createFolder = async (path: string): Promise<boolean> => {
 export const copyTo = async (container: Container, from: string, to: string): Promise<void> => {
   const source = { path: from, kind: await localKind(from) }
   if (source.kind === null) throw missing(`there is no ${from} on this machine`)
-  const { folder, name } = landingOf(source, { path: to, kind: await kindInContainer(container, to) }, posix)
+  const { folder, name } = planCopy(source, { path: to, kind: await kindInContainer(container, to) }, posix)
   const path = resolve(from)
   const rename = renameRoot(name, path)
   const tar = pack(dirname(path), {

@@ -11,7 +11,7 @@ import { FRAME_BYTES_MAX } from '../../node/runtime/session.ts'
  * Resolves when both directions are closed, or the local client has disconnected. Throws if the connection to the pod
  * fails.
  */
-export const carry = async (socket: Socket, session: Duplex): Promise<void> => {
+export const relay = async (socket: Socket, session: Duplex): Promise<void> => {
   const end = (): void => void session.destroy()
   socket.once('close', end)
   if (socket.destroyed) end()

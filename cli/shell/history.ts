@@ -8,7 +8,7 @@ const SECRETS =
   /tutti\d*_[a-z0-9]|--token\b|token=|(?:secret|password|passwd|credential|api_?key|private_?key)\w*=/i
 
 /** Whether a line is saved in the history. False for lines that start with a space or appear to contain a secret. */
-export const isKept = (line: string): boolean => !/^\s/.test(line) && !SECRETS.test(line)
+export const isSaved = (line: string): boolean => !/^\s/.test(line) && !SECRETS.test(line)
 
 /**
  * Returns the path of the history file, and creates its directory with mode 0700. Returns null if that fails; history

@@ -14,7 +14,7 @@ export type PromptStatus = {
 /**
  * Never throws. If the node does not respond, the status has only the name that the user has chosen with `.on`, if any.
  */
-export const viewOf = async (client: Client, chosen: string | null): Promise<PromptStatus> => {
+export const fetchPromptStatus = async (client: Client, chosen: string | null): Promise<PromptStatus> => {
   try {
     const status = await client.status()
     return {

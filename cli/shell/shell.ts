@@ -12,8 +12,8 @@ import { errorText } from '../output/error.ts'
 import { elapsed } from '../output/time.ts'
 import { complete, liveNames, type Sources } from './complete.ts'
 import { DOT_COMMANDS, type DotCommand, type ShellState } from './dot.ts'
-import { HISTORY_LINES_MAX, historyFile, isKept } from './history.ts'
-import { type PromptStatus, viewOf } from './prompt.ts'
+import { HISTORY_LINES_MAX, historyFile, isSaved } from './history.ts'
+import { fetchPromptStatus, type PromptStatus } from './prompt.ts'
 
 const REFRESH_MS = 2000
 const BACKGROUND_TIMEOUT_MS = 1000
@@ -74,7 +74,7 @@ class Shell implements ShellState {
 
   /** Updates the prompt's status: which node responds, and whether it is the leader. */
   async refresh(): Promise<void> {
-    this.#status = await viewOf(this.#backgroundClient(), this.node)
+    this.#status = await fetchPromptStatus(this.#backgroundClient(), this.node)
   }
 
   /** Returns a client for the shell's background requests: short timeout, local reads, and no printed notices. */
@@ -178,7 +178,7 @@ class Shell implements ShellState {
    */
   #setUpHistory(server: REPLServer, filePath: string): void {
     server.on('history', (lines: string[]) => {
-      if (lines[0] !== undefined && !isKept(lines[0])) lines.shift()
+      if (lines[0] !== undefined && !isSaved(lines[0])) lines.shift()
     })
     // // If the file cannot be read, the shell continues without history.
     const options = { filePath, size: HISTORY_LINES_MAX, removeHistoryDuplicates: false }

@@ -55,7 +55,7 @@ type ReaderOptions = {
 class ReadAborted extends Error {}
 
 /** Returns null if the document is invalid. The errors are reported to `options.complain`. */
-export const plainOf = (
+export const toPlain = (
   document: Document.Parsed,
   kindOf: (path: Path) => FieldKind,
   options: ReaderOptions,

@@ -20,7 +20,7 @@ const SUSPECTS: readonly (readonly [RegExp, string])[] = [
 ]
 
 /** Reports the first match of each pattern. Call it only for a file that is already known to be invalid. */
-export const complainOfSuspects = (text: string, onError: Complain, form: FileForm): void => {
+export const reportSuspects = (text: string, onError: Complain, form: FileForm): void => {
   for (const [pattern, message] of [...(form === 'workload' ? OTHER_TOOLS : []), ...SUSPECTS]) {
     const found = pattern.exec(text)
     if (found !== null) onError(found.index, message)

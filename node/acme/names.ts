@@ -17,7 +17,7 @@ import {
 } from '../../scheduler/index.ts'
 
 /** Name of the user's config for the ACME server, with the keys `directory`, `email` and `ca.crt`. */
-export const AUTHORITY = 'site-authority'
+export const ACME_CONFIG = 'site-authority'
 /** Name of the secret that holds the cluster's ACME account key. */
 export const ACCOUNT = 'site-account'
 export const ACCOUNT_KEY = 'key.pem'

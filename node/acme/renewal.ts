@@ -9,7 +9,7 @@ import type { Consensus } from '../consensus/consensus.ts'
 import { messageOf } from '../diagnostics/errors.ts'
 import { chooseChallenge, type DnsProvider, readDnsProviders } from './dns/providers.ts'
 import { createIssuer, type IssuerParts, type Job } from './issuer.ts'
-import { AUTHORITY, hostsToCertify, secretNameOf, statusOf } from './names.ts'
+import { ACME_CONFIG, hostsToCertify, secretNameOf, statusOf } from './names.ts'
 import { OrderError } from './order-error.ts'
 import { computeDueMs } from './schedule.ts'
 import { EXTERNAL_ACCOUNT, PUBLIC_DIRECTORY, readAcmeServer } from './settings.ts'
@@ -97,7 +97,7 @@ export const startRenewal = (parts: RenewalParts): (() => void) => {
     if (current === null || sitesOf(consensus.state()).length === 0) return
     const { term, controller, running, heldUntilMs, renewalInfoDueMs } = current
     const state = consensus.state()
-    const serverVersion = sumIndexes(state, [AUTHORITY, EXTERNAL_ACCOUNT])
+    const serverVersion = sumIndexes(state, [ACME_CONFIG, EXTERNAL_ACCOUNT])
     const [server, providers] = [await readAcmeServer(state, vault), await readDnsProviders(state, vault)]
     if (current !== leadership || server === null) return
     if (!current.isSwept) void issuer.sweep(term, providers)

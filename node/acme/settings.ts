@@ -1,7 +1,7 @@
 /** Reads the ACME settings: which server the cluster uses, and the account's contact and credentials. */
 import type { State } from '../../scheduler/index.ts'
 import type { Vault } from '../secrets/vault.ts'
-import { AUTHORITY, secretNameOf } from './names.ts'
+import { ACME_CONFIG, secretNameOf } from './names.ts'
 import { readValue } from './read-value.ts'
 
 /** The default server, Let's Encrypt. Publishing a site implies accepting its terms of service. */
@@ -47,13 +47,13 @@ export const readAcmeServer = async (
 ): Promise<AcmeServer | null> => {
   const read = async (name: string, key: string): Promise<string | null> =>
     (await readValue(state, name, key, vault))?.trim() ?? null
-  const directory = (await read(AUTHORITY, 'directory')) ?? PUBLIC_DIRECTORY
+  const directory = (await read(ACME_CONFIG, 'directory')) ?? PUBLIC_DIRECTORY
   if (directory === OFF) return null
   const [keyId, hmacKey] = [await read(EXTERNAL_ACCOUNT, 'key-id'), await read(EXTERNAL_ACCOUNT, 'hmac-key')]
   return {
     directory,
-    email: await read(AUTHORITY, 'email'),
-    ca: await read(AUTHORITY, 'ca.crt'),
+    email: await read(ACME_CONFIG, 'email'),
+    ca: await read(ACME_CONFIG, 'ca.crt'),
     externalAccount: keyId === null || hmacKey === null ? null : { keyId, hmacKey },
   }
 }

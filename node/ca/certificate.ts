@@ -68,7 +68,7 @@ const CRITICAL = { critical: true }
 const { cRLSign, digitalSignature, keyCertSign } = x509.KeyUsageFlags
 
 /** The extensions of a CA certificate that may sign server certificates, but no intermediate CAs. */
-export const authorityExtensions = (spki: Buffer): readonly x509.Extension[] => [
+export const caExtensions = (spki: Buffer): readonly x509.Extension[] => [
   extension(
     x509.id_ce_basicConstraints,
     new x509.BasicConstraints({ cA: true, pathLenConstraint: 0 }),

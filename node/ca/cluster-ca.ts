@@ -14,7 +14,7 @@ import {
   randomBytes,
 } from 'node:crypto'
 import type { Cluster } from '../../scheduler/index.ts'
-import { authorityExtensions, certificate, ownExtension, serverExtensions, spkiOf } from './certificate.ts'
+import { caExtensions, certificate, ownExtension, serverExtensions, spkiOf } from './certificate.ts'
 import { ENDORSEMENT, endorse } from './endorsement.ts'
 
 const DAY_MS = 24 * 3_600_000
@@ -67,7 +67,7 @@ export const issue = (cluster: Cluster, { name, hosts, nowMs }: CertificateReque
 }
 
 /** Returns the CA certificate, with which clients can verify every node. */
-export const authorityPem = (cluster: Cluster): string =>
+export const clusterCaPem = (cluster: Cluster): string =>
   toPem(buildCaCertificate(cluster, deriveCaKey(cluster)))
 
 const caName = ({ id }: Cluster): string => `tutti ${id}`
@@ -83,7 +83,7 @@ const buildCaCertificate = (cluster: Cluster, caKey: KeyObject): Buffer => {
     fromMs,
     untilMs: fromMs + CA_LIFE_MS,
     publicKey: spki,
-    extensions: [...authorityExtensions(spki), ownExtension(ENDORSEMENT, endorse(cluster, spki))],
+    extensions: [...caExtensions(spki), ownExtension(ENDORSEMENT, endorse(cluster, spki))],
     signedBy: caKey,
   })
 }

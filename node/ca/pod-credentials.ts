@@ -4,7 +4,7 @@
  */
 import type { Cluster } from '../../scheduler/index.ts'
 import { type AccountClaims, signAccountToken, TOKEN_ISSUER } from './account-token.ts'
-import { authorityPem } from './cluster-ca.ts'
+import { clusterCaPem } from './cluster-ca.ts'
 
 /** The token is valid for the pod's lifetime, so it is never rotated. */
 export const issuePodCredentials = (
@@ -13,5 +13,5 @@ export const issuePodCredentials = (
   issuedAtMs: number,
 ): { readonly token: string; readonly authority: string } => ({
   token: signAccountToken(cluster, { ...claims, audiences: [TOKEN_ISSUER], issuedAtMs }),
-  authority: authorityPem(cluster),
+  authority: clusterCaPem(cluster),
 })

@@ -6,7 +6,7 @@ import { type ErrorCode, Failure, failureOf } from '../../../node/diagnostics/er
 import type { ForwardView } from '../../../node/dialects/native/sessions/schema.ts'
 import { argument, type Command, type CommandContext, option, usage } from '../../command.ts'
 import { escapeLine } from '../../output/escape.ts'
-import { carry } from '../../session/forward.ts'
+import { relay } from '../../session/forward.ts'
 import { type Listener, listenOn } from '../../session/listen.ts'
 import { ONE_POD } from '../../target.ts'
 
@@ -95,7 +95,7 @@ const serve = async (socket: Socket, to: Destination, session: CommandContext): 
   signal.addEventListener('abort', close, { once: true })
   socket.on('error', () => undefined)
   try {
-    await carry(socket, await open(socket, to, session))
+    await relay(socket, await open(socket, to, session))
   } catch (thrown) {
     const { message, why } = failureOf(thrown)
     if (!signal.aborted && !socket.destroyed)

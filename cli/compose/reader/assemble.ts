@@ -2,9 +2,9 @@
 import { homedir } from 'node:os'
 import { dirname, isAbsolute, resolve } from 'node:path'
 import { isRemote } from './build.ts'
-import { includesOf, type Scope } from './include.ts'
+import { readIncludes, type Scope } from './include.ts'
 import { type Variables, valueIn } from './interpolate.ts'
-import { canonical, finished, keptOf, mergeTrees } from './merge.ts'
+import { canonical, mergeTrees, stripMarkers, withoutReset } from './merge.ts'
 import { withFilesOfService } from './service-files.ts'
 import { isTree, type Notes, type Tree } from './values.ts'
 
@@ -32,7 +32,7 @@ export const assemble = (files: readonly string[], project: Scope, sources: Sour
     }
     open.add(file)
     const tree = sources.tree(file, scope.variables)
-    const included = includesOf(tree.include, scope, sources, notes)
+    const included = readIncludes(tree.include, scope, sources, notes)
       .flatMap(group => group.files.map(each => read(each, group.scope)))
       .reduce(mergeSections, {})
     open.delete(file)
@@ -47,7 +47,7 @@ export const assemble = (files: readonly string[], project: Scope, sources: Sour
     })
   }
 
-  const merged = finished(files.map(file => read(file, project)).reduce(mergeSections, {})) as Tree
+  const merged = stripMarkers(files.map(file => read(file, project)).reduce(mergeSections, {})) as Tree
   const context = { text: sources.text, variables: project.variables, notes }
   const services = Object.entries(servicesOf(merged)).map(([name, service]) => [
     name,
@@ -71,13 +71,13 @@ export const mergeDocuments = (documents: readonly Tree[]): Tree => {
 }
 
 const mergeSections = (given: Tree, over: Tree): Tree => {
-  const base = keptOf(given, over)
+  const base = withoutReset(given, over)
   const merged: Record<string, unknown> = { ...base, ...over }
   for (const section of SECTIONS) {
     const [before, after] = [base[section], over[section]]
     if (!isTree(before) || !isTree(after)) merged[section] = after ?? before
     else {
-      const names = new Set([...Object.keys(keptOf(before, after)), ...Object.keys(after)])
+      const names = new Set([...Object.keys(withoutReset(before, after)), ...Object.keys(after)])
       const items = [...names].map(name => {
         const [old, next] = [before[name], after[name]]
         return [name, isTree(old) && isTree(next) ? mergeTrees(old, next) : (next ?? old ?? null)]

@@ -23,7 +23,7 @@ type BuildScope = {
 }
 
 /** Returns null if the service has no valid `build` section. */
-export const buildOf = (
+export const readBuild = (
   service: string,
   { build, image }: Tree,
   scope: BuildScope,

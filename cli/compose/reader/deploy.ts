@@ -2,8 +2,8 @@
  * Parses the `deploy` section of a Compose service as Docker Swarm does, plus the equivalent service-level fields
  * (`scale`, `restart`).
  */
-import { type Amounts, amountsOf } from './resources.ts'
-import { present, some, type Tree, type TreeReader } from './values.ts'
+import { type Resources, readResources } from './resources.ts'
+import { compact, some, type Tree, type TreeReader } from './values.ts'
 
 export type Deployment = {
   readonly kind?: string
@@ -20,7 +20,7 @@ const KINDS: Readonly<Record<string, string>> = {
   'replicated-job': 'batch',
 }
 
-export const deploymentOf = (service: TreeReader): readonly [Deployment, Amounts] => {
+export const readDeploy = (service: TreeReader): readonly [Deployment, Resources] => {
   const deploy = service.map('deploy')
   const mode = deploy?.text('mode') ?? null
   const kind =
@@ -30,7 +30,7 @@ export const deploymentOf = (service: TreeReader): readonly [Deployment, Amounts
   const scale = service.text('scale')
   const count = deploy?.text('replicas') ?? scale
   const labels = some(deploy?.pairs('labels') ?? {})
-  const result = present({
+  const result = compact({
     kind: kind === 'service' ? null : kind,
     count,
     labels: labels && Object.fromEntries(Object.entries(labels).map(([name, value]) => [name, value ?? ''])),
@@ -38,7 +38,7 @@ export const deploymentOf = (service: TreeReader): readonly [Deployment, Amounts
     restart: some(readRestart(service, deploy?.map('restart_policy') ?? null)),
     update: some(readUpdate(deploy?.map('update_config') ?? null)),
   })
-  const amounts = amountsOf(service, deploy?.map('resources') ?? null)
+  const amounts = readResources(service, deploy?.map('resources') ?? null)
   // // Accepted and ignored: Tutti assigns service addresses itself, and rollbacks also follow `update_config`.
   for (const name of ['endpoint_mode', 'rollback_config']) deploy?.value(name)
   deploy?.end()
@@ -62,7 +62,7 @@ const readRestart = (service: TreeReader, policy: TreeReader | null): Tree => {
   if (policy === null)
     // // Compose defaults to no restart. The default here is `on-failure`, so that a service survives a node restart
     // and a job that has succeeded does not run again.
-    return present({ policy: RESTARTS[word] ?? 'on-failure', attempts })
+    return compact({ policy: RESTARTS[word] ?? 'on-failure', attempts })
   const condition = policy.text('condition') ?? 'any'
   if (!Object.hasOwn(RESTARTS, condition))
     policy.refuse('condition', `must be none, on-failure or any, got "${condition}"`)
@@ -73,7 +73,7 @@ const readRestart = (service: TreeReader, policy: TreeReader | null): Tree => {
   }
   if (policy.text('window') !== null) policy.warn('window', 'has no effect: all attempts count')
   policy.end()
-  return present(fields)
+  return compact(fields)
 }
 
 const FAILURE_ACTIONS: ReadonlySet<string> = new Set(['pause', 'continue', 'rollback'])
@@ -85,7 +85,7 @@ const readUpdate = (update: TreeReader | null): Tree => {
   const onFailure = update.text('failure_action') ?? 'pause'
   if (!FAILURE_ACTIONS.has(onFailure))
     update.refuse('failure_action', `must be pause, continue or rollback, got "${onFailure}"`)
-  const fields = present({
+  const fields = compact({
     parallelism: parallelism === '0' ? '100%' : parallelism,
     order: update.text('order'),
     minReady: update.text('monitor'),
@@ -126,7 +126,7 @@ const readPlacement = (placement: TreeReader | null): Tree => {
   })
   const maxPerNode = placement.text('max_replicas_per_node')
   placement.end()
-  return present({
+  return compact({
     constraints: constraints.length === 0 ? null : constraints,
     spread: spread.length === 0 ? null : spread,
     maxPerNode: maxPerNode === '0' ? null : maxPerNode,

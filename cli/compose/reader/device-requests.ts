@@ -1,7 +1,7 @@
 /**
  * Translates a service's `gpus`, reserved devices and CDI device names into the Docker Engine's `DeviceRequests`. Pure.
  */
-import { isTree, present, type Tree, TreeReader } from './values.ts'
+import { compact, isTree, type Tree, TreeReader } from './values.ts'
 
 /** The `Count` that means all devices in Docker's API. */
 const ALL = -1
@@ -13,10 +13,11 @@ export const isCdiName = (device: string): boolean => /^[\w.-]+\/[\w.-]+=[\w.:-]
 
 const readRequest = (request: TreeReader, implied: readonly string[]): Tree => {
   const ids = request.texts('device_ids')
-  const count = request.value('count') === 'all' ? ALL : request.whole('count', ALL, Number.MAX_SAFE_INTEGER)
+  const count =
+    request.value('count') === 'all' ? ALL : request.integer('count', ALL, Number.MAX_SAFE_INTEGER)
   const capabilities = [...new Set([...request.texts('capabilities'), ...implied])]
   const options = request.pairs('options')
-  const fields = present({
+  const fields = compact({
     Driver: request.text('driver'),
     Count: ids.length > 0 ? null : (count ?? ALL),
     DeviceIDs: ids.length > 0 ? ids : null,
@@ -38,7 +39,7 @@ const readRequests = (section: TreeReader, field: string, implied: readonly stri
   })
 
 /** `reservations` is the section `deploy.resources.reservations`. Returns null if the service requests no devices. */
-export const deviceRequestsOf = (
+export const toDeviceRequests = (
   service: TreeReader,
   reservations: TreeReader | null,
 ): readonly Tree[] | null => {

@@ -20,10 +20,10 @@ const STRINGS: Readonly<Record<string, string>> = {
 }
 const FLAGS: Readonly<Record<string, string>> = { init: 'Init', oom_kill_disable: 'OomKillDisable' }
 
-export const dockerOptionsOf = (service: TreeReader): Readonly<Record<string, unknown>> => {
+export const toDockerOptions = (service: TreeReader): Readonly<Record<string, unknown>> => {
   const options: Record<string, unknown> = {}
   for (const [name, [option, min, max]] of Object.entries(NUMBERS)) {
-    const value = service.whole(name, min, max)
+    const value = service.integer(name, min, max)
     if (value !== null) options[option] = value
   }
   const read = (names: Readonly<Record<string, string>>, readValue: (name: string) => unknown): void => {
@@ -68,7 +68,7 @@ const BLOCK_WEIGHT_MAX = 1000
 const blockOptions = (block: TreeReader | null): Readonly<Record<string, unknown>> => {
   if (block === null) return {}
   const options: Record<string, unknown> = {}
-  const weight = block.whole('weight', 0, BLOCK_WEIGHT_MAX)
+  const weight = block.integer('weight', 0, BLOCK_WEIGHT_MAX)
   if (weight !== null) options.BlkioWeight = weight
   const devices = (name: string, field: string, readValue: (device: TreeReader) => number | null) =>
     block.items(name).map((item, at) => {
@@ -78,7 +78,7 @@ const blockOptions = (block: TreeReader | null): Readonly<Record<string, unknown
       if (path === null || value === null) block.refuse(name, `must have a path and a ${field.toLowerCase()}`)
       return { Path: path, [field]: value }
     })
-  const weights = devices('weight_device', 'Weight', device => device.whole('weight', 0, BLOCK_WEIGHT_MAX))
+  const weights = devices('weight_device', 'Weight', device => device.integer('weight', 0, BLOCK_WEIGHT_MAX))
   if (weights.length > 0) options.BlkioWeightDevice = weights
   for (const [name, option] of Object.entries(DEVICE_LIMITS)) {
     const limits = devices(name, 'Rate', device => device.bytes('rate'))

@@ -3,7 +3,7 @@
  * Pure.
  */
 import { shown } from '../../../node/api/manifests/quantities.ts'
-import { present, type Tree, type TreeReader } from './values.ts'
+import { compact, type Tree, type TreeReader } from './values.ts'
 
 const LABEL = 'tutti.healthcheck'
 
@@ -18,7 +18,7 @@ type Health = {
  * Follows Docker: a failed check is only reported, and the default intervals are longer than in a workload file.
  * `isAwaited`: another service depends on this one with `service_healthy`.
  */
-export const healthOf = (service: TreeReader, isAwaited: boolean): Health => {
+export const toHealth = (service: TreeReader, isAwaited: boolean): Health => {
   const required = isAwaited ? { [`${LABEL}.required`]: 'true' } : {}
   const section = service.map('healthcheck')
   if (section === null) return { check: null, labels: { [LABEL]: 'image', ...required } }
@@ -35,7 +35,7 @@ export const healthOf = (service: TreeReader, isAwaited: boolean): Health => {
   section.end()
   if (isOff || first === 'NONE') return { check: null, labels: required }
   if (first === undefined) {
-    const times = present({
+    const times = compact({
       [`${LABEL}.interval`]: interval,
       [`${LABEL}.timeout`]: timeout,
       [`${LABEL}.start-period`]: startPeriod,

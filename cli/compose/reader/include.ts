@@ -24,7 +24,7 @@ type Texts = {
   text(file: string): string | null
 }
 
-export const includesOf = (
+export const readIncludes = (
   include: unknown,
   scope: Scope,
   texts: Texts,

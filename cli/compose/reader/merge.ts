@@ -55,20 +55,20 @@ const keyOf = (list: string, item: unknown): string => {
 }
 
 /** Returns `base` without the fields that `over` discards with the tags `!reset` or `!override`. */
-export const keptOf = (base: Tree, over: Tree): Tree =>
+export const withoutReset = (base: Tree, over: Tree): Tree =>
   Object.fromEntries(Object.entries(base).filter(([name]) => !Object.hasOwn(over, `${DROPS}${name}`)))
 
 /** Removes the marker keys of `!reset` and `!override`. Called after all merging. */
-export const finished = (value: unknown): unknown => {
-  if (Array.isArray(value)) return value.map(finished)
+export const stripMarkers = (value: unknown): unknown => {
+  if (Array.isArray(value)) return value.map(stripMarkers)
   if (!isTree(value)) return value
   const fields = Object.entries(value).filter(([name]) => !name.startsWith(DROPS))
-  return Object.fromEntries(fields.map(([name, inner]) => [name, finished(inner)]))
+  return Object.fromEntries(fields.map(([name, inner]) => [name, stripMarkers(inner)]))
 }
 
 /** Deep merge in which `over` takes precedence. */
 export const mergeTrees = (given: Tree, over: Tree): Tree => {
-  const base = keptOf(given, over)
+  const base = withoutReset(given, over)
   const merged: Record<string, unknown> = { ...base }
   for (const [name, value] of Object.entries(over)) merged[name] = mergeValues(name, base[name], value)
   return merged

@@ -20,7 +20,7 @@ export type Named = {
 
 type Mount = Readonly<Record<string, unknown>> & { readonly path: string; readonly hostPath?: string }
 
-export const mountsOf = (service: TreeReader, name: string, named: Named): readonly Mount[] => {
+export const readMounts = (service: TreeReader, name: string, named: Named): readonly Mount[] => {
   const mounts = listMounts(service, name, named)
   if ((service.value('deploy') as Tree | null)?.mode === 'global') return mounts
   return mounts.map(mount =>

@@ -7,7 +7,7 @@ import { isTree, type Path, type Tree, TreeReader } from './values.ts'
 const RANGE = /^(\d{1,5})(?:-(\d{1,5}))?$/
 const PORTS_MAX = 64
 
-export const portsOf = (service: TreeReader): readonly Tree[] => {
+export const readPorts = (service: TreeReader): readonly Tree[] => {
   const ports = service.items('ports').flatMap((item, at) => {
     const path = [...service.path, 'ports', at]
     return typeof item === 'string' ? shortPort(item, path, service) : longPort(item, path, service)

@@ -7,13 +7,13 @@ import { nearest } from '../../../node/api/manifests/nearest.ts'
 import type { ImageBuild } from '../../images/build.ts'
 import type { SecretSource } from '../../images/secrets.ts'
 import type { FormWorkload } from '../workload-form.ts'
-import { buildOf } from './build.ts'
+import { readBuild } from './build.ts'
 import { withExternalProxy } from './external-proxy.ts'
 import type { Named } from './mounts.ts'
 import { readNetworks } from './networks.ts'
-import { workloadOf } from './service.ts'
+import { toWorkload } from './service.ts'
 import { joinSharedPods } from './shared-pods.ts'
-import { isTree, type Notes, present, type Tree, TreeReader } from './values.ts'
+import { compact, isTree, type Notes, type Tree, TreeReader } from './values.ts'
 
 export type ProjectConfig = {
   /** The name within the project's namespace. */
@@ -44,7 +44,7 @@ export const projectNameOf = (text: string): string =>
     .replace(/^[_-]+/, '')
     .slice(0, 63)
 
-export const projectOf = (
+export const toProject = (
   tree: Tree,
   { name, profiles }: { readonly name: string; readonly profiles: readonly string[] },
   notes: Notes,
@@ -94,11 +94,11 @@ export const projectOf = (
     awaitedHealthy,
   }
   const separate = new Map(
-    [...trees].map(([service, value]) => [service, workloadOf(service, value, context, notes)]),
+    [...trees].map(([service, value]) => [service, toWorkload(service, value, context, notes)]),
   )
   const workloads = joinSharedPods(separate, trees, notes)
   const builds = active.flatMap(([service, value]) => {
-    const build = isTree(value) ? buildOf(service, value, { project: name, sources }, notes) : null
+    const build = isTree(value) ? readBuild(service, value, { project: name, sources }, notes) : null
     return build === null ? [] : [[`${name}/${service}`, build] as const]
   })
   const mounted = new Set(JSON.stringify(workloads).match(/(?<="(?:config|secret)":)"[^"]*"/g))
@@ -201,7 +201,7 @@ const readConfigs = (tree: Tree, section: Declared['section'], notes: Notes): re
     const isSecret = section === 'secrets'
     if (isOutside) return { section, key, name, config: null }
     const [source, more] = Object.values(
-      present({
+      compact({
         file: file === null ? null : { file },
         variable: variable === null ? null : { variable },
         content: content === null ? null : { content },

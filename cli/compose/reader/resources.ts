@@ -3,10 +3,10 @@
  * `mem_limit`.
  */
 import { parseMemory } from '../../../node/api/manifests/quantities.ts'
-import { deviceRequestsOf } from './device-requests.ts'
-import { present, some, type Tree, type TreeReader } from './values.ts'
+import { toDeviceRequests } from './device-requests.ts'
+import { compact, some, type Tree, type TreeReader } from './values.ts'
 
-export type Amounts = {
+export type Resources = {
   /** `limits` and `resources` (the reservations) are in the format of a container in a workload file. */
   readonly limits: Tree | null
   readonly resources: Tree | null
@@ -17,20 +17,20 @@ export type Amounts = {
 /** Docker's default CFS period, in microseconds. */
 const CPU_PERIOD = 100_000
 
-export const amountsOf = (service: TreeReader, resources: TreeReader | null): Amounts => {
+export const readResources = (service: TreeReader, resources: TreeReader | null): Resources => {
   const limits = resources?.map('limits') ?? null
   const reservations = resources?.map('reservations') ?? null
   const cpu = readCpuLimit(service, readEither(limits, 'cpus', service, 'cpus'))
   const memory = readEither(limits, 'memory', service, 'mem_limit')
   const pids = readEither(limits, 'pids', service, 'pids_limit')
   // // Called only to validate that the values are integers.
-  limits?.whole('pids', -1, Number.MAX_SAFE_INTEGER)
-  service.whole('pids_limit', -1, Number.MAX_SAFE_INTEGER)
-  const reserved = present({
+  limits?.integer('pids', -1, Number.MAX_SAFE_INTEGER)
+  service.integer('pids_limit', -1, Number.MAX_SAFE_INTEGER)
+  const reserved = compact({
     cpu: reservations?.text('cpus'),
     memory: readEither(reservations, 'memory', service, 'mem_reservation'),
   })
-  const deviceRequests = deviceRequestsOf(service, reservations)
+  const deviceRequests = toDeviceRequests(service, reservations)
   if ((reservations?.items('generic_resources').length ?? 0) > 0)
     reservations?.refuse(
       'generic_resources',
@@ -40,9 +40,9 @@ export const amountsOf = (service: TreeReader, resources: TreeReader | null): Am
   return {
     // // In a workload file a reservation without a limit is also the limit. In Docker it is not, so set such limits to
     // 0 (unlimited).
-    limits: some({ ...unlimited(reserved), ...present({ cpu, memory }) }),
+    limits: some({ ...unlimited(reserved), ...compact({ cpu, memory }) }),
     resources: some(reserved),
-    options: present({
+    options: compact({
       DeviceRequests: deviceRequests,
       MemorySwap: readSwapLimit(service, memory),
       PidsLimit: pids === null ? null : Number(pids),

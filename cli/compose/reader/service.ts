@@ -2,18 +2,18 @@
 import { SEPARATE_NETWORKS_LABEL } from '../../../scheduler/index.ts'
 import type { FormContainer, FormWorkload } from '../workload-form.ts'
 import { builtName } from './build.ts'
-import { deploymentOf } from './deploy.ts'
+import { readDeploy } from './deploy.ts'
 import { isCdiName } from './device-requests.ts'
-import { dockerOptionsOf } from './docker-options.ts'
-import { healthOf } from './health.ts'
-import { mountsOf, type Named } from './mounts.ts'
+import { toDockerOptions } from './docker-options.ts'
+import { toHealth } from './health.ts'
+import { type Named, readMounts } from './mounts.ts'
 import { networksOf, type ProjectNetworks, type ServiceNetworks } from './networks.ts'
-import { portsOf } from './ports.ts'
-import type { Amounts } from './resources.ts'
+import { readPorts } from './ports.ts'
+import type { Resources } from './resources.ts'
 import { sharedServiceOf } from './shared-pods.ts'
 import { usesImagePort, withSitePorts } from './site-ports.ts'
 import { readSites } from './sites.ts'
-import { isTree, type Notes, present, type Tree, TreeReader } from './values.ts'
+import { compact, isTree, type Notes, type Tree, TreeReader } from './values.ts'
 
 export type ServiceContext = {
   readonly project: string
@@ -44,16 +44,16 @@ const UNSUPPORTED: Readonly<Record<string, string>> = {
   external_links: 'is not supported: add the address under extra_hosts',
 }
 
-export const workloadOf = (name: string, tree: Tree, context: ServiceContext, notes: Notes): FormWorkload => {
+export const toWorkload = (name: string, tree: Tree, context: ServiceContext, notes: Notes): FormWorkload => {
   const service = new TreeReader(tree, ['services', name], notes)
   for (const [field, why] of Object.entries(UNSUPPORTED))
     if (service.value(field) !== null) service.refuse(field, why)
   for (const [field, why] of Object.entries(WARNED))
     if (service.value(field) !== null) service.warn(field, why)
   for (const field of [...IGNORED, 'links']) service.value(field)
-  const [deployment, amounts] = deploymentOf(service)
-  const health = healthOf(service, context.awaitedHealthy.has(name))
-  const container = { ...toContainer(service, name, context, amounts), ...present({ health: health.check }) }
+  const [deployment, amounts] = readDeploy(service)
+  const health = toHealth(service, context.awaitedHealthy.has(name))
+  const container = { ...toContainer(service, name, context, amounts), ...compact({ health: health.check }) }
   const networks = networksOf(service, context.networks, context.aliases.get(name) ?? [])
   const pod = toPod(service, networks) as Tree & { readonly labels?: Readonly<Record<string, string>> }
   const siteLabels = { ...pod.labels, ...(deployment.labels as typeof pod.labels) }
@@ -74,7 +74,7 @@ export const workloadOf = (name: string, tree: Tree, context: ServiceContext, no
       'com.docker.compose.service': name,
     },
     ...(isSeparated ? { networks: networks.separate } : {}),
-    ...present(readDependencies(service, context)),
+    ...compact(readDependencies(service, context)),
     ...(sites.length === 0 ? {} : { sites }),
     pod: { ...pod, containers: [withSitePorts(container, siteLabels, isOnHost, ports) as FormContainer] },
   }
@@ -86,14 +86,14 @@ const toContainer = (
   service: TreeReader,
   name: string,
   { named, project }: ServiceContext,
-  { limits, resources, options }: Amounts,
+  { limits, resources, options }: Resources,
 ): Tree => {
   const isBuilt = service.value('build') !== null
   const image = service.text('image') ?? (isBuilt ? builtName(project, name) : null)
   if (image === null) service.refuse('image', 'is missing, and so is build')
   const environment = Object.entries(service.pairs('environment'))
-  const hooks = present({ postStart: hookOf(service, 'post_start'), preStop: hookOf(service, 'pre_stop') })
-  return present({
+  const hooks = compact({ postStart: hookOf(service, 'post_start'), preStop: hookOf(service, 'pre_stop') })
+  return compact({
     name: 'main',
     // // A placeholder: a missing image has already been reported above, so the project will be rejected.
     image: image ?? 'missing',
@@ -103,15 +103,15 @@ const toContainer = (
     workingDir: service.text('working_dir'),
     user: service.text('user'),
     groups: service.texts('group_add'),
-    ports: portsOf(service),
-    mounts: mountsOf(service, name, named),
+    ports: readPorts(service),
+    mounts: readMounts(service, name, named),
     hooks,
     stopSignal: service.text('stop_signal'),
     tty: service.flag('tty'),
     stdin: service.flag('stdin_open') === true ? 'open' : null,
     pullPolicy: readPullPolicy(service, isBuilt),
     ulimits: service.map('ulimits') === null ? null : service.value('ulimits'),
-    security: present({
+    security: compact({
       privileged: service.flag('privileged'),
       readOnlyRootFilesystem: service.flag('read_only'),
       capAdd: service.texts('cap_add'),
@@ -119,7 +119,7 @@ const toContainer = (
       devices: service.texts('devices').filter(device => !isCdiName(device)),
       profiles: service.texts('security_opt'),
     }),
-    dockerOptions: { ...dockerOptionsOf(service), ...options },
+    dockerOptions: { ...toDockerOptions(service), ...options },
     limits,
     resources,
   })
@@ -215,13 +215,13 @@ const toPod = (service: TreeReader, { merged }: ServiceNetworks): Tree => {
   })
   const [hostname, domain] = [service.text('hostname'), service.text('domainname')]
   const hosts = Object.entries(service.pairs('extra_hosts', /[=:]/))
-  const dns = present({
+  const dns = compact({
     servers: nonEmpty(service.texts('dns')),
     search: nonEmpty(service.texts('dns_search')),
     options: nonEmpty(service.texts('dns_opt')),
   })
   const labels = Object.entries(service.pairs('labels'))
-  return present({
+  return compact({
     labels: Object.fromEntries(labels.map(([key, value]) => [key, value ?? ''])),
     hostname: hostname === null ? null : [hostname, ...(domain === null ? [] : [domain])].join('.'),
     hostAliases: Object.fromEntries(hosts.map(([host, address]) => [host, address ?? ''])),

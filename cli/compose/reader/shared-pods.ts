@@ -5,7 +5,7 @@
 import { emptyDirName } from '../../../node/api/manifests/docker-flags.ts'
 import { isSame } from '../../../scheduler/index.ts'
 import type { FormContainer, FormWorkload } from '../workload-form.ts'
-import { isTree, type Notes, present, some, type Tree } from './values.ts'
+import { compact, isTree, type Notes, some, type Tree } from './values.ts'
 
 /** Fields that only the owner of a network namespace may set. Docker also rejects them with a shared network. */
 const OWNER_FIELDS = [
@@ -116,7 +116,7 @@ const joinMember = (owner: FormWorkload, ownerName: string, member: Member, note
     dependsOnSuccess: [...listOf(owner.dependsOnSuccess), ...listOf(workload.dependsOnSuccess)],
     pod: {
       ...owner.pod,
-      ...present({ labels: merge('labels'), sysctls: merge('sysctls') }),
+      ...compact({ labels: merge('labels'), sysctls: merge('sysctls') }),
       containers: [first, ...others, ...added],
     },
   }

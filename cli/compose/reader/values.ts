@@ -21,7 +21,7 @@ export const isTree = (value: unknown): value is Tree =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
 /** Returns the object without its null and undefined fields. */
-export const present = (fields: Tree): Tree =>
+export const compact = (fields: Tree): Tree =>
   Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null && value !== undefined))
 
 /** Returns null if the object has no fields. */
@@ -100,7 +100,7 @@ export class TreeReader {
       : this.refuse(name, `must be a number, got ${shown(text)}`)
   }
 
-  whole(name: string, min: number, max: number): number | null {
+  integer(name: string, min: number, max: number): number | null {
     const value = this.number(name)
     if (value === null || (Number.isInteger(value) && value >= min && value <= max)) return value
     const range = max === Number.MAX_SAFE_INTEGER ? `from ${min}` : `from ${min} to ${max}`

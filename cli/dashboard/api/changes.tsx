@@ -4,7 +4,7 @@
 import type { FaultName } from '../../../node/dialects/native/chaos/schema.ts'
 import type { NodeView, WorkloadView } from '../../../node/dialects/native/schema.ts'
 import type { TokenView } from '../../../node/dialects/native/schema-access.ts'
-import type { Change } from '../parts/ask.tsx'
+import type { Change } from '../parts/confirm.tsx'
 import { write } from './request.ts'
 
 const at = (kind: 'workloads' | 'nodes', name: string, verb: string): string =>

@@ -22,7 +22,7 @@ export const updatedAtMs = signal(0)
 
 /** When each view arrived. The ages and remaining times in a view are relative to that moment. */
 const receivedAtMs = new WeakMap<NodeView | PodView, number>()
-export const msSinceHeard = (view: NodeView | PodView): number =>
+export const msSinceUpdate = (view: NodeView | PodView): number =>
   updatedAtMs.value - (receivedAtMs.get(view) ?? updatedAtMs.value)
 
 /** Natural sort order: `node-2` comes before `node-10`. */

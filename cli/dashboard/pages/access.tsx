@@ -4,11 +4,11 @@ import type { AuditRecord, TrailName } from '../../../scheduler/index.ts'
 import { day } from '../../output/time.ts'
 import { revoke } from '../api/changes.tsx'
 import { logOut } from '../api/session.ts'
-import { ChangeButton } from '../parts/ask.tsx'
-import { useList } from '../parts/loaded.ts'
+import { ChangeButton } from '../parts/confirm.tsx'
+import { Facts, Problem, State } from '../parts/inline.tsx'
+import { useList } from '../parts/polling.ts'
 import { type Streamed, useStream } from '../parts/stream.ts'
 import { Table } from '../parts/table.tsx'
-import { Facts, Problem, State } from '../parts/words.tsx'
 
 const RECORDS_MAX = 300
 /** Larger than the number of lines that a node retains in both audit trails together. */

@@ -2,7 +2,7 @@
 import type { FaultName } from '../../../node/dialects/native/chaos/schema.ts'
 import type { NodeView } from '../../../node/dialects/native/schema.ts'
 import { breakNode } from '../api/changes.tsx'
-import { ChangeButton } from '../parts/ask.tsx'
+import { ChangeButton } from '../parts/confirm.tsx'
 import { EventTable } from '../parts/events.tsx'
 import { Machines } from './stage.tsx'
 

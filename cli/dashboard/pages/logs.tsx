@@ -1,11 +1,11 @@
 /** The Logs page: the logs of one workload, or of all workloads combined. */
 import { workloads } from '../api/cluster.ts'
 import { LogLines } from '../parts/log-lines.tsx'
-import { goTo, linkTo, place } from '../route.ts'
+import { goTo, linkTo, route } from '../route.ts'
 
 export const Logs = () => {
   const names = workloads.value.filter(({ template }) => !template).map(({ name }) => name)
-  const chosen = names.find(name => name === place.value.query.get('of'))
+  const chosen = names.find(name => name === route.value.query.get('of'))
   const targets = chosen === undefined ? names : [chosen]
   return (
     <>

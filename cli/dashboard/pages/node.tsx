@@ -3,14 +3,14 @@ import type { ActorView, NodeView } from '../../../node/dialects/native/schema.t
 import { bytes, cores } from '../../output/time.ts'
 import { activate, drain } from '../api/changes.tsx'
 import { nodes, podsByNode } from '../api/cluster.ts'
-import { ChangeButton } from '../parts/ask.tsx'
 import { Chart } from '../parts/chart.tsx'
-import { useList } from '../parts/loaded.ts'
+import { ChangeButton } from '../parts/confirm.tsx'
+import { Facts, Meter, Missing, Problem, State } from '../parts/inline.tsx'
 import { nodeCondition } from '../parts/machine.tsx'
-import { useNodeUses, uses } from '../parts/node-use.tsx'
+import { usageByNode, useNodeUsage } from '../parts/node-usage.tsx'
 import { PodTable } from '../parts/pod-table.tsx'
+import { useList } from '../parts/polling.ts'
 import { Table } from '../parts/table.tsx'
-import { Facts, Meter, Missing, Problem, State } from '../parts/words.tsx'
 
 const REFRESH_MS = 2_000
 
@@ -59,8 +59,8 @@ export const Node = ({ name }: { readonly name: string }) => {
 }
 
 const Usage = ({ node: { name, capacity } }: { readonly node: NodeView }) => {
-  useNodeUses()
-  const use = uses.value.get(name)
+  useNodeUsage()
+  const use = usageByNode.value.get(name)
   if (use === undefined) return null
   if (use.error !== null) return <p class="news">{use.error}</p>
   const show = (value: number | null, write: (value: number) => string): string =>
@@ -71,13 +71,13 @@ const Usage = ({ node: { name, capacity } }: { readonly node: NodeView }) => {
         <figcaption>
           CPU <b>{show(use.cpuMillis, cores)}</b> of {cores(capacity.cpuMillis)} cores
         </figcaption>
-        <Chart values={use.course.cpu} max={capacity.cpuMillis} label="CPU usage" />
+        <Chart values={use.series.cpu} max={capacity.cpuMillis} label="CPU usage" />
       </figure>
       <figure>
         <figcaption>
           Memory <b>{show(use.memoryBytes, bytes)}</b> of {bytes(capacity.memoryBytes)}
         </figcaption>
-        <Chart values={use.course.memory} max={capacity.memoryBytes} label="Memory usage" />
+        <Chart values={use.series.memory} max={capacity.memoryBytes} label="Memory usage" />
       </figure>
       <figure>
         <figcaption>

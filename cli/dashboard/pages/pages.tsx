@@ -2,8 +2,8 @@
 import { computed } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { nodes } from '../api/cluster.ts'
-import { Missing } from '../parts/words.tsx'
-import { place } from '../route.ts'
+import { Missing } from '../parts/inline.tsx'
+import { route } from '../route.ts'
 import { Access } from './access.tsx'
 import { Chaos, isBreakable } from './chaos.tsx'
 import { Consensus } from './consensus.tsx'
@@ -50,7 +50,7 @@ export const pages = computed(() => [
 ])
 
 export const Content = () => {
-  const [first, name] = place.value.parts
+  const [first, name] = route.value.parts
   if (first === 'pods' && name !== undefined) return <Pod key={name} name={name} />
   if (first === 'nodes' && name !== undefined) return <Node key={name} name={name} />
   const page = pages.value.find(({ path }) => path[0] === first)

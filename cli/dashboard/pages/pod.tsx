@@ -3,11 +3,11 @@ import type { ComponentChildren } from 'preact'
 import type { PodView } from '../../../node/dialects/native/schema.ts'
 import { pods } from '../api/cluster.ts'
 import { podCondition } from '../parts/condition.ts'
+import { Facts, Missing, State } from '../parts/inline.tsx'
 import { LogLines } from '../parts/log-lines.tsx'
 import { Reasons } from '../parts/reasons.tsx'
 import { Table } from '../parts/table.tsx'
-import { Facts, Missing, State } from '../parts/words.tsx'
-import { linkTo, place } from '../route.ts'
+import { linkTo, route } from '../route.ts'
 import { Terminal } from './terminal.tsx'
 
 const TABS = ['state', 'logs', 'terminal', 'why'] as const
@@ -24,7 +24,7 @@ export const Pod = ({ name }: { readonly name: string }) => {
   // // A terminating pod and its replacement can have the same name. Show the newer one.
   const pod = pods.value.findLast(each => each.name === name)
   if (pod === undefined) return <Missing>There is no pod {name} now.</Missing>
-  const tab = TABS.find(each => each === place.value.query.get('tab')) ?? 'state'
+  const tab = TABS.find(each => each === route.value.query.get('tab')) ?? 'state'
   return (
     <>
       <header class="bar">

@@ -1,9 +1,9 @@
 /** Lists the runs of a scheduled or parameterized batch workload, which has runs instead of pods. */
 import type { RunView } from '../../../node/dialects/native/schedules/schema.ts'
 import { day } from '../../output/time.ts'
-import { useList } from '../parts/loaded.ts'
+import { Problem, State } from '../parts/inline.tsx'
+import { useList } from '../parts/polling.ts'
 import { Table } from '../parts/table.tsx'
-import { Problem, State } from '../parts/words.tsx'
 import { linkTo } from '../route.ts'
 
 const REFRESH_MS = 3_000

@@ -1,9 +1,9 @@
 /** The Sites page: the hostnames that the cluster's reverse proxy serves, with their certificates. */
 import type { SiteView } from '../../../node/dialects/native/sites/schema.ts'
 import { day } from '../../output/time.ts'
-import { useList } from '../parts/loaded.ts'
+import { Problem } from '../parts/inline.tsx'
+import { useList } from '../parts/polling.ts'
 import { Table } from '../parts/table.tsx'
-import { Problem } from '../parts/words.tsx'
 import { linkTo } from '../route.ts'
 
 const REFRESH_MS = 5_000

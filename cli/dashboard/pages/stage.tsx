@@ -11,7 +11,7 @@ import { nodes, pods, podsByNode, status, workloads } from '../api/cluster.ts'
 import { workloadCondition } from '../parts/condition.ts'
 import { EventTable } from '../parts/events.tsx'
 import { Machine } from '../parts/machine.tsx'
-import { useNodeUses } from '../parts/node-use.tsx'
+import { useNodeUsage } from '../parts/node-usage.tsx'
 import { PodBlock } from '../parts/pod-block.tsx'
 import { PodTable } from '../parts/pod-table.tsx'
 import { linkTo } from '../route.ts'
@@ -72,7 +72,7 @@ export const Machines = ({
   readonly actions?: (node: NodeView) => ComponentChildren
 }) => {
   const stage = useRef<HTMLDivElement>(null)
-  useNodeUses()
+  useNodeUsage()
   useMoves(stage)
   const members = nodes.value.filter(({ state }) => state !== 'left')
   const isSmall = pods.value.length > NAMED_PODS_MAX

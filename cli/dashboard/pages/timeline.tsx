@@ -4,7 +4,7 @@ import type { ComponentChildren } from 'preact'
 import { toneOf } from '../../output/state-tone.ts'
 import { clock } from '../../output/time.ts'
 import { nodes, status } from '../api/cluster.ts'
-import { NodeLink, State } from '../parts/words.tsx'
+import { NodeLink, State } from '../parts/inline.tsx'
 
 const SHOWN_MAX = 12
 

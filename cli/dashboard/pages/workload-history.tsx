@@ -3,10 +3,10 @@ import type { WorkloadView } from '../../../node/dialects/native/schema.ts'
 import type { HistoryView } from '../../../node/dialects/native/updates/schema.ts'
 import { day } from '../../output/time.ts'
 import { rollBack } from '../api/changes.tsx'
-import { ChangeButton } from '../parts/ask.tsx'
-import { useList } from '../parts/loaded.ts'
+import { ChangeButton } from '../parts/confirm.tsx'
+import { Problem, State } from '../parts/inline.tsx'
+import { useList } from '../parts/polling.ts'
 import { Table } from '../parts/table.tsx'
-import { Problem, State } from '../parts/words.tsx'
 
 const REFRESH_MS = 2_000
 

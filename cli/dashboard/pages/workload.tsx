@@ -7,12 +7,12 @@ import { updateText } from '../../output/update-text.ts'
 import { podsOf, workloads } from '../api/cluster.ts'
 import { workloadCondition } from '../parts/condition.ts'
 import { HealthStrip } from '../parts/health-strip.tsx'
-import { useList } from '../parts/loaded.ts'
+import { Facts, Missing, State } from '../parts/inline.tsx'
 import { LogLines } from '../parts/log-lines.tsx'
 import { PodTable } from '../parts/pod-table.tsx'
+import { useList } from '../parts/polling.ts'
 import { Reasons } from '../parts/reasons.tsx'
-import { Facts, Missing, State } from '../parts/words.tsx'
-import { linkTo, place } from '../route.ts'
+import { linkTo, route } from '../route.ts'
 import { Runs } from './runs.tsx'
 import { Actions } from './workload-actions.tsx'
 import { History } from './workload-history.tsx'
@@ -24,7 +24,7 @@ type Tab = (typeof TABS)[number]
 export const Workload = ({ name }: { readonly name: string }) => {
   const workload = workloads.value.find(each => each.name === name)
   if (workload === undefined) return <Missing>There is no workload {name}.</Missing>
-  const tab = TABS.find(each => each === place.value.query.get('tab')) ?? 'pods'
+  const tab = TABS.find(each => each === route.value.query.get('tab')) ?? 'pods'
   const news = updateText(workload)
   return (
     <>

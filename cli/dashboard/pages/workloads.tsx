@@ -5,8 +5,8 @@ import { updateText } from '../../output/update-text.ts'
 import { workloads } from '../api/cluster.ts'
 import { workloadCondition } from '../parts/condition.ts'
 import { HealthStrip } from '../parts/health-strip.tsx'
+import { State } from '../parts/inline.tsx'
 import { type Column, Filter, matches, Table } from '../parts/table.tsx'
-import { State } from '../parts/words.tsx'
 import { linkTo } from '../route.ts'
 
 export const imagesOf = ({ spec }: WorkloadView): string =>

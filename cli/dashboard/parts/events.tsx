@@ -1,9 +1,9 @@
 /** A live table of cluster events. */
 import type { ComponentChildren } from 'preact'
 import type { EventView } from '../../../node/dialects/native/schema.ts'
+import { Moment, Problem, Thing } from './inline.tsx'
 import { useStream } from './stream.ts'
 import { matches, Table } from './table.tsx'
-import { Moment, Problem, Thing } from './words.tsx'
 
 export const EventTable = ({
   max,

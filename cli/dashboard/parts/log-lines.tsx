@@ -3,9 +3,9 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import type { LogView } from '../../../node/dialects/native/schema.ts'
 import { pods } from '../api/cluster.ts'
 import { linkTo } from '../route.ts'
+import { Moment, Problem } from './inline.tsx'
 import { useStream } from './stream.ts'
 import { Filter, matches } from './table.tsx'
-import { Moment, Problem } from './words.tsx'
 
 /** Keys that scroll up. Scrolling up turns off following, because the next line would otherwise scroll down again. */
 const UP: readonly string[] = ['ArrowUp', 'PageUp', 'Home']

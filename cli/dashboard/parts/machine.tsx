@@ -3,11 +3,11 @@ import { useComputed } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import type { NodeView } from '../../../node/dialects/native/schema.ts'
 import { bytes, cores } from '../../output/time.ts'
-import { msSinceHeard, podsByNode } from '../api/cluster.ts'
+import { msSinceUpdate, podsByNode } from '../api/cluster.ts'
 import { linkTo } from '../route.ts'
-import { uses } from './node-use.tsx'
+import { Meter, State } from './inline.tsx'
+import { usageByNode } from './node-usage.tsx'
 import { PodBlock } from './pod-block.tsx'
-import { Meter, State } from './words.tsx'
 
 const ROLES = { leader: '★ leader', voter: 'voter', learner: 'learner' } as const
 
@@ -20,7 +20,7 @@ export const nodeCondition = (node: NodeView): string => {
   if (state !== 'alive') return state
   if (!schedulable) return pods > 0 ? 'draining' : 'drained'
   if (diskProblem) return DISK_STATES[diskProblem]
-  return typeof probationMs === 'number' && probationMs > msSinceHeard(node) ? 'on probation' : state
+  return typeof probationMs === 'number' && probationMs > msSinceUpdate(node) ? 'on probation' : state
 }
 
 export const Machine = ({
@@ -62,7 +62,7 @@ const Usage = ({
   readonly cpu: number
   readonly memory: number
 }) => {
-  const use = uses.value.get(name)
+  const use = usageByNode.value.get(name)
   const meter = (title: string, used: number | null, total: number, write: (value: number) => string) => (
     <Meter
       name={title}

@@ -6,7 +6,7 @@ const SHOWN_MS = 6_000
 const notices = signal<readonly { readonly id: number; readonly text: string }[]>([])
 let lastId = 0
 
-export const say = (text: string): void => {
+export const notify = (text: string): void => {
   const id = ++lastId
   notices.value = [...notices.value, { id, text }]
   setTimeout(() => {

@@ -2,9 +2,9 @@
  * Shows the scheduler's decisions, like `tutti explain`: where pods were placed, and why other nodes were ruled out.
  */
 import type { ExplainView } from '../../../node/dialects/native/schema.ts'
-import { useList } from './loaded.ts'
+import { Moment, NodeLink, Problem } from './inline.tsx'
+import { useList } from './polling.ts'
 import { Table } from './table.tsx'
-import { Moment, NodeLink, Problem } from './words.tsx'
 
 const REFRESH_MS = 3_000
 

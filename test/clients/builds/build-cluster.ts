@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { Client } from '../../../cli/client/client.ts'
-import { builtImages } from '../../../cli/compose/builds.ts'
+import { buildImages } from '../../../cli/compose/builds.ts'
 import { readCompose } from '../../../cli/compose/read-compose.ts'
 import type { DockerEngine } from '../../harness/docker-engine.ts'
 import { LocalCluster } from '../../harness/local-cluster.ts'
@@ -83,7 +83,7 @@ export const buildProject = async (
   const notes: string[] = []
   const terminal = { note: (text: string): void => void notes.push(text) }
   const session = { client: clientOf(user), terminal }
-  const images = await builtImages(read, session as never, { isDryRun: false, pushes }).catch(thrown => {
+  const images = await buildImages(read, session as never, { isDryRun: false, pushes }).catch(thrown => {
     thrown.message += `: ${thrown.why}\n${notes.join('')}`
     throw thrown
   })

@@ -1,10 +1,10 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { isKept } from '../../../cli/shell/history.ts'
+import { isSaved } from '../../../cli/shell/history.ts'
 
 test('lines are kept, unless they begin with a space or hold a secret', () => {
   for (const line of ['ps', 'logs -f web', 'token ls', 'scale web=5', '.on cedar'])
-    assert.ok(isKept(line), line)
+    assert.ok(isSaved(line), line)
   for (const line of [
     ' ps',
     'start --join a:1 --token x',
@@ -13,7 +13,7 @@ test('lines are kept, unless they begin with a space or hold a secret', () => {
     'run -e API_KEY=x img',
     'x tutti1_b7k_abc_def',
   ]) {
-    assert.not.ok(isKept(line), line)
+    assert.not.ok(isSaved(line), line)
   }
 })
 

@@ -3,12 +3,12 @@
  * versions store them in the namespace `default`, so access control keeps them from the callers that are bound to that namespace.
  */
 import { inNamespace, namespaceOf, type PodTemplate, type WorkloadSpec } from '../../../../scheduler/index.ts'
-import { ACCOUNT, AUTHORITY, secretNameOf } from '../../../acme/names.ts'
+import { ACCOUNT, ACME_CONFIG, secretNameOf } from '../../../acme/names.ts'
 import { checkCaller } from '../../requests/access.ts'
 import type { Caller } from '../../requests/request.ts'
 import { configReferencesOf } from './config-references.ts'
 
-const NAMES: ReadonlySet<string> = new Set([AUTHORITY, ACCOUNT])
+const NAMES: ReadonlySet<string> = new Set([ACME_CONFIG, ACCOUNT])
 const CERTIFICATE_PREFIX = secretNameOf('')
 
 /** `name`: with its namespace, and with or without a suffix such as `:secret`. */

@@ -1,6 +1,6 @@
 /** The ConfigMap with the certificate of the cluster's authority, which every namespace has. */
 import { type Cluster, memoized } from '../../../../scheduler/index.ts'
-import { authorityPem } from '../../../ca/cluster-ca.ts'
+import { clusterCaPem } from '../../../ca/cluster-ca.ts'
 import { hasNamespace, isTerminating, namespaceNames } from '../cluster/namespaces.ts'
 import type { KubernetesDeps } from '../deps.ts'
 import type { Kind } from '../kind.ts'
@@ -10,7 +10,7 @@ import { withBuiltIn } from '../stored/built-in.ts'
 const NAME = 'kube-root-ca.crt'
 
 /** Each certificate has another signature. */
-const certificateOf = memoized((cluster: Cluster) => authorityPem(cluster))
+const certificateOf = memoized((cluster: Cluster) => clusterCaPem(cluster))
 
 export const withRootCertificate = (deps: KubernetesDeps, written: Kind): Kind => {
   const whole = withBuiltIn(

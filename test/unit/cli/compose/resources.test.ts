@@ -1,7 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { dockerOptionsOf } from '../../../../cli/compose/reader/docker-options.ts'
-import { amountsOf } from '../../../../cli/compose/reader/resources.ts'
+import { toDockerOptions } from '../../../../cli/compose/reader/docker-options.ts'
+import { readResources } from '../../../../cli/compose/reader/resources.ts'
 import { type Tree, TreeReader } from '../../../../cli/compose/reader/values.ts'
 
 /** All values of a compose file are texts. `resources`: what stands below `deploy`. */
@@ -16,8 +16,8 @@ const read = (service: Tree, resources: Tree | null = null) => {
   }
   const reader = new TreeReader(service, ['services', 'web'], notes)
   const deploy = ['services', 'web', 'deploy', 'resources']
-  const amounts = amountsOf(reader, resources && new TreeReader(resources, deploy, notes))
-  const options = { ...dockerOptionsOf(reader), ...amounts.options }
+  const amounts = readResources(reader, resources && new TreeReader(resources, deploy, notes))
+  const options = { ...toDockerOptions(reader), ...amounts.options }
   reader.end()
   return { limits: amounts.limits, resources: amounts.resources, options, refused, warned }
 }

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path'
 import { extract } from 'tar-stream'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { contextOf, digestOf, packed } from '../../../../cli/images/context.ts'
+import { hashContext, packTar, scanContext } from '../../../../cli/images/context.ts'
 
 let folder: string
 
@@ -16,7 +16,7 @@ const write = (files: Readonly<Record<string, string>>): void => {
   }
 }
 const pathsOf = (dockerfile = 'Dockerfile'): readonly string[] =>
-  contextOf(folder, dockerfile)
+  scanContext(folder, dockerfile)
     .entries.filter(({ type }) => type !== 'directory')
     .map(({ path }) => path)
 
@@ -47,7 +47,7 @@ test('a Dockerfile may have rules of its own', () => {
 })
 
 test('the digest changes with names and contents, and not with the time of writing', async () => {
-  const digest = () => digestOf(contextOf(folder, 'Dockerfile'))
+  const digest = () => hashContext(scanContext(folder, 'Dockerfile'))
   const first = await digest()
   utimesSync(join(folder, 'app/main.js'), 1, 1)
   assert.is(await digest(), first)
@@ -62,7 +62,7 @@ test('the tar has all files as those of root', async () => {
   symlinkSync('main.js', join(folder, 'app/link.js'))
   const found = new Map<string, string>()
   const reader = extract()
-  packed(contextOf(folder, 'Dockerfile'), new Map([['more', 'text']])).pipe(reader)
+  packTar(scanContext(folder, 'Dockerfile'), new Map([['more', 'text']])).pipe(reader)
   for await (const entry of reader) {
     const { name, uid, linkname } = entry.header
     assert.is(uid, 0)

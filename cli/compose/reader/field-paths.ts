@@ -38,7 +38,7 @@ const PREFIXES: readonly (readonly [string, string])[] = [
   ['update', 'deploy.update_config'],
 ]
 
-export const placeInCompose = (path: Path): Path => {
+export const toComposePath = (path: Path): Path => {
   const text = path.join('.')
   const found = PREFIXES.find(([prefix]) => text === prefix || text.startsWith(`${prefix}.`))
   if (found === undefined) return path

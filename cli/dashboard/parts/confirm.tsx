@@ -4,8 +4,8 @@ import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { WriteResult } from '../../../node/dialects/native/schema.ts'
 import { Refusal } from '../api/request.ts'
-import { say } from './notices.tsx'
-import { Problem } from './words.tsx'
+import { Problem } from './inline.tsx'
+import { notify } from './notices.tsx'
 
 export type Change = {
   readonly title: string
@@ -27,7 +27,7 @@ const openDialog = (change: Change): void => {
   pending.value = change
 }
 
-export const Ask = () => {
+export const Confirm = () => {
   const change = pending.value
   return change === null ? null : <Dialog key={change.title} change={change} />
 }
@@ -54,12 +54,12 @@ const Dialog = ({ change }: { readonly change: Change }) => {
     event.preventDefault()
     setBusy(true)
     try {
-      say((await act(requestId.current, value)).message)
+      notify((await act(requestId.current, value)).message)
       close()
     } catch (thrown) {
       const failed = thrown as Error
       if (failed instanceof Refusal && failed.isFinal) renewId()
-      if (!isOpen()) return say(`${title}: ${failed.message}`)
+      if (!isOpen()) return notify(`${title}: ${failed.message}`)
       setProblem(failed)
       setBusy(false)
     }

@@ -18,7 +18,7 @@ const LIVE_BUDGET_MS = 150
 const DIRECTIVE = { files: ':0', names: ':4', namesWithoutSpace: ':6' } as const
 
 /** Prints lines of `value TAB description`, then the directive. Always returns exit code 0. */
-export const answerCompletion = async (argv: readonly string[], host: Host): Promise<number> => {
+export const printCompletions = async (argv: readonly string[], host: Host): Promise<number> => {
   const words = argv[0] === '--' ? argv.slice(1) : argv
   try {
     const settings = readSettings(

@@ -50,7 +50,7 @@ export type Step = {
 }
 
 /** Plans one build per platform. `names` are the image's names, starting with the one that contains the digest. */
-export const stepsOf = (
+export const planSteps = (
   platforms: string | null,
   names: readonly [string, ...string[]],
   builders: BuildersView,
