@@ -16,6 +16,8 @@ import { fetchClusterFacts } from './cluster-facts.ts'
 import { checkInternalNetworks, placeProject } from './place.ts'
 import { type ComposeConfig, readCompose } from './read-compose.ts'
 
+const PROJECT_LABEL = 'com.docker.compose.project'
+
 export type ComposeApply = {
   readonly workloads: readonly FileWorkload[]
   /** Writes the project's configs and secrets. Call it before applying the workloads, whose pods wait for them. */

@@ -83,6 +83,6 @@ export const readDotEnv = (text: string, outside: Variables, earlier: Found = {}
 }
 
 const unescaped = (text: string): string =>
-  text.replace(/\\(?:0([0-3][0-7]{2})|(.))/gs, (integer, octal: string | undefined, sign: string) =>
-    octal === undefined ? (ESCAPES[sign] ?? integer) : String.fromCharCode(Number.parseInt(octal, 8)),
+  text.replace(/\\(?:0([0-3][0-7]{2})|(.))/gs, (match, octal: string | undefined, sign: string) =>
+    octal === undefined ? (ESCAPES[sign] ?? match) : String.fromCharCode(Number.parseInt(octal, 8)),
   )
