@@ -3,9 +3,9 @@ import { reviewSiteLabels, type Workload } from '../../scheduler/index.ts'
 import { reviewManifest, type Translation } from '../api/manifests/rule.ts'
 
 const loadKubernetes = async (workload: Workload): Promise<Translation | undefined> => {
-  const kind = (await import('./kubernetes/controllers/workloads.ts')).kindOfWorkload(workload)
-  if (kind === 'Pod') return (await import('./kubernetes/pods/bare/translation.ts')).PODS
-  const { CONTROLLERS } = await import('./kubernetes/controllers/all.ts')
+  const kind = (await import('./kubernetes/kinds/workloads/workloads.ts')).kindOfWorkload(workload)
+  if (kind === 'Pod') return (await import('./kubernetes/kinds/pods/bare/translation.ts')).PODS
+  const { CONTROLLERS } = await import('./kubernetes/kinds/controllers/all.ts')
   return CONTROLLERS.find(controller => controller.kind === kind)?.translation
 }
 

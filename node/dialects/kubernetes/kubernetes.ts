@@ -4,12 +4,12 @@ import type { Dialect } from '../../api/dialect.ts'
 import type { RequestHead } from '../../api/requests/route.ts'
 import type { Failure } from '../../diagnostics/errors.ts'
 import { accountAuthenticator } from './access/authenticate.ts'
+import { refusalOf } from './access/forbidden.ts'
 import { impersonator } from './access/impersonate.ts'
-import { hasOwnRole } from './access/rights.ts'
-import type { KubernetesDeps } from './deps.ts'
+import { hasOwnRole } from './access/permissions.ts'
+import type { KubernetesDeps } from './core/deps.ts'
+import { kubernetesError, StatusFailure } from './core/errors.ts'
 import { serverRoutes } from './discovery/server.ts'
-import { kubernetesError, StatusFailure } from './errors.ts'
-import { refusalOf } from './requests/refusal.ts'
 
 /** Of clients that ask for `/version`, which Docker has, too. Kubernetes' clients want JSON. Of Docker's, only those in Java do. */
 const isOwnClient = ({ accept = '', 'user-agent': agent = '' }: RequestHead['headers']): boolean =>

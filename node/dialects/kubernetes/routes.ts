@@ -3,16 +3,16 @@
  * because the node has other work meanwhile.
  */
 import type { Route } from '../../api/requests/route.ts'
-import type { KubernetesDeps } from './deps.ts'
-import { allKinds } from './kinds.ts'
-import { collectGarbage } from './requests/garbage.ts'
-import { createYielder } from './requests/reading/cooperative.ts'
+import type { KubernetesDeps } from './core/deps.ts'
+import { createYielder } from './core/yielder.ts'
+import { collectGarbage } from './garbage-collector.ts'
+import { allKinds } from './kinds/all.ts'
 
 export const allRoutes = async function* (deps: KubernetesDeps): AsyncGenerator<Route> {
   const pace = createYielder(deps.clock)
   const { discoveryRoutes } = await import('./discovery/routes.ts')
   await pace()
-  const { openapiRoutes } = await import('./schema/routes.ts')
+  const { openapiRoutes } = await import('./openapi/routes.ts')
   await pace()
   const { kindRoutes } = await import('./requests/routes.ts')
   await pace()

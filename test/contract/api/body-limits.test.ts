@@ -1,7 +1,7 @@
 /** Bodies above the limits are refused by every API, with the limit in the error. Large real documents are accepted. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { KubernetesObject } from '../../../node/dialects/kubernetes/object.ts'
+import type { KubernetesObject } from '../../../node/dialects/kubernetes/core/object.ts'
 import { type Answer, ask } from '../../harness/api/client.ts'
 import { closeAll, type House, house } from '../../harness/api/house.ts'
 import { spec } from '../../harness/api/world.ts'

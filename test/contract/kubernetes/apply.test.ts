@@ -1,7 +1,7 @@
 /** Server-side apply and the managers of fields, with answers as the original server gives them. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { KubernetesObject } from '../../../node/dialects/kubernetes/object.ts'
+import type { KubernetesObject } from '../../../node/dialects/kubernetes/core/object.ts'
 import { type Answer, ask, type Door } from '../../harness/api/client.ts'
 import { closeAll, house } from '../../harness/api/house.ts'
 

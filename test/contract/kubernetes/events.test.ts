@@ -1,7 +1,7 @@
 /** Events as `kubectl describe` and `kubectl get events` show them. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { logEventsOf } from '../../../node/dialects/kubernetes/cluster/events/log-events.ts'
+import { logEventsOf } from '../../../node/dialects/kubernetes/kinds/events/log-events.ts'
 import type { ContainerStatus, Trouble, Version, WorkloadSpec } from '../../../scheduler/index.ts'
 import { ask, type Door } from '../../harness/api/client.ts'
 import { closeAll, house } from '../../harness/api/house.ts'

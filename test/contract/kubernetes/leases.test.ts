@@ -1,7 +1,7 @@
 /** Leases: each node has one, by which clients read when it was last there. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { KubernetesObject } from '../../../node/dialects/kubernetes/object.ts'
+import type { KubernetesObject } from '../../../node/dialects/kubernetes/core/object.ts'
 import { ask } from '../../harness/api/client.ts'
 import { closeAll, house } from '../../harness/api/house.ts'
 import { AT_MS } from '../../harness/api/world.ts'

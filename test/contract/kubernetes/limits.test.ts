@@ -1,7 +1,7 @@
 /** ResourceQuotas and LimitRanges: written by clients of Kubernetes, they hold for the workloads of every client. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { KubernetesObject } from '../../../node/dialects/kubernetes/object.ts'
+import type { KubernetesObject } from '../../../node/dialects/kubernetes/core/object.ts'
 import { type Answer, ask, type Door } from '../../harness/api/client.ts'
 import { closeAll, house, webFile } from '../../harness/api/house.ts'
 

@@ -1,7 +1,7 @@
 /** Objects that belong to others, by their `ownerReferences`. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { KubernetesObject } from '../../../node/dialects/kubernetes/object.ts'
+import type { KubernetesObject } from '../../../node/dialects/kubernetes/core/object.ts'
 import { type Answer, ask } from '../../harness/api/client.ts'
 import { closeAll, house } from '../../harness/api/house.ts'
 import { until } from '../../harness/run-command.ts'

@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 import type { RunSource } from '../../../node/agent/assignments/assignments.ts'
 import type { PodHooks } from '../../../node/agent/assignments/pod-hooks.ts'
 import { resolveRun } from '../../../node/agent/assignments/resolve.ts'
-import { serviceAccountHooks } from '../../../node/dialects/kubernetes/pods/service-account.ts'
+import { serviceAccountHooks } from '../../../node/dialects/kubernetes/kinds/pod-spec/service-account.ts'
 import type { State } from '../../../scheduler/index.ts'
 import { AgentWorld, containerSpec } from '../../harness/agent-world.ts'
 

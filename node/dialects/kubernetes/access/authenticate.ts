@@ -10,8 +10,8 @@ import {
   TOKEN_ISSUER,
 } from '../../../ca/account-token.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
-import { uidOf } from '../row-metadata.ts'
-import { accountRow, boundRights, confined, userOf } from './rights.ts'
+import { uidOf } from '../core/row-metadata.ts'
+import { accountRow, boundRights, confined, userOf } from './permissions.ts'
 
 const USUAL = 'default'
 const OWN_PATH = /^\/apis?\//

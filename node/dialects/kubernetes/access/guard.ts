@@ -1,10 +1,10 @@
 /** Checks each request for a kind against the caller's ClusterRole, after the server has checked the role of Tutti that comes with it. */
 import type { Handler, Route } from '../../../api/requests/route.ts'
-import type { KubernetesDeps } from '../deps.ts'
-import { forbidden } from '../errors.ts'
-import type { Kind } from '../kind.ts'
-import { refusalOf } from '../requests/refusal.ts'
-import { callerIn, hasOwnRole } from './rights.ts'
+import type { KubernetesDeps } from '../core/deps.ts'
+import { forbidden } from '../core/errors.ts'
+import type { Kind } from '../core/kind.ts'
+import { refusalOf } from './forbidden.ts'
+import { callerIn, hasOwnRole } from './permissions.ts'
 import { includesRole, leastRoleFor } from './role-rules.ts'
 
 /** Reading a namespace counts as being in it, so its members may read it. */

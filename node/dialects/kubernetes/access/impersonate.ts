@@ -8,10 +8,10 @@ import { authorOf } from '../../../api/requests/request.ts'
 import type { Clock } from '../../../async/clock.ts'
 import type { Failure } from '../../../diagnostics/errors.ts'
 import type { Caller } from '../../../peers/caller.ts'
-import { badRequest, forbidden } from '../errors.ts'
-import { kindNames } from '../kind.ts'
-import { decoded } from '../requests/refusal.ts'
+import { badRequest, forbidden } from '../core/errors.ts'
+import { kindNames } from '../core/kind.ts'
 import { askedIn } from './authenticate.ts'
+import { decoded } from './forbidden.ts'
 import {
   AUTHENTICATED,
   accountOfCaller,
@@ -20,7 +20,7 @@ import {
   rightsOfUser,
   type User,
   userOf,
-} from './rights.ts'
+} from './permissions.ts'
 
 const PREFIX = 'impersonate-'
 const EXTRA = `${PREFIX}extra-`

@@ -1,8 +1,8 @@
 /** Server-side apply: a client sends all that it wants of an object, and owns these fields from then on. */
 import { compareText } from '../../../../scheduler/index.ts'
 import { isMap, type Json, type JsonMap } from '../../../api/manifests/json.ts'
-import { badRequest, StatusFailure } from '../errors.ts'
-import type { KubernetesObject } from '../object.ts'
+import { badRequest, StatusFailure } from '../core/errors.ts'
+import type { KubernetesObject } from '../core/object.ts'
 import type { Schema } from '../schema/schema.ts'
 import {
   differenceOf,

@@ -1,7 +1,7 @@
 /** Who has written which fields of an object: `metadata.managedFields`. */
 import { compareText } from '../../../../scheduler/index.ts'
 import { isMap, type Json, type JsonMap } from '../../../api/manifests/json.ts'
-import type { KubernetesObject, ManagedFields } from '../object.ts'
+import type { KubernetesObject, ManagedFields } from '../core/object.ts'
 import type { Schema } from '../schema/schema.ts'
 import { type Difference, differenceOf, emptyFields, type FieldPath, fieldsIn, SEPARATOR } from './fields.ts'
 

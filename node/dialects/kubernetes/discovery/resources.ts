@@ -1,6 +1,6 @@
 /** The kinds as clients discover them: the paths of each group, with the verbs that they take. */
 import { omitEmpty } from '../../../api/manifests/json.ts'
-import { apiVersionOf, type Kind, type Subresource } from '../kind.ts'
+import { apiVersionOf, type Kind, type Subresource } from '../core/kind.ts'
 
 export type Resource = {
   /** `deployments`, or `deployments/scale`. */

@@ -3,7 +3,7 @@
 import type { Reply } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import type { Route } from '../../../api/requests/route.ts'
-import { apiVersionOf, type Kind } from '../kind.ts'
+import { apiVersionOf, type Kind } from '../core/kind.ts'
 import { acceptedTypesOf } from '../requests/reading/accept.ts'
 import { documentReply } from './documents.ts'
 import { aggregatedGroups, type Group, type GroupVersion, groupsOf, resourceList } from './resources.ts'

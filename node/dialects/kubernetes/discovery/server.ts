@@ -3,8 +3,8 @@ import { machine } from 'node:os'
 import { goArchOf } from '../../../api/manifests/processors.ts'
 import { json } from '../../../api/requests/reply.ts'
 import type { Route } from '../../../api/requests/route.ts'
-import type { KubernetesDeps } from '../deps.ts'
-import { gitVersionOf, KUBERNETES_VERSION } from '../version.ts'
+import type { KubernetesDeps } from '../core/deps.ts'
+import { gitVersionOf, KUBERNETES_VERSION } from '../core/version.ts'
 
 const ANYBODY = { role: 'viewer', scope: 'any' } as const
 

@@ -4,7 +4,7 @@ import { isSame } from '../../../../scheduler/index.ts'
 import { isMap, type JsonMap } from '../../../api/manifests/json.ts'
 import { BODY_VALUES_MAX, measureJson } from '../../../api/requests/body-limits.ts'
 import { DEPTH_MAX } from '../bodies/json.ts'
-import { badRequest, StatusFailure } from '../errors.ts'
+import { badRequest, StatusFailure } from '../core/errors.ts'
 
 /** As the original server has them. */
 const STEPS_MAX = 10_000

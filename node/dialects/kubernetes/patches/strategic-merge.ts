@@ -4,7 +4,7 @@
  */
 import { isMap, type Json, type JsonMap } from '../../../api/manifests/json.ts'
 import { shown } from '../../../api/manifests/quantities.ts'
-import { badRequest } from '../errors.ts'
+import { badRequest } from '../core/errors.ts'
 import type { Schema } from '../schema/schema.ts'
 
 /** What makes two items the same one. */

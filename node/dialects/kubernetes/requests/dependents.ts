@@ -6,10 +6,10 @@ import {
   type State,
   type Workload,
 } from '../../../../scheduler/index.ts'
-import type { KubernetesDeps } from '../deps.ts'
-import type { Kind } from '../kind.ts'
-import { DIALECT, type KubernetesObject, type OwnerReference, pathOf, writtenIn } from '../object.ts'
-import { createYielder } from './reading/cooperative.ts'
+import type { KubernetesDeps } from '../core/deps.ts'
+import type { Kind } from '../core/kind.ts'
+import { DIALECT, type KubernetesObject, type OwnerReference, pathOf, writtenIn } from '../core/object.ts'
+import { createYielder } from '../core/yielder.ts'
 
 export type Dependent = {
   readonly kind: Kind

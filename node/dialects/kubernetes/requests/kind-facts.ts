@@ -1,5 +1,5 @@
 /** How the original server treats objects of some kinds: facts that its schema does not tell. */
-import { type KindNames, resourceName } from '../kind.ts'
+import { type KindNames, resourceName } from '../core/kind.ts'
 
 /** `metadata.generation` counts the changes of all but metadata and status. */
 const WITH_GENERATION = new Set([

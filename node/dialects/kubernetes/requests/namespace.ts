@@ -3,10 +3,10 @@
 import type { State } from '../../../../scheduler/index.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import type { Params } from '../../../api/requests/route.ts'
-import { forbidden, notFound } from '../errors.ts'
-import type { Kind, KindNames } from '../kind.ts'
-import type { KubernetesObject } from '../object.ts'
-import { refusalOf } from './refusal.ts'
+import { refusalOf } from '../access/forbidden.ts'
+import { forbidden, notFound } from '../core/errors.ts'
+import type { Kind, KindNames } from '../core/kind.ts'
+import type { KubernetesObject } from '../core/object.ts'
 
 /** Null: all namespaces, or none because the kind has none. Throws 403 for callers that are bound to another one. */
 export const namespaceOfRequest = (

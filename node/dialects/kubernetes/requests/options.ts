@@ -1,5 +1,7 @@
 /** What a write's query says about how to write. */
 import type { ApiRequest } from '../../../api/requests/request.ts'
+import { invalid } from '../core/errors.ts'
+import type { FieldProblem } from '../core/kind.ts'
 import {
   forbiddenField,
   invalidValue,
@@ -7,9 +9,7 @@ import {
   problemsIn,
   required,
   tooLong,
-} from '../checks/problems.ts'
-import { invalid } from '../errors.ts'
-import type { FieldProblem } from '../kind.ts'
+} from '../validation/problems.ts'
 
 export type WriteOptions = {
   /** All is checked, and nothing is written. */

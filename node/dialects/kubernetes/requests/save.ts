@@ -6,23 +6,31 @@ import { WRITE_TIMEOUT_MS } from '../../../api/operations/operation.ts'
 import type { Reply } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
+import { checkCounts } from '../admission/counts.ts'
+import { reviewObject } from '../admission/protections.ts'
 import { trackUpdate } from '../apply/managers.ts'
-import { metadataProblems } from '../checks/metadata.ts'
-import { invalidValue } from '../checks/problems.ts'
-import type { KubernetesDeps } from '../deps.ts'
-import { alreadyExists, asStatus, forbidden, invalid, modified, notFound, StatusFailure } from '../errors.ts'
-import type { FieldProblem, Kind } from '../kind.ts'
-import { checkCounts } from '../limits/counts.ts'
-import { checkClaimRange } from '../limits/ranges.ts'
-import type { KubernetesObject } from '../object.ts'
-import { indexOfVersion, isSameVersion, timeOf } from '../row-metadata.ts'
+import type { KubernetesDeps } from '../core/deps.ts'
+import {
+  alreadyExists,
+  asStatus,
+  forbidden,
+  invalid,
+  modified,
+  notFound,
+  StatusFailure,
+} from '../core/errors.ts'
+import type { FieldProblem, Kind } from '../core/kind.ts'
+import type { KubernetesObject } from '../core/object.ts'
+import { indexOfVersion, isSameVersion, timeOf } from '../core/row-metadata.ts'
+import { createYielder } from '../core/yielder.ts'
+import { checkClaimRange } from '../kinds/limits/ranges.ts'
 import { type Schema, schemaOf } from '../schema/schema.ts'
-import { type Answer, answerTo } from './answer.ts'
+import { metadataProblems } from '../validation/metadata.ts'
+import { invalidValue } from '../validation/problems.ts'
 import type { ReadDocument } from './document.ts'
 import { factsOf } from './kind-facts.ts'
 import type { WriteOptions } from './options.ts'
-import { reviewObject } from './protections.ts'
-import { createYielder } from './reading/cooperative.ts'
+import { type Answer, answerTo } from './response.ts'
 import { withOutputOf, withServerFields } from './server-fields.ts'
 
 const withSchemaDefaults = (value: Json, schema: Schema | null): Json => {

@@ -1,7 +1,7 @@
 /** The fields of an object that the server decides, whatever a client sends. */
 import { isSame } from '../../../../scheduler/index.ts'
 import { omitUndefined } from '../../../api/manifests/json.ts'
-import type { KubernetesObject, Metadata } from '../object.ts'
+import type { KubernetesObject, Metadata } from '../core/object.ts'
 
 /** What is kept of a document: without output, and with what earlier writes have decided. */
 export const withServerFields = (

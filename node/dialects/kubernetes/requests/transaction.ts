@@ -1,7 +1,7 @@
 /** For kinds whose objects are several rows: each request changes all of them, or none. */
 import { transaction } from '../../../api/operations/operation.ts'
-import type { KubernetesDeps } from '../deps.ts'
-import type { Kind, WriteInput } from '../kind.ts'
+import type { KubernetesDeps } from '../core/deps.ts'
+import type { Kind, WriteInput } from '../core/kind.ts'
 
 /** `isOneRow`: the write changes a single row, which needs no further care. */
 export const transactional = (

@@ -3,8 +3,8 @@ import { createHash } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { promisify } from 'node:util'
 import { brotliDecompress } from 'node:zlib'
-import type { KindNames } from '../kind.ts'
-import { loadedOnce } from '../loaded-once.ts'
+import type { KindNames } from '../core/kind.ts'
+import { loadedOnce } from '../core/loaded-once.ts'
 
 export type Definitions = {
   /** By name, such as `io.k8s.api.core.v1.PodSpec`: JSON text, so that only those in use are parsed. */

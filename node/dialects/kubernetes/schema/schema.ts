@@ -1,7 +1,7 @@
 /** The schema of a kind's documents: which fields there are, and how lists and maps in them are merged. */
 import { memoized } from '../../../../scheduler/index.ts'
 import type { Json } from '../../../api/manifests/json.ts'
-import type { KindNames } from '../kind.ts'
+import type { KindNames } from '../core/kind.ts'
 import { type Definitions, loadDefinitions } from './definitions.ts'
 
 export type SchemaType =

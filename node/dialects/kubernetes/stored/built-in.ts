@@ -1,10 +1,10 @@
 /** Objects that the cluster has by itself. They have no row in the state until a client writes one. */
 import type { State } from '../../../../scheduler/index.ts'
 import type { Json } from '../../../api/manifests/json.ts'
-import type { KubernetesDeps } from '../deps.ts'
-import { apiVersionOf, type Kind, type KindNames } from '../kind.ts'
-import { type KubernetesObject, type Metadata, pathOf } from '../object.ts'
-import { timeOf, uidOf } from '../row-metadata.ts'
+import type { KubernetesDeps } from '../core/deps.ts'
+import { apiVersionOf, type Kind, type KindNames } from '../core/kind.ts'
+import { type KubernetesObject, type Metadata, pathOf } from '../core/object.ts'
+import { timeOf, uidOf } from '../core/row-metadata.ts'
 
 export type BuiltIn = {
   readonly metadata: Metadata

@@ -21,8 +21,8 @@ import type { StoredInput } from '../../../api/operations/store/objects.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import type { Handler } from '../../../api/requests/route.ts'
 import { bytesOf, documentIn } from '../bodies/body.ts'
-import type { KubernetesDeps } from '../deps.ts'
-import { modified } from '../errors.ts'
+import type { KubernetesDeps } from '../core/deps.ts'
+import { modified } from '../core/errors.ts'
 import {
   apiVersionOf,
   type Column,
@@ -31,14 +31,14 @@ import {
   type KindNames,
   partVerbs,
   type Subresource,
-} from '../kind.ts'
-import { defineRows, type KubernetesObject, type Metadata, manifestOf, writtenIn } from '../object.ts'
+} from '../core/kind.ts'
+import { defineRows, type KubernetesObject, type Metadata, manifestOf, writtenIn } from '../core/object.ts'
+import { indexOfVersion, isSameVersion, timeOf, withOutput } from '../core/row-metadata.ts'
 import { patchOf } from '../patches/patch.ts'
-import { answerTo } from '../requests/answer.ts'
 import { existing, namespaceOfRequest } from '../requests/namespace.ts'
 import { writeOptionsOf } from '../requests/options.ts'
 import { readHandlers } from '../requests/read.ts'
-import { indexOfVersion, isSameVersion, timeOf, withOutput } from '../row-metadata.ts'
+import { answerTo } from '../requests/response.ts'
 
 /** `implied`: what the cluster has said for want of a status. A patch leaves that in. */
 const withoutImplied = (status: JsonMap, implied: Json = {}): JsonMap =>

@@ -1,7 +1,10 @@
 // Ingresses, as people write them for other controllers, and the sites that they mean.
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { readIngressDocument, sitesOfIngress } from '../../../../node/dialects/kubernetes/stored/ingress.ts'
+import {
+  readIngressDocument,
+  sitesOfIngress,
+} from '../../../../node/dialects/kubernetes/kinds/networking/ingress.ts'
 
 const backend = (name: string, port: object = { number: 80 }) => ({ service: { name, port } })
 const ingress = (spec: object, annotations: object = {}) =>

@@ -2,8 +2,8 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { RunSource } from '../../../../node/agent/assignments/assignments.ts'
-import { serviceAccountHooks } from '../../../../node/dialects/kubernetes/pods/service-account.ts'
-import { variablesOfService } from '../../../../node/dialects/kubernetes/pods/service-variables.ts'
+import { serviceAccountHooks } from '../../../../node/dialects/kubernetes/kinds/pod-spec/service-account.ts'
+import { variablesOfService } from '../../../../node/dialects/kubernetes/kinds/pod-spec/service-variables.ts'
 import type { ContainerSpec, PodTemplate, State } from '../../../../scheduler/index.ts'
 
 const DIRECTORY = '/var/run/secrets/kubernetes.io/serviceaccount'

@@ -5,8 +5,8 @@ import type { JsonMap } from '../../../../node/api/manifests/json.ts'
 import { goArchOf } from '../../../../node/api/manifests/processors.ts'
 import { parseConstraint } from '../../../../node/api/manifests/quantities.ts'
 import { SERVICES } from '../../../../node/dialects/docker/swarm/services/translation.ts'
-import { labelsOfNode } from '../../../../node/dialects/kubernetes/cluster/nodes/view.ts'
-import { PODS } from '../../../../node/dialects/kubernetes/pods/bare/translation.ts'
+import { labelsOfNode } from '../../../../node/dialects/kubernetes/kinds/cluster/nodes/view.ts'
+import { PODS } from '../../../../node/dialects/kubernetes/kinds/pods/bare/translation.ts'
 import type { Node, WorkloadSpec } from '../../../../scheduler/index.ts'
 
 type Condition = readonly [operator: string, ...values: readonly string[]]

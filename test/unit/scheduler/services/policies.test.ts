@@ -1,7 +1,7 @@
 // Who may reach whom, as addresses of pods.
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { policyOfDocument } from '../../../../node/dialects/kubernetes/stored/network-policy.ts'
+import { policyOfDocument } from '../../../../node/dialects/kubernetes/kinds/networking/network-policy.ts'
 import { type Allowed, addressOfNumber, podPoliciesOf } from '../../../../scheduler/index.ts'
 import { NetworkWorld } from '../../../harness/network-world.ts'
 import { container, id } from '../fixtures.ts'

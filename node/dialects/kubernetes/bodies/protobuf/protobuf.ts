@@ -21,7 +21,7 @@ import {
   type Part,
   partsOf,
 } from '../../../../encoding/protobuf.ts'
-import { loadedOnce } from '../../loaded-once.ts'
+import { loadedOnce } from '../../core/loaded-once.ts'
 import { type Schema, schemaOf } from '../../schema/schema.ts'
 
 /**

@@ -1,6 +1,6 @@
 /** Which form of the objects a client wants, by its `Accept` header: whole, only their metadata, or a table. */
 import type { ApiRequest } from '../../../../api/requests/request.ts'
-import { StatusFailure } from '../../errors.ts'
+import { StatusFailure } from '../../core/errors.ts'
 
 export type Form = {
   readonly shape: 'whole' | 'metadata' | 'table'

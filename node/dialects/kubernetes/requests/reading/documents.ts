@@ -1,9 +1,9 @@
 /** Objects and lists of them in the form that a client wants. */
 import type { JsonMap } from '../../../../api/manifests/json.ts'
-import { withCommonColumns } from '../../columns.ts'
-import { badRequest } from '../../errors.ts'
-import { apiVersionOf, type Column, type Kind } from '../../kind.ts'
-import type { KubernetesObject, Metadata } from '../../object.ts'
+import { withCommonColumns } from '../../core/columns.ts'
+import { badRequest } from '../../core/errors.ts'
+import { apiVersionOf, type Column, type Kind } from '../../core/kind.ts'
+import type { KubernetesObject, Metadata } from '../../core/object.ts'
 import type { Form } from './accept.ts'
 
 export type ListMetadata = {

@@ -1,10 +1,10 @@
 /** Lists of objects as they were at one entry of the log, whole or in chunks. */
-import type { KubernetesDeps } from '../../deps.ts'
-import { badRequest, StatusFailure } from '../../errors.ts'
-import type { Kind } from '../../kind.ts'
-import type { KubernetesObject } from '../../object.ts'
-import type { Yielder } from './cooperative.ts'
-import type { KeptList, WholeList } from './kept-list.ts'
+import type { KubernetesDeps } from '../../core/deps.ts'
+import { badRequest, StatusFailure } from '../../core/errors.ts'
+import type { Kind } from '../../core/kind.ts'
+import type { KubernetesObject } from '../../core/object.ts'
+import type { Yielder } from '../../core/yielder.ts'
+import type { KeptList, WholeList } from './list-cache.ts'
 import type { ListOptions } from './options.ts'
 
 export type Listed = {

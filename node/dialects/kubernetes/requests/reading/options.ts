@@ -1,12 +1,12 @@
 /** What a client asks of a list or watch: which objects, how many, and how new. */
 import type { ApiRequest } from '../../../../api/requests/request.ts'
-import { forbiddenField, problemsIn } from '../../checks/problems.ts'
-import { badRequest, invalid } from '../../errors.ts'
-import { type FieldProblem, type Kind, kindNames } from '../../kind.ts'
-import type { KubernetesObject } from '../../object.ts'
-import { indexOfVersion, nextIndexOf } from '../../row-metadata.ts'
-import { parseFieldSelector } from './field-selector.ts'
-import { labelsOf, parseLabelSelector } from './label-selector.ts'
+import { badRequest, invalid } from '../../core/errors.ts'
+import { type FieldProblem, type Kind, kindNames } from '../../core/kind.ts'
+import type { KubernetesObject } from '../../core/object.ts'
+import { indexOfVersion, nextIndexOf } from '../../core/row-metadata.ts'
+import { parseFieldSelector } from '../../selectors/field-selector.ts'
+import { labelsOf, parseLabelSelector } from '../../selectors/label-selector.ts'
+import { forbiddenField, problemsIn } from '../../validation/problems.ts'
 
 export type ListOptions = {
   /** Whether an object is wanted, by its labels and fields. */

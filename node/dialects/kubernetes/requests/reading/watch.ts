@@ -1,10 +1,10 @@
 /** Watches: the present objects if the client wants them, and then each change, one JSON text a line. */
 import { withHeartbeats } from '../../../../async/stream.ts'
-import type { KubernetesDeps } from '../../deps.ts'
-import { statusOf } from '../../errors.ts'
-import type { ObjectChange } from '../../kind.ts'
-import type { KubernetesObject } from '../../object.ts'
-import { versionWithin } from '../../row-metadata.ts'
+import type { KubernetesDeps } from '../../core/deps.ts'
+import { statusOf } from '../../core/errors.ts'
+import type { ObjectChange } from '../../core/kind.ts'
+import type { KubernetesObject } from '../../core/object.ts'
+import { versionWithin } from '../../core/row-metadata.ts'
 import type { Writer } from './documents.ts'
 import { isIn, type ListInput, readList } from './list.ts'
 

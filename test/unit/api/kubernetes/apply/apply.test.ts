@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert'
 import type { Json, JsonMap } from '../../../../../node/api/manifests/json.ts'
 import { applied } from '../../../../../node/dialects/kubernetes/apply/apply.ts'
 import { trackUpdate } from '../../../../../node/dialects/kubernetes/apply/managers.ts'
-import type { KubernetesObject } from '../../../../../node/dialects/kubernetes/object.ts'
+import type { KubernetesObject } from '../../../../../node/dialects/kubernetes/core/object.ts'
 import { schemaOf } from '../../../../../node/dialects/kubernetes/schema/schema.ts'
 
 const schema = (await schemaOf({ group: 'apps', version: 'v1', kind: 'Deployment' }))!

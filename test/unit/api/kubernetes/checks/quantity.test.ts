@@ -1,6 +1,6 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { canonicalQuantity } from '../../../../../node/dialects/kubernetes/checks/typed.ts'
+import { canonicalQuantity } from '../../../../../node/dialects/kubernetes/validation/decode.ts'
 
 test('amounts get the largest unit without a fraction', () => {
   for (const [sent, shown] of [

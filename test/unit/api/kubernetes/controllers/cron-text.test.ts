@@ -1,7 +1,7 @@
 /** Schedules of CronJobs mean what robfig/cron v3 makes of them. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { readTime } from '../../../../../node/dialects/kubernetes/controllers/cronjobs/cron-text.ts'
+import { readTime } from '../../../../../node/dialects/kubernetes/kinds/controllers/cronjobs/cron-text.ts'
 import { loadCalendar, nextTime, whyWrongTime } from '../../../../../node/schedules/calendar.ts'
 
 /** A Monday. */

@@ -5,7 +5,7 @@ import { hostnameOf, type RunSource, runOf } from '../../../../../node/agent/ass
 import { podInfoOf } from '../../../../../node/agent/assignments/pod-info.ts'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
 import { shownDocument } from '../../../../../node/api/manifests/rule.ts'
-import { STATEFUL_SETS } from '../../../../../node/dialects/kubernetes/controllers/statefulsets/translation.ts'
+import { STATEFUL_SETS } from '../../../../../node/dialects/kubernetes/kinds/controllers/statefulsets/translation.ts'
 import { nameFilesOf } from '../../../../../node/runtime/docker/pod/dns-files.ts'
 import { type Pod, podsOfWorkload, revisionOf } from '../../../../../scheduler/index.ts'
 import { ask } from '../../../../harness/api/client.ts'

@@ -2,9 +2,9 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
-import { CONTROLLERS } from '../../../../../node/dialects/kubernetes/controllers/all.ts'
-import { completeDocument } from '../../../../../node/dialects/kubernetes/controllers/defaults.ts'
-import type { KubernetesObject } from '../../../../../node/dialects/kubernetes/object.ts'
+import type { KubernetesObject } from '../../../../../node/dialects/kubernetes/core/object.ts'
+import { CONTROLLERS } from '../../../../../node/dialects/kubernetes/kinds/controllers/all.ts'
+import { completeDocument } from '../../../../../node/dialects/kubernetes/kinds/controllers/defaults.ts'
 
 const pods = (spec: JsonMap = {}): JsonMap => ({
   metadata: { labels: { app: 'a' } },

@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
-import { deploymentStatus } from '../../../../../node/dialects/kubernetes/controllers/deployments/status.ts'
+import { deploymentStatus } from '../../../../../node/dialects/kubernetes/kinds/controllers/deployments/status.ts'
 import { World } from '../../../scheduler/fixtures.ts'
 
 const update = {

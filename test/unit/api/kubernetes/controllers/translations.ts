@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import { type Fields, fieldTable } from '../../../../../node/api/manifests/fields.ts'
 import { rowsOf } from '../../../../../node/api/manifests/paths.ts'
-import { controllerOfKind } from '../../../../../node/dialects/kubernetes/controllers/all.ts'
+import { controllerOfKind } from '../../../../../node/dialects/kubernetes/kinds/controllers/all.ts'
 import { deployments } from '../../../../contract/dialects/deployments.ts'
 import { PROPERTIES } from '../../../../contract/dialects/suite.ts'
 import { EXAMPLES } from './examples.ts'

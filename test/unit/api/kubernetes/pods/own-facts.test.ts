@@ -2,8 +2,8 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
-import { PODS } from '../../../../../node/dialects/kubernetes/pods/bare/translation.ts'
-import { templateProblems } from '../../../../../node/dialects/kubernetes/pods/problems.ts'
+import { templateProblems } from '../../../../../node/dialects/kubernetes/kinds/pod-spec/problems.ts'
+import { PODS } from '../../../../../node/dialects/kubernetes/kinds/pods/bare/translation.ts'
 import type { ContainerSpec, WorkloadSpec } from '../../../../../scheduler/index.ts'
 
 const pod = (

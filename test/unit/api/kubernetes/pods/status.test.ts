@@ -1,10 +1,10 @@
 /** How pods look to clients of Kubernetes, in their status and in the columns of `kubectl get pods`. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { podChanges } from '../../../../../node/dialects/kubernetes/pods/changes.ts'
-import { POD_COLUMNS } from '../../../../../node/dialects/kubernetes/pods/view/columns.ts'
-import { podObject } from '../../../../../node/dialects/kubernetes/pods/view/object.ts'
-import { allSeenPods } from '../../../../../node/dialects/kubernetes/pods/view/seen-pods.ts'
+import { podChanges } from '../../../../../node/dialects/kubernetes/kinds/pods/changes.ts'
+import { POD_COLUMNS } from '../../../../../node/dialects/kubernetes/kinds/pods/view/columns.ts'
+import { podObject } from '../../../../../node/dialects/kubernetes/kinds/pods/view/object.ts'
+import { allSeenPods } from '../../../../../node/dialects/kubernetes/kinds/pods/view/seen-pods.ts'
 import type { ContainerStatus, Pod, Trouble, WorkloadSpec } from '../../../../../scheduler/index.ts'
 import { container, spec, World } from '../../../scheduler/fixtures.ts'
 

@@ -1,7 +1,7 @@
 /** Pods of Kubernetes, under the rules that hold for the documents of every API. */
 import { test } from 'uvu'
 import type { Json } from '../../../../../node/api/manifests/json.ts'
-import { PODS } from '../../../../../node/dialects/kubernetes/pods/bare/translation.ts'
+import { PODS } from '../../../../../node/dialects/kubernetes/kinds/pods/bare/translation.ts'
 import { deployments } from '../../../../contract/dialects/deployments.ts'
 import { PROPERTIES } from '../../../../contract/dialects/suite.ts'
 import { EXAMPLES } from './examples.ts'

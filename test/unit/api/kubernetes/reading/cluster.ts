@@ -1,7 +1,7 @@
 /** A node with a few objects, and readers of its Kubernetes API. */
 import * as assert from 'uvu/assert'
 import type { ApiDeps } from '../../../../../node/api/deps.ts'
-import type { KubernetesObject } from '../../../../../node/dialects/kubernetes/object.ts'
+import type { KubernetesObject } from '../../../../../node/dialects/kubernetes/core/object.ts'
 import { CHANGES_KEPT_BYTES_MAX } from '../../../../../scheduler/state/changes.ts'
 import { ask, follow, type Stream } from '../../../../harness/api/client.ts'
 import { type House, house } from '../../../../harness/api/house.ts'

@@ -1,8 +1,8 @@
 /** Label and field selectors, with the errors of the original server. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { parseFieldSelector } from '../../../../../node/dialects/kubernetes/requests/reading/field-selector.ts'
-import { parseLabelSelector } from '../../../../../node/dialects/kubernetes/requests/reading/label-selector.ts'
+import { parseFieldSelector } from '../../../../../node/dialects/kubernetes/selectors/field-selector.ts'
+import { parseLabelSelector } from '../../../../../node/dialects/kubernetes/selectors/label-selector.ts'
 
 const PODS = { group: '', version: 'v1', kind: 'Pod', plural: 'pods', isNamespaced: true }
 const SERVICES = { ...PODS, kind: 'Service', plural: 'services' }

@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { systemClock } from '../../../../../node/async/clock.ts'
-import { indexOfVersion, nextIndexOf } from '../../../../../node/dialects/kubernetes/row-metadata.ts'
+import { indexOfVersion, nextIndexOf } from '../../../../../node/dialects/kubernetes/core/row-metadata.ts'
 import { closeAll } from '../../../../harness/api/house.ts'
 import { spec } from '../../../../harness/api/world.ts'
 import { INGRESSES, ObjectCluster, type WatchEvent } from './cluster.ts'

@@ -1,7 +1,10 @@
 /** What `kubectl logs` may ask for. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { logOptionsOf, startOfOutput } from '../../../../../node/dialects/kubernetes/streams/logs/log.ts'
+import {
+  logOptionsOf,
+  startOfOutput,
+} from '../../../../../node/dialects/kubernetes/kinds/pods/streams/logs/log.ts'
 
 const NOW_MS = Date.parse('2026-01-31T12:00:00Z')
 

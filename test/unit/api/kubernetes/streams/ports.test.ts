@@ -1,9 +1,12 @@
 /** Forwarded ports: which connection each stream belongs to, and what a client hears of one that fails. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { ConnectPort } from '../../../../../node/dialects/kubernetes/streams/ports/connect.ts'
-import { forwardChannels, portsOf } from '../../../../../node/dialects/kubernetes/streams/ports/forward.ts'
-import type { ChannelPart } from '../../../../../node/dialects/kubernetes/streams/websocket/channels.ts'
+import type { ConnectPort } from '../../../../../node/dialects/kubernetes/kinds/pods/streams/ports/connect.ts'
+import {
+  forwardChannels,
+  portsOf,
+} from '../../../../../node/dialects/kubernetes/kinds/pods/streams/ports/forward.ts'
+import type { ChannelPart } from '../../../../../node/dialects/kubernetes/kinds/pods/streams/websocket/channels.ts'
 
 /** Port 81 is closed; all others send back what they get. */
 const connect: ConnectPort = async (port, { bytes, write }) => {

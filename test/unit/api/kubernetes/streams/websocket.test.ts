@@ -8,7 +8,7 @@ import type { WebSocket } from '../../../../../node/api/http/websocket/socket.ts
 import {
   type CHANNEL_PROTOCOLS,
   channelClient,
-} from '../../../../../node/dialects/kubernetes/streams/websocket/client.ts'
+} from '../../../../../node/dialects/kubernetes/kinds/pods/streams/websocket/client.ts'
 import type { Frame } from '../../../../../node/runtime/session.ts'
 import { until } from '../../../../harness/run-command.ts'
 

@@ -1,7 +1,0 @@
-/** Files and values for containers. */
-import type { KindFactory } from '../kind.ts'
-import { configMaps } from './config-maps.ts'
-import { withRootCertificate } from './root-certificate.ts'
-import { secrets } from './secrets.ts'
-
-export const configKinds: KindFactory = deps => [withRootCertificate(deps, configMaps(deps)), secrets(deps)]

@@ -1,0 +1,113 @@
+/** Disruption budgets: how many of the pods that a selector means may be taken away at once by evictions. */
+import { namespaceOf, type Pod, type State, selectedPods } from '../../../../../scheduler/index.ts'
+import { DocumentReader } from '../../../../api/manifests/document-reader.ts'
+import type { Json, JsonMap } from '../../../../api/manifests/json.ts'
+import type { KubernetesDeps } from '../../core/deps.ts'
+import { type Kind, kindNames } from '../../core/kind.ts'
+import { defineRows, type KubernetesObject } from '../../core/object.ts'
+import { HARD, readExpressions } from '../../selectors/selectors.ts'
+import { rowNameOf, storedKind } from '../../stored/stored-kind.ts'
+
+const NAMES = kindNames('policy/v1', 'PodDisruptionBudget', { shortNames: ['pdb'] })
+const BUDGET_KIND = defineRows(NAMES.plural)
+
+type BudgetSpec = {
+  readonly minAvailable?: number | string
+  readonly maxUnavailable?: number | string
+  readonly selector?: JsonMap
+}
+
+const specOf = ({ spec }: KubernetesObject): BudgetSpec => (spec ?? {}) as BudgetSpec
+
+type Budget = {
+  readonly expectedPods: number
+  readonly currentHealthy: number
+  readonly desiredHealthy: number
+  readonly disruptionsAllowed: number
+}
+
+/** `2`, or `50%` of the pods, rounded up. */
+const amountOf = (value: number | string, count: number): number =>
+  typeof value === 'number' ? value : Math.ceil((Number.parseInt(value, 10) / 100) * count)
+
+const isHealthy = ({ state, health, desired }: Pod): boolean =>
+  desired === 'running' && state === 'running' && health !== 'unhealthy' && health !== 'starting'
+
+const podsOf = (state: State, object: KubernetesObject): readonly Pod[] => {
+  const { metadata } = object
+  const { selector = {} } = specOf(object)
+  const constraints = readExpressions(new DocumentReader(selector, 'spec.selector'), HARD)
+  const name = rowNameOf(NAMES, metadata.namespace ?? '', metadata.name)
+  return selectedPods(
+    state,
+    { type: 'service', name, selector: constraints },
+    ({ desired }) => desired === 'running',
+  )
+}
+
+const budgetOf = (state: State, object: KubernetesObject): Budget => {
+  const { minAvailable, maxUnavailable } = specOf(object)
+  const pods = podsOf(state, object)
+  const [expectedPods, currentHealthy] = [pods.length, pods.filter(isHealthy).length]
+  const desiredHealthy =
+    maxUnavailable === undefined
+      ? amountOf(minAvailable ?? 0, expectedPods)
+      : Math.max(0, expectedPods - amountOf(maxUnavailable, expectedPods))
+  return {
+    expectedPods,
+    currentHealthy,
+    desiredHealthy,
+    disruptionsAllowed: expectedPods === 0 ? 0 : Math.max(0, currentHealthy - desiredHealthy),
+  }
+}
+
+const statusOf = (object: KubernetesObject, state: State): Json => {
+  const budget = budgetOf(state, object)
+  const isEnough = budget.disruptionsAllowed > 0
+  return {
+    ...budget,
+    observedGeneration: object.metadata.generation ?? 1,
+    conditions: [
+      {
+        type: 'DisruptionAllowed',
+        status: isEnough ? 'True' : 'False',
+        reason: isEnough ? 'SufficientPods' : 'InsufficientPods',
+        message: '',
+        observedGeneration: object.metadata.generation ?? 1,
+        lastTransitionTime: object.metadata.creationTimestamp ?? null,
+      },
+    ],
+  }
+}
+
+const shown = (value: number | string | undefined): string => (value === undefined ? 'N/A' : String(value))
+
+/** The first budget that an eviction of the pod would violate. Null: there is none. */
+export const budgetAgainst = (state: State, pod: Pod): (Budget & { readonly name: string }) | null => {
+  for (const row of BUDGET_KIND.list(state, namespaceOf(pod.workload))) {
+    const object = BUDGET_KIND.documentOf(row)!
+    if (!podsOf(state, object).some(({ id }) => id === pod.id)) continue
+    const budget = budgetOf(state, object)
+    // A pod that is not healthy adds nothing to those that must be there.
+    const isEnough = isHealthy(pod)
+      ? budget.disruptionsAllowed > 0
+      : budget.currentHealthy >= budget.desiredHealthy
+    if (!isEnough) return { ...budget, name: object.metadata.name }
+  }
+  return null
+}
+
+export const budgetKind = (deps: KubernetesDeps): Kind =>
+  storedKind(deps, {
+    ...NAMES,
+    statusOf,
+    columns: [
+      { name: 'Min Available', cell: object => shown(specOf(object).minAvailable) },
+      { name: 'Max Unavailable', cell: object => shown(specOf(object).maxUnavailable) },
+      {
+        name: 'Allowed Disruptions',
+        type: 'integer',
+        cell: ({ status }) => (status as unknown as Budget).disruptionsAllowed,
+      },
+    ],
+  })

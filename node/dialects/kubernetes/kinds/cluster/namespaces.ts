@@ -1,0 +1,86 @@
+/**
+ * Namespaces. One exists when a client has created it, or as soon as something is in it. Removing one removes all that is in it: it is
+ * `Terminating` until its last pod has ended.
+ */
+import { DEFAULT_NAMESPACE, type State } from '../../../../../scheduler/index.ts'
+import { isUsed, namespaceKey, namespacesOf } from '../../../../api/operations/namespaces.ts'
+import type { KubernetesDeps } from '../../core/deps.ts'
+import { forbidden } from '../../core/errors.ts'
+import { type Kind, kindNames, type WriteInput } from '../../core/kind.ts'
+import { type KubernetesObject, manifestOf, writtenIn } from '../../core/object.ts'
+import { timeOf } from '../../core/row-metadata.ts'
+import { builtInObject } from '../../stored/built-in.ts'
+import { storedKind } from '../../stored/stored-kind.ts'
+import { LEASE_NAMESPACE } from './nodes/leases.ts'
+
+const NAMES = kindNames('v1', 'Namespace', { shortNames: ['ns'], isNamespaced: false })
+
+/** Clients know a cluster by the `uid` of `kube-system`. */
+const LASTING: ReadonlySet<string> = new Set([
+  DEFAULT_NAMESPACE,
+  LEASE_NAMESPACE,
+  'kube-public',
+  'kube-system',
+])
+
+export const hasNamespace = (state: State, name: string): boolean =>
+  LASTING.has(name) || state.objects.has(namespaceKey(name)) || isUsed(state, name)
+
+/** All of them. */
+export const namespaceNames = (state: State): readonly string[] => [
+  ...new Set([...LASTING, ...namespacesOf(state).map(({ name }) => name)]),
+]
+
+/** It is being removed, with all that is in it. */
+export const isTerminating = ({ objects }: State, name: string): boolean =>
+  writtenIn(objects.get(namespaceKey(name))).metadata?.deletionTimestamp !== undefined
+
+/** Of one that no client has created. */
+const impliedObject = (state: State, name: string): KubernetesObject =>
+  builtInObject(state, NAMES, {
+    metadata: { name, labels: { 'kubernetes.io/metadata.name': name } },
+    spec: { finalizers: ['kubernetes'] },
+    status: { phase: 'Active' },
+  })
+
+export const namespaceKind = (deps: KubernetesDeps): Kind => {
+  const { gateway, operations, clock } = deps
+  const stored = storedKind(deps, {
+    ...NAMES,
+    columns: [{ name: 'Status', cell: ({ status }) => (status as { readonly phase: string }).phase }],
+    statusOf: ({ metadata }) => ({ phase: metadata.deletionTimestamp ? 'Terminating' : 'Active' }),
+    write: operations.namespaces.put.run,
+  })
+  /** One that is only implied has no row that a lock could be about. */
+  const put = (input: WriteInput): Promise<readonly string[]> => {
+    const isKept = gateway.state().objects.has(namespaceKey(input.document.metadata.name))
+    return stored.put!(isKept ? input : { ...input, lock: 0 })
+  }
+  const get = (state: State, name: string): KubernetesObject =>
+    stored.get(state, '', name) ?? impliedObject(state, name)
+  return {
+    ...stored,
+    put,
+    access: { read: operations.namespaces.list.access, write: operations.namespaces.put.access },
+    withDefaults: document => ({
+      ...document,
+      metadata: {
+        ...document.metadata,
+        labels: { ...document.metadata.labels, 'kubernetes.io/metadata.name': document.metadata.name },
+      },
+      spec: { finalizers: ['kubernetes'] },
+    }),
+    list: state => namespaceNames(state).map(name => get(state, name)),
+    get: (state, _, name) => (hasNamespace(state, name) ? get(state, name) : null),
+    async remove({ request, object, isDryRun }) {
+      const { name } = object.metadata
+      if (LASTING.has(name)) throw forbidden(NAMES, name, 'this namespace may not be deleted')
+      if (isDryRun) return
+      if (isTerminating(gateway.state(), name))
+        return void (await operations.namespaces.remove.run(request, { name }))
+      const metadata = { ...object.metadata, deletionTimestamp: timeOf(clock.wallMs()) }
+      const mark = { labels: metadata.labels ?? {}, manifest: manifestOf({ ...object, metadata }) }
+      await operations.namespaces.remove.run(request, { name, mark })
+    },
+  }
+}

@@ -1,0 +1,101 @@
+/** Nodes as Kubernetes' clients see them. Pure. */
+import { type Node, type State, subnetOf } from '../../../../../../scheduler/index.ts'
+import type { JsonMap } from '../../../../../api/manifests/json.ts'
+import type { Pressure } from '../../../../../membership/metadata/pressure.ts'
+import type { KubernetesObject, Metadata } from '../../../core/object.ts'
+import { timeOf, uidOf } from '../../../core/row-metadata.ts'
+import { EFFECTS, shownValue, usualLabels } from '../../../selectors/node-labels.ts'
+import { conditionsOf } from './conditions.ts'
+
+/** What clients have written about a node beyond its labels: annotations, and who manages which field. */
+export type NodeNotes = Pick<Metadata, 'annotations' | 'managedFields'>
+
+type NodeExtras = {
+  readonly notes: NodeNotes
+  /** As the node reports them. */
+  readonly pressures: readonly Pressure[]
+  readonly kubeletVersion: string
+}
+
+/** Its own, and those that every node of Kubernetes has. */
+export const labelsOfNode = ({ name, labels, attributes = {} }: Node): Readonly<Record<string, string>> => ({
+  ...labels,
+  ...usualLabels({ 'node.name': name, ...attributes, ...labels }),
+})
+
+export const isUnschedulable = ({ schedulable, cordoned }: Node): boolean => !schedulable || cordoned === true
+
+export const nodeObject = (
+  state: State,
+  node: Node,
+  { notes, pressures, kubeletVersion }: NodeExtras,
+): KubernetesObject => {
+  const { id, name, address, attributes = {}, taints = [], modifiedIndex, joinedIndex, number } = node
+  const unschedulable = isUnschedulable(node)
+  const shownTaints = [
+    ...taints.map(({ key, value, effect }) => ({
+      key,
+      ...(value === '' ? {} : { value }),
+      effect: EFFECTS[effect],
+    })),
+    ...(unschedulable ? [{ key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' }] : []),
+    ...(node.state === 'alive' ? [] : [{ key: 'node.kubernetes.io/unreachable', effect: 'NoExecute' }]),
+  ]
+  const resources = resourcesOf(node)
+  const network = state.cluster?.network
+  const range = network && number !== undefined ? subnetOf(network, number) : null
+  const podRange = range === null ? {} : { podCIDR: range, podCIDRs: [range] }
+  return {
+    apiVersion: 'v1',
+    kind: 'Node',
+    metadata: {
+      name,
+      ...notes,
+      labels: labelsOfNode(node),
+      uid: uidOf(state, { createdIndex: joinedIndex }, `nodes ${id}`),
+      resourceVersion: String(modifiedIndex),
+      creationTimestamp: timeOf(node.joinedAtMs ?? state.cluster?.createdAtMs ?? 0),
+    },
+    spec: {
+      ...podRange,
+      providerID: `tutti://${id}`,
+      ...(shownTaints.length > 0 ? { taints: shownTaints } : {}),
+      ...(unschedulable ? { unschedulable: true } : {}),
+    },
+    status: {
+      addresses: [
+        { type: 'InternalIP', address },
+        { type: 'Hostname', address: name },
+      ],
+      capacity: resources,
+      allocatable: resources,
+      conditions: conditionsOf(node, pressures),
+      daemonEndpoints: { kubeletEndpoint: { Port: 0 } },
+      nodeInfo: {
+        architecture: shownValue('node.arch', attributes['node.arch'] ?? ''),
+        bootID: '',
+        containerRuntimeVersion: `${node.runtime}://${runtimeVersionOf(node)}`,
+        kernelVersion: attributes['node.kernel'] ?? '',
+        kubeProxyVersion: '',
+        kubeletVersion,
+        machineID: id,
+        operatingSystem: attributes['node.os'] ?? 'linux',
+        osImage: attributes['node.system'] ?? '',
+        systemUUID: '',
+      },
+    },
+  }
+}
+
+/** Of the engine; processes are run by the program itself. */
+const runtimeVersionOf = ({ runtime, attributes = {}, version }: Node): string =>
+  runtime === 'process' ? version : (attributes['node.runtime-version'] ?? '')
+
+/** As many as have an address on a node. */
+const PODS_MAX = 253
+
+const resourcesOf = ({ capacity }: Node): JsonMap => ({
+  cpu: capacity.cpuMillis % 1_000 === 0 ? String(capacity.cpuMillis / 1_000) : `${capacity.cpuMillis}m`,
+  memory: `${Math.floor(capacity.memoryBytes / 1_024)}Ki`,
+  pods: String(PODS_MAX),
+})

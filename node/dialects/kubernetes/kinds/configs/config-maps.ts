@@ -1,0 +1,62 @@
+/** ConfigMaps: the configs of the cluster. */
+import type { ConfigRow } from '../../../../../scheduler/index.ts'
+import { type JsonMap, omitEmpty } from '../../../../api/manifests/json.ts'
+import { OPERATOR, VIEWER } from '../../../../api/operations/operation.ts'
+import type { KubernetesDeps } from '../../core/deps.ts'
+import { type FieldProblem, type Kind, kindNames } from '../../core/kind.ts'
+import type { KubernetesObject } from '../../core/object.ts'
+import { invalidValue } from '../../validation/problems.ts'
+import { configMapping } from './kind.ts'
+import { bytesOf, fixedProblems, isText, keyProblems, mapTexts, sizeProblems, textsOf } from './values.ts'
+
+export const configMaps = (deps: KubernetesDeps): Kind =>
+  configMapping(deps, {
+    ...kindNames('v1', 'ConfigMap', { shortNames: ['cm'] }),
+    config: 'config',
+    access: { read: VIEWER, write: OPERATOR },
+    columns: [
+      {
+        name: 'Data',
+        type: 'integer',
+        cell: object =>
+          Object.keys(textsOf(object, 'data')).length + Object.keys(textsOf(object, 'binaryData')).length,
+      },
+    ],
+    fieldsOf,
+    valuesOf,
+    problemsOf,
+    keep: async ({ data: _, ...document }) => ({
+      ...(document as JsonMap),
+      ...(document.binaryData ? { binaryData: mapTexts(textsOf(document, 'binaryData'), () => '') } : {}),
+    }),
+  })
+
+/** Text stays where the client wrote it. All that is no text can only be binary. */
+const fieldsOf = ({ spec }: ConfigRow, kept: JsonMap): JsonMap => {
+  const binary = textsOf(kept, 'binaryData')
+  const [data, binaryData]: [Record<string, string>, Record<string, string>] = [{}, {}]
+  for (const [key, value] of Object.entries(spec.data).sort(([a], [b]) => (a < b ? -1 : 1)))
+    if (Object.hasOwn(binary, key) || !isText(value)) binaryData[key] = value
+    else data[key] = Buffer.from(value, 'base64').toString()
+  return omitEmpty({ data, binaryData })
+}
+
+const valuesOf = (document: KubernetesObject): Readonly<Record<string, Uint8Array>> => ({
+  ...bytesOf('ConfigMap', textsOf(document, 'binaryData')),
+  ...Object.fromEntries(
+    Object.entries(textsOf(document, 'data')).map(([key, text]) => [key, Buffer.from(text ?? '')]),
+  ),
+})
+
+const problemsOf = (document: KubernetesObject, before: KubernetesObject | null): readonly FieldProblem[] => {
+  const [data, binaryData] = [textsOf(document, 'data'), textsOf(document, 'binaryData')]
+  return [
+    ...fixedProblems(document, before, ['data', 'binaryData']),
+    ...keyProblems('data', data),
+    ...Object.keys(data)
+      .filter(key => Object.hasOwn(binaryData, key))
+      .map(key => invalidValue(`data[${key}]`, key, 'duplicate of key present in binaryData')),
+    ...keyProblems('binaryData', binaryData),
+    ...sizeProblems('', valuesOf(document)),
+  ]
+}

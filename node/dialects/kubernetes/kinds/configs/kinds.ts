@@ -1,0 +1,7 @@
+/** Files and values for containers. */
+import type { KindFactory } from '../../core/kind.ts'
+import { configMaps } from './config-maps.ts'
+import { withRootCertificate } from './root-certificate.ts'
+import { secrets } from './secrets.ts'
+
+export const configKinds: KindFactory = deps => [withRootCertificate(deps, configMaps(deps)), secrets(deps)]

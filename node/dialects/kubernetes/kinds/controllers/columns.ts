@@ -1,0 +1,58 @@
+/** Columns of `kubectl get` that several controllers have. */
+import { type Json, type JsonMap, mapOf } from '../../../../api/manifests/json.ts'
+import type { Column } from '../../core/kind.ts'
+import type { KubernetesObject } from '../../core/object.ts'
+
+export const numberOf = (object: KubernetesObject, part: 'spec' | 'status', field: string): number =>
+  Number(mapOf(object, part)[field] ?? 0)
+
+export const count = (name: string, part: 'spec' | 'status', field: string): Column => ({
+  name,
+  type: 'integer',
+  cell: object => numberOf(object, part, field),
+})
+
+export const readyColumn: Column = {
+  name: 'Ready',
+  cell: object => `${numberOf(object, 'status', 'readyReplicas')}/${numberOf(object, 'spec', 'replicas')}`,
+}
+
+type Containers = readonly { readonly name: string; readonly image?: string }[]
+
+const containersOf = (object: KubernetesObject): Containers => {
+  const spec = mapOf(object, 'spec')
+  const { template = mapOf(spec, 'jobTemplate', 'spec').template } = spec
+  return (mapOf({ template: template ?? {} }, 'template', 'spec').containers ?? []) as Json as Containers
+}
+
+const ofContainers = (name: string, textOf: (container: Containers[number]) => string): Column => ({
+  name,
+  isWide: true,
+  cell: object => containersOf(object).map(textOf).join(','),
+})
+
+export const containerColumns: readonly Column[] = [
+  ofContainers('Containers', ({ name }) => name),
+  ofContainers('Images', ({ image = '' }) => image),
+]
+
+/** `app=web,tier in (a,b)`. */
+export const selectorText = (selector: JsonMap): string => {
+  const { matchLabels = {}, matchExpressions = [] } = selector
+  const labels = Object.entries(matchLabels as JsonMap).map(([key, value]) => `${key}=${value}`)
+  type Expression = { readonly key: string; readonly operator: string; readonly values?: readonly string[] }
+  const expressions = (matchExpressions as Json as readonly Expression[]).map(
+    ({ key, operator, values = [] }) => {
+      if (operator === 'Exists') return key
+      if (operator === 'DoesNotExist') return `!${key}`
+      return `${key} ${operator === 'In' ? 'in' : 'notin'} (${values.join(',')})`
+    },
+  )
+  return [...labels, ...expressions].join(',') || '<none>'
+}
+
+export const selectorColumn: Column = {
+  name: 'Selector',
+  isWide: true,
+  cell: object => selectorText(mapOf(object, 'spec', 'selector')),
+}

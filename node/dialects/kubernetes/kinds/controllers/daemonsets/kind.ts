@@ -1,0 +1,128 @@
+/** DaemonSets. */
+
+import { countWanted, type UpdatePolicy, type WorkloadSpec } from '../../../../../../scheduler/index.ts'
+import type { DocumentReader } from '../../../../../api/manifests/document-reader.ts'
+import { type JsonMap, mapOf, omitDefault, omitEmpty, omitUnset } from '../../../../../api/manifests/json.ts'
+import { kindNames } from '../../../core/kind.ts'
+import { withAnnotation, withoutAnnotation, withSpec } from '../../../core/object.ts'
+import { invalidValue } from '../../../validation/problems.ts'
+import { all, atLeast, fields, oneOf, type Rules } from '../../../validation/rules.ts'
+import { byWorkload } from '../../workloads/selector.ts'
+import { amountAtOnce, amountOf, parallelismOf } from '../amounts.ts'
+import { containerColumns, count, selectorColumn, selectorText } from '../columns.ts'
+import type { Controller, ControllerView } from '../controller.ts'
+import { rollingByDefault } from '../defaults.ts'
+import { isOnDelete, withPauseShown } from '../on-delete.ts'
+import { countPods, livePodsOf } from '../pod-counts.ts'
+import { amountOfPresent, checkedBy, isZero, SERVICE_RULES } from '../spec-rules.ts'
+import { serviceTranslation } from '../translation.ts'
+
+const NONE = { count: 0 } as const
+const ONE = { count: 1 } as const
+
+const readUpdate = (spec: DocumentReader, current: WorkloadSpec | null): UpdatePolicy => {
+  const rolling = spec.map('updateStrategy').map('rollingUpdate')
+  const surge = amountOf(rolling, 'maxSurge', NONE)
+  const hasSurge = ('count' in surge ? surge.count : surge.percent) > 0
+  return {
+    ...parallelismOf(hasSurge ? surge : amountOf(rolling, 'maxUnavailable', ONE), current),
+    order: hasSurge ? 'start-first' : 'stop-first',
+    onFailure: 'wait',
+    progressDeadlineMs: null,
+  }
+}
+
+const writeUpdate = (update: UpdatePolicy): JsonMap => {
+  const all = amountAtOnce(update)
+  const isBeside = update.order === 'start-first'
+  const rollingUpdate = omitEmpty(isBeside ? { maxSurge: all } : { maxUnavailable: omitDefault(all, 1) })
+  return { updateStrategy: omitEmpty({ rollingUpdate }) }
+}
+
+const DAEMON_SETS = serviceTranslation({
+  kind: 'global',
+  fields: {
+    'updateStrategy.type': 'stored',
+    'updateStrategy.rollingUpdate.maxSurge': ['update.order', 'update.parallelism'],
+    'updateStrategy.rollingUpdate.maxUnavailable': ['update.parallelism', 'update.parallelismPercent'],
+    revisionHistoryLimit: 'stored',
+  },
+  readUpdate,
+  writeUpdate,
+})
+
+const GENERATION = 'deprecated.daemonset.template.generation'
+
+const rollingUpdate = fields({
+  maxUnavailable: amountOfPresent,
+  maxSurge: all(amountOfPresent, (value, path, { maxUnavailable }) => {
+    if (isZero(value) !== isZero(maxUnavailable)) return []
+    return [invalidValue(path, value, 'either this or maxUnavailable is 0, and not both')]
+  }),
+})
+
+const RULES: Rules = {
+  ...SERVICE_RULES,
+  updateStrategy: fields({
+    type: oneOf('RollingUpdate', 'OnDelete'),
+    rollingUpdate: (value, path, around) =>
+      around.type === 'RollingUpdate' ? rollingUpdate(value, path, around) : [],
+  }),
+  revisionHistoryLimit: atLeast(0),
+}
+
+const statusOf = ({ state, workload, object, nowMs }: ControllerView): JsonMap => {
+  const counts = countPods(livePodsOf(state, workload), workload, nowMs)
+  const wanted = countWanted(state, workload)
+  return {
+    currentNumberScheduled: Math.min(counts.all, wanted),
+    numberMisscheduled: 0,
+    desiredNumberScheduled: wanted,
+    numberReady: counts.ready,
+    observedGeneration: object.metadata.generation!,
+    ...omitUnset({
+      updatedNumberScheduled: counts.updated,
+      numberAvailable: counts.available,
+      numberUnavailable: Math.max(0, wanted - counts.available),
+    }),
+  }
+}
+
+export const DAEMON_SET: Controller = {
+  ...kindNames('apps/v1', 'DaemonSet', { shortNames: ['ds'], categories: ['all'] }),
+  translation: DAEMON_SETS,
+  selectorOf: byWorkload,
+  columns: [
+    count('Desired', 'status', 'desiredNumberScheduled'),
+    count('Current', 'status', 'currentNumberScheduled'),
+    count('Ready', 'status', 'numberReady'),
+    count('Up-to-date', 'status', 'updatedNumberScheduled'),
+    count('Available', 'status', 'numberAvailable'),
+    {
+      name: 'Node Selector',
+      cell: object => {
+        const template = mapOf(object, 'spec', 'template')
+        return selectorText({ matchLabels: mapOf(template, 'spec', 'nodeSelector') })
+      },
+    },
+    ...containerColumns,
+    selectorColumn,
+  ],
+  withDefaults: document =>
+    withSpec(document, spec => ({
+      revisionHistoryLimit: 10,
+      ...spec,
+      updateStrategy: rollingByDefault(spec.updateStrategy, { maxSurge: 0, maxUnavailable: 1 }),
+    })),
+  problemsOf: checkedBy(RULES),
+  // Kubernetes has no word for a stop, so a change leaves it as it is.
+  desiredStateOf: (document, present) => ({
+    document: withoutAnnotation(document, GENERATION),
+    isPaused: isOnDelete(document),
+    isStopped: present?.stopped ?? false,
+  }),
+  withRow: (object, workload) =>
+    withAnnotation(withPauseShown(object, workload), GENERATION, String(workload.generation)),
+  statusOf,
+  hasScale: false,
+}

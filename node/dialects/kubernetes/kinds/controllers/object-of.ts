@@ -1,0 +1,64 @@
+/** The object that a workload is. Pure. */
+import { namespaceOf, type State, type Workload } from '../../../../../scheduler/index.ts'
+import { isAsWritten, shownDocument, type Translation } from '../../../../api/manifests/rule.ts'
+import { apiVersionOf } from '../../core/kind.ts'
+import type { KubernetesObject, Metadata, OwnerReference } from '../../core/object.ts'
+import { uidOf, withOutput } from '../../core/row-metadata.ts'
+import { isOrphaning } from '../workloads/removals.ts'
+import { withSelector } from '../workloads/selector.ts'
+import { kindOfWorkload, objectNameOf, ownerRowOf } from '../workloads/workloads.ts'
+import { controllerOfKind } from './all.ts'
+import type { Controller } from './controller.ts'
+import { completeDocument, withPullPolicies } from './defaults.ts'
+
+export const objectOf = (
+  state: State,
+  workload: Workload,
+  controller: Controller,
+  nowMs: number,
+): KubernetesObject => {
+  const { translation, selectorOf, withRow, statusOf, kind } = controller
+  const shown = withPullPolicies(shownDocument(translation, workload) as KubernetesObject)
+  const own = { ...shown.metadata, generation: generationOf(workload, shown.metadata, translation) }
+  const metadata = metadataOf(state, workload, own as Metadata, controller)
+  const named = { ...shown, apiVersion: apiVersionOf(controller), kind, metadata }
+  const selecting =
+    selectorOf === null ? named : withSelector(named, selectorOf(workload, metadata.uid ?? ''))
+  const object = completeDocument(controller, withRow?.(selecting, workload) ?? selecting)
+  return { ...object, status: statusOf({ state, workload, object, nowMs }) }
+}
+
+/** Counts the changes of the spec by clients of Kubernetes. All that others have changed since the last one are one more. */
+const generationOf = (
+  workload: Workload,
+  { generation }: Partial<Metadata> = {},
+  translation: Translation,
+): number =>
+  generation === undefined ? workload.generation : generation + (isAsWritten(translation, workload) ? 0 : 1)
+
+const metadataOf = (state: State, workload: Workload, shown: Metadata, { plural }: Controller): Metadata => {
+  const row = shown.ownerReferences === undefined ? ownerRowOf(state, workload) : undefined
+  const owner = row === undefined || isOrphaning(state, row) ? null : referenceTo(state, row)
+  const metadata = {
+    ...shown,
+    name: objectNameOf(workload),
+    namespace: namespaceOf(workload.spec.name),
+    ...(owner && { ownerReferences: [owner] }),
+  }
+  return withOutput(state, metadata, workload, plural)
+}
+
+/** Null: the workload is no controller. */
+export const referenceTo = (state: State, workload: Workload): OwnerReference | null => {
+  const controller = controllerOfKind(kindOfWorkload(workload))
+  if (controller === null) return null
+  const { kind, plural } = controller
+  return {
+    apiVersion: apiVersionOf(controller),
+    kind,
+    name: objectNameOf(workload),
+    uid: uidOf(state, workload, plural),
+    controller: true,
+    blockOwnerDeletion: true,
+  }
+}

@@ -1,0 +1,105 @@
+/** ReplicaSets and ReplicationControllers that clients create themselves. */
+
+import { type JsonMap, mapOf, omitUnset } from '../../../../../api/manifests/json.ts'
+import { kindNames } from '../../../core/kind.ts'
+import { type KubernetesObject, withSpec } from '../../../core/object.ts'
+import { required } from '../../../validation/problems.ts'
+import { check, type Rules } from '../../../validation/rules.ts'
+import { containerColumns, count, selectorColumn, selectorText } from '../columns.ts'
+import type { Controller, ControllerView } from '../controller.ts'
+import { countPods, livePodsOf } from '../pod-counts.ts'
+import { checkedBy, misfitLabels, SERVICE_RULES } from '../spec-rules.ts'
+import { stoppedAtZero, withStopShown } from '../stopped.ts'
+import { serviceTranslation } from '../translation.ts'
+
+const REPLICAS = serviceTranslation({
+  kind: 'service',
+  fields: { replicas: 'count' },
+  readUpdate: () => ({ parallelism: 1, order: 'stop-first' }),
+  writeUpdate: () => ({}),
+})
+
+/** Its selector is a map of labels, and may change. */
+const OLD_RULES: Rules = {
+  ...SERVICE_RULES,
+  selector(value, path, spec) {
+    const labels = mapOf(spec, 'template', 'metadata', 'labels')
+    const isFit = Object.entries(mapOf(value)).every(([key, text]) => labels[key] === text)
+    if (Object.keys(mapOf(value)).length === 0) return [required(path)]
+    return isFit || spec.template === undefined ? [] : [misfitLabels(spec)]
+  },
+  template: (value, path, spec) =>
+    value === undefined ? [required(path)] : SERVICE_RULES.template!(value, path, spec),
+}
+
+const withDefaults = (document: KubernetesObject): KubernetesObject =>
+  withSpec(document, spec => ({ replicas: 1, ...spec }))
+
+/** Without a selector it has that of its pods, and without labels those, too. */
+const withOwnSelector = (document: KubernetesObject): KubernetesObject => {
+  const spec = mapOf(document, 'spec')
+  const labels = mapOf(spec, 'template', 'metadata').labels as Readonly<Record<string, string>> | undefined
+  if (labels === undefined) return document
+  const { metadata } = document
+  const isBare = Object.keys(metadata.labels ?? {}).length === 0
+  const isSelecting = Object.keys(mapOf(spec, 'selector')).length > 0
+  return {
+    ...document,
+    metadata: isBare ? { ...metadata, labels } : metadata,
+    spec: isSelecting ? spec : { ...spec, selector: labels },
+  }
+}
+
+export const setStatus = (
+  generation: number,
+  counts: { readonly all: number; readonly ready: number; readonly available: number },
+): JsonMap => ({
+  replicas: counts.all,
+  ...omitUnset({
+    fullyLabeledReplicas: counts.all,
+    readyReplicas: counts.ready,
+    availableReplicas: counts.available,
+  }),
+  observedGeneration: generation,
+})
+
+const columns = [
+  count('Desired', 'spec', 'replicas'),
+  count('Current', 'status', 'replicas'),
+  count('Ready', 'status', 'readyReplicas'),
+  ...containerColumns,
+]
+
+const common = {
+  translation: REPLICAS,
+  selectorOf: null,
+  withDefaults,
+  // A change of the template only reaches new pods.
+  desiredStateOf: (document, present) => ({ ...stoppedAtZero(document, present), isPaused: true }),
+  withRow: withStopShown,
+  statusOf: ({ state, workload, object, nowMs }: ControllerView) =>
+    setStatus(object.metadata.generation!, countPods(livePodsOf(state, workload), workload, nowMs)),
+  hasScale: true,
+} satisfies Partial<Controller>
+
+export const REPLICA_SET: Controller = {
+  ...common,
+  ...kindNames('apps/v1', 'ReplicaSet', { shortNames: ['rs'], categories: ['all'] }),
+  columns: [...columns, selectorColumn],
+  problemsOf: checkedBy(SERVICE_RULES),
+}
+
+export const REPLICATION_CONTROLLER: Controller = {
+  ...common,
+  ...kindNames('v1', 'ReplicationController', { shortNames: ['rc'], categories: ['all'] }),
+  withDefaults: document => withDefaults(withOwnSelector(document)),
+  problemsOf: document => check(document.spec, OLD_RULES, 'spec'),
+  columns: [
+    ...columns,
+    {
+      name: 'Selector',
+      isWide: true,
+      cell: object => selectorText({ matchLabels: mapOf(object, 'spec', 'selector') }),
+    },
+  ],
+}

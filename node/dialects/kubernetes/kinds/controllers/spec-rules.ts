@@ -1,0 +1,135 @@
+/** Rules for what several controllers have in their `spec`. */
+import { isSame } from '../../../../../scheduler/index.ts'
+import { type Json, type JsonMap, mapOf } from '../../../../api/manifests/json.ts'
+import type { FieldProblem, Kind } from '../../core/kind.ts'
+import { invalidValue, problemsIn, required } from '../../validation/problems.ts'
+import {
+  absent,
+  all,
+  atLeast,
+  check,
+  fields,
+  must,
+  oneOf,
+  type Problems,
+  type Rule,
+  type Rules,
+} from '../../validation/rules.ts'
+import { templateProblems } from '../pod-spec/problems.ts'
+
+type Requirement = { readonly key: string; readonly operator: string; readonly values?: readonly string[] }
+
+const requirementsOf = ({ matchExpressions = [] }: JsonMap): readonly Requirement[] =>
+  matchExpressions as Json as readonly Requirement[]
+
+const requirementProblems = ({ operator, values = [] }: Requirement, path: string): Problems => {
+  const hasValues = values.length > 0
+  if (operator === 'In' || operator === 'NotIn')
+    return hasValues
+      ? []
+      : [required(`${path}.values`, "must be specified when `operator` is 'In' or 'NotIn'")]
+  if (operator === 'Exists' || operator === 'DoesNotExist')
+    return hasValues ? [invalidValue(`${path}.values`, values, `must be empty for ${operator}`)] : []
+  return [invalidValue(`${path}.operator`, operator, 'must be In, NotIn, Exists or DoesNotExist')]
+}
+
+const selects = (selector: JsonMap, labels: JsonMap): boolean =>
+  Object.entries(mapOf(selector, 'matchLabels')).every(([key, value]) => labels[key] === value) &&
+  requirementsOf(selector).every(({ key, operator, values = [] }) => {
+    const value = labels[key]
+    if (operator === 'Exists') return value !== undefined
+    if (operator === 'DoesNotExist') return value === undefined
+    return (value !== undefined && values.includes(String(value))) === (operator === 'In')
+  })
+
+/** The original server prints values as its language does. */
+const labelsText = (labels: Json | undefined): string => {
+  if (labels === undefined) return 'map[string]string(nil)'
+  const entries = Object.entries(mapOf(labels)).toSorted(([a], [b]) => (a < b ? -1 : 1))
+  return `map[string]string{${entries.map(entry => entry.map(text => JSON.stringify(text)).join(':')).join(', ')}}`
+}
+
+const requirementText = ({ key, operator, values }: Requirement): string => {
+  const list = values === undefined ? '(nil)' : `{${values.map(value => JSON.stringify(value)).join(', ')}}`
+  return `v1.LabelSelectorRequirement{Key:${JSON.stringify(key)}, Operator:${JSON.stringify(operator)}, Values:[]string${list}}`
+}
+
+const selectorText = (selector: JsonMap): string => {
+  const { matchLabels, matchExpressions } = selector
+  const list = matchExpressions && `{${requirementsOf(selector).map(requirementText).join(', ')}}`
+  return `v1.LabelSelector{MatchLabels:${labelsText(matchLabels)}, MatchExpressions:[]v1.LabelSelectorRequirement${list ?? '(nil)'}}`
+}
+
+const invalidText = (field: string, text: string, why: string): FieldProblem => ({
+  reason: 'FieldValueInvalid',
+  field,
+  message: `Invalid value: ${text}: ${why}`,
+})
+
+export const misfitLabels = (spec: JsonMap): FieldProblem =>
+  invalidText(
+    'spec.template.metadata.labels',
+    labelsText(mapOf(spec, 'template', 'metadata').labels),
+    '`selector` does not match template `labels`',
+  )
+
+const selector: Rule = (value, path, spec) => {
+  if (value == null) return [required(path), misfitLabels(spec)]
+  const own = mapOf(value)
+  const requirements = requirementsOf(own)
+  if (Object.keys(mapOf(own, 'matchLabels')).length + requirements.length === 0)
+    return [invalidValue(path, value, 'must select pods by a label')]
+  const wrong = requirements.flatMap((one, at) => requirementProblems(one, `${path}.matchExpressions[${at}]`))
+  if (wrong.length > 0) return wrong
+  return selects(own, mapOf(spec, 'template', 'metadata', 'labels')) ? [] : [misfitLabels(spec)]
+}
+
+export const template: Rule = (value, path) => templateProblems(mapOf(value), path)
+
+/** Pods of a service run for good. */
+export const endless = fields({
+  spec: fields({
+    restartPolicy: oneOf('Always'),
+    activeDeadlineSeconds: absent('only the pods of Jobs have a deadline'),
+  }),
+})
+
+/** Of all controllers whose pods run for good. */
+export const SERVICE_RULES: Rules = {
+  replicas: atLeast(0),
+  selector,
+  template: all(template, endless),
+  minReadySeconds: atLeast(0),
+}
+
+export const isZero = (amount: Json | undefined): boolean => Number.parseInt(String(amount), 10) === 0
+
+/** A number of pods, or a share of them. */
+export const amount = all(
+  must(
+    value => typeof value === 'number' || /^\d+%$/.test(String(value)),
+    'must be a number or a share such as 25%',
+  ),
+  must(value => typeof value !== 'number' || value >= 0, 'must be greater than or equal to 0'),
+)
+/** Of the present pods, so there are no more than 100%. */
+export const amountOfPresent = all(
+  amount,
+  must(
+    value => typeof value === 'number' || !(Number.parseInt(String(value), 10) > 100),
+    'must not be greater than 100%',
+  ),
+)
+
+/** `problemsOf` of a kind whose selector never changes. */
+export const checkedBy =
+  (rules: Rules): NonNullable<Kind['problemsOf']> =>
+  (document, before) => {
+    const [after, old] = [mapOf(document, 'spec'), mapOf(before ?? document, 'spec').selector]
+    const isChanged = old !== undefined && !isSame(after.selector, old)
+    const text = selectorText(mapOf(after, 'selector'))
+    return problemsIn(
+      check(after, rules, 'spec'),
+      isChanged && invalidText('spec.selector', text, 'field is immutable'),
+    )
+  }

@@ -1,0 +1,125 @@
+/** The kind LimitRange: defaults and bounds for single containers, pods and claims. */
+import type { State } from '../../../../../scheduler/index.ts'
+import { type Json, type JsonMap, omitEmpty } from '../../../../api/manifests/json.ts'
+import { type Amounts, type LimitItem, limitItemsOf } from '../../../../api/operations/limits/documents.ts'
+import { amountOf } from '../../../../api/operations/limits/usage.ts'
+import { CLUSTER_OPERATOR, VIEWER } from '../../../../api/operations/operation.ts'
+import { NAME } from '../../core/columns.ts'
+import type { KubernetesDeps } from '../../core/deps.ts'
+import { forbidden } from '../../core/errors.ts'
+import { type FieldProblem, type Kind, type KindNames, kindNames } from '../../core/kind.ts'
+import { type KubernetesObject, withSpec } from '../../core/object.ts'
+import { storedKind } from '../../stored/stored-kind.ts'
+import { forbiddenField, invalidValue, problemsIn, required } from '../../validation/problems.ts'
+
+const itemsOf = ({ spec }: KubernetesObject): readonly LimitItem[] =>
+  (spec as { readonly limits?: readonly LimitItem[] } | undefined)?.limits ?? []
+
+/** As the original server: a limit is the maximum unless there is a default, and a request is the limit, else the minimum. */
+const withItemDefaults = (item: LimitItem): LimitItem => {
+  if (item.type !== 'Container') return item
+  const limits = { ...item.max, ...item.default }
+  const requests = { ...item.min, ...limits, ...item.defaultRequest }
+  return { ...item, ...omitEmpty({ default: limits, defaultRequest: requests }) }
+}
+
+const withDefaults = (document: KubernetesObject): KubernetesObject =>
+  withSpec(document, spec => ({ ...spec, limits: itemsOf(document).map(withItemDefaults) as Json }))
+
+const CLAIM = 'PersistentVolumeClaim'
+const TYPES = ['Container', 'Pod', CLAIM]
+
+/** Otherwise it would have no effect. */
+const typeProblems = (item: LimitItem, path: string): readonly FieldProblem[] => {
+  const { type = '', min, max } = item
+  const isBare = type === CLAIM && (min?.storage ?? max?.storage) === undefined
+  const bounds = type === 'Pod' ? (['default', 'defaultRequest'] as const) : []
+  return problemsIn(
+    !type.includes('/') &&
+      !TYPES.includes(type) &&
+      invalidValue(`${path}.type`, type, 'must be a standard limit type or fully qualified'),
+    isBare &&
+      required(
+        `${path}.limits`,
+        'either minimum or maximum storage value is required, but neither was provided',
+      ),
+    bounds
+      .filter(bound => Object.keys(item[bound] ?? {}).length > 0)
+      .map(bound => forbiddenField(`${path}.${bound}`, "may not be specified when `type` is 'Pod'")),
+  )
+}
+
+type Bound = 'min' | 'defaultRequest' | 'default' | 'max'
+const WORDS: Readonly<Record<Bound, string>> = {
+  min: 'min',
+  defaultRequest: 'default request',
+  default: 'default',
+  max: 'max',
+}
+/** Each pair is in order, and a problem is told at `at`. */
+const PAIRS: readonly (readonly [low: Bound, high: Bound, at: Bound])[] = [
+  ['min', 'max', 'min'],
+  ['min', 'defaultRequest', 'defaultRequest'],
+  ['defaultRequest', 'max', 'defaultRequest'],
+  ['defaultRequest', 'default', 'defaultRequest'],
+  ['min', 'default', 'default'],
+  ['default', 'max', 'default'],
+]
+
+const itemProblems = (item: LimitItem, path: string): readonly FieldProblem[] => {
+  const amounts = (bound: Bound): Amounts => item[bound] ?? {}
+  const names = new Set(PAIRS.flatMap(([low]) => Object.keys(amounts(low))))
+  return [...names].toSorted().flatMap(name =>
+    PAIRS.flatMap(([low, high, at]) => {
+      const [less, more] = [amounts(low)[name], amounts(high)[name]]
+      if (less === undefined || more === undefined || amountOf(name, less) <= amountOf(name, more)) return []
+      const limit = low === 'defaultRequest' && high === 'default' ? 'default limit' : WORDS[high]
+      const why = `${WORDS[low]} value ${less} is greater than ${limit} value ${more}`
+      return [invalidValue(`${path}.${at}[${name}]`, amounts(at)[name], why)]
+    }),
+  )
+}
+
+const storageOf = ({ spec }: KubernetesObject): string => {
+  const { requests = {} } = ((spec as JsonMap | undefined)?.resources ?? {}) as { requests?: Amounts }
+  return requests.storage ?? '0'
+}
+
+/** Containers and pods are checked for every client (operations/limits/). `before`: null for a new claim. Throws 403. */
+export const checkClaimRange = (
+  state: State,
+  kind: KindNames,
+  { before, after }: { readonly before: KubernetesObject | null; readonly after: KubernetesObject },
+): void => {
+  if (kind.kind !== CLAIM) return
+  const { name, namespace = '' } = after.metadata
+  const storage = storageOf(after)
+  // One from before the range may change otherwise.
+  if (before !== null && storageOf(before) === storage) return
+  const bytes = (text: string): number => amountOf('storage', text)
+  const why = (word: string, limit: string): string =>
+    `${word} storage usage per ${CLAIM} is ${limit}, but request is ${storage}`
+  const problems = limitItemsOf(state, namespace)
+    .filter(({ type }) => type === CLAIM)
+    .flatMap(({ min: { storage: least = storage } = {}, max: { storage: most = storage } = {} }) => [
+      ...(bytes(storage) < bytes(least) ? [why('minimum', least)] : []),
+      ...(bytes(storage) > bytes(most) ? [why('maximum', most)] : []),
+    ])
+  if (problems.length > 0)
+    throw forbidden(kind, name, problems.length === 1 ? problems[0]! : `[${problems.join(', ')}]`)
+}
+
+export const rangeKind = (deps: KubernetesDeps): Kind => ({
+  ...storedKind(deps, {
+    ...kindNames('v1', 'LimitRange', { shortNames: ['limits'] }),
+    columns: [NAME, { name: 'Created At', cell: ({ metadata }) => metadata.creationTimestamp ?? '' }],
+  }),
+  // A tenant cannot lift its own limits.
+  access: { read: VIEWER, write: CLUSTER_OPERATOR },
+  withDefaults,
+  problemsOf: document =>
+    itemsOf(document).flatMap((item, index) => {
+      const path = `spec.limits[${index}]`
+      return [...typeProblems(item, path), ...itemProblems(item, path)]
+    }),
+})

@@ -1,0 +1,78 @@
+/** Kinds about traffic from outside and between pods. */
+import { type JsonMap, mapOf } from '../../../../api/manifests/json.ts'
+import { unguardedNote } from '../../../../api/operations/networks/unguarded.ts'
+import { labelsText } from '../../core/columns.ts'
+import { kindNames } from '../../core/kind.ts'
+import type { KubernetesObject } from '../../core/object.ts'
+import type { StoredKind } from '../../stored/stored-kind.ts'
+import { mapsOf } from '../../validation/rules.ts'
+import { balancerOf, classOf, sitesOfIngress } from './ingress.ts'
+import { admitIngress, warningsOfIngress } from './ingress-admission.ts'
+import { policyOfDocument, statusOfPolicy } from './network-policy.ts'
+import { policyProblems } from './network-policy-problems.ts'
+
+const API = 'networking.k8s.io/v1'
+const HOSTS_SHOWN_MAX = 3
+
+type IngressSpec = {
+  readonly ingressClassName?: string
+  readonly rules?: readonly { readonly host?: string }[]
+  readonly tls?: readonly JsonMap[]
+}
+
+const specOf = ({ spec }: KubernetesObject): IngressSpec => (spec ?? {}) as IngressSpec
+
+const hostsOf = (object: KubernetesObject): string => {
+  const { rules = [] } = specOf(object)
+  const hosts = rules.slice(0, HOSTS_SHOWN_MAX).flatMap(({ host }) => host || [])
+  const rest = rules.length - HOSTS_SHOWN_MAX
+  return hosts.length === 0 ? '*' : `${hosts.join(',')}${rest > 0 ? ` + ${rest} more...` : ''}`
+}
+
+/** As a controller has written them. */
+const addressesOf = (object: KubernetesObject): string =>
+  mapsOf(mapOf(object, 'status', 'loadBalancer'), 'ingress')
+    .map(({ ip, hostname }) => ip || hostname || '')
+    .join(',')
+
+const parametersOf = (object: KubernetesObject): string => {
+  const { apiGroup, kind, name } = mapOf(object, 'spec', 'parameters')
+  return kind === undefined ? '<none>' : `${kind}${apiGroup === undefined ? '' : `.${apiGroup}`}/${name}`
+}
+
+export const NETWORKING_KINDS: readonly StoredKind[] = [
+  {
+    ...kindNames(API, 'Ingress', { shortNames: ['ing'] }),
+    hasStatus: true,
+    meaningOf: sitesOfIngress,
+    admit: admitIngress,
+    warningsOf: warningsOfIngress,
+    statusOf: (object, state) => ({ loadBalancer: balancerOf(object as JsonMap, state) }),
+    columns: [
+      { name: 'Class', cell: object => classOf(object as JsonMap) ?? '<none>' },
+      { name: 'Hosts', cell: hostsOf },
+      { name: 'Address', cell: addressesOf },
+      { name: 'Ports', cell: object => ((specOf(object).tls ?? []).length > 0 ? '80, 443' : '80') },
+    ],
+  },
+  {
+    ...kindNames(API, 'IngressClass', { isNamespaced: false }),
+    columns: [
+      { name: 'Controller', cell: ({ spec }) => String((spec as JsonMap | undefined)?.controller ?? '') },
+      { name: 'Parameters', cell: parametersOf },
+    ],
+  },
+  {
+    ...kindNames(API, 'NetworkPolicy', { plural: 'networkpolicies', shortNames: ['netpol'] }),
+    meaningOf: policyOfDocument,
+    problemsOf: policyProblems,
+    statusOf: statusOfPolicy,
+    warningsOf: (_, state) => unguardedNote(state),
+    columns: [
+      {
+        name: 'Pod-Selector',
+        cell: object => labelsText(mapOf(object, 'spec', 'podSelector', 'matchLabels')),
+      },
+    ],
+  },
+]

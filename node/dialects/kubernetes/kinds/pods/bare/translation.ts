@@ -1,0 +1,50 @@
+/** A pod without a controller, and the service with one pod that it asks for. Pure. */
+
+import type { WorkloadSpec } from '../../../../../../scheduler/index.ts'
+import { DocumentReader } from '../../../../../api/manifests/document-reader.ts'
+import { fieldTable } from '../../../../../api/manifests/fields.ts'
+import type { Json, JsonMap } from '../../../../../api/manifests/json.ts'
+import { mergeRules } from '../../../../../api/manifests/merge.ts'
+import type { Translation } from '../../../../../api/manifests/rule.ts'
+import { DIALECT } from '../../../core/object.ts'
+import { METADATA_FIELDS } from '../../pod-spec/metadata-fields.ts'
+import { readTemplate, TEMPLATE_RULES, withVolumeNames, writeTemplate } from '../../pod-spec/template.ts'
+import { TEMPLATE_FIELDS } from '../../pod-spec/template-fields.ts'
+
+const readPod = (document: Json, current: WorkloadSpec | null): WorkloadSpec => {
+  const fields = new DocumentReader(document)
+  const { pod, place, ...template } = readTemplate(fields, current, true)
+  // Its annotations may change while it runs.
+  const { templateMark: _, ...lasting } = pod
+  const name = fields.map('metadata').text('name')
+  return {
+    name: current?.name ?? name,
+    kind: 'service',
+    count: 1,
+    ...template,
+    // It stays where it is, as its clients expect.
+    place: { ...place, rebalance: false },
+    pod: { ...lasting, name },
+    update: { parallelism: 1, order: 'stop-first', keepsRelabelled: true },
+  }
+}
+
+const writePod = (workload: WorkloadSpec): Json => {
+  const { templateMark: _, ...pod } = workload.pod
+  const { metadata, spec } = writeTemplate({ ...workload, pod })
+  return { metadata: { name: workload.name, ...(metadata as JsonMap) }, spec: spec! }
+}
+
+export const PODS: Translation = {
+  name: DIALECT,
+  fields: fieldTable({
+    ...METADATA_FIELDS,
+    ...TEMPLATE_FIELDS,
+    'metadata.namespace': 'stored',
+    'metadata.annotations': 'stored',
+  }),
+  rules: mergeRules(TEMPLATE_RULES),
+  read: readPod,
+  write: writePod,
+  mend: (merged, written) => withVolumeNames(merged as JsonMap, written as JsonMap),
+}

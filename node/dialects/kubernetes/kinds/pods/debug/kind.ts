@@ -1,0 +1,111 @@
+/** `ephemeralcontainers` of a pod, by which `kubectl debug` adds a container with tools to one that runs. */
+import { inNamespace, isSame } from '../../../../../../scheduler/index.ts'
+import type { JsonMap } from '../../../../../api/manifests/json.ts'
+import { VIEWER } from '../../../../../api/operations/operation.ts'
+import { SESSION_ACCESS } from '../../../../../api/operations/sessions.ts'
+import type { ApiRequest } from '../../../../../api/requests/request.ts'
+import type { KubernetesDeps } from '../../../core/deps.ts'
+import { type FieldProblem, type Kind, partVerbs, type Subresource } from '../../../core/kind.ts'
+import type { KubernetesObject } from '../../../core/object.ts'
+import { timeOf } from '../../../core/row-metadata.ts'
+import { readHandlers } from '../../../requests/read.ts'
+import { writeHandlers } from '../../../requests/write.ts'
+import { duplicate, forbiddenField, notThere, problemsIn, required } from '../../../validation/problems.ts'
+import { absent, check, label, mapsOf, needed } from '../../../validation/rules.ts'
+import { DEBUGGERS, DEBUGGERS_KIND, type Debugger, debuggersOf, rowOfPod } from '../view/debuggers.ts'
+
+const FIELD = 'ephemeralContainers'
+
+/** `before` and `after`: the `spec` of the pod. */
+const debuggerProblems = (before: JsonMap, after: JsonMap): readonly FieldProblem[] => {
+  const [old, wanted] = [mapsOf(before, FIELD), mapsOf(after, FIELD)]
+  const others = new Set(
+    ['containers', 'initContainers'].flatMap(list => mapsOf(before, list).map(({ name }) => name)),
+  )
+  const changed = old.flatMap(one => {
+    const present = wanted.find(({ name }) => name === one.name)
+    if (present !== undefined && isSame(one, present)) return []
+    const why = `existing ephemeral containers ${JSON.stringify(one.name)} may not be`
+    return [forbiddenField(`spec.${FIELD}`, `${why} ${present === undefined ? 'removed' : 'changed'}`)]
+  })
+  if (changed.length > 0) return changed
+  const names = new Set(others)
+  return wanted.flatMap((container, at) => {
+    const path = `spec.${FIELD}[${at}]`
+    const { name = '', targetContainerName: target, command, stdin } = container
+    const isTaken = names.has(name)
+    names.add(name)
+    const isNew = !old.some(one => one.name === name)
+    const notAlone = absent('Tutti takes them only with a command; use kubectl debug -- COMMAND')
+    const notAttached = 'Tutti runs it only while a client is attached; use kubectl debug -i'
+    return problemsIn(
+      isTaken && duplicate(`${path}.name`, name),
+      check(container, { name: label, image: needed() }, path),
+      isNew && !command && check(container, { args: notAlone }, path),
+      target !== undefined && !others.has(target) && notThere(`${path}.targetContainerName`, target),
+      isNew && stdin !== true && required(`${path}.stdin`, notAttached),
+    )
+  })
+}
+
+const WITH_EFFECT = new Set([
+  ...['name', 'image', 'command', 'args', 'env', 'stdin', 'stdinOnce', 'tty', 'targetContainerName'],
+  // They have their defaults, or say what holds anyway.
+  ...['resources', 'imagePullPolicy', 'terminationMessagePath', 'terminationMessagePolicy'],
+])
+/** All debuggers may trace processes. */
+const TRACING: JsonMap = { capabilities: { add: ['SYS_PTRACE'] } }
+
+const debuggerWarnings = (container: JsonMap, path: string): readonly string[] =>
+  Object.keys(container)
+    .filter(
+      field => !WITH_EFFECT.has(field) && !(field === 'securityContext' && isSame(container[field], TRACING)),
+    )
+    .map(field => `${path}.${field} has no effect`)
+
+export type PodMetadata = KubernetesObject['metadata']
+
+/** Throws E_CONFLICT when another write came first. */
+export const writeDebuggers = async (
+  { gateway, operations }: Pick<KubernetesDeps, 'gateway' | 'operations'>,
+  request: ApiRequest,
+  { name, namespace = '', uid = '' }: PodMetadata,
+  change: (present: readonly Debugger[]) => readonly Debugger[],
+): Promise<void> => {
+  const state = gateway.state()
+  const debuggers = change(debuggersOf(state, { name, namespace, uid }))
+  const owner = { apiVersion: 'v1', kind: 'Pod', name, uid }
+  const document = { metadata: { name, namespace, ownerReferences: [owner] }, debuggers }
+  await operations.store(DEBUGGERS_KIND).put(request, {
+    name: inNamespace(namespace, name),
+    document,
+    lock: rowOfPod(state, { name, namespace })?.modifiedIndex ?? 0,
+  })
+}
+
+/** A pod of which a client can only change these containers. All other changes are ignored, as by the original server. */
+const debugKind = (deps: KubernetesDeps, pods: Kind): Kind => ({
+  ...pods,
+  problemsOf: (document, before) =>
+    debuggerProblems((before?.spec ?? {}) as JsonMap, (document.spec ?? {}) as JsonMap),
+  async put({ request, document, before, isDryRun }) {
+    const old = mapsOf(before!.spec as JsonMap, 'ephemeralContainers').map(({ name }) => name)
+    // A patch may put new ones before the others.
+    const added = mapsOf(document.spec as JsonMap, 'ephemeralContainers').filter(
+      ({ name }) => !old.includes(name),
+    )
+    const createdAt = timeOf(deps.clock.wallMs())
+    if (!isDryRun && added.length > 0)
+      await writeDebuggers(deps, request, before!.metadata, present => [
+        ...present,
+        ...added.map(spec => ({ spec, createdAt })),
+      ])
+    return added.flatMap((spec, at) => debuggerWarnings(spec, `spec.ephemeralContainers[${old.length + at}]`))
+  },
+})
+
+export const debugSubresources = (deps: KubernetesDeps, pods: Kind): readonly Subresource[] => {
+  const kind = debugKind(deps, pods)
+  const handlers = { ...readHandlers(deps, kind), ...writeHandlers(deps, kind, [kind]) }
+  return partVerbs(DEBUGGERS, { read: VIEWER, write: SESSION_ACCESS.debug }, handlers)
+}

@@ -1,0 +1,134 @@
+/** Pods: those of every workload, whichever client made it, and those that clients create without a controller. */
+
+import {
+  DEFAULT_NAMESPACE,
+  inNamespace,
+  isEnded,
+  podsOfWorkload,
+  type State,
+} from '../../../../../scheduler/index.ts'
+import type { Json, JsonMap } from '../../../../api/manifests/json.ts'
+import { acceptDocument } from '../../../../api/manifests/rule.ts'
+import { OPERATOR, VIEWER } from '../../../../api/operations/operation.ts'
+import type { KubernetesDeps } from '../../core/deps.ts'
+import { forbidden } from '../../core/errors.ts'
+import { type Kind, type KindFactory, kindNames } from '../../core/kind.ts'
+import type { KubernetesObject } from '../../core/object.ts'
+import { transactional } from '../../requests/transaction.ts'
+import { subresourcesOf } from '../controllers/subresources.ts'
+import { withoutAdmitted } from '../pod-spec/admitted.ts'
+import { podWithDefaults } from '../pod-spec/defaults.ts'
+import { withClassPriority } from '../pod-spec/priority-class.ts'
+import { templateProblems, updateProblems } from '../pod-spec/problems.ts'
+import { podWarnings } from '../pod-spec/warnings.ts'
+import { noteFormerWorkloads } from '../workloads/former-workloads.ts'
+import { removePod } from '../workloads/remove-pod.ts'
+import { findWorkload, freeWorkloadName } from '../workloads/workloads.ts'
+import { PODS } from './bare/translation.ts'
+import { podChanges } from './changes.ts'
+import { debugSubresources } from './debug/kind.ts'
+import { bindingOf, evictionOf } from './eviction.ts'
+import { attachStreams, execStreams } from './streams/commands.ts'
+import { logStream } from './streams/logs/log.ts'
+import { forwardStreams } from './streams/ports/forward.ts'
+import { POD_COLUMNS } from './view/columns.ts'
+import { podObject } from './view/object.ts'
+import { allSeenPods, findSeenPod } from './view/seen-pods.ts'
+
+const KIND = 'Pod'
+const NAMES = kindNames('v1', KIND)
+
+export const podKinds: KindFactory = deps => {
+  const own = transactional(deps, podKind(deps), () => true)
+  const subresources = [
+    logStream(deps),
+    ...execStreams(deps),
+    ...attachStreams(deps),
+    ...forwardStreams(deps),
+    evictionOf(deps, own),
+    bindingOf(own),
+    ...debugSubresources(deps, own),
+    ...subresourcesOf(deps, own, false),
+  ]
+  return [{ ...own, subresources }]
+}
+
+/** Pods of controllers wait for it instead. */
+const assertAccount = (state: State, namespace: string, { metadata, spec }: KubernetesObject): void => {
+  const { serviceAccountName: account } = spec as { readonly serviceAccountName?: string }
+  if (!account || account === 'default') return
+  if (state.objects.has(`serviceaccounts/${inNamespace(namespace, account)}`)) return
+  const why = `error looking up service account ${namespace}/${account}: serviceaccount "${account}" not found`
+  throw forbidden(NAMES, metadata.name, why)
+}
+
+const podKind = (deps: KubernetesDeps): Kind => ({
+  ...NAMES,
+  shortNames: ['po'],
+  categories: ['all'],
+  access: { read: VIEWER, write: OPERATOR },
+  columns: POD_COLUMNS,
+  withDefaults(document, before) {
+    const [wanted, old] = [document.spec ?? {}, before?.spec ?? {}] as readonly JsonMap[]
+    const spec = withClassPriority(deps.gateway.state(), wanted!, old!)
+    return podWithDefaults({ ...document, spec } as Json as never) as Json as KubernetesObject
+  },
+  problemsOf(document, before) {
+    const problems = templateProblems(document as Json as JsonMap)
+    return problems.length > 0 || before === null
+      ? problems
+      : updateProblems(before.spec as JsonMap, document.spec as JsonMap)
+  },
+  list(state, namespace) {
+    noteFormerWorkloads(deps, state)
+    return [...allSeenPods(state, namespace)].values().map(seen => podObject(state, seen))
+  },
+  get(state, namespace, name) {
+    noteFormerWorkloads(deps, state)
+    const seen = findSeenPod(state, namespace, name)
+    return seen && podObject(state, seen)
+  },
+  changes(state, entry) {
+    noteFormerWorkloads(deps, state)
+    return podChanges(state, entry)
+  },
+  async put({ request, document: received, before, lock, isDryRun }) {
+    const { ephemeralContainers, ...own } = withoutAdmitted(received.spec as JsonMap)
+    // An update cannot change them.
+    const spec = before === null && ephemeralContainers !== undefined ? { ...own, ephemeralContainers } : own
+    const document = { ...received, spec }
+    const { gateway, operations } = deps
+    const { name, namespace = DEFAULT_NAMESPACE, deletionTimestamp } = document.metadata
+    const state = gateway.state()
+    const present = findWorkload(state, KIND, namespace, name)
+    if (present === null) assertAccount(state, namespace, document)
+    const warnings = podWarnings(state, document.spec, 'spec')
+    if (isDryRun) return [...acceptDocument(PODS, present, document as Json).warnings, ...warnings]
+    const input = {
+      name: present?.spec.name ?? freeWorkloadName(state, KIND, namespace, name),
+      translation: PODS,
+      document: document as Json,
+      lock,
+      ...(deletionTimestamp === undefined ? {} : { stopped: true as const }),
+    }
+    return [...(await operations.workloads.applyDocument.run(request, input)).warnings, ...warnings]
+  },
+  async remove({ request, object: { metadata }, graceSeconds, isDryRun }) {
+    const { gateway, operations } = deps
+    const { name, namespace = DEFAULT_NAMESPACE } = metadata
+    const state = gateway.state()
+    const seen = findSeenPod(state, namespace, name)
+    if (seen === null || isDryRun) return
+    const graceMs = graceSeconds === null ? undefined : graceSeconds * 1_000
+    const bare = findWorkload(state, KIND, namespace, name)
+    if (bare === null) {
+      if (seen.pod !== null) await removePod(deps, request, { pod: seen.pod, graceMs })
+      return
+    }
+    const input = { name: bare.spec.name }
+    const isStopped = podsOfWorkload(state, bare.spec.name).every(pod => isEnded(pod.state))
+    if (!isStopped) await operations.containers.retire.run(request, { ...input, graceMs })
+    // With `--force`, the name is free at once.
+    if (isStopped || graceMs === 0) await operations.workloads.remove.run(request, input)
+  },
+})

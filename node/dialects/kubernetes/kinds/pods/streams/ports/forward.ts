@@ -1,0 +1,147 @@
+/** `kubectl port-forward`: connections to the ports of a pod. */
+
+import { handshake, wantsWebSocket } from '../../../../../../api/http/websocket/handshake.ts'
+import { createForwardNotes } from '../../../../../../api/operations/forward-notes.ts'
+import { SESSION_ACCESS } from '../../../../../../api/operations/sessions.ts'
+import type { ApiRequest } from '../../../../../../api/requests/request.ts'
+import type { Answer } from '../../../../../../api/requests/route.ts'
+import type { KubernetesDeps } from '../../../../core/deps.ts'
+import { badRequest } from '../../../../core/errors.ts'
+import type { Subresource } from '../../../../core/kind.ts'
+import { createInbox } from '../inbox.ts'
+import { spdyOn } from '../spdy/connection.ts'
+import { spdyHeaders, spdyProtocol, wantsSpdy } from '../spdy/handshake.ts'
+import type { SpdyStream } from '../spdy/stream.ts'
+import { tunnelOf, type Wire, wireOf } from '../spdy/wire.ts'
+import { podOfRequest } from '../target.ts'
+import { type Channels, channelsOn } from '../websocket/channels.ts'
+import { type ConnectPort, connectPort } from './connect.ts'
+
+const PORT_MAX = 65_535
+/** A byte counts the streams, and each port has two. */
+const PORTS_MAX = 127
+
+/** Throws 400. */
+export const portsOf = ({ parameters }: Pick<ApiRequest, 'parameters'>): readonly number[] => {
+  const named = parameters.ports ?? []
+  if (named.length === 0) throw badRequest('query parameter "ports" is required')
+  const texts = named.flatMap(text => text.split(','))
+  if (texts.length > PORTS_MAX)
+    throw badRequest(`at most ${PORTS_MAX} ports can be forwarded over one connection`)
+  return texts.map(text => {
+    const port = /^\d{1,5}$/.test(text) ? Number(text) : 0
+    if (port < 1 || port > PORT_MAX) throw badRequest(`unable to parse ${JSON.stringify(text)} as a port`)
+    return port
+  })
+}
+
+/** Until all connections have ended, or the client closes the socket. Each port has a stream for data, and one for errors. */
+export const forwardChannels = async (
+  { parts, write, close }: Channels,
+  ports: readonly number[],
+  connect: ConnectPort,
+): Promise<void> => {
+  const inboxes = ports.map(createInbox)
+  const read = async (): Promise<void> => {
+    for await (const { channel, bytes } of parts)
+      if (channel % 2 === 0) await inboxes[channel / 2]?.push(bytes)
+  }
+  const forward = async (port: number, index: number): Promise<void> => {
+    const [data, error] = [2 * index, 2 * index + 1]
+    // Each stream begins with its port.
+    const head = Uint8Array.of(port & 0xff, port >> 8)
+    await write(data, head)
+    await write(error, head)
+    const { bytes } = inboxes[index]!
+    const failure = await connect(port, { bytes, write: part => write(data, part) })
+    inboxes[index]!.drop()
+    if (failure !== null) await write(error, Buffer.from(failure))
+  }
+  // A connection that breaks ends the input, too.
+  void read()
+    .catch(() => undefined)
+    .finally(() => {
+      for (const inbox of inboxes) inbox.end()
+    })
+  await Promise.all(ports.map(forward))
+  close()
+}
+
+type Pair = { readonly data?: SpdyStream; readonly error?: SpdyStream }
+
+/** Pairs whose second stream has not come yet. */
+const HALVES_MAX = 100
+
+/** Until the client closes the connection. */
+const forwardPairs = (wire: Wire, connect: ConnectPort): Promise<void> => {
+  const halves = new Map<string, Pair>()
+
+  const forward = async ({ data, error }: Required<Pair>): Promise<void> => {
+    const failure = await connect(Number(data.headers.port), data)
+    if (failure === null) data.end()
+    else {
+      await error.write(Buffer.from(failure))
+      data.reset()
+    }
+    error.end()
+  }
+
+  const { closed } = spdyOn(wire, stream => {
+    const { streamtype: type, port } = stream.headers
+    if ((type !== 'data' && type !== 'error') || !(Number(port) >= 1 && Number(port) <= PORT_MAX))
+      return false
+    const key = keyOf(stream)
+    const pair: Pair = { ...halves.get(key), [type]: stream }
+    halves.delete(key)
+    if (isWhole(pair)) void forward(pair)
+    else if (halves.size >= HALVES_MAX) return false
+    else halves.set(key, pair)
+    return true
+  })
+  return closed
+}
+
+const isWhole = (pair: Pair): pair is Required<Pair> => pair.data !== undefined && pair.error !== undefined
+
+/** Old clients number no requests, and open the stream for data right after the one for errors. */
+const keyOf = ({ id, headers: { requestid, streamtype } }: SpdyStream): string =>
+  requestid ?? `by stream ${streamtype === 'data' ? id - 2 : id}`
+
+/** SPDY inside a WebSocket: for proxies that pass only the latter. */
+const TUNNEL = 'SPDY/3.1+portforward.k8s.io'
+const BASE64 = 'v4.base64.channel.k8s.io'
+const PROTOCOLS = [TUNNEL, 'v4.channel.k8s.io', BASE64, ''] as const
+
+export const forwardStreams = (deps: KubernetesDeps): readonly Subresource[] => {
+  const note = createForwardNotes(deps)
+  const subresource = {
+    name: 'portforward',
+    answers: { group: '', version: 'v1', kind: 'PodPortForwardOptions' },
+    access: SESSION_ACCESS['port-forward'],
+    handler: (request, params) => {
+      const pod = podOfRequest(deps, request, params)
+      return answer(request, connectPort({ ...deps, note }, request, pod, params.name ?? ''))
+    },
+  } satisfies Partial<Subresource>
+  return [
+    { ...subresource, method: 'GET', verb: 'get' },
+    { ...subresource, method: 'POST', verb: 'create' },
+  ]
+}
+
+const answer = async (request: ApiRequest, connect: ConnectPort): Promise<Answer> => {
+  if (wantsWebSocket(request)) {
+    const { protocol, accept } = await handshake(request, PROTOCOLS)
+    if (protocol === TUNNEL) return accept(socket => forwardPairs(tunnelOf(socket), connect))
+    const ports = portsOf(request)
+    const form = protocol === BASE64 ? 'base64' : 'binary'
+    return accept(socket => forwardChannels(channelsOn(socket, form), ports, connect))
+  }
+  if (!wantsSpdy(request)) throw badRequest('Upgrade request required')
+  const protocol = spdyProtocol(request, ['portforward.k8s.io'])
+  return {
+    status: 101,
+    headers: spdyHeaders(protocol),
+    connect: connection => forwardPairs(wireOf(connection), connect),
+  }
+}

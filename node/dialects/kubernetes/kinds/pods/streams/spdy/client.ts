@@ -1,0 +1,90 @@
+/** `kubectl exec` and `attach` over SPDY: a stream of its own for each direction, for the outcome and for the terminal's size. */
+import type { Clock } from '../../../../../../async/clock.ts'
+import { createFanIn } from '../../../../../../async/stream.ts'
+import type { Frame } from '../../../../../../runtime/session.ts'
+import { outcomeText, resizeOf, type StreamClient, type Wanted } from '../client.ts'
+import { spdyOn } from './connection.ts'
+import type { SpdyStream } from './stream.ts'
+import type { Wire } from './wire.ts'
+
+export const SPDY_PROTOCOLS = [
+  'v4.channel.k8s.io',
+  'v3.channel.k8s.io',
+  'v2.channel.k8s.io',
+  'channel.k8s.io',
+] as const
+
+export type SpdyProtocol = (typeof SPDY_PROTOCOLS)[number]
+
+type StreamType = 'error' | 'stdin' | 'stdout' | 'stderr' | 'resize'
+
+/** As long as the original server waits. */
+const STREAMS_WITHIN_MS = 30_000
+
+export type SpdyClientOptions = {
+  readonly protocol: SpdyProtocol
+  readonly wanted: Wanted
+  readonly clock: Clock
+  /** Aborts when the client has gone. */
+  readonly signal: AbortSignal
+}
+
+/** Resolves when the client has opened all streams that it has asked for. Null: it has not, and the connection is closed. */
+export const spdyClient = async (
+  wire: Wire,
+  { protocol, wanted, clock, signal }: SpdyClientOptions,
+): Promise<StreamClient | null> => {
+  const hasResize = wanted.tty && (protocol.startsWith('v4') || protocol.startsWith('v3'))
+  const expected = (['stdin', 'stdout', 'stderr'] as const).filter(type => wanted[type])
+  const missing = new Set<string>(['error', ...expected, ...(hasResize ? ['resize'] : [])])
+  const streams = new Map<string, SpdyStream>()
+  const complete = Promise.withResolvers<void>()
+  const connection = spdyOn(wire, stream => {
+    const { streamtype: type = '' } = stream.headers
+    if (!missing.delete(type)) return false
+    streams.set(type, stream)
+    if (missing.size === 0) complete.resolve()
+    return true
+  })
+  const cancel = clock.after(STREAMS_WITHIN_MS, connection.close)
+  await Promise.race([complete.promise, connection.closed])
+  cancel()
+  if (missing.size > 0) return null
+
+  const own = (type: StreamType): SpdyStream | undefined => streams.get(type)
+  const input = createFanIn<Frame>(signal)
+  const [stdin, resize] = [own('stdin'), own('resize')]
+  if (stdin !== undefined) input.add(stdinOf(stdin))
+  if (resize !== undefined) input.add(sizesOf(resize))
+  input.add(nothingUntil(connection.closed))
+  input.seal()
+  return {
+    input: input.values,
+    send: async (stream, bytes) => own(stream)?.write(bytes),
+    async finish(outcome) {
+      const text = outcomeText(outcome, protocol === 'v4.channel.k8s.io' ? 'status' : 'text')
+      if (text !== '') await own('error')?.write(Buffer.from(text))
+      for (const stream of streams.values()) stream.end()
+      connection.close()
+    },
+  }
+}
+
+async function* stdinOf({ bytes }: SpdyStream): AsyncGenerator<Frame> {
+  for await (const part of bytes) yield { type: 'data', stream: 'stdin', bytes: part }
+  yield { type: 'end', stream: 'stdin' }
+}
+
+/** Each size is a line, or a piece of data of its own. */
+async function* sizesOf({ bytes }: SpdyStream): AsyncGenerator<Frame> {
+  for await (const part of bytes)
+    for (const line of Buffer.from(part).toString().split('\n')) {
+      const size = resizeOf(line)
+      if (size !== null) yield size
+    }
+}
+
+async function* nothingUntil(closed: Promise<void>): AsyncGenerator<Frame> {
+  await closed
+  yield* []
+}

@@ -1,0 +1,25 @@
+/** Agrees on a protocol with a client that asks for SPDY. */
+import type { ApiRequest } from '../../../../../../api/requests/request.ts'
+import { badRequest } from '../../../../core/errors.ts'
+
+const HEADER = 'x-stream-protocol-version'
+
+export const wantsSpdy = ({ headers }: Pick<ApiRequest, 'headers'>): boolean =>
+  headers.upgrade?.toLowerCase() === 'spdy/3.1'
+
+/** The client's first protocol that is known. Throws 400. */
+export const spdyProtocol = <Protocol extends string>(
+  { headers }: Pick<ApiRequest, 'headers'>,
+  known: readonly Protocol[],
+): Protocol => {
+  const offered = headers[HEADER]?.split(',').map(name => name.trim())
+  if (offered === undefined) throw badRequest('unable to upgrade: X-Stream-Protocol-Version is required')
+  const protocol = offered.find((name): name is Protocol => known.includes(name as Protocol))
+  if (protocol !== undefined) return protocol
+  throw badRequest(
+    `unable to upgrade: unable to negotiate protocol: client supports [${offered.join(' ')}], server accepts [${known.join(' ')}]`,
+  )
+}
+
+/** For the reply with the status 101. */
+export const spdyHeaders = (protocol: string): Readonly<Record<string, string>> => ({ [HEADER]: protocol })

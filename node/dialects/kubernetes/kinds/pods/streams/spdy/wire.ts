@@ -1,0 +1,25 @@
+/** What carries SPDY's frames: a connection, or a WebSocket. */
+import type { Duplex } from 'node:stream'
+import { send } from '../../../../../../api/http/send.ts'
+import type { WebSocket } from '../../../../../../api/http/websocket/socket.ts'
+
+export type Wire = {
+  readonly bytes: AsyncIterable<Uint8Array>
+  /** Resolves when the client can take more, or is gone. */
+  send(bytes: Uint8Array): Promise<void>
+}
+
+export const wireOf = (connection: Duplex): Wire => ({
+  bytes: connection.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array>,
+  send: bytes => send(connection, bytes),
+})
+
+/** Where a message begins has no meaning. */
+export const tunnelOf = (socket: WebSocket): Wire => ({
+  bytes: bytesOf(socket),
+  send: bytes => socket.send(bytes, 'binary'),
+})
+
+async function* bytesOf({ messages }: WebSocket): AsyncGenerator<Uint8Array> {
+  for await (const { bytes } of messages) yield bytes
+}

@@ -1,0 +1,167 @@
+/** A pod as clients read it. */
+import {
+  isEnded,
+  memoized,
+  type Pod,
+  type PodTemplate,
+  type Revision,
+  revisionOf,
+  STOP_GRACE_MS,
+  type State,
+  type Workload,
+  type WorkloadSpec,
+} from '../../../../../../scheduler/index.ts'
+import { DocumentReader } from '../../../../../api/manifests/document-reader.ts'
+import { fieldTable } from '../../../../../api/manifests/fields.ts'
+import { type JsonMap, omitEmpty } from '../../../../../api/manifests/json.ts'
+import { mergeRules } from '../../../../../api/manifests/merge.ts'
+import { shownDocument, type Translation } from '../../../../../api/manifests/rule.ts'
+import { DIALECT, type KubernetesObject, type Metadata } from '../../../core/object.ts'
+import { timeOf, withOutput } from '../../../core/row-metadata.ts'
+import { ownerOfPod } from '../../controllers/pod-owner.ts'
+import { withAdmitted } from '../../pod-spec/admitted.ts'
+import { podWithDefaults, templateWithDefaults } from '../../pod-spec/defaults.ts'
+import { readTemplate, TEMPLATE_RULES, withVolumeNames, writeTemplate } from '../../pod-spec/template.ts'
+import { TEMPLATE_FIELDS } from '../../pod-spec/template-fields.ts'
+import { PODS } from '../bare/translation.ts'
+import { withDebuggers } from './debuggers.ts'
+import { isBare, type SeenPod } from './seen-pods.ts'
+import { podStatus } from './status.ts'
+
+type Template = { readonly metadata: JsonMap; readonly spec: JsonMap }
+
+const NOTHING: Omit<WorkloadSpec, 'pod' | 'place' | 'restart'> = {
+  name: '',
+  kind: 'service',
+  count: 1,
+  update: { parallelism: 1, order: 'stop-first' },
+}
+
+/** As if the template was all that the client wrote. */
+const TEMPLATES: Translation = {
+  name: DIALECT,
+  fields: fieldTable(TEMPLATE_FIELDS),
+  rules: mergeRules(TEMPLATE_RULES),
+  read: (document, current) => ({ ...NOTHING, ...readTemplate(new DocumentReader(document), current) }),
+  write: spec => writeTemplate(spec),
+  mend: (merged, written) => withVolumeNames(merged as JsonMap, written as JsonMap),
+}
+
+/** Of a CronJob it is deeper. A pod without a controller is its own template. */
+const templateIn = (text: string): JsonMap => {
+  const document = JSON.parse(text) as JsonMap
+  const spec = (document.spec ?? {}) as JsonMap
+  const job = ((spec.jobTemplate ?? {}) as JsonMap).spec as JsonMap | undefined
+  const { metadata = {}, spec: pod = {} } = (spec.template ?? job?.template ?? document) as JsonMap
+  const { labels = {}, annotations = {} } = metadata as JsonMap
+  return { metadata: { labels, annotations }, spec: pod }
+}
+
+/** Many pods have the same. */
+const templatesOf = memoized((_: Workload) => new WeakMap<PodTemplate, Template>())
+
+const templateOf = (workload: Workload, generation: number): Template => {
+  const revision: Revision = revisionOf(workload, generation) ?? {
+    generation,
+    pod: workload.spec.pod,
+    restart: workload.spec.restart,
+  }
+  const ofWorkload = templatesOf(workload)
+  const template = ofWorkload.get(revision.pod) ?? makeTemplate(workload, revision)
+  ofWorkload.set(revision.pod, template)
+  return template
+}
+
+const makeTemplate = ({ spec, manifests }: Workload, { pod, restart }: Revision): Template => {
+  const text = manifests?.[DIALECT]
+  const row = {
+    spec: { ...spec, pod, restart },
+    ...(text === undefined ? {} : { manifests: { [DIALECT]: JSON.stringify(templateIn(text)) } }),
+  }
+  return templateWithDefaults(shownDocument(TEMPLATES, row) as JsonMap) as Template
+}
+
+type Document = { readonly metadata: Partial<Metadata>; readonly spec: JsonMap }
+
+const documentOf = ({ workload, pod }: SeenPod): Document => {
+  if (workload === null) {
+    const containers = pod!.containers.map(({ name, image }) => ({ name, image: image ?? '' }))
+    return { metadata: {}, spec: { containers } }
+  }
+  // It has no template: the whole document is the client's.
+  if (isBare(workload)) return shownDocument(PODS, workload) as Document
+  return templateOf(workload, pod?.generation ?? workload.generation)
+}
+
+const completed = (document: Document): Document => {
+  const { spec, ...others } = podWithDefaults(document as JsonMap) as Document
+  return { ...others, spec: withAdmitted(spec) }
+}
+
+/** By generation, because its pods share it. */
+const documentsOf = memoized((_: Workload) => new Map<number, Document>())
+
+const completeDocumentOf = (seen: SeenPod): Document => {
+  const { workload, pod } = seen
+  if (workload === null) return completed(documentOf(seen))
+  const generation = pod?.generation ?? workload.generation
+  const documents = documentsOf(workload)
+  const document = documents.get(generation) ?? completed(documentOf(seen))
+  documents.set(generation, document)
+  return document
+}
+
+/** Of a pod that is on its way out. One without a controller is gone when its workload is. */
+const deletionOf = (
+  { pod, workload, isLeaving }: SeenPod,
+  { finalizers = [] }: Partial<Metadata>,
+): Partial<Metadata> => {
+  const isRetired = workload?.stopped === true && (workload.spec.ttlAfterEndMs === 0 || finalizers.length > 0)
+  const isStopping = pod !== null && pod.desired === 'stopped' && !isEnded(pod.state)
+  // One that only starts anew, after a change or elsewhere, is still wanted.
+  if (!(workload !== null && isBare(workload) && !isLeaving ? isRetired : isStopping)) return {}
+  const template = pod && revisionOf(workload ?? undefined, pod.generation)?.pod
+  const graceMs = pod?.stopGraceMs ?? template?.stopGraceMs ?? STOP_GRACE_MS
+  const sinceMs = pod?.stateChangedAtMs ?? workload?.modifiedAtMs ?? 0
+  return {
+    deletionTimestamp: timeOf(sinceMs + graceMs),
+    deletionGracePeriodSeconds: Math.ceil(graceMs / 1_000),
+  }
+}
+
+/** What its `uid` is made of. A pod without a controller stays the same when another node runs it. */
+export const identityOf = ({
+  workload,
+  pod,
+  slot,
+}: SeenPod): { readonly row: Workload | Pod; readonly part: string } => {
+  const isWhole = workload !== null && isBare(workload)
+  return {
+    row: isWhole || pod === null ? workload! : pod,
+    part: isWhole ? 'pods' : `pods/${pod?.id ?? slot}`,
+  }
+}
+
+export const podObject = (state: State, seen: SeenPod): KubernetesObject => {
+  const { namespace, name, workload, pod } = seen
+  const document = completeDocumentOf(seen)
+  const node = pod === null ? undefined : state.nodes.get(pod.node)
+  const owner = workload && pod && ownerOfPod(state, workload, pod)
+  const metadata = {
+    ...document.metadata,
+    ...(owner && { labels: { ...document.metadata.labels, ...owner.labels } }),
+    ...(owner?.reference && { ownerReferences: [owner.reference] }),
+    name,
+    namespace,
+    ...deletionOf(seen, document.metadata),
+  }
+  const { row, part } = identityOf(seen)
+  const revision = pod === null ? null : revisionOf(workload ?? undefined, pod.generation)
+  return withDebuggers(state, {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: withOutput(state, metadata, row, part),
+    spec: { ...document.spec, ...omitEmpty({ nodeName: node?.name }) },
+    status: podStatus(seen, revision, node),
+  })
+}

@@ -1,0 +1,36 @@
+/** ClusterRoles: those that have an effect (rights.ts), with what they allow, and those of clients. */
+
+import { ROLES } from '../../access/permissions.ts'
+import { CLUSTER_ROLES } from '../../access/role-rules.ts'
+import type { KubernetesDeps } from '../../core/deps.ts'
+import { type Kind, kindNames } from '../../core/kind.ts'
+import { type BuiltIn, withBuiltIn } from '../../stored/built-in.ts'
+import { storedKind } from '../../stored/stored-kind.ts'
+import { rulesFor } from './allowed.ts'
+import { API, ROLE } from './roles.ts'
+
+const EVERYTHING = [
+  { apiGroups: ['*'], resources: ['*'], verbs: ['*'] },
+  { nonResourceURLs: ['*'], verbs: ['*'] },
+]
+
+/** `all`: every kind of the API, once they are made. */
+export const clusterRoleKind = (deps: KubernetesDeps, all: () => readonly Kind[]): Kind => {
+  const stored = storedKind(deps, { ...kindNames(API, 'ClusterRole', { isNamespaced: false }), ...ROLE })
+  const builtIn = (): readonly BuiltIn[] =>
+    CLUSTER_ROLES.map(name => ({
+      metadata: { name, labels: { 'kubernetes.io/bootstrapping': 'rbac-defaults' } },
+      rules:
+        name === 'cluster-admin'
+          ? EVERYTHING
+          : rulesFor(all(), () => ({
+              ...ROLES[name],
+              clusterRole: name,
+              name,
+              namespace: null,
+              via: null,
+              from: null,
+            })),
+    }))
+  return withBuiltIn(deps, stored, builtIn)
+}

@@ -1,0 +1,195 @@
+/** Questions about rights: `kubectl auth can-i` and `kubectl auth whoami`. */
+import type { State } from '../../../../../scheduler/index.ts'
+import type { Json } from '../../../../api/manifests/json.ts'
+import { ADMIN, OPERATOR } from '../../../../api/operations/operation.ts'
+import type { Access } from '../../../../api/requests/access.ts'
+import type { ApiRequest } from '../../../../api/requests/request.ts'
+import { sentIdentity } from '../../access/impersonate.ts'
+import {
+  AUTHENTICATED,
+  accountOfCaller,
+  type BoundCaller,
+  callerIn,
+  rightsOfUser,
+  userOf,
+} from '../../access/permissions.ts'
+import type { KubernetesDeps } from '../../core/deps.ts'
+import { badRequest, invalid } from '../../core/errors.ts'
+import { type Kind, type KindNames, kindNames } from '../../core/kind.ts'
+import type { KubernetesObject } from '../../core/object.ts'
+import { uidOf } from '../../core/row-metadata.ts'
+import { invalidValue } from '../../validation/problems.ts'
+import { type Attributes, isAllowed, rulesFor } from './allowed.ts'
+
+const ANYBODY = { role: 'viewer', scope: 'any' } as const
+
+type Review = KindNames & {
+  /** Absent: every caller may ask about itself. */
+  readonly access?: Access
+  answer(request: ApiRequest, object: KubernetesObject): Json
+}
+
+/** Nothing is kept of it, so there is nothing to read. */
+const reviewKind = ({ answer, access = ANYBODY, ...names }: Review): Kind => ({
+  ...names,
+  access: { read: access, write: access },
+  columns: [],
+  list: () => [],
+  get: () => null,
+  changes: () => [],
+  answer: (request, object) => ({ ...object, status: answer(request, object) }),
+})
+
+type ReviewSpec = {
+  readonly resourceAttributes?: Attributes
+  readonly nonResourceAttributes?: { readonly path?: string; readonly verb?: string }
+  readonly namespace?: string
+  // Of another user.
+  readonly user?: string
+  readonly groups?: readonly string[]
+}
+
+const ATTRIBUTES = 'exactly one of nonResourceAttributes or resourceAttributes must be specified'
+
+/** Throws 422. */
+const checkedSpec = (names: KindNames, { spec }: KubernetesObject): ReviewSpec => {
+  const asked = (spec ?? {}) as ReviewSpec
+  const count = [asked.resourceAttributes, asked.nonResourceAttributes].filter(each => each).length
+  if (count === 1) return asked
+  throw invalid({ ...names, kind: '' }, '', [invalidValue('spec.resourceAttributes', null, ATTRIBUTES)])
+}
+
+/** What every caller may ask for. */
+const NON_RESOURCE_RULES = [
+  {
+    verbs: ['get'],
+    nonResourceURLs: [
+      '/api',
+      '/api/*',
+      '/apis',
+      '/apis/*',
+      '/healthz',
+      '/livez',
+      '/openapi/*',
+      '/readyz',
+      '/version',
+    ],
+  },
+]
+
+const isPublic = (path: string): boolean =>
+  NON_RESOURCE_RULES[0]!.nonResourceURLs.some(url =>
+    url.endsWith('*') ? path.startsWith(url.slice(0, -1)) : path === url,
+  )
+
+const everything = (questions: readonly Kind[]): Json => ({
+  incomplete: false,
+  nonResourceRules: [{ verbs: ['*'], nonResourceURLs: ['*'] }, ...NON_RESOURCE_RULES],
+  resourceRules: [
+    { verbs: ['*'], apiGroups: ['*'], resources: ['*'] },
+    ...questions.map(({ group, plural }) => ({ verbs: ['create'], apiGroups: [group], resources: [plural] })),
+  ],
+})
+
+/** A question of callers about themselves. */
+const isForAll = ({ answer, access }: Kind): boolean => answer !== undefined && access.write.scope === 'any'
+
+/** The same on every node, and another one for each name. */
+const userIdOf = (state: State, name: string): string =>
+  uidOf(state, { createdIndex: 0, createdAtMs: 0 }, `users/${name}`)
+
+/** `all`: every kind of the API, once they are made. */
+export const reviewKinds = (
+  { gateway, clock }: Pick<KubernetesDeps, 'gateway' | 'clock'>,
+  all: () => readonly Kind[],
+): readonly Kind[] => {
+  const within = (asked: string | undefined) => ({ asked: asked || null, nowMs: clock.wallMs() })
+
+  /** `callerAbout`: the user, with its rights in a namespace. */
+  const verdictOf = (
+    { resourceAttributes, nonResourceAttributes }: ReviewSpec,
+    callerAbout: (namespace: string | undefined) => BoundCaller,
+  ): Json => {
+    if (resourceAttributes === undefined) {
+      const { path = '', verb } = nonResourceAttributes ?? {}
+      const caller = callerAbout(undefined)
+      const isViewer = path === '/metrics' && caller.namespace === null && caller.clusterRole === undefined
+      return { allowed: caller.role === 'admin' || (verb === 'get' && (isPublic(path) || isViewer)) }
+    }
+    const { group = '', resource = '', namespace, name } = resourceAttributes
+    const isClusterWide = all().some(
+      kind => kind.group === group && kind.plural === resource && !kind.isNamespaced,
+    )
+    const caller = callerAbout(resource === 'namespaces' ? name : isClusterWide ? undefined : namespace)
+    const { allowed, reason } = isAllowed(caller, all(), resourceAttributes)
+    return { allowed, ...(reason === '' ? {} : { reason }) }
+  }
+
+  const ownVerdict = ({ caller }: ApiRequest, spec: ReviewSpec): Json =>
+    verdictOf(spec, namespace => callerIn(gateway.state(), caller, within(namespace)))
+
+  const verdictAbout = (names: KindNames, spec: ReviewSpec): Json => {
+    const { user: name = '', groups = [] } = spec
+    if (name === '' && groups.length === 0)
+      throw invalid({ ...names, kind: '' }, '', [
+        invalidValue('spec.user', '', 'at least one of user or group must be specified'),
+      ])
+    return verdictOf(spec, namespace => ({
+      ...rightsOfUser(gateway.state(), { name, groups }, within(namespace)),
+      name,
+      via: null,
+      from: null,
+    }))
+  }
+
+  const rulesOf = ({ caller: asking }: ApiRequest, { spec }: KubernetesObject): Json => {
+    const { namespace = '' } = (spec ?? {}) as ReviewSpec
+    const state = gateway.state()
+    const caller = callerIn(state, asking, within(namespace))
+    const clusterWide = callerIn(state, asking, within(undefined))
+    if (clusterWide.role === 'admin') return everything(all().filter(isForAll))
+    const callerFor = ({ isNamespaced }: Kind): BoundCaller => (isNamespaced ? caller : clusterWide)
+    const resourceRules = rulesFor(all(), callerFor, namespace)
+    return { incomplete: false, nonResourceRules: NON_RESOURCE_RULES, resourceRules }
+  }
+
+  const named = (kind: string, isNamespaced = false): KindNames =>
+    kindNames('authorization.k8s.io/v1', kind, { isNamespaced })
+  const own = named('SelfSubjectAccessReview')
+  const other = named('SubjectAccessReview')
+  const local = named('LocalSubjectAccessReview', true)
+  return [
+    reviewKind({ ...own, answer: (request, object) => ownVerdict(request, checkedSpec(own, object)) }),
+    reviewKind({
+      ...other,
+      access: ADMIN,
+      answer: (_, object) => verdictAbout(other, checkedSpec(other, object)),
+    }),
+    reviewKind({
+      ...local,
+      access: OPERATOR,
+      answer(_, object) {
+        const spec = checkedSpec(local, object)
+        const { namespace = '' } = object.metadata
+        if (spec.resourceAttributes?.namespace !== namespace)
+          throw badRequest(`spec.resourceAttributes.namespace must match namespace: ${namespace}`)
+        return verdictAbout(local, spec)
+      },
+    }),
+    reviewKind({ ...named('SelfSubjectRulesReview'), answer: rulesOf }),
+    reviewKind({
+      ...kindNames('authentication.k8s.io/v1', 'SelfSubjectReview', { isNamespaced: false }),
+      answer({ caller, headers }) {
+        const { name, role, impersonation } = caller
+        const account = accountOfCaller(caller)
+        const groups = account === null ? [`tutti:${role}`, AUTHENTICATED] : userOf(account).groups
+        const uid = userIdOf(gateway.state(), name)
+        const userInfo =
+          impersonation === undefined
+            ? { username: name, uid, groups }
+            : { username: name, groups: impersonation.groups, ...sentIdentity(headers) }
+        return { userInfo }
+      },
+    }),
+  ]
+}

@@ -1,0 +1,156 @@
+/** Roles and who has them. Those that Kubernetes has from the start have an effect for service accounts; all others are only kept. */
+import { isSame } from '../../../../../scheduler/index.ts'
+import type { Json } from '../../../../api/manifests/json.ts'
+import { ROLE_RANKS } from '../../../../peers/caller.ts'
+import {
+  ADMINS,
+  type BoundCaller,
+  callerIn,
+  type Rights,
+  rightsOfBinding,
+  type Subject,
+} from '../../access/permissions.ts'
+import { includesRole } from '../../access/role-rules.ts'
+import { NAME } from '../../core/columns.ts'
+import type { KubernetesDeps } from '../../core/deps.ts'
+import { forbidden } from '../../core/errors.ts'
+import {
+  type Column,
+  type FieldProblem,
+  type Kind,
+  type KindFactory,
+  type KindNames,
+  kindNames,
+} from '../../core/kind.ts'
+import type { KubernetesObject } from '../../core/object.ts'
+import { type BuiltIn, withBuiltIn } from '../../stored/built-in.ts'
+import { type StoredKind, storedKind } from '../../stored/stored-kind.ts'
+import { invalidValue, problemsIn, required } from '../../validation/problems.ts'
+import { check, each, needed, oneOf, type Rule, type Rules } from '../../validation/rules.ts'
+
+const GROUP = 'rbac.authorization.k8s.io'
+export const API = `${GROUP}/v1`
+const ROLE_WARNING =
+  'Tutti keeps this, but it has no effect: only the ClusterRoles view, edit, admin and cluster-admin have one, for service accounts'
+const USER_WARNING =
+  'this has an effect for service accounts, and with --as: what other users may do, their tokens decide (tutti kubeconfig --role)'
+
+const subjectsOf = ({ subjects }: KubernetesObject, kind: string): string =>
+  ((subjects ?? []) as unknown as readonly Subject[])
+    .filter(subject => subject.kind === kind)
+    .map(({ name, namespace }) => (namespace === undefined ? name : `${namespace}/${name}`))
+    .join(', ')
+
+const BINDING_COLUMNS: readonly Column[] = [
+  {
+    name: 'Role',
+    cell(object) {
+      const { kind = '', name = '' } = roleRefOf(object)
+      return `${kind}/${name}`
+    },
+  },
+  { name: 'Users', isWide: true, cell: object => subjectsOf(object, 'User') },
+  { name: 'Groups', isWide: true, cell: object => subjectsOf(object, 'Group') },
+  { name: 'ServiceAccounts', isWide: true, cell: object => subjectsOf(object, 'ServiceAccount') },
+]
+
+type RoleRef = { readonly apiGroup?: string; readonly kind?: string; readonly name?: string }
+
+const roleRefOf = ({ roleRef }: KubernetesObject): RoleRef => (roleRef ?? {}) as RoleRef
+
+const withDefaults = (document: KubernetesObject): KubernetesObject => ({
+  ...document,
+  roleRef: { apiGroup: GROUP, ...roleRefOf(document) },
+})
+
+const kindAmong =
+  (...kinds: readonly string[]): Rule =>
+  (value = '', path) =>
+    oneOf(...kinds)(value, path, {})
+
+/** The role of a binding stays, so that nobody who may add subjects gives them another one. */
+const bindingProblems =
+  ({ isNamespaced }: KindNames) =>
+  (document: KubernetesObject, before: KubernetesObject | null): readonly FieldProblem[] => {
+    const { roleRef, subjects = null } = document
+    const kinds = isNamespaced ? ['Role', 'ClusterRole'] : ['ClusterRole']
+    const isChanged = before !== null && !isSame(withDefaults(before).roleRef, roleRef)
+    const subject: Rules = {
+      name: needed(),
+      kind: kindAmong('ServiceAccount', 'User', 'Group'),
+      namespace: (value, path, { kind }) =>
+        kind === 'ServiceAccount' && !value && !isNamespaced ? [required(path)] : [],
+    }
+    return problemsIn(
+      check(roleRef, { kind: kindAmong(...kinds), name: needed() }, 'roleRef'),
+      each(subject)(subjects as Json, 'subjects', {}),
+      isChanged && invalidValue('roleRef', roleRef, 'cannot change roleRef'),
+    )
+  }
+
+const isAccount = ({ kind, name }: Subject): boolean =>
+  kind === 'ServiceAccount' || name.startsWith('system:serviceaccount')
+
+/** Nobody may give more than he has himself. Otherwise an operator could make an admin. */
+const checkHeld = (caller: BoundCaller, kind: KindNames, name: string, rights: Rights): void => {
+  const { role, grants, namespace, clusterRole = 'view' } = rights
+  const holds =
+    includesRole(caller.clusterRole ?? 'cluster-admin', clusterRole) &&
+    ROLE_RANKS[caller.role] >= ROLE_RANKS[role] &&
+    (caller.role === 'admin' || grants.every(grant => caller.grants.includes(grant))) &&
+    (caller.namespace === null || caller.namespace === namespace)
+  if (holds) return
+  const needed = [`the role ${role}`, ...grants].join(', ')
+  throw forbidden(
+    kind,
+    name,
+    `user "${caller.name}" is attempting to grant RBAC permissions not currently held: ${needed}`,
+  )
+}
+
+const bindingKind = (deps: KubernetesDeps, names: KindNames): Kind => {
+  const stored = storedKind(deps, { ...names, columns: BINDING_COLUMNS })
+  return {
+    ...stored,
+    withDefaults,
+    problemsOf: bindingProblems(names),
+    async put(input) {
+      const { request, document } = input
+      const rights = rightsOfBinding(document)
+      if (rights !== null) {
+        const place = { asked: rights.namespace, nowMs: deps.clock.wallMs() }
+        checkHeld(
+          callerIn(deps.gateway.state(), request.caller, place),
+          names,
+          document.metadata.name,
+          rights,
+        )
+      }
+      const warnings = await stored.put!(input)
+      if (rights === null) return [...warnings, ROLE_WARNING]
+      const subjects = (document.subjects ?? []) as unknown as readonly Subject[]
+      return subjects.every(isAccount) ? warnings : [...warnings, USER_WARNING]
+    },
+  }
+}
+
+/** What roles of a namespace and of the cluster have in common. */
+export const ROLE = {
+  warning: ROLE_WARNING,
+  columns: [NAME, { name: 'Created At', cell: ({ metadata }) => metadata.creationTimestamp ?? '' }],
+} satisfies Partial<StoredKind>
+
+/** As each cluster has it. */
+const OF_ADMINS: BuiltIn = {
+  metadata: { name: 'cluster-admin' },
+  roleRef: { apiGroup: GROUP, kind: 'ClusterRole', name: 'cluster-admin' },
+  subjects: [{ apiGroup: GROUP, kind: 'Group', name: ADMINS }],
+}
+
+export const roleKinds: KindFactory = deps => [
+  storedKind(deps, { ...kindNames(API, 'Role'), ...ROLE }),
+  bindingKind(deps, kindNames(API, 'RoleBinding')),
+  withBuiltIn(deps, bindingKind(deps, kindNames(API, 'ClusterRoleBinding', { isNamespaced: false })), () => [
+    OF_ADMINS,
+  ]),
+]

@@ -1,0 +1,132 @@
+/** Service accounts. Each namespace has one named `default`, whether or not a client has written it. */
+
+import type { State } from '../../../../../scheduler/index.ts'
+import type { JsonMap } from '../../../../api/manifests/json.ts'
+import { recordAuditEvent } from '../../../../api/operations/operation.ts'
+import { json } from '../../../../api/requests/reply.ts'
+import { type AccountClaims, signAccountToken, TOKEN_ISSUER } from '../../../../ca/account-token.ts'
+import { accountRow } from '../../access/permissions.ts'
+import type { KubernetesDeps } from '../../core/deps.ts'
+import { badRequest, conflict, invalid, notFound } from '../../core/errors.ts'
+import { type Kind, kindNames, type Subresource } from '../../core/kind.ts'
+import { timeOf } from '../../core/row-metadata.ts'
+import { readDocument } from '../../requests/document.ts'
+import { existing } from '../../requests/namespace.ts'
+import { transactional } from '../../requests/transaction.ts'
+import { type BuiltIn, withBuiltIn } from '../../stored/built-in.ts'
+import { storedKind } from '../../stored/stored-kind.ts'
+import { invalidValue } from '../../validation/problems.ts'
+import { isTerminating, namespaceNames } from '../cluster/namespaces.ts'
+import { podObject } from '../pods/view/object.ts'
+import { findSeenPod } from '../pods/view/seen-pods.ts'
+
+const PODS = kindNames('v1', 'Pod')
+
+/** `spec.boundObjectRef` of a TokenRequest. */
+type BoundObject = {
+  readonly apiVersion?: string
+  readonly kind?: string
+  readonly name?: string
+  readonly uid?: string
+}
+
+/** Throws 400, 404 and 409, in the words of the original server. */
+const boundPodOf = (
+  state: State,
+  { namespace, account }: Pick<AccountClaims, 'namespace' | 'account'>,
+  { apiVersion = '', kind = '', name = '', uid = '' }: BoundObject,
+): NonNullable<AccountClaims['pod']> => {
+  if (kind !== PODS.kind || apiVersion !== PODS.version)
+    throw badRequest(`cannot bind token to object of type ${apiVersion}, Kind=${kind}: Tutti takes pods only`)
+  const seen = findSeenPod(state, namespace, name)
+  if (seen === null) throw notFound(PODS, name)
+  if (seen.pod === null) throw badRequest(`pod ${name} does not have a host assigned`)
+  const { metadata, spec } = podObject(state, seen)
+  if ((spec as JsonMap).serviceAccountName !== account)
+    throw badRequest(
+      `cannot bind token for serviceaccount "${account}" to pod running with different serviceaccount name.`,
+    )
+  const why = `the UID in the bound object reference (${uid}) does not match the UID in record. The object might have been deleted and then recreated`
+  if (uid !== '' && uid !== metadata.uid) throw conflict(PODS, name, why)
+  return { name, uid: seen.pod.id }
+}
+
+const NAMES = kindNames('v1', 'ServiceAccount', { shortNames: ['sa'] })
+const TOKEN = kindNames('authentication.k8s.io/v1', 'TokenRequest')
+
+const OWN_NAME = 'default'
+const TOKEN_SECONDS = 3_600
+// As in other clusters.
+const TOKEN_SECONDS_MIN = 600
+const TOKEN_SECONDS_MAX = 2 ** 32
+
+type TokenSpec = {
+  readonly expirationSeconds?: number
+  readonly audiences?: readonly string[]
+  readonly boundObjectRef?: BoundObject | null
+}
+
+/** Null: there is none. */
+const lifeProblem = (seconds: number): string | null => {
+  if (seconds < TOKEN_SECONDS_MIN) return 'may not specify a duration less than 10 minutes'
+  return seconds > TOKEN_SECONDS_MAX ? 'may not specify a duration larger than 2^32 seconds' : null
+}
+
+export const serviceAccountKind = (deps: KubernetesDeps): Kind => {
+  const stored = storedKind(deps, {
+    ...NAMES,
+    columns: [
+      {
+        name: 'Secrets',
+        type: 'integer',
+        cell: ({ secrets }) => ((secrets ?? []) as readonly unknown[]).length,
+      },
+    ],
+  })
+  const { operations } = deps
+
+  /** `kubectl create token`. The token has the rights of the account. */
+  const createToken: Subresource = {
+    name: 'token',
+    method: 'POST',
+    verb: 'create',
+    answers: { group: TOKEN.group, version: TOKEN.version, kind: TOKEN.kind },
+    access: operations.tokens.create.access,
+    async handler(request, { namespace = '', name = '' }) {
+      const state = deps.gateway.state()
+      const { uid = '' } = existing(state, kind, namespace, name).metadata
+      const { object } = await readDocument(request, TOKEN, 'Warn')
+      const wanted = (object.spec ?? {}) as TokenSpec
+      const { expirationSeconds = TOKEN_SECONDS, boundObjectRef } = wanted
+      const audiences = wanted.audiences?.length ? wanted.audiences : [TOKEN_ISSUER]
+      const why = lifeProblem(expirationSeconds)
+      if (why !== null)
+        throw invalid(TOKEN, '', [invalidValue('spec.expirationSeconds', expirationSeconds, why)])
+      const claims = { namespace, account: name }
+      const issuedAtMs = deps.clock.wallMs()
+      const expiresAtMs = issuedAtMs + expirationSeconds * 1_000
+      const token = signAccountToken(state.cluster!, {
+        ...claims,
+        // A client may write the one that is only implied later.
+        ...(accountRow(state, claims) === null ? {} : { uid }),
+        ...(boundObjectRef ? { pod: boundPodOf(state, claims, boundObjectRef) } : {}),
+        audiences,
+        issuedAtMs,
+        expiresAtMs,
+      })
+      recordAuditEvent(deps, request, { action: 'token', target: `serviceaccount/${namespace}/${name}` })
+      const status = { token, expirationTimestamp: timeOf(expiresAtMs) }
+      const spec = { ...wanted, audiences, expirationSeconds }
+      return json({ ...object, metadata: { ...object.metadata, name, namespace }, spec, status }, 201)
+    },
+  }
+
+  const ofNamespaces = (state: State, namespace: string | null): readonly BuiltIn[] =>
+    (namespace === null ? namespaceNames(state) : [namespace]).map(each => ({
+      metadata: { name: OWN_NAME, namespace: each },
+      identity: each,
+    }))
+  const whole = withBuiltIn(deps, stored, ofNamespaces, (state, name) => !isTerminating(state, name))
+  const kind = { ...transactional(deps, whole), subresources: [createToken] }
+  return kind
+}

@@ -1,0 +1,78 @@
+/** The places to which a Service leads now, ready or not. Those with the same ports belong together. */
+import {
+  isEnded,
+  isServing,
+  type Pod,
+  placesOf,
+  podsOfWorkload,
+  type ServiceView,
+  type State,
+  selectedPods,
+} from '../../../../../../scheduler/index.ts'
+import type { ServiceRow } from '../rows.ts'
+
+export type BackendPort = { readonly name?: string; readonly port: number; readonly protocol: string }
+
+export type Backend = {
+  readonly address: string
+  /** Null: outside the cluster. */
+  readonly pod: Pod | null
+  readonly isReady: boolean
+}
+
+export type BackendGroup = { readonly ports: readonly BackendPort[]; readonly places: readonly Backend[] }
+
+const podsOf = (state: State, { name, spec, workload }: ServiceRow): readonly Pod[] => {
+  const isPresent = (pod: Pod): boolean => !isEnded(pod.state)
+  if (workload !== null) return podsOfWorkload(state, name).filter(isPresent)
+  return selectedPods(state, { type: 'service', ...spec, name }, isPresent)
+}
+
+/** In the order of the pods. `pods`: absent: all that the service means. */
+export const backendGroups = (
+  state: State,
+  row: ServiceRow,
+  pods: readonly Pod[] = podsOf(state, row),
+): readonly BackendGroup[] => {
+  const { ports, members } = placesOf(state, { ...row.spec, name: row.name }, pods)
+  const serves = isServing(state, row.spec)
+  const groups = new Map<string, { ports: readonly BackendPort[]; places: Backend[] }>()
+  const add = (found: readonly BackendPort[], place: Backend): void => {
+    const key = JSON.stringify(found)
+    const group = groups.get(key) ?? { ports: found, places: [] }
+    groups.set(key, group)
+    group.places.push(place)
+  }
+  for (const member of members) {
+    const pod = pods.find(({ id }) => id === member.pod)!
+    const found = portsAt(ports, each => each.pod === pod.id)
+    const address = found.address ?? member.address
+    if (address !== null && (ports.length === 0 || found.ports.length > 0))
+      add(found.ports, { address, pod, isReady: serves(pod) })
+  }
+  const outside = ports.flatMap(({ endpoints }) =>
+    endpoints.flatMap(({ pod, host }) => (pod === null && host !== null ? [host.address] : [])),
+  )
+  for (const address of new Set(outside)) {
+    const found = portsAt(ports, ({ pod, host }) => pod === null && host?.address === address)
+    add(found.ports, { address, pod: null, isReady: true })
+  }
+  return [...groups.values()]
+}
+
+type Endpoint = ServiceView['ports'][number]['endpoints'][number]
+
+const portsAt = (
+  ports: ServiceView['ports'],
+  isMeant: (endpoint: Endpoint) => boolean,
+): { readonly address: string | null; readonly ports: readonly BackendPort[] } => {
+  let address: string | null = null
+  const found = ports.flatMap(({ name, protocol, endpoints }): readonly BackendPort[] => {
+    const endpoint = endpoints.find(isMeant)
+    const place = endpoint?.own ?? endpoint?.host
+    if (!place) return []
+    address ??= place.address
+    return [{ ...(name === '' ? {} : { name }), port: place.port, protocol: protocol.toUpperCase() }]
+  })
+  return { address, ports: found }
+}

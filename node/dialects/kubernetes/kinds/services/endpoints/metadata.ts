@@ -1,0 +1,32 @@
+/** What endpoints say about themselves, and about the pod behind an address. */
+import { bareName, namespaceOf, type Pod, type State } from '../../../../../../scheduler/index.ts'
+import { type JsonMap, omitEmpty } from '../../../../../api/manifests/json.ts'
+import type { KindNames } from '../../../core/kind.ts'
+import type { Metadata } from '../../../core/object.ts'
+import { uidOf, withOutput } from '../../../core/row-metadata.ts'
+import { identityOf } from '../../pods/view/object.ts'
+import { seenPodOf } from '../../pods/view/seen-pods.ts'
+import type { ServiceRow } from '../rows.ts'
+
+/** They change with pods, nodes and workloads, whose rows may be gone. So the version is that of the state. */
+export const endpointMetadata = (
+  state: State,
+  { name, meta }: ServiceRow,
+  { plural }: Pick<KindNames, 'plural'>,
+  own: Partial<Metadata>,
+): Metadata => {
+  const metadata = { name: bareName(name), namespace: namespaceOf(name), ...own }
+  const part = `${plural}/${metadata.name}`
+  return { ...withOutput(state, metadata, meta, part), resourceVersion: String(state.index) }
+}
+
+/** `targetRef` and `nodeName`. */
+export const podReference = (state: State, pod: Pod | null): JsonMap => {
+  if (pod === null) return {}
+  const nodeName = state.nodes.get(pod.node)?.name
+  const seen = seenPodOf(state, state.workloads.get(pod.workload), pod)
+  if (seen === null) return omitEmpty({ nodeName })
+  const { row, part } = identityOf(seen)
+  const { namespace, name } = seen
+  return omitEmpty({ nodeName, targetRef: { kind: 'Pod', namespace, name, uid: uidOf(state, row, part) } })
+}

@@ -1,0 +1,173 @@
+/** PersistentVolumeClaims: the volumes of the cluster. The first pod of one decides which node has its files. */
+import {
+  DEFAULT_NAMESPACE,
+  inNamespace,
+  isEnded,
+  namespaceOf,
+  type State,
+  volumeKey,
+} from '../../../../../scheduler/index.ts'
+import type { Json, JsonMap } from '../../../../api/manifests/json.ts'
+import { bytesText, parseQuantity } from '../../../../api/manifests/kubernetes-quantity.ts'
+import { OPERATOR, VIEWER } from '../../../../api/operations/operation.ts'
+import type { ApiRequest } from '../../../../api/requests/request.ts'
+import { messageOf } from '../../../../diagnostics/errors.ts'
+import type { KubernetesDeps } from '../../core/deps.ts'
+import { type Column, changesOfRows, type FieldProblem, type Kind, kindNames } from '../../core/kind.ts'
+import { DIALECT, type KubernetesObject, manifestOf, namedMetadata, writtenIn } from '../../core/object.ts'
+import { timeOf, withOutput } from '../../core/row-metadata.ts'
+import { forbiddenField, problemsIn, required } from '../../validation/problems.ts'
+import { claimTemplateOf } from './claim-templates.ts'
+import { column, modesText } from './columns.ts'
+import { allClaims, claimNameOf, findClaim, isVolume, partOf, type VolumeRow, volumeNameOf } from './rows.ts'
+import { BUILT_IN_CLASS } from './storage-classes.ts'
+
+const NAMES = kindNames('v1', 'PersistentVolumeClaim', { shortNames: ['pvc'] })
+
+type Spec = JsonMap & {
+  readonly accessModes?: readonly string[]
+  readonly resources?: { readonly requests?: { readonly storage?: string } }
+}
+const specOf = (object: KubernetesObject): Spec => (object.spec ?? {}) as Spec
+const statusOf = (object: KubernetesObject): JsonMap => (object.status ?? {}) as JsonMap
+
+const COLUMNS: readonly Column[] = [
+  column('Status', object =>
+    object.metadata.deletionTimestamp === undefined ? String(statusOf(object).phase) : 'Terminating',
+  ),
+  column('Volume', object => String(specOf(object).volumeName ?? '')),
+  column('Capacity', object => String((statusOf(object).capacity as JsonMap | undefined)?.storage ?? '')),
+  column('Access Modes', object => modesText(statusOf(object).accessModes)),
+  column('StorageClass', object => String(specOf(object).storageClassName ?? '')),
+  column('VolumeAttributesClass', () => '<unset>'),
+  { ...column('VolumeMode', object => String(specOf(object).volumeMode ?? '<unset>')), isWide: true },
+]
+
+const isUsed = ({ pods }: State, { spec }: VolumeRow): boolean =>
+  [...pods.values()].some(pod => !isEnded(pod.state) && pod.volumes?.includes(spec.name))
+
+export const claims = (deps: KubernetesDeps): Kind => {
+  const { operations, gateway, consensus, clock, log } = deps
+
+  /** As in Kubernetes: first its pods go. If this node stops before that, the claim waits for the next `kubectl delete`. */
+  const removeOnceUnused = (request: ApiRequest, row: VolumeRow): void => {
+    const unsubscribe = consensus.subscribe(() => {
+      const state = gateway.state()
+      const isThere = state.objects.get(volumeKey(row.spec.name))?.createdIndex === row.createdIndex
+      if (isThere && isUsed(state, row)) return
+      unsubscribe()
+      if (!isThere) return
+      const again = { ...request, requestId: `${request.requestId}.unused` }
+      operations.volumes.remove
+        .run(again, { name: row.spec.name, isForced: false })
+        .catch((thrown: unknown) => log.warn('claim not removed', { error: messageOf(thrown) }))
+    })
+  }
+
+  return {
+    ...NAMES,
+    columns: COLUMNS,
+    access: { read: VIEWER, write: OPERATOR },
+    withDefaults: claimWithDefaults,
+    problemsOf,
+    list: (state, namespace) => allClaims(state, namespace).map(row => claimObject(state, row)),
+    get(state, namespace, name) {
+      const row = findClaim(state, namespace, name)
+      return row && claimObject(state, row)
+    },
+    changes: (state, entry) =>
+      changesOfRows(entry, 'object', row => (isVolume(row) ? claimObject(state, row) : null)),
+    async put({ request, document, lock, isDryRun }) {
+      const { name, namespace = DEFAULT_NAMESPACE, labels = {} } = document.metadata
+      const { storageClassName, resources } = specOf(document)
+      const state = gateway.state()
+      const row = findClaim(state, namespace, name)
+      const isKnown =
+        storageClassName === BUILT_IN_CLASS || state.objects.has(`storageclasses/${String(storageClassName)}`)
+      if (!isDryRun)
+        await operations.volumes.put.run(request, {
+          name: row?.spec.name ?? inNamespace(namespace, name),
+          bytes: parseQuantity(resources?.requests?.storage),
+          labels,
+          manifest: manifestOf(document),
+          lock,
+        })
+      const missing = `there is no StorageClass ${JSON.stringify(storageClassName)}`
+      return isKnown ? [] : [`${missing}: the files are on the disk of a node`]
+    },
+    async remove({ request, object, isDryRun }) {
+      const { name, namespace = DEFAULT_NAMESPACE } = object.metadata
+      const row = findClaim(gateway.state(), namespace, name)
+      if (row === null || isDryRun) return
+      if (!isUsed(gateway.state(), row)) {
+        await operations.volumes.remove.run(request, { name: row.spec.name, isForced: false })
+        return
+      }
+      const deletionTimestamp = timeOf(clock.wallMs())
+      const { status: _, ...document } = object
+      const marked = { ...document, metadata: { ...object.metadata, deletionTimestamp } }
+      await operations.volumes.put.run(request, {
+        name: row.spec.name,
+        bytes: null,
+        labels: row.spec.labels ?? {},
+        manifest: manifestOf(marked),
+        lock: row.modifiedIndex,
+      })
+      removeOnceUnused({ ...request, signal: new AbortController().signal }, row)
+    },
+  }
+}
+
+function claimWithDefaults(
+  document: KubernetesObject,
+  before: KubernetesObject | null = null,
+): KubernetesObject {
+  const volumeName = before === null ? undefined : specOf(before).volumeName
+  const spec = { volumeMode: 'Filesystem', storageClassName: BUILT_IN_CLASS, ...specOf(document) }
+  return { ...document, spec: volumeName === undefined ? spec : { volumeName, ...spec } }
+}
+
+function problemsOf(document: KubernetesObject, before: KubernetesObject | null): readonly FieldProblem[] {
+  const { accessModes = [], resources, volumeMode } = specOf(document)
+  const fixed = ({ resources: _, ...rest }: Spec): string =>
+    JSON.stringify(Object.entries(rest).sort(([a], [b]) => (a < b ? -1 : 1)))
+  const isChanged = before !== null && fixed(specOf(before)) !== fixed(specOf(document))
+  const why =
+    'spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims'
+  return problemsIn(
+    accessModes.length === 0 && required('spec.accessModes', 'at least 1 access mode is required'),
+    resources?.requests?.storage === undefined && required('spec.resources[storage]'),
+    volumeMode !== 'Filesystem' &&
+      forbiddenField('spec.volumeMode', 'the volumes of Tutti are directories: leave it out'),
+    isChanged && forbiddenField('spec', why),
+  )
+}
+
+/** Without a limit, a volume has what its disk has. */
+const UNLIMITED = '0'
+
+export const claimObject = (state: State, row: VolumeRow): KubernetesObject => {
+  const { name, bytes } = row.spec
+  const template = row.manifests?.[DIALECT] === undefined ? claimTemplateOf(state, row) : null
+  const written = (template ?? writtenIn(row)) as Partial<KubernetesObject>
+  const labels = row.spec.labels ?? template?.metadata?.labels
+  const asked: Spec = {
+    accessModes: row.spec.shared ? ['ReadWriteMany'] : ['ReadWriteOnce'],
+    resources: { requests: { storage: bytes === undefined ? UNLIMITED : bytesText(bytes) } },
+    ...(written.spec as JsonMap | undefined),
+  }
+  const storage = asked.resources?.requests?.storage ?? UNLIMITED
+  const volumeName = volumeNameOf(state, row)
+  const spec = { ...asked, ...(volumeName === null ? {} : { volumeName }) }
+  const status: JsonMap =
+    volumeName === null
+      ? { phase: 'Pending' }
+      : { phase: 'Bound', accessModes: spec.accessModes as Json, capacity: { storage } }
+  const own = { name: claimNameOf(row), namespace: namespaceOf(name), labels }
+  const object = {
+    apiVersion: 'v1',
+    kind: NAMES.kind,
+    metadata: withOutput(state, namedMetadata(written.metadata ?? {}, own), row, partOf(NAMES.plural, row)),
+  }
+  return { ...claimWithDefaults({ ...object, spec: spec as Json }), status }
+}

@@ -1,0 +1,16 @@
+/** Columns of volumes and claims in `kubectl get`. */
+import type { Json } from '../../../../api/manifests/json.ts'
+import type { Column } from '../../core/kind.ts'
+
+export const column = (name: string, cell: Column['cell']): Column => ({ name, cell })
+
+const SHORT: Readonly<Record<string, string>> = {
+  ReadWriteOnce: 'RWO',
+  ReadOnlyMany: 'ROX',
+  ReadWriteMany: 'RWX',
+  ReadWriteOncePod: 'RWOP',
+}
+
+/** The ways to mount it. */
+export const modesText = (modes: Json | undefined): string =>
+  ((modes ?? []) as readonly string[]).map(mode => SHORT[mode] ?? mode).join(',')

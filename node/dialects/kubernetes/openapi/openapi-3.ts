@@ -1,0 +1,102 @@
+/** OpenAPI 3: one document for each group and version. kubectl checks manifests with it, and explains fields. */
+import type { Json, JsonMap } from '../../../api/manifests/json.ts'
+import type { Kind } from '../core/kind.ts'
+import type { Definitions } from '../schema/definitions.ts'
+import { type Operation, type Parameter, pathsOf } from './operations.ts'
+
+const DEFINITIONS = '#/components/schemas/'
+const META = 'io.k8s.apimachinery.pkg.apis.meta.v1'
+
+/** The two versions of OpenAPI write operations and parameters in other forms. */
+export const pathItems = (
+  kinds: readonly Kind[],
+  operationOf: (operation: Operation) => JsonMap,
+  parameterOf: (parameter: Parameter) => JsonMap,
+): JsonMap =>
+  Object.fromEntries(
+    kinds.flatMap(pathsOf).map(({ path, parameters, operations }) => [
+      path,
+      {
+        ...Object.fromEntries(operations.map(each => [each.method, operationOf(each)])),
+        parameters: parameters.map(parameterOf),
+      },
+    ]),
+  )
+
+export const openapi3 = (definitions: Definitions, kinds: readonly Kind[], version: string): string => {
+  const paths = pathItems(kinds, each => operationOf(definitions, each), parameterOf)
+  const text = JSON.stringify(paths)
+  const schemas = withReferences(definitions, text).map(
+    name => `${JSON.stringify(name)}:${definitions.texts.get(name)}`,
+  )
+  const info = JSON.stringify({ title: 'Kubernetes', version })
+  return `{"openapi":"3.0.0","info":${info},"paths":${text},"components":{"schemas":{${schemas.join(',')}}}}\n`
+}
+
+const REFERENCE = /#\/components\/schemas\/([\w.-]+)"/g
+
+/** The names of all definitions that a text needs, in order. */
+export const withReferences = (definitions: Definitions, text: string): readonly string[] => {
+  const found = new Set<string>()
+  const search = (part: string): void => {
+    for (const [, name] of part.matchAll(REFERENCE)) {
+      if (found.has(name!) || !definitions.texts.has(name!)) continue
+      found.add(name!)
+      search(definitions.texts.get(name!)!)
+    }
+  }
+  search(text)
+  return [...found].sort()
+}
+
+/** What both versions say of an operation. */
+export const commonFieldsOf = ({ description, id, tag, action, kind }: Operation): JsonMap => ({
+  tags: [tag],
+  description,
+  operationId: id,
+  'x-kubernetes-action': action,
+  'x-kubernetes-group-version-kind': kind,
+})
+
+const operationOf = (definitions: Definitions, operation: Operation): JsonMap => {
+  const { parameters, takes } = operation
+  const schema = (name: string | null): JsonMap => (name === null ? {} : { $ref: `${DEFINITIONS}${name}` })
+  const taken = takes === null ? null : schema(nameOfTaken(definitions, operation))
+  return {
+    ...commonFieldsOf(operation),
+    parameters: parameters.map(parameterOf),
+    ...(taken === null ? {} : { requestBody: { content: contentOf(takes, taken) } }),
+    responses: {
+      200: {
+        description: 'OK',
+        content: { 'application/json': { schema: schema(nameOfReturned(definitions, operation)) } },
+      },
+      401: { description: 'Unauthorized' },
+    },
+  }
+}
+
+const PATCHES = ['apply-patch+yaml', 'json-patch+json', 'merge-patch+json', 'strategic-merge-patch+json']
+
+const contentOf = (takes: Operation['takes'], schema: Json): JsonMap =>
+  takes === 'patch'
+    ? Object.fromEntries(PATCHES.map(type => [`application/${type}`, { schema }]))
+    : { '*/*': { schema } }
+
+export const nameOfTaken = (definitions: Definitions, { takes, kind }: Operation): string | null => {
+  if (takes === 'patch') return `${META}.Patch`
+  return takes === 'options' ? `${META}.DeleteOptions` : definitions.nameOf(kind)
+}
+
+export const nameOfReturned = (definitions: Definitions, { returns, kind }: Operation): string | null => {
+  if (returns === 'status') return `${META}.Status`
+  return definitions.nameOf(returns === 'list' ? { ...kind, kind: `${kind.kind}List` } : kind)
+}
+
+const parameterOf = ({ name, in: place, type, description }: Parameter): JsonMap => ({
+  name,
+  in: place,
+  description,
+  schema: { type, uniqueItems: true },
+  ...(place === 'path' ? { required: true } : {}),
+})

@@ -1,0 +1,32 @@
+/** The answer to a write: the object in the form that the client wants. */
+import type { Reply } from '../../../api/requests/reply.ts'
+import type { ApiRequest } from '../../../api/requests/request.ts'
+import { warningHeader } from '../../../api/requests/warnings.ts'
+import type { KubernetesDeps } from '../core/deps.ts'
+import type { Kind } from '../core/kind.ts'
+import type { KubernetesObject } from '../core/object.ts'
+import { formOf } from './reading/accept.ts'
+import { createWriter } from './reading/documents.ts'
+
+export type Answer = (
+  object: KubernetesObject,
+  options: { readonly status: number; readonly warnings: readonly string[] },
+) => Reply
+
+/** Call it before the write: a form that the server does not have is refused with 406. */
+export const answerTo = (
+  request: ApiRequest,
+  kind: Kind,
+  { clock }: Pick<KubernetesDeps, 'clock'>,
+): Answer => {
+  const form = formOf(request)
+  const writer = createWriter(kind, form, {
+    includeObject: request.query.includeObject,
+    nowMs: () => clock.wallMs(),
+  })
+  return (object, { status, warnings }) => ({
+    status,
+    headers: { 'content-type': form.contentType, ...warningHeader(warnings) },
+    body: `${JSON.stringify(writer.one(object))}\n`,
+  })
+}
