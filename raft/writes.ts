@@ -55,20 +55,19 @@ export class Writes {
 
   /** Returns this step's write, or null if there is none. A new commit index alone does not cause a write. */
   take(log: Log, hardState: HardState): Persist | null {
-    const hasNewTermOrVote =
-      hardState.term !== this.handedState.term || hardState.vote !== this.handedState.vote
+    const mustSaveVote = hardState.term !== this.handedState.term || hardState.vote !== this.handedState.vote
     const hasContent =
       this.snapshot !== null ||
       this.truncateFrom !== null ||
       this.compaction !== null ||
       log.lastIndex > this.handedIndex
-    if (!hasNewTermOrVote && !hasContent) return null
+    if (!mustSaveVote && !hasContent) return null
 
     const hasNewCommit = hardState.commit !== this.handedState.commit
     this.sequence += 1
     const persist: Persist = {
       sequence: this.sequence,
-      hardState: hasNewTermOrVote || hasNewCommit ? hardState : null,
+      hardState: mustSaveVote || hasNewCommit ? hardState : null,
       snapshot: this.snapshot,
       truncateFrom: this.truncateFrom,
       entries: log.slice(this.handedIndex + 1, log.lastIndex, Number.POSITIVE_INFINITY),

@@ -219,8 +219,8 @@ class RaftActor implements Behavior<RaftMessage> {
     if (running === null || typeof message !== 'object' || message === null) return
     if (isDeparted(from, this.#deps.store.state(), running.core.status()))
       return ctx.log.debug('message of a removed node ignored', { from })
-    const next = this.#epochs.filter(from, message, running, ctx)
-    if (next !== 'deliver') return this.#restart(next, ctx)
+    const next = this.#epochs.vet(from, message, running, ctx)
+    if (next !== 'accept') return this.#restart(next, ctx)
     if (running.soleVoterCheck.heard(from)) this.#electSoleVoter(running, ctx)
     const envelope = { from, to: this.#deps.id, message: message as Message }
     this.#step({ type: 'receive', envelope }, ctx)

@@ -43,7 +43,7 @@ export type SettledMessage =
     }
 
 /** A file that was not read for this long is closed. Only an unusable link needs longer for one chunk. */
-const IDLE_MS_MAX = 10 * 60_000
+const IDLE_MS = 10 * 60_000
 /** The delay before a failed snapshot is retried. The disk may be full, and the log works without the snapshot. */
 const RETRY_MS = 30_000
 /** The size limit of a received snapshot, which is buffered in memory. */
@@ -97,7 +97,7 @@ export class SnapshotTraffic {
   read(read: SnapshotRead, ctx: Ctx): void {
     const coreId = this.#coreId
     ctx.pipe(
-      this.#readChunk(read, ctx.monotonicMs()),
+      this.#fetch(read, ctx.monotonicMs()),
       bytes => ({ type: 'snapshot/Read', coreId, read, bytes }),
       thrown => {
         ctx.log.warn('a snapshot could not be read', { reason: messageOf(thrown) })
@@ -160,25 +160,21 @@ export class SnapshotTraffic {
   }
 
   forgetUnused(nowMs: number): void {
-    for (const [key, { usedAtMs }] of this.#outgoing)
-      if (nowMs - usedAtMs > IDLE_MS_MAX) this.#closeReader(key)
+    for (const [key, { usedAtMs }] of this.#outgoing) if (nowMs - usedAtMs > IDLE_MS) this.#evict(key)
   }
 
   /** Closes all files. Called when the core stops. */
   close(): void {
-    for (const key of this.#outgoing.keys()) this.#closeReader(key)
+    for (const key of this.#outgoing.keys()) this.#evict(key)
   }
 
-  #closeReader(key: string): void {
+  #evict(key: string): void {
     const outgoing = this.#outgoing.get(key)
     this.#outgoing.delete(key)
     void outgoing?.reader.then(reader => reader?.close()).catch(() => undefined)
   }
 
-  async #readChunk(
-    { snapshot, offset, bytesMax }: SnapshotRead,
-    nowMs: number,
-  ): Promise<SnapshotBytes | null> {
+  async #fetch({ snapshot, offset, bytesMax }: SnapshotRead, nowMs: number): Promise<SnapshotBytes | null> {
     const key = `${snapshot.term}/${snapshot.index}`
     const outgoing = this.#outgoing.get(key) ?? {
       reader: this.#snapshotStore.open(snapshot),
@@ -189,10 +185,10 @@ export class SnapshotTraffic {
     try {
       const reader = await outgoing.reader
       if (reader !== null) return await reader.read(offset, bytesMax)
-      this.#closeReader(key)
+      this.#evict(key)
       return null
     } catch (thrown) {
-      this.#closeReader(key)
+      this.#evict(key)
       throw thrown
     }
   }

@@ -88,35 +88,30 @@ const readHeader = async (file: FileHandle): Promise<SnapshotFile> => {
   if (size !== expectedSize) throw new Error(`the file has ${size} bytes instead of ${expectedSize}`)
 
   const startOf = (chunk: number): number => first + chunk * (FRAME_HEAD_BYTES + CHUNK_BYTES)
-  const previousFrameAt = (chunk: number): number => (chunk === 0 ? MAGIC.byteLength : startOf(chunk - 1))
+  const priorFrameAt = (chunk: number): number => (chunk === 0 ? MAGIC.byteLength : startOf(chunk - 1))
   const read = async (offset: number, bytesMax: number): Promise<SnapshotBytes> => {
     if (offset >= bytes) return { data: new Uint8Array(0), isLast: true }
     const chunk = Math.floor(offset / CHUNK_BYTES)
     const begin = chunk * CHUNK_BYTES
-    const previousCrc = isChained ? (await bytesAt(file, previousFrameAt(chunk) + 4, 4)).readUInt32BE(0) : 0
-    const whole = await frameAt(file, startOf(chunk), Math.min(CHUNK_BYTES, bytes - begin), previousCrc)
+    const seed = isChained ? (await bytesAt(file, priorFrameAt(chunk) + 4, 4)).readUInt32BE(0) : 0
+    const whole = await frameAt(file, startOf(chunk), Math.min(CHUNK_BYTES, bytes - begin), seed)
     const data = whole.subarray(offset - begin, offset - begin + bytesMax)
     return { data, isLast: offset + data.byteLength >= bytes }
   }
   return { meta, bytes, read, close: () => file.close() }
 }
 
-const framed = (bytes: Uint8Array, previousCrc: number): readonly [Buffer, Uint8Array] => {
+const framed = (bytes: Uint8Array, seed: number): readonly [Buffer, Uint8Array] => {
   const head = Buffer.alloc(FRAME_HEAD_BYTES)
   head.writeUInt32BE(bytes.byteLength, 0)
-  head.writeUInt32BE(crc32(bytes, previousCrc), 4)
+  head.writeUInt32BE(crc32(bytes, seed), 4)
   return [head, bytes]
 }
 
-const frameAt = async (
-  file: FileHandle,
-  at: number,
-  length: number,
-  previousCrc: number,
-): Promise<Buffer> => {
+const frameAt = async (file: FileHandle, at: number, length: number, seed: number): Promise<Buffer> => {
   const frame = await bytesAt(file, at, FRAME_HEAD_BYTES + length)
   const bytes = frame.subarray(FRAME_HEAD_BYTES)
-  if (frame.readUInt32BE(0) !== length || crc32(bytes, previousCrc) !== frame.readUInt32BE(4))
+  if (frame.readUInt32BE(0) !== length || crc32(bytes, seed) !== frame.readUInt32BE(4))
     throw new Error(`wrong checksum at byte ${at}`)
   return bytes
 }

@@ -36,13 +36,12 @@ export const inspectWal = (bytes: Buffer, pageBytes: number): WalTail => {
   const frames = Math.floor((bytes.byteLength - HEADER_BYTES) / frameBytes)
   const isBigEndian = (bytes.readUInt32BE(0) & BIG_ENDIAN_BIT) === BIG_ENDIAN_BIT
   const file = { bytes, isBigEndian, frameBytes, frames }
-  if (!isHeaderValid(file, pageBytes)) return classifyBreak(file, 0, 0)
+  if (!isHeaderValid(file, pageBytes)) return classify(file, 0, 0)
   let sum = sumAt(bytes, 24)
   let end = 0
   for (let frame = 1; frame <= frames; frame++) {
     const next = sumOfFrame(file, frame, sum)
-    if (!hasSalt(file, frame, 0) || !isSame(next, storedSum(file, frame)))
-      return classifyBreak(file, frame, end)
+    if (!hasSalt(file, frame, 0) || !isSame(next, storedSum(file, frame))) return classify(file, frame, end)
     sum = next
     if (isCommit(file, frame)) end = frame
   }
@@ -60,7 +59,7 @@ const isHeaderValid = ({ bytes, isBigEndian }: File, pageBytes: number): boolean
  * each is seeded with the checksum stored in the previous frame. A valid frame after the broken transaction proves
  * corruption.
  */
-const classifyBreak = (file: File, broken: number, end: number): WalTail => {
+const classify = (file: File, broken: number, end: number): WalTail => {
   const first = Math.max(1, broken)
   // If the header is broken, frames can only be compared with each other.
   const salted = broken === 0 ? 1 : 0

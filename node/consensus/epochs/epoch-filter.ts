@@ -31,19 +31,14 @@ export class EpochFilter {
   }
 
   /**
-   * Returns `deliver` if the core may receive the message. Returns a promise if this node missed a recovery: the core
+   * Returns `accept` if the core may receive the message. Returns a promise if this node missed a recovery: the core
    * must stop until the promise resolves. Returns null if the message is dropped.
    */
-  filter(
-    from: PeerId,
-    message: object,
-    running: RunningCore,
-    { log }: Ctx,
-  ): 'deliver' | Promise<void> | null {
+  vet(from: PeerId, message: object, running: RunningCore, { log }: Ctx): 'accept' | Promise<void> | null {
     const verdict = classifyMessage(message, running.epoch)
     switch (verdict.type) {
-      case 'deliver':
-        return 'deliver'
+      case 'accept':
+        return 'accept'
       case 'isBehind':
         this.#deps.send(from, noticeOf(running.epoch))
         return null
@@ -87,7 +82,7 @@ export class EpochFilter {
 
 type Verdict =
   /** The message is from the current epoch, so the core may receive it. */
-  | { readonly type: 'deliver' }
+  | { readonly type: 'accept' }
   /** The sender is in an older epoch, and must be sent the current one. */
   | { readonly type: 'isBehind' }
   /** The sender is in a newer epoch: this node missed a recovery. */
@@ -104,7 +99,7 @@ export const classifyMessage = (message: object, own: Epoch): Verdict => {
   if (epoch !== null && !isEpoch(epoch)) return { type: 'ignored', rival: null }
   switch (compareEpochs(epoch ?? { number: 0, mark: '' }, own)) {
     case 'same':
-      return type === 'epoch' ? { type: 'ignored', rival: null } : { type: 'deliver' }
+      return type === 'epoch' ? { type: 'ignored', rival: null } : { type: 'accept' }
     case 'older':
       return { type: 'isBehind' }
     case 'newer':
