@@ -10,7 +10,6 @@ import { DEPTH_MAX, decodeJson, parseJson } from '../bodies/json.ts'
 import { badRequest, StatusFailure, unsupportedMediaType } from '../core/errors.ts'
 import { apiVersionOf, type Kind } from '../core/kind.ts'
 import type { KubernetesObject } from '../core/object.ts'
-import type { WriteOptions } from '../requests/options.ts'
 import { type Schema, schemaOf } from '../schema/schema.ts'
 import { TypeMismatch, typed } from '../validation/decode.ts'
 import { checkPodSize } from '../validation/pod-size.ts'
@@ -32,7 +31,7 @@ export type Patch = (object: KubernetesObject | null) => JsonMap
 type Context = {
   readonly kind: Kind
   readonly schema: Schema | null
-  readonly options: WriteOptions
+  readonly options: { readonly manager: string; readonly force: boolean | null }
   /** For `managedFields`. */
   readonly time: string
 }

@@ -1,13 +1,12 @@
 /** The kind LimitRange: defaults and bounds for single containers, pods and claims. */
-import type { State } from '../../../../../scheduler/index.ts'
-import { type Json, type JsonMap, omitEmpty } from '../../../../api/manifests/json.ts'
-import { type Amounts, type LimitItem, limitItemsOf } from '../../../../api/operations/limits/documents.ts'
+import { type Json, omitEmpty } from '../../../../api/manifests/json.ts'
+import type { Amounts, LimitItem } from '../../../../api/operations/limits/documents.ts'
 import { amountOf } from '../../../../api/operations/limits/usage.ts'
 import { CLUSTER_OPERATOR, VIEWER } from '../../../../api/operations/operation.ts'
+import { CLAIM } from '../../admission/claim-range.ts'
 import { NAME } from '../../core/columns.ts'
 import type { KubernetesDeps } from '../../core/deps.ts'
-import { forbidden } from '../../core/errors.ts'
-import { type FieldProblem, type Kind, type KindNames, kindNames } from '../../core/kind.ts'
+import { type FieldProblem, type Kind, kindNames } from '../../core/kind.ts'
 import { type KubernetesObject, withSpec } from '../../core/object.ts'
 import { storedKind } from '../../stored/stored-kind.ts'
 import { forbiddenField, invalidValue, problemsIn, required } from '../../validation/problems.ts'
@@ -26,7 +25,6 @@ const withItemDefaults = (item: LimitItem): LimitItem => {
 const withDefaults = (document: KubernetesObject): KubernetesObject =>
   withSpec(document, spec => ({ ...spec, limits: itemsOf(document).map(withItemDefaults) as Json }))
 
-const CLAIM = 'PersistentVolumeClaim'
 const TYPES = ['Container', 'Pod', CLAIM]
 
 /** Otherwise it would have no effect. */
@@ -78,35 +76,6 @@ const itemProblems = (item: LimitItem, path: string): readonly FieldProblem[] =>
       return [invalidValue(`${path}.${at}[${name}]`, amounts(at)[name], why)]
     }),
   )
-}
-
-const storageOf = ({ spec }: KubernetesObject): string => {
-  const { requests = {} } = ((spec as JsonMap | undefined)?.resources ?? {}) as { requests?: Amounts }
-  return requests.storage ?? '0'
-}
-
-/** Containers and pods are checked for every client (operations/limits/). `before`: null for a new claim. Throws 403. */
-export const checkClaimRange = (
-  state: State,
-  kind: KindNames,
-  { before, after }: { readonly before: KubernetesObject | null; readonly after: KubernetesObject },
-): void => {
-  if (kind.kind !== CLAIM) return
-  const { name, namespace = '' } = after.metadata
-  const storage = storageOf(after)
-  // One from before the range may change otherwise.
-  if (before !== null && storageOf(before) === storage) return
-  const bytes = (text: string): number => amountOf('storage', text)
-  const why = (word: string, limit: string): string =>
-    `${word} storage usage per ${CLAIM} is ${limit}, but request is ${storage}`
-  const problems = limitItemsOf(state, namespace)
-    .filter(({ type }) => type === CLAIM)
-    .flatMap(({ min: { storage: least = storage } = {}, max: { storage: most = storage } = {} }) => [
-      ...(bytes(storage) < bytes(least) ? [why('minimum', least)] : []),
-      ...(bytes(storage) > bytes(most) ? [why('maximum', most)] : []),
-    ])
-  if (problems.length > 0)
-    throw forbidden(kind, name, problems.length === 1 ? problems[0]! : `[${problems.join(', ')}]`)
 }
 
 export const rangeKind = (deps: KubernetesDeps): Kind => ({
