@@ -58,8 +58,8 @@ export const sendLocalFiles = (
   return {
     ...project,
     workloads,
-    configs: [...project.configs, ...context.configs.values()],
-    warnings: [...project.warnings, ...context.notes],
+    configs: [...project.configs, ...upload.configs.values()],
+    warnings: [...project.warnings, ...upload.notes],
   }
 }
 
