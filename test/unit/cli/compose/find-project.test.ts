@@ -50,7 +50,7 @@ test('an override file that -f leaves out is named', () => {
   const folder = folderWith('compose.yaml', 'compose.override.yaml', 'other.yaml')
   const notesFor = (...names: readonly string[]) =>
     describeOmittedOverrides(names.map(name => join(folder, name)))
-  assert.match(notesFor('compose.yaml').join(), 'compose.override.yaml is left out')
+  assert.match(notesFor('compose.yaml').join(), 'compose.override.yaml is ignored')
   assert.equal([notesFor('compose.yaml', 'compose.override.yaml'), notesFor('other.yaml')], [[], []])
 })
 

@@ -56,7 +56,7 @@ test('an amount may stand at two places when it is the same', () => {
   )
   assert.equal([limits, options, refused], [{ cpu: '0.50', memory: '0.5g' }, { PidsLimit: 20 }, []])
   assert.equal(read({ pids_limit: '10' }, { limits: { pids: '20' } }).refused, [
-    'pids_limit must be the same as deploy.resources.limits.pids, or left out',
+    'pids_limit must be the same as deploy.resources.limits.pids, or omitted',
   ])
   assert.equal(read({}, { limits: { pids: '20' } }).options, { PidsLimit: 20 })
 })

@@ -51,10 +51,10 @@ test('events go on when their node is back, and none is shown twice', async () =
   )
   await page.shows('old news')
   first?.breakOff()
-  await page.shows('the node does not answer')
+  await page.shows('the node does not respond')
   assert.match(page.text(), 'old news')
   await page.shows('later news')
-  await page.hides('the node does not answer')
+  await page.hides('the node does not respond')
   assert.is(page.text().split('old news').length, 2, page.text())
 })
 
