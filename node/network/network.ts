@@ -1,4 +1,10 @@
-/** The node's part in the network of pods and services: follows the replicated state, and keeps its parts in line with it. */
+/**
+ * The entry point of a node's networking. Every node derives a `NetworkView` from its replica of the state (`view.ts`),
+ * and passes it to three components: the kernel data plane (`kernel/`: overlay network, service load balancing, network
+ * policies), the userspace proxy (`proxy/` and `sites/`: whatever the kernel cannot do, such as waking a workload that
+ * is scaled to zero, or HTTP routing), and the DNS server (`dns/`). The components need only the local replica, so
+ * traffic keeps flowing without a leader.
+ */
 import {
   type ClusterNetwork,
   findConfig,
@@ -38,41 +44,45 @@ export type NetworkParts = {
 }
 
 export type Network = {
-  /** For the node's row. */
+  /** What this machine supports, for the node's row in the replicated state. */
   readonly abilities: NodeNetwork
-  /** For the runtime. */
+  /** The interface through which the container runtime connects pods. */
   readonly pods: PodNetwork
-  /** Begins to follow the state. Called once. */
+  /** Starts watching the replicated state. Called once. */
   follow(self: NodeId, consensus: Pick<Consensus, 'state' | 'subscribe' | 'submit' | 'status'>): void
-  /** From now on, sites are answered with TLS. Called once. */
+  /** Provides the certificates with which sites are served over TLS. Called once. */
   certify(certificates: Certificates): void
-  /** From now on, site rules can read their secrets. Called once. */
+  /** Provides the vault from which site rules read their secrets. Called once. */
   useVault(vault: Pick<Vault, 'open'>): void
   /**
-   * Resolves when the pod gets no new connections and has served the old ones, or after a limit. Then it may be stopped.
-   * `countConnections`: those that it has now; null: only the proxy knows.
+   * Drains a pod before it is stopped. Resolves when the pod gets no new connections and has served its existing ones,
+   * or after a timeout. `countConnections` counts the pod's open connections; if it returns null, the proxy's count is
+   * used.
    */
   endTraffic(pod: Pod, countConnections: () => Promise<number | null>): Promise<void>
-  /** Opens the API for pods with addresses. Called once, when it has started. */
+  /** Exposes the API to pods that have their own address. Called once, after the API has started. */
   serveApi(listen: ListenForPods): void
-  /** What does not work, as sentences for `tutti doctor`. */
+  /** Current problems, as sentences for `tutti doctor`. */
   problems(): readonly string[]
-  /** For the node's row: configuration that is not in effect now. */
+  /** The configuration that is currently not in effect, with the reasons, for the node's row in the state. */
   failures(): NonNullable<NodeNetwork['failures']>
-  /** `listener` is called when `failures` may have another answer. Called once. */
+  /** Registers a listener that is called when the result of `failures` may have changed. Called once. */
   watchFailures(listener: () => void): void
-  /** Throws E_CONFLICT when this machine uses addresses of these ranges. `isFounder`: it may choose others. */
+  /**
+   * Throws E_CONFLICT if the CIDRs overlap this machine's routes. `isFounder`: this node creates the cluster, so it can
+   * choose other CIDRs.
+   */
   check(ranges: ClusterNetwork, options: { readonly isFounder: boolean }): Promise<void>
-  /** The node is no member any longer: `stop` then removes what it has made in the machine's network. */
+  /** Records that the node has left the cluster, so that `stop` removes its kernel configuration. */
   leave(): void
-  /** Interfaces and rules stay, so that connections outlive a restart of the program. */
+  /** Leaves interfaces and rules in place, so that connections survive a daemon restart. */
   stop(): Promise<void>
 }
 
 const SUBMIT_TIMEOUT_MS = 10_000
-/** Changes come in bursts. */
+/** Debounces state changes, which come in bursts. */
 const UPDATE_DELAY_MS = 10
-/** How long a restarted node waits for a leader to commit the end of its log. An election takes less. */
+/** How long a restarted node waits for a leader to commit the tail of its log. An election takes less time. */
 const CATCH_UP_MS_MAX = 5_000
 
 export const openNetwork = async ({ config, detected, clock, log }: NetworkParts): Promise<Network> => {
@@ -131,13 +141,18 @@ export const openNetwork = async ({ config, detected, clock, log }: NetworkParts
   let unsubscribe = (): void => undefined
   let isUpdateDue = false
   let hasLeft = false
-  /** After a restart, the state may lack the newest policies, which the kernel still has. The proxy would forward without them. */
+  /**
+   * After a restart, the replica may still lack the newest network policies, which the kernel already has. Updates are
+   * held back until the replica catches up, because the proxy would otherwise forward without those policies.
+   */
   let isCatchingUp = kernel.hadPolicies
   let cancelCatchUp = (): void => undefined
   let followed: Pick<Consensus, 'state'> | null = null
-  let former: NetworkView | null = null
-  /** What the parts were told of pods at last. Null: they are to be told again whatever the state says. */
-  let toldOfPods: NodeNetwork['pods'] | null = null
+  let lastView: NetworkView | null = null
+  /**
+   * The pod addressing mode at the last update of the components. Null forces an update even if the view is unchanged.
+   */
+  let lastPodMode: NodeNetwork['pods'] | null = null
   const forRules = (view: NetworkView, dnsPorts: ReadonlyMap<string, number>): NetworkView =>
     withDns({ ...view, services: [...proxy.detours(), ...view.services] }, dnsPorts)
 
@@ -145,14 +160,15 @@ export const openNetwork = async ({ config, detected, clock, log }: NetworkParts
     abilities: kernel.abilities,
     pods: starting.watch({
       ...kernel.pods,
-      // The agent has seen the pod in the state. The kernel must know the pod's policy before the pod gets a network.
-      open(...asked) {
+      // The agent has already seen the pod in the state. Flush the pending update, so that the kernel has the pod's
+      // policy before the pod gets a network.
+      open(...args) {
         updateNow()
-        return kernel.pods.open(...asked)
+        return kernel.pods.open(...args)
       },
-      attach(...asked) {
+      attach(...args) {
         updateNow()
-        return kernel.pods.attach(...asked)
+        return kernel.pods.attach(...args)
       },
     }),
     follow(self, consensus) {
@@ -161,7 +177,9 @@ export const openNetwork = async ({ config, detected, clock, log }: NetworkParts
       const send = (command: Parameters<Consensus['submit']>[0]): void =>
         void consensus
           .submit(command, { timeoutMs: SUBMIT_TIMEOUT_MS })
-          .catch(thrown => log.debug('network not written', { type: command.type, error: messageOf(thrown) }))
+          .catch(thrown =>
+            log.debug('network command not committed', { type: command.type, error: messageOf(thrown) }),
+          )
       submitUse = name => send({ type: 'workload/Use', atMs: clock.wallMs(), name })
       const withApi = (view: NetworkView | null): NetworkView | null =>
         view === null || kernel.current().pods !== 'addresses' ? view : podApi.addTo(view)
@@ -175,19 +193,20 @@ export const openNetwork = async ({ config, detected, clock, log }: NetworkParts
         isUpdateDue = false
         if (isCatchingUp && consensus.status().appliedIndex >= caughtUpIndex) {
           isCatchingUp = false
-          toldOfPods = null
+          lastPodMode = null
           cancelCatchUp()
         }
         const state = consensus.state()
-        const known = networkView(state, self)
+        const current = networkView(state, self)
         const { pods } = kernel.current()
-        // Most changes of a state mean nothing to the network.
-        if (known !== null && known === former && toldOfPods === pods) return
-        toldOfPods = pods
-        const view = withApi(known)
+        // Most state changes do not affect the network view.
+        if (current !== null && current === lastView && lastPodMode === pods) return
+        lastPodMode = pods
+        const view = withApi(current)
         if (view !== null) {
-          former = known
-          // What the machine does now, whatever its row says. First, because rules only forward ports that the proxy has.
+          lastView = current
+          // The proxy gets the mode in effect, which may differ from the node's row. It is updated first, because
+          // kernel rules forward only ports that the proxy has bound.
           if (!isCatchingUp) {
             proxy.update({ ...view, self: { ...view.self, network: kernel.current() } })
             kernel.update(forRules(view, dns.ports()))
@@ -196,14 +215,14 @@ export const openNetwork = async ({ config, detected, clock, log }: NetworkParts
           onFailures()
           return
         }
-        if (state.cluster !== null && !state.cluster.network) kernel.update(null)
-        // A cluster from before protocol 3 gets its ranges from the leader.
-        if (state.cluster !== null && !state.cluster.network)
-          if (consensus.status().role === 'leader')
-            void kernel
-              .freeRanges()
-              .catch(() => NETWORK_DEFAULT)
-              .then(network => send({ type: 'cluster/SetNetwork', atMs: clock.wallMs(), network }))
+        if (state.cluster === null || state.cluster.network) return
+        kernel.update(null)
+        // A cluster created before protocol 3 has no CIDRs, so the leader chooses them.
+        if (consensus.status().role === 'leader')
+          void kernel
+            .freeRanges()
+            .catch(() => NETWORK_DEFAULT)
+            .then(network => send({ type: 'cluster/SetNetwork', atMs: clock.wallMs(), network }))
       }
       const soon = (): void => {
         if (isUpdateDue) return
@@ -214,7 +233,7 @@ export const openNetwork = async ({ config, detected, clock, log }: NetworkParts
         if (isUpdateDue) update()
       }
       updateSoon = () => {
-        toldOfPods = null
+        lastPodMode = null
         soon()
       }
       unsubscribe = consensus.subscribe(soon)
@@ -231,12 +250,12 @@ export const openNetwork = async ({ config, detected, clock, log }: NetworkParts
       if (consensus === null) return
       const count = async () => (await countConnections()) ?? proxy.connectionsOf(pod.resumes ?? pod.id)
       await endTrafficOf(pod, { clock, state: () => consensus.state(), countConnections: count })
-      // With its rules, connections that come late are not refused.
+      // Wait for the kernel rules that keep late connections to the pod from being refused.
       await kernel.settled()
     },
     problems: () => [...kernel.problems(), ...dns.problems(), ...podApi.problems(), ...proxy.problems()],
     failures() {
-      const overLimit = [...new Set(former?.policies.flatMap(policy => policy.overLimit ?? []))]
+      const overLimit = [...new Set(lastView?.policies.flatMap(policy => policy.overLimit ?? []))]
       const [nftables, haproxy] = [kernel.failure(), proxy.haproxyFailure()]
       return {
         ...(nftables === null ? {} : { nftables }),
@@ -259,9 +278,9 @@ export const openNetwork = async ({ config, detected, clock, log }: NetworkParts
       updateNow = () => undefined
       podApi.stop()
       cancelCatchUp()
-      if (former !== null && !hasLeft && !isCatchingUp) {
-        // Pods ask other nodes until the program is back.
-        kernel.update(forRules(former, new Map()))
+      if (lastView !== null && !hasLeft && !isCatchingUp) {
+        // Fail DNS over to other nodes until the daemon is back.
+        kernel.update(forRules(lastView, new Map()))
         await kernel.settled()
       }
       await dns.stop()

@@ -1,6 +1,6 @@
 /**
- * The API of a node for its pods, at the address and name where programs in pods look for that of Kubernetes: each node serves it itself, at a
- * virtual address that all nodes have.
+ * Exposes the API to pods at the address and DNS name where in-cluster Kubernetes clients expect it. The virtual IP is
+ * the same on all nodes, and each node serves its own pods.
  */
 import {
   apiAddressOf,
@@ -14,27 +14,33 @@ import { messageOf } from '../diagnostics/errors.ts'
 import type { Log } from '../diagnostics/log.ts'
 import { type NetworkView, ownService } from './view.ts'
 
-/** Opens the API at this address, on any port, and resolves with the port. */
+/** Starts an API listener on an ephemeral port of this address, and resolves with the port. */
 export type ListenForPods = (address: string) => Promise<number>
 
 export type PodApi = {
-  /** Called once, when the API has started. */
+  /** Called once, after the API has started. */
   serve(listen: ListenForPods): void
-  /** With the service that leads pods to the API. Only for nodes whose pods have addresses. */
+  /**
+   * Returns the view with an added service that routes pods to the API. Only for nodes whose pods have their own
+   * addresses.
+   */
   addTo(view: NetworkView): NetworkView
-  /** As sentences. */
+  /** Current problems, as sentences for `tutti doctor`. */
   problems(): readonly string[]
   stop(): void
 }
 
 const NAME = inNamespace(DEFAULT_NAMESPACE, 'kubernetes')
-/** When a user has a service with that name. No service of a user has a space in its name. */
-const OTHER_NAME = 'api of this node'
+/**
+ * The service's name if a user already has a service called `kubernetes`. It cannot collide, because users' service
+ * names have no spaces.
+ */
+const FALLBACK_NAME = 'api of this node'
 const PORT = 443
-/** The kernel gets the address a little after the first view. */
-const [OPEN_AGAIN_MS_MIN, OPEN_AGAIN_MS_MAX] = [50, 5_000]
+/** Backoff for binding, because the address is configured in the kernel shortly after the first view. */
+const [RETRY_MS_MIN, RETRY_MS_MAX] = [50, 5_000]
 
-/** `onListening`: `addTo` has another answer now. */
+/** `onListening` is called when the result of `addTo` has changed. */
 export const createPodApi = (parts: {
   readonly clock: Clock
   readonly log: Log
@@ -48,8 +54,8 @@ export const createPodApi = (parts: {
   let problem: string | null = null
   let isStopped = false
   let cancel = (): void => undefined
-  /** Rules are made again only for another object. */
-  let former: ServiceView | null = null
+  /** Reused while unchanged, because kernel rules are cached by object identity. */
+  let cached: ServiceView | null = null
 
   const open = async (failures: number): Promise<void> => {
     if (listen === null || address === null || isStopped) return
@@ -60,9 +66,9 @@ export const createPodApi = (parts: {
       onListening()
     } catch (thrown) {
       if (isStopped) return
-      problem = `pods do not reach the API at ${address}: ${messageOf(thrown)}`
-      log.debug('api does not listen for pods', { address, error: messageOf(thrown) })
-      const delayMs = backoffMs(OPEN_AGAIN_MS_MIN, OPEN_AGAIN_MS_MAX, failures)
+      problem = `pods cannot reach the API at ${address}: ${messageOf(thrown)}`
+      log.debug('api failed to listen for pods', { address, error: messageOf(thrown) })
+      const delayMs = backoffMs(RETRY_MS_MIN, RETRY_MS_MAX, failures)
       cancel = clock.after(delayMs, () => void open(failures + 1))
     }
   }
@@ -70,7 +76,7 @@ export const createPodApi = (parts: {
     if (!isOpening) void open(0)
   }
 
-  const serviceOf = (name: string, { ranges, self }: NetworkView): ServiceView => {
+  const buildService = (name: string, { ranges, self }: NetworkView): ServiceView => {
     const found = apiAddressOf(ranges)
     const own = port === null ? null : { address: found, port }
     const endpoints = own === null ? [] : [{ pod: null, node: self.id, own, host: null }]
@@ -90,11 +96,11 @@ export const createPodApi = (parts: {
     addTo(view) {
       address = apiAddressOf(view.ranges)
       openOnce()
-      const name = view.services.some(service => service.name === NAME) ? OTHER_NAME : NAME
-      const service = serviceOf(name, view)
-      const isSame = former?.name === name && former.ports[0]?.targetPort === service.ports[0]?.targetPort
-      former = isSame ? former : service
-      return { ...view, services: [...view.services, former ?? service] }
+      const name = view.services.some(service => service.name === NAME) ? FALLBACK_NAME : NAME
+      const service = buildService(name, view)
+      const isSame = cached?.name === name && cached.ports[0]?.targetPort === service.ports[0]?.targetPort
+      cached = isSame ? cached : service
+      return { ...view, services: [...view.services, cached ?? service] }
     },
     problems: () => (problem === null ? [] : [problem]),
     stop() {

@@ -1,25 +1,28 @@
-/** A container asks for names before its node has reported the pod's address. The node remembers whom it gave the address. */
+/**
+ * Maps addresses to pods that are still starting. A container may send DNS queries before its pod's address is in the
+ * replicated state, so the node records each address that it assigns.
+ */
 import { isEnded, type NodeId, namedPodOf, podsOfNode, type State } from '../../scheduler/index.ts'
 import type { PodNetwork } from '../runtime/pod-network.ts'
 import type { FindStartingPod } from './dns/names.ts'
 
 export type StartingPods = {
-  /** The same network, which now notes the addresses that it gives. */
+  /** Wraps a pod network so that every attached address is recorded. */
   watch(network: PodNetwork): PodNetwork
   follow(self: NodeId, state: () => State): void
   readonly find: FindStartingPod
 }
 
 export const createStartingPods = (): StartingPods => {
-  /** By address, so at most one entry for each address of the node. */
+  /** Pod IDs by address. The size of the node's subnet bounds this map. */
   const owners = new Map<string, string>()
   let followed: { readonly self: NodeId; readonly state: () => State } | null = null
   return {
     watch: network => ({
       ...network,
-      attach(pod, place, namespace) {
-        owners.set(place.address, pod)
-        return network.attach(pod, place, namespace)
+      attach(pod, assigned, namespace) {
+        owners.set(assigned.address, pod)
+        return network.attach(pod, assigned, namespace)
       },
     }),
     follow(self, state) {

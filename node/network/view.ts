@@ -1,4 +1,7 @@
-/** What the replicated state says about the network, as one node sees it. Proxy, DNS and kernel rules are made from it. Pure. */
+/**
+ * Derives one node's view of the network from the replicated state. The view is the input of the proxy, the DNS server
+ * and the kernel rules. Pure.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import {
   type ClusterNetwork,
@@ -28,32 +31,32 @@ export type NetworkNode = {
   readonly id: NodeId
   readonly name: string
   readonly number: number
-  /** Where other machines reach it: the end of its tunnels. */
+  /** The address at which other machines reach the node, which is also its tunnel endpoint. */
   readonly address: string
-  /** `10.80.7.1` */
+  /** The node's address in its pod subnet, such as `10.80.7.1`. */
   readonly gateway: string
-  /** `10.80.7.0/24` */
+  /** The node's pod subnet, such as `10.80.7.0/24`. */
   readonly subnet: string
   readonly network: NodeNetwork | null
   readonly isAlive: boolean
 }
 
 export type NetworkView = {
-  /** The cluster's id. */
+  /** The cluster's ID. */
   readonly cluster: string
   readonly ranges: ClusterNetwork
   readonly self: NetworkNode
-  /** All other members that have a number, dead ones included, by number. */
+  /** All other members that have a node number, including dead ones, sorted by that number. */
   readonly others: readonly NetworkNode[]
   readonly services: readonly ServiceView[]
   readonly sites: readonly SiteView[]
-  /** For the pods of this node that a policy selects. */
+  /** The network policies of those pods on this node that a policy selects. */
   readonly policies: readonly PodPolicy[]
-  /** Those with an address of their own. */
+  /** All pods of the cluster that have their own address. */
   readonly pods: readonly NamedPod[]
-  /** Ports of this node that belong to its pods with an address of their own. */
+  /** The host ports of those pods on this node that have their own address. */
   readonly hostPorts: readonly HostPort[]
-  /** Addresses of this node's pods that are to run on. */
+  /** The addresses of the pods on this node that are not being stopped. */
   readonly staying: readonly string[]
 }
 
@@ -63,28 +66,32 @@ export type HostPort = {
   readonly pod: NonNullable<Endpoint['own']>
 }
 
-type Seen = {
+type Memo = {
   readonly id: NodeId
   readonly nodesVersion: number
   readonly stored: ClusterNetwork
   readonly view: NetworkView
 }
 
-const seenIn = new WeakMap<State, Seen>()
+const memos = new WeakMap<State, Memo>()
 
-/** Null: the cluster has no ranges yet, or this node no number. The same object as before when nothing has changed in it. */
+/**
+ * Returns null if the cluster has no CIDRs yet, or this node has no number. Memoised: returns the previous object if
+ * nothing in the view has changed.
+ */
 export const networkView = (state: State, id: NodeId): NetworkView | null => {
   const { id: cluster, network: stored } = state.cluster ?? {}
   if (cluster === undefined || stored === undefined) return null
-  const seen = seenIn.get(state)
+  const memo = memos.get(state)
   const nodesVersion = versionOfRows(state.nodes)
-  const former = seen?.id === id && seen.stored === stored ? seen.view : null
-  const ranges = former?.ranges ?? {
+  const previous = memo?.id === id && memo.stored === stored ? memo.view : null
+  const ranges = previous?.ranges ?? {
     ...stored,
     pods: trimRange(stored.pods),
     services: trimRange(stored.services),
   }
-  const nodes = former !== null && seen?.nodesVersion === nodesVersion ? former : nodesFor(ranges, state, id)
+  const nodes =
+    previous !== null && memo?.nodesVersion === nodesVersion ? previous : nodesFor(ranges, state, id)
   if (nodes === null) return null
   const own = podsOfNode(state, id)
   const now: NetworkView = {
@@ -101,12 +108,12 @@ export const networkView = (state: State, id: NodeId): NetworkView | null => {
       address === undefined || desired === 'stopped' ? [] : [address],
     ),
   }
-  const view = former !== null && isSameView(former, now) ? former : now
-  seenIn.set(state, { id, nodesVersion, stored, view })
+  const view = previous !== null && isSameView(previous, now) ? previous : now
+  memos.set(state, { id, nodesVersion, stored, view })
   return view
 }
 
-/** The log validates a range up to a second slash. Any text after that slash must not reach nftables or `ip`. */
+/** The log validates a CIDR only up to a second slash. Anything after that slash must not reach nftables or `ip`. */
 const trimRange = (range: string): string => range.split('/', 2).join('/')
 
 const isSameView = (before: NetworkView, now: NetworkView): boolean =>
@@ -131,7 +138,7 @@ const nodesFor = (
   return self === undefined ? null : { self, others: nodes.filter(node => node !== self) }
 }
 
-/** Without those on an address of their own: the proxy serves them there. */
+/** Excludes ports that are bound to a specific host address, which the proxy serves. */
 const hostPortsOf = ({ workloads }: Pick<State, 'workloads'>, pod: Pod): readonly HostPort[] => {
   const { address, workload, generation } = pod
   if (address === undefined) return []
@@ -144,7 +151,7 @@ const hostPortsOf = ({ workloads }: Pick<State, 'workloads'>, pod: Pod): readonl
     .map(({ protocol, host, container }) => ({
       protocol,
       port: host,
-      // A container port of 0 means that the process takes the number of its host port.
+      // Container port 0 means that the process listens on the host port's number.
       pod: { address, port: container || host },
     }))
 }
@@ -157,7 +164,7 @@ const nodeOf = (ranges: ClusterNetwork, node: Node): readonly NetworkNode[] => {
   return [{ id, name, number, address, gateway, subnet, network, isAlive: state === 'alive' }]
 }
 
-/** Where this node reaches the endpoint; null: nowhere. */
+/** The address and port at which this node can reach the endpoint, or null if it cannot. */
 export const reachOf = (
   { self }: Pick<NetworkView, 'self'>,
   { own, host }: Endpoint,
@@ -165,13 +172,17 @@ export const reachOf = (
   self.network?.pods === 'addresses' ? (own ?? host) : host
 
 /**
- * Whether kernel rules may forward connections to this service. Without ready pods the proxy waits for one. Workloads that sleep and
- * the choice of the least busy pod need the proxy, which sees each connection.
+ * Whether kernel rules may forward this service's connections. Scale to zero, least-connections balancing and the PROXY
+ * protocol need the userspace proxy, which sees each connection. The proxy also queues connections while no pod is
+ * ready.
  */
 export const isForKernel = ({ sleeper, spec }: ServiceView): boolean =>
   sleeper === null && spec.balance === undefined && spec.sendsProxyHeader === undefined
 
-/** A service of the node itself, for kernel rules. No service of a user has a space in its name. */
+/**
+ * Builds an internal service of the node, as input for kernel rules. Such services are recognised by a space in their
+ * name, which users' service names cannot have.
+ */
 export const ownService = ({
   name,
   address,

@@ -1,6 +1,6 @@
 /**
- * What a name means for the pod that asks. Its namespace and its pod network make short names work without a search list, so a name
- * outside the cluster takes one question. Pure.
+ * Resolves a DNS query against the cluster's names. Short names are resolved in the querying pod's networks and
+ * namespace, so pods need no search list, and an external name costs a single query. Pure.
  */
 import { inNamespace, namespaceOf, type ServiceView } from '../../../scheduler/index.ts'
 import {
@@ -31,70 +31,73 @@ type Content =
 export type DnsRecord = Content & { readonly name: string; readonly ttl: number }
 
 export type Answer =
-  /** Without records: the name has none of the type that was asked for. */
+  /** The name exists. `records` is empty if the name has no record of the requested type (NODATA). */
   | { readonly type: 'found'; readonly records: readonly DnsRecord[] }
-  /** A name of the cluster that nothing has. */
+  /** The name is in a cluster zone but does not exist (NXDOMAIN). */
   | { readonly type: 'unknown' }
-  /** Other name servers know `name`, to which `aliases` lead. */
+  /** `name` must be resolved by the upstream name servers. `aliases` are the CNAME records that point to `name`. */
   | { readonly type: 'outside'; readonly name: string; readonly aliases: readonly DnsRecord[] }
 
-/** What a name leads to. `records` are all that it has. */
+/** The result of a lookup: all records of a name, whatever their type, or a CNAME target. */
 type Resolved =
   | { readonly type: 'records'; readonly ttl: number; readonly records: readonly Content[] }
   | { readonly type: 'alias'; readonly host: string }
 
 const OWN_ZONE = 'tutti'
-/** Kubernetes knows the others. What is in `cluster.local` and not in `svc` has no name here. */
+/**
+ * The cluster's zones. All but `tutti` exist for Kubernetes compatibility. Under `cluster.local`, only `svc` has names.
+ */
 const ZONES = ['svc.cluster.local', 'cluster.local', 'svc', OWN_ZONE] as const
 const REVERSE_ZONE = '.in-addr.arpa'
 
-/** A service has its virtual address for good. */
+/** TTL in seconds. A service's virtual IP never changes. */
 const SERVICE_TTL = 30
-/** Pods come and go. CoreDNS has the same. */
+/** TTL in seconds. Pod addresses change often. CoreDNS uses the same value. */
 const POD_TTL = 5
-/** Services may be aliases of each other, in a circle, too. */
+/** Limits CNAME chains, because ExternalName services can form a cycle. */
 const ALIASES_MAX = 8
 
-export const answer = (names: Names, { name, type }: DnsQuery, asker: Asker): Answer => {
+export const answer = (names: Names, { name, type }: DnsQuery, client: Asker): Answer => {
   const aliases: DnsRecord[] = []
   for (let current = name; aliases.length <= ALIASES_MAX; ) {
-    const place = find(names, plain(current), asker)
-    if (place === 'outside') return { type: 'outside', name: current, aliases }
-    if (place === 'unknown') return { type: 'unknown' }
-    if (place.type === 'records') {
-      const records = place.records.filter(record => record.type === type || type === 'ANY')
-      const { ttl } = place
+    const result = find(names, plain(current), client)
+    if (result === 'outside') return { type: 'outside', name: current, aliases }
+    if (result === 'unknown') return { type: 'unknown' }
+    if (result.type === 'records') {
+      const records = result.records.filter(record => record.type === type || type === 'ANY')
+      const { ttl } = result
       return {
         type: 'found',
         records: [...aliases, ...records.map(record => ({ ...record, name: current, ttl }))],
       }
     }
-    aliases.push({ type: 'CNAME', name: current, ttl: SERVICE_TTL, data: place.host })
+    aliases.push({ type: 'CNAME', name: current, ttl: SERVICE_TTL, data: result.host })
     if (type === 'CNAME') return { type: 'found', records: aliases }
-    current = place.host
+    current = result.host
   }
   return { type: 'unknown' }
 }
 
-const find = (names: Names, name: string, asker: Asker): Resolved | 'unknown' | 'outside' => {
-  const { namespace, networks } = asker
+const find = (names: Names, name: string, client: Asker): Resolved | 'unknown' | 'outside' => {
+  const { namespace, networks } = client
   const findVisible = (domain: string, zone: string) =>
-    isInOtherNetworks(names, domain, asker) ? null : findIn(names, domain, zone)
+    isInOtherNetworks(names, domain, client) ? null : findIn(names, domain, zone)
   if (name.endsWith(REVERSE_ZONE)) return findAddress(names, name.slice(0, -REVERSE_ZONE.length))
   const zone = ZONES.find(each => name === each || name.endsWith(`.${each}`))
   if (zone === undefined) {
-    const linked = linkedService(names, name, asker)
-    if (linked !== null) return resolvedInNetwork(names, { services: [linked], pods: [] }, asker)
+    const linked = linkedService(names, name, client)
+    if (linked !== null) return resolveInNetwork(names, { services: [linked], pods: [] }, client)
     for (const network of networks) {
-      const namesakes = names.networks.get(inNamespace(namespace, network))?.get(name)
-      if (namesakes !== undefined) return resolvedInNetwork(names, namesakes, asker)
+      const owners = names.networks.get(inNamespace(namespace, network))?.get(name)
+      if (owners !== undefined) return resolveInNetwork(names, owners, client)
     }
     const domain = `${name}.${namespace}`
     const [, workload, slot] = /^(.+)\.(\d+)$/.exec(name) ?? []
-    // `web.2` is a pod. No other name server knows a domain that is a number.
+    // // `web.2` names the pod in slot 2 of `web`. Such a name is never forwarded, because no top-level domain is
+    // numeric.
     if (slot !== undefined) return findVisible(`${slot}.${workload}.${namespace}`, OWN_ZONE) ?? 'unknown'
-    // As in Docker: containers that share no network do not know each other's names.
-    const isHidden = asker.isContainer === true && names.services.get(domain)?.isContainer === true
+    // As in Docker, containers that share no network cannot resolve each other's names.
+    const isHidden = client.isContainer === true && names.services.get(domain)?.isContainer === true
     const own = isHidden ? null : findVisible(domain, OWN_ZONE)
     return own ?? findVisible(name, OWN_ZONE) ?? 'outside'
   }
@@ -104,7 +107,11 @@ const find = (names: Names, name: string, asker: Asker): Resolved | 'unknown' | 
   return findVisible(inside, zone) ?? findVisible(`${inside}.${namespace}`, zone) ?? 'unknown'
 }
 
-/** Whether the domain is that of a separate workload, or of a part of it, with which the asker shares no network. */
+/**
+ * Whether the domain is hidden from the client by network isolation: the client and all running pods of the domain's
+ * service are isolated (`isSeparate`), and they share no network. Also covers the names of the service's pods and
+ * ports.
+ */
 const isInOtherNetworks = (
   names: Names,
   domain: string,
@@ -112,7 +119,7 @@ const isInOtherNetworks = (
 ): boolean => {
   if (!isSeparate) return false
   const labels = domain.split('.')
-  // A pod has one label before its service, and a port has two.
+  // A pod's name has one label before the service's domain, and an SRV name has two.
   const service = [0, 1, 2].map(count => names.services.get(labels.slice(count).join('.'))).find(Boolean)
   if (service === undefined || namespaceOf(service.name) !== namespace || service.networks.length === 0)
     return false
@@ -120,7 +127,7 @@ const isInOtherNetworks = (
   return !isShared && (names.running.get(service.name) ?? []).every(pod => pod.isSeparate)
 }
 
-/** A link also makes the workload known by its own name. */
+/** Resolves a Docker link. Both the link's alias and the linked workload's own name match. */
 const linkedService = (
   { services }: Names,
   name: string,
@@ -131,14 +138,17 @@ const linkedService = (
   return target === undefined ? null : (services.get(`${plain(target)}.${namespace}`) ?? null)
 }
 
-/** `domain`: `web.shop`, `2.web.shop` or `_http._tcp.web.shop`. Null: there is no such service, or no such part of it. */
+/**
+ * Looks up a domain without its zone: a service (`web.shop`), a pod (`2.web.shop`) or an SRV name
+ * (`_http._tcp.web.shop`). Returns null if there is no such service, pod or port.
+ */
 const findIn = (names: Names, domain: string, zone: string): Resolved | 'unknown' | null => {
   const service = names.services.get(domain)
-  if (service !== undefined) return resolvedOf(names, service)
+  if (service !== undefined) return resolveService(names, service)
   const [, port, protocol, above] = /^_([^.]+)\._(tcp|udp)\.(.+)$/.exec(domain) ?? []
   if (port !== undefined && above !== undefined) {
     const served = names.services.get(above)
-    const targets = served === undefined ? [] : targetsOf(names, served, { port, protocol, zone })
+    const targets = served === undefined ? [] : buildSrvTargets(names, served, { port, protocol, zone })
     const records = targets
       .filter(({ target }) => isDomain(target))
       .map(data => ({ type: 'SRV', data }) as const)
@@ -149,37 +159,40 @@ const findIn = (names: Names, domain: string, zone: string): Resolved | 'unknown
   if (parent === undefined) return null
   const label = domain.slice(0, dot)
   const backends = backendsOf(names, parent).filter(backend => labelsOf(names, backend).includes(label))
-  return backends.length === 0 ? null : resolvedBackends(backends)
+  return backends.length === 0 ? null : resolveBackends(backends)
 }
 
-const resolvedOf = (names: Names, service: ServiceView): Resolved | 'unknown' => {
+const resolveService = (names: Names, service: ServiceView): Resolved | 'unknown' => {
   const { address, externalName } = service
   if (externalName !== null) return isDomain(externalName) ? { type: 'alias', host: externalName } : 'unknown'
   if (address !== null) return { type: 'records', ttl: SERVICE_TTL, records: [{ type: 'A', data: address }] }
-  return resolvedBackends(backendsOf(names, service))
+  return resolveBackends(backendsOf(names, service))
 }
 
 /**
- * Pods of one network reach all ports of each other, as in Docker. A virtual address has only those of the service, so the name leads to
- * the pods. One that sleeps has no pods, and its virtual address wakes it.
+ * Resolves a name within a Docker-style network. Pods of one network can reach all of each other's ports, but a virtual
+ * IP forwards only the service's ports, so the name resolves to pod addresses. A service that is scaled to zero
+ * resolves to its virtual IP instead, where a connection wakes it.
  */
-const resolvedInNetwork = (
+const resolveInNetwork = (
   names: Names,
   { services, pods }: Namesakes,
-  asker: Asker,
+  client: Asker,
 ): Resolved | 'unknown' => {
   const sleeping = services.find(({ sleeper, address }) => sleeper !== null && address !== null)
   return sleeping === undefined
-    ? resolvedAddresses([
-        ...services.flatMap(service => addressesInNetwork(names, service, asker)),
+    ? resolveAddresses([
+        ...services.flatMap(service => addressesInNetwork(names, service, client)),
         ...pods.map(({ address }) => address),
       ])
-    : resolvedOf(names, sleeping)
+    : resolveService(names, sleeping)
 }
 
 /**
- * Ready pods, so that an update fails no request; without any, the running ones, as in Docker. A pod always finds itself. While it is checked
- * and others are ready, it finds only itself: a check that asks for the service's name must not pass because another pod answers.
+ * Returns the addresses of the ready pods, so that a rolling update fails no request. If no pod is ready, returns the
+ * running pods, as Docker does. A pod of the service always gets its own address too. A pod that has a check and is not
+ * ready, while other pods are, gets only its own address: a check that connects to the service's name must not pass
+ * because another pod responds.
  */
 const addressesInNetwork = (names: Names, service: ServiceView, { pod }: Asker): readonly string[] => {
   const ready = backendsOf(names, service).map(({ address }) => address)
@@ -189,11 +202,11 @@ const addressesInNetwork = (names: Names, service: ServiceView, { pod }: Asker):
   return pod?.isChecked && own.length > 0 && !ready.includes(pod.address) ? own : [...ready, ...own]
 }
 
-/** Without ready pods the name is unknown, as Kubernetes' specification of DNS has it (§2.4.1). */
-const resolvedBackends = (backends: readonly Backend[]): Resolved | 'unknown' =>
-  resolvedAddresses(backends.map(({ address }) => address))
+/** A headless service without ready pods is NXDOMAIN (Kubernetes DNS specification, §2.4.1). */
+const resolveBackends = (backends: readonly Backend[]): Resolved | 'unknown' =>
+  resolveAddresses(backends.map(({ address }) => address))
 
-const resolvedAddresses = (addresses: readonly string[]): Resolved | 'unknown' => {
+const resolveAddresses = (addresses: readonly string[]): Resolved | 'unknown' => {
   const records = [...new Set(addresses)].map(
     data => ({ type: data.includes(':') ? 'AAAA' : 'A', data }) as const,
   )
@@ -202,16 +215,19 @@ const resolvedAddresses = (addresses: readonly string[]): Resolved | 'unknown' =
 
 type ServiceQuery = { readonly port: string; readonly protocol: string | undefined; readonly zone: string }
 
-/** Targets are in the zone of the question, because clients such as MongoDB's refuse others. */
-const targetsOf = (
+/**
+ * Builds the SRV targets of a port. Targets use the query's zone, because clients such as MongoDB's reject targets in
+ * another domain.
+ */
+const buildSrvTargets = (
   names: Names,
   service: ServiceView,
   { port, protocol, zone }: ServiceQuery,
 ): readonly ServiceTarget[] => {
-  const isAsked = (one: { readonly name: string; readonly protocol: string }): boolean =>
+  const isRequested = (one: { readonly name: string; readonly protocol: string }): boolean =>
     one.name.toLowerCase() === port && one.protocol === protocol
   const domain = `${domainOf(service.name)}.${zone}`
-  const served = service.ports.find(isAsked)
+  const served = service.ports.find(isRequested)
   const target = { priority: 0, weight: 10 }
   if (service.address !== null)
     return served === undefined ? [] : [{ ...target, port: served.port, target: domain }]
@@ -220,7 +236,7 @@ const targetsOf = (
     const endpoint = served?.endpoints.find(({ pod, host }) =>
       member === null ? pod === null && host?.address === address : pod === member.pod,
     )
-    const own = member?.ports.find(isAsked)
+    const own = member?.ports.find(isRequested)
     const number =
       endpoint === undefined ? own?.container || own?.host : (endpoint.own ?? endpoint.host)?.port
     const [label] = labelsOf(names, backend)
@@ -228,7 +244,7 @@ const targetsOf = (
   })
 }
 
-/** Addresses of pods and services are never asked for outside. */
+/** Reverse (PTR) lookup. Queries for addresses in the pod and service CIDRs are never forwarded upstream. */
 const findAddress = (names: Names, reversed: string): Resolved | 'unknown' | 'outside' => {
   const address = reversed.split('.').reverse().join('.')
   if (!names.isOwn(address)) return 'outside'

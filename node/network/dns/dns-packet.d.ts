@@ -1,20 +1,20 @@
-/** The parts of `dns-packet` that Tutti uses. The package has no types. */
+/** Type declarations for the parts of `dns-packet` that Tutti uses. The package ships none. */
 declare module 'dns-packet' {
   type Question = { readonly name: string; readonly type: string; readonly class?: string }
   type Entry = {
     readonly name: string
-    /** `UNKNOWN_99` when the package does not know the number. */
+    /** The record type, or a string such as `UNKNOWN_99` if the package does not know the type's number. */
     readonly type: string
     readonly ttl?: number
     readonly data?: unknown
-    /** Of `OPT` alone. */
+    /** Set only on `OPT` (EDNS) records. */
     readonly udpPayloadSize?: number
   }
   type Coder<Item> = {
     encode(item: Item): Buffer
-    /** Throws when the bytes are no such item. */
+    /** Throws if the bytes are malformed. */
     readonly decode: {
-      (bytes: Buffer, offset: number): Item /** Of the last call. */
+      (bytes: Buffer, offset: number): Item /** The number of bytes that the last call consumed. */
       readonly bytes: number
     }
   }
@@ -28,7 +28,7 @@ declare module 'dns-packet' {
       readonly questions: readonly Question[]
       readonly answers?: readonly Entry[]
     }): Buffer
-    /** Throws when the bytes are no message. */
+    /** Throws if the bytes are not a valid DNS message. */
     decode(bytes: Buffer): {
       readonly id: number
       readonly flags: number

@@ -1,4 +1,9 @@
-/** The DNS of this node's pods: knows the names of the cluster, and asks the machine's name servers for all others. */
+/**
+ * The DNS server for this node's pods, which provides service discovery. Every node runs one and answers cluster names
+ * from its replica of the state, so lookups need no leader (`answer.ts`). Other names are forwarded to the host's name
+ * servers (`forward.ts`). Pods have two name servers: the node's gateway address, and a fallback virtual IP that kernel
+ * rules route to other nodes (`own-services.ts`).
+ */
 import { backoffMs, isInRange, otherDnsOf } from '../../../scheduler/index.ts'
 import type { Clock } from '../../async/clock.ts'
 import { messageOf } from '../../diagnostics/errors.ts'
@@ -11,11 +16,11 @@ import { createResponder } from './respond.ts'
 import { openSockets, type Respond } from './sockets.ts'
 
 export type Dns = {
-  /** After each change of the network. */
+  /** Called after each change of the network view. */
   update(view: NetworkView): void
-  /** Where it listens, by the address that pods ask. Not 53: kernel rules must lead questions there. */
+  /** The listening port for each name server address. If a port is not 53, kernel rules must redirect queries to it. */
   ports(): ReadonlyMap<string, number>
-  /** As sentences. */
+  /** Current problems, as sentences for `tutti doctor`. */
   problems(): readonly string[]
   stop(): Promise<void>
 }
@@ -23,21 +28,24 @@ export type Dns = {
 export type DnsParts = {
   readonly clock: Clock
   readonly log: Log
-  /** The kernel leads questions for port 53 to another one where needed. */
+  /** Whether kernel rules are available to redirect port 53 to another port. */
   readonly hasRules: boolean
-  /** `ports` has changed. */
+  /** Called when the result of `ports` has changed. */
   readonly onListening: () => void
-  /** Absent: a pod is known once the state has its address. */
+  /** Identifies pods that are still starting. If absent, a pod is recognised only once its address is in the state. */
   readonly findStarting?: FindStartingPod
-  /** Absent: those of the machine. */
+  /** The upstream name servers. Defaults to the host's. */
   readonly nameServers?: NameServers
 }
 
 export const DNS_PORT = 53
-/** When another program listens on port 53 of all addresses. */
+/** The fallback port, used when another process listens on port 53 of all addresses. */
 export const DNS_PORT_ELSEWHERE = 7753
-/** The kernel gets the address a little after the first view. Later, another program may end that has the ports. */
-const [OPEN_AGAIN_MS_MIN, OPEN_AGAIN_MS_MAX] = [50, 5_000]
+/**
+ * Backoff for binding. The gateway address is configured shortly after the first view, and a process that holds the
+ * ports may exit later.
+ */
+const [RETRY_MS_MIN, RETRY_MS_MAX] = [50, 5_000]
 
 export const createDns = ({
   clock,
@@ -59,7 +67,8 @@ export const createDns = ({
       view = next
       update(next)
       if (listeners.size > 0) return
-      // Rules lead questions for the second address to other nodes. Without rules they end here.
+      // Kernel rules route queries for the fallback address to other nodes. Without kernel rules, this node serves them
+      // itself.
       for (const address of [next.self.gateway, otherDnsOf(next.ranges)])
         listeners.set(address, listenAt(address, { clock, log, hasRules, onListening, respond }))
     },
@@ -83,7 +92,7 @@ type Listener = {
 
 type Listening = Pick<DnsParts, 'clock' | 'log' | 'hasRules' | 'onListening'> & { readonly respond: Respond }
 
-/** Tries until it listens. */
+/** Listens on the address, and retries with backoff until that succeeds. */
 const listenAt = (address: string, { clock, log, hasRules, onListening, respond }: Listening): Listener => {
   let port: number | null = null
   let problem: string | null = null
@@ -100,9 +109,9 @@ const listenAt = (address: string, { clock, log, hasRules, onListening, respond 
         problem = null
         return
       } catch (thrown) {
-        problem = `pods get no answers of DNS: ${messageOf(thrown)}`
+        problem = `DNS is unavailable to pods: ${messageOf(thrown)}`
         if ((thrown as NodeJS.ErrnoException).code !== 'EADDRINUSE') return
-        problem = `pods get no answers of DNS: another program has port ${candidate} of ${address}; let it listen on fewer addresses`
+        problem = `DNS is unavailable to pods: another process uses port ${candidate} of ${address}; bind it to fewer addresses`
       }
     }
   }
@@ -110,8 +119,8 @@ const listenAt = (address: string, { clock, log, hasRules, onListening, respond 
     await open()
     if (isStopped) return
     if (port !== null) return onListening()
-    log.debug('dns does not listen', { address, problem })
-    cancel = clock.after(backoffMs(OPEN_AGAIN_MS_MIN, OPEN_AGAIN_MS_MAX, failures++), () => {
+    log.debug('dns failed to listen', { address, problem })
+    cancel = clock.after(backoffMs(RETRY_MS_MIN, RETRY_MS_MAX, failures++), () => {
       opening = attempt()
     })
   }

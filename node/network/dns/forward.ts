@@ -1,4 +1,7 @@
-/** Asks other name servers what the cluster does not know. Each question has a number and a socket of its own, so that answers are hard to forge. */
+/**
+ * Forwards DNS queries to the upstream name servers. Each query gets a random ID and its own socket, which makes
+ * responses hard to spoof.
+ */
 import { randomInt } from 'node:crypto'
 import { createSocket } from 'node:dgram'
 import { connect, isIPv6 } from 'node:net'
@@ -8,78 +11,84 @@ import { asStream, isAnswerTo, messageIn, RESULT, resultOf } from './message.ts'
 
 export type Way = 'datagram' | 'stream'
 
-/** Null: nobody answered in time. The answer has the number of the question. */
-export type Forward = (question: Buffer, way: Way) => Promise<Buffer | null>
+/** Resolves with the response, which carries the query's original ID, or with null if no server responded in time. */
+export type Forward = (query: Buffer, transport: Way) => Promise<Buffer | null>
 
-/** Pods ask another DNS after 1 s. The first server may still answer while the next one is asked. */
+/**
+ * The delay before the next server is also queried (a hedged request): the first may still respond. Pods switch to
+ * their fallback DNS after 1 s.
+ */
 const NEXT_SERVER_MS = 800
-const ANSWER_MS_MAX = 5_000
-/** With these, another server may do better. */
-const POOR_RESULTS: readonly number[] = [RESULT.failed, RESULT.notDone, RESULT.refused]
+const TIMEOUT_MS = 5_000
+/** Response codes after which the next server is tried. */
+const RETRY_CODES: readonly number[] = [RESULT.failed, RESULT.notDone, RESULT.refused]
 
 export const createForward = (clock: Clock, nameServers: NameServers): Forward => {
-  /** The last one that answered is asked first, so that a dead one delays one question only. */
+  /** The server that last responded. It is queried first, so a dead server delays only one query. */
   let best: NameServer | null = null
 
-  return async (question, way) => {
+  return async (query, transport) => {
     const found = await nameServers()
     const isBest = ({ address, port }: NameServer): boolean => address === best?.address && port === best.port
     const servers = [...found.filter(isBest), ...found.filter(server => !isBest(server))]
-    const asked = Buffer.from(question)
-    asked.writeUInt16BE(randomInt(2 ** 16), 0)
+    const outgoing = Buffer.from(query)
+    outgoing.writeUInt16BE(randomInt(2 ** 16), 0)
     const { promise, resolve } = Promise.withResolvers<Buffer | null>()
     const open = new Set<() => void>()
-    let poor: Buffer | null = null
+    let fallback: Buffer | null = null
     let cancelNext = (): void => undefined
-    const finish = (answer: Buffer | null): void => {
+    const finish = (response: Buffer | null): void => {
       cancelNext()
       cancelAll()
       for (const close of open) close()
-      answer?.writeUInt16BE(question.readUInt16BE(0), 0)
-      resolve(answer)
+      response?.writeUInt16BE(query.readUInt16BE(0), 0)
+      resolve(response)
     }
-    const cancelAll = clock.after(ANSWER_MS_MAX, () => finish(poor))
-    const askNext = (): void => {
+    const cancelAll = clock.after(TIMEOUT_MS, () => finish(fallback))
+    const tryNext = (): void => {
       cancelNext()
       const server = servers.shift()
       if (server === undefined) {
-        if (open.size === 0) finish(poor)
+        if (open.size === 0) finish(fallback)
         return
       }
-      cancelNext = clock.after(NEXT_SERVER_MS, askNext)
-      const close = ASK[way](server, asked, answer => {
+      cancelNext = clock.after(NEXT_SERVER_MS, tryNext)
+      const close = SEND[transport](server, outgoing, response => {
         open.delete(close)
-        if (answer !== null && !POOR_RESULTS.includes(resultOf(answer))) {
+        if (response !== null && !RETRY_CODES.includes(resultOf(response))) {
           best = server
-          return finish(answer)
+          return finish(response)
         }
-        poor ??= answer
-        askNext()
+        fallback ??= response
+        tryNext()
       })
       open.add(close)
     }
-    askNext()
+    tryNext()
     return promise
   }
 }
 
-/** Calls `done` once, and never before it has returned. The returned function ends it without a call. */
-type Ask = (server: NameServer, question: Buffer, done: (answer: Buffer | null) => void) => () => void
+/**
+ * Sends one query. Calls `done` once and asynchronously, with null on failure. The returned function cancels the query
+ * without calling `done`.
+ */
+type Send = (server: NameServer, query: Buffer, done: (response: Buffer | null) => void) => () => void
 
-const askByDatagram: Ask = ({ address, port }, question, done) => {
+const sendOverUdp: Send = ({ address, port }, query, done) => {
   const socket = createSocket(isIPv6(address) ? 'udp6' : 'udp4')
   const { end, cancel } = once(() => socket.close(), done)
   socket.on('error', () => end(null))
-  socket.on('message', answer => {
-    if (isAnswerTo(question, answer)) end(answer)
+  socket.on('message', response => {
+    if (isAnswerTo(query, response)) end(response)
   })
-  // A connected socket takes answers of this server only.
-  socket.on('connect', () => socket.send(question))
+  // A connected UDP socket receives datagrams only from this server.
+  socket.on('connect', () => socket.send(query))
   socket.connect(port, address)
   return cancel
 }
 
-const askByStream: Ask = ({ address, port }, question, done) => {
+const sendOverTcp: Send = ({ address, port }, query, done) => {
   const socket = connect({ host: address, port })
   const { end, cancel } = once(() => socket.destroy(), done)
   let read = Buffer.alloc(0)
@@ -87,25 +96,25 @@ const askByStream: Ask = ({ address, port }, question, done) => {
   socket.on('end', () => end(null))
   socket.on('data', chunk => {
     read = Buffer.concat([read, chunk])
-    const answer = messageIn(read)
-    if (answer !== null) end(isAnswerTo(question, answer) ? answer : null)
+    const response = messageIn(read)
+    if (response !== null) end(isAnswerTo(query, response) ? response : null)
   })
-  socket.write(asStream(question))
+  socket.write(asStream(query))
   return cancel
 }
 
-const once = (close: () => void, done: (answer: Buffer | null) => void) => {
+const once = (close: () => void, done: (response: Buffer | null) => void) => {
   let isOpen = true
   const cancel = (): void => {
     if (isOpen) close()
     isOpen = false
   }
-  const end = (answer: Buffer | null): void => {
+  const end = (response: Buffer | null): void => {
     if (!isOpen) return
     cancel()
-    done(answer)
+    done(response)
   }
   return { end, cancel }
 }
 
-const ASK: Readonly<Record<Way, Ask>> = { datagram: askByDatagram, stream: askByStream }
+const SEND: Readonly<Record<Way, Send>> = { datagram: sendOverUdp, stream: sendOverTcp }

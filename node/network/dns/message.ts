@@ -1,15 +1,18 @@
-/** Reads questions and writes answers, as bytes of DNS (RFC 1035, RFC 6891). */
+/** Parses DNS queries and encodes responses in wire format (RFC 1035, RFC 6891). */
 import packet from 'dns-packet'
 import type { DnsQuery, DnsRecord } from './answer.ts'
 
 export type Query = {
   readonly bytes: Buffer
   readonly question: DnsQuery
-  /** Where the question ends in `bytes`. Answers repeat it as it came: some clients compare upper and lower case. */
+  /**
+   * The offset in `bytes` at which the question section ends. Responses copy that section byte for byte, because some
+   * clients compare its case.
+   */
   readonly questionEnd: number
-  /** What the client takes in one datagram. */
+  /** The largest UDP response that the client accepts, in bytes. */
   readonly sizeMax: number
-  /** It speaks EDNS, and gets an answer in kind. */
+  /** Whether the query uses EDNS. The response then has an OPT record too. */
   readonly hasOptions: boolean
 }
 
@@ -17,7 +20,7 @@ export const RESULT = { fine: 0, malformed: 1, failed: 2, unknown: 3, notDone: 4
 
 const RECORD_TYPES: ReadonlySet<string> = new Set(['A', 'AAAA', 'CNAME', 'PTR', 'SRV'])
 const HEADER_SIZE = 12
-const RESULT_BITS = 15
+const RCODE_MASK = 15
 const FLAG = {
   response: 0x8000,
   operation: 0x7800,
@@ -26,92 +29,100 @@ const FLAG = {
   recursion: 0x100,
   served: 0x80,
 }
-/** They ask for all names of a zone. */
+/** Zone transfers, which are refused. */
 const TRANSFERS: ReadonlySet<string> = new Set(['AXFR', 'IXFR'])
-/** Without EDNS. */
+/** The UDP size limit without EDNS. */
 const SIZE_DEFAULT = 512
-/** Larger datagrams are cut to pieces on some ways, and lost (RFC 9715). */
+/** Larger datagrams are fragmented on some paths, and the fragments get lost (RFC 9715). */
 const SIZE_MAX = 1_232
-/** Of a message on TCP. */
+/** The size limit of a message over TCP. */
 export const STREAM_SIZE_MAX = 65_535
-/** For how long clients remember that a name has nothing. */
+/** How long clients cache a negative response, in seconds. */
 const NEGATIVE_TTL = 5
-/** Points to the name of the question. */
+/** A compression pointer to the name in the question section. */
 const SAME_NAME = Buffer.of(0xc0, HEADER_SIZE)
 
-/** Null: no answer is due, or it is one itself. A buffer: the refusal to send. */
+/**
+ * Parses a query. Returns a Buffer with the error response if the query is invalid or unsupported. Returns null if the
+ * message must be ignored, because it is too short or is itself a response.
+ */
 export const readQuery = (bytes: Buffer): Query | Buffer | null => {
   if (bytes.length < HEADER_SIZE) return null
   const flags = bytes.readUInt16BE(2)
   if (flags & FLAG.response) return null
-  if (flags & FLAG.operation) return refusalOf(bytes, HEADER_SIZE, RESULT.notDone)
-  if (bytes.readUInt16BE(4) !== 1) return refusalOf(bytes, HEADER_SIZE, RESULT.malformed)
+  if (flags & FLAG.operation) return encodeError(bytes, HEADER_SIZE, RESULT.notDone)
+  if (bytes.readUInt16BE(4) !== 1) return encodeError(bytes, HEADER_SIZE, RESULT.malformed)
   try {
     const question = packet.question.decode(bytes, HEADER_SIZE)
     const questionEnd = HEADER_SIZE + packet.question.decode.bytes
     if (question.class !== 'IN' || TRANSFERS.has(question.type))
-      return refusalOf(bytes, questionEnd, RESULT.refused)
-    const size = optionsSizeOf(bytes, questionEnd)
+      return encodeError(bytes, questionEnd, RESULT.refused)
+    const size = readEdnsSize(bytes, questionEnd)
     const sizeMax = Math.min(SIZE_MAX, Math.max(SIZE_DEFAULT, size ?? 0))
     return { bytes, question, questionEnd, sizeMax, hasOptions: size !== null }
   } catch {
-    return refusalOf(bytes, HEADER_SIZE, RESULT.malformed)
+    return encodeError(bytes, HEADER_SIZE, RESULT.malformed)
   }
 }
 
-/** Null: the question is all there is. */
-const optionsSizeOf = (bytes: Buffer, offset: number): number | null => {
+/** Returns the UDP payload size from the query's EDNS record, or null if the query has none. */
+const readEdnsSize = (bytes: Buffer, offset: number): number | null => {
   const others = bytes.readUInt32BE(6)
   if (others !== 0 || bytes.readUInt16BE(10) === 0) return null
   const { type, udpPayloadSize = 0 } = packet.answer.decode(bytes, offset)
   return type === 'OPT' ? udpPayloadSize : null
 }
 
-/** Repeats what is before `end`: the header, and the question where it could be read. */
-const refusalOf = (bytes: Buffer, end: number, result: number): Buffer => {
+/**
+ * Builds a response without records from the query's bytes before `end`: the header, and the question section if it
+ * could be parsed.
+ */
+const encodeError = (bytes: Buffer, end: number, result: number): Buffer => {
   const reply = Buffer.from(bytes.subarray(0, end))
-  const asked = bytes.readUInt16BE(2)
-  reply.writeUInt16BE(FLAG.response | (asked & (FLAG.operation | FLAG.recursion)) | FLAG.served | result, 2)
+  const flags = bytes.readUInt16BE(2)
+  reply.writeUInt16BE(FLAG.response | (flags & (FLAG.operation | FLAG.recursion)) | FLAG.served | result, 2)
   reply.writeUInt16BE(end > HEADER_SIZE ? 1 : 0, 4)
   reply.fill(0, 6, HEADER_SIZE)
   return reply
 }
 
 export const writeRefusal = ({ bytes, questionEnd }: Query, result: number): Buffer =>
-  refusalOf(bytes, questionEnd, result)
+  encodeError(bytes, questionEnd, result)
 
-/** Asks for another name than the client did. */
+/** Encodes a new query, which is used to resolve a CNAME target upstream. */
 export const writeQuery = (name: string, type: string): Buffer =>
   packet.encode({ type: 'query', id: 0, flags: FLAG.recursion, questions: [{ name, type }] })
 
-export const resultOf = (answer: Buffer): number => answer.readUInt16BE(2) & RESULT_BITS
+export const resultOf = (response: Buffer): number => response.readUInt16BE(2) & RCODE_MASK
 
-/** Anybody may send something to the socket of a question. */
-export const isAnswerTo = (asked: Buffer, answer: Buffer): boolean => {
-  if (answer.length < HEADER_SIZE || answer.readUInt16BE(0) !== asked.readUInt16BE(0)) return false
-  if ((answer.readUInt16BE(2) & FLAG.response) === 0) return false
+/**
+ * Checks that a response matches the query's ID and question, because any host can send packets to the query's socket.
+ */
+export const isAnswerTo = (query: Buffer, response: Buffer): boolean => {
+  if (response.length < HEADER_SIZE || response.readUInt16BE(0) !== query.readUInt16BE(0)) return false
+  if ((response.readUInt16BE(2) & FLAG.response) === 0) return false
   try {
-    const [one, other] = [asked, answer].map(bytes => packet.question.decode(bytes, HEADER_SIZE))
+    const [one, other] = [query, response].map(bytes => packet.question.decode(bytes, HEADER_SIZE))
     return one?.type === other?.type && one?.name.toLowerCase() === other?.name.toLowerCase()
   } catch {
     return false
   }
 }
 
-/** On TCP, each message follows its length. */
+/** Adds the two-byte length prefix that messages have over TCP. */
 export const asStream = (message: Buffer): Buffer => {
   const size = Buffer.alloc(2)
   size.writeUInt16BE(message.length)
   return Buffer.concat([size, message])
 }
 
-/** The first message of a stream. Null: it has not come in full. */
+/** Returns the first length-prefixed message of a TCP stream, or null if the message is still incomplete. */
 export const messageIn = (stream: Buffer): Buffer | null => {
   const end = stream.length < 2 ? Number.POSITIVE_INFINITY : 2 + stream.readUInt16BE(0)
   return stream.length < end ? null : stream.subarray(2, end)
 }
 
-/** Of another name server. Null: it makes no sense. */
+/** Parses the response of an upstream server. Returns null if it is malformed. */
 export const readAnswer = (bytes: Buffer): Omit<Reply, 'isOwn'> | null => {
   try {
     const { answers } = packet.decode(bytes)
@@ -126,20 +137,23 @@ const isRecord = (entry: { readonly type: string }): entry is DnsRecord => RECOR
 export type Reply = {
   readonly result: number
   readonly records: readonly DnsRecord[]
-  /** The cluster itself answers. */
+  /** Whether the response is authoritative, that is, for a cluster name. */
   readonly isOwn: boolean
 }
 
-/** As many records as fit. With fewer, the client is told to ask again on TCP, and old ones use what there is. */
+/**
+ * Encodes as many records as fit in `sizeMax`. If some are left out, the TC flag makes the client retry over TCP; old
+ * clients use the partial response.
+ */
 export const writeAnswer = (query: Query, { result, records, isOwn }: Reply, sizeMax: number): Buffer => {
   const { question, hasOptions } = query
   const header = writeRefusal(query, result)
   const end = hasOptions ? [packet.answer.encode({ name: '.', type: 'OPT', udpPayloadSize: SIZE_MAX })] : []
-  const nothing = records.length === 0 && isOwn ? [nothingFor(question)] : []
+  const soa = records.length === 0 && isOwn ? [encodeSoa(question)] : []
   const answers: Buffer[] = []
-  let size = [header, ...nothing, ...end].reduce((sum, { length }) => sum + length, 0)
+  let size = [header, ...soa, ...end].reduce((sum, { length }) => sum + length, 0)
   for (const record of records) {
-    const bytes = bytesOf(record, question)
+    const bytes = encodeRecord(record, question)
     if (size + bytes.length > sizeMax) break
     size += bytes.length
     answers.push(bytes)
@@ -147,19 +161,22 @@ export const writeAnswer = (query: Query, { result, records, isOwn }: Reply, siz
   const flags = (isOwn ? FLAG.authoritative : 0) | (answers.length < records.length ? FLAG.truncated : 0)
   header.writeUInt16BE(header.readUInt16BE(2) | flags, 2)
   header.writeUInt16BE(answers.length, 6)
-  header.writeUInt16BE(nothing.length, 8)
+  header.writeUInt16BE(soa.length, 8)
   header.writeUInt16BE(end.length, 10)
-  return Buffer.concat([header, ...answers, ...nothing, ...end], size)
+  return Buffer.concat([header, ...answers, ...soa, ...end], size)
 }
 
-const bytesOf = (record: DnsRecord, question: DnsQuery): Buffer => {
+const encodeRecord = (record: DnsRecord, question: DnsQuery): Buffer => {
   if (record.name !== question.name) return packet.answer.encode(record)
-  // The root's name is one byte.
+  // Encodes the record with the root name, which is one byte, and replaces that byte with the compression pointer.
   return Buffer.concat([SAME_NAME, packet.answer.encode({ ...record, name: '.' }).subarray(1)])
 }
 
-/** Tells how long to remember it. Its name must be above that of the question (RFC 2308), as its last part always is. */
-const nothingFor = ({ name }: DnsQuery) =>
+/**
+ * The SOA record that sets the negative caching TTL. Its owner must be an ancestor of the queried name (RFC 2308),
+ * which the name's last label always is.
+ */
+const encodeSoa = ({ name }: DnsQuery) =>
   packet.answer.encode({
     name: name.slice(name.lastIndexOf('.') + 1),
     type: 'SOA',

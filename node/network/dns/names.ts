@@ -1,4 +1,7 @@
-/** The names of the cluster by domain and address, made from the view once for many questions. Pure. */
+/**
+ * Indexes the cluster's DNS names by domain and address. The index is built once per network view, and serves many
+ * queries. Pure.
+ */
 import {
   bareName,
   DEFAULT_NAMESPACE,
@@ -13,26 +16,29 @@ import { rowId } from '../../encoding/row-id.ts'
 import type { NetworkNode, NetworkView } from '../view.ts'
 
 export type Names = {
-  /** By `web.shop`. */
+  /** Services by domain, such as `web.shop`. */
   readonly services: ReadonlyMap<string, ServiceView>
-  /** By virtual address. */
+  /** Services by virtual IP. */
   readonly addresses: ReadonlyMap<string, ServiceView>
-  /** By address. */
+  /** Pods by address. */
   readonly pods: ReadonlyMap<string, NamedPod>
-  /** By `shop/default`, then by the names in that network. */
+  /** The owners of each name within a Docker-style network: by network (`shop/default`), then by name. */
   readonly networks: ReadonlyMap<string, ReadonlyMap<string, Namesakes>>
-  /** Of nodes, by id. */
+  /** Node addresses by node ID. */
   readonly nodes: ReadonlyMap<string, string>
-  /** The pods in networks that are to run on, ready or not, by workload. Without those of dead nodes. */
+  /**
+   * By workload, the pods that belong to a network and are not stopping, whether ready or not. Excludes pods on dead
+   * nodes.
+   */
   readonly running: ReadonlyMap<string, readonly NamedPod[]>
-  /** No other name server knows them. */
+  /** Whether the address is in the pod or service CIDR, which upstream servers know nothing about. */
   isOwn(address: string): boolean
 }
 
-/** All that have one name in a network. */
+/** The services and pods that share one name within a network. */
 export type Namesakes = {
   readonly services: readonly ServiceView[]
-  /** Those that have it alone, not with their service: by their host names and the ids of their containers. */
+  /** Pods that have the name individually, as their hostname or container ID, rather than through their service. */
   readonly pods: readonly NamedPod[]
 }
 
@@ -42,7 +48,7 @@ export const namesOf = ({ cluster, ranges, self, others, services, pods }: Netwo
     services.flatMap(service => (service.address === null ? [] : [[service.address, service]])),
   ),
   pods: new Map(pods.map(pod => [pod.address, pod])),
-  networks: networksOf(services, pods, cluster),
+  networks: indexNetworks(services, pods, cluster),
   nodes: new Map([self, ...others].map(node => [node.id, node.address])),
   running: findRunning(pods, [self, ...others]),
   isOwn: address => isInRange(address, ranges.pods) || isInRange(address, ranges.services),
@@ -56,28 +62,33 @@ const findRunning = (pods: readonly NamedPod[], nodes: readonly NetworkNode[]): 
   )
 }
 
-/** `web.shop`. Names of workloads have upper case, too, and DNS knows no difference. */
+/**
+ * The domain of a workload, such as `web.shop`. It is lowercased, because workload names may have uppercase letters and
+ * DNS is case-insensitive.
+ */
 export const domainOf = (name: string): string => `${bareName(name)}.${namespaceOf(name)}`.toLowerCase()
 
-/** Short names are meant in its networks, and then in its namespace. */
+/** The sender of a DNS query. Short names are resolved in its networks first, and then in its namespace. */
 export type Asker = {
   readonly namespace: string
   readonly networks: readonly string[]
-  /** Names that only it has for workloads of its namespace. */
+  /** Docker links: aliases for workloads of the client's namespace that only this client can resolve. */
   readonly links?: Readonly<Record<string, string>>
-  /** It finds containers as itself only in its networks. */
+  /** Set if the client is a Docker container. It resolves other containers only through a shared network. */
   readonly isContainer?: true
-  /** It finds separate workloads only in its networks. */
+  /** Set if the client is isolated by network. It resolves other isolated workloads only through a shared network. */
   readonly isSeparate?: true
-  /** All of its networks are internal, so its questions must not leave the cluster. */
+  /** Set if all of the client's networks are internal. Its queries must then not be forwarded upstream. */
   readonly isInternal?: true
   readonly pod?: NamedPod
 }
 
-/** A pod of this node that has not reported its address yet. */
+/** Finds a pod of this node whose address is not yet in the replicated state. */
 export type FindStartingPod = (address: string) => NamedPod | undefined
 
-/** Whoever is no pod is in the default namespace. */
+/**
+ * Identifies a client by its source address. A client that is not a pod is treated as being in the default namespace.
+ */
 export const askerAt = ({ pods }: Names, address: string, findStarting?: FindStartingPod): Asker => {
   const pod = pods.get(address) ?? findStarting?.(address)
   if (pod === undefined) return { namespace: DEFAULT_NAMESPACE, networks: [] }
@@ -92,9 +103,9 @@ export const askerAt = ({ pods }: Names, address: string, findStarting?: FindSta
   }
 }
 
-const NOBODY: Namesakes = { services: [], pods: [] }
+const NO_OWNERS: Namesakes = { services: [], pods: [] }
 
-const networksOf = (
+const indexNetworks = (
   services: readonly ServiceView[],
   pods: readonly NamedPod[],
   cluster: string,
@@ -110,7 +121,7 @@ const networksOf = (
     for (const { name: network, aliases } of service.networks) {
       const known = namesIn(service.name, network)
       for (const name of new Set([bareName(service.name), ...aliases].map(plain))) {
-        const others = known.get(name) ?? NOBODY
+        const others = known.get(name) ?? NO_OWNERS
         known.set(name, { ...others, services: [...others.services, service] })
       }
     }
@@ -118,14 +129,14 @@ const networksOf = (
     for (const { name: network } of pod.networks) {
       const known = namesIn(pod.workload, network)
       for (const name of new Set([shortIdOf(pod, cluster), ...(pod.hostname ? [plain(pod.hostname)] : [])])) {
-        const others = known.get(name) ?? NOBODY
+        const others = known.get(name) ?? NO_OWNERS
         known.set(name, { ...others, pods: [...others.pods, pod] })
       }
     }
   return networks
 }
 
-/** As `docker ps` shows it. */
+/** The length of a container ID as `docker ps` prints it. */
 const SHORT_ID_LENGTH = 12
 const shortIds = new WeakMap<NamedPod, string>()
 
@@ -133,25 +144,25 @@ const shortIdOf = (pod: NamedPod, cluster: string): string => {
   const { pod: id, container } = pod
   const known = shortIds.get(pod)
   if (known !== undefined) return known
-  const whole = container === undefined ? id : rowId(cluster, container)
-  const short = whole.slice(0, SHORT_ID_LENGTH)
+  const fullId = container === undefined ? id : rowId(cluster, container)
+  const short = fullId.slice(0, SHORT_ID_LENGTH)
   shortIds.set(pod, short)
   return short
 }
 
-/** As names are compared: without the dot at the end, which says that a name is whole. */
+/** Normalises a name for comparison: lowercase, and without the trailing dot of a fully qualified name. */
 export const plain = (name: string): string => name.toLowerCase().replace(/\.$/, '')
 
 const LABEL_LENGTH_MAX = 63
 const DOMAIN_LENGTH_MAX = 253
 
-/** Names of workloads may be longer than DNS can say, or have two dots in a row. */
+/** Whether the string is a valid DNS name. A workload's name may be too long for DNS, or have two dots in a row. */
 export const isDomain = (text: string): boolean =>
   text.length <= DOMAIN_LENGTH_MAX && plain(text).split('.').every(isLabel)
 
 const isLabel = (label: string): boolean => /^[!-~]+$/.test(label) && label.length <= LABEL_LENGTH_MAX
 
-/** A place behind a service: one of its pods, or an address outside. */
+/** An endpoint of a service: one of its pods, or an external address (`member` is null). */
 export type Backend = {
   readonly address: string
   readonly member: ServiceMember | null
@@ -171,8 +182,8 @@ export const backendsOf = (names: Names, service: ServiceView): readonly Backend
 }
 
 /**
- * Its names below that of the service, such as `web-2` and `2`. A host name takes the place of the first, as in a StatefulSet of
- * Kubernetes, which counts from 0.
+ * The labels of a backend under its service's domain, such as `web-2` and `2`. If the pod has a hostname, the hostname
+ * replaces the first label. Kubernetes StatefulSets need that, because their ordinals start at 0.
  */
 export const labelsOf = ({ pods }: Names, { address, member }: Backend): readonly [string, ...string[]] => {
   if (member === null) return [dashed(address)]
@@ -186,10 +197,11 @@ const dashed = (text: string): string =>
     .replace(/[^a-z0-9-]/g, '-')
     .slice(-LABEL_LENGTH_MAX)
 
-/** Where others reach a pod under the ports that it listens on. Null: nowhere. */
+/** The address at which the pod is reachable on the ports that it listens on, or null if there is none. */
 const addressOf = ({ nodes }: Names, { address, node, ports }: ServiceMember): string | null => {
   if (address !== null) return address
-  // In the network of its node, a pod has the same ports there. A container port of 0 means that it takes the host port.
+  // A pod without its own address is reachable at its node's address if no port is remapped. Container port 0 means
+  // "same as the host port".
   const isOnNode =
     ports.length > 0 && ports.every(port => port.container === 0 || port.container === port.host)
   return isOnNode ? (nodes.get(node) ?? null) : null

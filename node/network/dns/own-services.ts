@@ -1,30 +1,37 @@
-/** Leads the questions of pods to this node's DNS, and when that is silent, to those of the other nodes. For kernel rules. Pure. */
+/**
+ * Builds the internal services from which kernel rules route pods' DNS queries: to this node's DNS server, with
+ * failover to the DNS servers of other nodes. Pure.
+ */
 import { otherDnsOf, type ServiceView } from '../../../scheduler/index.ts'
 import { type NetworkNode, type NetworkView, ownService } from '../view.ts'
 import { DNS_PORT } from './dns.ts'
 
-/** Enough to find one that answers. Each node asks those after itself, so that the load is spread. */
+/**
+ * The number of fallback nodes, enough to find one that responds. Each node uses the nodes that follow it by number,
+ * which spreads the load.
+ */
 const OTHERS_MAX = 8
 
 /**
- * `ports`: of this node's `Dns`, which others stand in for while it does not listen, as during a restart of the program. Rules keep the address of the pod that asks, by which the answer is found. The proxy would hide it, so
- * without rules the node answers at both addresses itself.
+ * `ports` are the listening ports of this node's `Dns`. While that server is not listening, as during a daemon restart,
+ * other nodes serve its address. Kernel rules preserve the pod's source address, on which the answer depends. The proxy
+ * would hide the source address, so without kernel rules the node serves both DNS addresses itself.
  */
 export const dnsServicesOf = (
   { self, others, ranges }: NetworkView,
   ports: ReadonlyMap<string, number>,
 ): readonly ServiceView[] => {
   const next = others.findIndex(({ number }) => number > self.number)
-  const elsewhere = [...others.slice(next), ...others.slice(0, next)]
+  const remote = [...others.slice(next), ...others.slice(0, next)]
     .filter(({ isAlive, network }) => isAlive && network?.pods === 'addresses')
     .slice(0, OTHERS_MAX)
     .map(node => ({ node, port: DNS_PORT }))
   const port = ports.get(self.gateway) ?? null
-  const here = [{ node: self, port: port ?? DNS_PORT }]
-  const own = port === null ? elsewhere : here
+  const local = [{ node: self, port: port ?? DNS_PORT }]
+  const own = port === null ? remote : local
   return [
     ...(port === DNS_PORT || own.length === 0 ? [] : [serviceOf('dns of this node', self.gateway, own)]),
-    serviceOf('dns of other nodes', otherDnsOf(ranges), elsewhere.length > 0 ? elsewhere : here),
+    serviceOf('dns of other nodes', otherDnsOf(ranges), remote.length > 0 ? remote : local),
   ]
 }
 

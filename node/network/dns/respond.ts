@@ -1,4 +1,6 @@
-/** Answers one message after the other: names of the cluster at once, all others when the machine's name servers have answered. */
+/**
+ * Handles DNS queries: answers cluster names synchronously, and forwards all other names to the host's name servers.
+ */
 import { isLoopback } from '../../../scheduler/index.ts'
 import type { NetworkView } from '../view.ts'
 import { answer, type DnsRecord } from './answer.ts'
@@ -16,7 +18,7 @@ import {
 import { askerAt, type FindStartingPod, type Names, namesOf } from './names.ts'
 import type { Respond } from './sockets.ts'
 
-/** Each question that is passed on takes up to three sockets. */
+/** Limits forwarded queries in flight, because each uses up to three sockets. */
 const FORWARDED_MAX = 500
 const FORWARDED_PER_CLIENT_MAX = 100
 
@@ -28,38 +30,38 @@ export type Responder = {
 export const createResponder = (forward: Forward, findStarting?: FindStartingPod): Responder => {
   let view: NetworkView | null = null
   let names: Names | null = null
-  let turn = 0
+  let rotation = 0
   let forwardedCount = 0
   const countOf = new Map<string, number>()
 
-  /** Null: too many wait, or nobody has answered. */
-  const passOn = async (question: Buffer, asker: string, way: Way): Promise<Buffer | null> => {
-    const count = countOf.get(asker) ?? 0
+  /** Forwards a query upstream. Resolves with null if too many queries are in flight, or if no server responded. */
+  const forwardLimited = async (query: Buffer, source: string, transport: Way): Promise<Buffer | null> => {
+    const count = countOf.get(source) ?? 0
     if (forwardedCount >= FORWARDED_MAX || count >= FORWARDED_PER_CLIENT_MAX) return null
     forwardedCount++
-    countOf.set(asker, count + 1)
+    countOf.set(source, count + 1)
     try {
-      return await forward(question, way)
+      return await forward(query, transport)
     } finally {
       forwardedCount--
-      const left = (countOf.get(asker) ?? 1) - 1
-      if (left === 0) countOf.delete(asker)
-      else countOf.set(asker, left)
+      const left = (countOf.get(source) ?? 1) - 1
+      if (left === 0) countOf.delete(source)
+      else countOf.set(source, left)
     }
   }
 
-  /** The name is an alias of one outside. */
+  /** Resolves the external target of a CNAME chain upstream, and responds with the chain and the target's records. */
   const follow = async (
     query: Query,
     { name, aliases }: { readonly name: string; readonly aliases: readonly DnsRecord[] },
-    asker: string,
-    way: Way,
+    source: string,
+    transport: Way,
   ): Promise<Buffer> => {
-    const reply = await passOn(writeQuery(name, query.question.type), asker, way)
+    const reply = await forwardLimited(writeQuery(name, query.question.type), source, transport)
     const found = reply && readAnswer(reply)
     if (!found) return writeRefusal(query, RESULT.failed)
     const records = [...aliases, ...found.records]
-    return writeAnswer(query, { result: found.result, records, isOwn: false }, sizeFor(query, way))
+    return writeAnswer(query, { result: found.result, records, isOwn: false }, sizeFor(query, transport))
   }
 
   return {
@@ -67,36 +69,40 @@ export const createResponder = (forward: Forward, findStarting?: FindStartingPod
       view = next
       names = null
     },
-    respond(message, asker, way) {
+    respond(message, source, transport) {
       if (view === null) return null
       names ??= namesOf(view)
-      // Without kernel rules, strangers with a route to the node get here. An open DNS is used to attack others.
-      if (!names.isOwn(asker) && !isLoopback(asker)) return null
+      // Without kernel rules, any external host with a route to the node can reach this server. An open resolver can be
+      // abused for amplification attacks.
+      if (!names.isOwn(source) && !isLoopback(source)) return null
       const query = readQuery(message)
       if (query === null || Buffer.isBuffer(query)) return query
-      const client = askerAt(names, asker, findStarting)
+      const client = askerAt(names, source, findStarting)
       const found = answer(names, query.question, client)
       if (found.type === 'outside') {
-        // A forwarded name could carry data out of an internal network.
+        // Forwarded names could exfiltrate data from an internal network.
         if (client.isInternal) return writeRefusal(query, RESULT.failed)
-        if (found.aliases.length > 0) return follow(query, found, asker, way)
-        return passOn(message, asker, way).then(reply => reply ?? writeRefusal(query, RESULT.failed))
+        if (found.aliases.length > 0) return follow(query, found, source, transport)
+        return forwardLimited(message, source, transport).then(
+          reply => reply ?? writeRefusal(query, RESULT.failed),
+        )
       }
       const reply =
         found.type === 'unknown'
           ? { result: RESULT.unknown, records: [], isOwn: true }
-          : { result: RESULT.fine, records: inTurn(found.records, turn++), isOwn: true }
-      return writeAnswer(query, reply, sizeFor(query, way))
+          : { result: RESULT.fine, records: rotate(found.records, rotation++), isOwn: true }
+      return writeAnswer(query, reply, sizeFor(query, transport))
     },
   }
 }
 
-const sizeFor = ({ sizeMax }: Query, way: Way): number => (way === 'stream' ? STREAM_SIZE_MAX : sizeMax)
+const sizeFor = ({ sizeMax }: Query, transport: Way): number =>
+  transport === 'stream' ? STREAM_SIZE_MAX : sizeMax
 
-/** Many clients take the first address, so each comes first in turn. Aliases stay before what they lead to. */
-const inTurn = (records: readonly DnsRecord[], turn: number): readonly DnsRecord[] => {
+/** Round-robin DNS: rotates the records, because many clients use the first address. CNAME records stay in front. */
+const rotate = (records: readonly DnsRecord[], rotation: number): readonly DnsRecord[] => {
   const aliases = records.filter(({ type }) => type === 'CNAME')
   const others = records.slice(aliases.length)
-  const first = others.length === 0 ? 0 : turn % others.length
+  const first = others.length === 0 ? 0 : rotation % others.length
   return [...aliases, ...others.slice(first), ...others.slice(0, first)]
 }

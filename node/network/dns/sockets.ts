@@ -1,54 +1,57 @@
-/** Takes questions on UDP and TCP at one address. What a client does wrong ends its connection at most. */
+/**
+ * Listens for DNS queries over UDP and TCP on one address. A misbehaving client can at worst get its own connection
+ * closed.
+ */
 import { createSocket, type RemoteInfo } from 'node:dgram'
 import { once } from 'node:events'
 import { createServer, type Socket } from 'node:net'
 import type { Way } from './forward.ts'
 import { asStream, messageIn } from './message.ts'
 
-/** Null: there is no answer. Never throws. */
-export type Respond = (message: Buffer, asker: string, way: Way) => Buffer | null | Promise<Buffer | null>
+/** Returns the response to a message from the address `source`, or null to send none. Never throws. */
+export type Respond = (
+  message: Buffer,
+  source: string,
+  transport: Way,
+) => Buffer | null | Promise<Buffer | null>
 
-/** A question takes 300 bytes at most; some clients fill them up. */
-const QUESTION_SIZE_MAX = 4_096
+/** A query needs at most 300 bytes, but some clients add padding. */
+const QUERY_SIZE_MAX = 4_096
 const CONNECTIONS_MAX = 500
 const CONNECTIONS_PER_CLIENT_MAX = 50
 const IDLE_MS = 10_000
 
-/** Throws the error of the system when the address or one of its ports cannot be had. The returned function closes all. */
+/** Binds UDP and TCP, and returns a function that closes both. Throws the system's error if either bind fails. */
 export const openSockets = async (
   address: string,
   port: number,
   respond: Respond,
 ): Promise<() => Promise<void>> => {
-  const closeDatagrams = await openDatagrams(address, port, respond)
+  const closeUdp = await listenUdp(address, port, respond)
   try {
-    const closeStreams = await openStreams(address, port, respond)
-    return async () => void (await Promise.all([closeDatagrams(), closeStreams()]))
+    const closeTcp = await listenTcp(address, port, respond)
+    return async () => void (await Promise.all([closeUdp(), closeTcp()]))
   } catch (thrown) {
-    await closeDatagrams()
+    await closeUdp()
     throw thrown
   }
 }
 
-const openDatagrams = async (
-  address: string,
-  port: number,
-  respond: Respond,
-): Promise<() => Promise<void>> => {
+const listenUdp = async (address: string, port: number, respond: Respond): Promise<() => Promise<void>> => {
   const socket = createSocket('udp4')
   let isOpen = true
   socket.bind(port, address)
   await once(socket, 'listening')
-  // The system reports here that a client has gone. The socket stays.
+  // An unreachable client is reported as a socket error. The socket remains usable.
   socket.on('error', () => undefined)
-  const send = (answer: Buffer | null, { address: host, port: at }: RemoteInfo): void => {
-    if (answer !== null && isOpen) socket.send(answer, at, host, () => undefined)
+  const send = (response: Buffer | null, { address: host, port: at }: RemoteInfo): void => {
+    if (response !== null && isOpen) socket.send(response, at, host, () => undefined)
   }
   socket.on('message', (message, client) => {
-    // Nobody can be answered at port 0.
-    if (message.length > QUESTION_SIZE_MAX || client.port === 0) return
+    // A response cannot be sent to port 0.
+    if (message.length > QUERY_SIZE_MAX || client.port === 0) return
     const reply = respond(message, client.address, 'datagram')
-    if (reply instanceof Promise) void reply.then(answer => send(answer, client))
+    if (reply instanceof Promise) void reply.then(response => send(response, client))
     else send(reply, client)
   })
   return async () => {
@@ -58,7 +61,7 @@ const openDatagrams = async (
   }
 }
 
-const openStreams = async (address: string, port: number, respond: Respond): Promise<() => Promise<void>> => {
+const listenTcp = async (address: string, port: number, respond: Respond): Promise<() => Promise<void>> => {
   const clients = new Map<string, number>()
   const sockets = new Set<Socket>()
   const server = createServer({ allowHalfOpen: true }, socket => {
@@ -74,7 +77,7 @@ const openStreams = async (address: string, port: number, respond: Respond): Pro
       else clients.set(client, left)
     })
     socket.setTimeout(IDLE_MS, () => socket.destroy())
-    answerAll(socket, client, respond).catch(() => socket.destroy())
+    serveConnection(socket, client, respond).catch(() => socket.destroy())
   })
   server.maxConnections = CONNECTIONS_MAX
   server.listen({ port, host: address, exclusive: true })
@@ -87,18 +90,21 @@ const openStreams = async (address: string, port: number, respond: Respond): Pro
   }
 }
 
-/** One after the other, so that a client that does not read its answers waits for itself. */
-const answerAll = async (socket: Socket, client: string, respond: Respond): Promise<void> => {
+/**
+ * Serves a connection's queries sequentially, with backpressure: a client that does not read its responses blocks only
+ * itself.
+ */
+const serveConnection = async (socket: Socket, client: string, respond: Respond): Promise<void> => {
   let read = Buffer.alloc(0)
   for await (const chunk of socket.iterator({ destroyOnReturn: false })) {
     read = Buffer.concat([read, chunk as Buffer])
-    for (let question = messageIn(read); question !== null; question = messageIn(read)) {
-      if (question.length > QUESTION_SIZE_MAX) return void socket.destroy()
-      const answer = await respond(question, client, 'stream')
-      read = read.subarray(2 + question.length)
-      if (answer !== null && !socket.write(asStream(answer))) await once(socket, 'drain')
+    for (let query = messageIn(read); query !== null; query = messageIn(read)) {
+      if (query.length > QUERY_SIZE_MAX) return void socket.destroy()
+      const response = await respond(query, client, 'stream')
+      read = read.subarray(2 + query.length)
+      if (response !== null && !socket.write(asStream(response))) await once(socket, 'drain')
     }
-    if (read.length > QUESTION_SIZE_MAX) return void socket.destroy()
+    if (read.length > QUERY_SIZE_MAX) return void socket.destroy()
   }
   socket.end()
 }

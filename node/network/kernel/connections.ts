@@ -1,6 +1,6 @@
 /**
- * Connections that the kernel must forget, or they would go on leading to pods that no longer serve: it chooses a pod only once for each
- * connection. Pure until they are forgotten.
+ * Deletes the conntrack entries of pods that no longer serve traffic. The kernel picks a backend only once per
+ * connection, so stale entries would keep routing packets to those pods.
  */
 import type { ServiceView } from '../../../scheduler/index.ts'
 import type { Clock } from '../../async/clock.ts'
@@ -14,12 +14,15 @@ const servingOf = (services: readonly ServiceView[]): ReadonlySet<string> =>
     ),
   )
 
-/** Each view is compared twice: with the one before it, and with the next. */
+/**
+ * Caches the addresses of pods on live nodes, because each view is compared twice: with the previous view and with the
+ * next.
+ */
 const living = new WeakMap<NetworkView, ReadonlySet<string>>()
 
 const livingOf = (view: NetworkView): ReadonlySet<string> => {
-  const known = living.get(view)
-  if (known !== undefined) return known
+  const cached = living.get(view)
+  if (cached !== undefined) return cached
   const dead = new Set(view.others.filter(({ isAlive }) => !isAlive).map(({ subnet }) => networkOf(subnet)))
   const addresses = view.pods.map(({ address }) => address)
   const found = new Set(
@@ -29,15 +32,16 @@ const livingOf = (view: NetworkView): ReadonlySet<string> => {
   return found
 }
 
-/** `10.80.7` */
+/** The /24 prefix of an address, such as `10.80.7`. */
 const networkOf = (address: string): string => address.slice(0, address.lastIndexOf('.'))
 
 /**
- * Addresses of pods that get no new connections: they are to stop, have ended, or are on a dead node. Who is connecting to them gets another
- * pod with the next try. UDP has no end that would be seen.
+ * Returns the addresses of pods that must get no new connections, because they are stopping, have exited, or are on a
+ * dead node. Once their conntrack entries are deleted, a client's next SYN reaches another pod. UDP flows are included,
+ * because they have no visible end.
  */
 export const departuresOf = (before: NetworkView, after: NetworkView): readonly string[] => {
-  // The view of a service stays the same object as long as nothing changes in it.
+  // An unchanged service keeps its object identity between views.
   const changedIn = (view: NetworkView, other: NetworkView): readonly ServiceView[] => {
     const same = new Set(other.services)
     return view.services.filter(service => !same.has(service))
@@ -47,28 +51,33 @@ export const departuresOf = (before: NetworkView, after: NetworkView): readonly 
   return [...gone.union(leaving)]
 }
 
-/** With more, all connections that wait begin anew. */
-const SEPARATE_MAX = 16
-const FORGET_UDP = 'conntrack -D -p udp --reply-src "$pod"'
-const FORGET_WAITING = 'conntrack -D -p tcp --state SYN_SENT'
+/** With more pods than this, all SYN_SENT entries are deleted at once instead of pod by pod. */
+const PER_POD_MAX = 16
+const DELETE_UDP = 'conntrack -D -p udp --reply-src "$pod"'
+const DELETE_SYN_SENT = 'conntrack -D -p tcp --state SYN_SENT'
 
 export const forgetConnections = async (run: RunProgram, pods: readonly string[]): Promise<void> => {
   if (pods.length === 0) return
   const script =
-    pods.length > SEPARATE_MAX
-      ? `${FORGET_WAITING}; for pod; do ${FORGET_UDP}; done`
-      : `for pod; do ${FORGET_WAITING} --reply-src "$pod"; ${FORGET_UDP}; done`
-  // All in one process of this program, because each takes it 10 ms to begin. They fail when there are no connections.
+    pods.length > PER_POD_MAX
+      ? `${DELETE_SYN_SENT}; for pod; do ${DELETE_UDP}; done`
+      : `for pod; do ${DELETE_SYN_SENT} --reply-src "$pod"; ${DELETE_UDP}; done`
+  // Uses a single shell, because each spawn costs the daemon 10 ms. `conntrack` fails if no entry matches, so errors
+  // are ignored.
   await run('sh', ['-c', `{ ${script}; } >/dev/null 2>&1`, 'sh', ...pods]).catch(() => undefined)
 }
 
 /**
- * A pod that leaves still answers. A connection that it has just taken must not be forgotten: what the client sends next would reach another
- * pod, which knows nothing of it. Clients that get no answer try again after a second.
+ * A stopping pod still accepts connections, and this delay lets handshakes in progress complete. If their entries were
+ * deleted, the client's next packet would reach another pod that does not know the connection. Clients retransmit an
+ * unanswered SYN after one second.
  */
-const ANSWERED_MS = 300
+const HANDSHAKE_MS = 300
 
-/** Forgets connections beside other work: a busy machine takes long, and its rules must not wait for it. */
+/**
+ * Returns a function that deletes conntrack entries in batches, in the background. Deletion is slow on a busy machine,
+ * and rule updates must not wait for it.
+ */
 export const createForgetting = (
   run: RunProgram,
   clock: Pick<Clock, 'after'>,
@@ -82,7 +91,7 @@ export const createForgetting = (
     while (due.size > 0) {
       const next = [...due]
       due.clear()
-      await new Promise<void>(done => void clock.after(ANSWERED_MS, done))
+      await new Promise<void>(done => void clock.after(HANDSHAKE_MS, done))
       await forgetConnections(run, next)
     }
     isRunning = false

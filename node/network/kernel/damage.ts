@@ -1,15 +1,18 @@
-/** Remembers what other programs have removed from the network of pods, for the log and `tutti doctor`. */
+/**
+ * Records configuration drift, meaning parts of the pod network that other programs have removed, for the log and
+ * `tutti doctor`.
+ */
 import type { Clock } from '../../async/clock.ts'
 import type { Log } from '../../diagnostics/log.ts'
 
 export type Damage = {
-  /** Empty: nothing is missing. */
+  /** Records the parts that a check found missing. Does nothing if the list is empty. */
   found(missing: readonly string[]): void
   problems(): readonly string[]
 }
 
-/** It comes back within seconds, so a later `tutti doctor` must still find the cause. */
-const TOLD_MS = 600_000
+/** How long drift is reported. It is repaired within seconds, but a later `tutti doctor` must still show the cause. */
+const REPORT_MS = 600_000
 const NAMED_MAX = 3
 
 export const createDamage = ({ clock, log }: { readonly clock: Clock; readonly log: Log }): Damage => {
@@ -19,20 +22,20 @@ export const createDamage = ({ clock, log }: { readonly clock: Clock; readonly l
       if (missing.length === 0) return
       const more = missing.length - NAMED_MAX
       const what = `${missing.slice(0, NAMED_MAX).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
-      log.warn('another program removed parts of the network of pods; they are restored', { what })
+      log.warn('another program removed parts of the pod network; restoring them', { what })
       last = { atMs: clock.monotonicMs(), what }
     },
     problems() {
-      const ageMs = last === null ? TOLD_MS : clock.monotonicMs() - last.atMs
-      if (last === null || ageMs >= TOLD_MS) return []
+      const ageMs = last === null ? REPORT_MS : clock.monotonicMs() - last.atMs
+      if (last === null || ageMs >= REPORT_MS) return []
       const age = ageMs < 60_000 ? `${Math.floor(ageMs / 1_000)} s` : `${Math.floor(ageMs / 60_000)} min`
       return [
-        `another program removed parts of the network of pods ${age} ago, and Tutti restored them: ${last.what}. ${ADVICE}`,
+        `another program removed parts of the pod network ${age} ago, and Tutti restored them: ${last.what}. ${ADVICE}`,
       ]
     },
   }
 }
 
-/** networkd.conf(5) */
+/** Source: networkd.conf(5). */
 const ADVICE =
   'A restart of systemd-networkd does this, unless networkd.conf has ManageForeignRoutes=no and ManageForeignRoutingPolicyRules=no'

@@ -1,4 +1,7 @@
-/** Loads the rules into the kernel's packet filter, whole at first, then what changes; and lets the machine forward packets. */
+/**
+ * Loads rules into the kernel's packet filter (nftables, iptables or both): the full ruleset first, then incremental
+ * changes. Also enables IP forwarding.
+ */
 import type { PodPolicy } from '../../../scheduler/index.ts'
 import { messageOf } from '../../diagnostics/errors.ts'
 import type { NetworkView } from '../view.ts'
@@ -10,16 +13,19 @@ import { type Rules, type RulesOptions, rulesOf } from './rules.ts'
 import { changesText, isSameBase, wholeText } from './rules-text.ts'
 
 export type Filter = {
-  /** Throws Failure. The next call then begins anew. */
+  /** Throws Failure. After a failure, the next call loads the full ruleset. */
   update(view: NetworkView): Promise<void>
-  /** The policies of the last successful reload. Empty when the table may be gone. */
+  /** The network policies of the last successful reload. Empty if the table may have been removed. */
   installed(): readonly PodPolicy[]
-  /** Why the last reload of nftables failed. Null: it succeeded. */
+  /** The error of the last nftables reload, or null if it succeeded. */
   failure(): string | null
-  /** Shell commands whose output `judge` needs. */
+  /** Shell commands whose outputs must be passed to `findDrift`. */
   readonly questions: readonly string[]
-  /** Finds out what others have removed, as a restart of the machine's firewall does. The next update puts it back. */
-  judge(answers: readonly string[]): FilterState
+  /**
+   * Detects rules that other programs have removed, as a restart of the host's firewall does. The next update restores
+   * them.
+   */
+  judge(outputs: readonly string[]): FilterState
 }
 
 type Parts = Pick<Machine, 'nftProblem' | 'hasZones' | 'hasIptables' | 'hasConntrack'> &
@@ -33,10 +39,11 @@ export const createFilter = (run: RunProgram, parts: Parts): Filter => {
   let installed: readonly PodPolicy[] = []
   let failure: string | null = null
 
-  const load = async (former: Rules | null, next: Rules): Promise<void> => {
-    if (former !== null && isSameBase(former, next)) {
-      const text = changesText(former, next)
-      // Changes fail when another program has altered the table. The whole text replaces whatever is there.
+  const load = async (previous: Rules | null, next: Rules): Promise<void> => {
+    if (previous !== null && isSameBase(previous, next)) {
+      const text = changesText(previous, next)
+      // An incremental update fails if another program has modified the table. The full ruleset then replaces the
+      // table.
       if (
         text === '' ||
         (await run('nft', ['-f', '-'], text).then(
@@ -58,13 +65,13 @@ export const createFilter = (run: RunProgram, parts: Parts): Filter => {
   const updateNft = async (view: NetworkView, isRouter: boolean): Promise<void> => {
     const { holds, hasConntrack, hasZones } = parts
     const next = rulesOf(view, { holds, refusesWaiting: !hasConntrack, hasZones, isNewRouter: isRouter })
-    const former = loaded
+    const previous = loaded
     loaded = null
     try {
-      await load(former, next)
+      await load(previous, next)
     } catch (thrown) {
       failure = messageOf(thrown)
-      // A failed transaction leaves the former rules in place.
+      // A failed transaction leaves the previous rules in place.
       if (await isTableGone()) installed = []
       throw thrown
     }
@@ -83,12 +90,12 @@ export const createFilter = (run: RunProgram, parts: Parts): Filter => {
     installed: () => installed,
     failure: () => failure,
     questions: [...(hasNft ? ['nft list tables'] : []), ...(iptables?.questions ?? [])],
-    judge(answers) {
-      const tables = hasNft ? answers[0]!.split('\n') : TABLES
+    judge(outputs) {
+      const tables = hasNft ? outputs[0]!.split('\n') : TABLES
       const missing = TABLES.filter(table => !tables.includes(table))
       if (missing.length > 0) loaded = null
       if (missing.includes(TABLES[0]!)) installed = []
-      const rest = iptables?.judge(answers.slice(hasNft ? 1 : 0)) ?? { missing: [], isOutdated: false }
+      const rest = iptables?.judge(outputs.slice(hasNft ? 1 : 0)) ?? { missing: [], isOutdated: false }
       return {
         missing: [...missing.map(table => `${table} of nftables`), ...rest.missing],
         isOutdated: rest.isOutdated,
@@ -102,29 +109,32 @@ const TABLES = ['table ip tutti', 'table arp tutti']
 type Iptables = {
   /** Throws Failure. */
   update(view: NetworkView, isNewRouter: boolean): Promise<void>
-  /** Shell commands whose output `judge` needs. */
+  /** Shell commands whose outputs must be passed to `findDrift`. */
   readonly questions: readonly string[]
-  judge(answers: readonly string[]): FilterState
+  judge(outputs: readonly string[]): FilterState
 }
 
 type FilterState = {
-  /** What others have removed. */
+  /** The tables and chains that other programs have removed. */
   readonly missing: readonly string[]
-  /** The machine needs other rules than before. */
+  /** Whether the host's own rules have changed so that Tutti needs further chains. */
   readonly isOutdated: boolean
 }
 
-/** Of the table `filter`, as `iptables -S` lists them. */
+/** The rules of the `filter` table, as `iptables -S` prints them. */
 type Listed = readonly string[]
 
-/** A machine that refuses nothing is left as it is. */
+/** Whether a built-in chain accepts everything. Tutti adds nothing to such a chain. */
 const isOpen = (listed: Listed, { from }: Pick<Chain, 'from'>): boolean =>
   listed.includes(`-P ${from} ACCEPT`) && !listed.some(line => line.startsWith(`-A ${from} `))
 
-/** Keeps Tutti's chains in iptables, where the machine has it. `hasNft`: the other rules are there, and only refusals must be overruled. */
+/**
+ * Maintains Tutti's iptables chains. With `hasNft`, the main rules are in nftables, and iptables only needs ACCEPT
+ * rules that override the host's drops.
+ */
 const createIptables = (run: RunProgram, hasNft: boolean): Iptables => {
   let loaded: readonly Chain[] = []
-  /** Null: to be looked at again. */
+  /** The last loaded rules. Null forces the next update to check and reload them. */
   let loadedText: string | null = null
 
   const list = async (): Promise<Listed> => (await run('iptables', ['-w', '-S'])).split('\n')
@@ -151,20 +161,20 @@ const createIptables = (run: RunProgram, hasNft: boolean): Iptables => {
       loaded = chains
       loadedText = text
     },
-    questions: QUESTIONS.slice(0, hasNft ? 1 : undefined),
-    judge(answers) {
-      const listed = answers.flatMap(answer => answer.split('\n'))
+    questions: PROBES.slice(0, hasNft ? 1 : undefined),
+    judge(outputs) {
+      const listed = outputs.flatMap(output => output.split('\n'))
       const missing = loaded.filter(({ from, name }) => !listed.includes(`-A ${from} -j ${name}`))
-      // An engine or firewall that starts later may refuse what was allowed.
-      const isRefused = REFUSING.some(
-        from => !loaded.some(chain => chain.from === from) && !isOpen(answers[0]!.split('\n'), { from }),
+      // A container engine or firewall that starts later may block traffic that was allowed before.
+      const isBlocked = FILTER_CHAINS.some(
+        from => !loaded.some(chain => chain.from === from) && !isOpen(outputs[0]!.split('\n'), { from }),
       )
-      if (missing.length > 0 || isRefused) loadedText = null
-      return { missing: missing.map(({ name }) => `chain ${name} of iptables`), isOutdated: isRefused }
+      if (missing.length > 0 || isBlocked) loadedText = null
+      return { missing: missing.map(({ name }) => `chain ${name} of iptables`), isOutdated: isBlocked }
     },
   }
 }
 
-const QUESTIONS = ['iptables -w -S', 'iptables -w -t raw -S', 'iptables -w -t nat -S'] as const
+const PROBES = ['iptables -w -S', 'iptables -w -t raw -S', 'iptables -w -t nat -S'] as const
 
-const REFUSING = ['FORWARD', 'INPUT'] as const
+const FILTER_CHAINS = ['FORWARD', 'INPUT'] as const

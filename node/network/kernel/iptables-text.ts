@@ -1,4 +1,4 @@
-/** What Tutti needs in iptables, as chains of its own. Text for `iptables-restore`. Pure. */
+/** Builds Tutti's own iptables chains, and formats them for `iptables-restore`. Pure. */
 import { DNS_PORT, DNS_PORT_ELSEWHERE } from '../dns/dns.ts'
 import type { NetworkView } from '../view.ts'
 import { INNER_PORT, TUNNEL, TUNNEL_ID, WIREGUARD } from './names.ts'
@@ -6,13 +6,13 @@ import { peersOf } from './tunnel-lines.ts'
 
 export type Chain = {
   readonly table: 'raw' | 'nat' | 'filter'
-  /** The chain of the kernel that leads to it. */
+  /** The built-in chain that jumps to this chain. */
   readonly from: 'PREROUTING' | 'POSTROUTING' | 'FORWARD' | 'INPUT'
   readonly name: string
   readonly rules: readonly string[]
 }
 
-/** Docker and firewalls refuse to forward what they don't know. */
+/** Docker and host firewalls drop forwarded packets from interfaces that they do not know. */
 const ACCEPTS = ['-i tutti+ -j ACCEPT', '-o tutti+ -j ACCEPT']
 
 const GUARD = { table: 'raw', from: 'PREROUTING', name: 'TUTTI-GUARD' } as const
@@ -21,14 +21,17 @@ const FORWARD = { table: 'filter', from: 'FORWARD', name: 'TUTTI-FORWARD' } as c
 const INPUT = { table: 'filter', from: 'INPUT', name: 'TUTTI-INPUT' } as const
 export const chainsOfTutti = [GUARD, NAT, FORWARD, INPUT]
 
-/** Besides the rules of nftables, which can't overrule a refusal here. */
+/** Needed even with nftables, because an accept in nftables cannot override a drop in iptables. */
 export const forwardChain: Chain = { ...FORWARD, rules: ACCEPTS }
 
-/** Pods ask this node's DNS, and its program for services that the kernel doesn't forward to. */
+/**
+ * Accepts tunnel traffic, and pods' traffic to this node's DNS server and to the userspace proxy, which serves the
+ * services that the kernel does not forward.
+ */
 export const inputChain = ({ ranges }: Pick<NetworkView, 'ranges'>): Chain => ({
   ...INPUT,
   rules: [
-    // From members only: other rules drop the rest before.
+    // Earlier rules have already dropped tunnel packets from non-members.
     `-p udp --dport ${TUNNEL_ID} -j ACCEPT`,
     `-i tutti+ -d ${ranges.services} -j ACCEPT`,
     ...['udp', 'tcp'].flatMap(protocol =>
@@ -37,10 +40,13 @@ export const inputChain = ({ ranges }: Pick<NetworkView, 'ranges'>): Chain => ({
   ],
 })
 
-/** Of engines and hypervisors, which need a machine that routes. */
+/** Interface names of the bridges of container engines and hypervisors, which need IP forwarding. */
 export const BRIDGES = ['docker0', 'br+', 'podman+', 'cni+', 'virbr+', 'lxdbr+', 'lxcbr+']
 
-/** On a machine without nftables. The program forwards connections to services, so these only guard pods and give them a way out. */
+/**
+ * The chains for a machine without nftables. The userspace proxy forwards service traffic there, so these chains only
+ * protect pods and masquerade their outbound traffic.
+ */
 export const allChains = (
   view: Pick<NetworkView, 'ranges' | 'others'>,
   isNewRouter: boolean,
@@ -53,7 +59,7 @@ export const allChains = (
         ...(isEncrypted ? [`-p udp --dport ${INNER_PORT} ! -i ${WIREGUARD} -j DROP`] : memberRules(view)),
         `-i ${TUNNEL} -j RETURN`,
         `-i ${WIREGUARD} -j RETURN`,
-        // A pod can't pretend to be a node or another pod.
+        // Anti-spoofing: a pod cannot use the source address of a node or of another pod.
         '-i tutti+ -m rpfilter --invert -j DROP',
         '-i tutti+ -j RETURN',
         '-i lo -j RETURN',
@@ -88,7 +94,7 @@ const memberRules = (view: Pick<NetworkView, 'ranges' | 'others'>): readonly str
   `-p udp --dport ${TUNNEL_ID} -j DROP`,
 ]
 
-/** Replaces these chains and no other, all at once in each table. */
+/** Formats input for `iptables-restore --noflush` that replaces exactly these chains, atomically per table. */
 export const restoreText = (chains: readonly Chain[]): string =>
   chains
     .flatMap(({ table, name, rules }) => [

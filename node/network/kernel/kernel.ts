@@ -1,6 +1,9 @@
 /**
- * This machine's part of the network: links, routes and rules in its kernel. They stay when the program stops, and the next start takes
- * them over.
+ * The kernel data plane of the pod network on this machine. Each pod gets a veth pair and an address from the node's
+ * /24 (`pods.ts`). A VXLAN overlay, optionally inside WireGuard, connects the nodes (`tunnel.ts`). nftables
+ * load-balances services and enforces network policies (`filter.ts`). This file reconciles all of that with the latest
+ * network view, retries with backoff, and periodically repairs drift. The configuration outlives the daemon, and the
+ * next start adopts it, so a restart breaks no connection. On a machine that cannot support this, pods use host ports.
  */
 import {
   backoffMs,
@@ -35,37 +38,39 @@ import { loadWireguardKey, type WireguardKey } from './wireguard-key.ts'
 
 export type KernelParts = {
   readonly facts: MachineFacts
-  /** The node's data directory. */
   readonly directory: string
   readonly ports: Pick<ServiceProxy, 'openPod' | 'closePod' | 'holds' | 'tried'>
   readonly clock: Clock
   readonly log: Log
-  /** `failure` has another answer now. */
+  /** Called when the result of `failure` has changed. */
   onFailure(): void
 }
 
 export type Kernel = {
-  /** For the node's row. */
+  /** What this machine supports, for the node's row in the replicated state. */
   readonly abilities: NodeNetwork
   readonly pods: PodNetwork
-  /** The former run of the program has left policies in the kernel. The first update replaces them. */
+  /** Whether the previous run of the daemon left network policies in the kernel. The first update replaces them. */
   readonly hadPolicies: boolean
-  /** Of this node's pods, with the addresses that they have now. */
+  /** The network policies of this node's pods, with the pods' current addresses. */
   policies(): readonly PodPolicy[]
-  /** Null: the cluster has no ranges yet. */
+  /** `view` is null if the cluster has no CIDRs yet. */
   update(view: NetworkView | null): void
-  /** Resolves when the last update has been carried out, or has failed. */
+  /** Resolves when the last update has been applied or has failed. */
   settled(): Promise<void>
-  /** What it does now. A machine that refuses something has less than its abilities. */
+  /** The mode in effect now. It is less than `abilities` if the setup has failed. */
   current(): NodeNetwork
   problems(): readonly string[]
-  /** Why the last reload of nftables failed. Null: it succeeded, or this node has no nftables. */
+  /** The error of the last nftables reload. Null if it succeeded, or if this node has no nftables. */
   failure(): string | null
-  /** Throws E_CONFLICT when this machine uses addresses of these ranges. `isFounder`: it may choose others. */
+  /**
+   * Throws E_CONFLICT if the CIDRs overlap this machine's routes. `isFounder`: this node creates the cluster, so it can
+   * choose other CIDRs.
+   */
   check(ranges: ClusterNetwork, options: { readonly isFounder: boolean }): Promise<void>
-  /** For a cluster that has none yet. */
+  /** Picks CIDRs that this machine does not use, for a cluster that has none yet. */
   freeRanges(): Promise<ClusterNetwork>
-  /** All that it has made stays, unless the node is no member any longer. */
+  /** Leaves the kernel configuration in place, unless the node has left the cluster. */
   stop(options: { readonly hasLeft: boolean }): Promise<void>
 }
 
@@ -100,22 +105,25 @@ export const openKernel = async (parts: KernelParts): Promise<Kernel> => {
     check: async () => undefined,
     freeRanges: async () => NETWORK_DEFAULT,
     async stop({ hasLeft }) {
-      // An earlier start may have given pods addresses. Nodes on loopback never touch the machine's network.
+      // An earlier run may have set up the pod network. Nodes of a single-machine cluster never touch the host's
+      // network.
       if (!hasLeft || parts.facts.isOneMachine || !hasLink(TUNNEL)) return
       const lock = await takeLock()
-      // Otherwise it is the network of another node of this machine.
+      // If the lock is held, the pod network belongs to another node on this machine.
       if (lock !== null) await removeNetwork(runProgram)
       lock?.close()
     },
   }
 }
 
-/** How often it looks whether others have removed something. Each time costs a process. */
+/** The interval of the drift check. Each check spawns a process. */
 export const CHECK_MS = 5_000
-/** Without its rules, the program forwards. */
+/**
+ * The packet filter is checked less often, because the userspace proxy forwards traffic while its rules are missing.
+ */
 const CHECKS_PER_FILTER_CHECK = 2
 const [RETRY_MS_MIN, RETRY_MS_MAX] = [1_000, 60_000]
-/** A node learns the ranges right after its start. */
+/** How long a pod waits for the node's subnet. A node normally learns the CIDRs right after it starts. */
 const SUBNET_DEADLINE_MS = 10_000
 
 const createKernel = (
@@ -136,23 +144,23 @@ const createKernel = (
     privateKey: key?.privateKey ?? null,
     directory,
   })
-  const forget = createForgetting(runProgram, clock)
+  const flush = createForgetting(runProgram, clock)
   const filter = createFilter(runProgram, { ...machine, holds: ports.holds })
   const quarantine = createQuarantine(runProgram, log)
-  let former: NetworkView | null = null
-  /** Undefined: not known yet. Null: pods get no addresses. */
+  let applied: NetworkView | null = null
+  /** Undefined until known. Null if pods get no addresses of their own. */
   let subnet: Subnet | null | undefined
   let problem: string | null = null
   const waiting: (() => void)[] = []
-  /** The last update. */
+  /** The view of the last `update` call. */
   let latest: NetworkView | null = null
-  /** `latest` with the addresses that only this node knows yet. */
-  let wanted: NetworkView | null = null
+  /** `latest`, plus the pod addresses that are not yet in the replicated state. */
+  let desired: NetworkView | null = null
   let attempted: NetworkView | null = null
   let running: Promise<void> | null = null
   let retries = 0
-  let endRetry = (): void => undefined
-  let isPausing = false
+  let cancelRetry = (): void => undefined
+  let isBackingOff = false
   let isStopped = false
   let isDamaged = false
   let checkCount = 0
@@ -184,16 +192,16 @@ const createKernel = (
     async subnet() {
       if (subnet === undefined)
         await new Promise<void>(resolve => {
-          const endWait = clock.after(SUBNET_DEADLINE_MS, resolve)
+          const cancelWait = clock.after(SUBNET_DEADLINE_MS, resolve)
           waiting.push(() => {
-            endWait()
+            cancelWait()
             resolve()
           })
         })
       if (subnet !== undefined) return subnet
       throw new Failure('E_RUNTIME_UNAVAILABLE', {
-        message: 'this node does not know its part of the network yet',
-        why: 'no leader has answered since it started',
+        message: 'this node does not know its pod subnet yet',
+        why: 'no leader has responded since it started',
       })
     },
   })
@@ -202,92 +210,93 @@ const createKernel = (
     checkRanges(ranges, await readAllRoutes(runProgram), options)
 
   const apply = async (view: NetworkView): Promise<void> => {
-    const formerFailure = filter.failure()
+    const lastFailure = filter.failure()
     attempted = view
-    endRetry()
-    isPausing = false
+    cancelRetry()
+    isBackingOff = false
     try {
-      // Ranges may be older than a network of this machine.
+      // The machine may have joined an overlapping network since the CIDRs were chosen.
       if (!hasLink(TUNNEL)) await check(view.ranges, { isFounder: false })
-      // Until then the rules of the former run forward published ports.
-      if (former === null) await ports.tried()
-      // First the rules: they guard what the tunnel opens.
+      // Wait for the proxy to bind the published ports. Until then, the previous run's rules forward them.
+      if (applied === null) await ports.tried()
+      // The filter rules come first, because they protect what the tunnel exposes.
       await filter.update(view)
       if (await tunnel.update(view, { isDamaged })) await pods.restore()
       isDamaged = false
       const { self, ranges } = view
       settle({ gateway: self.gateway, dns: [self.gateway, otherDnsOf(ranges)], mtu: mtuOf(view, uplinkMtu) })
-      if (hasConntrack && former !== null) void forget(departuresOf(former, view))
-      former = view
+      if (hasConntrack && applied !== null) void flush(departuresOf(applied, view))
+      applied = view
       problem = null
       retries = 0
     } catch (thrown) {
       const { message, why } = failureOf(thrown)
-      if (problem === null) log.warn('network of pods not set up', { error: message, why })
+      if (problem === null) log.warn('pod network setup failed', { error: message, why })
       if (subnet === undefined) settle(null)
-      const effect = subnet ? 'the network of pods is not up to date' : 'pods have only ports of this node'
+      const effect = subnet ? 'the pod network is not up to date' : 'pods can use only host ports'
       problem = `${effect}: ${message}${why === undefined ? '' : `; ${why}`}`
-      // Each change of the state would be another attempt.
-      isPausing = true
-      endRetry = clock.after(backoffMs(RETRY_MS_MIN, RETRY_MS_MAX, retries++), () => {
-        isPausing = false
-        start(wanted)
+      // Back off. Otherwise every state change would trigger another attempt.
+      isBackingOff = true
+      cancelRetry = clock.after(backoffMs(RETRY_MS_MIN, RETRY_MS_MAX, retries++), () => {
+        isBackingOff = false
+        start(desired)
       })
     }
     if (nftProblem === null) await quarantine.update(unguardedAddresses(view.policies, filter.installed()))
-    if (filter.failure() !== formerFailure) onFailure()
+    if (filter.failure() !== lastFailure) onFailure()
   }
-  /** One at a time; of what arrives meanwhile, the newest. */
+  /** Applies one view at a time. Views that arrive meanwhile are coalesced: only the newest is applied. */
   const start = (view: NetworkView | null): void => {
-    wanted = view
+    desired = view
     if (running !== null || view === null || isStopped) return
-    // A changed policy does not wait for the retry: it is installed now, or its pod is closed.
-    if (isPausing && isSame(view.policies, attempted?.policies)) return
+    // A policy change skips the backoff: the policy is installed now, or its pod is quarantined.
+    if (isBackingOff && isSame(view.policies, attempted?.policies)) return
     running = apply(view).finally(() => {
       running = null
-      // The pause may have ended during the attempt.
-      if (wanted !== view || (problem !== null && !isPausing)) start(wanted)
+      // The backoff may have expired during the attempt.
+      if (desired !== view || (problem !== null && !isBackingOff)) start(desired)
     })
   }
   const refresh = (): void => {
     if (latest === null) return
-    const policies = placePolicies(latest, wanted?.policies ?? [], pods.addressOf)
+    const policies = placePolicies(latest, desired?.policies ?? [], pods.addressOf)
     start(policies === latest.policies ? latest : { ...latest, policies })
   }
   const settled = async (): Promise<void> => {
     await running
-    // That of the newest view begins when the one before it has ended. Later ones may go on for ever.
+    // The update for the newest view starts when the previous update has finished. Later updates are not awaited,
+    // because they may never stop coming.
     await running
   }
-  const damage = createDamage({ clock, log })
+  const drift = createDamage({ clock, log })
   const partsNow = (): readonly string[] => [...tunnel.parts(), ...pods.parts()]
   const compare = async (): Promise<void> => {
-    const [view, parts] = [former, partsNow()]
+    const [view, parts] = [applied, partsNow()]
     const isFilterDue = ++checkCount % CHECKS_PER_FILTER_CHECK === 0
-    const questions = isFilterDue ? filter.questions : []
-    const [answer = '', ...answers] = await answersTo(runProgram, [PRESENT, ...questions])
-    // The network has changed meanwhile. The next check compares again.
-    if (running !== null || former !== view) return
-    const present = presentNames(answer)
-    const wantedNow = new Set(partsNow())
-    const missing = parts.filter(part => wantedNow.has(part) && present?.has(part) === false)
-    const rules = isFilterDue ? filter.judge(answers) : { missing: [], isOutdated: false }
+    const probes = isFilterDue ? filter.questions : []
+    const [output = '', ...outputs] = await answersTo(runProgram, [PRESENT, ...probes])
+    // An update has run meanwhile, so the comparison is stale. The next check compares again.
+    if (running !== null || applied !== view) return
+    const existing = presentNames(output)
+    const desiredNow = new Set(partsNow())
+    const missing = parts.filter(part => desiredNow.has(part) && existing?.has(part) === false)
+    const rules = isFilterDue ? filter.judge(outputs) : { missing: [], isOutdated: false }
     isDamaged ||= missing.length > 0
-    damage.found([...missing, ...rules.missing])
-    if (isDamaged || rules.missing.length > 0 || rules.isOutdated) start(wanted)
+    drift.found([...missing, ...rules.missing])
+    if (isDamaged || rules.missing.length > 0 || rules.isOutdated) start(desired)
   }
-  const lookAgain = async (): Promise<void> => {
+  const checkDrift = async (): Promise<void> => {
     if (isStopped) return
-    if (subnet && running === null && !isPausing)
-      await compare().catch(thrown => log.debug('network not compared', { error: messageOf(thrown) }))
-    if (!isStopped) endCheck = clock.after(CHECK_MS, lookAgain)
+    if (subnet && running === null && !isBackingOff)
+      await compare().catch(thrown => log.debug('network drift check failed', { error: messageOf(thrown) }))
+    if (!isStopped) cancelCheck = clock.after(CHECK_MS, checkDrift)
   }
-  let endCheck = clock.after(CHECK_MS, lookAgain)
+  let cancelCheck = clock.after(CHECK_MS, checkDrift)
 
   return {
     abilities,
     pods,
-    policies: () => wanted?.policies ?? NO_POD_POLICIES,
+    policies: () => desired?.policies ?? NO_POD_POLICIES,
     update(view) {
       if (view === null) return settle(null)
       latest = view
@@ -296,13 +305,13 @@ const createKernel = (
     settled,
     failure: filter.failure,
     current: () => (subnet === null ? { ...abilities, pods: 'host-ports' } : abilities),
-    problems: () => [...(problem === null ? [] : [problem]), ...damage.problems()],
+    problems: () => [...(problem === null ? [] : [problem]), ...drift.problems()],
     check,
     freeRanges: async () => freeRanges(await readAllRoutes(runProgram)),
     async stop({ hasLeft }) {
       isStopped = true
-      endCheck()
-      endRetry()
+      cancelCheck()
+      cancelRetry()
       settle(subnet)
       await running
       if (hasLeft) await removeNetwork(runProgram)

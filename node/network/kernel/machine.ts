@@ -1,4 +1,4 @@
-/** Finds out what this machine can do for a network of pods, before it changes anything. */
+/** Probes whether this machine can support the pod network, and with which features, before anything is changed. */
 import { accessSync, constants } from 'node:fs'
 import { createServer, isIPv4, type Server } from 'node:net'
 import { messageOf } from '../../diagnostics/errors.ts'
@@ -10,28 +10,30 @@ import { SAMPLE } from './rules.ts'
 import { REMOVAL, wholeText } from './rules-text.ts'
 
 export type MachineFacts = {
-  /** False: `--network off`. */
+  /** False with `--network off`. */
   readonly isWanted: boolean
-  /** All members are on this machine. */
+  /** Whether all cluster members run on this machine. */
   readonly isOneMachine: boolean
-  /** Where other machines reach this node. */
+  /** The address at which other machines reach this node. */
   readonly address: string
-  /** Pods run on this very machine, as far as the engine's address tells. */
+  /** Whether the container engine runs on this machine, judging by its address. */
   readonly isEngineLocal: boolean
   readonly hasEngine: boolean
 }
 
 export type Machine = {
-  /** Of the link to other machines. */
+  /** The MTU of the interface that connects to other machines. */
   readonly uplinkMtu: number
-  /** Why it forwards connections to services by the program only. Null: rules of the kernel do it. */
+  /**
+   * Why nftables is unusable, in which case only the userspace proxy forwards service traffic. Null if nftables works.
+   */
   readonly nftProblem: string | null
-  /** As in the rules. Kernels are built with or without. */
+  /** Whether the kernel was built with conntrack zones. */
   readonly hasZones: boolean
   readonly hasIptables: boolean
   readonly hasConntrack: boolean
   readonly hasWireguard: boolean
-  /** Another node of this machine may have the network from now on. */
+  /** Releases the machine-wide lock, so that another node on this machine can own the pod network. */
   release(): void
 }
 
@@ -40,7 +42,7 @@ type Link = {
   readonly addr_info?: readonly { readonly local?: string }[]
 }
 
-/** A text: why pods of this node have only ports of it, as what it would take to do better. */
+/** Returns the machine's features, or a string that explains why pods can use only host ports and what is missing. */
 export const findMachine = async (facts: MachineFacts, run: RunProgram): Promise<Machine | string> => {
   const { isWanted, isOneMachine, address, isEngineLocal, hasEngine } = facts
   if (!isWanted) return 'this node was started with --network off'
@@ -56,14 +58,14 @@ export const findMachine = async (facts: MachineFacts, run: RunProgram): Promise
   const zonesProblem = await nftProblem(run, true)
   const nft = zonesProblem === null ? null : await nftProblem(run, false)
   const hasIptables = hasProgram('iptables')
-  if (nft !== null && !hasIptables) return `nothing could keep strangers away from the pods: ${nft}`
+  if (nft !== null && !hasIptables) return `no packet filter can protect pods from external traffic: ${nft}`
   try {
     const links = JSON.parse(await run('ip', ['-j', 'address', 'show'])) as readonly Link[]
     const uplink = links.find(({ addr_info = [] }) => addr_info.some(({ local }) => local === address))
     if (uplink === undefined) return `${address} is not on this machine, so tunnels do not reach it`
-    if (!hasLink(TUNNEL)) await run('ip', ['-batch', '-'], TRIAL)
+    if (!hasLink(TUNNEL)) await run('ip', ['-batch', '-'], VXLAN_PROBE)
     const lock = await takeLock()
-    if (lock === null) return 'another node of this machine has the network'
+    if (lock === null) return 'another node on this machine owns the pod network'
     return {
       uplinkMtu: uplink.mtu,
       nftProblem: nft,
@@ -74,16 +76,19 @@ export const findMachine = async (facts: MachineFacts, run: RunProgram): Promise
       release: () => void lock.close(),
     }
   } catch (thrown) {
-    return `this machine refuses a tunnel: ${messageOf(thrown)}`
+    return `this machine cannot create a tunnel: ${messageOf(thrown)}`
   }
 }
 
-/** Leaves nothing behind. */
-const TRIAL = `link add tuttitry type vxlan id 7702 dstport 7702
+/** Tests VXLAN support by creating an interface and deleting it again. */
+const VXLAN_PROBE = `link add tuttitry type vxlan id 7702 dstport 7702
 link del tuttitry
 `
 
-/** The whole set of rules, under another name and removed in the same transaction. */
+/**
+ * Tests nftables by loading a sample ruleset under another table name, and deleting it in the same transaction. Returns
+ * the error, or null.
+ */
 const nftProblem = async (run: RunProgram, hasZones: boolean): Promise<string | null> => {
   if (!hasProgram('nft')) return 'install nftables'
   const text = `${wholeText({ ...SAMPLE, hasZones })}${REMOVAL}`.replace(
@@ -109,7 +114,10 @@ const hasProgram = (name: string): boolean =>
     }
   })
 
-/** Held as long as the process lives. The kernel keeps such names apart for each network namespace. */
+/**
+ * Takes the machine-wide lock on the pod network, or returns null if it is held. The lock is an abstract Unix socket,
+ * so it is scoped to the network namespace and released when the process exits.
+ */
 export const takeLock = (): Promise<Server | null> =>
   new Promise(resolve => {
     const server = createServer(socket => socket.destroy())

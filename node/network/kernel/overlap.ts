@@ -1,10 +1,13 @@
-/** Whether this machine already uses addresses of a cluster's ranges. Pods would take them from it. */
+/**
+ * Detects overlaps between the cluster's CIDRs and this machine's routes. The pod network would capture the traffic of
+ * such routes.
+ */
 import { type ClusterNetwork, doOverlap, NETWORK_DEFAULT, parseRange } from '../../../scheduler/index.ts'
 import { Failure } from '../../diagnostics/errors.ts'
 import { ROUTE_PROTOCOL } from './names.ts'
 import type { RunProgram } from './programs.ts'
 
-/** As `ip -json route` lists them. */
+/** A route as `ip -json route` prints it. */
 export type Route = {
   readonly dst: string
   readonly type?: string
@@ -16,17 +19,17 @@ export type Route = {
 export const readAllRoutes = async (run: RunProgram): Promise<readonly Route[]> =>
   JSON.parse((await run('ip', ['-4', '-j', 'route', 'show', 'table', 'all'])) || '[]') as readonly Route[]
 
-/** A route for half of all addresses is a default route of some VPNs. */
+/** Larger routes are ignored, because some VPNs install their default route as two /1 routes. */
 const SIZE_MAX = 2 ** 30
 
 const overlaps = (range: string, { dst, dev = '', protocol }: Route): boolean => {
-  // Tutti's own, of a former start.
+  // Ignores Tutti's own routes from a previous run.
   if (protocol === ROUTE_PROTOCOL || dev.startsWith('tutti')) return false
-  const [used, wanted] = [parseRange(dst.includes('/') ? dst : `${dst}/32`), parseRange(range)]
-  return used !== null && wanted !== null && used.size <= SIZE_MAX && doOverlap(used, wanted)
+  const [used, candidate] = [parseRange(dst.includes('/') ? dst : `${dst}/32`), parseRange(range)]
+  return used !== null && candidate !== null && used.size <= SIZE_MAX && doOverlap(used, candidate)
 }
 
-const wordsOf = ({ type, dst, gateway, dev }: Route): string =>
+const describeRoute = ({ type, dst, gateway, dev }: Route): string =>
   type === 'local'
     ? `the address ${dst} of ${dev}`
     : `the route ${dst}${gateway === undefined ? '' : ` via ${gateway}`}${dev === undefined ? '' : ` on ${dev}`}`
@@ -40,7 +43,7 @@ const SERVICES = [
   '100.100.0.0/16',
 ]
 
-/** For a cluster that gets its ranges later than its nodes: the first ones that this machine doesn't use. */
+/** Picks the first candidate CIDRs that this machine does not use. For an existing cluster that has no CIDRs yet. */
 export const freeRanges = (routes: readonly Route[]): ClusterNetwork => {
   const isFree = (range: string): boolean => !routes.some(route => overlaps(range, route))
   return {
@@ -49,7 +52,10 @@ export const freeRanges = (routes: readonly Route[]): ClusterNetwork => {
   }
 }
 
-/** Throws E_CONFLICT with the route and the flag that helps. `isFounder`: it may choose other ranges. */
+/**
+ * Throws E_CONFLICT on an overlap, naming the route and the flag that avoids it. `isFounder`: this node creates the
+ * cluster, so it can choose other CIDRs.
+ */
 export const checkRanges = (
   ranges: ClusterNetwork,
   routes: readonly Route[],
@@ -68,8 +74,8 @@ export const checkRanges = (
       'E_CONFLICT',
       {
         message: `this machine already uses addresses of ${range}, the range for ${what}`,
-        why: `it has ${wordsOf(found)}, and ${what} would take its packets`,
-        try: `${another}${isFounder ? '' : 'tutti start '}--network off: pods then have only ports of this node`,
+        why: `it has ${describeRoute(found)}, and ${what} would capture its traffic`,
+        try: `${another}${isFounder ? '' : 'tutti start '}--network off: pods can then use only host ports`,
       },
       { facts: { range, route: found.dst } },
     )

@@ -1,15 +1,18 @@
-/** The commands that give a pod its own address: a link without a bridge, whose ends know each other. Text for `ip -batch` and nft. Pure. */
+/**
+ * Generates the `ip -batch` and nft commands that give a pod its own address: a routed veth pair, without a bridge,
+ * with a static neighbour entry for the gateway. Pure.
+ */
 import { POD_GATEWAY_MAC, ROUTE_PROTOCOL } from './names.ts'
 
 export type PodLink = {
-  /** Of the host's end. */
+  /** The interface name of the host end. */
   readonly name: string
   readonly address: string
   readonly gateway: string
   readonly mtu: number
 }
 
-/** Throughout `ip`, a name with a slash is a path. */
+/** Creates the veth pair. `namespace` is a path: `ip` treats a namespace name that contains a slash as one. */
 export const makeLinkLines = ({ name, mtu }: PodLink, namespace: string): readonly string[] => [
   `link add ${name} address ${POD_GATEWAY_MAC} mtu ${mtu} type veth peer name eth0 mtu ${mtu} netns ${namespace}`,
 ]
@@ -19,7 +22,7 @@ export const hostLines = ({ name, address, gateway }: PodLink): readonly string[
   `route replace ${address}/32 dev ${name} src ${gateway} proto ${ROUTE_PROTOCOL}`,
 ]
 
-/** In the pod's namespace. They may be repeated. */
+/** The commands to run in the pod's network namespace. Idempotent. */
 export const podLines = ({ address, gateway }: PodLink): readonly string[] => [
   'link set lo up',
   `addr replace ${address}/32 dev eth0`,
@@ -29,10 +32,13 @@ export const podLines = ({ address, gateway }: PodLink): readonly string[] => [
   `route replace default via ${gateway} dev eth0 src ${address}`,
 ]
 
-/** Where Docker's embedded DNS server listens. Configurations of nginx and HAProxy name this address. */
+/** The address of Docker's embedded DNS server, which nginx and HAProxy configurations often hard-code. */
 const EMBEDDED_DNS = '127.0.0.11'
 
-/** For nft in the pod's namespace, which needs `route_localnet`: forwards queries for the embedded DNS server to the node. It may be repeated. */
+/**
+ * The nftables rules that redirect queries for Docker's embedded DNS server to the node. They are loaded in the pod's
+ * network namespace, and require `route_localnet`. Idempotent.
+ */
 export const embeddedDnsRules = ({ address, gateway }: PodLink): string => `table ip tutti_dns
 delete table ip tutti_dns
 table ip tutti_dns {

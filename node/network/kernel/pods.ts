@@ -1,4 +1,4 @@
-/** Gives the pods of this node addresses of their own, and links to them. */
+/** IP address management and veth setup for the pods of this node, comparable to a CNI plugin. */
 import { addressOfNumber, numberOfAddress } from '../../../scheduler/index.ts'
 import { Failure, messageOf } from '../../diagnostics/errors.ts'
 import type { Log } from '../../diagnostics/log.ts'
@@ -10,9 +10,9 @@ import { routeName } from './present.ts'
 import { hasLink, namespaceId, readRoutes, writeSetting } from './proc.ts'
 import type { RunProgram } from './programs.ts'
 
-/** This node's part of the pods' range. */
+/** This node's /24 of the pod CIDR. */
 export type Subnet = {
-  /** `10.80.7.1` */
+  /** The node's address in the subnet, such as `10.80.7.1`. */
   readonly gateway: string
   readonly dns: readonly string[]
   readonly mtu: number
@@ -22,59 +22,71 @@ export type PodLinksParts = {
   readonly run: RunProgram
   readonly ports: Pick<ServiceProxy, 'openPod' | 'closePod'>
   readonly log: Log
-  /** Resolves when the node's own part is there; null: this cluster has no ranges. Rejects when it can't be made for now. */
+  /**
+   * Resolves with the node's subnet once it is set up, or with null if pods get no addresses. Rejects if the subnet is
+   * not known in time.
+   */
   subnet(): Promise<Subnet | null>
-  /** Resolves when the pod's network policy is installed, or it has none. Throws Failure otherwise. */
+  /** Resolves when the pod's network policy is installed, or if the pod has none. Throws Failure otherwise. */
   guard(pod: string): Promise<void>
-  /** A pod has got its address. */
+  /** Called when a pod has been assigned its address. */
   onAddress(pod: string): void
 }
 
 export type PodLinks = PodNetwork & {
-  /** Null: the pod has none from this node. */
+  /** Returns null if this node has assigned the pod no address. */
   addressOf(pod: string): string | null
-  /** The routes to pods with a link, by their names in `present.ts`. */
+  /** The routes to all attached pods, named as in `inventory.ts`, for the drift check. */
   parts(): readonly string[]
-  /** Makes routes and links again that others have removed. */
+  /** Recreates routes and interfaces that other programs have removed. */
   restore(): Promise<void>
 }
 
 type Entry = {
   readonly address: string
-  /** Rejects when a port is in use. */
+  /** Resolves when the pod's host ports are bound. Rejects if one is in use. */
   readonly opened: Promise<void>
   attached: { readonly link: PodLink; readonly path: string; readonly id: string } | null
 }
 
-/** `.2` to `.254` of a subnet. */
+/** Pods get the addresses `.2` to `.254` of a subnet. */
 const PODS_MAX = 253
-/** In one process: each takes this program 10 ms to begin, because of its memory. */
+/**
+ * Configures both ends of a veth pair from one shell, because each spawn costs the daemon 10 ms, due to its memory
+ * size.
+ */
 const BOTH_SIDES = 'printf %s "$1" | ip -batch - && printf %s "$2" | nsenter "$0" ip -batch -'
-/** A sysctl of the network applies to the namespace of the process that writes it. */
+/** A network sysctl applies to the namespace of the process that writes it. */
 const LOAD_DNS_RULES = 'echo 1 > /proc/sys/net/ipv4/conf/all/route_localnet && nft -f -'
 const pathOf = (namespace: Namespace): string =>
   'pid' in namespace ? `/proc/${namespace.pid}/ns/net` : namespace.path
 
 export const createPodLinks = ({ run, ports, log, subnet, guard, onAddress }: PodLinksParts): PodLinks => {
   const pods = new Map<string, Entry>()
-  /** An address comes again as late as possible: others may still send to it. */
+  /**
+   * Addresses are assigned round-robin, so that each is reused as late as possible: clients may still send to an old
+   * address.
+   */
   let lastOffset = Math.floor(Math.random() * PODS_MAX)
 
-  /** Pods that another run of this program started may not be told yet, but have their routes. */
+  /**
+   * Picks an unused address. The routing table is consulted too, because pods from a previous run of the daemon may not
+   * have been resumed yet.
+   */
   const freeAddress = (gateway: string): string => {
-    const taken = new Set([
+    const used = new Set([
       ...[...pods.values()].map(({ address }) => address),
       ...readRoutes().map(({ address }) => address),
     ])
     for (let step = 1; step <= PODS_MAX; step++) {
       const offset = (lastOffset + step) % PODS_MAX
       const address = addressOfNumber(numberOfAddress(gateway) + 1 + offset)
-      if (taken.has(address)) continue
+      if (used.has(address)) continue
       lastOffset = offset
       return address
     }
     throw new Failure('E_RUNTIME_UNAVAILABLE', {
-      message: `all ${PODS_MAX} addresses of this node are taken`,
+      message: `all ${PODS_MAX} pod addresses of this node are in use`,
       try: 'move pods to another node: tutti drain',
     })
   }
@@ -84,7 +96,8 @@ export const createPodLinks = ({ run, ports, log, subnet, guard, onAddress }: Po
     const inside = (): Promise<string> =>
       run('nsenter', [`--net=${path}`, 'ip', '-batch', '-'], batchOf(podLines(link)))
     if (hasLink(name)) {
-      // Either it is this pod's, or the namespace of a former try is not quite gone.
+      // The interface either belongs to this pod, or is left from an earlier attempt whose namespace is still being
+      // destroyed.
       const isAttached = await inside().then(
         () => true,
         () => false,
@@ -94,14 +107,14 @@ export const createPodLinks = ({ run, ports, log, subnet, guard, onAddress }: Po
     }
     const outside = batchOf([...makeLinkLines(link, path), ...hostLines(link)])
     await run('sh', ['-c', BOTH_SIDES, `--net=${path}`, outside, batchOf(podLines(link))])
-    // A pod could name itself the machine's router. Its containers start only after this.
+    // With IPv6, a pod could advertise itself as the host's router. The pod's containers start only after this step.
     writeSetting(`net/ipv6/conf/${name}/disable_ipv6`, '1')
   }
 
-  /** Not those whose namespace is gone, as the kernel removes their links. */
+  /** The attached pods whose network namespace still exists. The kernel deletes a veth pair with its namespace. */
   const attachedLinks = () =>
     [...pods].flatMap(([pod, { attached }]) =>
-      // Without the check, another process with the same number would get the link.
+      // Compares the namespace's identity, because the PID in the path may have been reused by another process.
       attached === null || namespaceId(attached.path) !== attached.id ? [] : [{ pod, ...attached }],
     )
 
@@ -109,7 +122,7 @@ export const createPodLinks = ({ run, ports, log, subnet, guard, onAddress }: Po
     async open(pod, podPorts, hostAddress) {
       const own = await subnet()
       if (own === null) {
-        // With only ports of the node, a pod that needs a policy would be open.
+        // With host ports only, a pod's network policy cannot be enforced, so `guard` rejects a pod that has one.
         await guard(pod)
         return null
       }
@@ -148,7 +161,9 @@ export const createPodLinks = ({ run, ports, log, subnet, guard, onAddress }: Po
       if (pods.has(pod)) return
       const opened = ports
         .openPod(pod, address, podPorts, hostAddress)
-        .catch(thrown => log.warn('ports of a pod that runs are not held', { pod, error: messageOf(thrown) }))
+        .catch(thrown =>
+          log.warn('failed to bind the host ports of a running pod', { pod, error: messageOf(thrown) }),
+        )
       pods.set(pod, { address, opened, attached: null })
       onAddress(pod)
     },
@@ -156,7 +171,7 @@ export const createPodLinks = ({ run, ports, log, subnet, guard, onAddress }: Po
       pods.delete(pod)
       await ports.closePod(pod)
       const name = podLinkOf(pod)
-      // The kernel removes it with the pod's namespace, perhaps at this very moment.
+      // The kernel may be deleting the interface concurrently, along with the pod's namespace.
       if (hasLink(name)) await run('ip', ['link', 'del', name]).catch(() => undefined)
     },
     addressOf: pod => pods.get(pod)?.address ?? null,
@@ -164,7 +179,7 @@ export const createPodLinks = ({ run, ports, log, subnet, guard, onAddress }: Po
     async restore() {
       for (const { pod, link, path } of attachedLinks())
         await attachTo(link, path).catch(thrown =>
-          log.warn('link of a pod not restored', { pod, error: messageOf(thrown) }),
+          log.warn('failed to restore the interface of a pod', { pod, error: messageOf(thrown) }),
         )
     },
   }

@@ -1,12 +1,15 @@
-/** Who may reach the pods of this node, and whom they may reach, as nftables chains. Their text is made of integers and constants. Pure. */
+/**
+ * Compiles the ingress and egress network policies of this node's pods to nftables chains. The rules contain only
+ * integers and constants, so nothing can be injected. Pure.
+ */
 import { isIPv4 } from 'node:net'
 import { type Allowed, addressOfNumber, type PodPolicy } from '../../../scheduler/index.ts'
 import { chainName } from './names.ts'
 
 export type PolicyRules = {
-  /** Rules by chain, a line each. Pods with the same policies share one. */
+  /** The rules of each chain, one per line. Pods with the same policies share a chain. */
   readonly chains: ReadonlyMap<string, string>
-  /** By address of a pod: who may connect to it, and where it may connect to. */
+  /** Verdict maps by pod address: `guarded` for ingress, and `leaving` for egress. */
   readonly guarded: ReadonlyMap<string, string>
   readonly leaving: ReadonlyMap<string, string>
 }
@@ -17,12 +20,12 @@ export const policyRulesOf = (policies: readonly PodPolicy[]): PolicyRules => {
   const chains = new Map<string, string>()
   const buildElements = (direction: 'from' | 'to', field: PeerField): ReadonlyMap<string, string> => {
     const elements = new Map<string, string>()
-    /** Pods with the same policies have the same list, which is formatted once. */
+    /** Chain names by allow list. Pods with the same policies share one list object, so it is formatted only once. */
     const names = new Map<readonly Allowed[], string>()
     for (const { address, [direction]: allowed } of policies) {
       if (allowed === null || address === null || !isIPv4(address)) continue
       if (!names.has(allowed)) {
-        const text = [...allowed.flatMap(one => formatRules(field, one)), REFUSAL].join('\n')
+        const text = [...allowed.flatMap(one => formatRules(field, one)), REJECT].join('\n')
         const name = chainName('policy', text)
         names.set(allowed, name)
         chains.set(name, text)
@@ -34,8 +37,8 @@ export const policyRulesOf = (policies: readonly PodPolicy[]): PolicyRules => {
   return { guarded: buildElements('from', 'saddr'), leaving: buildElements('to', 'daddr'), chains }
 }
 
-/** The client learns at once that nobody will answer. */
-const REFUSAL = 'reject with icmp type admin-prohibited'
+/** Rejects instead of dropping, so that the client fails at once. */
+const REJECT = 'reject with icmp type admin-prohibited'
 
 const formatRules = (field: PeerField, { peers, ports }: Allowed): readonly string[] => {
   if (peers?.length === 0) return []

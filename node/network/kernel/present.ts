@@ -1,6 +1,7 @@
 /**
- * What this machine's network has now, as names that `tutti doctor` can show: `routing rule 7702`. Other programs remove parts of it, such
- * as systemd-networkd and firewalls when they restart.
+ * Lists the routes, routing rules and addresses that exist on this machine, for the drift check. Each gets a name that
+ * `tutti doctor` can print, such as `routing rule 7702`. Other programs, such as systemd-networkd and firewalls, remove
+ * some of them when they restart.
  */
 import { ROUTE_PROTOCOL } from './names.ts'
 import type { RunProgram } from './programs.ts'
@@ -9,7 +10,7 @@ type Route = {
   readonly type?: string
   readonly dst: string
   readonly dev?: string
-  /** Absent: the main one. */
+  /** Absent for the main table. */
   readonly table?: string
 }
 type Rule = { readonly priority: number }
@@ -22,26 +23,28 @@ type Link = {
 const MAIN = 'main'
 
 export const ruleName = (priority: number): string => `routing rule ${priority}`
-/** `dst`: `ip` leaves out the length of a single address. */
+/** Strips `/32` from `dst`, because `ip` omits it too. */
 export const routeName = (dst: string, table: string | number = MAIN): string =>
   `route ${dst.replace(/\/32$/, '')}${String(table) === MAIN ? '' : ` of table ${table}`}`
-/** Only links that are up have it. */
+/** The inventory lists an address only while its interface is up. */
 export const addressName = (link: string, address: string): string => `address ${address} of ${link}`
 
 const END = 'tutti: end of answer'
 
-/** What the commands print, with one process of this program. Empty for those that fail. */
+/** Runs the commands in a single shell, and returns the output of each. The output of a command that fails is empty. */
 export const answersTo = async (run: RunProgram, commands: readonly string[]): Promise<readonly string[]> => {
   const script = commands.map(command => `${command} 2>/dev/null\necho '${END}'\n`).join('')
   return (await run('sh', ['-c', script])).split(`${END}\n`).slice(0, -1)
 }
 
-/** Prints a line of JSON for each question. */
+/** Prints three lines of JSON: the routing rules, Tutti's routes, and the addresses. */
 export const PRESENT = `printf 'rule show\\nroute show table all proto ${ROUTE_PROTOCOL}\\naddress show\\n' | ip -j -4 -batch -`
 
-/** By the answer to `PRESENT`. Null: at least one question failed, so nothing is known. */
-export const presentNames = (answer: string): ReadonlySet<string> | null => {
-  const [rules, routes, links] = answer
+/**
+ * Parses the output of `LIST_INVENTORY`. Returns null if one of its commands failed, in which case nothing is known.
+ */
+export const presentNames = (output: string): ReadonlySet<string> | null => {
+  const [rules, routes, links] = output
     .split('\n')
     .filter(line => line.trim() !== '')
     .map(line => JSON.parse(line))

@@ -1,13 +1,13 @@
-/** What the kernel tells about this machine's network in files: cheaper than a process for each question. */
+/** Reads and writes this machine's network state through /proc, which is cheaper than spawning a process. */
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 
 export type Route = { readonly link: string; readonly address: string; readonly bits: number }
 
 const fourBytes = (hex: string): readonly number[] =>
-  // Least byte first, as all machines that Node runs on have it.
+  // The kernel prints host byte order, which is assumed to be little-endian.
   (hex.match(/../g) ?? []).map(byte => Number.parseInt(byte, 16)).reverse()
 
-/** IPv4 routes of the main table. Those of links that are gone are gone, too. */
+/** The IPv4 routes of the main table. The kernel removes an interface's routes with the interface. */
 export const readRoutes = (text = readFileSync('/proc/net/route', 'utf8')): readonly Route[] =>
   text
     .split('\n')
@@ -22,18 +22,18 @@ export const readRoutes = (text = readFileSync('/proc/net/route', 'utf8')): read
         .reduce((sum, bits) => sum + bits, 0),
     }))
 
-/** Of all links, with `all` and `default`. */
+/** The names of all interfaces, plus the pseudo-entries `all` and `default`. */
 export const linkNames = (): readonly string[] => readdirSync('/proc/sys/net/ipv4/conf')
 
 export const hasLink = (name: string): boolean => existsSync(`/proc/sys/net/ipv4/conf/${name}`)
 
-/** The identity of a network namespace; null: there is none at this path. */
+/** The identity of the network namespace at a path, or null if there is none. */
 export const namespaceId = (path: string): string | null => {
   const found = statSync(path, { throwIfNoEntry: false })
   return found === undefined ? null : `${found.dev}:${found.ino}`
 }
 
-/** `net/ipv4/ip_forward`; null: this kernel has no such setting. */
+/** Reads a sysctl such as `net/ipv4/ip_forward`. Returns null if this kernel does not have it. */
 export const readSetting = (path: string): string | null => {
   try {
     return readFileSync(`/proc/sys/${path}`, 'utf8').trim()
@@ -42,7 +42,7 @@ export const readSetting = (path: string): string | null => {
   }
 }
 
-/** False: it has another value, and can't be changed here. */
+/** Sets a sysctl. Returns false if it has another value and cannot be changed. */
 export const writeSetting = (path: string, value: string): boolean => {
   if (readSetting(path) === value) return true
   try {

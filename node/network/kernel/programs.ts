@@ -1,13 +1,16 @@
-/** Runs the system's programs for its network. They take their commands as input, so that many need only one process. */
+/**
+ * Runs the system's network tools, such as `ip` and `nft`. Commands are passed on stdin, so one process can execute a
+ * whole batch.
+ */
 import { execFile } from 'node:child_process'
 import { Failure } from '../../diagnostics/errors.ts'
 
-/** Resolves with what it printed. Throws Failure when it is missing, fails or takes too long. */
+/** Resolves with the program's stdout. Throws Failure if the program is missing, fails or times out. */
 export type RunProgram = (program: string, args: readonly string[], input?: string) => Promise<string>
 
 const DEADLINE_MS = 10_000
 const OUTPUT_BYTES_MAX = 16 * 1024 * 1024
-/** A shell of a user who became root may lack some of them. */
+/** The search path. The system directories are added, because the PATH of a user who switched to root may lack them. */
 export const PROGRAM_FOLDERS: readonly string[] = [
   ...(process.env.PATH ?? '').split(':').filter(folder => folder.startsWith('/')),
   ...['/usr/local/sbin', '/usr/sbin', '/sbin', '/usr/bin', '/bin'],
@@ -25,7 +28,7 @@ export const runProgram: RunProgram = (program, args, input = '') =>
       const isMissing = (error as NodeJS.ErrnoException).code === 'ENOENT'
       const why = isMissing
         ? 'it is not installed'
-        : stderr.trim().split('\n')[0] || `it did not end well: ${error.message}`
+        : stderr.trim().split('\n')[0] || `it exited abnormally: ${error.message}`
       reject(
         new Failure(
           'E_INTERNAL',
@@ -34,7 +37,7 @@ export const runProgram: RunProgram = (program, args, input = '') =>
         ),
       )
     })
-    // A program that ends early closes its input.
+    // Ignores EPIPE from a program that exits before it has read its input.
     child.stdin?.on('error', () => undefined)
     child.stdin?.end(input)
   })

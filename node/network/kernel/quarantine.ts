@@ -1,6 +1,7 @@
 /**
- * Closes running pods whose policy nftables has not taken. Routing rules do that, because they work when nftables does not. The node itself
- * still reaches such a pod, as under any policy, so its health checks pass.
+ * Fails closed: blocks the traffic of running pods whose network policy could not be loaded into nftables. It uses
+ * routing rules, which work even when nftables does not. As under any policy, the node itself can still reach such a
+ * pod, so the pod's health checks pass.
  */
 import { messageOf } from '../../diagnostics/errors.ts'
 import type { Log } from '../../diagnostics/log.ts'
@@ -11,11 +12,14 @@ import { readRules } from './router.ts'
 import { FIRST_RULE } from './tunnel-lines.ts'
 
 export type Quarantine = {
-  /** Closes these IPv4 addresses, and opens all others. Never throws. One call at a time. */
+  /** Blocks these IPv4 addresses, and unblocks all others. Never throws. Calls must not overlap. */
   update(addresses: ReadonlySet<string>): Promise<void>
 }
 
-/** Priorities before those of the tunnels, whose rules would route marked packets past the prohibition. */
+/**
+ * These priorities precede the tunnel's routing rules, which would otherwise route marked packets past the `prohibit`
+ * rule.
+ */
 const [FROM_NODE, PROHIBIT] = [FIRST_RULE - 2, FIRST_RULE - 1]
 
 const ruleLines = (verb: 'add' | 'del', address: string): readonly string[] =>
@@ -26,17 +30,20 @@ const ruleLines = (verb: 'add' | 'del', address: string): readonly string[] =>
   ].map(rule => `rule ${verb} ${rule} protocol ${ROUTE_PROTOCOL}`)
 
 export const createQuarantine = (run: RunProgram, log: Log): Quarantine => {
-  /** Null: unknown, because a former run of the program or a failed call may have left rules. */
-  let closed: ReadonlySet<string> | null = null
+  /**
+   * The blocked addresses. Null if unknown, because a previous run of the daemon or a failed call may have left rules
+   * behind.
+   */
+  let blocked: ReadonlySet<string> | null = null
 
   const buildLines = async (addresses: ReadonlySet<string>): Promise<readonly string[]> => {
     const removals =
-      closed === null
+      blocked === null
         ? (await readRules(run))
             .filter(priority => priority === FROM_NODE || priority === PROHIBIT)
             .map(priority => `rule del pref ${priority} protocol ${ROUTE_PROTOCOL}`)
-        : [...closed.difference(addresses)].flatMap(address => ruleLines('del', address))
-    const added = closed === null ? addresses : addresses.difference(closed)
+        : [...blocked.difference(addresses)].flatMap(address => ruleLines('del', address))
+    const added = blocked === null ? addresses : addresses.difference(blocked)
     return [...removals, ...[...added].flatMap(address => ruleLines('add', address))]
   }
 
@@ -46,13 +53,13 @@ export const createQuarantine = (run: RunProgram, log: Log): Quarantine => {
         const lines = await buildLines(addresses)
         if (lines.length > 0) await run('ip', ['-force', '-batch', '-'], batchOf(lines))
         if (lines.length > 0 && addresses.size > 0)
-          log.warn('pods are closed until their network policy is installed', {
+          log.warn('pods are quarantined until their network policy is installed', {
             addresses: [...addresses].join(' '),
           })
-        closed = addresses
+        blocked = addresses
       } catch (thrown) {
-        closed = null
-        log.error('routing rules that close pods are not up to date', { error: messageOf(thrown) })
+        blocked = null
+        log.error('failed to update the routing rules that quarantine pods', { error: messageOf(thrown) })
       }
     },
   }

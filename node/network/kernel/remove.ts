@@ -1,4 +1,4 @@
-/** Removes all that Tutti has made in this machine's network, whichever run of the program it was. Fine when there is nothing. */
+/** Removes all interfaces, routes and rules that any run of the daemon has created on this machine. Idempotent. */
 import { chainsOfTutti } from './iptables-text.ts'
 import { ROUTE_PROTOCOL } from './names.ts'
 import { batchOf } from './pod-lines.ts'
@@ -8,7 +8,7 @@ import { isNewRouter, readRules, stopRouting } from './router.ts'
 import { REMOVAL } from './rules-text.ts'
 
 export const removeNetwork = async (run: RunProgram): Promise<void> => {
-  /** A part may be gone, or its program not installed. */
+  /** Ignores failures: an object may be gone already, or the tool may not be installed. */
   const attempt = (program: string, args: readonly string[], input?: string): Promise<boolean> =>
     run(program, args, input).then(
       () => true,
@@ -24,7 +24,7 @@ export const removeNetwork = async (run: RunProgram): Promise<void> => {
     ...rules.map(priority => `rule del pref ${priority}`),
   ]
   await attempt('ip', ['-force', '-batch', '-'], batchOf(lines))
-  // Last, because they guard the rest.
+  // The packet filter rules are removed last, because they protect everything else.
   await attempt('nft', ['-f', '-'], REMOVAL)
   for (const { table, from, name } of chainsOfTutti) {
     const iptables = (...args: readonly string[]) => attempt('iptables', ['-w', '-t', table, ...args])

@@ -1,4 +1,7 @@
-/** Whether this machine forwards packets only because Tutti needs it. Then it must not for others, and stops it when Tutti leaves. */
+/**
+ * Manages IP forwarding. If forwarding was off before Tutti enabled it, the machine must not route unrelated traffic,
+ * and forwarding is disabled again when the node leaves.
+ */
 import { BRIDGES, forwardChain } from './iptables-text.ts'
 import { ROUTE_PROTOCOL } from './names.ts'
 import { linkNames, readSetting, writeSetting } from './proc.ts'
@@ -6,7 +9,10 @@ import type { RunProgram } from './programs.ts'
 
 const FORWARDING = 'net/ipv4/ip_forward'
 
-/** The rules against strangers tell it to later runs of the program. */
+/**
+ * Whether IP forwarding is on only for Tutti's sake. Later runs of the daemon recognise that by the rules that drop
+ * unrelated traffic.
+ */
 export const isNewRouter = async (run: RunProgram): Promise<boolean> => {
   if (readSetting(FORWARDING) === '0') return true
   const succeeds = (program: string, ...args: readonly string[]): Promise<boolean> =>
@@ -20,10 +26,10 @@ export const isNewRouter = async (run: RunProgram): Promise<boolean> => {
   )
 }
 
-/** Not before the rules, or it would route for strangers. */
+/** Must be called after the filter rules are loaded. Otherwise the machine would route external traffic. */
 export const startRouting = (): boolean => writeSetting(FORWARDING, '1')
 
-/** An engine or hypervisor that was started since relies on it. */
+/** Disables IP forwarding, unless a container engine or hypervisor has created a bridge that needs it. */
 export const stopRouting = (): void => {
   const isNeeded = linkNames().some(link =>
     BRIDGES.some(name => (name.endsWith('+') ? link.startsWith(name.slice(0, -1)) : link === name)),
@@ -33,7 +39,7 @@ export const stopRouting = (): void => {
 
 type Rule = { readonly priority: number; readonly protocol?: string }
 
-/** The priorities of this machine's routing rules that are Tutti's own. */
+/** Returns the priorities of Tutti's routing rules on this machine. */
 export const readRules = async (run: RunProgram): Promise<readonly number[]> => {
   const rules = JSON.parse((await run('ip', ['-j', 'rule', 'show'])) || '[]') as readonly Rule[]
   return rules.filter(({ protocol }) => protocol === ROUTE_PROTOCOL).map(({ priority }) => priority)

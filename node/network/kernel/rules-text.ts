@@ -1,4 +1,7 @@
-/** Writes the packet filter's rules as text for `nft -f`: all of them, or what has changed. Each text is one transaction. Pure. */
+/**
+ * Formats packet filter rules as input for `nft -f`: either the full ruleset or an incremental change. Each script is
+ * one atomic transaction. Pure.
+ */
 import { INNER_PORT, MARK_MASK, TUNNEL, TUNNEL_ID, WIREGUARD } from './names.ts'
 import { type Rules, SETS, type SetName } from './rules.ts'
 
@@ -15,19 +18,19 @@ const TYPES: Readonly<Record<SetName, string>> = {
   leaving: 'map leaving { type ipv4_addr : verdict; }',
 }
 
-const OF_POLICIES: ReadonlySet<SetName> = new Set(['guarded', 'leaving'])
+const POLICY_SETS: ReadonlySet<SetName> = new Set(['guarded', 'leaving'])
 
-/** Of all tables of Tutti. */
+/** Deletes all of Tutti's tables. Each is declared first, so that the deletion succeeds if the table does not exist. */
 export const REMOVAL = `table ip tutti {}
 delete table ip tutti
 table arp tutti {}
 delete table arp tutti
 `
 
-/** Replaces all that is there, without a moment in between. */
+/** Formats the full ruleset, which replaces the existing one atomically. */
 export const wholeText = (rules: Rules): string => `${REMOVAL}${baseText(rules)}${changesText(null, rules)}`
 
-/** Priorities are such that Docker's rules come later. */
+/** The static part of the ruleset. The hook priorities make these chains run before Docker's. */
 const baseText = ({
   pods,
   services,
@@ -39,7 +42,7 @@ const baseText = ({
   hasZones,
   hasPolicies,
 }: Rules): string => `table ip tutti {
-${SETS.filter(name => hasPolicies || !OF_POLICIES.has(name))
+${SETS.filter(name => hasPolicies || !POLICY_SETS.has(name))
   .map(name => `  ${TYPES[name]}`)
   .join('\n')}
 
@@ -105,7 +108,7 @@ ${hasZones ? ZONES : ''}  }
     type filter hook forward priority filter;
     ip saddr ${subnet} ip saddr != @staying tcp flags & (syn | rst | ack) == rst | ack tcp sequence 0 drop
   }
-${hasPolicies ? policiesText(pods) : ''}${isNewRouter ? STRANGERS : ''}}
+${hasPolicies ? policiesText(pods) : ''}${isNewRouter ? DROP_UNRELATED : ''}}
 table arp tutti {
   # The machine has all addresses of services, but only for itself.
   chain in {
@@ -116,13 +119,17 @@ table arp tutti {
 `
 
 /**
- * A client may use one port for two nodes at once. When both lead to the same pod, the second connection would look like a part of the first.
- * Kept apart, it gets another port on its way to the pod.
+ * Assigns a conntrack zone per ingress node. A client may use one source port for connections to two nodes at once. If
+ * both are routed to the same pod, the second connection would be mistaken for the first. In separate zones, the second
+ * gets another source port on its way to the pod.
  */
 const ZONES = `    iifname "${TUNNEL}" ct original zone set jhash ether saddr mod 65535 offset 1
 `
 
-/** The nodes themselves reach all pods, for checks, sites and published ports. Their addresses end with 1. */
+/**
+ * The network policy chain. Nodes can reach all pods, for health checks, sites and published ports. A node's address in
+ * the pod CIDR ends in `.1`.
+ */
 const policiesText = (pods: string): string => `
   chain policies {
     type filter hook forward priority filter + 1;
@@ -133,7 +140,7 @@ const policiesText = (pods: string): string => `
   }
 `
 
-const STRANGERS = `
+const DROP_UNRELATED = `
   # This machine routes because of its pods. Bridges belong to engines, which need it, too.
   chain strangers {
     type filter hook forward priority filter;
@@ -145,12 +152,15 @@ const STRANGERS = `
   }
 `
 
-/** What the base says can't be changed, but only replaced. */
+/** Whether the static part is unchanged. If it differs, the full ruleset must be loaded. */
 export const isSameBase = (a: Rules, b: Rules): boolean => baseText(a) === baseText(b)
 
 const NONE: ReadonlyMap<string, string> = new Map()
 
-/** Empty: nothing has changed. Chains come before the elements that lead to them, and go after them. */
+/**
+ * Formats an incremental update, or returns an empty string if nothing has changed. Chains are added before the map
+ * elements that refer to them, and deleted after those elements.
+ */
 export const changesText = (before: Rules | null, after: Rules): string => {
   const lines: string[] = []
   for (const name of SETS) {

@@ -1,4 +1,7 @@
-/** Which packet filter rules this node needs: the members, the services and the ports of its pods. Pure; `rules-text.ts` writes them. */
+/**
+ * Computes this node's packet filter rules from the network view: cluster members, services, host ports and network
+ * policies. Pure. `rules-text.ts` formats the result.
+ */
 import { isIPv4 } from 'node:net'
 import { isLoopback, namespaceOf, type ServiceView } from '../../../scheduler/index.ts'
 import { isForKernel, type NetworkView, reachOf } from '../view.ts'
@@ -11,21 +14,24 @@ type Destination = { readonly address: string; readonly port: number; readonly i
 export type Rules = {
   readonly pods: string
   readonly services: string
-  /** Of this node, like its gateway. */
+  /** This node's pod subnet. `gateway` is the node's address in it. */
   readonly subnet: string
   readonly gateway: string
   readonly isEncrypted: boolean
-  /** This machine routed nothing before Tutti. It must not begin to route for others. */
+  /** Whether IP forwarding was off before Tutti enabled it. The machine must then not route unrelated traffic. */
   readonly isNewRouter: boolean
-  /** Connections to pods of dead nodes are refused, also those that only wait: nothing else would lead them to another pod. */
+  /**
+   * Whether SYN packets to pods on dead nodes are reset too, not only established connections. Needed without the
+   * `conntrack` tool, because nothing else would move a connecting client to another pod.
+   */
   readonly refusesWaiting: boolean
-  /** The kernel keeps connections apart by the node that they came by. */
+  /** Whether the kernel supports conntrack zones, which separate connections by their ingress node. */
   readonly hasZones: boolean
-  /** Some pods of this node don't take connections from everybody, or don't reach everything. */
+  /** Whether a network policy restricts the ingress or egress of any pod on this node. */
   readonly hasPolicies: boolean
-  /** By name of the set or map, by element: the value, which is empty in a set. */
+  /** The elements of each nftables set or map, as key and value. In a set, the value is an empty string. */
   readonly elements: Readonly<Record<SetName, ReadonlyMap<string, string>>>
-  /** Each leads to the pods of one port of a service. */
+  /** Rules by chain name. A service's chain load-balances one of its ports over the pods. */
   readonly chains: ReadonlyMap<string, string>
 }
 
@@ -44,7 +50,7 @@ export const SETS = [
 export type SetName = (typeof SETS)[number]
 
 export type RulesOptions = Pick<Rules, 'isNewRouter' | 'refusesWaiting' | 'hasZones'> & {
-  /** Published ports that no other program of this machine has. */
+  /** Whether the proxy has bound this published port, which proves that no other process on the machine uses it. */
   holds(port: number, protocol: 'tcp' | 'udp'): boolean
 }
 
@@ -60,7 +66,7 @@ export const rulesOf = (
   const published = new Map<string, string>()
   const fitsBudget = createBudget()
   for (const service of view.services)
-    for (const { chain, rule, size, protocol, virtual, nodePort } of portRulesOf(view, service)) {
+    for (const { chain, rule, size, protocol, virtual, nodePort } of cachedPortRules(view, service)) {
       const isPublished = nodePort !== null && holds(nodePort, protocol)
       if ((virtual === null && !isPublished) || !fitsBudget(service.name, size)) continue
       if (virtual !== null) services.set(virtual, `goto ${chain}`)
@@ -104,7 +110,10 @@ export const rulesOf = (
   }
 }
 
-/** Values from the state are checked again before they become text, because earlier versions and other nodes have written them. */
+/**
+ * Values from the state are validated again before they enter a rule, because older versions and other nodes have
+ * written them.
+ */
 const isPort = (port: number): boolean => Number.isInteger(port) && port >= 1 && port <= 65_535
 
 const isServable = ({ protocol, port }: { readonly protocol: string; readonly port: number }): boolean =>
@@ -113,14 +122,17 @@ const isServable = ({ protocol, port }: { readonly protocol: string; readonly po
 const isDestination = ({ address, port }: Pick<Destination, 'address' | 'port'>): boolean =>
   isIPv4(address) && !isLoopback(address) && isPort(port)
 
-/** For the services of one namespace, so that no namespace can make the shared transaction time out. The proxy serves the rest. */
+/**
+ * Per-namespace limits, so that no namespace can make the shared nftables transaction time out. The userspace proxy
+ * serves the ports beyond them.
+ */
 const NAMESPACE_PORTS_MAX = 4_000
 const NAMESPACE_DESTINATIONS_MAX = 100_000
 
 const createBudget = (): ((service: string, destinations: number) => boolean) => {
   const used = new Map<string, { ports: number; destinations: number }>()
   return (service, destinations) => {
-    // A service of the node itself: see `ownService`.
+    // The node's internal services are exempt. See `internalService`.
     if (service.includes(' ')) return true
     const own = used.get(namespaceOf(service)) ?? { ports: 0, destinations: 0 }
     used.set(namespaceOf(service), own)
@@ -138,79 +150,83 @@ type PortRule = {
   /** The number of destinations. */
   readonly size: number
   readonly protocol: 'tcp' | 'udp'
-  /** Its element. Null: the service has no virtual address. */
+  /** The key in the `services` map, or null if the service has no virtual IP. */
   readonly virtual: string | null
-  /** Null: the kernel can't forward from there. */
+  /** Null if there is no node port that the kernel can forward. */
   readonly nodePort: number | null
 }
 
-/** The view of a service stays the same object as long as nothing changes in it, and a cluster may have thousands. */
-const known = new WeakMap<ServiceView, { readonly reader: string; readonly rules: readonly PortRule[] }>()
+/**
+ * Caches rules per service, because a cluster may have thousands. An unchanged service keeps its object identity
+ * between views.
+ */
+const cache = new WeakMap<ServiceView, { readonly reader: string; readonly rules: readonly PortRule[] }>()
 
-const portRulesOf = (view: NetworkView, service: ServiceView): readonly PortRule[] => {
-  const reader = `${view.self.id} ${view.self.network?.pods}`
-  const former = known.get(service)
-  if (former?.reader === reader) return former.rules
-  const rules = isForKernel(service) ? service.ports.flatMap(port => portRuleOf(view, service, port)) : []
-  known.set(service, { reader, rules })
+const cachedPortRules = (view: NetworkView, service: ServiceView): readonly PortRule[] => {
+  const key = `${view.self.id} ${view.self.network?.pods}`
+  const cached = cache.get(service)
+  if (cached?.reader === key) return cached.rules
+  const rules = isForKernel(service) ? service.ports.flatMap(port => buildPortRule(view, service, port)) : []
+  cache.set(service, { reader: key, rules })
   return rules
 }
 
 type ServedPort = ServiceView['ports'][number]
 
-const portRuleOf = (view: NetworkView, service: ServiceView, port: ServedPort): readonly PortRule[] => {
+const buildPortRule = (view: NetworkView, service: ServiceView, port: ServedPort): readonly PortRule[] => {
   const { name, address, spec } = service
   const { protocol, nodePort } = port
-  const places = destinationsOf(view, service, port)
-  if (places.length === 0 || !isServable(port)) return []
+  const targets = destinationsOf(view, service, port)
+  if (targets.length === 0 || !isServable(port)) return []
   return [
     {
       chain: chainName('svc', `${name} ${port.name}`),
-      rule: forwardRule(protocol, places, spec.sessionAffinityMs !== undefined),
-      size: places.length,
+      rule: forwardRule(protocol, targets, spec.sessionAffinityMs !== undefined),
+      size: targets.length,
       protocol,
       virtual: address === null || !isIPv4(address) ? null : `${address} . ${protocol} . ${port.port}`,
-      nodePort: nodePort !== null && isPort(nodePort) && places.every(({ isOwn }) => isOwn) ? nodePort : null,
+      nodePort:
+        nodePort !== null && isPort(nodePort) && targets.every(({ isOwn }) => isOwn) ? nodePort : null,
     },
   ]
 }
 
 /**
- * Where a port of a service leads. Empty: the proxy serves it, because no pod is ready, or because an address is one that the kernel does
- * not forward to.
+ * The backends of a service port. Empty if the userspace proxy must serve the port, because no pod is ready or because
+ * the kernel cannot forward to one of the addresses.
  */
 const destinationsOf = (
   view: NetworkView,
   { spec }: ServiceView,
   { endpoints }: ServedPort,
 ): readonly Destination[] => {
-  const places = endpoints
+  const targets = endpoints
     .filter(({ node }) => spec.localOnly !== true || node === view.self.id)
     .flatMap(endpoint => {
-      const place = reachOf(view, endpoint)
-      return place === null ? [] : [{ ...place, isOwn: place === endpoint.own }]
+      const target = reachOf(view, endpoint)
+      return target === null ? [] : [{ ...target, isOwn: target === endpoint.own }]
     })
-  return places.every(isDestination) ? places : []
+  return targets.every(isDestination) ? targets : []
 }
 
-/** All nodes choose the same pod for a client that is to stay with one. */
+/** A fixed hash seed, so that all nodes pick the same pod for a client with session affinity. */
 const AFFINITY_SEED = '0x7701'
 
 const forwardRule = (
   protocol: 'tcp' | 'udp',
-  places: readonly Destination[],
+  targets: readonly Destination[],
   hasAffinity: boolean,
 ): string => {
   const choice = hasAffinity
-    ? `jhash ip saddr mod ${places.length} seed ${AFFINITY_SEED}`
-    : `numgen random mod ${places.length}`
-  const map = places.map(({ address, port }, position) => `${position} : ${address} . ${port}`)
+    ? `jhash ip saddr mod ${targets.length} seed ${AFFINITY_SEED}`
+    : `numgen random mod ${targets.length}`
+  const map = targets.map(({ address, port }, position) => `${position} : ${address} . ${port}`)
   return `meta l4proto ${protocol} dnat ip to ${choice} map { ${map.join(', ')} }`
 }
 
 const NO_ELEMENTS: ReadonlyMap<string, string> = new Map()
 
-/** Has one of each kind, to find out whether a kernel takes them. */
+/** A ruleset that uses every feature, to test whether the kernel supports them. */
 export const SAMPLE: Rules = {
   pods: '10.80.0.0/14',
   services: '10.84.0.0/16',

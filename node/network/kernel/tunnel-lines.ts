@@ -1,4 +1,7 @@
-/** The commands that connect this node with the pods of all others, with WireGuard where they are encrypted. Text for `ip -batch` and `bridge -batch`. Pure. */
+/**
+ * Generates the `ip -batch` and `bridge -batch` commands for the VXLAN overlay network, and the WireGuard configuration
+ * if the overlay is encrypted. Pure.
+ */
 import { isIPv4 } from 'node:net'
 import { nodeNumberMax } from '../../../scheduler/index.ts'
 import type { NetworkNode, NetworkView } from '../view.ts'
@@ -16,14 +19,23 @@ import { addressName, routeName, ruleName } from './present.ts'
 
 export type Lines = { readonly ip: readonly string[]; readonly bridge: readonly string[] }
 
-/** Priorities of routing rules: this one, then one for each node, then a last one that ends the jump over them. */
+/**
+ * The priority of the first routing rule. One rule per node follows, and then a last rule, to which the first one jumps
+ * for unmarked packets.
+ */
 export const FIRST_RULE = 7700
-/** Each node has a routing table, which only leads to it: this number and its own. */
+/**
+ * Each peer has a routing table with a default route to that peer. The table's ID is this number plus the peer's node
+ * number.
+ */
 export const FIRST_TABLE = 77_000
 
 type Ranges = Pick<NetworkView, 'ranges'>
 
-/** Behind those of the machine (32766), a jump would pass over all its routes. */
+/**
+ * Keeps the last rule before the rule of the main table (priority 32766). Otherwise the jump would skip all of the
+ * host's routes.
+ */
 const NODES_MAX = 25_000
 
 export const lastRuleOf = ({ ranges }: Ranges): number =>
@@ -37,17 +49,17 @@ export const portOf = ({ ranges }: Ranges): number => (ranges.isEncrypted === tr
 export const makeTunnelLine = (view: Pick<NetworkView, 'ranges' | 'self'>, mtu: number): string =>
   `link add ${TUNNEL} address ${macOf(view.self.number)} mtu ${mtu} type vxlan id ${TUNNEL_ID} dstport ${portOf(view)} nolearning`
 
-/** They may be repeated. */
+/** This node's own address and routes. Idempotent. */
 export const ownLines = ({ ranges, self }: Pick<NetworkView, 'ranges' | 'self'>): readonly string[] => [
   `addr replace ${self.gateway}/32 dev ${TUNNEL}`,
   `link set ${TUNNEL} up`,
-  // Without `src`, connections of the node to a service would have an address that no pod can answer.
+  // Without `src`, the node's own connections to a service would have a source address that pods cannot reply to.
   `route replace local ${ranges.services} dev lo src ${self.gateway} proto ${ROUTE_PROTOCOL}`,
-  // Of pods and nodes that are gone. Their packets would leave by the default route.
+  // Catches packets for pods and nodes that no longer exist, which would otherwise leave by the default route.
   `route replace unreachable ${ranges.pods} proto ${ROUTE_PROTOCOL}`,
 ]
 
-/** By priority: packets without a mark skip the rules of the nodes. */
+/** The first and last routing rules, by priority. They make unmarked packets skip the per-node rules. */
 export const ownRules = (view: Ranges): ReadonlyMap<number, string> => {
   const last = lastRuleOf(view)
   return new Map([
@@ -63,7 +75,7 @@ export const ruleOf = ({
   `fwmark ${markOf(number)}/${MARK_MASK} lookup ${FIRST_TABLE + number}`,
 ]
 
-/** All but its rule. They may be repeated. */
+/** The forwarding entry, neighbour entry and routes for a peer, without its routing rule. Idempotent. */
 export const peerLines = (view: Pick<NetworkView, 'ranges' | 'self'>, peer: NetworkNode): Lines => {
   const { self } = view
   const { number, gateway, subnet } = peer
@@ -77,7 +89,7 @@ export const peerLines = (view: Pick<NetworkView, 'ranges' | 'self'>, peer: Netw
   }
 }
 
-/** What the other lines lead to, by its names in `present.ts`. */
+/** The addresses, routes and rules that these commands create, named as in `inventory.ts`, for the drift check. */
 export const partNames = (
   view: Pick<NetworkView, 'ranges' | 'self'>,
   peers: readonly NetworkNode[],
@@ -99,14 +111,14 @@ export const partNames = (
   ]
 }
 
-/** With its rule. */
+/** Removes everything for a peer, including its routing rule. */
 export const removePeerLines = ({ number, subnet }: Pick<NetworkNode, 'number' | 'subnet'>): Lines => ({
   bridge: [`fdb del ${macOf(number)} dev ${TUNNEL}`],
   ip: [
     `route del ${subnet} dev ${TUNNEL}`,
     `route del default table ${FIRST_TABLE + number}`,
     `neigh del ${subnet.replace('.0/24', '.1')} dev ${TUNNEL}`,
-    // Last: a later start finds by its rule what is left of a node.
+    // The rule is removed last, because a later start uses it to find the peer's leftovers.
     `rule del pref ${FIRST_RULE + number}`,
   ],
 })
@@ -114,8 +126,9 @@ export const removePeerLines = ({ number, subnet }: Pick<NetworkNode, 'number' |
 const WIREGUARD_KEY = /^[A-Za-z0-9+/]{43}=$/
 
 /**
- * A node without a tunnel has only host ports, which all nodes reach without one. The log does not check what a node says about itself, so
- * this is where its address and key are validated for nftables, iptables, `bridge` and WireGuard.
+ * The other nodes that take part in the overlay. The remaining nodes use only host ports, which are reachable without a
+ * tunnel. The Raft log does not validate what a node reports about itself, so its address and key are validated here,
+ * before they reach nftables, iptables, `bridge` and WireGuard.
  */
 export const peersOf = ({ ranges, others }: Pick<NetworkView, 'ranges' | 'others'>): readonly NetworkNode[] =>
   others.filter(
@@ -125,7 +138,10 @@ export const peersOf = ({ ranges, others }: Pick<NetworkView, 'ranges' | 'others
       (ranges.isEncrypted !== true || WIREGUARD_KEY.test(network.encryptionKey ?? '')),
   )
 
-/** An encrypted tunnel ends at an address inside WireGuard: the first one of the node's subnet, which no pod gets. */
+/**
+ * A node's VXLAN endpoint address. With encryption, it is an address inside WireGuard: the network address of the
+ * node's subnet, which no pod gets.
+ */
 export const tunnelEndOf = (
   { ranges }: Pick<NetworkView, 'ranges'>,
   { address, subnet }: NetworkNode,
@@ -133,7 +149,7 @@ export const tunnelEndOf = (
 
 type View = Pick<NetworkView, 'ranges' | 'self' | 'others'>
 
-/** They may be repeated. */
+/** The address and routes of the WireGuard interface. Idempotent. */
 export const wireguardLines = (view: View, mtu: number): readonly string[] => {
   const own = tunnelEndOf(view, view.self)
   return [
@@ -146,7 +162,7 @@ export const wireguardLines = (view: View, mtu: number): readonly string[] => {
   ]
 }
 
-/** For `wg syncconf`, which leaves connections to all other peers alone. */
+/** The configuration for `wg syncconf`, which does not disturb the sessions of unchanged peers. */
 export const wireguardConfig = (view: View, privateKey: string): string =>
   [
     `[Interface]\nPrivateKey = ${privateKey}\nListenPort = ${TUNNEL_ID}\n`,

@@ -1,4 +1,7 @@
-/** Keeps this node's end of the tunnels in line with the members: the link itself, routes, neighbours and rules for each of them. */
+/**
+ * Reconciles this node's end of the VXLAN overlay network with the cluster's members: the interface itself, and the
+ * routes, neighbour entries and routing rules for each peer.
+ */
 import { join } from 'node:path'
 import { subnetOf } from '../../../scheduler/index.ts'
 import { Failure } from '../../diagnostics/errors.ts'
@@ -27,13 +30,16 @@ import {
 } from './tunnel-lines.ts'
 
 export type Tunnel = {
-  /** True: it began anew. Throws Failure, and the next call begins anew. */
+  /**
+   * Resolves with true if it ran the full setup instead of an incremental update. Throws Failure, after which the next
+   * call runs the full setup.
+   */
   update(view: NetworkView, options: { readonly isDamaged: boolean }): Promise<boolean>
-  /** What it has made, by the names in `present.ts`. */
+  /** The objects that the tunnel has created, named as in `inventory.ts`, for the drift check. */
   parts(): readonly string[]
 }
 
-type Done = {
+type Applied = {
   readonly self: NetworkNode
   readonly peers: ReadonlyMap<number, NetworkNode>
   readonly parts: readonly string[]
@@ -48,94 +54,95 @@ type Link = {
 
 export type TunnelParts = {
   readonly run: RunProgram
-  /** Of the link to other machines. */
+  /** The MTU of the interface that connects to other machines. */
   readonly uplinkMtu: number
-  /** Null: this machine has no WireGuard. */
+  /** Null if this machine has no WireGuard. */
   readonly privateKey: string | null
-  /** For WireGuard's configuration, which nobody else may read. */
+  /** A private directory for WireGuard's configuration, which contains the key. */
   readonly directory: string
 }
 
 const WIREGUARD_FILE = 'wireguard.conf'
 
-/** What the packets of pods may have. */
+/** The MTU of pod interfaces. */
 export const mtuOf = ({ ranges }: Pick<NetworkView, 'ranges'>, uplinkMtu: number): number =>
   uplinkMtu - TUNNEL_BYTES - (ranges.isEncrypted === true ? WIREGUARD_BYTES : 0)
 
 export const createTunnel = ({ run, uplinkMtu, privateKey, directory }: TunnelParts): Tunnel => {
-  let done: Done | null = null
+  let applied: Applied | null = null
 
   const execute = async ({ ip, bridge }: Lines): Promise<void> => {
     if (ip.length > 0) await run('ip', ['-batch', '-'], batchOf(ip))
     if (bridge.length > 0) await run('bridge', ['-batch', '-'], batchOf(bridge))
   }
-  /** Whatever is not there need not be removed. */
+  /** Ignores errors, because the objects may be gone already. */
   const remove = async ({ ip, bridge }: Lines): Promise<void> => {
     if (ip.length > 0) await run('ip', ['-force', '-batch', '-'], batchOf(ip)).catch(() => undefined)
     if (bridge.length > 0)
       await run('bridge', ['-force', '-batch', '-'], batchOf(bridge)).catch(() => undefined)
   }
 
-  /** Whatever a former run of the program has left is taken over, so that its connections go on. */
+  /** The full setup. Adopts what a previous run of the daemon has left, so that existing connections survive. */
   const start = async (view: NetworkView, peers: readonly NetworkNode[]): Promise<void> => {
     const { ranges, self } = view
     const links = JSON.parse((await run('ip', ['-j', '-d', 'link', 'show'])) || '[]') as readonly Link[]
     const link = links.find(({ ifname }) => ifname === TUNNEL)
     const { id, port } = link?.linkinfo?.info_data ?? {}
     const isOurs = link?.address === macOf(self.number) && id === TUNNEL_ID && port === portOf(view)
-    if (link !== undefined && !isOurs) refuseIfUsed(self)
+    if (link !== undefined && !isOurs) rejectIfUsed(self)
     const mtu = mtuOf(view, uplinkMtu)
-    const present = await readRules(run)
-    const wanted = new Map([...ownRules(view), ...peers.map(ruleOf)])
-    const stale = present.filter(priority => priority >= FIRST_RULE && !wanted.has(priority))
+    const existing = await readRules(run)
+    const desired = new Map([...ownRules(view), ...peers.map(ruleOf)])
+    const stale = existing.filter(priority => priority >= FIRST_RULE && !desired.has(priority))
     const staleLines = stale.map(priority => {
       const number = priority - FIRST_RULE
       return removePeerLines({ number, subnet: subnetOf(ranges, number) })
     })
     await remove(joined(staleLines))
-    const has = new Set(present)
+    const has = new Set(existing)
     await execute({
       ip: [
         ...(link !== undefined && !isOurs ? [`link del ${TUNNEL}`] : []),
         ...(isOurs ? [`link set ${TUNNEL} mtu ${mtu}`] : [makeTunnelLine(view, mtu)]),
         ...ownLines(view),
-        ...[...wanted].filter(([priority]) => !has.has(priority)).map(addRuleLine),
+        ...[...desired].filter(([priority]) => !has.has(priority)).map(addRuleLine),
       ],
       bridge: [],
     })
     writeSetting(`net/ipv6/conf/${TUNNEL}/disable_ipv6`, '1')
-    // Replies to clients outside arrive here, though the way to them is another one.
+    // Loose reverse-path filtering: replies to external clients arrive through the tunnel, although the route to those
+    // clients uses another interface.
     writeSetting(`net/ipv4/conf/${TUNNEL}/rp_filter`, '2')
     await execute(joined(peers.map(peer => peerLines(view, peer))))
   }
 
   const change = async (
     view: NetworkView,
-    former: ReadonlyMap<number, NetworkNode>,
+    previous: ReadonlyMap<number, NetworkNode>,
     peers: readonly NetworkNode[],
   ) => {
     const numbers = new Set(peers.map(({ number }) => number))
     await remove(
-      joined([...former.values()].filter(({ number }) => !numbers.has(number)).map(removePeerLines)),
+      joined([...previous.values()].filter(({ number }) => !numbers.has(number)).map(removePeerLines)),
     )
-    const added = peers.filter(({ number }) => !former.has(number))
-    const changed = peers.filter(peer => !hasSameEnd(peer, former.get(peer.number)))
+    const added = peers.filter(({ number }) => !previous.has(number))
+    const changed = peers.filter(peer => !hasSameEnd(peer, previous.get(peer.number)))
     await execute({ ip: added.map(ruleOf).map(addRuleLine), bridge: [] })
     await execute(joined(changed.map(peer => peerLines(view, peer))))
   }
 
-  /** The tunnel itself goes through it. */
+  /** Sets up WireGuard, which carries the VXLAN traffic, if the cluster is encrypted. */
   const encrypt = async (view: NetworkView, peers: readonly NetworkNode[]): Promise<void> => {
     if (view.ranges.isEncrypted !== true) return
     if (privateKey === null)
       throw new Failure('E_RUNTIME_UNAVAILABLE', {
-        message: 'this cluster encrypts what pods send, and this machine has no WireGuard',
+        message: 'this cluster encrypts pod traffic, and this machine has no WireGuard',
         try: 'install wireguard-tools, then start the node again',
       })
     const hasChanged =
-      done === null ||
-      done.peers.size !== peers.length ||
-      peers.some(peer => !hasSameEnd(peer, done?.peers.get(peer.number)))
+      applied === null ||
+      applied.peers.size !== peers.length ||
+      peers.some(peer => !hasSameEnd(peer, applied?.peers.get(peer.number)))
     if (!hasChanged && hasLink(WIREGUARD)) return
     if (!hasLink(WIREGUARD)) await run('ip', ['link', 'add', WIREGUARD, 'type', 'wireguard'])
     await writeDurably(directory, WIREGUARD_FILE, wireguardConfig(view, privateKey))
@@ -147,23 +154,26 @@ export const createTunnel = ({ run, uplinkMtu, privateKey, directory }: TunnelPa
     async update(view, { isDamaged }) {
       const { self } = view
       const peers = peersOf(view)
-      if (isDamaged) done = null
+      if (isDamaged) applied = null
       await encrypt(view, peers)
-      const former = done
-      done = null
-      const isNew = former === null || former.self.gateway !== self.gateway
+      const previous = applied
+      applied = null
+      const isNew = previous === null || previous.self.gateway !== self.gateway
       if (isNew) await start(view, peers)
-      else await change(view, former.peers, peers)
+      else await change(view, previous.peers, peers)
       const byNumber = new Map(peers.map(peer => [peer.number, peer]))
-      done = { self, peers: byNumber, parts: partNames(view, peers) }
+      applied = { self, peers: byNumber, parts: partNames(view, peers) }
       return isNew
     },
-    parts: () => done?.parts ?? [],
+    parts: () => applied?.parts ?? [],
   }
 }
 
-/** The program of another node of this machine has ended, but its pods run on. This node's tunnel would cut them off. */
-const refuseIfUsed = ({ subnet }: NetworkNode): void => {
+/**
+ * Throws if pods of another node still run on this machine after that node's daemon has exited. Replacing the tunnel
+ * would disconnect them.
+ */
+const rejectIfUsed = ({ subnet }: NetworkNode): void => {
   const prefix = subnet.replace('0/24', '')
   const used = readRoutes().find(
     ({ link, address, bits }) => bits === 32 && link.startsWith('tutti') && !address.startsWith(prefix),
