@@ -1,4 +1,7 @@
-/** One TCP connection to a service: finds a place that accepts it, and carries what both sides say. */
+/**
+ * One proxied TCP connection to a service: connects to a backend, retrying or queueing if needed, and relays bytes in
+ * both directions.
+ */
 import { connect, type Socket } from 'node:net'
 import type { Clock } from '../../async/clock.ts'
 import { proxyHeader } from './proxy-header.ts'
@@ -10,43 +13,48 @@ export type ConnectionParts = {
   readonly clock: Clock
   readonly traffic: Traffic
   readonly usage: Usage
-  /** Those that are open. */
+  /** All open connections. */
   readonly connections: Set<Relay>
 }
 
-/** An open connection between a client and a pod: a `Connection`, or a WebSocket of a site. */
+/**
+ * An open connection between a client and a pod: a `Connection`, or a site's upgraded connection, such as a WebSocket.
+ */
 export type Relay = Readonly<Pick<Connection, 'target' | 'reset' | 'isIdle' | 'end'>>
 
-/** Beyond one lost packet, whose repetition comes after 1 s. */
+/** The connect timeout. It allows for one lost SYN, which is retransmitted after 1 s. */
 const DIAL_MS = 2_000
-/** Between two rounds through places that all refused. */
+/** The delay before the next round of attempts after all backends have refused the connection. */
 export const RETRY_MS = 100
-/** For places that say they are ready and refuse all the same. Longer would hide a wrong port. */
+/** How long to retry backends that are ready but refuse connections. A longer time would hide a misconfigured port. */
 const REFUSED_MS = 5_000
-/** The next one that waits goes on after the first answer, or after this time. */
-const ANSWER_MS = 50
-/** For one port of a service. */
-const WAITING_MAX = 4_096
-/** Enough for most answers of an API. A connection that fills it gets the large one. */
+/** Slow start: the next queued connection is released when the backend first responds, or after this time. */
+const RELEASE_MS = 50
+/** The queue limit per service port. */
+const QUEUE_MAX = 4_096
+/** The initial read buffer, enough for most API responses. A connection that fills it gets the large buffer. */
 const BUFFER_BYTES_FIRST = 4 * 1024
 const BUFFER_BYTES_MAX = 64 * 1024
-const NOTHING = Buffer.alloc(0)
-/** Finds peers that vanished without a word. */
+const EMPTY = Buffer.alloc(0)
+/** TCP keepalive detects peers that disappeared without closing the connection. */
 export const KEEP_ALIVE = { keepAlive: true, keepAliveInitialDelay: 60_000 } as const
 
-/** How long a request that is under way may take when this node's program ends. */
-const END_MS = 3_000
-/** An answer comes in pieces. */
-const PIECE_MS = 100
+/** The grace period for requests in flight when the daemon shuts down. */
+const GRACE_MS = 3_000
+/** The interval between idle checks at shutdown, long enough to span the gaps between the chunks of a response. */
+const IDLE_CHECK_MS = 100
 
-/** Lets requests be answered, and then ends connections, idle ones first. Resolves when none is left. */
+/**
+ * Graceful shutdown: closes connections as they become idle, and all remaining ones after the grace period. Resolves
+ * when none is left.
+ */
 export const endConnections = async (connections: ReadonlySet<Relay>, clock: Clock): Promise<void> => {
-  const untilMs = clock.monotonicMs() + END_MS
+  const untilMs = clock.monotonicMs() + GRACE_MS
   while (connections.size > 0) {
     const isLate = clock.monotonicMs() >= untilMs
     for (const connection of connections) if (isLate || connection.isIdle()) connection.end()
     if (isLate) return
-    await new Promise<void>(resolve => void clock.after(PIECE_MS, resolve))
+    await new Promise<void>(resolve => void clock.after(IDLE_CHECK_MS, resolve))
   }
 }
 
@@ -60,15 +68,15 @@ export class Connection {
   #server: Socket | null = null
   #tried: Set<Target> | null = null
   #cancelTimer: (() => void) | null = null
-  /** The client spoke last. */
-  #isAsked = false
-  #answeredBytes = 0
+  /** Whether the client sent the most recent data, and so probably awaits a response. */
+  #awaitsResponse = false
+  #lastBytesRead = 0
   #isDone = false
-  /** It has had its turn, and hasn't let the next one go yet that waits. */
-  #hasTurn = false
-  #cancelPass: (() => void) | null = null
+  /** Whether this connection holds a slow-start slot, which it must pass on to the next queued connection. */
+  #hasSlot = false
+  #cancelRelease: (() => void) | null = null
 
-  /** The client's socket is paused. */
+  /** The client's socket must be paused. */
   constructor(client: Socket, route: Route, parts: ConnectionParts) {
     this.#client = client
     this.route = route
@@ -79,24 +87,24 @@ export class Connection {
     parts.usage.begin(this.#sleeper)
     client.on('error', () => this.reset())
     client.on('close', () => this.#closed())
-    // Those that wait get the first places, a few at once.
+    // Join the queue if there is one: queued connections get the first backends, a few at a time.
     if (route.waiting.size > 0) this.#wait(AGAIN_MS)
     else this.#next()
   }
 
-  /** Breaks the connection off, so that both sides know at once. */
+  /** Aborts the connection with a TCP reset, so that both sides notice at once. */
   reset(): void {
     this.#client.resetAndDestroy()
     if (this.#server?.connecting) this.#server.destroy()
     else this.#server?.resetAndDestroy()
   }
 
-  /** Nothing has come from the pod since the last question, and the client waits for nothing. */
+  /** Whether the pod has sent nothing since the previous call, and the client is not awaiting a response. */
   isIdle(): boolean {
     const bytes = this.#server?.bytesRead ?? 0
-    const isQuiet = bytes === this.#answeredBytes
-    this.#answeredBytes = bytes
-    return this.#server?.destroyed === true || (isQuiet && !this.#isAsked && this.#server !== null)
+    const isQuiet = bytes === this.#lastBytesRead
+    this.#lastBytesRead = bytes
+    return this.#server?.destroyed === true || (isQuiet && !this.#awaitsResponse && this.#server !== null)
   }
 
   end(): void {
@@ -117,17 +125,17 @@ export class Connection {
     this.#tried = null
     if (route.denies(this.#client)) {
       this.reset()
-      // It may have been released from the queue, and the next one must not wait for its turn.
+      // This connection may have been released from the queue, so it releases the next one in its place.
       if (!isEmpty) queueMicrotask(() => route.release(1))
     } else if (leftMs <= 0) this.reset()
     else if (isEmpty) this.#wait(Math.min(leftMs, AGAIN_MS))
     else this.#cancelTimer = this.#parts.clock.after(Math.min(leftMs, RETRY_MS), this.#next)
   }
 
-  /** For a place to go, or for the time to look again. */
+  /** Queues the connection until a backend is available, or for `forMs` at most. */
   #wait(forMs: number): void {
     const { waiting } = this.route
-    if (waiting.size >= WAITING_MAX) return this.reset()
+    if (waiting.size >= QUEUE_MAX) return this.reset()
     waiting.add(this.#next)
     this.#parts.usage.wake(this.#sleeper)
     this.#cancelTimer = this.#parts.clock.after(forMs, this.#next)
@@ -140,7 +148,7 @@ export class Connection {
   }
 
   #dial(target: Target): void {
-    this.#hasTurn = true
+    this.#hasSlot = true
     const { clock, traffic } = this.#parts
     let buffer = Buffer.allocUnsafeSlow(BUFFER_BYTES_FIRST)
     const server = connect({
@@ -150,29 +158,32 @@ export class Connection {
       allowHalfOpen: true,
       noDelay: true,
       ...KEEP_ALIVE,
-      // One buffer for each connection takes half of the processor time of Node's own way, which makes one for each read.
+      // Reusing one buffer per connection halves the CPU time of Node's default, which allocates a buffer for each
+      // read.
       onread: {
         buffer: () => buffer,
         callback: length => {
-          this.#isAsked = false
-          if (this.#hasTurn) this.#passOn()
+          this.#awaitsResponse = false
+          if (this.#hasSlot) this.#releaseSlot()
           const isFull = length === buffer.length
           this.#client.write(isFull ? buffer : buffer.subarray(0, length))
           if (isFull && length < BUFFER_BYTES_MAX) buffer = Buffer.allocUnsafeSlow(BUFFER_BYTES_MAX)
           if (this.#client.writableLength === 0) return true
-          // The system has not taken all yet, so the buffer is in use. `drain` would only come after a large write.
-          this.#client.write(NOTHING, () => server.resume())
+          // Backpressure: the write is still pending, so the buffer cannot be reused. An empty write signals
+          // completion, because `drain` fires only after large writes.
+          this.#client.write(EMPTY, () => server.resume())
           return false
         },
       },
     })
     this.#server = server
     this.target = target
-    // From now on, so that the least busy one is known while many connections begin at once.
+    // Counted before the connect completes, so that least-connections balancing works during a burst of connections.
     traffic.begin(target.name)
     let isConnected = false
     const fail = (): void => {
-      // A pod that has answered and closed refuses what its client says after that. The answer still arrives.
+      // A pod that has responded and closed its socket resets any further data from the client. The response must still
+      // be delivered.
       if (isConnected && !server.readableEnded) this.reset()
       else server.destroy()
     }
@@ -197,11 +208,11 @@ export class Connection {
 
   #relay(server: Socket): void {
     const client = this.#client
-    if (this.route.waiting.size === 0) this.#hasTurn = false
-    else this.#cancelPass = this.#parts.clock.after(ANSWER_MS, this.#passOn)
+    if (this.route.waiting.size === 0) this.#hasSlot = false
+    else this.#cancelRelease = this.#parts.clock.after(RELEASE_MS, this.#releaseSlot)
     if (this.route.policy.sendsProxyHeader) server.write(proxyHeader(client))
     client.on('data', chunk => {
-      this.#isAsked = true
+      this.#awaitsResponse = true
       if (!server.write(chunk)) client.pause()
     })
     server.on('drain', () => client.resume())
@@ -210,20 +221,20 @@ export class Connection {
     client.resume()
   }
 
-  readonly #passOn = (): void => {
-    this.#cancelPass?.()
-    if (!this.#hasTurn) return
-    this.#hasTurn = false
+  readonly #releaseSlot = (): void => {
+    this.#cancelRelease?.()
+    if (!this.#hasSlot) return
+    this.#hasSlot = false
     this.route.release(1)
   }
 
-  /** Each side comes here once. */
+  /** Called once for each of the two sockets. Cleans up when both are closed. */
   #closed(): void {
     if (this.#isDone || !this.#client.destroyed || this.#server?.destroyed === false) return
     this.#isDone = true
     this.#stopWaiting()
     this.#parts.connections.delete(this)
     this.#parts.usage.end(this.#sleeper)
-    this.#passOn()
+    this.#releaseSlot()
   }
 }

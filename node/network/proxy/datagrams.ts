@@ -1,4 +1,6 @@
-/** Forwards UDP: each client has a socket of its own to its pod, as long as it sends. */
+/**
+ * The UDP proxy. Each client gets its own socket to a pod, which is closed when the client has been idle for a while.
+ */
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import { isIPv6 } from 'node:net'
 import type { Clock } from '../../async/clock.ts'
@@ -10,26 +12,29 @@ import type { Sleeper, Usage } from './usage.ts'
 
 export type DatagramsParts = { readonly clock: Clock; readonly traffic: Traffic; readonly usage: Usage }
 
-/** Of all ports together. Each takes a file descriptor. The one that has been silent for longest makes room. */
+/**
+ * The limit over all ports, because each client uses a file descriptor. At the limit, the least recently active client
+ * is evicted.
+ */
 const CLIENTS_MAX = 4_096
-/** As Linux forgets clients behind its address translation. */
+/** The idle timeout, the same as that of Linux NAT for UDP. */
 const IDLE_MS = 30_000
-/** Kept for a client while no pod is ready. UDP promises nothing, so the later ones are dropped. */
-const KEPT_MAX = 16
+/** How many datagrams are buffered per client while no pod is ready. Further ones are dropped, which UDP permits. */
+const BUFFERED_MAX = 16
 
 export class Datagrams {
   readonly #parts: DatagramsParts
-  /** The one that was heard of last comes last, but for a second. */
+  /** Clients in LRU order, the most recently active last. The order is accurate to one second. */
   readonly #clients = new Map<string, UdpClient>()
 
   constructor(parts: DatagramsParts) {
     this.#parts = parts
   }
 
-  /** Rejects with the error of the system. */
-  listen(place: Pick<ListenAddress, 'host' | 'port'>, routeOf: () => Route | null): Promise<Listening> {
-    const { host, port } = place
-    const socket = createSocket({ type: isIPv6(host) ? 'udp6' : 'udp4', lookup: asItIs })
+  /** Rejects with the system's error if the bind fails. */
+  listen(address: Pick<ListenAddress, 'host' | 'port'>, routeOf: () => Route | null): Promise<Listening> {
+    const { host, port } = address
+    const socket = createSocket({ type: isIPv6(host) ? 'udp6' : 'udp4', lookup: lookupLiteral })
     let name = ''
     socket.on('message', (message, from) => {
       const key = `${name} ${from.address} ${from.port}`
@@ -45,7 +50,7 @@ export class Datagrams {
           localPort: port,
         }
         if (route.denies(ends)) return
-        this.#makeRoom()
+        this.#evictIfFull()
         const header = route.policy.sendsProxyHeader ? proxyHeader(ends, 'udp') : null
         const forget = (): void => void this.#clients.delete(key)
         client = new UdpClient({ ...this.#parts, route, from, ends, socket, header, forget })
@@ -75,13 +80,16 @@ export class Datagrams {
     for (const client of [...this.#clients.values()]) client.end()
   }
 
-  #makeRoom(): void {
+  #evictIfFull(): void {
     if (this.#clients.size >= CLIENTS_MAX) this.#clients.values().next().value?.end()
   }
 }
 
-/** Node's own look-up takes a turn of the event loop for each datagram, also for an address. */
-const asItIs = (
+/**
+ * A synchronous lookup for IP literals. Node's default lookup costs an event loop tick per datagram, even for an IP
+ * address.
+ */
+const lookupLiteral = (
   address: string,
   _options: unknown,
   done: (error: null, address: string, family: number) => void,
@@ -92,7 +100,7 @@ type ClientParts = DatagramsParts & {
   readonly from: RemoteInfo
   readonly ends: Client
   readonly socket: Socket
-  /** Before each datagram. */
+  /** The PROXY protocol header that is prepended to each datagram, if any. */
   readonly header: Buffer | null
   forget(): void
 }
@@ -106,9 +114,9 @@ class UdpClient {
   readonly #sleeper: Sleeper | null
   #target: Target | null = null
   #pod: Socket | null = null
-  /** Null: the pod's socket is ready. */
-  #kept: Buffer[] | null = []
-  #heardAtMs: number
+  /** Datagrams that wait for the socket to the pod. Null once that socket is connected. */
+  #buffered: Buffer[] | null = []
+  #activeAtMs: number
   #orderedAtMs: number
   #cancelTimer: () => void
   #isEnded = false
@@ -117,20 +125,20 @@ class UdpClient {
     this.#parts = parts
     this.route = parts.route
     this.socket = parts.socket
-    this.#heardAtMs = parts.clock.monotonicMs()
-    this.#orderedAtMs = this.#heardAtMs
+    this.#activeAtMs = parts.clock.monotonicMs()
+    this.#orderedAtMs = this.#activeAtMs
     this.#sleeper = parts.route.policy.sleeper
     parts.usage.begin(this.#sleeper)
-    this.#cancelTimer = parts.clock.after(IDLE_MS, this.#endWhenIdle)
+    this.#cancelTimer = parts.clock.after(IDLE_MS, this.#closeIfIdle)
     this.#connect()
   }
 
-  /** Whether its pod may still get new datagrams. */
+  /** Whether the client's pod is still a backend of the service, or none has been picked yet. */
   isCurrent(): boolean {
     return this.#target === null || this.route.targets.includes(this.#target)
   }
 
-  /** Whether it was heard of since its place in the order was given. */
+  /** Whether the client's position in the LRU order needs a refresh. Returns true at most once per second. */
   isStale(): boolean {
     const nowMs = this.#parts.clock.monotonicMs()
     if (nowMs - this.#orderedAtMs < STALE_MS) return false
@@ -139,11 +147,11 @@ class UdpClient {
   }
 
   send(message: Buffer): void {
-    this.#heardAtMs = this.#parts.clock.monotonicMs()
-    if (this.#kept !== null) {
+    this.#activeAtMs = this.#parts.clock.monotonicMs()
+    if (this.#buffered !== null) {
       if (this.#target === null && this.route.denies(this.#parts.ends)) return this.end()
       this.#parts.usage.wake(this.#sleeper)
-      if (this.#kept.length < KEPT_MAX) this.#kept.push(message)
+      if (this.#buffered.length < BUFFERED_MAX) this.#buffered.push(message)
       return
     }
     const { header } = this.#parts
@@ -174,26 +182,26 @@ class UdpClient {
     traffic.begin(target.name)
     const pod = createSocket(isIPv6(target.address) ? 'udp6' : 'udp4')
     this.#pod = pod
-    pod.on('message', answer => {
-      this.#heardAtMs = clock.monotonicMs()
-      socket.send(answer, from.port, from.address)
+    pod.on('message', response => {
+      this.#activeAtMs = clock.monotonicMs()
+      socket.send(response, from.port, from.address)
     })
-    // The machine of the pod says that nobody listens. The client's next datagram goes to another one.
+    // ICMP port unreachable: nothing listens on the pod's port. The client's next datagram goes to another pod.
     pod.on('error', () => {
       this.route.avoid(target, clock.monotonicMs())
       this.end()
     })
     pod.connect(target.port, target.address, () => {
-      const kept = this.#kept ?? []
-      this.#kept = null
-      for (const message of kept) this.send(message)
+      const buffered = this.#buffered ?? []
+      this.#buffered = null
+      for (const message of buffered) this.send(message)
       this.route.release(1)
     })
   }
 
-  readonly #endWhenIdle = (): void => {
-    const leftMs = this.#heardAtMs + IDLE_MS - this.#parts.clock.monotonicMs()
+  readonly #closeIfIdle = (): void => {
+    const leftMs = this.#activeAtMs + IDLE_MS - this.#parts.clock.monotonicMs()
     if (leftMs <= 0) this.end()
-    else this.#cancelTimer = this.#parts.clock.after(leftMs, this.#endWhenIdle)
+    else this.#cancelTimer = this.#parts.clock.after(leftMs, this.#closeIfIdle)
   }
 }

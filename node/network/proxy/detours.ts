@@ -1,6 +1,7 @@
 /**
- * Serves virtual addresses whose port another program has on all addresses of the machine. That program would answer for the service. Kernel
- * rules lead to another port instead.
+ * Works around port conflicts on virtual IPs. If another process listens on a service's port on all addresses, the
+ * proxy cannot bind that port, and the process would receive the service's traffic. The proxy then listens on an
+ * ephemeral port (a "detour"), and kernel rules redirect the traffic to it.
  */
 import type { ServiceView } from '../../../scheduler/index.ts'
 import { type NetworkNode, ownService } from '../view.ts'
@@ -11,7 +12,7 @@ type Detour = { readonly place: ListenAddress; readonly port: number; close(): v
 
 export class Detours {
   readonly #onPorts: () => void
-  /** Null: it is being opened. */
+  /** Detours by the key of the blocked address. The value is null while the detour is being bound. */
   readonly #detours = new Map<string, Detour | null>()
 
   constructor(onPorts: () => void) {
@@ -22,7 +23,7 @@ export class Detours {
     return this.#detours.has(keyOf(place))
   }
 
-  /** `gateway`: an address of the node that pods reach. Fine when there is one already. */
+  /** Opens a detour on `gateway`, an address of this node that pods can reach. Idempotent. */
   async open(place: ListenAddress, gateway: string, bind: Bind): Promise<void> {
     const key = keyOf(place)
     if (this.#detours.has(key)) return
@@ -34,7 +35,7 @@ export class Detours {
     this.#onPorts()
   }
 
-  /** Fine when there is none. */
+  /** Idempotent. */
   close(place: ListenAddress): void {
     const detour = this.#detours.get(keyOf(place))
     if (!this.#detours.delete(keyOf(place)) || !detour) return
@@ -42,7 +43,7 @@ export class Detours {
     this.#onPorts()
   }
 
-  /** For kernel rules. */
+  /** The redirects as internal services, from which kernel rules are built. */
   services({ id, gateway }: Pick<NetworkNode, 'id' | 'gateway'>): readonly ServiceView[] {
     return [...this.#detours.values()].flatMap(detour => {
       if (detour === null) return []

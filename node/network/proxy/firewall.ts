@@ -1,6 +1,7 @@
 /**
- * Network policies for connections that the proxy forwards. Their packets come from the node, which the packet filter always admits, so the
- * proxy decides as the filter would have: by the client's source address, and by the destination behind the service.
+ * Enforces network policies on connections through the userspace proxy. Proxied packets originate from the node, which
+ * the packet filter always admits. So the proxy makes the decision that the filter would have made, from the client's
+ * source address and the backend's address.
  */
 import { lookup as lookupHost } from 'node:dns'
 import { isIP, type LookupFunction } from 'node:net'
@@ -20,9 +21,12 @@ import type { Protocol } from './plan.ts'
 import type { Client, Destination, Gate, Policy } from './route.ts'
 
 export type PolicySources = {
-  /** Null: the cluster has no policy. */
+  /** Returns null if the cluster has no network policy. */
   cluster(): PolicyLookup | null
-  /** Of this node's pods, as the packet filter has them: also before the state has a pod's address, and after it has given the pod up. */
+  /**
+   * The policies of this node's pods, as the packet filter has them. They also cover pods whose address is not yet in
+   * the state, and pods that the state has already dropped.
+   */
   local(): readonly PodPolicy[]
 }
 
@@ -30,19 +34,19 @@ export const NO_POLICIES: PolicySources = { cluster: () => null, local: () => []
 
 type ServedPort = ServiceView['ports'][number]
 
-/** A namespace that names a host for its site: by an alias, or as the server of forward authentication. */
+/** A namespace whose site refers to a host, either through an ExternalName service or as a forward-auth server. */
 export type Referrer = {
   readonly namespace: string
-  /** Addresses of the pods in whose name the node connects. */
+  /** The addresses of the pods on whose behalf the node connects. */
   readonly clients: readonly string[]
-  /** Aliases may, by the rule of `#mayPointAt`. */
+  /** Whether loopback addresses are allowed, subject to `#mayPointAt`. True for ExternalName services. */
   readonly mayReachLoopback: boolean
 }
 
 export class Firewall {
   readonly #sources: PolicySources
   #view: NetworkView | null = null
-  /** Indexes by address, built on first use. */
+  /** Indexes by address, built lazily. */
   #services: ReadonlyMap<string | null, ServiceView> | null = null
   readonly #local = new WeakMap<readonly PodPolicy[], ReadonlyMap<string | null, PodPolicy>>()
 
@@ -55,17 +59,23 @@ export class Firewall {
     this.#services = null
   }
 
-  /** For a virtual address or a published port. */
+  /** The access checks for connections to a virtual IP or a published port. */
   forService(service: ServiceView, port: ServedPort): Pick<Policy, 'gate' | 'resolver'> {
     return this.#guard(service, port, client => this.#sourceOf(client))
   }
 
-  /** A site is public by intent, so the node connects in its own name. */
+  /**
+   * The access checks for a site. Sites are intentionally public, so the connection counts as the node's own, not as
+   * the client's.
+   */
   forSite(service: ServiceView, port: ServedPort): Pick<Policy, 'gate' | 'resolver'> {
     return this.#guard(service, port, () => null)
   }
 
-  /** For the service that a site's host name leads to. It may be of another namespace, or an alias of a host outside the cluster. */
+  /**
+   * The access checks for the service to which a hostname in a site's settings resolves. The service may be in another
+   * namespace, or stand for an external host.
+   */
   forReference(
     referrer: Referrer,
     service: ServiceView,
@@ -94,11 +104,14 @@ export class Firewall {
     return { gate: () => verdict, resolver: { namespace, lookup: restrictLookup(mayReach) } }
   }
 
-  /** Loopback, link-local addresses and cloud metadata services. A name is judged after its lookup. */
+  /**
+   * Whether the address is loopback, link-local or a cloud metadata service. Returns false for hostnames, which are
+   * checked after they are resolved.
+   */
   #isNodeLocal(address: string): boolean {
     const ranges = this.#view?.ranges
     const isInCluster = !!ranges && (isInRange(address, ranges.pods) || isInRange(address, ranges.services))
-    return isIP(address) !== 0 && !isInCluster && whyNodeLocal(address) !== null
+    return isIP(address) !== 0 && !isInCluster && checkNodeLocal(address) !== null
   }
 
   forHostPort(protocol: Protocol): Gate {
@@ -109,7 +122,7 @@ export class Firewall {
     }
   }
 
-  /** Whether `mayPointAt` can ever refuse the address. */
+  /** Whether `#mayPointAt` could deny this address. */
   isInternal(address: string): boolean {
     const ranges = this.#view?.ranges
     return (
@@ -122,13 +135,13 @@ export class Firewall {
     port: ServedPort,
     sourceOf: (client: Client) => string | null,
   ): Pick<Policy, 'gate' | 'resolver'> {
-    if (isOwnService(service)) return {}
+    if (isInternalService(service)) return {}
     const namespace = namespaceOf(service.name)
-    const isWritten = service.externalName !== null || hasWrittenEndpoints(port)
+    const isManual = service.externalName !== null || hasManualEndpoints(port)
     const gate: Gate = client => {
-      if (!isWritten && !this.#isActive()) return null
+      if (!isManual && !this.#isActive()) return null
       const source = sourceOf(client)
-      if (source === null && !isWritten) return null
+      if (source === null && !isManual) return null
       return {
         admits: destination =>
           (destination.node !== null || this.#mayPointAt(namespace, destination.address, source)) &&
@@ -145,7 +158,7 @@ export class Firewall {
     return this.#sources.local().length > 0 || this.#sources.cluster() !== null
   }
 
-  /** Null: a node itself, which policies always admit. */
+  /** The client's address for policy checks. Null if the client is a node, which policies always admit. */
   #sourceOf({ remoteAddress = '', localAddress }: Client): string | null {
     const address = unmap(remoteAddress)
     const view = this.#view
@@ -172,7 +185,10 @@ export class Firewall {
     return cluster && pod ? cluster.ingressOf(pod) : null
   }
 
-  /** The egress policy of another node's pod was applied on that node. No policy covers connections to the pod's own node. */
+  /**
+   * Checks egress and ingress. The egress policy of a pod on another node has already been enforced by that node.
+   * Egress policies do not apply to connections to the pod's own node.
+   */
   #mayConnect(source: string, { address, port }: Destination, protocol: Protocol): boolean {
     const egress = address === this.#view?.self.address ? null : (this.#localAt(source)?.to ?? null)
     return (
@@ -190,15 +206,17 @@ export class Firewall {
   }
 
   /**
-   * Whether the node may connect to an address that a namespace has named, by an alias or a hand-written endpoint. Otherwise the namespace
-   * would borrow the node's exemption from all policies. `source`: the client, whom `mayConnect` judges as well.
+   * SSRF protection: whether the node may connect to an address that a namespace has specified in an ExternalName
+   * service or a manual endpoint. Without this check, the namespace could use the node's exemption from all policies.
+   * `source` is the client, which `#mayConnect` checks separately.
    */
   #mayPointAt(namespace: string, named: string, source: string | null): boolean {
     const [view, address] = [this.#view, unmap(named)]
     if (view === null) return false
     const isPod = isInRange(address, view.ranges.pods)
     if (!isPod && !isInRange(address, view.ranges.services)) {
-      // Pods publish ports on loopback to keep them private. A cluster on one machine has no other addresses.
+      // Pods publish ports on loopback to keep them private. A single-machine cluster is exempt, because it has only
+      // loopback addresses.
       return !isLocal(address) || namespace === DEFAULT_NAMESPACE || isLoopback(view.self.address)
     }
     const cluster = this.#sources.cluster()
@@ -209,33 +227,33 @@ export class Firewall {
       if (pod === undefined) return false
       return source !== null || namespaceOf(pod.workload) === namespace || this.#ingressAt(address) === null
     }
-    // The second service would see the node as its client, so no policy may depend on the first client.
+    // The target is another service's virtual IP. That service would see the node as its client, so this is allowed
+    // only if no policy depends on the original client.
     this.#services ??= new Map(view.services.map(service => [service.address, service]))
     const service = this.#services.get(address)
-    if (service === undefined || isOwnService(service)) return service !== undefined
-    if (service.ports.some(hasWrittenEndpoints) || (source !== null && this.#localAt(source)?.to))
-      return false
+    if (service === undefined || isInternalService(service)) return service !== undefined
+    if (service.ports.some(hasManualEndpoints) || (source !== null && this.#localAt(source)?.to)) return false
     const owner = namespaceOf(service.name)
     return !cluster.hasPolicies(owner) || (source === null && owner === namespace)
   }
 }
 
-const whyNodeLocal = denyNodeLocal()
+const checkNodeLocal = denyNodeLocal()
 
-/** See `ownService`. */
-const isOwnService = ({ name }: ServiceView): boolean => name.includes(' ')
+/** See `internalService` in `view.ts`. */
+const isInternalService = ({ name }: ServiceView): boolean => name.includes(' ')
 
-const hasWrittenEndpoints = ({ endpoints }: ServedPort): boolean => endpoints.some(({ pod }) => pod === null)
+const hasManualEndpoints = ({ endpoints }: ServedPort): boolean => endpoints.some(({ pod }) => pod === null)
 
-/** An unspecified address leads to loopback, too. */
+/** Connections to an unspecified address also reach loopback. */
 const isLocal = (address: string): boolean =>
   isLoopback(address) || address === '::' || isInRange(address, '0.0.0.0/8')
 
 const isGateway = (podAddress: string): boolean => podAddress.endsWith('.1')
 
-/** Dual-stack sockets and AAAA records have IPv4 addresses in this form. */
+/** Converts an IPv4-mapped IPv6 address, as found on dual-stack sockets and in AAAA records, to IPv4. */
 const unmap = (address: string): string => {
-  // URLs write the same address in hexadecimal.
+  // URL parsers normalise the mapped address to hexadecimal.
   const [, high, low = ''] = /^::ffff:([\da-f]{1,4}):([\da-f]{1,4})$/i.exec(address) ?? []
   if (high === undefined) return address.replace(/^::ffff:(?=.*\.)/i, '')
   return [high, low]
@@ -244,7 +262,10 @@ const unmap = (address: string): string => {
     .join('.')
 }
 
-/** Checks the addresses that the socket then uses, so a changing DNS answer gains nothing. */
+/**
+ * A DNS lookup that returns only permitted addresses. It filters the very addresses that the socket connects to, which
+ * defeats DNS rebinding.
+ */
 const restrictLookup =
   (isPermitted: (address: string) => boolean): LookupFunction =>
   (host, options, done) =>
@@ -252,7 +273,7 @@ const restrictLookup =
       const permitted = error === null ? found.filter(({ address }) => isPermitted(address)) : []
       const [first] = permitted
       if (first === undefined)
-        done(error ?? new Error(`${host} resolves to an address that is closed to this namespace`), '')
+        done(error ?? new Error(`${host} resolves to an address that this namespace may not access`), '')
       else if (options.all) done(null, permitted)
       else done(null, first.address, first.family)
     })

@@ -1,4 +1,4 @@
-/** Keeps those addresses and ports open where services and pods want to be reached. */
+/** Reconciles the proxy's listening sockets with the addresses and ports that services, pods and sites need. */
 import { isLoopback } from '../../../scheduler/index.ts'
 import type { Clock } from '../../async/clock.ts'
 import { Detours } from './detours.ts'
@@ -17,24 +17,26 @@ import { portInUse, problemsOf } from './problem.ts'
 export type ListenersParts = {
   readonly clock: Clock
   readonly bind: (place: ListenAddress, find: () => PlannedListener | undefined) => ReturnType<Bind>
-  /** The answers of `holds` have changed. */
+  /** Called when the results of `holds` have changed. */
   onPorts(): void
 }
 
-/** Addresses come and go with interfaces, and nobody says so. */
-const ADDRESSES_EVERY_MS = 10_000
-/** A cluster can have thousands of services. The event loop is free between two groups. */
-const GROUP = 32
-const GROUP_EVERY_MS = 4
+/** The machine's addresses are polled, because there is no notification when interfaces change. */
+const ADDRESS_POLL_MS = 10_000
+/** Listeners are bound in batches of this size, so that thousands of services do not block the event loop. */
+const BATCH_SIZE = 32
+const BATCH_DELAY_MS = 4
 
 export class Listeners {
   readonly #parts: ListenersParts
   #machine: Omit<Machine, 'sharedPorts'> | null = null
   #entrances: readonly Entrance[] = []
-  #places: ReadonlyMap<string, PlannedListener> = new Map()
+  #planned: ReadonlyMap<string, PlannedListener> = new Map()
   readonly #openings = new Map<string, Opening>()
   readonly #sharedPorts = new Set<number>()
-  /** Rules are made for all services at once. Null: something has changed. */
+  /**
+   * Caches the bound published ports, because kernel rules query them for all services at once. Null after a change.
+   */
   #held: ReadonlySet<string> | null = null
   readonly detours: Detours
   #cancelCheck = (): void => undefined
@@ -51,7 +53,7 @@ export class Listeners {
     this.#entrances = entrances
     const ports = new Set(entrances.map(({ port }) => port))
     for (const port of this.#sharedPorts) if (!ports.has(port)) this.#sharedPorts.delete(port)
-    this.#arrange()
+    this.#reconcile()
   }
 
   holds(port: number, protocol: Protocol): boolean {
@@ -59,26 +61,27 @@ export class Listeners {
     return this.#held.has(`${port}/${protocol}`)
   }
 
-  /** Published ports that are open at all of their places. */
+  /** Returns the published ports that are bound on all of their addresses. */
   #findHeld(): ReadonlySet<string> {
-    const published = [...this.#places].filter(([, { isPublished }]) => isPublished)
-    const portsOf = (places: typeof published) =>
-      new Set(places.map(([, { port, protocol }]) => `${port}/${protocol}`))
+    const published = [...this.#planned].filter(([, { isPublished }]) => isPublished)
+    const portsOf = (listeners: typeof published) =>
+      new Set(listeners.map(([, { port, protocol }]) => `${port}/${protocol}`))
     return portsOf(published).difference(
       portsOf(published.filter(([key]) => this.#openings.get(key)?.isOpen() !== true)),
     )
   }
 
-  /** Resolves when it has tried to open all published ports. */
+  /** Resolves when a bind has been attempted for every published port. */
   async tried(): Promise<void> {
-    // A port that something has on one address is then tried on each of the others.
+    // Two rounds: if the wildcard bind fails because the port is in use on one address, each address is then bound
+    // separately.
     for (const _round of ['all addresses', 'each address']) {
-      const published = [...this.#places].filter(([, { isPublished }]) => isPublished)
+      const published = [...this.#planned].filter(([, { isPublished }]) => isPublished)
       await Promise.all(published.map(([key]) => this.#openings.get(key)?.tried))
     }
   }
 
-  /** Throws E_PORT_IN_USE when one of them can't be opened at the first try. */
+  /** Throws E_PORT_IN_USE if the first attempt to bind one of these frontends fails. */
   async opened(entrances: readonly Entrance[]): Promise<void> {
     for (const { place, tried } of [...this.#openings.values()])
       if (!place.isIpv6Only && entrances.some(entrance => doCollide(entrance, place))) {
@@ -98,27 +101,27 @@ export class Listeners {
     this.#cancelCheck()
     for (const opening of this.#openings.values()) this.#close(opening)
     this.#openings.clear()
-    this.#places = new Map()
+    this.#planned = new Map()
   }
 
-  readonly #arrange = (): void => {
+  readonly #reconcile = (): void => {
     if (this.#machine === null) return
     const { clock, bind } = this.#parts
-    this.#places = planListeners({ ...this.#machine, sharedPorts: this.#sharedPorts }, this.#entrances)
-    // A port can't be opened for all addresses while it is open on a single one.
+    this.#planned = planListeners({ ...this.#machine, sharedPorts: this.#sharedPorts }, this.#entrances)
+    // Close obsolete listeners first, because a wildcard bind fails while the port is bound on a specific address.
     for (const [key, opening] of this.#openings)
-      if (!this.#places.has(key)) {
+      if (!this.#planned.has(key)) {
         this.#openings.delete(key)
         this.#close(opening)
       }
     let count = 0
-    for (const [key, place] of this.#places) {
+    for (const [key, place] of this.#planned) {
       if (this.#openings.has(key)) continue
-      const find = (): PlannedListener | undefined => this.#places.get(key)
+      const find = (): PlannedListener | undefined => this.#planned.get(key)
       const opening = openListener(place, {
         bind: () => bind(place, find),
         clock,
-        delayMs: Math.floor(count++ / GROUP) * GROUP_EVERY_MS,
+        delayMs: Math.floor(count++ / BATCH_SIZE) * BATCH_DELAY_MS,
         onChange: refusal => this.#changed(place, refusal, other => bind(other, find)),
       })
       this.#openings.set(key, opening)
@@ -127,8 +130,8 @@ export class Listeners {
     this.#cancelCheck()
     const isListed =
       !isLoopback(this.#machine.address) &&
-      [...this.#places.values()].some(({ isPublished, host }) => isPublished && !isWide(host))
-    if (isListed) this.#cancelCheck = clock.after(ADDRESSES_EVERY_MS, this.#arrange)
+      [...this.#planned.values()].some(({ isPublished, host }) => isPublished && !isWide(host))
+    if (isListed) this.#cancelCheck = clock.after(ADDRESS_POLL_MS, this.#reconcile)
   }
 
   #close(opening: Opening): void {
@@ -140,12 +143,12 @@ export class Listeners {
     this.#held = null
     const { host, port, isVirtual } = place
     const gateway = this.#machine?.gateway ?? null
-    const isTaken = refusal?.code === 'EADDRINUSE'
-    if (isVirtual && isTaken && gateway !== null) void this.detours.open(place, gateway, bind)
+    const isInUse = refusal?.code === 'EADDRINUSE'
+    if (isVirtual && isInUse && gateway !== null) void this.detours.open(place, gateway, bind)
     else this.detours.close(place)
-    if (isWide(host) && isTaken && !place.isIpv6Only) {
+    if (isWide(host) && isInUse && !place.isIpv6Only) {
       this.#sharedPorts.add(port)
-      this.#arrange()
+      this.#reconcile()
     }
     this.#parts.onPorts()
   }

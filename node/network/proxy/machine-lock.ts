@@ -1,12 +1,15 @@
-/** Lets one of several nodes on a machine have something. The end of its holder frees it, also a sudden one. */
+/** A mutex between nodes on the same machine. It is released when the holding process exits, even after a crash. */
 import { connect, createServer, type Socket } from 'node:net'
 
 export type MachineLock = { release(): void }
 
-/** Names of sockets that begin so are no files. They belong to the network namespace, as ports do. Linux only. */
+/**
+ * The lock is an abstract Unix socket, which has no file and, like a port, is scoped to the network namespace. Linux
+ * only.
+ */
 const pathOf = (name: string): string => `\0tutti/${name}`
 
-/** Null: another process has it. */
+/** Resolves with null if another process holds the lock. */
 export const takeMachineLock = (name: string): Promise<MachineLock | null> =>
   new Promise((resolve, reject) => {
     const waiting = new Set<Socket>()
@@ -29,7 +32,9 @@ export const takeMachineLock = (name: string): Promise<MachineLock | null> =>
     )
   })
 
-/** Resolves once the holder has released it, or at the signal. Then others may be faster to take it. */
+/**
+ * Resolves when the holder releases the lock, or when the signal aborts. Another process may still take the lock first.
+ */
 export const machineLockReleased = (name: string, signal: AbortSignal): Promise<void> =>
   new Promise(resolve => {
     const socket = connect({ path: pathOf(name) })

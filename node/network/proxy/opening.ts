@@ -1,4 +1,4 @@
-/** Keeps one address and port of the machine open, and tries again while another program has it. */
+/** Maintains one listening socket, and retries the bind while another process uses the port. */
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import type { Clock } from '../../async/clock.ts'
 import { pause } from '../../async/stream.ts'
@@ -9,27 +9,33 @@ export type ListenAddress = {
   readonly protocol: 'tcp' | 'udp'
   readonly host: string
   readonly port: number
-  /** Several nodes of the cluster on one machine want it, and one of them gets it: the name for their agreement. */
+  /**
+   * The name of a machine-wide lock, if several nodes on this machine compete for the address. Only the lock's holder
+   * binds it.
+   */
   readonly sharedAs: string | null
-  /** The listener is optional: a machine without IPv6 has none. */
+  /** Marks an IPv6-only listener, which is skipped on a machine without IPv6. */
   readonly isIpv6Only?: boolean
-  /** SO_REUSEPORT. */
+  /** Whether to set SO_REUSEPORT. */
   readonly reusesPort?: boolean
 }
 
 export type Listening = { readonly port: number; close(): void }
 
-/** Rejects with the error of the system. */
+/** Rejects with the system's error if the bind fails. */
 export type Bind = (place: ListenAddress) => Promise<Listening>
 
 export type Opening = {
   readonly place: ListenAddress
   readonly isOpen: () => boolean
-  /** Why it is not open. Null: it is, or another node of the cluster has it. */
+  /** The current bind error. Null if the socket is listening, or if another node of the cluster holds the address. */
   readonly refusal: () => NodeJS.ErrnoException | null
-  /** Of the first try; null when it was closed before. */
+  /**
+   * Resolves with the error of the first bind attempt. Null if the attempt succeeded, or if the listener was closed
+   * before it.
+   */
   readonly tried: Promise<NodeJS.ErrnoException | null>
-  /** Connections that it has accepted go on. */
+  /** Stops listening. Accepted connections stay open. */
   close(): void
 }
 
@@ -38,7 +44,7 @@ const RETRY_MS = 1_000
 export type OpeningParts = {
   readonly bind: Bind
   readonly clock: Clock
-  /** For the first try. */
+  /** The delay before the first attempt. */
   readonly delayMs: number
   onChange(refusal: NodeJS.ErrnoException | null): void
 }
@@ -48,18 +54,18 @@ export const openListener = (
   { bind, clock, delayMs, onChange }: OpeningParts,
 ): Opening => {
   const end = new AbortController()
-  const { promise: tried, resolve: tell } = Promise.withResolvers<NodeJS.ErrnoException | null>()
+  const { promise: tried, resolve: resolveTried } = Promise.withResolvers<NodeJS.ErrnoException | null>()
   let close: (() => void) | null = null
   let refusal: NodeJS.ErrnoException | null = null
 
-  const say = (news: NodeJS.ErrnoException | null): void => {
-    tell(news)
+  const report = (error: NodeJS.ErrnoException | null): void => {
+    resolveTried(error)
     if (end.signal.aborted) return
-    refusal = news
-    onChange(news)
+    refusal = error
+    onChange(error)
   }
 
-  /** Null: another node has it. */
+  /** Binds the socket and returns a function that closes it, or returns null if another node holds the lock. */
   const open = async (): Promise<(() => void) | null> => {
     const lock = place.sharedAs === null ? undefined : await takeMachineLock(place.sharedAs)
     if (lock === null) return null
@@ -80,12 +86,12 @@ export const openListener = (
     while (!end.signal.aborted)
       try {
         close = await open()
-        say(null)
+        report(null)
         if (close !== null) return end.signal.aborted ? close() : undefined
         await machineLockReleased(place.sharedAs ?? '', end.signal)
       } catch (thrown) {
-        const news = thrown as NodeJS.ErrnoException
-        if (news.code !== refusal?.code) say(news)
+        const error = thrown as NodeJS.ErrnoException
+        if (error.code !== refusal?.code) report(error)
         await pause(clock, RETRY_MS, end.signal)
       }
   }
@@ -98,18 +104,18 @@ export const openListener = (
     tried,
     close() {
       end.abort()
-      tell(null)
+      resolveTried(null)
       close?.()
       close = null
     },
   }
 }
 
-/** The system has a limit of its own, which is lower on most machines. */
+/** The kernel caps this at `somaxconn`, which is lower on most machines. */
 const BACKLOG = 4_096
 const NO_IPV6: ReadonlySet<string | undefined> = new Set(['EAFNOSUPPORT', 'EPROTONOSUPPORT', 'EADDRNOTAVAIL'])
 
-/** `onConnection` gets the socket paused. The returned `close` leaves accepted connections alone. */
+/** `onConnection` receives paused sockets. The returned `close` leaves accepted connections open. */
 export const listenTcp = (
   { host, port, isIpv6Only = false, reusesPort = false }: Omit<ListenAddress, 'protocol' | 'sharedAs'>,
   onConnection: (socket: Socket) => void,

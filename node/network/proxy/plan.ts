@@ -1,4 +1,4 @@
-/** Which addresses and ports of this node the proxy opens, and where each leads. Pure. */
+/** Plans which addresses and ports the proxy listens on, and what handles each one's connections. Pure. */
 import type { Socket } from 'node:net'
 import { isInRange, isLoopback } from '../../../scheduler/index.ts'
 import type { NetworkView } from '../view.ts'
@@ -7,38 +7,41 @@ import type { Route } from './route.ts'
 
 export type Protocol = 'tcp' | 'udp'
 
-/** Where connections go: to the places of a route, or to a server of this program. */
+/** What handles a connection: a load balancer, or a server inside the daemon. */
 export type Way = Route | { readonly serve: (socket: Socket) => void }
 
-/** What services, pods and sites want to be reached at. */
+/** An address and port at which a service, pod or site must be reachable. */
 export type Entrance = {
   readonly protocol: Protocol
-  /** Null: all addresses of the node. */
+  /** Null means all addresses of the node. */
   readonly host: string | null
   readonly port: number
   readonly route: Way
-  /** With all IPv4 addresses, also all IPv6 addresses. */
+  /** Whether a wildcard frontend also listens on all IPv6 addresses. */
   readonly isDualStack?: boolean
-  /** HAProxy listens on the same port. Linux allows that only if both sockets have SO_REUSEPORT. */
+  /** Set if HAProxy listens on the same port. Linux allows that only if both sockets have SO_REUSEPORT. */
   readonly reusesPort?: boolean
 }
 
 export type PlannedListener = ListenAddress & {
-  /** It is one of those that make a port open on every node. */
+  /** Whether the listener serves a published port, which is open on every node. */
   readonly isPublished: boolean
-  /** The address of a service. */
+  /** Whether the listener is on a service's virtual IP. */
   readonly isVirtual: boolean
-  /** `socket`: of the client. Null: nobody is served there. */
+  /** Returns the handler for a client's socket, or null if nothing is served at the socket's local address. */
   routeOf(socket: { readonly localAddress?: string | undefined } | null): Way | null
 }
 
 export type Machine = Pick<NetworkView, 'cluster' | 'ranges'> & {
   readonly address: string
-  /** Of this node, for pods. Null: no kernel rules lead there. */
+  /** This node's address in its pod subnet. Null if the node has no kernel rules that could redirect traffic to it. */
   readonly gateway: string | null
-  /** All of the machine now. */
+  /** Lists the machine's current addresses. */
   addresses(): readonly string[]
-  /** TCP ports that something else has on one address at least. The others can still be opened one by one. */
+  /**
+   * TCP ports that another process has bound on at least one address. The remaining addresses can still be bound
+   * individually.
+   */
   readonly sharedPorts: ReadonlySet<number>
 }
 
@@ -47,55 +50,64 @@ const LOOPBACK = '127.0.0.1'
 export const keyOf = ({ protocol, host, port }: Pick<ListenAddress, 'protocol' | 'host' | 'port'>): string =>
   `${protocol} ${host} ${port}`
 
-/** The address that stands for all others. */
-const everywhere = (address: string): string => (address.includes(':') ? '::' : '0.0.0.0')
+/** The wildcard address of the same family. */
+const wildcardFor = (address: string): string => (address.includes(':') ? '::' : '0.0.0.0')
 
-export const isWide = (host: string | null): boolean => host === null || host === everywhere(host)
+export const isWide = (host: string | null): boolean => host === null || host === wildcardFor(host)
 
-/** Whether the system would refuse to open the second one beside the first. */
+/** Whether binding both would fail with EADDRINUSE. */
 export const doCollide = (
   a: Pick<Entrance, 'protocol' | 'host' | 'port'>,
   b: Pick<Entrance, 'protocol' | 'host' | 'port'>,
 ): boolean =>
   a.protocol === b.protocol && a.port === b.port && (a.host === b.host || isWide(a.host) || isWide(b.host))
 
-/** By their keys. Of two entrances to one place, the first counts. */
+/** Returns the listeners by key. If two frontends have the same address and port, the first takes precedence. */
 export const planListeners = (
   machine: Machine,
   entrances: readonly Entrance[],
 ): ReadonlyMap<string, PlannedListener> => {
-  const places = new Map<string, PlannedListener>()
-  const add = (place: PlannedListener): void => {
-    const key = keyOf(place)
-    if (!places.has(key)) places.set(key, place)
+  const listeners = new Map<string, PlannedListener>()
+  const add = (listener: PlannedListener): void => {
+    const key = keyOf(listener)
+    if (!listeners.has(key)) listeners.set(key, listener)
   }
-  /** Ports that are open on all addresses. The system would refuse to open one of these as well. */
-  const wide = new Set<string>()
+  /** TCP ports with a wildcard listener. Binding a specific address on such a port would fail. */
+  const wildcard = new Set<string>()
   const published = new Set<string>()
   for (const { protocol, host, port, route, isDualStack, reusesPort = false } of entrances) {
     if (!isWide(host)) continue
     const routeOf = (): Way => route
-    const place = { protocol, port, reusesPort, sharedAs: null, isPublished: true, isVirtual: false, routeOf }
+    const listener = {
+      protocol,
+      port,
+      reusesPort,
+      sharedAs: null,
+      isPublished: true,
+      isVirtual: false,
+      routeOf,
+    }
     const isFirst = !published.has(`${protocol} ${port}`)
     published.add(`${protocol} ${port}`)
     if (isLoopback(machine.address)) {
-      // Each node of a cluster on one machine has its own address, and one of them has the machine's common one.
+      // In a single-machine cluster, each node binds its own loopback address, and one of the nodes also binds
+      // 127.0.0.1.
       const sharedAs = `${machine.cluster}/${protocol}/${port}`
-      if (machine.address !== LOOPBACK) add({ ...place, host: machine.address })
-      add({ ...place, host: LOOPBACK, sharedAs })
+      if (machine.address !== LOOPBACK) add({ ...listener, host: machine.address })
+      add({ ...listener, host: LOOPBACK, sharedAs })
     } else if (protocol === 'udp' || machine.sharedPorts.has(port))
-      // A UDP socket for all addresses would answer from another one than the client has asked.
-      for (const address of machine.addresses()) add({ ...place, host: address })
+      // Bind each address separately. A wildcard UDP socket might reply from another address than the client sent to.
+      for (const address of machine.addresses()) add({ ...listener, host: address })
     else {
-      wide.add(`${port}`)
-      add({ ...wideTcp(machine, { port, route }, entrances), reusesPort })
+      wildcard.add(`${port}`)
+      add({ ...wildcardTcp(machine, { port, route }, entrances), reusesPort })
     }
-    // A socket of its own, so that IPv4 works as before where IPv6 is missing or taken.
+    // IPv6 gets a separate socket, so that IPv4 still works if IPv6 is unavailable or the port is in use there.
     if (isDualStack && isFirst && !isLoopback(machine.address) && !machine.address.includes(':'))
-      add({ ...place, host: '::', isIpv6Only: true, isPublished: false })
+      add({ ...listener, host: '::', isIpv6Only: true, isPublished: false })
   }
   for (const { protocol, host, port, route, reusesPort = false } of entrances)
-    if (host !== null && !isWide(host) && !(protocol === 'tcp' && wide.has(`${port}`)))
+    if (host !== null && !isWide(host) && !(protocol === 'tcp' && wildcard.has(`${port}`)))
       add({
         protocol,
         host,
@@ -106,11 +118,14 @@ export const planListeners = (
         isVirtual: isInRange(host, machine.ranges.services),
         routeOf: () => route,
       })
-  return places
+  return listeners
 }
 
-/** Connections to the port of any virtual address arrive here, too. They are for another service, or for none. */
-const wideTcp = (
+/**
+ * A wildcard TCP listener. It also receives connections to this port on any virtual IP, which belong to another service
+ * or to none.
+ */
+const wildcardTcp = (
   { address, ranges }: Machine,
   { port, route }: Pick<Entrance, 'port' | 'route'>,
   entrances: readonly Entrance[],
@@ -120,14 +135,14 @@ const wideTcp = (
     if (one.protocol === 'tcp' && one.port === port && one.host !== null) virtual.set(one.host, one.route)
   return {
     protocol: 'tcp',
-    host: everywhere(address),
+    host: wildcardFor(address),
     port,
     sharedAs: null,
     isPublished: true,
     isVirtual: false,
     routeOf(socket) {
-      const plain = socket?.localAddress?.replace(/^::ffff:/, '') ?? ''
-      return isInRange(plain, ranges.services) ? (virtual.get(plain) ?? null) : route
+      const local = socket?.localAddress?.replace(/^::ffff:/, '') ?? ''
+      return isInRange(local, ranges.services) ? (virtual.get(local) ?? null) : route
     },
   }
 }

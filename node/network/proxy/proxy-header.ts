@@ -1,4 +1,7 @@
-/** The PROXY protocol, version 2: tells a pod whom it talks to. https://www.haproxy.org/download/3.0/doc/proxy-protocol.txt */
+/**
+ * Encodes the header of the PROXY protocol, version 2, which passes the client's address to a pod.
+ * https://www.haproxy.org/download/3.0/doc/proxy-protocol.txt
+ */
 import { isIPv4 } from 'node:net'
 
 export type Ends = {
@@ -12,18 +15,18 @@ const SIGNATURE = [0x0d, 0x0a, 0x0d, 0x0a, 0x00, 0x0d, 0x0a, 0x51, 0x55, 0x49, 0
 const VERSION_AND_PROXY = 0x21
 const FAMILY = { 4: 0x10, 6: 0x20 } as const
 const PROTOCOL = { tcp: 0x01, udp: 0x02 } as const
-/** Says only that the connection comes from the proxy. */
+/** The header with the LOCAL command, which carries no client address. */
 const LOCAL = Buffer.from([...SIGNATURE, 0x20, 0, 0, 0])
-/** How systems write IPv4 addresses on sockets for both families. */
+/** The prefix of IPv4-mapped addresses on dual-stack sockets. */
 const MAPPED = '::ffff:'
 
-const plain = (address: string | undefined): string =>
+const unmap = (address: string | undefined): string =>
   address?.startsWith(MAPPED) ? address.slice(MAPPED.length) : (address ?? '')
 
-/** `socket`: the client's, as the proxy sees it. */
+/** `socket` is the proxy's end of the client connection. */
 export const proxyHeader = (socket: Ends, protocol: 'tcp' | 'udp' = 'tcp'): Buffer => {
-  const [from, to] = [plain(socket.remoteAddress), plain(socket.localAddress)]
-  // The client may have gone already.
+  const [from, to] = [unmap(socket.remoteAddress), unmap(socket.localAddress)]
+  // The addresses are missing if the client has already disconnected.
   if (from === '' || to === '') return LOCAL
   const family = isIPv4(from) && isIPv4(to) ? 4 : 6
   const bytesOf = family === 4 ? bytesOfIPv4 : bytesOfIPv6

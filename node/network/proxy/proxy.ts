@@ -1,4 +1,9 @@
-/** Forwards connections to services: on published ports, and on virtual addresses where no kernel rule does it. */
+/**
+ * The userspace TCP and UDP proxy for services, comparable to kube-proxy's userspace mode. It listens on published
+ * ports, virtual IPs and pods' host ports, and gets every connection that no kernel rule has forwarded. Because it sees
+ * each connection, it can queue clients until a pod is ready, wake workloads that are scaled to zero, retry another
+ * backend, and balance by least connections. Its listeners also reserve the ports against other processes.
+ */
 import { existsSync, readFileSync } from 'node:fs'
 import type { Socket } from 'node:net'
 import { networkInterfaces } from 'node:os'
@@ -26,40 +31,52 @@ export type ProxyParts = {
   readonly clock: Clock
   readonly log: Log
   readonly policies?: PolicySources
-  /** Tells the cluster that this workload has connections, which wakes it. */
+  /** Reports to the cluster that this workload has connections, which wakes it if it is scaled to zero. */
   use(workload: string): void
-  /** The answers of `holds` have changed. */
+  /** Called when the results of `holds` have changed. */
   onPorts(): void
-  /** `haproxyFailure` may have another answer now. */
+  /** Called when the result of `haproxyFailure` may have changed. */
   onSiteServer?(): void
 }
 
 export type Proxy = {
   update(view: NetworkView): void
-  /** Whether it listens on this published port. Kernel rules only forward such ports, or they would take them from other programs. */
+  /**
+   * Whether the proxy has bound this published port. Kernel rules forward only such ports, so that they never hijack
+   * another process's traffic.
+   */
   holds(port: number, protocol: 'tcp' | 'udp'): boolean
-  /** Resolves when `holds` has an answer for all published ports of the last update. */
+  /**
+   * Resolves when a bind has been attempted for all published ports of the last update, so that `holds` is accurate.
+   */
   tried(): Promise<void>
   /**
-   * Takes the host ports of a pod of this node that has an address of its own: no other program gets them, and connections to
-   * `hostAddress` are forwarded to the pod. Throws E_PORT_IN_USE, and then holds none of them. Kernel rules may be faster.
+   * Binds the host ports of a local pod that has its own address. That reserves the ports, and forwards connections on
+   * `hostAddress` to the pod, unless kernel rules forward them first. Throws E_PORT_IN_USE, in which case none of the
+   * ports stays bound.
    */
   openPod(pod: string, address: string, ports: readonly HostPort[], hostAddress: string): Promise<void>
-  /** Fine when there is nothing. */
+  /** Releases the pod's host ports. Idempotent. */
   closePod(pod: string): Promise<void>
-  /** Connections to the pod that this node forwards now. */
+  /** The number of TCP connections to the pod that this node currently proxies. */
   connectionsOf(pod: string): number
-  /** For kernel rules: where this node serves virtual addresses whose port another program has. Real services come before these. */
+  /**
+   * Internal services from which kernel rules redirect virtual IPs whose port another process uses (`detours.ts`). Real
+   * services take precedence over them.
+   */
   detours(): readonly ServiceView[]
-  /** Ports that another program holds, as sentences. */
+  /** Port conflicts and other current problems, as sentences for `tutti doctor`. */
   problems(): readonly string[]
-  /** Why HAProxy does not answer the sites. Null: it does, or it is not wanted. */
+  /** Why HAProxy is not serving the sites. Null if it is, or if it is not enabled. */
   haproxyFailure(): string | null
   stop(): Promise<void>
 }
 
 const CONNECTIONS_MAX = 20_000
-/** The rest of the node needs some, too. A connection takes two. */
+/**
+ * Connections are limited to this share of the file descriptor limit. Each uses two descriptors, and the rest of the
+ * daemon needs some too.
+ */
 const FILES_SHARE = 1 / 4
 
 export const createProxy = (parts: ProxyParts): Proxy => {
@@ -73,7 +90,7 @@ export const createProxy = (parts: ProxyParts): Proxy => {
   const warnings = new ThrottledWarnings(log)
   const connectionsMax = Math.min(CONNECTIONS_MAX, filesMax() * FILES_SHARE)
   let view: NetworkView | null = null
-  /** By the names of service and port. */
+  /** Load balancers by `service:port`. */
   let routes: ReadonlyMap<string, Route> = new Map()
   let published: readonly Entrance[] = []
   const pods = new Map<string, readonly Entrance[]>()
@@ -83,17 +100,17 @@ export const createProxy = (parts: ProxyParts): Proxy => {
     firewall,
     log,
     onLoaded() {
-      arrange()
+      reconcile()
       onSiteServer?.()
     },
   })
   let isStopped = false
   let deadNodes: ReadonlySet<NodeId> = new Set()
 
-  const accept = (socket: Socket, place: PlannedListener | undefined): void => {
-    const route = place?.routeOf(socket) ?? null
+  const accept = (socket: Socket, listener: PlannedListener | undefined): void => {
+    const route = listener?.routeOf(socket) ?? null
     if (route !== null && 'serve' in route) return route.serve(socket)
-    // Before the connection counts as use, which would wake a workload.
+    // Check the policies first: an accepted connection counts as activity, which would wake a workload.
     if (route !== null && !route.denies(socket)) {
       if (connections.size < connectionsMax) return void new Connection(socket, route, tcpParts)
       warnings.note('too many connections', { peer: route.policy.name, nowMs: clock.monotonicMs() })
@@ -104,17 +121,17 @@ export const createProxy = (parts: ProxyParts): Proxy => {
 
   const listeners = new Listeners({
     clock,
-    bind: (place, find) =>
-      place.protocol === 'tcp'
-        ? listenTcp(place, socket => accept(socket, find()))
-        : datagrams.listen(place, () => {
+    bind: (listener, find) =>
+      listener.protocol === 'tcp'
+        ? listenTcp(listener, socket => accept(socket, find()))
+        : datagrams.listen(listener, () => {
             const route = find()?.routeOf(null) ?? null
             return route instanceof Route ? route : null
           }),
     onPorts,
   })
-  const arrange = (): void => {
-    // A change may still be under way when the program ends.
+  const reconcile = (): void => {
+    // An update may still be in progress when the daemon shuts down.
     if (!isStopped)
       listeners.update(machineOf(view), [
         ...published,
@@ -124,7 +141,7 @@ export const createProxy = (parts: ProxyParts): Proxy => {
   }
 
   const updateRoutes = (now: NetworkView): void => {
-    const former = routes
+    const previous = routes
     const current = new Map<string, Route>()
     const entrances: Entrance[] = []
     for (const service of now.services)
@@ -134,24 +151,28 @@ export const createProxy = (parts: ProxyParts): Proxy => {
         if (nodePort === null && address === null) continue
         const policy = { ...policyOf(now, service, port), ...firewall.forService(service, port) }
         const find = () => destinationsOf(now, service, port)
-        const route = former.get(policy.name) ?? new Route(traffic[protocol], policy, find)
+        const route = previous.get(policy.name) ?? new Route(traffic[protocol], policy, find)
         route.update(policy, find)
         current.set(policy.name, route)
         if (nodePort !== null) entrances.push({ protocol, host: null, port: nodePort, route })
         const reusesPort = protocol === 'tcp' && siteServer.sharesPort(port.port)
         if (address !== null) entrances.push({ protocol, host: address, port: port.port, route, reusesPort })
       }
-    for (const [name, route] of former) if (!current.has(name)) route.close()
+    for (const [name, route] of previous) if (!current.has(name)) route.close()
     routes = current
     published = entrances
   }
 
-  /** Nobody else tells their clients: the system would go on sending for a quarter of an hour. */
-  const leaveDeadNodes = (now: NetworkView): void => {
+  /**
+   * Resets the connections to pods on dead nodes. Otherwise TCP would retransmit for 15 minutes before their clients
+   * notice.
+   */
+  const resetDeadNodes = (now: NetworkView): void => {
     const dead = new Set(now.others.filter(({ isAlive }) => !isAlive).map(({ id }) => id))
-    const isNews = [...dead].some(id => !deadNodes.has(id))
+    const hasNewDeath = [...dead].some(id => !deadNodes.has(id))
     deadNodes = dead
-    if (isNews) for (const one of connections) if (one.target?.node && dead.has(one.target.node)) one.reset()
+    if (hasNewDeath)
+      for (const one of connections) if (one.target?.node && dead.has(one.target.node)) one.reset()
   }
 
   return {
@@ -160,34 +181,34 @@ export const createProxy = (parts: ProxyParts): Proxy => {
       firewall.update(now)
       updateRoutes(now)
       siteServer.update(now)
-      arrange()
-      leaveDeadNodes(now)
+      reconcile()
+      resetDeadNodes(now)
     },
     holds: (port, protocol) => listeners.holds(port, protocol),
     tried: () => listeners.tried(),
     async openPod(pod, address, ports, hostAddress) {
       const own = ports.map(port =>
-        podEntrance(traffic[port.protocol], firewall, { pod, address, port, hostAddress }),
+        podFrontend(traffic[port.protocol], firewall, { pod, address, port, hostAddress }),
       )
-      for (const entrance of own)
-        if ([...pods.values()].flat().some(other => doCollide(entrance, other))) throw portInUse(entrance)
+      for (const frontend of own)
+        if ([...pods.values()].flat().some(other => doCollide(frontend, other))) throw portInUse(frontend)
       pods.set(pod, own)
-      arrange()
+      reconcile()
       try {
         await listeners.opened(own)
       } catch (thrown) {
-        if (pods.delete(pod)) arrange()
+        if (pods.delete(pod)) reconcile()
         throw thrown
       }
     },
     async closePod(pod) {
-      if (pods.delete(pod)) arrange()
+      if (pods.delete(pod)) reconcile()
     },
     connectionsOf: pod => traffic.tcp.of(pod),
     detours: () => (view === null ? [] : listeners.detours.services(view.self)),
     problems: () => [
       ...listeners.problems(address => address === view?.self.gateway),
-      ...takenFrom(siteServer.entrances(), published),
+      ...findSiteConflicts(siteServer.entrances(), published),
       ...siteServer.problems(),
     ],
     haproxyFailure: siteServer.haproxyFailure,
@@ -202,15 +223,15 @@ export const createProxy = (parts: ProxyParts): Proxy => {
   }
 }
 
-/** Sites whose port a service has, as sentences. */
-const takenFrom = (sites: readonly Entrance[], published: readonly Entrance[]): readonly string[] =>
+/** Describes the conflicts in which a service publishes a port that sites need. */
+const findSiteConflicts = (sites: readonly Entrance[], published: readonly Entrance[]): readonly string[] =>
   published.flatMap(({ port, host, route }) =>
     host === null && route instanceof Route && sites.some(site => site.port === port)
-      ? [`sites are not answered on port ${port}: ${route.policy.name.replace(/:[^:]*$/, '')} has it`]
+      ? [`sites are not served on port ${port}: ${route.policy.name.replace(/:[^:]*$/, '')} uses it`]
       : [],
   )
 
-/** Open files and sockets that the system allows this program. */
+/** The daemon's limit of open file descriptors. */
 const filesMax = (): number => {
   const limits = existsSync(LIMITS) ? readFileSync(LIMITS, 'utf8') : ''
   return Number(/^Max open files +(\d+)/m.exec(limits)?.[1] ?? Number.POSITIVE_INFINITY)
@@ -222,11 +243,14 @@ const machineOf = (view: NetworkView | null): Omit<Machine, 'sharedPorts'> => ({
   ranges: view?.ranges ?? NETWORK_DEFAULT,
   address: view?.self.address ?? '',
   gateway: view?.self.network?.services === 'kernel' ? view.self.gateway : null,
-  addresses: () => addressesOf(view?.self.address ?? ''),
+  addresses: () => listAddresses(view?.self.address ?? ''),
 })
 
-/** Of the kinds that clients of such a node use. Those of one link only can't be told without the link's name. */
-const addressesOf = (own: string): readonly string[] =>
+/**
+ * Lists the machine's IPv4 addresses, and also its IPv6 addresses if the node's own address is IPv6. Link-local
+ * addresses are left out, because they need an interface name.
+ */
+const listAddresses = (own: string): readonly string[] =>
   Object.values(networkInterfaces()).flatMap((all = []) =>
     all
       .filter(
@@ -237,27 +261,27 @@ const addressesOf = (own: string): readonly string[] =>
 
 type PodPort = {
   readonly pod: string
-  /** The pod's own. */
+  /** The pod's own address. */
   readonly address: string
   readonly port: HostPort
-  /** Unless the port has its own. */
+  /** The default for a port that specifies no host address. */
   readonly hostAddress: string
 }
 
-/** A host port of a pod that has an address of its own. */
-const podEntrance = (
+/** Builds the frontend for a host port of a pod that has its own address. */
+const podFrontend = (
   traffic: Traffic,
   firewall: Firewall,
   { pod, address, port, hostAddress }: PodPort,
 ): Entrance & { readonly host: string } => {
-  // A container port of 0 means that the process takes the number of its host port.
+  // Container port 0 means that the process listens on the host port's number.
   const target = { name: pod, node: null, address, port: port.container || port.host }
   const policy = {
     name: `${pod}:${port.name}`,
     isLeastBusyFirst: false,
     affinityMs: 0,
     sendsProxyHeader: false,
-    // There is only this pod, and whoever asks for it wants to know whether it answers.
+    // Fail fast: there is only this one pod, and a client of its host port wants to know whether it is up.
     patienceMs: 0,
     sleeper: null,
     gate: firewall.forHostPort(port.protocol),

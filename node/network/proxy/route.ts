@@ -1,11 +1,14 @@
-/** Where the connections to one port of a service go: the places that answer now, and whose turn it is. */
+/**
+ * The load balancer for one service port: tracks its backends, picks one by round-robin, least connections or session
+ * affinity, and queues connections while there is no backend.
+ */
 import type { LookupFunction } from 'node:net'
 import { hashText, type NodeId } from '../../../scheduler/index.ts'
 import type { Traffic } from './traffic.ts'
 import type { Sleeper } from './usage.ts'
 
 export type Destination = {
-  /** The pod's id; outside the cluster, the address and port. */
+  /** The pod's ID, or `address:port` for an external backend. */
   readonly name: string
   readonly node: NodeId | null
   readonly address: string
@@ -13,56 +16,68 @@ export type Destination = {
 }
 
 export type Target = Destination & {
-  /** It did not answer, so others are preferred until then. */
+  /** Passive health checking: after a failed connection, other backends are preferred until this time. */
   avoidedUntilMs: number
 }
 
 export type Policy = {
-  /** For messages: `web:http`. */
+  /** The service and port, such as `web:http`, for messages. */
   readonly name: string
   readonly isLeastBusyFirst: boolean
   readonly affinityMs: number
   readonly sendsProxyHeader: boolean
-  /** How long a connection waits while there is no place for it, or none answers. */
+  /** How long a connection waits while there is no backend, or none accepts it. */
   readonly patienceMs: number
-  /** The workload that connections keep awake. */
+  /** The scale-to-zero workload that these connections wake and keep running, if any. */
   readonly sleeper: Sleeper | null
   readonly gate?: Gate
-  /** Only for an alias: resolves its name to those addresses that the namespace may reach. */
+  /** Set only for an ExternalName service. Resolves its hostname to the addresses that the namespace may access. */
   readonly resolver?: Resolver
 }
 
-/** What network policies let a client do. Null: everything. */
+/** Evaluates the network policies for a client. Returns null if the client is unrestricted. */
 export type Gate = (
   client: Client,
 ) => { admits(destination: Destination): boolean; mayWake(): boolean } | null
 
 export type Resolver = { readonly namespace: string; readonly lookup: LookupFunction }
 
-/** Sockets have these. Reading one costs a system call, so only affinity and network policies do. */
+/**
+ * A subset of `Socket`. Reading these properties costs a system call, so only session affinity and network policies
+ * read them.
+ */
 export type Client = {
   readonly remoteAddress?: string | undefined
   readonly localAddress?: string | undefined
 }
 
-/** Longer than a short restart, and short enough that the place gets its share soon. */
+/**
+ * How long a failed backend is avoided: longer than a quick restart, but short enough that the backend soon gets
+ * traffic again.
+ */
 const AVOID_MS = 1_000
-/** The oldest are forgotten first. */
+/** The size limit of the session affinity table, which evicts the least recently used client. */
 const CLIENTS_MAX = 10_000
-/** That many connections go to a new place at once. Some programs let only five wait, and the system drops the others for seconds. */
-const FIRST_MAX = 4
+/**
+ * Slow start: the number of queued connections that are released per backend at once. Some servers have a listen
+ * backlog of five, and the kernel drops further SYNs, which delays those clients by seconds.
+ */
+const SLOW_START_MAX = 4
 
 export class Route {
   policy: Policy
-  /** Connections without a place to go. Called when there may be one. */
+  /** The queue of connections without a backend. Each callback is called when a backend may be available. */
   readonly waiting = new Set<() => void>()
   readonly #traffic: Traffic
   #find: () => readonly Destination[]
-  /** Null: not needed yet since the last change. Most changes of the state concern no route, and most routes are idle. */
+  /**
+   * Computed lazily, and null until first use after an update. Most state changes affect no balancer, and most
+   * balancers are idle.
+   */
   #targets: readonly Target[] | null = null
-  #former: readonly Target[] = []
-  #turn = 0
-  /** The target's name for each client. */
+  #previous: readonly Target[] = []
+  #cursor = 0
+  /** The session affinity table: the backend's name by client address. */
   readonly #clients = new Map<string, { readonly name: string; readonly untilMs: number }>()
 
   constructor(traffic: Traffic, policy: Policy, find: () => readonly Destination[]) {
@@ -71,32 +86,35 @@ export class Route {
     this.#find = find
   }
 
-  /** Connections that are served stay as they are. */
+  /** Replaces the policy and the backends. Established connections are not affected. */
   update(policy: Policy, find: () => readonly Destination[]): void {
     this.policy = policy
     this.#find = find
-    this.#former = this.#targets ?? this.#former
+    this.#previous = this.#targets ?? this.#previous
     this.#targets = null
-    if (this.waiting.size > 0) this.release(FIRST_MAX * this.targets.length)
+    if (this.waiting.size > 0) this.release(SLOW_START_MAX * this.targets.length)
   }
 
-  /** The service is gone. Connections that wait learn that nobody will come. */
+  /** Called when the service is deleted. Fails all queued connections. */
   close(): void {
     this.update({ ...this.policy, patienceMs: 0 }, () => [])
     this.release(this.waiting.size)
   }
 
   get targets(): readonly Target[] {
-    this.#targets ??= this.#find().map(place => {
-      const former = this.#former.find(({ name, address, port }) => {
-        return name === place.name && address === place.address && port === place.port
+    this.#targets ??= this.#find().map(found => {
+      const existing = this.#previous.find(({ name, address, port }) => {
+        return name === found.name && address === found.address && port === found.port
       })
-      return former ?? { ...place, avoidedUntilMs: 0 }
+      return existing ?? { ...found, avoidedUntilMs: 0 }
     })
     return this.#targets
   }
 
-  /** Whether network policies leave the client no target. Without targets: whether they forbid it to wake the workload. */
+  /**
+   * Whether network policies deny the client every backend or, if there are no backends, forbid it to wake the
+   * workload.
+   */
   denies(client: Client): boolean {
     const verdict = this.policy.gate?.(client) ?? null
     if (verdict === null) return false
@@ -107,21 +125,21 @@ export class Route {
     return this.policy.gate?.(client)?.admits(target) !== false
   }
 
-  /** Null: there is none that the client may reach, or all were tried. */
+  /** Returns null if every backend has already failed or is denied to the client. */
   pick(client: Client, nowMs: number, failed: ReadonlySet<Target> | null = null): Target | null {
     const verdict = this.policy.gate?.(client) ?? null
     const tried =
       verdict === null
         ? failed
         : new Set(this.targets.filter(one => failed?.has(one) || !verdict.admits(one)))
-    if (this.policy.affinityMs > 0) return this.#pickFor(client.remoteAddress ?? '', nowMs, tried)
+    if (this.policy.affinityMs > 0) return this.#pickByAffinity(client.remoteAddress ?? '', nowMs, tried)
     const { targets } = this
     let best: Target | null = null
     let bestOpen = Number.POSITIVE_INFINITY
     let avoided: Target | null = null
-    this.#turn = (this.#turn + 1) % (targets.length || 1)
+    this.#cursor = (this.#cursor + 1) % (targets.length || 1)
     for (let step = 0; step < targets.length; step++) {
-      const target = targets[(this.#turn + step) % targets.length]!
+      const target = targets[(this.#cursor + step) % targets.length]!
       if (tried?.has(target)) continue
       if (target.avoidedUntilMs > nowMs) {
         avoided ??= target
@@ -140,27 +158,30 @@ export class Route {
     target.avoidedUntilMs = nowMs + AVOID_MS
   }
 
-  /** Lets the first of those that wait go on. Each of them lets another one go when it has been served. */
+  /** Releases the first `count` queued connections. Each of them releases another one once it has been served. */
   release(count: number): void {
     let left = count
-    for (const go of this.waiting) {
+    for (const resume of this.waiting) {
       if (left-- <= 0) return
-      this.waiting.delete(go)
-      go()
+      this.waiting.delete(resume)
+      resume()
     }
   }
 
-  /** All nodes choose the same place for a new client, because the choice is made from the names alone. */
-  #pickFor(client: string, nowMs: number, tried: ReadonlySet<Target> | null): Target | null {
+  /**
+   * Session affinity. A new client is assigned by rendezvous hashing, so that all nodes pick the same backend for it.
+   */
+  #pickByAffinity(client: string, nowMs: number, tried: ReadonlySet<Target> | null): Target | null {
     const known = this.#clients.get(client)
     const isFree = (target: Target): boolean => tried?.has(target) !== true
-    const able = this.targets.filter(isFree)
-    const ready = able.filter(({ avoidedUntilMs }) => avoidedUntilMs <= nowMs)
-    const choice = ready.length > 0 ? ready : able
-    const former = known && known.untilMs > nowMs ? choice.find(({ name }) => name === known.name) : undefined
+    const untried = this.targets.filter(isFree)
+    const ready = untried.filter(({ avoidedUntilMs }) => avoidedUntilMs <= nowMs)
+    const choice = ready.length > 0 ? ready : untried
+    const existing =
+      known && known.untilMs > nowMs ? choice.find(({ name }) => name === known.name) : undefined
     const rank = ({ name }: Target): number => hashText(`${client} ${name}`, 0)
     const target =
-      former ??
+      existing ??
       choice.reduce<Target | null>(
         (best, one) => (best === null || rank(one) > rank(best) ? one : best),
         null,

@@ -1,17 +1,18 @@
-/** Reads from the view where the ports of services lead. Pure. */
+/** Derives the load balancing policy and the backends of a service port from the network view. Pure. */
 import type { ServiceView } from '../../../scheduler/index.ts'
 import { type NetworkView, reachOf } from '../view.ts'
 import type { Destination, Policy } from './route.ts'
 
 type ServedPort = ServiceView['ports'][number]
 
-/** As long as a workload may take to wake. */
-const PATIENCE_MS = 30_000
+/** Long enough for a workload to scale up from zero. */
+const QUEUE_TIMEOUT_MS = 30_000
 
 export const policyOf = (view: NetworkView, service: ServiceView, port: ServedPort): Policy => {
   const { name, spec, sleeper, sleepAfterMs = 0 } = service
   const isElsewhere = spec.localOnly === true && port.endpoints.some(({ node }) => node !== view.self.id)
-  // No pod will come, or none to this node.
+  // Queueing is pointless if no pod will start (`isFixed`), or if a node-local service has its pods on other nodes
+  // (`isElsewhere`).
   const isFixed =
     service.isStopped === true ||
     service.externalName !== null ||
@@ -21,7 +22,7 @@ export const policyOf = (view: NetworkView, service: ServiceView, port: ServedPo
     isLeastBusyFirst: spec.balance === 'least-connections',
     affinityMs: spec.sessionAffinityMs ?? 0,
     sendsProxyHeader: spec.sendsProxyHeader === true,
-    patienceMs: isElsewhere || isFixed ? 0 : PATIENCE_MS,
+    patienceMs: isElsewhere || isFixed ? 0 : QUEUE_TIMEOUT_MS,
     sleeper: sleeper === null ? null : { name: sleeper, afterMs: sleepAfterMs },
   }
 }
@@ -34,7 +35,8 @@ export const destinationsOf = (
   const { externalName, spec } = service
   if (externalName !== null) {
     const target = typeof port.targetPort === 'number' ? port.targetPort : port.port
-    // HTTP clients take `0xa500102` for an IPv4 address, and never look it up. The firewall must see that address.
+    // HTTP clients parse a name such as `0xa500102` as an IPv4 address, without a DNS lookup. Normalise it, so that the
+    // firewall checks that address.
     const address = URL.parse(`http://${externalName}`)?.hostname.replace(/^\[(.*)\]$/, '$1') ?? externalName
     return [{ name: `${externalName}:${target}`, node: null, address, port: target }]
   }

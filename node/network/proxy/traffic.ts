@@ -1,19 +1,19 @@
-/** Counts the connections to each pod that this node forwards. */
+/** Counts open connections or requests in flight by key, such as a pod's ID or a client's address. */
 
 export class Traffic {
   readonly #open = new Map<string, number>()
 
-  of(target: string): number {
-    return this.#open.get(target) ?? 0
+  of(key: string): number {
+    return this.#open.get(key) ?? 0
   }
 
-  begin(target: string): void {
-    this.#open.set(target, this.of(target) + 1)
+  begin(key: string): void {
+    this.#open.set(key, this.of(key) + 1)
   }
 
-  end(target: string): void {
-    const count = this.of(target) - 1
-    if (count > 0) this.#open.set(target, count)
-    else this.#open.delete(target)
+  end(key: string): void {
+    const count = this.of(key) - 1
+    if (count > 0) this.#open.set(key, count)
+    else this.#open.delete(key)
   }
 }

@@ -1,19 +1,23 @@
-/** Tells the cluster which workloads have connections, so that they wake and stay awake. */
+/**
+ * Reports connection activity to the cluster for scale to zero, so that a workload wakes on its first connection and
+ * keeps running while it is used.
+ */
 import type { Clock } from '../../async/clock.ts'
 
+/** A workload that is scaled to zero after `afterMs` without connections. */
 export type Sleeper = { readonly name: string; readonly afterMs: number }
 
 type Entry = {
   open: number
-  /** There were connections since the cluster was told. */
-  isNews: boolean
-  toldAtMs: number
+  /** Whether a connection has opened or closed since the last report. */
+  hasActivity: boolean
+  reportedAtMs: number
   cancel: () => void
 }
 
-/** How often the cluster is told, as a part of the time without connections after which a workload sleeps. */
-const PART = 4
-/** Asked for again when nothing has come of it: the cluster may have had no leader. */
+/** The number of reports per idle timeout of the workload. */
+const REPORTS_PER_TIMEOUT = 4
+/** The interval at which a wake-up request is repeated while no pod appears. The cluster may have had no leader. */
 export const AGAIN_MS = 2_000
 
 export class Usage {
@@ -31,26 +35,26 @@ export class Usage {
     const entry = this.#entries.get(sleeper.name)
     if (entry !== undefined) {
       entry.open++
-      entry.isNews = true
+      entry.hasActivity = true
       return
     }
-    const first = { open: 1, isNews: false, toldAtMs: 0, cancel: () => undefined }
+    const first = { open: 1, hasActivity: false, reportedAtMs: 0, cancel: () => undefined }
     this.#entries.set(sleeper.name, first)
-    this.#tell(sleeper, first)
+    this.#report(sleeper, first)
   }
 
   end(sleeper: Sleeper | null): void {
     const entry = sleeper === null ? undefined : this.#entries.get(sleeper.name)
     if (entry === undefined) return
     entry.open--
-    entry.isNews = true
+    entry.hasActivity = true
   }
 
-  /** A connection finds no pod. */
+  /** Requests a wake-up, at most once per retry interval. Called when a connection finds no pod. */
   wake(sleeper: Sleeper | null): void {
     const entry = sleeper === null ? undefined : this.#entries.get(sleeper.name)
     if (sleeper === null || entry === undefined) return
-    if (this.#clock.monotonicMs() - entry.toldAtMs >= AGAIN_MS) this.#tell(sleeper, entry)
+    if (this.#clock.monotonicMs() - entry.reportedAtMs >= AGAIN_MS) this.#report(sleeper, entry)
   }
 
   stop(): void {
@@ -58,12 +62,12 @@ export class Usage {
     this.#entries.clear()
   }
 
-  #tell(sleeper: Sleeper, entry: Entry): void {
+  #report(sleeper: Sleeper, entry: Entry): void {
     entry.cancel()
-    entry.isNews = false
-    entry.toldAtMs = this.#clock.monotonicMs()
-    entry.cancel = this.#clock.after(sleeper.afterMs / PART, () => {
-      if (entry.open > 0 || entry.isNews) this.#tell(sleeper, entry)
+    entry.hasActivity = false
+    entry.reportedAtMs = this.#clock.monotonicMs()
+    entry.cancel = this.#clock.after(sleeper.afterMs / REPORTS_PER_TIMEOUT, () => {
+      if (entry.open > 0 || entry.hasActivity) this.#report(sleeper, entry)
       else this.#entries.delete(sleeper.name)
     })
     this.#use(sleeper.name)

@@ -1,12 +1,12 @@
-/** The body of a request on its way to a pod. */
+/** Streams a request body to a pod, with a size limit and an idle timeout. */
 import type { Http2ServerRequest } from 'node:http2'
 import { Readable } from 'node:stream'
 import { valueIn } from './headers.ts'
 import { TOO_LARGE } from './passage.ts'
 import { Refusal, type WebRequest } from './refusal.ts'
 
-/** A body that stops for this long is given up. */
-const SILENT_MS = 60_000
+/** A request whose body stalls for this long is aborted. */
+const IDLE_MS = 60_000
 
 export const hasBody = (request: WebRequest): boolean =>
   'stream' in request
@@ -18,27 +18,30 @@ export class RequestBody {
   readonly #request: WebRequest
   readonly #bytesMax: number
   #bytes = 0
-  /** Null: no pod reads the body now. */
+  /** The stream of the current attempt, or null if no pod is reading the body. */
   #reader: Readable | null = null
 
-  /** `onSilence` ends the request. */
-  constructor(request: WebRequest, bytesMax: number, onSilence: () => void) {
+  /** `onTimeout` must abort the request. */
+  constructor(request: WebRequest, bytesMax: number, onTimeout: () => void) {
     this.#request = request
     this.#bytesMax = bytesMax
-    // Attaching a listener for data would otherwise start the flow.
+    // Without this pause, adding a `data` listener would start the flow.
     request.pause()
     request.on('data', this.#onData)
     request.once('end', this.#onEnd)
-    request.setTimeout(SILENT_MS)
-    request.once('timeout', () => request.readableEnded || onSilence())
+    request.setTimeout(IDLE_MS)
+    request.once('timeout', () => request.readableEnded || onTimeout())
   }
 
-  /** A pod may have got a part of the body, so no other pod can get the whole. */
+  /** Whether part of the body has been consumed. The request can then not be retried on another pod. */
   get isRead(): boolean {
     return this.#bytes > 0
   }
 
-  /** A stream for one attempt. Destroying it leaves the request intact for the next pod. It fails with a `Refusal` above the limit. */
+  /**
+   * Opens a stream for one attempt. Destroying the stream leaves the request intact for a retry. The stream fails with
+   * an `HttpError` if the body exceeds the limit.
+   */
   open(): Readable {
     const request = this.#request
     const reader = new Readable({
@@ -48,13 +51,13 @@ export class RequestBody {
         done(error)
       },
     })
-    // undici removes its listener when the response has ended.
+    // undici removes its own error listener when the response has ended.
     reader.on('error', () => undefined)
     this.#reader = reader
     return reader
   }
 
-  /** Reads the rest. Many clients read no response until they have sent everything. */
+  /** Discards the rest of the body. Many clients do not read the response until they have sent the whole request. */
   discard(): void {
     this.#reader = null
     this.#request.resume()
@@ -68,7 +71,7 @@ export class RequestBody {
 
   readonly #onEnd = (): void => {
     const request = this.#request
-    // Node ends the body of an HTTP/2 request also when the client resets the stream.
+    // Node also emits `end` for an HTTP/2 request when the client resets the stream.
     if (request.aborted)
       return void this.#reader?.destroy(new Refusal(400, 'The request body is incomplete.'))
     if (this.#reader === null) return

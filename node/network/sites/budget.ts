@@ -1,7 +1,10 @@
-/** Bounds the CPU time that the patterns of sites take for one request. RE2 needs at most one step for each instruction and character. */
+/**
+ * Limits the CPU time that a site's regular expressions can use per request. RE2 needs at most one step per instruction
+ * and input character.
+ */
 import { Refusal } from './refusal.ts'
 
-/** Some tens of milliseconds for the worst pattern. A usual pattern has 30 instructions. */
+/** This is some tens of milliseconds for the worst pattern. A typical pattern has 30 instructions. */
 const STEPS_MAX = 1_000_000
 
 export class Budget {
@@ -11,7 +14,7 @@ export class Budget {
     this.#steps = 0
   }
 
-  /** Throws a `Refusal` when the budget is used up. */
+  /** Throws an `HttpError` when the budget is exhausted. */
   spend(steps: number): void {
     this.#steps += steps
     if (this.#steps > STEPS_MAX) throw new Refusal(414, 'The URL is too long for the patterns of this site.')

@@ -1,14 +1,17 @@
-/** The certificates of sites, as the server needs them. */
+/** The interface through which the reverse proxy gets the TLS certificates of sites. */
 import type { SecureContext } from 'node:tls'
 
 export type Certificates = {
-  /** Whether HTTPS works for this name. */
+  /** Whether a certificate is available for this hostname. */
   has(host: string): boolean
-  /** Null: there is no certificate for this name. */
+  /** Resolves with null if there is no certificate for this hostname. */
   contextFor(host: string): Promise<SecureContext | null>
-  /** The certificate and its key as text, for other programs. Null: there is none for this name. */
+  /** The certificate and its key as PEM, for HAProxy. Null if there is no certificate for this hostname. */
   textFor(host: string): Promise<string | null>
-  /** The response to one of the cluster's own HTTP-01 challenges. Null: the token is of somebody else, so the site gets the request. */
+  /**
+   * The response to one of the cluster's own ACME HTTP-01 challenges. Null if the token is not the cluster's, in which
+   * case the site gets the request.
+   */
   answerTo(token: string): Promise<string | null>
 }
 

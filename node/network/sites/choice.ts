@@ -1,4 +1,7 @@
-/** Which pod answers a request, and how long the request waits for one. */
+/**
+ * Picks the backend for an HTTP request: honours sticky sessions, skips backends that have failed, and waits while none
+ * is available.
+ */
 import { hashText } from '../../../scheduler/index.ts'
 import type { Clock } from '../../async/clock.ts'
 import type { Route, Target } from '../proxy/route.ts'
@@ -6,20 +9,20 @@ import { AGAIN_MS, type Usage } from '../proxy/usage.ts'
 
 const COOKIE = 'tutti_pod'
 const RETRY_MS = 100
-/** For pods that say they are ready and refuse all the same. */
+/** How long to retry pods that are ready but refuse connections. */
 const REFUSED_MS = 5_000
 
 export type ChoiceParts = { readonly clock: Clock; readonly usage: Usage }
 
 export type Asked = {
   readonly client: { readonly remoteAddress?: string | undefined }
-  /** Of the pod that it had before. Null: it may go to any. */
+  /** The value of the client's sticky session cookie, or null if any pod will do. */
   readonly mark: string | null
-  /** Whether the client is still there. */
+  /** Whether the client is still connected. */
   readonly isWaiting: () => boolean
 }
 
-/** Stays the same on all nodes. */
+/** The value of the sticky session cookie for a backend. It is the same on all nodes. */
 export const markOf = ({ name }: Pick<Target, 'name'>): string => hashText(name, 0).toString(36)
 
 export const markIn = (cookies: string | undefined): string | null =>
@@ -28,43 +31,46 @@ export const markIn = (cookies: string | undefined): string | null =>
 export const cookieOf = (target: Target, path: string, scheme: 'http' | 'https'): string =>
   `${COOKIE}=${markOf(target)}; Path=${path}; HttpOnly; SameSite=Lax${scheme === 'https' ? '; Secure' : ''}`
 
-/** Finds one place after the other for a request, and none twice in a round. */
+/** Yields the backends to try for one request, each at most once per round. */
 export class Choice {
   readonly #route: Route
   readonly #parts: ChoiceParts
-  readonly #asked: Asked
+  readonly #request: Asked
   readonly #beganMs: number
   #tried: Set<Target> | null = null
 
-  constructor(route: Route, asked: Asked, parts: ChoiceParts) {
+  constructor(route: Route, request: Asked, parts: ChoiceParts) {
     this.#route = route
-    this.#asked = asked
+    this.#request = request
     this.#parts = parts
     this.#beganMs = parts.clock.monotonicMs()
   }
 
-  /** Nearly always there is one at once. */
+  /** The synchronous fast path: returns a backend if one is available now, which is nearly always the case. */
   now(): Target | null {
     const nowMs = this.#parts.clock.monotonicMs()
-    const { mark, client } = this.#asked
-    const former =
+    const { mark, client } = this.#request
+    const sticky =
       mark === null
         ? undefined
         : this.#route.targets.find(
             target => markOf(target) === mark && target.avoidedUntilMs <= nowMs && !this.#tried?.has(target),
           )
-    if (former !== undefined && this.#route.admits(client, former)) return former
+    if (sticky !== undefined && this.#route.admits(client, sticky)) return sticky
     return this.#route.pick(client, nowMs, this.#tried)
   }
 
-  /** The pod has not answered. */
+  /** Records that the connection to a backend has failed. */
   failed(target: Target): void {
     this.#route.avoid(target, this.#parts.clock.monotonicMs())
     this.#tried ??= new Set()
     this.#tried.add(target)
   }
 
-  /** Null: nobody will answer, or the client has gone. */
+  /**
+   * Waits for a backend. Returns null on timeout, if the client has disconnected, or if network policies deny the
+   * request.
+   */
   async next(): Promise<Target | null> {
     const { clock, usage } = this.#parts
     for (;;) {
@@ -75,7 +81,7 @@ export class Choice {
       const isEmpty = this.#route.targets.length === 0
       const leftMs =
         this.#beganMs + (isEmpty ? patienceMs : Math.min(patienceMs, REFUSED_MS)) - clock.monotonicMs()
-      if (leftMs <= 0 || !this.#asked.isWaiting() || this.#route.denies(this.#asked.client)) return null
+      if (leftMs <= 0 || !this.#request.isWaiting() || this.#route.denies(this.#request.client)) return null
       if (isEmpty) usage.wake(sleeper)
       await this.#wait(Math.min(leftMs, isEmpty ? AGAIN_MS : RETRY_MS))
     }
@@ -83,13 +89,13 @@ export class Choice {
 
   #wait(ms: number): Promise<void> {
     return new Promise(resolve => {
-      const go = (): void => {
+      const resume = (): void => {
         cancel()
-        this.#route.waiting.delete(go)
+        this.#route.waiting.delete(resume)
         resolve()
       }
-      const cancel = this.#parts.clock.after(ms, go)
-      this.#route.waiting.add(go)
+      const cancel = this.#parts.clock.after(ms, resume)
+      this.#route.waiting.add(resume)
     })
   }
 }

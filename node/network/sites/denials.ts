@@ -1,6 +1,7 @@
 /**
- * Keeps requests from getting around a denied route through a neighbouring one. Applications disagree about which spellings name the same
- * resource, so a denial covers all of them. Pure.
+ * Prevents requests from bypassing a denied site through a neighbouring site of the same host or service. A site is
+ * denied (fails closed) when the proxy cannot enforce its settings. Applications disagree about which spellings of a
+ * path name the same resource, so a denial covers all spellings. Pure.
  */
 import { namespaceOf, type SiteView, wildcardOf } from '../../../scheduler/index.ts'
 
@@ -18,8 +19,9 @@ export const decodePath = (path: string): string => {
 }
 
 /**
- * Decoded, in lower case, and without empty segments and path parameters: `/admin` for `//%41dmin;x/`, and the empty text for the root.
- * Null: the path could lead anywhere.
+ * Returns the path percent-decoded, in lowercase, and without empty segments and path parameters: `/admin` for
+ * `//%41dmin;x/`, and an empty string for the root. Returns null if the path could resolve to anything, because it has
+ * a `..` segment or too many layers of encoding.
  */
 export const canonicalize = (path: string): string | null => {
   const decoded = decodePath(path)
@@ -32,7 +34,9 @@ export const canonicalize = (path: string): string | null => {
   return segments.includes('..') ? null : segments.map(segment => `/${segment}`).join('')
 }
 
-/** Node reads the bytes of a request line as Latin-1. */
+/**
+ * The canonical form of a site's path. It is converted to Latin-1 first, because Node decodes request lines that way.
+ */
 export const canonicalPathOf = ({ path = '' }: SiteView): string =>
   canonicalize(Buffer.from(path).toString('latin1')) ?? ''
 
@@ -40,11 +44,14 @@ type Denial = { readonly site: SiteView; readonly path: string }
 
 const specificityOf = ({ site, path }: Denial): number => 2 * path.length + (site.isExact ? 1 : 0)
 
-/** Higher for a more exact host. */
+/** Higher for a more specific host: catch-all, then wildcard, then exact hostname. */
 export const hostRankOf = ({ host }: Pick<SiteView, 'host'>): number =>
   host === '' ? 0 : host.startsWith('*.') ? 1 : 2
 
-/** Whether `other` has a say about requests that the routing table gives to `open`. Sites of other namespaces have none. */
+/**
+ * Whether the restrictions of `other` apply to requests that are routed to `open`. They do if both are in the same
+ * namespace or, if `other` has a less specific host, if both use the same service.
+ */
 export const isNeighbour = (other: SiteView, open: SiteView): boolean =>
   hostRankOf(other) < hostRankOf(open)
     ? other.service === open.service
@@ -64,12 +71,15 @@ export class Denials {
     }
   }
 
-  /** Whether the requests of an open site could reach something that is denied. Each of them must then pass `find`. */
+  /**
+   * Whether requests to this site could reach something that is denied. If so, each request must be checked with
+   * `find`.
+   */
   isNear({ host, service }: SiteView): boolean {
     return this.#byHost.has(host) || this.#services.has(service)
   }
 
-  /** The denied site that covers a request which the routing table gives to `open`, or null. */
+  /** Returns the denied site that covers a request which was routed to `open`, or null. */
   find(host: string, path: string, open: SiteView): SiteView | null {
     if (this.#byHost.size === 0) return null
     const denials = [host, wildcardOf(host), '']
@@ -80,7 +90,7 @@ export class Denials {
     if (canonical === null) return denials[0]!.site
     const own = specificityOf({ site: open, path: canonicalPathOf(open) })
     const covers = (denial: Denial): boolean =>
-      // The prefixes of Traefik and nginx are not limited to whole segments.
+      // Matches by string prefix, because the prefixes of Traefik and nginx are not limited to whole segments.
       (denial.site.isExact ? canonical === denial.path : canonical.startsWith(denial.path)) &&
       (specificityOf(denial) - own || hostRankOf(denial.site) - hostRankOf(open)) >= 0
     return denials.find(covers)?.site ?? null

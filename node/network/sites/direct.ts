@@ -1,6 +1,6 @@
 /**
- * Sends one request to a pod on a connection of its own, with Node's client. undici is faster, but supports neither `Expect` nor request
- * trailers, and takes an unrequested 100 (Continue) for an error.
+ * Sends one request to a pod on a dedicated connection, using Node's HTTP client. undici is faster, but it supports
+ * neither `Expect` nor request trailers, and it treats an unsolicited 100 (Continue) as an error.
  */
 import { request } from 'node:http'
 import { connect, type Socket } from 'node:net'
@@ -10,7 +10,7 @@ import type { Resolver, Target } from '../proxy/route.ts'
 import { filterHeaders, grouped, valueIn } from './headers.ts'
 import { DIAL_MS, RESPONSE_HEADER_BYTES_MAX } from './upstreams.ts'
 
-/** The part of undici's `DispatchController` that an exchange uses. */
+/** The subset of undici's `DispatchController` that an `Exchange` uses. */
 export type Controller = {
   readonly rawHeaders?: unknown
   readonly rawTrailers?: unknown
@@ -19,14 +19,16 @@ export type Controller = {
   resume(): void
 }
 
-/** As undici's `DispatchHandler`. The last call is one of `onResponseEnd`, `onResponseError` and `onSwitch`. */
+/**
+ * Modelled on undici's `DispatchHandler`. The last call is one of `onResponseEnd`, `onResponseError` and `onSwitch`.
+ */
 export type Handler = {
   onRequestStart(controller: Controller): void
   onResponseStart(controller: Controller, status: number, headers: unknown, reason?: string): void
   onResponseData(controller: Controller, chunk: Buffer): void
   onResponseEnd(controller: Controller): void
   onResponseError(controller: Controller | undefined, error: Error): void
-  /** The pod has answered 101. */
+  /** Called when the pod responds with 101 (Switching Protocols). */
   onSwitch(headers: readonly string[], socket: Socket): void
 }
 
@@ -42,7 +44,7 @@ type DirectRequest = {
 export const dispatchDirect = (
   { address, port }: Target,
   resolver: Resolver | undefined,
-  asked: DirectRequest,
+  direct: DirectRequest,
   handler: Handler,
 ): void => {
   const socket = connect({ host: address, port, lookup: resolver?.lookup, noDelay: true, ...KEEP_ALIVE })
@@ -51,10 +53,10 @@ export const dispatchDirect = (
     socket.destroy()
     if (isOver) return
     isOver = true
-    asked.body?.destroy()
+    direct.body?.destroy()
     handler.onResponseError(undefined, error)
   }
-  /** An exception in a listener would stop the node. */
+  /** Wraps an event listener, because an uncaught exception would crash the daemon. */
   const guarded =
     <Values extends unknown[]>(listener: (...values: Values) => void) =>
     (...values: Values): void => {
@@ -73,7 +75,7 @@ export const dispatchDirect = (
     'connect',
     guarded(() => {
       socket.setTimeout(0, onTimeout)
-      converse(socket, asked, handler, { fail, guarded, finish })
+      sendRequest(socket, direct, handler, { fail, guarded, finish })
     }),
   )
 }
@@ -84,9 +86,9 @@ type Outcome = {
   guarded<Values extends unknown[]>(listener: (...values: Values) => void): (...values: Values) => void
 }
 
-const converse = (socket: Socket, asked: DirectRequest, handler: Handler, outcome: Outcome): void => {
+const sendRequest = (socket: Socket, direct: DirectRequest, handler: Handler, outcome: Outcome): void => {
   const { fail, guarded, finish } = outcome
-  const { method, path, body } = asked
+  const { method, path, body } = direct
   let incoming: Readable | null = null
   const controller = {
     rawHeaders: [] as readonly string[],
@@ -101,10 +103,10 @@ const converse = (socket: Socket, asked: DirectRequest, handler: Handler, outcom
     createConnection: () => socket,
     method,
     path,
-    headers: withFraming(asked),
+    headers: withFraming(direct),
     maxHeaderSize: RESPONSE_HEADER_BYTES_MAX,
   })
-  // The client reports the errors of the socket from now on, after the response that may precede them.
+  // From here on, Node's HTTP client reports socket errors, and only after any response that preceded them.
   socket.off('error', fail).on('error', () => undefined)
   outgoing.on('error', error => incoming === null && fail(error))
   outgoing.on(
@@ -127,7 +129,7 @@ const converse = (socket: Socket, asked: DirectRequest, handler: Handler, outcom
     guarded(response => {
       incoming = response
       response.on('error', fail)
-      if (response.statusCode === 101) throw new Error('the pod switched to no protocol')
+      if (response.statusCode === 101) throw new Error('the pod sent 101 without an upgrade protocol')
       controller.rawHeaders = response.rawHeaders
       handler.onResponseStart(controller, response.statusCode ?? 0, null, response.statusMessage)
       response.on(
@@ -151,13 +153,16 @@ const converse = (socket: Socket, asked: DirectRequest, handler: Handler, outcom
   body.on(
     'end',
     guarded(() => {
-      outgoing.addTrailers(grouped(asked.trailers()))
+      outgoing.addTrailers(grouped(direct.trailers()))
       outgoing.end()
     }),
   )
 }
 
-/** Node chooses the framing by the method, and only a chunked body can have trailers. */
+/**
+ * Sets the framing headers explicitly, because Node would choose the framing by method, and only a chunked body can
+ * have trailers.
+ */
 const withFraming = ({ method, headers, body }: DirectRequest): readonly string[] => {
   const hasLength = valueIn(headers, 'content-length') !== undefined
   if (body === null) {

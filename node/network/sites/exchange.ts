@@ -1,4 +1,7 @@
-/** One request to a site: finds a pod that answers it, and carries what both sides say. */
+/**
+ * Proxies one HTTP request to a site's pod: picks a backend, retries on another one where that is safe, and streams the
+ * request and the response.
+ */
 import type { Socket } from 'node:net'
 import type { Transform } from 'node:stream'
 import type { Dispatcher } from 'undici'
@@ -40,95 +43,102 @@ export type ExchangeParts = ChoiceParts & {
   readonly connections: Set<Relay>
 }
 
-/** A request that has found its site. */
+/** A request that has been matched to a site. */
 export type Routed = {
   readonly request: WebRequest
   readonly response: WebResponse
   readonly found: SiteRoute
   readonly origin: Origin
-  /** Null: no rule applies. */
+  /** The result of the site's rules, or null if no rule applies. */
   readonly passage: Passage | null
-  /** The protocols that the pod may switch to. Null: none. */
+  /** The protocols that the pod may switch to, or null if this is not an upgrade request. */
   readonly upgrade: string | null
 }
 
-/** Repeating them changes nothing (RFC 9110, section 9.2.2). */
-const REPEATABLE: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS', 'PUT', 'DELETE', 'TRACE'])
-/** Of pods that took the request and closed their connection without an answer. */
+/** Idempotent methods, which are safe to retry (RFC 9110, section 9.2.2). */
+const IDEMPOTENT: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS', 'PUT', 'DELETE', 'TRACE'])
+/** The number of retries after pods accepted the request and then closed the connection without a response. */
 const BROKEN_MAX = 2
-/** Of an answer that is sent at once. */
-const WHOLE_BYTES_MAX = 16 * 1024
-/** Some servers ignore `Expect`, and some clients wait for ever. Go and curl wait as long. */
+/** A response body up to this size is sent in one write with its headers. */
+const SMALL_BODY_MAX = 16 * 1024
+/**
+ * How long to wait for the pod's 100 (Continue) before the proxy sends its own. Some servers ignore `Expect`, and some
+ * clients would wait forever. Go and curl wait equally long.
+ */
 const CONTINUE_MS = 1_000
-/** Interim responses have no flow control. */
+/** Limits 1xx responses, because they have no flow control. */
 const INTERIM_MAX = 100
 
 export class Exchange implements Handler {
   readonly #routed: Routed
   readonly #parts: ExchangeParts
-  readonly #choice: Choice
-  readonly #mark: string | null
+  readonly #picker: Choice
+  readonly #stickyCookie: string | null
   readonly #body: RequestBody | null
   #brokenCount = 0
   #interimCount = 0
-  /** The pod that is asked now. */
+  /** The backend of the current attempt. */
   #target: Target | null = null
-  /** Null: no pod is connected. */
+  /** Null while no pod is connected. */
   #controller: Controller | null = null
-  /** Null: the client waits for no 100 (Continue). */
+  /** Null unless the client is waiting for a 100 (Continue). */
   #cancelContinue: (() => void) | null = null
   #encoder: Transform | null = null
-  /** Node holds the head back until the first part of the body. */
+  /** Whether Node is still buffering the response headers, which it does until the first chunk of the body. */
   #isHeadHeld = false
-  /** Of the body, before its first part. Negative: unknown, or begun. */
+  /**
+   * The response's `Content-Length` until the first chunk arrives. Negative if the length is unknown or the body has
+   * started.
+   */
   #lengthLeft = -1
-  /** A short answer in one part. */
-  #whole: Buffer | null = null
+  /** A small response body that arrived in a single chunk. */
+  #smallBody: Buffer | null = null
 
   constructor(routed: Routed, parts: ExchangeParts) {
     const { request, response, found, origin, passage } = routed
     this.#routed = routed
     this.#parts = parts
-    this.#mark = found.site.isSticky ? markIn(request.headers.cookie) : null
+    this.#stickyCookie = found.site.isSticky ? markIn(request.headers.cookie) : null
     this.#body = hasBody(request)
       ? new RequestBody(request, passage?.bodyBytesMax ?? Number.POSITIVE_INFINITY, () => breakOff(response))
       : null
-    this.#choice = new Choice(
+    this.#picker = new Choice(
       found.route,
-      { client: { remoteAddress: origin.address }, mark: this.#mark, isWaiting: () => !isGone(response) },
+      {
+        client: { remoteAddress: origin.address },
+        mark: this.#stickyCookie,
+        isWaiting: () => !isGone(response),
+      },
       parts,
     )
     const { sleeper } = found.route.policy
     parts.usage.begin(sleeper)
     response.on('close', () => {
       parts.usage.end(sleeper)
-      this.#controller?.abort(new Error('the client has gone'))
+      this.#controller?.abort(new Error('the client disconnected'))
       this.#cancelContinue?.()
       this.#encoder?.destroy()
       this.#body?.discard()
       if (found.route.waiting.size > 0) found.route.release(1)
     })
-    const target = this.#choice.now()
-    if (target === null) this.#later()
-    else this.#ask(target)
+    const target = this.#picker.now()
+    if (target === null) this.#awaitBackend()
+    else this.#send(target)
   }
 
-  #later(): void {
+  #awaitBackend(): void {
     const { found, response } = this.#routed
-    this.#choice
+    this.#picker
       .next()
       .then(target =>
         target === null
-          ? this.#refuse(
-              503,
-              `No pod of ${found.route.policy.name.replace(/:.*/, '')} answers at the moment.`,
-            )
-          : this.#ask(target),
+          ? this.#reject(503, `No pod of ${found.route.policy.name.replace(/:.*/, '')} is available.`)
+          : this.#send(target),
       )
       .catch(thrown => failRequest(response, thrown))
   }
 
-  #ask(target: Target): void {
+  #send(target: Target): void {
     const { request, found, origin, passage, upgrade } = this.#routed
     const { method = 'GET', rawHeaders } = request
     const { resolver } = found.route.policy
@@ -139,7 +149,8 @@ export class Exchange implements Handler {
     const hasTrailers = body !== null && valueIn(rawHeaders, 'trailer') !== undefined
     this.#target = target
     this.#parts.traffic.begin(target.name)
-    // A repeated request gets a new connection, because the pod may have closed all idle ones.
+    // Uses the connection pool if possible. A retry gets a new connection, because the pod may have closed all idle
+    // ones.
     if (upgrade === null && !isExpecting && !hasTrailers && this.#brokenCount === 0)
       return void this.#parts.upstreams
         .of(target, resolver)
@@ -164,17 +175,17 @@ export class Exchange implements Handler {
 
   onRequestStart(controller: Controller): void {
     this.#controller = controller
-    if (isGone(this.#routed.response)) controller.abort(new Error('the client has gone'))
+    if (isGone(this.#routed.response)) controller.abort(new Error('the client disconnected'))
   }
 
   onResponseStart(controller: Controller, status: number, _headers: unknown, reason?: string): void {
     const { request, response, passage } = this.#routed
     const headers = responseHeaders(controller.rawHeaders as readonly Buffer[])
-    if (status < 200) return this.#inform(status, headers)
+    if (status < 200) return this.#sendInterim(status, headers)
     if (status > 599) return controller.abort(new Refusal(502, INVALID))
     this.#editResponse(headers)
     this.#encoder = passage?.createEncoder(status, headers) ?? null
-    // RFC 9110, section 8.6. HTTP/2 clients reject such a response.
+    // A 204 must have no `Content-Length` (RFC 9110, section 8.6). HTTP/2 clients reject one that does.
     if (status === 204) removeHeader(headers, 'content-length')
     this.#lengthLeft = Number(valueIn(headers, 'content-length') ?? -1)
     // Node throws for a `Trailer` header on a response that is not chunked.
@@ -187,13 +198,13 @@ export class Exchange implements Handler {
     process.nextTick(Exchange.#flushHead, this)
   }
 
-  /** The body did not arrive with the head, as in an event stream. */
+  /** Sends the headers on their own if no body arrived with them, as with server-sent events. */
   static #flushHead(exchange: Exchange): void {
     if (exchange.#isHeadHeld && !isGone(exchange.#routed.response)) exchange.#routed.response.flushHeaders()
   }
 
   /** A proxy forwards interim responses, except to HTTP/1.0 clients (RFC 9110, section 15.2). */
-  #inform(status: number, headers: readonly string[]): void {
+  #sendInterim(status: number, headers: readonly string[]): void {
     const { request, response } = this.#routed
     if (status === 100) return this.#continue()
     if (status !== 101 && request.httpVersion !== '1.0' && ++this.#interimCount <= INTERIM_MAX)
@@ -203,15 +214,15 @@ export class Exchange implements Handler {
   #editResponse(headers: string[]): void {
     const { found, origin, passage } = this.#routed
     const target = this.#target
-    if (found.site.isSticky && target !== null && this.#mark !== markOf(target))
+    if (found.site.isSticky && target !== null && this.#stickyCookie !== markOf(target))
       headers.push('set-cookie', cookieOf(target, found.site.path ?? '/', origin.scheme))
     passage?.editResponse(headers)
   }
 
   onResponseData(controller: Controller, chunk: Buffer): void {
     this.#isHeadHeld = false
-    if (chunk.length === this.#lengthLeft && chunk.length <= WHOLE_BYTES_MAX) {
-      this.#whole = chunk
+    if (chunk.length === this.#lengthLeft && chunk.length <= SMALL_BODY_MAX) {
+      this.#smallBody = chunk
       return
     }
     this.#lengthLeft = -1
@@ -227,9 +238,9 @@ export class Exchange implements Handler {
     this.#leaveTarget()
     if (trailers !== null && trailers.length > 0) response.addTrailers(grouped(responseHeaders(trailers)))
     if (this.#encoder !== null) this.#encoder.end()
-    else if (this.#whole === null) response.end()
-    // With a text, the head and the body leave in one system call without a copy of their own.
-    else response.end(this.#whole.toString('latin1'), 'latin1')
+    else if (this.#smallBody === null) response.end()
+    // Given a string, Node sends the headers and the body in one system call, without a separate copy.
+    else response.end(this.#smallBody.toString('latin1'), 'latin1')
   }
 
   onSwitch(rawHeaders: readonly string[], pod: Socket): void {
@@ -250,18 +261,18 @@ export class Exchange implements Handler {
 
   onResponseError(_controller: Controller | undefined, error: Error): void {
     const { request, response } = this.#routed
-    const [target, wasTaken] = [this.#target, this.#controller !== null]
+    const [target, wasSent] = [this.#target, this.#controller !== null]
     this.#leaveTarget()
     // Node emits no `close` for an HTTP/2 response to HEAD before it is ended.
     if (isGone(response)) return void response.end()
     if (response.headersSent || target === null) return breakOff(response)
-    const refusal = explainError(error)
-    if (refusal !== null) return this.#refuse(refusal.status, refusal.message)
-    this.#choice.failed(target)
-    if (wasTaken) this.#brokenCount++
-    const isHarmless = !wasTaken || (REPEATABLE.has(request.method ?? '') && this.#brokenCount <= BROKEN_MAX)
-    if (isHarmless && this.#body?.isRead !== true) return this.#later()
-    this.#refuse(502, 'The application closed the connection without an answer.')
+    const httpError = explainError(error)
+    if (httpError !== null) return this.#reject(httpError.status, httpError.message)
+    this.#picker.failed(target)
+    if (wasSent) this.#brokenCount++
+    const isRetryable = !wasSent || (IDEMPOTENT.has(request.method ?? '') && this.#brokenCount <= BROKEN_MAX)
+    if (isRetryable && this.#body?.isRead !== true) return this.#awaitBackend()
+    this.#reject(502, 'The application closed the connection without a response.')
   }
 
   #leaveTarget(): void {
@@ -271,7 +282,7 @@ export class Exchange implements Handler {
     this.#isHeadHeld = false
   }
 
-  #refuse(status: number, text: string): void {
+  #reject(status: number, text: string): void {
     const reply = textReply(status, text)
     this.#routed.passage?.editResponse(reply.headers)
     send(this.#routed.response, reply)
@@ -280,7 +291,10 @@ export class Exchange implements Handler {
 
 const INVALID = 'The response of the application is not valid HTTP.'
 
-/** Null: the connection has failed, and another pod may do better. */
+/**
+ * Maps an error to the response for the client. Returns null for a connection failure, which may be retried on another
+ * pod.
+ */
 const explainError = (error: Error): Refusal | null => {
   if (error instanceof Refusal) return error
   const { code = '', name } = error as NodeJS.ErrnoException

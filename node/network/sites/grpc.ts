@@ -1,4 +1,4 @@
-/** Calls of gRPC, which need HTTP/2 all the way to the pod: the outcome of a call stands behind its answer. */
+/** Proxies gRPC calls. They need HTTP/2 all the way to the pod, because a call's status is sent in trailers. */
 import {
   type ClientHttp2Session,
   type ClientHttp2Stream,
@@ -17,50 +17,54 @@ import { failRequest, http2Of, isGone, refuse, type WebRequest } from './refusal
 import { pathFor } from './table.ts'
 import { DIAL_MS, sharingKeyOf } from './upstreams.ts'
 
-/** gRPC-Web (`application/grpc-web`) works over any version of HTTP, so it is an ordinary request. */
+/**
+ * Excludes gRPC-Web (`application/grpc-web`), which works over any HTTP version and is proxied as an ordinary request.
+ */
 const GRPC_TYPE = /^application\/grpc(?:[+; ]|$)/i
 
 export const isGrpc = (request: WebRequest): boolean =>
   request.httpVersionMajor === 2 && GRPC_TYPE.test(request.headers['content-type'] ?? '')
 
-/** Headers that clients say twice, which Node refuses to send otherwise. Its types lack the option. */
-const AS_THEY_ARE: ClientSessionOptions & Pick<ServerOptions, 'strictSingleValueFields'> = {
+/**
+ * Allows repeated headers, which Node would otherwise refuse to send. Node's type declarations lack this client option.
+ */
+const REPEATED_HEADERS: ClientSessionOptions & Pick<ServerOptions, 'strictSingleValueFields'> = {
   strictSingleValueFields: false,
 }
 
-/** A silent session takes no new calls after this time, and closes with its last one. */
-const SILENT_MS = 60_000
+/** After this idle time, a session accepts no new calls, and closes when its last call ends. */
+const IDLE_MS = 60_000
 
 type Dialed = { readonly session: ClientHttp2Session; readonly connected: Promise<void> }
 
-/** One connection to each pod carries all of its calls. */
+/** Pools one HTTP/2 connection per pod, which multiplexes all calls to that pod. */
 export class GrpcSessions {
   readonly #sessions = new Map<string, Dialed>()
 
-  /** Single-flight by address. Rejects when the pod does not answer. */
+  /** Returns the session for a backend. Connecting is single-flight by address. Rejects if the connection fails. */
   async of(
     { address, port }: Pick<Target, 'address' | 'port'>,
     resolver?: Resolver,
   ): Promise<ClientHttp2Session> {
-    const place = textOf({ host: address, port })
-    const key = sharingKeyOf(place, resolver)
+    const authority = textOf({ host: address, port })
+    const key = sharingKeyOf(authority, resolver)
     const known = this.#sessions.get(key)
     const isUsable = known !== undefined && !known.session.closed && !known.session.destroyed
-    const { session, connected } = isUsable ? known : this.#dial(place, key, resolver)
+    const { session, connected } = isUsable ? known : this.#dial(authority, key, resolver)
     await connected
     return session
   }
 
-  #dial(place: string, key: string, resolver: Resolver | undefined): Dialed {
-    const session = connect(`http://${place}`, {
-      ...AS_THEY_ARE,
+  #dial(authority: string, key: string, resolver: Resolver | undefined): Dialed {
+    const session = connect(`http://${authority}`, {
+      ...REPEATED_HEADERS,
       ...(resolver && { lookup: resolver.lookup }),
     })
     session.setTimeout(DIAL_MS)
     session.on('timeout', () => (session.connecting ? session.destroy() : session.close()))
     const connected = new Promise<void>((resolve, reject) => {
       session.once('connect', () => {
-        session.setTimeout(SILENT_MS)
+        session.setTimeout(IDLE_MS)
         session.unref()
         resolve()
       })
@@ -86,9 +90,14 @@ export const forwardCall = async (
   const { request, response, found, origin, passage } = routed
   const { traffic, usage } = parts
   const { sleeper, resolver } = found.route.policy
-  const asked = { client: { remoteAddress: origin.address }, mark: null, isWaiting: () => !isGone(response) }
-  const choice = new Choice(found.route, asked, parts)
-  // Aborting resets the pod's stream with CANCEL. Closing would first end it, as if the client had sent everything.
+  const options = {
+    client: { remoteAddress: origin.address },
+    mark: null,
+    isWaiting: () => !isGone(response),
+  }
+  const picker = new Choice(found.route, options, parts)
+  // Aborting resets the pod's stream with CANCEL. Closing would first end the stream normally, as if the client had
+  // sent everything.
   const cancel = new AbortController()
   usage.begin(sleeper)
   response.on('close', () => {
@@ -96,12 +105,12 @@ export const forwardCall = async (
     cancel.abort()
   })
   for (;;) {
-    const target = await choice.next()
-    if (target === null) return refuse(response, 503, 'No pod answers at the moment.')
+    const target = await picker.next()
+    if (target === null) return refuse(response, 503, 'No pod is available.')
     const session = await sessions.of(target, resolver).catch(() => null)
     if (isGone(response)) return
     if (session === null) {
-      choice.failed(target)
+      picker.failed(target)
       continue
     }
     const { host, ...headers } = grouped(passage?.headers ?? requestHeaders(request.rawHeaders, origin))
@@ -135,9 +144,9 @@ const relayRequest = (routed: Routed, call: ClientHttp2Stream, cancel: AbortCont
       cancel.abort()
     } else if (call.writable && !call.write(chunk)) stream.pause()
   })
-  // Node also ends a stream that the client has reset.
+  // Node also emits `end` for a stream that the client has reset.
   stream.on('end', () => stream.aborted || !call.writable || call.end())
-  // A stream without a message ends although nobody reads it.
+  // A stream without any message may have ended before the listeners were attached.
   if (stream.readableEnded) call.end()
   call.on('drain', () => stream.resume())
   call.on('close', () => stream.resume())
@@ -146,7 +155,7 @@ const relayRequest = (routed: Routed, call: ClientHttp2Stream, cancel: AbortCont
 const relayResponse = ({ response, passage }: Routed, call: ClientHttp2Stream): void => {
   const { stream } = http2Of(response)!
   let isComplete = false
-  /** An exception in a listener would stop the node. */
+  /** Wraps an event listener's work, because an uncaught exception would crash the daemon. */
   const guard = (act: () => void): void => {
     try {
       if (!stream.closed && !stream.destroyed) act()
@@ -181,13 +190,13 @@ const relayResponse = ({ response, passage }: Routed, call: ClientHttp2Stream): 
     isComplete ||= stream.headersSent && !call.rstCode
     if (isComplete) guard(() => void (stream.writableEnded || stream.end()))
   })
-  // The reset code tells the client of the error.
+  // Errors reach the client as a reset code, in the `close` listener below.
   call.on('error', () => undefined)
   call.on('close', () =>
     guard(() => {
       if (stream.writableEnded) return
       if (!stream.headersSent)
-        return refuse(response, 502, 'The application ended the call without an answer.')
+        return refuse(response, 502, 'The application ended the call without a response.')
       // A broken connection has the code CANCEL, which clients would report as their own cancellation.
       const isOwnCode = call.rstCode !== 0 && call.rstCode !== constants.NGHTTP2_CANCEL
       stream.close(isOwnCode ? call.rstCode : constants.NGHTTP2_INTERNAL_ERROR)

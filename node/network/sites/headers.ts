@@ -1,4 +1,4 @@
-/** Headers between clients and pods. Pure. */
+/** Reads and rewrites the HTTP headers that the reverse proxy passes between clients and pods. Pure. */
 
 /** Hop-by-hop headers (RFC 9110, section 7.6.1; RFC 7540, section 3.2.1). */
 export const HOP_BY_HOP: ReadonlySet<string> = new Set([
@@ -11,12 +11,18 @@ export const HOP_BY_HOP: ReadonlySet<string> = new Set([
   'upgrade',
 ])
 
-/** The address and scheme of HAProxy's client. They count only on the sockets that HAProxy connects to. */
+/**
+ * The headers in which HAProxy passes its client's address and scheme. They are trusted only on the Unix sockets that
+ * HAProxy connects to.
+ */
 export const PEER_HEADER = 'x-tutti-peer'
 export const SCHEME_HEADER = 'x-tutti-scheme'
 
-/** What tells pods of the client. Nobody knows who wrote those that a client sends itself. */
-const OF_PROXY: ReadonlySet<string> = new Set([
+/**
+ * Forwarding headers, which describe the client to the pod. Values that the client sent are dropped, because they could
+ * be forged.
+ */
+const FORWARDING: ReadonlySet<string> = new Set([
   'forwarded',
   'x-forwarded-for',
   'x-forwarded-host',
@@ -30,22 +36,25 @@ const OF_PROXY: ReadonlySet<string> = new Set([
 
 export type Origin = {
   readonly address: string
-  /** As the client wrote it. */
+  /** The host exactly as the client sent it. */
   readonly host: string
   readonly scheme: 'http' | 'https'
-  /** What was cut off from the path. Null: nothing. */
+  /** The prefix that was stripped from the path, or null. */
   readonly prefix: string | null
-  /** A trusted proxy has relayed the request. */
+  /** Set if the request came through a trusted proxy. */
   readonly isRelayed?: true
 }
 
-/** Names and values in turn, as Node gives and takes them. */
+/** Alternating header names and values, as in Node's `rawHeaders`. */
 type Flat = string[]
 
 const isNamed = (written: string, name: string): boolean =>
   written.length === name.length && written.toLowerCase() === name
 
-/** The first value, or undefined. Node makes a map of all headers for whoever asks it for one, which costs a busy node much. */
+/**
+ * Returns a header's first value, or undefined. Avoids `request.headers`, for which Node builds a map of all headers,
+ * which is costly under load.
+ */
 export const valueIn = (flat: readonly string[], name: string): string | undefined => {
   for (let at = 0; at < flat.length; at += 2) if (isNamed(flat[at]!, name)) return flat[at + 1]
   return undefined
@@ -54,17 +63,17 @@ export const valueIn = (flat: readonly string[], name: string): string | undefin
 export const valuesIn = (flat: readonly string[], name: string): readonly string[] =>
   flat.filter((_, at) => at % 2 === 1 && isNamed(flat[at - 1]!, name))
 
-/** The elements of a comma-separated list in all fields of this name, in lower case (RFC 9110, section 5.6.1). */
+/** The lowercased elements of a comma-separated list, across all headers with this name (RFC 9110, section 5.6.1). */
 export const listIn = (flat: readonly string[], name: string): readonly string[] =>
   valuesIn(flat, name)
     .flatMap(value => value.toLowerCase().split(','))
     .map(element => element.trim())
     .filter(element => element !== '')
 
-/** CGI, PHP and WSGI read `X_Real_IP` as `X-Real-IP`. `name` is in lower case. */
+/** Normalises underscores in a lowercase header name, because CGI, PHP and WSGI treat `X_Real_IP` as `X-Real-IP`. */
 export const withDashes = (name: string): string => (name.includes('_') ? name.replaceAll('_', '-') : name)
 
-/** In place, with all spellings of the name. */
+/** Removes a header in place, whatever its case and whether it is spelt with dashes or underscores. */
 export const removeHeader = (flat: Flat, name: string): void => {
   const removed = withDashes(name.toLowerCase())
   for (let at = flat.length - 2; at >= 0; at -= 2)
@@ -77,34 +86,34 @@ export const setHeader = (flat: Flat, name: string, value: string): void => {
   flat.push(name, value)
 }
 
-const NOTHING: ReadonlySet<string> = new Set()
+const NO_OPTIONS: ReadonlySet<string> = new Set()
 
 /** The headers that `Connection` declares to be hop-by-hop. */
 const connectionOptionsIn = (flat: readonly string[]): ReadonlySet<string> => {
   for (let at = 0; at < flat.length; at += 2)
     if (isNamed(flat[at]!, 'connection') && flat[at + 1] !== 'keep-alive')
       return new Set(listIn(flat, 'connection'))
-  return NOTHING
+  return NO_OPTIONS
 }
 
-/** Whether a pod gets a client's header or trailer. `name` is in lower case. */
+/** Whether a client's header or trailer is forwarded to the pod. `name` must be lowercase. */
 const isForwarded = (name: string): boolean =>
   name !== 'host' &&
   name !== 'expect' &&
   !name.startsWith(':') &&
   !HOP_BY_HOP.has(name) &&
-  !OF_PROXY.has(withDashes(name))
+  !FORWARDING.has(withDashes(name))
 
-/** For the pod. */
+/** Builds the headers of the request to the pod. */
 export const requestHeaders = (from: readonly string[], { address, host, scheme, prefix }: Origin): Flat => {
-  const ofConnection = connectionOptionsIn(from)
+  const hopByHop = connectionOptionsIn(from)
   const to: Flat = ['host', host]
   let cookieAt: number | null = null
   for (let at = 0; at < from.length; at += 2) {
     const name = from[at]!.toLowerCase()
-    // Some servers send trailers only to clients that ask for them (RFC 9110, section 10.1.4).
+    // Some servers send trailers only to clients that request them (RFC 9110, section 10.1.4).
     if (name === 'te' && /\btrailers\b/i.test(from[at + 1]!)) to.push('te', 'trailers')
-    if (!isForwarded(name) || ofConnection.has(name)) continue
+    if (!isForwarded(name) || hopByHop.has(name)) continue
     // HTTP/2 clients split the cookies over several fields, and HTTP/1.1 servers expect one (RFC 9113, section 8.2.3).
     if (name === 'cookie' && cookieAt !== null) {
       to[cookieAt] += `; ${from[at + 1]}`
@@ -127,27 +136,27 @@ export const requestHeaders = (from: readonly string[], { address, host, scheme,
   return to
 }
 
-/** Keeps the fields whose name in lower case passes the test. */
-export const filterHeaders = (flat: readonly string[], isKept: (name: string) => boolean): Flat =>
-  flat.filter((_, at) => isKept(flat[at - (at % 2)]!.toLowerCase()))
+/** Returns the headers whose lowercased name passes the predicate. */
+export const filterHeaders = (flat: readonly string[], predicate: (name: string) => boolean): Flat =>
+  flat.filter((_, at) => predicate(flat[at - (at % 2)]!.toLowerCase()))
 
-/** For the pod. */
+/** Selects the request trailers that are forwarded to the pod. */
 export const requestTrailers = (from: readonly string[]): Flat =>
   filterHeaders(from, name => isForwarded(name) && name !== 'content-length')
 
-/** For the client. Also for trailers. */
+/** Selects the response headers or trailers that are forwarded to the client. */
 export const responseHeaders = (from: readonly (string | Buffer)[]): Flat => {
-  const texts = from.map(part => (typeof part === 'string' ? part : part.toString('latin1')))
-  const ofConnection = connectionOptionsIn(texts)
+  const strings = from.map(part => (typeof part === 'string' ? part : part.toString('latin1')))
+  const hopByHop = connectionOptionsIn(strings)
   const to: Flat = []
-  for (let at = 0; at < texts.length; at += 2) {
-    const name = texts[at]!.toLowerCase()
-    if (!HOP_BY_HOP.has(name) && !ofConnection.has(name)) to.push(texts[at]!, texts[at + 1]!)
+  for (let at = 0; at < strings.length; at += 2) {
+    const name = strings[at]!.toLowerCase()
+    if (!HOP_BY_HOP.has(name) && !hopByHop.has(name)) to.push(strings[at]!, strings[at + 1]!)
   }
   return to
 }
 
-/** HTTP/2 takes no list of names and values. */
+/** Groups values by header name, because Node's HTTP/2 API does not accept a flat list. */
 export const grouped = (flat: readonly string[]): Record<string, string | string[]> => {
   const all: Record<string, string | string[]> = Object.create(null)
   for (let at = 0; at < flat.length; at += 2) {
@@ -161,13 +170,14 @@ export const grouped = (flat: readonly string[]): Record<string, string | string
   return all
 }
 
-/** A registered name or an IP literal, and a port (RFC 3986, section 3.2). HTTP forbids user information. */
+/** A registered name or an IP literal, with an optional port (RFC 3986, section 3.2). HTTP forbids userinfo. */
 const AUTHORITY = /^(?:[\w.~-]*|\[[\da-f:.]+\])(?::\d*)?$/i
 const ABSOLUTE_FORM = /^https?:\/\/([^/?#]+)/i
 
 /**
- * The host and port that a request is for. An absolute target overrides `Host` (RFC 9112, section 3.2.2). Null: the request is invalid,
- * because it has two `Host` fields (section 3.2), one that differs from `:authority` (RFC 9113, section 8.3.1), or a malformed one.
+ * Returns the host and port of a request. An absolute target overrides `Host` (RFC 9112, section 3.2.2). Returns null
+ * if the request is invalid: it has two `Host` headers (section 3.2), one that differs from `:authority` (RFC 9113,
+ * section 8.3.1), or a malformed one.
  */
 export const findAuthority = (flat: readonly string[], target: string): string | null => {
   let host: string | undefined

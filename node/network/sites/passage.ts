@@ -1,17 +1,26 @@
-/** What the rules of a site have made of a request that they admit. Requests to sites without rules have no passage. */
+/**
+ * A request that a site's rules have admitted, with the changes that the rules make to it and to its response. Requests
+ * to sites without rules have none.
+ */
 import type { Transform } from 'node:stream'
 
 export type Passage = {
-  /** The request target for the pod. */
+  /** The request target to send to the pod. */
   readonly url: string
-  /** For the pod, as names and values in turn. */
+  /** The headers to send to the pod, as alternating names and values. */
   readonly headers: string[]
   readonly bodyBytesMax: number
-  /** Those of the request's trailers that the pod gets. Some servers merge them with the headers. */
+  /**
+   * Selects the request trailers that the pod gets. They need filtering, because some servers merge trailers into the
+   * headers.
+   */
   filterTrailers(trailers: readonly string[]): readonly string[]
-  /** Changes the headers of a response in place. */
+  /** Edits the response headers in place. */
   editResponse(headers: string[]): void
-  /** The compressor for a response of the pod, whose headers it changes in place. Null: the body passes unchanged. */
+  /**
+   * Returns a compression stream for the pod's response, and edits the headers in place. Returns null if the body is
+   * passed on unchanged.
+   */
   createEncoder(status: number, headers: string[]): Transform | null
 }
 

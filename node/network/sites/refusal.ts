@@ -1,13 +1,16 @@
-/** Responses that the proxy makes itself, and what the responses of HTTP/1.1 and HTTP/2 do differently. */
+/**
+ * Sends the responses that the proxy generates itself, and hides the differences between Node's HTTP/1.1 and HTTP/2
+ * responses.
+ */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { Http2ServerResponse } from 'node:http2'
 import { grouped } from './headers.ts'
 
-/** Also those of HTTP/2, whose compatibility API has nearly the same members. */
+/** These types also stand for HTTP/2 requests and responses, whose compatibility API is nearly the same. */
 export type WebRequest = IncomingMessage
 export type WebResponse = ServerResponse
 
-/** Thrown where a request cannot be evaluated. `message` is a sentence for the person at the browser. */
+/** Thrown to reject a request with an HTTP status. `message` is a sentence for the end user. */
 export class Refusal extends Error {
   readonly status: number
 
@@ -24,7 +27,7 @@ export const http2Of = (response: WebResponse): Http2ServerResponse | null =>
 export const isGone = (response: WebResponse): boolean =>
   http2Of(response)?.stream.destroyed ?? response.destroyed
 
-/** Node throws for other reason phrases. They carry no meaning (RFC 9112, section 4). */
+/** Node throws for other reason phrases. Dropping them is safe, because they carry no meaning (RFC 9112, section 4). */
 const REASON = /^[\t -~]*$/
 
 export const writeHead = (response: WebResponse, status: number, headers: string[], reason = ''): void => {
@@ -33,14 +36,17 @@ export const writeHead = (response: WebResponse, status: number, headers: string
   else response.writeHead(status, headers)
 }
 
-/** Ends a response so that the client knows it is incomplete. Without an error, HTTP/2 would reset the stream with NO_ERROR. */
+/**
+ * Aborts a response, so that the client knows it is incomplete. Without an error, HTTP/2 would reset the stream with
+ * NO_ERROR.
+ */
 export const breakOff = (response: WebResponse): void =>
   void response.destroy(http2Of(response) === null ? undefined : new Error('the response is incomplete'))
 
-/** A complete response. `headers` has no `Content-Length`. */
+/** A complete response. `headers` must not include `Content-Length`. */
 export type Reply = { readonly status: number; readonly headers: string[]; readonly body: string | Buffer }
 
-/** `text`: a sentence for the person at the browser. */
+/** A plain-text response. `text` is a sentence for the end user. */
 export const textReply = (status: number, text: string, ...headers: readonly string[]): Reply => ({
   status,
   headers: ['content-type', 'text/plain; charset=utf-8', 'cache-control', 'no-store', ...headers],
@@ -62,7 +68,7 @@ export const send = (response: WebResponse, { status, headers, body }: Reply): v
 export const refuse = (response: WebResponse, status: number, text: string): void =>
   send(response, textReply(status, text))
 
-/** What is wrong with one request concerns no other one. An exception that nobody catches would stop the node. */
+/** Handles an exception by failing only this request. An uncaught exception would crash the daemon. */
 export const failRequest = (response: WebResponse, thrown: unknown): void => {
   if (thrown instanceof Refusal && !response.headersSent) refuse(response, thrown.status, thrown.message)
   else breakOff(response)

@@ -1,73 +1,83 @@
-/** The connections of visitors. When there is no room for another one, silent ones make way, first those of the address that has the most. */
+/** Caps client connections. At the cap it evicts idle connections, starting with the IP address that holds the most. */
 import type { Socket } from 'node:net'
 
-type Visitor = { readonly socket: Pick<Socket, 'destroy'>; readonly address: string; requests: number }
+type ClientConnection = {
+  readonly socket: Pick<Socket, 'destroy'>
+  readonly address: string
+  requests: number
+}
 
-type Place = { readonly remoteAddress?: string | undefined; readonly remotePort?: number | undefined }
+type Remote = { readonly remoteAddress?: string | undefined; readonly remotePort?: number | undefined }
 
-/** Encrypted connections have another socket, from the same place. */
-const keyOf = ({ remoteAddress, remotePort }: Place): string => `${remoteAddress} ${remotePort}`
+/** Connections are keyed by remote address and port, because TLS wraps the accepted socket in another socket object. */
+const keyOf = ({ remoteAddress, remotePort }: Remote): string => `${remoteAddress} ${remotePort}`
 
-/** So many make way at once, as a part of all: finding them takes a look at each. */
-const PART = 100
+/** Evicts one hundredth of the cap at a time, because each eviction scans all connections. */
+const EVICTION_DIVISOR = 100
 
 export class Room {
   readonly #max: number
-  /** The oldest first. */
-  readonly #visitors = new Map<string, Visitor>()
+  /** The open connections, oldest first. */
+  readonly #connections = new Map<string, ClientConnection>()
   readonly #counts = new Map<string, number>()
-  readonly #known = new WeakMap<object, Pick<Visitor, 'requests'>>()
+  readonly #known = new WeakMap<object, Pick<ClientConnection, 'requests'>>()
 
   constructor(max: number) {
     this.#max = max
   }
 
   get size(): number {
-    return this.#visitors.size
+    return this.#connections.size
   }
 
-  /** False: all others are served just now. */
+  /** Admits a connection. Returns false if the cap is reached and every other connection has a request in flight. */
   enter(socket: Socket): boolean {
-    if (this.size >= this.#max && !this.#clear()) return false
+    if (this.size >= this.#max && !this.#evict()) return false
     const { remoteAddress: address = '' } = socket
     const key = keyOf(socket)
-    this.#visitors.set(key, { socket, address, requests: 0 })
+    this.#connections.set(key, { socket, address, requests: 0 })
     this.#counts.set(address, (this.#counts.get(address) ?? 0) + 1)
-    socket.once('close', () => this.#leave(key))
+    socket.once('close', () => this.#remove(key))
     return true
   }
 
-  /** Whose requests are counted. `socket`: that of the requests, which is another one when it is encrypted. */
-  find(socket: Place & object): Pick<Visitor, 'requests'> {
+  /**
+   * Returns the counter of requests in flight for a request's socket, which may be the TLS wrapper of the admitted
+   * socket.
+   */
+  find(socket: Remote & object): Pick<ClientConnection, 'requests'> {
     const known = this.#known.get(socket)
     if (known !== undefined) return known
-    const visitor = this.#visitors.get(keyOf(socket)) ?? { requests: 0 }
-    this.#known.set(socket, visitor)
-    return visitor
+    const connection = this.#connections.get(keyOf(socket)) ?? { requests: 0 }
+    this.#known.set(socket, connection)
+    return connection
   }
 
-  /** `isAll`: also those that are served. */
+  /** Closes idle connections. With `isAll`, also closes those with requests in flight. */
   close({ isAll }: { readonly isAll: boolean }): void {
-    for (const { socket, requests } of [...this.#visitors.values()])
+    for (const { socket, requests } of [...this.#connections.values()])
       if (isAll || requests === 0) socket.destroy()
   }
 
-  #clear(): boolean {
-    const most = [...this.#counts].reduce((best, one) => (one[1] > best[1] ? one : best), ['', 0])[0]
-    const silent = [...this.#visitors].filter(([, { requests }]) => requests === 0)
-    const greedy = silent.filter(([, { address }]) => address === most)
-    const leaving = (greedy.length > 0 ? greedy : silent).slice(0, Math.ceil(this.#max / PART))
-    for (const [key, { socket }] of leaving) {
-      this.#leave(key)
+  #evict(): boolean {
+    const topAddress = [...this.#counts].reduce((best, one) => (one[1] > best[1] ? one : best), ['', 0])[0]
+    const idle = [...this.#connections].filter(([, { requests }]) => requests === 0)
+    const idleOfTop = idle.filter(([, { address }]) => address === topAddress)
+    const victims = (idleOfTop.length > 0 ? idleOfTop : idle).slice(
+      0,
+      Math.ceil(this.#max / EVICTION_DIVISOR),
+    )
+    for (const [key, { socket }] of victims) {
+      this.#remove(key)
       socket.destroy()
     }
-    return leaving.length > 0
+    return victims.length > 0
   }
 
-  #leave(key: string): void {
-    const address = this.#visitors.get(key)?.address
+  #remove(key: string): void {
+    const address = this.#connections.get(key)?.address
     if (address === undefined) return
-    this.#visitors.delete(key)
+    this.#connections.delete(key)
     const count = (this.#counts.get(address) ?? 1) - 1
     if (count > 0) this.#counts.set(address, count)
     else this.#counts.delete(address)

@@ -1,4 +1,7 @@
-/** The routes of sites: to their services, through aliases, and to the servers of forward authentication. */
+/**
+ * Maintains the load balancers that sites use: for their services, for the targets of ExternalName services, and for
+ * forward-auth servers.
+ */
 import { isIP } from 'node:net'
 import {
   bareName,
@@ -19,17 +22,20 @@ type ServedPort = ServiceView['ports'][number]
 type Backend = { readonly service: ServiceView; readonly port: ServedPort }
 type Plan = { readonly policy: Policy; readonly find: () => readonly Destination[] }
 
-/** Services may be aliases of each other, also in a circle. */
+/** Limits chains of ExternalName services, which can form a cycle. */
 const ALIASES_MAX = 8
-/** The DNS zones of the cluster. */
+/** Matches the suffix of the cluster's DNS zones. */
 const ZONE = /\.(?:svc\.cluster\.local|svc|tutti)$/
 
-/** Finds services by the names that pods use. The node's own resolver does not know them, and not every node reaches virtual addresses. */
+/**
+ * Looks up services by the DNS names that pods use. The host's resolver does not know these names, and not every node
+ * can reach virtual IPs.
+ */
 class Directory {
   readonly #view: NetworkView
   readonly #byName: ReadonlyMap<string, ServiceView>
   readonly #addresses: ReadonlyMap<NodeId, string>
-  /** Built on first use. */
+  /** Built lazily. */
   #byDomain: Map<string, ServiceView> | null = null
 
   constructor(view: NetworkView) {
@@ -47,14 +53,18 @@ class Directory {
     return service === undefined || port === null ? null : { service, port }
   }
 
-  /** The service behind a host name, or an alias of a host outside the cluster. Null: the cluster has no such name or port, or the aliases have no end. */
+  /**
+   * Resolves a hostname to a service, following ExternalName services. An external host becomes a synthetic
+   * ExternalName service. Returns null if a name in a cluster zone or its port does not exist, or if the chain is too
+   * long.
+   */
   resolve(host: string, port: number, namespace: string): Backend | null {
     let [name, scope] = [host, namespace]
     for (let count = 0; count < ALIASES_MAX; count++) {
       const service = this.#find(name, scope)
       if (service === undefined) {
-        const outside = ownService({ name: namespace, address: null, ports: [] })
-        return ZONE.test(name) ? null : this.backend({ ...outside, externalName: name }, `${port}`)
+        const external = ownService({ name: namespace, address: null, ports: [] })
+        return ZONE.test(name) ? null : this.backend({ ...external, externalName: name }, `${port}`)
       }
       if (service.externalName === null) return this.backend(service, `${port}`)
       name = service.externalName
@@ -74,7 +84,10 @@ class Directory {
     )
   }
 
-  /** By `name.namespace`, and by `alias namespace`, which only that namespace finds. */
+  /**
+   * Indexes services by `name.namespace`, and their network aliases by `alias namespace`, so that an alias resolves
+   * only within its namespace.
+   */
   #index(): Map<string, ServiceView> {
     const index = new Map<string, ServiceView>()
     for (const service of this.#view.services) {
@@ -87,7 +100,7 @@ class Directory {
   }
 }
 
-const nowhere = (name: string): Plan => ({
+const emptyPlan = (name: string): Plan => ({
   policy: {
     name,
     isLeastBusyFirst: false,
@@ -111,11 +124,11 @@ export class SiteRoutes {
     this.#firewall = firewall
   }
 
-  /** A route stays the same object, so that requests which wait for a pod see the change. */
+  /** Existing balancers are updated in place, so that requests which are queued for a pod see the change. */
   update(view: NetworkView, sites: readonly SiteView[]): readonly SiteEntry[] {
     const directory = new Directory(view)
     const current = new Map<string, Route>()
-    const keep = (key: string, plan: () => Plan): Route => {
+    const upsert = (key: string, plan: () => Plan): Route => {
       const known = current.get(key)
       if (known !== undefined) return known
       const { policy, find } = plan()
@@ -126,7 +139,7 @@ export class SiteRoutes {
     }
     const refer = (name: string, host: string, port: number, referrer: Referrer): Plan => {
       const backend = directory.resolve(host, port, referrer.namespace)
-      if (backend === null) return nowhere(name)
+      if (backend === null) return emptyPlan(name)
       const guard = this.#firewall.forReference(referrer, backend.service, backend.port)
       return {
         policy: { ...policyOf(view, backend.service, backend.port), ...guard, name },
@@ -151,14 +164,14 @@ export class SiteRoutes {
     const entries = sites.map((site): SiteEntry => {
       if (site.problem !== undefined) return { site, route: null }
       for (const rule of site.rules ?? [])
-        if (rule.type === 'forward-auth') keep(authKeyOf(site, rule.url), () => planAuth(site, rule.url))
+        if (rule.type === 'forward-auth') upsert(authKeyOf(site, rule.url), () => planAuth(site, rule.url))
       const backend = directory.backend(directory.service(site.service), site.port)
-      // Rules apply without a service too. A site that only redirects has none.
+      // Rules apply even without a service. For example, a site that only redirects has no service.
       if (backend === null && site.rules === undefined) return { site, route: null }
       const name = `${site.service}:${backend?.port.name ?? site.port}`
       return {
         site,
-        route: keep(name, () => (backend === null ? nowhere(name) : planBackend(name, backend))),
+        route: upsert(name, () => (backend === null ? emptyPlan(name) : planBackend(name, backend))),
       }
     })
     for (const [key, route] of this.#routes) if (!current.has(key)) route.close()
@@ -166,7 +179,7 @@ export class SiteRoutes {
     return entries
   }
 
-  /** Where a forward-auth rule of the site sends its requests. Null: the site no longer has the rule. */
+  /** Returns the balancer for the server of a site's forward-auth rule, or null if the site no longer has the rule. */
   findAuthRoute(site: SiteView, url: string): Route | null {
     return this.#routes.get(authKeyOf(site, url)) ?? null
   }

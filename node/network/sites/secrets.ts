@@ -1,11 +1,11 @@
-/** The secrets that site rules name, as the proxy needs them. */
+/** The interface through which the reverse proxy reads the secrets that site rules refer to. */
 
 export type SiteSecret = {
-  /** The same object for as long as the secret is unchanged. */
+  /** A cache key: it stays the same object while the secret is unchanged. */
   readonly version: object
-  /** The values by key. Rejects while this node has no key for secrets. */
+  /** Decrypts the secret's values, by key. Rejects while this node does not have the encryption key. */
   open(): Promise<ReadonlyMap<string, Uint8Array>>
 }
 
-/** `name`: with its namespace. Null: there is no such secret. */
+/** Looks up a secret by its namespace-qualified name. Returns null if it does not exist. */
 export type SiteSecrets = (name: string) => SiteSecret | null

@@ -1,4 +1,7 @@
-/** The HTTP servers of sites. They listen on no port: the proxy's listeners and HAProxy's sockets hand them connections. */
+/**
+ * The HTTP servers of the reverse proxy. They bind no ports themselves: they are handed connections from the TCP
+ * proxy's listeners and from HAProxy's Unix sockets.
+ */
 import { createServer, type Server, type ServerOptions } from 'node:http'
 import {
   createServer as createHttp2Server,
@@ -13,7 +16,7 @@ import type { Certificates } from './certificates.ts'
 import { failRequest, type WebRequest, type WebResponse } from './refusal.ts'
 import { createUpgradeResponse, isUpgradable } from './upgrade.ts'
 
-/** How a connection has arrived: on one of the two ports, or from HAProxy, which sends gRPC by HTTP/2. */
+/** Where a connection came from: the HTTP or HTTPS port, or HAProxy, which sends gRPC over a separate HTTP/2 socket. */
 export type Listener = 'http' | 'https' | 'haproxy' | 'haproxy-grpc'
 
 export type Servers = {
@@ -26,30 +29,31 @@ const KEEP_ALIVE_MS = 60_000
 const LIMITS: ServerOptions = {
   maxHeaderSize: 32 * 1024,
   headersTimeout: 10_000,
-  // Uploads have no fixed duration.
+  // No timeout, because uploads can take any amount of time.
   requestTimeout: 0,
   keepAliveTimeout: KEEP_ALIVE_MS,
   connectionsCheckingInterval: 5_000,
 }
 
-/** Extended CONNECT (RFC 8441) is not announced, so browsers open an HTTP/1.1 connection for each WebSocket. */
+/** Extended CONNECT (RFC 8441) is not advertised, so browsers open an HTTP/1.1 connection for each WebSocket. */
 const HTTP2 = {
-  // Pods may say what they like, as over HTTP/1.
+  // Pods may repeat any header, as they can over HTTP/1.
   strictSingleValueFields: false,
-  // Browsers send each cookie as a field of its own.
+  // Browsers send each cookie as a separate header.
   maxHeaderListPairs: 1_000,
   settings: { maxConcurrentStreams: 250 },
 }
 
 type AnyServer = Server | Http2Server | Http2SecureServer
 
-/** Requests of one HTTP/1.1 connection that wait for the responses before them. */
+/** The limit of pipelined requests that wait on one HTTP/1.1 connection. */
 const PIPELINED_MAX = 128
 const pipelined = new WeakMap<Socket, number>()
 
 /**
- * Pipelined requests are answered one after the other, as RFC 9112, section 9.3.2 demands for unsafe methods. Node would also never close
- * a waiting response whose client has left, which would keep its pod's connection open.
+ * Defers a pipelined request until the previous response is complete, as RFC 9112, section 9.3.2 requires for unsafe
+ * methods. Node also never closes a queued response whose client has disconnected, which would leak the connection to
+ * the pod.
  */
 const defer = (
   request: WebRequest,
@@ -69,7 +73,7 @@ const defer = (
 
 export const createServers = (
   certificates: () => Certificates,
-  answer: (request: WebRequest, response: WebResponse, listener: Listener) => void,
+  handle: (request: WebRequest, response: WebResponse, listener: Listener) => void,
 ): Servers => {
   const servers = new Map<Listener, AnyServer>()
 
@@ -102,7 +106,7 @@ export const createServers = (
     const onRequest = (request: WebRequest, response: WebResponse): void => {
       if (response.socket === null) return defer(request, response, onRequest)
       try {
-        answer(request, response, listener)
+        handle(request, response, listener)
       } catch (thrown) {
         failRequest(response, thrown)
       }
@@ -114,16 +118,16 @@ export const createServers = (
       try {
         onRequest(request, createUpgradeResponse(request, socket, head))
       } catch {
-        // The response to an earlier request still has the socket.
+        // The response to an earlier request still owns the socket.
         socket.destroy()
       }
     })
     events.on('session', (session: Http2Session) => session.setTimeout(KEEP_ALIVE_MS, () => session.close()))
-    // The listeners allow half-closed connections, and HTTP/2 would keep the streams of such a client open.
+    // The listeners allow half-open connections, and HTTP/2 would keep the streams of a half-closed client open.
     events.on('secureConnection', (socket: TLSSocket) => {
       if (socket.alpnProtocol === 'h2') socket.once('end', () => socket.destroy())
     })
-    // A server only watches for slow clients once it believes that it listens.
+    // Node enforces its timeouts for slow clients only after the `listening` event.
     events.emit('listening')
     servers.set(listener, server)
     return server

@@ -1,4 +1,9 @@
-/** The ports of web sites. Until the cluster has a site, nothing is loaded and no port is open. */
+/**
+ * The entry point for sites, which are HTTP routes from a hostname and path to a service, like a Kubernetes Ingress.
+ * Every node serves all sites on its HTTP and HTTPS ports, either with the built-in reverse proxy (`web.ts`) or with
+ * HAProxy in front of it (`haproxy/`). Until the cluster has a site, neither is loaded and no port is bound, which
+ * keeps an idle node small.
+ */
 
 import { isLoopback } from '../../../scheduler/index.ts'
 import type { SitePortNumbers } from '../../config.ts'
@@ -11,50 +16,56 @@ import type { SiteSecrets } from './secrets.ts'
 import type { Web, WebParts } from './web.ts'
 
 export type SitePorts = {
-  /** Null: this node answers no sites. */
+  /** Null if this node serves no sites. */
   readonly ports: SitePortNumbers | null
-  /** HAProxy answers, and this program does the rest. */
+  /** Whether HAProxy serves the sites, with the built-in proxy handling what HAProxy cannot. */
   readonly isBusy?: boolean
   readonly certificates: () => Certificates
-  /** Absent: there are none. */
+  /** Defaults to no secrets. */
   readonly secrets?: SiteSecrets
-  /** Addresses and ranges of proxies in front of this node. */
+  /** The addresses and CIDRs of proxies in front of this node. */
   readonly trustedProxies?: readonly string[]
 }
 
 export type SiteServer = {
   update(view: NetworkView): void
   entrances(): readonly Entrance[]
-  /** Whether HAProxy listens on this TCP port of all addresses, or will. Listeners of this program must then share the port. */
+  /**
+   * Whether HAProxy listens, or will listen, on this TCP port on all addresses. The daemon's listeners on that port
+   * then need SO_REUSEPORT.
+   */
   sharesPort(port: number): boolean
-  /** Sentences. */
+  /** Current problems, as sentences for `tutti doctor`. */
   problems(): readonly string[]
-  /** Why HAProxy does not answer. Null: it does, or it is not wanted. */
+  /** Why HAProxy is not serving. Null if it is, or if it is not enabled. */
   haproxyFailure(): string | null
   stop(): Promise<void>
 }
 
 type Parts = Omit<WebParts, 'certificates' | 'secrets' | 'trustedProxies' | 'securePort' | 'onTable'> & {
-  /** `entrances` has another answer now. */
+  /** Called when the result of `frontends` has changed. */
   onLoaded(): void
 }
 
-/** New certificates, and keys of secrets that come later, change nothing else that this program is told. */
-const CERTIFICATES_EVERY_MS = 5_000
+/**
+ * HAProxy's input is rebuilt at this interval, because new certificates and a late encryption key do not change the
+ * network view.
+ */
+const POLL_MS = 5_000
 
 export const createSiteServer = (
   { ports, isBusy = false, certificates, secrets = () => null, trustedProxies = [] }: SitePorts,
   { log, onLoaded, ...parts }: Parts,
 ): SiteServer => {
   let web: Web | null = null
-  let busy: BusyProxy | null = null
-  /** Why HAProxy does not answer. Null: it does, or is not to. */
+  let haproxy: BusyProxy | null = null
+  /** Why HAProxy is not serving. Null if it is, or if it is not enabled. */
   let problem: string | null = null
   let isLoading = false
   let latest: NetworkView | null = null
-  let cancelLook = (): void => undefined
-  /** One after the other, so that HAProxy has the newest at last. */
-  let telling = Promise.resolve()
+  let cancelPoll = (): void => undefined
+  /** Serialises updates, so that HAProxy always ends up with the newest input. */
+  let syncing = Promise.resolve()
   let entrances: readonly Entrance[] = []
 
   const sharesPort = (port: number): boolean =>
@@ -69,10 +80,10 @@ export const createSiteServer = (
       secrets,
       trustedProxies,
       securePort: https,
-      onTable: tell,
+      onTable: sync,
     })
     web = loaded
-    if (isBusy) await loadBusy(loaded, { http, https })
+    if (isBusy) await loadHaproxy(loaded, { http, https })
     entrances = (['http', 'https'] as const).map(scheme => ({
       protocol: 'tcp',
       host: null,
@@ -85,11 +96,11 @@ export const createSiteServer = (
     onLoaded()
   }
 
-  const loadBusy = async (loaded: Web, { http, https }: SitePortNumbers): Promise<void> => {
+  const loadHaproxy = async (loaded: Web, { http, https }: SitePortNumbers): Promise<void> => {
     const { hasIpv6, startHaproxy } = await import('./busy/haproxy.ts')
     const address = latest?.self.address ?? ''
     const host = isLoopback(address) ? address : ''
-    busy = startHaproxy({
+    haproxy = startHaproxy({
       http: `${host}:${http}`,
       https: `${host}:${https}`,
       hasIpv6: host === '' && hasIpv6(),
@@ -105,30 +116,30 @@ export const createSiteServer = (
         onLoaded()
       },
     })
-    const lookAgain = (): void => {
-      cancelLook = parts.clock.after(CERTIFICATES_EVERY_MS, () => {
-        tell()
-        lookAgain()
+    const poll = (): void => {
+      cancelPoll = parts.clock.after(POLL_MS, () => {
+        sync()
+        poll()
       })
     }
-    lookAgain()
+    poll()
   }
 
-  const tell = (): void => {
-    telling = telling
+  const sync = (): void => {
+    syncing = syncing
       .then(async () => {
-        if (web === null || busy === null) return
+        if (web === null || haproxy === null) return
         const { busyInput } = await import('./busy/sites.ts')
-        busy.update(
+        haproxy.update(
           await busyInput(web.table(), certificates(), address => parts.firewall.isInternal(address)),
         )
       })
-      .catch(thrown => log.error('HAProxy is not told of the sites', { error: messageOf(thrown) }))
+      .catch(thrown => log.error('failed to update the sites in HAProxy', { error: messageOf(thrown) }))
   }
 
   const follow = (view: NetworkView): void => {
     web?.update(view)
-    if (busy !== null) tell()
+    if (haproxy !== null) sync()
   }
 
   return {
@@ -137,16 +148,16 @@ export const createSiteServer = (
       follow(view)
       if (isLoading || ports === null || view.sites.length === 0) return
       isLoading = true
-      load(ports).catch(thrown => log.error('sites are not answered', { error: messageOf(thrown) }))
+      load(ports).catch(thrown => log.error('sites are not served', { error: messageOf(thrown) }))
     },
-    entrances: () => (latest?.sites.length === 0 || (busy !== null && problem === null) ? [] : entrances),
+    entrances: () => (latest?.sites.length === 0 || (haproxy !== null && problem === null) ? [] : entrances),
     sharesPort,
     problems: () =>
-      problem === null ? [] : [`HAProxy does not answer web sites, so this program does: ${problem}`],
+      problem === null ? [] : [`HAProxy is not serving sites, so the built-in proxy does: ${problem}`],
     haproxyFailure: () => problem,
     async stop() {
-      cancelLook()
-      busy?.stop()
+      cancelPoll()
+      haproxy?.stop()
       await web?.stop()
     },
   }

@@ -1,4 +1,4 @@
-/** Finds the site that answers a request, by host name and path. Pure. */
+/** The routing table of the reverse proxy: matches a request to a site by hostname and path. Pure. */
 import {
   findShadowingSites,
   namespaceOf,
@@ -12,30 +12,36 @@ import { Budget } from './budget.ts'
 import { Denials } from './denials.ts'
 
 export type SiteRoute = { readonly site: SiteView; readonly route: Route }
-/** Without a route, the site denies requests if it has a problem. Otherwise its service is missing, and it only holds its hostname. */
+/**
+ * A site without a route denies requests if it has a `problem`. Otherwise its service is missing, and the site only
+ * reserves its hostname.
+ */
 export type SiteEntry = SiteRoute | { readonly site: SiteView; readonly route: null }
 
 export type PathPattern = { test(path: string, budget: Budget): boolean }
 
 type Paths = {
   readonly exact: Map<string, SiteEntry>
-  /** All others, the most specific first. */
+  /** All sites that are not plain exact matches, the most specific first. */
   readonly prefixes: SiteEntry[]
-  /** With a site for this host. */
+  /** The namespaces that have a site on this host. */
   readonly namespaces: Set<string>
 }
 
 export class SiteTable {
-  /** Without those that another site with the same host and path shadows. */
+  /** Excludes sites that are shadowed by another site with the same host and path. */
   readonly entries: readonly SiteEntry[]
   readonly denials: Denials
-  /** Also those that are shadowed. */
+  /** The sites with access control rules, including shadowed ones. */
   readonly protectedSites: readonly SiteView[]
   readonly #hosts = new Map<string, Paths>()
   readonly #patternOf: (site: SiteView) => PathPattern | undefined
   readonly #budget = new Budget()
 
-  /** `all`: the oldest first. A site whose `pathPattern` is not compiled denies requests, and matches by its path alone. */
+  /**
+   * `all` must be ordered oldest first. A site whose `pathPattern` is not compiled denies requests, and matches by its
+   * path alone.
+   */
   constructor(
     all: readonly SiteEntry[],
     patternOf: (site: SiteView) => PathPattern | undefined = () => undefined,
@@ -44,7 +50,7 @@ export class SiteTable {
     const sites = all.map(({ site }) => site)
     const byHost = sitesByHost(sites)
     const holders = new Set([...byHost.values()].flat())
-    const shadowed = findShadowingSites(all.filter(isAnswering).map(({ site }) => site))
+    const shadowed = findShadowingSites(all.filter(isServing).map(({ site }) => site))
     for (const [host, same] of byHost) {
       const namespaces = new Set(same.map(({ service }) => namespaceOf(service)))
       this.#hosts.set(host, { exact: new Map(), prefixes: [], namespaces })
@@ -52,7 +58,7 @@ export class SiteTable {
     this.entries = all.filter(({ site }) => holders.has(site) && !shadowed.has(site))
     this.denials = new Denials(sites)
     this.protectedSites = sites.filter(isProtected)
-    for (const entry of this.entries.filter(isAnswering)) {
+    for (const entry of this.entries.filter(isServing)) {
       const { host, path = '/', isExact, pathPattern } = entry.site
       const paths = this.#hosts.get(host)!
       if (isExact && pathPattern === undefined) paths.exact.set(path, entry)
@@ -61,11 +67,14 @@ export class SiteTable {
     for (const { prefixes } of this.#hosts.values()) prefixes.sort((a, b) => rankOf(b.site) - rankOf(a.site))
   }
 
-  /** The site with the most exact host name that has the path. Without a route, the request is denied. Throws a `Refusal` if patterns take too long. */
+  /**
+   * Returns the matching site with the most specific hostname. An entry without a route means that the request is
+   * denied. Throws an `HttpError` if the patterns exceed their CPU budget.
+   */
   find(host: string, path: string): SiteEntry | null {
     this.#budget.reset()
     const found =
-      this.#match(host, path) ?? this.#match(wildcardOf(host), path) ?? this.#matchRest(host, path)
+      this.#match(host, path) ?? this.#match(wildcardOf(host), path) ?? this.#matchCatchAll(host, path)
     if (found === null || found.route === null) return found
     const denied = this.denials.find(host, path, found.site)
     return denied === null ? found : { site: denied, route: null }
@@ -85,29 +94,35 @@ export class SiteTable {
     return null
   }
 
-  /** False: the site only matches `host` as a wildcard, and the hostname belongs to other namespaces. */
+  /**
+   * Whether the site's namespace may act for `host`. False if the site matches only as a wildcard, and the exact
+   * hostname belongs to other namespaces.
+   */
   holds({ service }: SiteView, host: string): boolean {
     return this.#hosts.get(host)?.namespaces.has(namespaceOf(service)) !== false
   }
 
-  /** Any namespace may take the catch-all, so it gets no requests for the hostnames of other namespaces. */
-  #matchRest(host: string, path: string): SiteEntry | null {
+  /**
+   * Matches the catch-all site, which has no hostname. Any namespace may create it, so it gets no requests for the
+   * hostnames of other namespaces.
+   */
+  #matchCatchAll(host: string, path: string): SiteEntry | null {
     const found = this.#match('', path)
     const holders = (this.#hosts.get(host) ?? this.#hosts.get(wildcardOf(host)))?.namespaces
     return found === null || holders?.has(namespaceOf(found.site.service)) === false ? null : found
   }
 }
 
-/** Whether the rule also applies to other spellings of its site's path. */
+/** Whether the rule controls access, and therefore also applies to alternative spellings of its site's path. */
 export const isProtection = ({ type }: SiteRule): boolean =>
   ['basic-auth', 'forward-auth', 'ip-filter', 'rate-limit', 'body-limit'].includes(type)
 
 export const isProtected = ({ problem, rules }: SiteView): boolean =>
   problem === undefined && rules?.some(isProtection) === true
 
-const isAnswering = ({ site, route }: SiteEntry): boolean => route !== null || site.problem !== undefined
+const isServing = ({ site, route }: SiteEntry): boolean => route !== null || site.problem !== undefined
 
-/** Higher for a more specific site: by the length of the path, then an exact one, then one with a pattern. */
+/** Higher for a more specific site. Path length ranks first, then an exact match, then having a pattern. */
 export const rankOf = ({ path, isExact, pathPattern }: SiteView, length = path?.length ?? 0): number =>
   4 * length + (isExact ? 2 : 0) + (pathPattern === undefined ? 0 : 1)
 
@@ -117,33 +132,33 @@ const hasPath = ({ path: own, isExact, isStringPrefix }: SiteView, path: string)
   return path.startsWith(own) && (isStringPrefix || path.length === own.length || path[own.length] === '/')
 }
 
-/** A request target without its query. */
+/** Strips the query string from a request target. */
 export const pathOf = (url: string): string => {
   const end = url.indexOf('?')
   return end < 0 ? url : url.slice(0, end)
 }
 
-const DETOUR = /\/(?:\.|%2e)/i
+const DOT_SEGMENT = /\/(?:\.|%2e)/i
 
 /**
- * Without detours such as `/a/../b`, which would lead out of a site. Clients that take this node for a proxy send a whole address, of which the
- * path counts.
+ * Resolves dot segments such as `/a/../b`, which could escape a site's path. Reduces an absolute URL, as clients send
+ * it to a forward proxy, to its path and query.
  */
 export const plainUrl = (url: string): string => {
-  if (url.startsWith('/') && !DETOUR.test(url)) return url
+  if (url.startsWith('/') && !DOT_SEGMENT.test(url)) return url
   const parsed = URL.parse(url.startsWith('/') ? `http://site${url}` : url)
   return parsed === null ? '/' : parsed.pathname + parsed.search
 }
 
-/** What the pod is asked for. */
+/** The request target for the pod, with the site's path prefix stripped if the site is configured so. */
 export const pathFor = ({ stripsPath, path }: SiteView, url: string): string => {
   if (!stripsPath || path === undefined || !url.startsWith(path)) return url
   const rest = url.slice(path.length)
-  // Without the string prefix `/files`, the path `/files../key` begins with a dot segment.
+  // Normalise again: stripping the string prefix `/files` from `/files../key` leaves a dot segment.
   return rest.startsWith('/') ? rest : plainUrl(`/${rest}`)
 }
 
-/** As the table has it: in lower case, without the port and trailing dots. */
+/** Normalises a host for table lookups: lowercase, without the port and trailing dots. */
 export const hostOf = (authority: string): string => {
   const host = authority.toLowerCase()
   const colon = host.indexOf(':', host.indexOf(']') + 1)

@@ -1,4 +1,7 @@
-/** Requests that ask for another protocol, such as WebSocket. They are ordinary requests until the pod answers 101 (RFC 9110, section 7.8). */
+/**
+ * Protocol upgrades, such as WebSocket. An upgrade request is an ordinary request until the pod responds with 101 (RFC
+ * 9110, section 7.8).
+ */
 import { ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Relay } from '../proxy/connection.ts'
@@ -7,20 +10,23 @@ import { hasBody } from './body.ts'
 import { listIn } from './headers.ts'
 import type { WebRequest, WebResponse } from './refusal.ts'
 
-/** A tunnel of these protocols would carry requests that the proxy neither routes nor checks. */
+/** Upgrades to these protocols could smuggle requests past the proxy's routing and rules. */
 const CARRIES_HTTP = /^(?:h2c?|http|tls)(?:\/|$)/
 
-/** False: the `Upgrade` header is ignored, which any server may do. */
+/** If this returns false, the `Upgrade` header is ignored, which HTTP permits. */
 export const isUpgradable = (request: WebRequest): boolean =>
   request.httpVersion === '1.1' &&
   !hasBody(request) &&
   !listIn(request.rawHeaders, 'upgrade').some(protocol => CARRIES_HTTP.test(protocol))
 
-/** The protocols that the client asks for. Null: the server has not handed over its socket. */
+/** The protocols that the client requests, or null if Node's server has not treated the request as an upgrade. */
 export const upgradeOf = (request: WebRequest): string | null =>
   (request as { upgrade?: boolean }).upgrade === true ? (request.headers.upgrade ?? null) : null
 
-/** The server's parser has left the socket, so the connection closes after any response but 101. */
+/**
+ * Creates a response object on the raw socket. Node has detached its HTTP parser, so the connection is closed after any
+ * response other than 101.
+ */
 export const createUpgradeResponse = (request: WebRequest, socket: Socket, head: Buffer): WebResponse => {
   const response = new ServerResponse(request)
   response.shouldKeepAlive = false

@@ -1,48 +1,50 @@
-/** Connections to pods that requests share one after the other. */
+/** Pools of keep-alive HTTP/1.1 connections to pods. */
 import { Pool } from 'undici'
 import { textOf } from '../../transport/host-port.ts'
 import type { Resolver, Target } from '../proxy/route.ts'
 
-/** Beyond one lost packet, whose repetition comes after 1 s. */
+/** The connect timeout. It allows for one lost SYN, which is retransmitted after 1 s. */
 export const DIAL_MS = 2_000
-/** As for requests. Single sign-on sets several cookies of 4 KiB at once. */
+/** The same limit as for requests. Single sign-on can set several 4 KiB cookies at once. */
 export const RESPONSE_HEADER_BYTES_MAX = 32 * 1024
-/** Shorter than servers keep a silent connection, which would close it just when the next request comes. */
-const SILENT_MS = 4_000
+/**
+ * Shorter than the keep-alive timeout of common servers, which could otherwise close a connection just as it is reused.
+ */
+const IDLE_MS = 4_000
 
 export class Upstreams {
-  readonly #pools = new Map<string, { readonly place: string; readonly pool: Pool }>()
+  readonly #pools = new Map<string, { readonly host: string; readonly pool: Pool }>()
   readonly #scheme: 'http' | 'https'
 
-  /** With HTTPS, the certificate must be valid for the `Host` of each request. */
+  /** With HTTPS, the server's certificate must be valid for the `Host` of each request. */
   constructor(scheme: 'http' | 'https' = 'http') {
     this.#scheme = scheme
   }
 
   of(target: Pick<Target, 'address' | 'port'>, resolver?: Resolver): Pool {
-    const place = keyOf(target)
-    const key = sharingKeyOf(place, resolver)
+    const host = keyOf(target)
+    const key = sharingKeyOf(host, resolver)
     const known = this.#pools.get(key)
     if (known !== undefined) return known.pool
-    const pool = new Pool(`${this.#scheme}://${place}`, {
+    const pool = new Pool(`${this.#scheme}://${host}`, {
       allowH2: false,
       maxHeaderSize: RESPONSE_HEADER_BYTES_MAX,
       connect: { timeout: DIAL_MS, ...(resolver && { lookup: resolver.lookup }) },
-      keepAliveTimeout: SILENT_MS,
-      // An answer may take as long as the application needs.
+      keepAliveTimeout: IDLE_MS,
+      // No timeouts: a response may take as long as the application needs.
       headersTimeout: 0,
       bodyTimeout: 0,
     })
-    this.#pools.set(key, { place, pool })
+    this.#pools.set(key, { host, pool })
     return pool
   }
 
-  /** Ends the connections to all other places, when their requests are answered. */
+  /** Closes the pools of all backends except `targets`, once their requests have completed. */
   keepOnly(targets: Iterable<Pick<Target, 'address' | 'port'>>): void {
     if (this.#pools.size === 0) return
-    const kept = new Set([...targets].map(keyOf))
-    for (const [key, { place, pool }] of this.#pools)
-      if (!kept.has(place)) {
+    const current = new Set([...targets].map(keyOf))
+    for (const [key, { host, pool }] of this.#pools)
+      if (!current.has(host)) {
         this.#pools.delete(key)
         pool.close().catch(() => undefined)
       }
@@ -54,8 +56,11 @@ export class Upstreams {
   }
 }
 
-/** Namespaces share no connections to an alias, because the name may resolve to an address that only one of them may reach. */
-export const sharingKeyOf = (place: string, resolver: Resolver | undefined): string =>
-  resolver === undefined ? place : `${place} ${resolver.namespace}`
+/**
+ * The key of a connection pool. Namespaces never share connections to an ExternalName host, because it may resolve to
+ * an address that only one of them may access.
+ */
+export const sharingKeyOf = (host: string, resolver: Resolver | undefined): string =>
+  resolver === undefined ? host : `${host} ${resolver.namespace}`
 
 const keyOf = ({ address, port }: Pick<Target, 'address' | 'port'>): string => textOf({ host: address, port })

@@ -1,6 +1,7 @@
 /**
- * The reverse proxy for sites, loaded with the first one. A request passes these steps: validation, the cluster's own ACME challenges, the
- * routing table, the redirect to HTTPS, the rules of its site, and an exchange with a pod. A site without rules is answered without a promise.
+ * The built-in HTTP reverse proxy, loaded lazily with the first site. A request passes through these stages:
+ * validation, the cluster's own ACME challenges, the routing table, the redirect to HTTPS, the site's rules, and the
+ * exchange with a pod. For speed, a request to a site without rules allocates no promise.
  */
 import type { Socket } from 'node:net'
 import type { SiteView } from '../../../scheduler/index.ts'
@@ -35,13 +36,13 @@ export type WebParts = ConnectionParts & {
   readonly log: Log
   readonly certificates: () => Certificates
   readonly secrets: SiteSecrets
-  /** For sites that name none of their own. */
+  /** The default for sites that specify no trusted proxies. */
   readonly trustedProxies: readonly string[]
   readonly connectionsMax: number
   readonly firewall: Firewall
-  /** Of HTTPS, for those who came without it. */
+  /** The HTTPS port, to which plain HTTP requests are redirected. */
   readonly securePort: number
-  /** `table` has another answer, although the view is the same. */
+  /** Called when the result of `table` has changed without a new view. */
   onTable(): void
 }
 
@@ -49,17 +50,17 @@ export type Web = {
   update(view: NetworkView): void
   serve(socket: Socket, listener: Listener): void
   table(): SiteTable
-  /** Requests that are under way have a moment to end. */
+  /** Shuts down, with a short grace period for requests in flight. */
   stop(): Promise<void>
 }
 
 const CHALLENGE = '/.well-known/acme-challenge/'
-/** The reason is for the site's owner, who finds it in `tutti sites`. */
-const DENIED = 'This site is closed, because the proxy cannot enforce its settings.'
+/** Deliberately omits the reason, which only the site's owner sees, in `tutti sites`. */
+const DENIED = 'This site is unavailable, because the proxy cannot enforce its settings.'
 const NO_SITE = 'There is no site here.'
-/** How long requests that are under way may take when this node's program ends. */
-const END_MS = 3_000
-const END_CHECK_MS = 50
+/** The grace period for requests in flight when the daemon shuts down. */
+const GRACE_MS = 3_000
+const IDLE_CHECK_MS = 50
 
 const needsRules = ({ rules, pathPattern, trustedProxies }: SiteView): boolean =>
   rules !== undefined || pathPattern !== undefined || trustedProxies !== undefined
@@ -73,12 +74,12 @@ export const createWeb = (parts: WebParts): Web => {
   const sessions = new GrpcSessions()
   const exchangeParts = { clock, usage, traffic, upstreams, connections, sessions }
   const routes = new SiteRoutes(traffic, parts.firewall)
-  const room = new Room(connectionsMax)
+  const limiter = new Room(connectionsMax)
   let table = new SiteTable([])
   let latest: NetworkView | null = null
-  /** Null: no site has needed them, or they have failed to load. */
+  /** Null until a site needs the rules module, or if the module failed to load. */
   let rules: Rules | null = null
-  /** Requests wait for it. Null: nothing is being loaded. */
+  /** Set while the rules module is loading. Requests wait for it. */
   let loading: Promise<void> | null = null
 
   const buildTable = (view: NetworkView): void => {
@@ -101,19 +102,20 @@ export const createWeb = (parts: WebParts): Web => {
     loading = null
   }
 
-  const answer = (request: WebRequest, response: WebResponse, listener: Listener): void => {
-    const visitor = room.find(request.socket)
-    visitor.requests++
+  const handle = (request: WebRequest, response: WebResponse, listener: Listener): void => {
+    const connection = limiter.find(request.socket)
+    connection.requests++
     response.on('close', () => {
-      visitor.requests--
+      connection.requests--
     })
     const { rawHeaders, url: target = '/' } = request
     const authority = findAuthority(rawHeaders, target)
-    if (authority === null) return refuse(response, 400, 'The request needs exactly one valid host.')
-    // `OPTIONS *` asks about the server, not about a site (RFC 9110, section 9.3.7).
+    if (authority === null) return refuse(response, 400, 'The request must have exactly one valid host.')
+    // `OPTIONS *` addresses the server, not a site (RFC 9110, section 9.3.7).
     if (target === '*')
       return send(response, { status: request.method === 'OPTIONS' ? 200 : 400, headers: [], body: '' })
-    // The pod would get the body without the name of its coding (RFC 9112, section 6.1).
+    // With a further transfer coding, the pod would get an encoded body without the coding's name (RFC 9112, section
+    // 6.1).
     if (valueIn(rawHeaders, 'transfer-encoding') && listIn(rawHeaders, 'transfer-encoding').length > 1)
       return refuse(response, 501, 'The only supported transfer coding is chunked.')
     request.url = plainUrl(target)
@@ -121,9 +123,12 @@ export const createWeb = (parts: WebParts): Web => {
     else routeLater(request, response, listener, authority).catch(thrown => failRequest(response, thrown))
   }
 
-  /** Pods get the ACME challenges that are not the cluster's own, because they may order certificates themselves. */
-  const routeLater: (...asked: Parameters<typeof route>) => Promise<void> = async (...asked) => {
-    const [request, response] = asked
+  /**
+   * The asynchronous path: serves the cluster's own ACME challenges, and waits for the rules module. Other ACME
+   * challenges go to the pods, which may order certificates themselves.
+   */
+  const routeLater: (...args: Parameters<typeof route>) => Promise<void> = async (...args) => {
+    const [request, response] = args
     const path = pathOf(request.url ?? '/')
     try {
       const body = path.startsWith(CHALLENGE)
@@ -132,11 +137,11 @@ export const createWeb = (parts: WebParts): Web => {
       if (body !== null)
         return send(response, { status: 200, headers: ['content-type', 'application/octet-stream'], body })
     } catch {
-      return refuse(response, 503, 'This node cannot answer yet.')
+      return refuse(response, 503, 'This node is not ready yet.')
     }
     await loading
     if (isGone(response)) response.end()
-    else route(...asked)
+    else route(...args)
   }
 
   const route = (request: WebRequest, response: WebResponse, listener: Listener, authority: string): void => {
@@ -146,12 +151,12 @@ export const createWeb = (parts: WebParts): Web => {
     if (found === null) return refuse(response, 404, NO_SITE)
     if (found.route === null) return refuse(response, 403, DENIED)
     const { site } = found
-    // The wildcard of another namespace could get a certificate for this hostname.
+    // Otherwise another namespace's wildcard site could obtain a certificate for this hostname.
     if (url.startsWith(CHALLENGE) && !table.holds(site, host)) return refuse(response, 404, NO_SITE)
     const peer = originOf(request, listener, authority, site)
     const origin = rules?.findClient(site, peer, request.rawHeaders) ?? peer
     if (origin.scheme === 'http' && site.https === undefined && certificates().has(host)) {
-      // The ports of a proxy in front are not those of this node.
+      // A proxy in front of this node has its own ports, so its clients are redirected to the default port.
       const port = securePort === 443 || origin.isRelayed ? '' : `:${securePort}`
       return send(response, redirectReply(308, `https://${host}${port}${url}`))
     }
@@ -167,7 +172,10 @@ export const createWeb = (parts: WebParts): Web => {
       .catch(thrown => failRequest(response, thrown))
   }
 
-  /** A tunnel of an unknown protocol could carry requests for a neighbouring site that is denied or protected. */
+  /**
+   * Near a denied or protected site, only WebSocket upgrades are allowed. A tunnel with an unknown protocol could
+   * smuggle requests to that site.
+   */
   const findUpgrade = (request: WebRequest, { site }: SiteRoute): string | null => {
     const upgrade = upgradeOf(request)
     if (upgrade === null || upgrade.toLowerCase() === 'websocket') return upgrade
@@ -179,7 +187,7 @@ export const createWeb = (parts: WebParts): Web => {
     else forwardCall(routed, exchangeParts).catch(thrown => failRequest(routed.response, thrown))
   }
 
-  const servers = createServers(certificates, answer)
+  const servers = createServers(certificates, handle)
 
   return {
     update(view) {
@@ -192,17 +200,17 @@ export const createWeb = (parts: WebParts): Web => {
     serve(socket, listener) {
       socket.on('error', () => undefined)
       if (isHaproxy(listener)) return servers.accept(socket, listener)
-      if (!room.enter(socket)) return void socket.destroy()
+      if (!limiter.enter(socket)) return void socket.destroy()
       servers.accept(socket, listener)
       socket.resume()
     },
     async stop() {
-      const untilMs = clock.monotonicMs() + END_MS
-      while (room.size > 0 && clock.monotonicMs() < untilMs) {
-        room.close({ isAll: false })
-        await new Promise<void>(resolve => void clock.after(END_CHECK_MS, resolve))
+      const untilMs = clock.monotonicMs() + GRACE_MS
+      while (limiter.size > 0 && clock.monotonicMs() < untilMs) {
+        limiter.close({ isAll: false })
+        await new Promise<void>(resolve => void clock.after(IDLE_CHECK_MS, resolve))
       }
-      room.close({ isAll: true })
+      limiter.close({ isAll: true })
       servers.close()
       upstreams.stop()
       sessions.stop()
@@ -213,7 +221,10 @@ export const createWeb = (parts: WebParts): Web => {
 
 const isHaproxy = (listener: Listener): boolean => listener === 'haproxy' || listener === 'haproxy-grpc'
 
-/** Who has connected to this node. Only HAProxy's headers are believed: a visitor could write anything into them. */
+/**
+ * Describes the immediate peer. The peer and scheme headers are trusted only on connections from HAProxy, because a
+ * client could forge them.
+ */
 const originOf = (request: WebRequest, listener: Listener, host: string, site: SiteView): Origin => {
   const isBehind = isHaproxy(listener)
   const address = isBehind ? valueIn(request.rawHeaders, PEER_HEADER) : request.socket.remoteAddress

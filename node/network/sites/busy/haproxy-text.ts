@@ -1,6 +1,7 @@
 /**
- * The configuration of HAProxy for the sites of a cluster. Pure. Hosts, paths and addresses are users' text, and stored entries may never have
- * been validated. Text enters the file only if it is in an alphabet without meaning to HAProxy. The node's own proxy answers all other sites.
+ * Generates the HAProxy configuration for the cluster's sites. Pure. Hosts, paths and addresses are user input, and
+ * stored entries may never have been validated. To prevent injection, a value is written only if it has no characters
+ * that are special to HAProxy. All other sites are passed to the daemon's built-in proxy.
  */
 import { isIP } from 'node:net'
 import type { SiteView } from '../../../../scheduler/index.ts'
@@ -12,42 +13,45 @@ import { PEER_HEADER, SCHEME_HEADER } from '../headers.ts'
 
 export type BusySite = {
   readonly site: SiteView
-  /** Null: this program answers itself, for pods that sleep or are to come. */
+  /**
+   * Null if the built-in proxy must serve the site, for example because its pods are scaled to zero or still starting.
+   */
   readonly targets: readonly Target[] | null
   readonly isLeastBusyFirst: boolean
-  /** Plain HTTP is sent to HTTPS. */
+  /** Whether plain HTTP is redirected to HTTPS. */
   readonly isRedirected: boolean
 }
 
 export type BusyText = {
-  /** Addresses and ports: `10.0.0.1:80`. */
+  /** The bind addresses, such as `10.0.0.1:80`. */
   readonly http: string
   readonly https: string
-  /** The directory with `certificateFiles`. Null: there are none. */
+  /** The directory that holds the `certificateFiles`, or null if there are no certificates. */
   readonly certificates: string | null
-  /** A unix socket of this program, for all that HAProxy can't do. */
+  /** The Unix socket of the built-in proxy, which gets all requests that HAProxy cannot handle. */
   readonly own: string
   readonly connectionsMax: number
-  /** It also listens on all IPv6 addresses. */
+  /** Whether HAProxy also listens on all IPv6 addresses. */
   readonly hasIpv6?: boolean
-  /** The range of virtual addresses. Connections to them are for services, not for sites. */
+  /** The service CIDR. Connections to virtual IPs are meant for services, so the frontend for sites rejects them. */
   readonly services?: string
-  /** The node's own proxy reads the headers of these addresses and ranges. */
+  /** Requests from these addresses and CIDRs go to the built-in proxy, which evaluates their forwarding headers. */
   readonly trustedProxies?: readonly string[]
 }
 
-/** The second socket of this program, for HTTP/2. */
+/** The built-in proxy's second Unix socket, which speaks HTTP/2 for gRPC. */
 export const grpcSocketOf = (own: string): string => `${own}.grpc`
 
 const LIST = 'list'
 const RANGE = /^[\da-f:.]+(?:\/\d{1,3})?$/i
 
-/** gRPC-Web is an ordinary request. */
+/** Matches gRPC but not gRPC-Web, which is ordinary HTTP. */
 const GRPC_ACL = '  acl is_grpc req.hdr(content-type) -m reg -i ^application/grpc([+;[:space:]]|$)\n'
 
 /**
- * Requests that HAProxy would forward although RFC 9110 and 9112 demand a change or a rejection: without a valid host, with an absolute
- * target, with hop-by-hop headers that `Connection` names, or with an upgrade that could carry further requests.
+ * Passes requests to the built-in proxy if HAProxy would forward them unchanged although RFC 9110 and 9112 require a
+ * change or a rejection: requests without a valid host, with an absolute target, with hop-by-hop headers named in
+ * `Connection`, or with an upgrade that could smuggle further requests.
  */
 const UNUSUAL_RULES = `  use_backend own if !{ req.fhdr(host) -m reg -i ^[a-z0-9_.-]+(:[0-9]+)?$ }
   use_backend own if { fc_http_major 1 } !{ url -m beg / }
@@ -57,7 +61,10 @@ const UNUSUAL_RULES = `  use_backend own if !{ req.fhdr(host) -m reg -i ^[a-z0-9
   use_backend own if { req.hdr_cnt(upgrade) 1 } !{ req.hdr(upgrade) -i websocket }
 `
 
-/** The proxy of this program needs the client's own headers, so only the backends of pods replace them. */
+/**
+ * Replaces the forwarding headers. Only pod backends do this, because the built-in proxy needs the client's original
+ * headers.
+ */
 const FORWARDING = `  http-request del-header ^(forwarded|x[-_]forwarded[-_].*|x[-_]real[-_]ip|x-tutti-(peer|scheme)|keep-alive|proxy-connection)$ -m reg
   http-request set-header x-forwarded-for %[src]
   http-request set-header x-real-ip %[src]
@@ -66,8 +73,9 @@ const FORWARDING = `  http-request del-header ^(forwarded|x[-_]forwarded[-_].*|x
 `
 
 /**
- * The files of the certificate directory, by name. `pems`: by server name. A crt-list binds each certificate to that name alone. Otherwise
- * HAProxy would choose by the names inside the certificates, which any tenant can write.
+ * Returns the contents of the certificate directory by file name. `pems` is keyed by server name (SNI). A crt-list
+ * binds each certificate to that name only. Otherwise HAProxy would select by the names inside the certificates, which
+ * any tenant can choose.
  */
 export const certificateFiles = (
   directory: string,
@@ -78,7 +86,7 @@ export const certificateFiles = (
   return new Map([[LIST, list], ...named.map(([, pem], number) => [`${number}.pem`, pem] as const)])
 }
 
-/** The first site that fits answers, so they come in the order in which they fit: by host name, then by the length of the path. */
+/** HAProxy uses the first matching rule, so sites are sorted by specificity: by hostname, then by path length. */
 export const haproxyText = (sites: readonly BusySite[], settings: BusyText): string => {
   const { http, https, certificates, own, connectionsMax, hasIpv6, services, trustedProxies = [] } = settings
   const ordered = sites
@@ -142,7 +150,7 @@ ${GRPC_ACL}  use-server grpc if is_grpc { fc_http_major 2 }
 ${ordered.map((site, at) => backendText(site, at, secure)).join('')}`
 }
 
-/** With its colon. */
+/** The port of an address, including the colon. */
 const portOf = (address: string): string => address.slice(address.lastIndexOf(':'))
 
 const HOST = /^(?:(?:\*\.)?[a-z0-9_][a-z0-9_.-]{0,252})?$/
@@ -151,7 +159,10 @@ const PATH = /^\/[A-Za-z0-9._~/*%@+=:,-]{0,1023}$/
 export const isPlainHost = (host: string): boolean => HOST.test(host)
 export const isPlainPath = (path: string | undefined): boolean => path === undefined || PATH.test(path)
 
-/** HAProxy fails to start for a name that does not resolve, and takes an unspecified address for the one that the client connected to. */
+/**
+ * Accepts only specific IP literals. HAProxy fails to start if a hostname does not resolve, and it treats an
+ * unspecified address as the address that the client connected to.
+ */
 const isPlainTarget = ({ address, port }: Target): boolean =>
   isIP(address) !== 0 &&
   /^[\da-f:.]+$/i.test(address) &&
@@ -160,11 +171,11 @@ const isPlainTarget = ({ address, port }: Target): boolean =>
   port > 0 &&
   port <= 65_535
 
-const sanitize = (busy: BusySite): readonly BusySite[] => {
-  const { path, isExact: _isExact, ...wholeHost } = busy.site
+const sanitize = (entry: BusySite): readonly BusySite[] => {
+  const { path, isExact: _isExact, ...wholeHost } = entry.site
   if (!isPlainHost(wholeHost.host)) return []
-  if (!isPlainPath(path)) return [{ ...busy, site: wholeHost, targets: null }]
-  return [busy.targets?.every(isPlainTarget) ? busy : { ...busy, targets: null }]
+  if (!isPlainPath(path)) return [{ ...entry, site: wholeHost, targets: null }]
+  return [entry.targets?.every(isPlainTarget) ? entry : { ...entry, targets: null }]
 }
 
 const lengthOf = ({ path = '', isExact }: SiteView): number => 2 * path.length + (isExact ? 1 : 0)
@@ -187,9 +198,10 @@ const backendText = (
 ): string => {
   if (targets === null) return ''
   const { path, stripsPath, isSticky } = site
-  // In the frontend, the redirect of a wildcard would also catch the requests of more exact sites.
+  // The redirect is in the backend. In the frontend, a wildcard site's redirect would also match requests for more
+  // specific sites.
   const redirect = isRedirected ? `  http-request redirect prefix ${secure} code 308 if !{ ssl_fc }\n` : ''
-  // A header's value is a log format, in which `%` begins a variable.
+  // HAProxy parses a header value as a log format, in which `%` starts a variable.
   const strip =
     stripsPath && path !== undefined
       ? `  http-request set-header x-forwarded-prefix ${path.replaceAll('%', '%%')}\n  http-request replace-path ^${escaped(path)}/?(.*)$ /\\1\n`

@@ -1,4 +1,8 @@
-/** Lets HAProxy answer the sites of a busy node. It gets a new file whenever something changes, and lets go of no connection for that. */
+/**
+ * Runs HAProxy as an optional, faster reverse proxy for sites. On every change, the daemon writes a new configuration
+ * and reloads HAProxy without dropping connections. HAProxy passes the requests that it cannot handle to the built-in
+ * proxy over a Unix socket. If HAProxy fails, the built-in proxy takes over the ports.
+ */
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer, type Socket } from 'node:net'
@@ -13,15 +17,18 @@ import { hasLoaded, type Master, reload } from './master-socket.ts'
 export type BusyParts = Omit<BusyText, 'certificates' | 'own'> & {
   readonly clock: Clock
   readonly log: Log
-  /** Takes what HAProxy can't do. */
+  /** Hands a connection from HAProxy to the built-in proxy. */
   serve(socket: Socket, listener: 'haproxy' | 'haproxy-grpc'): void
-  /** HAProxy is not there, has ended, or has refused its configuration: this program must answer itself. Null: it answers. */
+  /**
+   * Called with the reason if HAProxy is missing, has exited or has rejected its configuration. The built-in proxy must
+   * then serve the sites. Called with null once HAProxy is serving.
+   */
   onProblem(problem: string | null): void
 }
 
 export type BusyInput = {
   readonly sites: readonly BusySite[]
-  /** Certificates followed by their keys, by host. */
+  /** PEM by server name: the certificate chain, followed by its key. */
   readonly certificates: ReadonlyMap<string, string>
 }
 
@@ -30,50 +37,53 @@ export type BusyProxy = {
   stop(): void
 }
 
-/** Changes come in bursts, and each makes new processes. */
-const GATHER_MS = 100
+/** Debounces changes, which come in bursts. Each reload starts new processes. */
+const DEBOUNCE_MS = 100
 const RETRY_MS = 10_000
-const LAST_WORDS_MS = 200
+const STDERR_WAIT_MS = 200
 const CHECK_MS_MAX = 30_000
 const PATHS = '/usr/local/sbin:/usr/sbin:/sbin'
-/** In memory, because it holds the keys of certificates. */
+/** The configuration is written to tmpfs, because it includes private keys. */
 const MEMORY = '/dev/shm'
 
-/** Whether the kernel has IPv6. HAProxy does not start if one of its addresses is unsupported. */
+/** Whether the kernel supports IPv6. HAProxy fails to start if one of its bind addresses is unsupported. */
 export const hasIpv6 = (): boolean => existsSync('/proc/net/if_inet6')
 
 const FOLDER = /^tutti-sites-(\d+)-/
 
-/** Removes what programs have left that were killed. */
-const newFolder = (): string => {
-  const around = existsSync(MEMORY) ? MEMORY : tmpdir()
-  for (const name of readdirSync(around)) {
+/** Creates the configuration directory, and removes those left by daemons that were killed. */
+const createFolder = (): string => {
+  const parent = existsSync(MEMORY) ? MEMORY : tmpdir()
+  for (const name of readdirSync(parent)) {
     const [, pid] = FOLDER.exec(name) ?? []
     if (pid !== undefined && !existsSync(`/proc/${pid}`))
-      rmSync(join(around, name), { recursive: true, force: true })
+      rmSync(join(parent, name), { recursive: true, force: true })
   }
-  return mkdtempSync(join(around, `tutti-sites-${process.pid}-`))
+  return mkdtempSync(join(parent, `tutti-sites-${process.pid}-`))
 }
 
 const environment = (): NodeJS.ProcessEnv => ({ ...process.env, PATH: `${process.env.PATH ?? ''}:${PATHS}` })
 
-/** The first alert, or why `setpriv` could not run HAProxy. Without the process id, so that the same cause has the same text. */
-const findReason = (printed: string): string | undefined =>
-  /^\[ALERT\] +\(\d+\) : (.*)$/m.exec(printed)?.[1] ?? /^setpriv: .*$/m.exec(printed)?.[0]
+/**
+ * Extracts HAProxy's first alert, or the error of `setpriv`, from stderr. The PID is omitted, so that the same cause
+ * gives the same message.
+ */
+const findReason = (output: string): string | undefined =>
+  /^\[ALERT\] +\(\d+\) : (.*)$/m.exec(output)?.[1] ?? /^setpriv: .*$/m.exec(output)?.[0]
 
-/** Null: HAProxy accepts the file. */
+/** Validates the configuration file. Resolves with the error, or with null if HAProxy accepts the file. */
 const checkFile = (file: string): Promise<string | null> =>
   new Promise(resolve => {
     execFile(
       'haproxy',
       ['-c', '-f', file],
       { env: environment(), timeout: CHECK_MS_MAX },
-      (error, _, printed) => resolve(error === null ? null : (findReason(printed) ?? messageOf(error))),
+      (error, _, output) => resolve(error === null ? null : (findReason(output) ?? messageOf(error))),
     )
   })
 
 export const startHaproxy = ({ clock, log, serve, onProblem, ...settings }: BusyParts): BusyProxy => {
-  const folder = newFolder()
+  const folder = createFolder()
   const [file, own, certificates] = ['haproxy.cfg', 'own.sock', 'certificates'].map(name =>
     join(folder, name),
   ) as [string, string, string]
@@ -88,8 +98,8 @@ export const startHaproxy = ({ clock, log, serve, onProblem, ...settings }: Busy
   let isDue = false
   let isStopped = false
   let child: ChildProcess | null = null
-  /** The end of what `child` has printed since its last reload. */
-  let said = ''
+  /** The tail of what `child` has written to stderr since its last reload. */
+  let stderr = ''
   let problem: string | null = null
   let applying = Promise.resolve()
   let cancelRetry = (): void => undefined
@@ -111,12 +121,15 @@ export const startHaproxy = ({ clock, log, serve, onProblem, ...settings }: Busy
     return true
   }
 
-  /** HAProxy would go on with its former file, which lacks new sites and new restrictions. This program answers instead. */
+  /**
+   * Stops HAProxy, falls back to the built-in proxy, and schedules a retry. HAProxy would otherwise keep its previous
+   * configuration, which lacks new sites and new restrictions.
+   */
   const fail = (reason: string): void => {
     if (isStopped) return
     child?.kill('SIGUSR1')
     child = null
-    if (reason !== problem) log.error('haproxy does not answer', { reason })
+    if (reason !== problem) log.error('haproxy is not serving', { reason })
     problem = reason
     onProblem(reason)
     cancelRetry()
@@ -133,32 +146,34 @@ export const startHaproxy = ({ clock, log, serve, onProblem, ...settings }: Busy
   })
 
   const start = async (): Promise<void> => {
-    // HAProxy shares the ports with this program while it starts, so after a failure the file is checked first.
-    const refusal = problem === null ? null : await checkFile(file)
-    if (refusal !== null) return fail(refusal)
+    // A starting HAProxy shares the ports with the built-in proxy and could lose connections, so after a failure the
+    // file is validated first.
+    const invalid = problem === null ? null : await checkFile(file)
+    if (invalid !== null) return fail(invalid)
     if (isStopped) return
     cancelRetry()
-    // It must not outlive this program: the next one needs its ports.
+    // HAProxy must not outlive the daemon, because the next daemon needs its ports.
     const command = ['--pdeathsig', 'SIGTERM', 'haproxy', '-W', '-db', '-S', master, '-f', file]
     const started = spawn('setpriv', command, { stdio: ['ignore', 'ignore', 'pipe'], env: environment() })
     child = started
-    said = ''
+    stderr = ''
     started.stderr.on('data', text => {
-      if (child === started) said = `${said}${text}`.slice(-2_000)
+      if (child === started) stderr = `${stderr}${text}`.slice(-2_000)
     })
     const ended = (reason: string): void => {
       if (child === started) fail(reason)
     }
     started.on('error', error => ended(messageOf(error)))
     started.on('exit', code => {
-      const end = (): void => ended(findReason(said) ?? `it ended with ${code}`)
-      // Its last words may still be in the pipe, which workers that outlive it keep open.
+      const end = (): void => ended(findReason(stderr) ?? `it exited with ${code}`)
+      // The last output may still be in the pipe. The wait is bounded, because workers that outlive the master keep the
+      // pipe open.
       started.once('close', end)
-      clock.after(LAST_WORDS_MS, end)
+      clock.after(STDERR_WAIT_MS, end)
     })
     if (!(await hasLoaded(masterOf(started)))) return ended('it did not finish loading its configuration')
     if (child !== started) return
-    // Only now does this program close its listeners, so a start that fails refuses no connection.
+    // The built-in proxy closes its listeners only now, so a failed start causes no refused connections.
     problem = null
     onProblem(null)
   }
@@ -167,18 +182,18 @@ export const startHaproxy = ({ clock, log, serve, onProblem, ...settings }: Busy
     if (isStopped || latest === null || !write(latest)) return
     const running = child
     if (running === null) return start()
-    said = ''
+    stderr = ''
     if (await reload(masterOf(running))) return
-    // The alerts may still be in the pipe. A check of the file repeats them.
-    const reason = findReason(said) ?? (await checkFile(file)) ?? findReason(said) ?? 'it gave no reason'
+    // The alerts may still be in the pipe. Validating the file reproduces them.
+    const reason = findReason(stderr) ?? (await checkFile(file)) ?? findReason(stderr) ?? 'it gave no reason'
     if (child === running) fail(`its reload failed: ${reason}`)
   }
 
-  /** One at a time, so that no file changes while HAProxy reads it. */
+  /** Updates are serialised, so that no file changes while HAProxy reads it. */
   const applySoon = (): void => {
     if (isDue) return
     isDue = true
-    clock.after(GATHER_MS, () => {
+    clock.after(DEBOUNCE_MS, () => {
       applying = applying
         .then(() => {
           isDue = false
@@ -197,7 +212,7 @@ export const startHaproxy = ({ clock, log, serve, onProblem, ...settings }: Busy
       isStopped = true
       cancelRetry()
       child?.kill('SIGUSR1')
-      // It may take a minute to finish what it has begun. This program does not wait for that.
+      // HAProxy may need a minute to finish its requests. The daemon does not wait for that.
       child?.stderr?.destroy()
       child?.unref()
       for (const server of servers) server.close()

@@ -1,9 +1,12 @@
-/** Checks and re-encodes a user's certificate, because HAProxy rejects its whole configuration for one file that it cannot load. */
+/**
+ * Validates and re-encodes a user's certificate, because one file that HAProxy cannot load makes it reject the whole
+ * configuration.
+ */
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { createSecureContext } from 'node:tls'
 
 export type CheckedPem = {
-  /** The chain, followed by its key. */
+  /** The certificate chain followed by the private key, as PEM. */
   readonly text: string
   /** The DNS names of the leaf certificate. */
   readonly names: readonly string[]
@@ -12,14 +15,14 @@ export type CheckedPem = {
 const BEGIN = '-----BEGIN CERTIFICATE-----'
 /** Real chains have up to four certificates. */
 const CHAIN_LENGTH_MAX = 10
-/** The most that Let's Encrypt issues. */
+/** The maximum number of names in a Let's Encrypt certificate. */
 const NAMES_MAX = 100
-/** The sites are described anew every few seconds, and parsing keys is slow. */
+/** Results are cached, because HAProxy's input is rebuilt every few seconds and parsing keys is slow. */
 const CACHED_MAX = 10_000
 
 const cache = new Map<string, CheckedPem | null>()
 
-/** Null: the text is no usable certificate with its key. */
+/** Returns null unless the PEM holds a usable certificate and its matching key. */
 export const checkPem = (text: string): CheckedPem | null => {
   if (cache.has(text)) return cache.get(text) ?? null
   if (cache.size >= CACHED_MAX) cache.clear()

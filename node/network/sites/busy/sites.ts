@@ -1,4 +1,7 @@
-/** What HAProxy is told of the sites. Every request that needs a decision beyond host and path goes to the node's own proxy. */
+/**
+ * Builds HAProxy's input from the routing table. Every request that needs a decision beyond host and path is passed to
+ * the daemon's built-in proxy.
+ */
 import { type SiteView, wildcardOf } from '../../../../scheduler/index.ts'
 import type { Certificates } from '../certificates.ts'
 import type { SiteEntry, SiteTable } from '../table.ts'
@@ -6,10 +9,10 @@ import type { BusyInput } from './haproxy.ts'
 import { type BusySite, isPlainHost, isPlainPath } from './haproxy-text.ts'
 import { type CheckedPem, checkPem } from './pem.ts'
 
-const isPlainPlace = ({ path, pathPattern, isStringPrefix }: SiteView): boolean =>
+const hasPlainMatch = ({ path, pathPattern, isStringPrefix }: SiteView): boolean =>
   isPlainPath(path) && pathPattern === undefined && !isStringPrefix
 
-/** `isInternal`: whether the firewall has a say about an address. */
+/** `isInternal` returns whether the proxy's firewall could deny connections to an address. */
 export const busyInput = async (
   table: SiteTable,
   certificates: Certificates,
@@ -19,22 +22,26 @@ export const busyInput = async (
   const hosts = new Map(entries.map(({ site }) => [site.host, site]))
   const certified = new Map<string, CheckedPem>()
   for (const host of [...hosts.keys()].filter(isPlainHost)) {
-    // One that can't be read concerns no other site.
+    // An unreadable certificate must not affect other sites.
     const text = await certificates.textFor(host).catch(() => null)
     const pem = text === null ? null : checkPem(text)
     if (pem !== null) certified.set(host, pem)
   }
-  // All sites of a host are answered by the same program, or a less exact one would win.
-  const odd = new Set(entries.flatMap(({ site, route }) => (route && isPlainPlace(site) ? [] : [site.host])))
-  // Other spellings of a protected path lead to its neighbours.
+  // Hosts with a site that HAProxy cannot match. The built-in proxy serves all sites of such a host, because a less
+  // specific site would otherwise match in HAProxy.
+  const unsupported = new Set(
+    entries.flatMap(({ site, route }) => (route && hasPlainMatch(site) ? [] : [site.host])),
+  )
+  // Alternative spellings of a protected path, such as `/ADMIN`, match other sites of the same host or service. The
+  // built-in proxy must check those sites too.
   const protectedHosts = new Set(table.protectedSites.map(({ host }) => host))
   const protectedServices = new Set(table.protectedSites.map(({ service }) => service))
   const describe = ({ site, route }: SiteEntry): readonly BusySite[] => {
-    if (route === null || odd.has(site.host)) return []
+    if (route === null || unsupported.has(site.host)) return []
     const { policy, targets } = route
-    // HAProxy does not follow network policies, which decide whether a hand-written endpoint may be used.
+    // HAProxy does not enforce network policies, which decide whether a manual endpoint may be used.
     const isGuarded = targets.some(({ node, address }) => node === null && isInternal(address))
-    const isOwn =
+    const isBuiltIn =
       policy.sleeper !== null ||
       policy.resolver !== undefined ||
       targets.length === 0 ||
@@ -47,25 +54,28 @@ export const busyInput = async (
     return [
       {
         site,
-        targets: isOwn ? null : targets,
+        targets: isBuiltIn ? null : targets,
         isLeastBusyFirst: policy.isLeastBusyFirst,
         isRedirected: site.https === undefined && certified.has(site.host),
       },
     ]
   }
-  // The node's own proxy decides whether the catch-all may have the remaining paths of a host.
-  const rests = [...hosts.values()]
-    .filter(({ host }) => odd.has(host) || (host !== '' && hosts.has('')))
+  // For the remaining paths of a host, the built-in proxy decides whether the catch-all site may serve them.
+  const fallbacks = [...hosts.values()]
+    .filter(({ host }) => unsupported.has(host) || (host !== '' && hosts.has('')))
     .map(({ path: _path, isExact: _isExact, ...site }) => ({
       site,
       targets: null,
       isLeastBusyFirst: false,
       isRedirected: false,
     }))
-  return { sites: [...entries.flatMap(describe), ...rests], certificates: byServerName(certified, hosts) }
+  return { sites: [...entries.flatMap(describe), ...fallbacks], certificates: byServerName(certified, hosts) }
 }
 
-/** The certificate of the catch-all serves those of its own names that no site has. */
+/**
+ * Keys certificates by server name (SNI). The catch-all site's certificate is used for those of its DNS names that no
+ * other site has.
+ */
 const byServerName = (
   certified: ReadonlyMap<string, CheckedPem>,
   hosts: ReadonlyMap<string, unknown>,

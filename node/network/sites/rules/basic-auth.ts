@@ -1,4 +1,4 @@
-/** HTTP basic authentication (RFC 7617) against the users of a rule and of its secret. */
+/** HTTP basic authentication (RFC 7617). Users come from the rule itself and from the secret that it names. */
 import { type BasicAuth, inNamespace } from '../../../../scheduler/index.ts'
 import { removeHeader, setHeader, valuesIn } from '../headers.ts'
 import { type Reply, textReply } from '../refusal.ts'
@@ -8,18 +8,21 @@ import type { Passwords } from './passwords.ts'
 import { clientKeyOf } from './ranges.ts'
 import { isFraming, type Step, toHeaderText } from './visit.ts'
 
-/** Hashes by user name. */
+/** Password hashes by user name. */
 type Users = ReadonlyMap<string, string>
 
 type Parts = { readonly passwords: Passwords; readonly secrets: SiteSecrets }
 
 const BASIC = /^basic +([A-Za-z0-9+/]+={0,2})$/i
 
-/** Lines without a supported hash admit nobody. */
+/** Skips lines without a supported hash. */
 const parseUsers = (lines: readonly string[]): Users =>
   new Map(lines.map(parseUser).filter(user => user !== null))
 
-/** Null: there are none, or several, of which the pod might read another one. */
+/**
+ * Returns null if there are no credentials, or if there are several `Authorization` headers, because the pod might read
+ * a different one.
+ */
 const readCredentials = (headers: readonly string[]): { name: string; password: Buffer } | null => {
   const [value = '', ...more] = valuesIn(headers, 'authorization')
   const bytes = Buffer.from(BASIC.exec(value)?.[1] ?? '', 'base64')
@@ -28,10 +31,10 @@ const readCredentials = (headers: readonly string[]): { name: string; password: 
   return { name: bytes.toString('utf8', 0, colon), password: bytes.subarray(colon + 1) }
 }
 
-/** By version of the secret, then by key. Many sites may name one secret. */
+/** Caches parsed users by secret version and then by key, because many sites may use the same secret. */
 const parsed = new WeakMap<object, Map<string | undefined, Promise<Users | null>>>()
 
-/** Null: the secret lacks the key, or this node cannot decrypt it yet. */
+/** Resolves with null if the secret lacks the key, or if this node cannot decrypt the secret yet. */
 const readUsers = (secret: SiteSecret, key: string | undefined): Promise<Users | null> => {
   const byKey = parsed.get(secret.version) ?? new Map<string | undefined, Promise<Users | null>>()
   parsed.set(secret.version, byKey)
@@ -59,25 +62,26 @@ export const compileBasicAuth = (rule: BasicAuth, namespace: string, { passwords
   const challenge = (): Reply =>
     textReply(
       401,
-      'This site needs a user name and a password.',
+      'This site requires a user name and a password.',
       'www-authenticate',
       `Basic realm="${realm}"`,
     )
 
   const findStored = async (): Promise<Users | null> => {
     if (rule.secret === undefined) return listed
-    // A name with a slash could be that of another namespace's secret.
+    // A name with a slash could refer to another namespace's secret.
     const secret = rule.secret.name.includes('/') ? null : secrets(inNamespace(namespace, rule.secret.name))
     return secret && readUsers(secret, rule.secret.key)
   }
 
   return async ({ headers, origin }) => {
     const stored = await findStored()
-    if (stored === null) return textReply(503, 'This site is closed, because its list of users is missing.')
+    if (stored === null)
+      return textReply(503, 'This site is unavailable, because its list of users is missing.')
     const credentials = readCredentials(headers)
     if (credentials === null) return challenge()
     const hash = listed.get(credentials.name) ?? stored.get(credentials.name)
-    // An unknown user takes as long as a known one, so that the time does not reveal names.
+    // An unknown user is checked against another user's hash, so that timing does not reveal which names exist.
     const compared = hash ?? listed.values().next().value ?? stored.values().next().value ?? ''
     const client = clientKeyOf(origin.address)
     const verdict = await passwords.verify(compared, credentials.password, { namespace, client })

@@ -1,4 +1,7 @@
-/** Compresses responses with Brotli or gzip (RFC 9110, section 8.4). zlib works in the thread pool. */
+/**
+ * Compresses responses with Brotli or gzip (RFC 9110, section 8.4). zlib runs in the thread pool, so it does not block
+ * the event loop.
+ */
 import type { Transform } from 'node:stream'
 import { constants, createBrotliCompress, createGzip } from 'node:zlib'
 import { listIn, removeHeader, setHeader, valueIn } from '../headers.ts'
@@ -7,14 +10,14 @@ import { addVary } from './steps.ts'
 
 /** Smaller bodies fit into one packet anyway. */
 const BYTES_MIN = 1_024
-/** Each takes up to a megabyte or two. Further responses are not compressed. */
+/** Limits concurrent encoders, each of which uses up to 2 MB. Further responses are sent uncompressed. */
 const ENCODERS_MAX = 128
 
-/** Images, archives and gRPC are compressed already, or frame their own messages. */
+/** The content types to compress. Images and archives are already compressed, and gRPC frames its own messages. */
 const COMPRESSIBLE =
   /^(?:text\/(?!event-stream)[^;]+|application\/(?:json|javascript|x-javascript|xml|wasm|yaml|x-ndjson)|(?!application\/grpc)[^;]+\+(?:json|xml)|font\/[ot]tf)\s*(?:;|$)/i
 
-/** In the order of preference. Each flushes after every write, so that a streamed response is not delayed. */
+/** The encoders in order of preference. Each flushes after every write, so that a streamed response is not delayed. */
 const CODINGS: Readonly<Record<string, () => Transform>> = {
   br: () =>
     createBrotliCompress({
@@ -24,7 +27,10 @@ const CODINGS: Readonly<Record<string, () => Transform>> = {
   gzip: () => createGzip({ flush: constants.Z_SYNC_FLUSH, level: 5 }),
 }
 
-/** By the weights of `Accept-Encoding` (RFC 9110, section 12.5.3). Null: the client accepts none. */
+/**
+ * Picks a coding by the weights in `Accept-Encoding` (RFC 9110, section 12.5.3). Returns null if the client accepts
+ * none.
+ */
 const chooseCoding = ({ rawHeaders }: WebRequest): string | null => {
   const weights = new Map(
     listIn(rawHeaders, 'accept-encoding').map(element => {
@@ -47,13 +53,15 @@ const isCompressible = (status: number, headers: readonly string[]): boolean =>
 export class Compression {
   #count = 0
 
-  /** Changes `headers` in place. The caller destroys the stream. */
+  /**
+   * Returns null if the response is not to be compressed. Edits `headers` in place. The caller must destroy the stream.
+   */
   createEncoder(request: WebRequest, status: number, headers: string[]): Transform | null {
     if (!isCompressible(status, headers)) return null
     addVary(headers, 'Accept-Encoding')
     const coding = chooseCoding(request)
     if (coding === null || request.method === 'HEAD' || this.#count >= ENCODERS_MAX) return null
-    // They describe the bytes before compression.
+    // These headers describe the uncompressed body.
     for (const name of ['content-length', 'accept-ranges', 'content-digest', 'repr-digest', 'content-md5'])
       removeHeader(headers, name)
     const tag = valueIn(headers, 'etag')

@@ -1,4 +1,7 @@
-/** Forward authentication, as Traefik's ForwardAuth and nginx's `auth_request`: another server decides about each request. */
+/**
+ * Forward authentication, like Traefik's ForwardAuth and nginx's `auth_request`: an authentication server allows or
+ * denies each request.
+ */
 import { type ForwardAuth, namespaceOf, type SiteView } from '../../../../scheduler/index.ts'
 import type { Destination, Route, Target } from '../../proxy/route.ts'
 import { Traffic } from '../../proxy/traffic.ts'
@@ -13,20 +16,23 @@ export type ForwardAuthParts = ChoiceParts & {
   findAuthRoute(site: SiteView, url: string): Route | null
 }
 
-/** For one pod or host to answer completely. */
-const ANSWER_MS = 10_000
+/** The timeout for the complete response of one backend. */
+const TIMEOUT_MS = 10_000
 const ATTEMPTS_MAX = 3
-/** Enough for a login page. */
+/** The size limit of the server's response, enough for a login page. */
 const BODY_BYTES_MAX = 256 * 1024
-/** For each namespace. It also ends the recursion of a site that asks itself. */
+/** The limit per namespace. It also bounds the recursion if a site uses itself as its authentication server. */
 const IN_FLIGHT_MAX = 512
 
-type Question = { readonly url: URL; readonly headers: string[] }
+type AuthRequest = { readonly url: URL; readonly headers: string[] }
 
 const originalUrlOf = ({ origin, request }: Visit): string =>
   `${origin.scheme}://${origin.host}${request.url}`
 
-/** The server decides by these headers, so the client's own are replaced. */
+/**
+ * Builds the headers of the authentication request. The server's decision depends on the headers set here, so they
+ * replace any that the client sent.
+ */
 const describeRequest = (visit: Visit, url: URL, names: ReadonlySet<string> | null): string[] => {
   const { request, origin } = visit
   const headers = filterHeaders(visit.headers, name => !isFraming(name) && names?.has(name) !== false)
@@ -53,9 +59,12 @@ const signInLocationOf = (signInUrl: string, visit: Visit): string =>
 
 export class ForwardAuths {
   readonly #parts: ForwardAuthParts
-  /** Not the pools of sites, whose aliases may be connected to addresses that are closed to this rule. */
+  /**
+   * Separate from the sites' connection pools, which may be connected, through ExternalName services, to addresses that
+   * this rule may not access.
+   */
   readonly #upstreams = { plain: new Upstreams('http'), secure: new Upstreams('https') }
-  /** By namespace. */
+  /** Authentication requests in flight, by namespace. */
   readonly #inFlight = new Traffic()
 
   constructor(parts: ForwardAuthParts) {
@@ -78,9 +87,9 @@ export class ForwardAuths {
       .filter(name => !isFraming(name) && name !== 'host')
     return async visit => {
       const route = this.#parts.findAuthRoute(site, rule.url)
-      const question = { url, headers: describeRequest(visit, url, sent) }
-      const reply = route && (await this.#ask(namespaceOf(site.service), route, question))
-      if (reply === null) return textReply(503, 'The authentication server of this site does not answer.')
+      const request = { url, headers: describeRequest(visit, url, sent) }
+      const reply = route && (await this.#query(namespaceOf(site.service), route, request))
+      if (reply === null) return textReply(503, 'The authentication server of this site is not responding.')
       if (reply.status >= 200 && reply.status < 300) {
         for (const name of copied) removeHeader(visit.headers, name)
         for (const name of copied)
@@ -94,22 +103,22 @@ export class ForwardAuths {
     }
   }
 
-  /** Null: nobody has answered. */
-  async #ask(namespace: string, route: Route, question: Question): Promise<Reply | null> {
+  /** Sends the authentication request, with retries. Returns null if no backend responded. */
+  async #query(namespace: string, route: Route, request: AuthRequest): Promise<Reply | null> {
     const { usage } = this.#parts
     const { sleeper } = route.policy
     if (this.#inFlight.of(namespace) >= IN_FLIGHT_MAX) return null
-    const choice = new Choice(route, { client: {}, mark: null, isWaiting: () => true }, this.#parts)
+    const picker = new Choice(route, { client: {}, mark: null, isWaiting: () => true }, this.#parts)
     this.#inFlight.begin(namespace)
     usage.begin(sleeper)
     try {
       for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-        const target = await choice.next()
+        const target = await picker.next()
         if (target === null) return null
         try {
-          return await this.#fetch(route, target, question)
+          return await this.#fetch(route, target, request)
         } catch {
-          choice.failed(target)
+          picker.failed(target)
         }
       }
       return null
@@ -119,15 +128,18 @@ export class ForwardAuths {
     }
   }
 
-  /** Follows no redirect. Null: the answer came too late, or is too large. Rejects when the connection fails. */
-  async #fetch(route: Route, target: Target, { url, headers }: Question): Promise<Reply | null> {
+  /**
+   * Sends one attempt, and follows no redirects. Returns null if the response times out or is too large. Rejects if the
+   * connection fails.
+   */
+  async #fetch(route: Route, target: Target, { url, headers }: AuthRequest): Promise<Reply | null> {
     const { clock, traffic } = this.#parts
     const deadline = new AbortController()
-    const cancel = clock.after(ANSWER_MS, () => deadline.abort())
+    const cancel = clock.after(TIMEOUT_MS, () => deadline.abort())
     const upstreams = this.#upstreams[url.protocol === 'https:' ? 'secure' : 'plain']
     traffic.begin(target.name)
     try {
-      const answer = await upstreams.of(target, route.policy.resolver).request({
+      const response = await upstreams.of(target, route.policy.resolver).request({
         method: 'GET',
         path: url.pathname + url.search,
         headers,
@@ -135,16 +147,16 @@ export class ForwardAuths {
       })
       const chunks: Buffer[] = []
       let bytes = 0
-      for await (const chunk of answer.body) {
+      for await (const chunk of response.body) {
         bytes += chunk.length
         if (bytes > BODY_BYTES_MAX) return null
         chunks.push(chunk)
       }
-      const flat = Object.entries(answer.headers).flatMap(([name, values = []]) =>
+      const flat = Object.entries(response.headers).flatMap(([name, values = []]) =>
         [values].flat().flatMap(value => [name, value]),
       )
-      const kept = filterHeaders(responseHeaders(flat), name => !isFraming(name))
-      return { status: answer.statusCode, headers: kept, body: Buffer.concat(chunks) }
+      const safe = filterHeaders(responseHeaders(flat), name => !isFraming(name))
+      return { status: response.statusCode, headers: safe, body: Buffer.concat(chunks) }
     } catch (thrown) {
       if (deadline.signal.aborted) return null
       throw thrown

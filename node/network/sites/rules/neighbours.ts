@@ -1,6 +1,7 @@
 /**
- * Keeps requests from getting around a protected site through an open one beside it. The routing table takes `/ADMIN` or `//admin` for
- * another path than `/admin`, but the application may not. Such a request must also pass the protections of `/admin`. Pure.
+ * Prevents requests from bypassing a protected site through a neighbouring site of the same host or service. The
+ * routing table treats `/ADMIN` and `//admin` as different from `/admin`, but the application may not. Such a request
+ * must therefore also pass the protections of `/admin`, such as authentication and IP filters. Pure.
  */
 import { type SiteRule, type SiteView, wildcardOf } from '../../../../scheduler/index.ts'
 import type { Budget } from '../budget.ts'
@@ -10,42 +11,45 @@ import { Refusal } from '../refusal.ts'
 import { isProtected, rankOf } from '../table.ts'
 import { Pattern } from './patterns.ts'
 
-/** What a site matches, for any spelling. */
-type Place = { readonly path: string; readonly rank: number; readonly pattern: Pattern | null }
+/** A site's path match in canonical form, which covers all spellings of the path. */
+type PathMatch = { readonly path: string; readonly rank: number; readonly pattern: Pattern | null }
 
-/** A request passes the protections of so many other sites at most. */
+/** The maximum number of other sites whose protections apply to one request. */
 const COVERING_MAX = 8
 
-const places = new WeakMap<SiteView, Place>()
+const matches = new WeakMap<SiteView, PathMatch>()
 
-const placeOf = (site: SiteView): Place => {
-  const known = places.get(site)
+const matchOf = (site: SiteView): PathMatch => {
+  const known = matches.get(site)
   if (known !== undefined) return known
   const path = canonicalPathOf(site)
   const pattern = site.pathPattern === undefined ? null : new Pattern(site.pathPattern, { ignoresCase: true })
-  const place = { path, pattern, rank: rankOf(site, path.length) }
-  places.set(site, place)
-  return place
+  const match = { path, pattern, rank: rankOf(site, path.length) }
+  matches.set(site, match)
+  return match
 }
 
 const coversPath = (site: SiteView, canonical: string): boolean => {
-  const { path } = placeOf(site)
+  const { path } = matchOf(site)
   if (site.isExact) return canonical === path
   if (!canonical.startsWith(path)) return false
-  // Rails and others take `/admin.json` for `/admin` in another format.
+  // A dot also ends the prefix, because Rails and other frameworks treat `/admin.json` as `/admin` in another format.
   return (site.isStringPrefix && !site.path?.endsWith('/')) || '/.'.includes(canonical[path.length] ?? '/')
 }
 
 const matchesAny = (site: SiteView, spellings: readonly string[], budget: Budget): boolean => {
-  const { pattern } = placeOf(site)
+  const { pattern } = matchOf(site)
   return pattern === null || [...new Set(spellings)].some(spelling => pattern.test(spelling, budget))
 }
 
 const encodePath = (path: string): string =>
   path.replace(/[^!-~]/g, character => `%${character.charCodeAt(0).toString(16).padStart(2, '0')}`)
 
-/** Clients of an open site need to send these themselves, or the proxy has set them. */
-const KEPT = /^(?:authorization|cookie|host|content-.*|x-forwarded-(?:for|host|proto|prefix)|x-real-ip)$/
+/**
+ * Headers that are never removed as identity headers: clients of an unprotected site need to send them, or the proxy
+ * has set them.
+ */
+const PRESERVED = /^(?:authorization|cookie|host|content-.*|x-forwarded-(?:for|host|proto|prefix)|x-real-ip)$/
 
 const identityHeadersOf = (rule: SiteRule): readonly string[] => {
   if (rule.type === 'basic-auth') return rule.userHeader === undefined ? [] : [rule.userHeader]
@@ -53,7 +57,7 @@ const identityHeadersOf = (rule: SiteRule): readonly string[] => {
 }
 
 export class Neighbours {
-  /** Both have only the protected sites. */
+  /** Both indexes contain only protected sites. */
   readonly #byHost: ReadonlyMap<string, readonly SiteView[]>
   readonly #byService: ReadonlyMap<string, readonly SiteView[]>
   readonly #identityHeaders = new Map<string, ReadonlySet<string>>()
@@ -64,7 +68,9 @@ export class Neighbours {
     this.#byService = Map.groupBy(guarded, ({ service }) => service)
     for (const [service, same] of this.#byService) {
       const names = same.flatMap(({ rules = [] }) => rules.flatMap(identityHeadersOf))
-      const forgeable = names.map(name => withDashes(name.toLowerCase())).filter(name => !KEPT.test(name))
+      const forgeable = names
+        .map(name => withDashes(name.toLowerCase()))
+        .filter(name => !PRESERVED.test(name))
       this.#identityHeaders.set(service, new Set(forgeable))
     }
   }
@@ -74,13 +80,19 @@ export class Neighbours {
     return hasOther(this.#byHost.get(site.host), site) || hasOther(this.#byService.get(site.service), site)
   }
 
-  /** Without the headers in which authentication names the user to this service. Its pods cannot tell through which site a request has come. */
+  /**
+   * Removes the headers in which any authentication rule passes the user's identity to this service. A client could
+   * otherwise forge them through an unprotected site, because the pods cannot see which site a request came through.
+   */
   removeIdentity({ service }: SiteView, headers: readonly string[]): string[] {
     const names = this.#identityHeaders.get(service)
     return filterHeaders(headers, name => names?.has(withDashes(name)) !== true)
   }
 
-  /** The other sites whose protections apply to a request that the table gives to `found`. Throws a `Refusal` for an ambiguous path. */
+  /**
+   * Returns the other sites whose protections apply to a request that was routed to `found`. Throws an `HttpError` for
+   * an ambiguous path.
+   */
   find(found: SiteView, host: string, path: string, budget: Budget): readonly SiteView[] {
     const others = [...new Set([host, wildcardOf(host), ''])]
       .flatMap(name => this.#byHost.get(name) ?? [])
@@ -89,11 +101,12 @@ export class Neighbours {
     const canonical = canonicalize(path)
     if (canonical === null) throw new Refusal(400, 'The path has an encoded dot segment.')
     const plain = [canonical, `${canonical}/`].flatMap(spelling => [spelling, encodePath(spelling)])
-    // An open `\.css$` matches `/admin;.css`, but has no say about what the application takes for `/admin`.
-    const ownRank = matchesAny(found, plain, budget) ? placeOf(found).rank : -1
+    // An unprotected pattern such as `\.css$` matches `/admin;.css`, which the application may treat as `/admin`. So
+    // `found` keeps its rank only if it also matches the canonical path.
+    const ownRank = matchesAny(found, plain, budget) ? matchOf(found).rank : -1
     const covering = others.filter(
       site =>
-        (placeOf(site).rank - ownRank || hostRankOf(site) - hostRankOf(found)) >= 0 &&
+        (matchOf(site).rank - ownRank || hostRankOf(site) - hostRankOf(found)) >= 0 &&
         coversPath(site, canonical) &&
         matchesAny(site, [...plain, decodePath(path)], budget),
     )

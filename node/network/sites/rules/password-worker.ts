@@ -1,4 +1,4 @@
-/** The thread that verifies passwords. bcrypt takes up to seconds, for which the node's event loop must not stop. */
+/** The worker thread that verifies passwords. bcrypt can take seconds, and must not block the daemon's event loop. */
 import { timingSafeEqual } from 'node:crypto'
 import { parentPort } from 'node:worker_threads'
 import apacheMd5 from 'apache-md5'
@@ -10,7 +10,7 @@ const hashMd5 = apacheMd5 as unknown as (password: string, salt: string) => stri
 
 const verify = ({ scheme, hash, password }: PasswordCheck): boolean => {
   const bytes = Buffer.from(password)
-  // The revision `2x` differs only for passwords outside ASCII, and bcryptjs rejects its name.
+  // bcryptjs rejects the `2x` revision, which differs from `2a` only for non-ASCII passwords.
   if (scheme === 'bcrypt')
     return compareSync(
       bytes.toString(),

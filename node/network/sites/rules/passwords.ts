@@ -1,34 +1,35 @@
 /**
- * Verifies passwords against htpasswd hashes, one at a time in a worker thread. Browsers repeat the password with each request, so successes
- * are cached. Namespaces take turns, and each has a bounded queue, so wrong passwords delay other namespaces by one hash at most.
+ * Verifies passwords against htpasswd hashes, one at a time in a worker thread. Successes are cached, because browsers
+ * send the password with every request. Each namespace has a bounded queue, and the queues are served round-robin, so a
+ * flood of wrong passwords delays another namespace by at most one hash.
  */
 import { createHmac, hash as digest, randomBytes, timingSafeEqual } from 'node:crypto'
 import { Worker } from 'node:worker_threads'
 import type { Clock } from '../../../async/clock.ts'
 import { type PasswordCheck, schemeOf } from './htpasswd.ts'
 
-/** `busy`: too many passwords wait, or the thread has failed. */
+/** `busy` means that the queue is full or that the worker has failed. */
 export type PasswordVerdict = 'right' | 'wrong' | 'busy'
 
-type Asker = { readonly namespace: string; readonly client: string }
-type Job = Asker & { readonly check: PasswordCheck; resolve(verdict: PasswordVerdict): void }
+type Requester = { readonly namespace: string; readonly client: string }
+type Job = Requester & { readonly check: PasswordCheck; resolve(verdict: PasswordVerdict): void }
 
-/** The limit of htpasswd. The time of apr1 grows with the length. */
+/** The same limit as in htpasswd. The cost of apr1 grows with the password's length. */
 const PASSWORD_BYTES_MAX = 256
 const CACHED_MAX = 10_000
 const WAITING_PER_NAMESPACE_MAX = 64
 const WAITING_PER_CLIENT_MAX = 16
-/** The thread takes some megabytes. */
+/** An idle worker is terminated after this time, because it uses several megabytes. */
 const IDLE_MS = 60_000
 
 export class Passwords {
   readonly #clock: Clock
-  /** The cache has only HMACs under this key, never a password. */
+  /** The cache stores only HMACs under this key, never passwords. */
   readonly #key = randomBytes(32)
   readonly #verified = new Set<string>()
-  /** Single-flight: a page asks for many files with the same password. */
+  /** Single-flight, because a page loads many resources with the same password. */
   readonly #pending = new Map<string, Promise<PasswordVerdict>>()
-  /** By namespace, in the order of their turns. None is empty. */
+  /** The non-empty queues by namespace, in round-robin order. */
   readonly #queues = new Map<string, Job[]>()
   #running: Job | null = null
   #worker: Worker | null = null
@@ -38,7 +39,7 @@ export class Passwords {
     this.#clock = clock
   }
 
-  async verify(hash: string, password: Buffer, asker: Asker): Promise<PasswordVerdict> {
+  async verify(hash: string, password: Buffer, requester: Requester): Promise<PasswordVerdict> {
     const scheme = schemeOf(hash)
     if (scheme === null || password.length > PASSWORD_BYTES_MAX) return 'wrong'
     if (scheme === 'sha1') {
@@ -49,8 +50,8 @@ export class Passwords {
     if (this.#verified.has(key)) return 'right'
     const pending = this.#pending.get(key)
     if (pending !== undefined) return pending
-    // A copy, because a Buffer would take its whole pool to the thread.
-    const queued = this.#enqueue({ scheme, hash, password: new Uint8Array(password) }, asker)
+    // Copies the password, because posting a Buffer would clone its whole allocation pool to the worker.
+    const queued = this.#enqueue({ scheme, hash, password: new Uint8Array(password) }, requester)
     if (queued === null) return 'busy'
     this.#pending.set(key, queued)
     const verdict = await queued
@@ -66,16 +67,16 @@ export class Passwords {
     this.#running?.resolve('busy')
     this.#running = null
     this.#cancelIdle()
-    this.#endWorker()
+    this.#stopWorker()
   }
 
-  /** Null: the queue is full. */
-  #enqueue(check: PasswordCheck, asker: Asker): Promise<PasswordVerdict> | null {
-    const queue = this.#queues.get(asker.namespace) ?? []
-    const ownCount = queue.filter(({ client }) => client === asker.client).length
+  /** Returns null if the queue is full. */
+  #enqueue(check: PasswordCheck, requester: Requester): Promise<PasswordVerdict> | null {
+    const queue = this.#queues.get(requester.namespace) ?? []
+    const ownCount = queue.filter(({ client }) => client === requester.client).length
     if (queue.length >= WAITING_PER_NAMESPACE_MAX || ownCount >= WAITING_PER_CLIENT_MAX) return null
     const { promise, resolve } = Promise.withResolvers<PasswordVerdict>()
-    this.#queues.set(asker.namespace, [...queue, { ...asker, check, resolve }])
+    this.#queues.set(requester.namespace, [...queue, { ...requester, check, resolve }])
     if (this.#running === null) this.#runNext()
     return promise
   }
@@ -86,7 +87,7 @@ export class Passwords {
     const job = queue.shift() ?? null
     this.#running = job
     if (job === null) {
-      this.#cancelIdle = this.#clock.after(IDLE_MS, () => this.#endWorker())
+      this.#cancelIdle = this.#clock.after(IDLE_MS, () => this.#stopWorker())
       return
     }
     this.#queues.delete(job.namespace)
@@ -99,7 +100,7 @@ export class Passwords {
     const worker = new Worker(new URL('./password-worker.ts', import.meta.url), { name: 'passwords' })
     const finish = (verdict: PasswordVerdict): void => {
       if (this.#worker !== worker) return
-      if (verdict === 'busy') this.#endWorker()
+      if (verdict === 'busy') this.#stopWorker()
       this.#running?.resolve(verdict)
       this.#runNext()
     }
@@ -108,7 +109,7 @@ export class Passwords {
     return worker
   }
 
-  #endWorker(): void {
+  #stopWorker(): void {
     void this.#worker?.terminate()
     this.#worker = null
   }

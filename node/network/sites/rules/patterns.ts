@@ -1,23 +1,26 @@
-/** RE2 patterns, which match in linear time. JavaScript's own expressions could take exponential time for a tenant's pattern. */
+/**
+ * Regular expressions for site rules. They use RE2, which matches in linear time. JavaScript's engine could take
+ * exponential time on a tenant's pattern (ReDoS).
+ */
 import { type Matcher, RE2JS } from 're2js'
 import type { Budget } from '../budget.ts'
 import { Refusal } from '../refusal.ts'
 
 const LENGTH_MAX = 1_024
 const INSTRUCTIONS_MAX = 2_000
-/** RE2 allows nested counts up to this product, and expands them before the program's size is known. */
+/** RE2 allows nested repeat counts up to this product, and expands them before the compiled size can be checked. */
 const REPEATS_MAX = 1_000
 const EXPANSION_MAX = 100_000
-/** As the headers of a request. */
+/** The length limit of a replacement's result, the same as the limit for request headers. */
 const RESULT_LENGTH_MAX = 32 * 1024
 
-/** `$$`, `${name}` and `$name`, as in Go's `regexp.Expand`. */
+/** Matches `$$`, `${name}` and `$name` in a template, as in Go's `regexp.Expand`. */
 const REFERENCE = /\$(?:(\$)|\{(\w+)\}|(\w+))/g
 
-/** Null: the pattern can be used. */
+/** Returns why the pattern is invalid or too expensive, or null if it can be used. */
 export const findPatternProblem = (source: string): string | null => {
   if (source.length > LENGTH_MAX) return `it has more than ${LENGTH_MAX} characters`
-  // Folding the case of Unicode ranges is slow.
+  // Case folding of Unicode ranges is slow.
   if (/[^ -~]|\\x\{/.test(source)) return 'it has characters outside ASCII, which URLs percent-encode'
   const counts = [...source.matchAll(/\{(?:\d+,)?(\d+),?\}/g)].map(([, count]) => Math.max(1, Number(count)))
   const repeats = counts.reduce((product, count) => Math.min(REPEATS_MAX, product * count), 1)
@@ -40,19 +43,19 @@ export class Pattern {
     this.size = this.#program.programSize()
   }
 
-  /** Not by `RE2JS.test`, which caches up to 8 MiB of DFA states for each pattern. */
+  /** Avoids `RE2JS.test`, which caches up to 8 MiB of DFA states per pattern. */
   test(text: string, budget: Budget): boolean {
     return this.findFirst(text, budget) !== null
   }
 
-  /** The text of the first match, or null. */
+  /** Returns the first match, or null. */
   findFirst(text: string, budget: Budget): string | null {
     budget.spend(this.size * text.length)
     const matcher = this.#program.matcher(text)
     return matcher.find() ? matcher.group() : null
   }
 
-  /** As Go's `ReplaceAllString`. */
+  /** Behaves like Go's `ReplaceAllString`. */
   replaceAll(text: string, template: string, budget: Budget): string {
     const matcher = this.#program.matcher(text)
     let result = ''
@@ -61,7 +64,7 @@ export class Pattern {
       const from = Math.max(0, end)
       budget.spend(this.size * (text.length - from + 1))
       if (!matcher.find()) return result + text.slice(from)
-      // An empty match right after another match does not count.
+      // An empty match directly after another match is skipped.
       if (matcher.end() === end) continue
       budget.spend(template.length)
       result += text.slice(from, matcher.start()) + this.#expand(template, matcher, budget)
@@ -70,7 +73,7 @@ export class Pattern {
     }
   }
 
-  /** A group that does not exist is empty. */
+  /** Expands the group references in a template. A group that does not exist expands to an empty string. */
   #expand(template: string, matcher: Matcher, budget: Budget): string {
     const named = this.#program.namedGroups()
     return template.replace(REFERENCE, (_, dollar?: string, braced?: string, bare?: string) => {

@@ -1,4 +1,4 @@
-/** IP addresses and CIDR ranges, and the client's address behind trusted proxies. Pure. */
+/** Parses IP addresses and CIDR ranges, and determines the client's address behind trusted proxies. Pure. */
 import { isIP } from 'node:net'
 import ipaddr from 'ipaddr.js'
 import { listIn, type Origin } from '../headers.ts'
@@ -6,16 +6,16 @@ import { listIn, type Origin } from '../headers.ts'
 type Address = ipaddr.IPv4 | ipaddr.IPv6
 type Range = readonly [Address, number]
 
-/** Real requests pass a few proxies. */
+/** The number of `X-Forwarded-For` entries that are examined. Real requests pass only a few proxies. */
 const HOPS_MAX = 16
-/** The length of the prefix `::ffff:0:0`. */
+/** The prefix length of IPv4-mapped addresses (`::ffff:0:0/96`). */
 const MAPPED_BITS = 96
 
-/** An IPv4-mapped address becomes IPv4. Null: the text is no address in standard notation. */
+/** Converts an IPv4-mapped address to IPv4. Returns null unless the string is an address in standard notation. */
 export const parseAddress = (text: string): Address | null =>
   isIP(text) !== 0 && ipaddr.isValid(text) ? ipaddr.process(text) : null
 
-/** Null: the text is neither an address nor a range. */
+/** Returns null if the string is neither an IP address nor a CIDR range. */
 export const parseRange = (text: string): Range | null => {
   const [, written = '', length] = /^([^/%]+)(?:\/(\d{1,3}))?$/.exec(text) ?? []
   const address = parseAddress(written)
@@ -29,9 +29,9 @@ export const parseRange = (text: string): Range | null => {
 export class Ranges {
   readonly #ranges: readonly Range[]
 
-  /** `texts` have been validated. */
-  constructor(texts: readonly string[]) {
-    this.#ranges = texts.map(text => parseRange(text)!)
+  /** `cidrs` must already be validated. */
+  constructor(cidrs: readonly string[]) {
+    this.#ranges = cidrs.map(text => parseRange(text)!)
   }
 
   has(address: Address | null): boolean {
@@ -41,19 +41,23 @@ export class Ranges {
   }
 }
 
-/** One subscriber usually has a whole /64 of IPv6 addresses (RFC 6177), so limits count it as one client. */
+/**
+ * The key that identifies a client for rate limits. An IPv6 /64 counts as one client, because a subscriber usually has
+ * a whole /64 (RFC 6177).
+ */
 export const clientKeyOf = (text: string): string => {
   const address = parseAddress(text)
   return address instanceof ipaddr.IPv6 ? address.parts.slice(0, 4).join(':') : text
 }
 
-/** Some load balancers add the client's port. */
+/** Some load balancers append the client's port. */
 const withoutPort = (hop: string): string =>
   /^\[(.*)\](?::\d+)?$/.exec(hop)?.[1] ?? hop.replace(/^([\d.]+):\d+$/, '$1')
 
 /**
- * Each proxy appends its peer to `X-Forwarded-For`, so the client is the last entry that is no trusted proxy. The client may have written all
- * entries before that one. A malformed entry yields the address `unknown`, which no IP filter admits.
+ * Determines the real client. Each proxy appends its peer to `X-Forwarded-For`, so the client is the last entry that is
+ * not a trusted proxy. Earlier entries may be forged. A malformed entry yields the address `unknown`, which no IP
+ * filter admits.
  */
 export const findClient = (trusted: Ranges, peer: Origin, headers: readonly string[]): Origin => {
   let address = parseAddress(peer.address)

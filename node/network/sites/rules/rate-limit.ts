@@ -1,13 +1,16 @@
-/** Token buckets for each rule and client, as the generic cell rate algorithm: a bucket is the time at which it is full again. */
+/**
+ * Rate limiting with a token bucket per rule and client. It uses the generic cell rate algorithm (GCRA), which stores a
+ * bucket as the time at which it will be full again.
+ */
 import type { Clock } from '../../../async/clock.ts'
 import { textReply } from '../refusal.ts'
 import { clientKeyOf } from './ranges.ts'
 import type { RuleOf } from './steps.ts'
 import type { Step } from './visit.ts'
 
-/** For all rules of a node together: some megabytes. */
+/** The limit over all rules on a node, which amounts to a few megabytes. */
 const BUCKETS_MAX = 50_000
-/** The part of the buckets that one eviction frees at least, because an eviction looks at all of them. */
+/** The minimum share of buckets that one eviction frees, because each eviction scans all buckets. */
 const EVICTED_SHARE = 0.1
 
 type Table = Map<string, number>
@@ -15,7 +18,10 @@ type Table = Map<string, number>
 export class RateLimits {
   readonly #clock: Pick<Clock, 'monotonicMs'>
   readonly #bucketsMax: number
-  /** By rule. Not by compiled rule, so that a change of the site's other fields refills no bucket. */
+  /**
+   * Buckets by rule key, then by client. They outlive the compiled rule, so that changing a site's other fields does
+   * not refill them.
+   */
   readonly #tables = new Map<string, Table>()
   #size = 0
 
@@ -28,7 +34,7 @@ export class RateLimits {
     return this.#size
   }
 
-  /** `siteKey` is the same for as long as the site exists. */
+  /** `siteKey` must be stable for the lifetime of the site. */
   compile(siteKey: string, rule: RuleOf<'rate-limit'>): Step {
     const key = `${siteKey} ${rule.requests} ${rule.periodMs} ${rule.burst}`
     return ({ origin }) => {
@@ -43,13 +49,13 @@ export class RateLimits {
     }
   }
 
-  /** Takes a token and returns 0, or returns the milliseconds until there is one. */
+  /** Takes a token and returns 0, or returns the milliseconds until a token is available. */
   take(key: string, client: string, { requests, periodMs, burst }: RuleOf<'rate-limit'>): number {
     const nowMs = this.#clock.monotonicMs()
     const intervalMs = periodMs / requests
     const known = this.#tables.get(key)?.get(client)
     const fullAtMs = Math.max(known ?? nowMs, nowMs)
-    // The tolerance covers rounding in the sum of the intervals.
+    // The comparison below has a small tolerance for rounding errors in the sum of the intervals.
     const waitMs = fullAtMs - nowMs - (burst - 1) * intervalMs
     if (waitMs > intervalMs / 1_000) return waitMs
     if (known === undefined) {
@@ -61,7 +67,10 @@ export class RateLimits {
     return 0
   }
 
-  /** Full buckets go first, then the oldest of the largest tables. So a flood on one site resets no limit of a quieter site. */
+  /**
+   * Evicts full buckets first, then the oldest buckets of the largest tables. A flood on one site therefore does not
+   * reset the limits of a quieter site.
+   */
   #evict(nowMs: number): void {
     const sizeMax = Math.floor(this.#bucketsMax * (1 - EVICTED_SHARE))
     for (const table of this.#tables.values())

@@ -1,6 +1,7 @@
 /**
- * Enforces the rules of sites (`scheduler/model/site.ts`). Loaded with the first site that has any. Each rule is compiled to a step, and a
- * request passes the steps in order until one answers it. The steps see every protocol alike: HTTP/1.1, HTTP/2, gRPC and WebSocket handshakes.
+ * The middleware pipeline that enforces site rules (`scheduler/model/site.ts`). It is loaded lazily, with the first
+ * site that has rules. Each rule is compiled to a step, and a request passes through the steps in order until one
+ * responds to it. The steps treat all protocols alike: HTTP/1.1, HTTP/2, gRPC and WebSocket handshakes.
  */
 import { namespaceOf, type SiteRule, type SiteView } from '../../../../scheduler/index.ts'
 import { unreachable } from '../../../diagnostics/errors.ts'
@@ -33,43 +34,49 @@ import type { Step, Visit } from './visit.ts'
 
 type RulesParts = ForwardAuthParts & {
   readonly secrets: SiteSecrets
-  /** For sites that name none of their own. They have been validated. */
+  /** The default for sites that specify no trusted proxies. Already validated. */
   readonly trustedProxies: readonly string[]
 }
 
 type Arrival = {
   readonly request: WebRequest
   readonly site: SiteView
-  /** Who has connected. */
+  /** The immediate peer of the connection, which may be a proxy. */
   readonly peer: Origin
-  /** The result of `findClient`. */
+  /** The real client, as returned by `findClient`. */
   readonly origin: Origin
 }
 
 export type Rules = {
-  /** The same sites, with a `problem` for each one whose rules cannot be evaluated. The other members take only these. */
+  /**
+   * Compiles the sites and returns them, with a `problem` on each site whose rules cannot be evaluated. The other
+   * methods accept only these returned sites.
+   */
   update(sites: readonly SiteView[]): readonly SiteView[]
-  /** Ends the connections to all other authentication servers. */
+  /** Closes the connections to all authentication servers except `targets`. */
   keepOnly(targets: readonly Destination[]): void
   readonly patternOf: (site: SiteView) => PathPattern | undefined
-  /** The client behind the site's trusted proxies, or `peer` itself. */
+  /** Returns the client behind the site's trusted proxies, or `peer` itself. */
   findClient(site: SiteView, peer: Origin, headers: readonly string[]): Origin
   hasProtectedNeighbour(site: SiteView): boolean
-  /** False: the site's requests need not pass `apply`. */
+  /** Whether requests to the site must go through `apply`. */
   concerns(site: SiteView): boolean
-  /** The response of a rule, or what the pod gets. Rejects with a `Refusal` for a request that cannot be evaluated. */
+  /**
+   * Resolves with a rule's own response, or with the request to send to the pod. Rejects with an `HttpError` if the
+   * request cannot be evaluated.
+   */
   apply(arrival: Arrival): Promise<Reply | Passage>
   stop(): void
 }
 
 type Compiled = {
-  /** With its problem, if it has one. */
+  /** The site, with `problem` set if its rules are invalid. */
   readonly site: SiteView
   readonly pattern?: Pattern | undefined
-  /** Null: nobody is trusted. */
+  /** The trusted proxies, or null if there are none. */
   readonly trusted: Ranges | null
   readonly steps: readonly Step[]
-  /** The steps that also apply to other spellings of the site's path. */
+  /** The access control steps, which also apply to alternative spellings of the site's path. */
   readonly protections: readonly Step[]
 }
 
@@ -78,10 +85,10 @@ const compress: Step = visit => {
   return null
 }
 
-/** Their steps depend on the site or its namespace. */
+/** Rule types whose steps depend on the site or its namespace, and so cannot be shared between sites. */
 const BOUND_TO_SITE: ReadonlySet<SiteRule['type']> = new Set(['basic-auth', 'forward-auth', 'rate-limit'])
 
-const rangesOf = (texts: readonly string[]): Ranges | null => (texts.length === 0 ? null : new Ranges(texts))
+const rangesOf = (cidrs: readonly string[]): Ranges | null => (cidrs.length === 0 ? null : new Ranges(cidrs))
 
 export const createRules = (parts: RulesParts): Rules => {
   const passwords = new Passwords(parts.clock)
@@ -89,7 +96,9 @@ export const createRules = (parts: RulesParts): Rules => {
   const forwardAuths = new ForwardAuths(parts)
   const compression = new Compression()
   const trustedByNode = rangesOf(parts.trustedProxies)
-  /** A site is the same object for as long as its owner's sites are unchanged. */
+  /**
+   * Cached by identity: a site stays the same object while the sites of its owning workload or object are unchanged.
+   */
   const compiled = new WeakMap<SiteView, Compiled>()
   const sharedSteps = new WeakMap<SiteRule, Step>()
   let latest: { readonly given: readonly SiteView[]; readonly sites: readonly SiteView[] } | null = null
@@ -126,7 +135,7 @@ export const createRules = (parts: RulesParts): Rules => {
     }
   }
 
-  /** The routes of one workload may share a middleware. */
+  /** Compiles a rule once where possible, because several routes of a workload may share a middleware. */
   const stepOf = (site: SiteView, rule: SiteRule, position: number): Step => {
     const step = sharedSteps.get(rule) ?? compileRule(site, rule, position)
     if (!BOUND_TO_SITE.has(rule.type)) sharedSteps.set(rule, step)
@@ -160,7 +169,10 @@ export const createRules = (parts: RulesParts): Rules => {
     return trusted === null ? peer : findClient(trusted, peer, headers)
   }
 
-  /** Null: every step admits the request. */
+  /**
+   * Runs the protections of neighbouring sites, then the site's own steps. Returns null if every step admits the
+   * request.
+   */
   const run = async (visit: Visit, { site, peer, origin, request }: Arrival): Promise<Reply | null> => {
     for (const other of neighbours.find(site, hostOf(origin.host), pathOf(visit.url), visit.budget)) {
       visit.origin = findOrigin(other, peer, request.rawHeaders)

@@ -1,4 +1,6 @@
-/** The rules that need nothing but the request: IP filters, redirects, rewrites, headers, CORS and body limits. */
+/**
+ * The site rules that depend only on the request: IP filters, redirects, rewrites, headers, HSTS, CORS and body limits.
+ */
 import type { HeaderValues, SiteRule } from '../../../../scheduler/index.ts'
 import { listIn, removeHeader, setHeader, valueIn } from '../headers.ts'
 import { TOO_LARGE } from '../passage.ts'
@@ -15,7 +17,7 @@ export const compileIpFilter = ({ allow, deny = [] }: RuleOf<'ip-filter'>): Step
   return ({ origin }) => {
     const address = parseAddress(origin.address)
     const isAdmitted = address !== null && !denied.has(address) && allowed?.has(address) !== false
-    return isAdmitted ? null : textReply(403, 'This site does not admit your IP address.')
+    return isAdmitted ? null : textReply(403, 'This site does not allow your IP address.')
   }
 }
 
@@ -43,7 +45,7 @@ export const compileRewrite = (rule: RuleOf<'rewrite'>): Step => {
     const replaced = pattern.replaceAll(path, to, visit.budget)
     if (replaced === path) return null
     const result = replaced.startsWith('/') ? replaced : `/${replaced}`
-    // `^/files(.*)` to `/public/$1` would lead `/files../key` out of its folder.
+    // Prevents path traversal: rewriting `^/files(.*)` to `/public/$1` would let `/files../key` escape its directory.
     if (DOT_SEGMENT.test(pathOf(result))) return textReply(400, 'The path has a dot segment.')
     if (rule.forwardsPrefix)
       setHeader(visit.headers, 'x-forwarded-prefix', pattern.findFirst(path, visit.budget) ?? '')
@@ -76,13 +78,13 @@ export const compileHsts = ({ maxAgeSeconds, includesSubdomains, isPreloaded }: 
   const value = `max-age=${Math.floor(maxAgeSeconds)}${includesSubdomains ? '; includeSubDomains' : ''}${isPreloaded ? '; preload' : ''}`
   const edit = compileHeaderEdit({ 'strict-transport-security': value })
   return ({ origin, responseEdits }) => {
-    // RFC 6797, section 7.2.
+    // HSTS must be sent only over HTTPS (RFC 6797, section 7.2).
     if (origin.scheme === 'https') responseEdits.push(edit)
     return null
   }
 }
 
-/** Tells caches that the response depends on a request header. */
+/** Adds a name to `Vary`, so that caches know that the response depends on that request header. */
 export const addVary = (headers: string[], name: string): void => {
   const listed = listIn(headers, 'vary')
   if (!listed.includes('*') && !listed.includes(name.toLowerCase())) headers.push('vary', name)
@@ -115,7 +117,7 @@ export const compileCors = (rule: RuleOf<'cors'>): Step => {
   }
 }
 
-/** A body without a length is counted on its way to the pod. */
+/** Checks `Content-Length`. A body without one is counted while it is streamed to the pod. */
 export const compileBodyLimit =
   ({ bytesMax }: RuleOf<'body-limit'>): Step =>
   visit => {

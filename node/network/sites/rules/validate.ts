@@ -1,16 +1,19 @@
-/** Whether a node can evaluate the rules of a site. The API asks before it stores them, and nodes ask again, because the log checks nothing. */
+/**
+ * Validates the rules of a site. The API validates them before it stores them, and each node validates them again,
+ * because the Raft log does not.
+ */
 import type { Site, SiteRule } from '../../../../scheduler/index.ts'
 import { BCRYPT_COST_MAX, parseUser } from './htpasswd.ts'
 import { findPatternProblem } from './patterns.ts'
 import { parseRange } from './ranges.ts'
 
 const RULES_MAX = 100
-/** Of all rules of a site. Setting one looks at all others. */
+/** The limit over all rules of a site. Setting a header scans all other headers. */
 const HEADERS_MAX = 200
 const LIST_LENGTH_MAX = 1_000
 const TEXT_LENGTH_MAX = 8_192
 const REDIRECTS: readonly number[] = [301, 302, 303, 307, 308]
-/** RFC 9110, section 5.6.2. */
+/** An HTTP token (RFC 9110, section 5.6.2). */
 const TOKEN = /^[\w!#$%&'*+.^`|~-]{1,256}$/
 
 type Problem = string | null
@@ -48,7 +51,7 @@ const checkPattern = (source: string | undefined): Problem => {
 const checkNumber = (what: string, value: number, min: number): Problem =>
   Number.isFinite(value) && value >= min ? null : `${what} must be a number of at least ${min}`
 
-/** The message has no part of the line, which may be a password. */
+/** The error never quotes the line, which may contain a password. */
 const checkUser = (line: string): Problem =>
   parseUser(line) === null
     ? `a user must be NAME:HASH, with a bcrypt (cost 4 to ${BCRYPT_COST_MAX}), apr1 or SHA-1 hash, as from htpasswd -nB NAME`
@@ -101,11 +104,11 @@ const checkRule = (rule: SiteRule): Problem => {
     case 'body-limit':
       return checkNumber('the size', rule.bytesMax, 0)
     default:
-      return 'this version does not know the rule'
+      return 'this version does not support the rule'
   }
 }
 
-/** By rule, because the routes of one workload may share a middleware. */
+/** Caches results by rule, because several routes of a workload may share a middleware. */
 const problems = new WeakMap<SiteRule, Problem>()
 
 const checkOnce = (rule: SiteRule): Problem => {
@@ -121,7 +124,7 @@ const countHeaders = (rule: SiteRule): number => {
     : 0
 }
 
-/** Why the site denies requests, as a clause. Null: its rules can be evaluated. */
+/** Returns the first error as a clause, or null if the rules are valid. A site with an error denies all requests. */
 export const findRuleProblem = (site: Pick<Site, 'pathPattern' | 'trustedProxies' | 'rules'>): Problem => {
   if ((site.rules?.length ?? 0) > RULES_MAX) return `it has more than ${RULES_MAX} rules`
   try {
@@ -133,7 +136,7 @@ export const findRuleProblem = (site: Pick<Site, 'pathPattern' | 'trustedProxies
       findFirst(site.rules, checkOnce)
     )
   } catch {
-    // A stored field has another type than the model says.
+    // A stored field does not have the type that the model declares.
     return 'a rule is malformed'
   }
 }
