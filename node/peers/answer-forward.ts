@@ -1,39 +1,42 @@
-/** Answers requests that other nodes forward: messages become a request for the API, and its reply becomes messages. */
+/**
+ * Serves API requests that other nodes forward: converts the peer call to an API request, and streams the reply back as
+ * peer messages.
+ */
 import { Duplex, PassThrough, Readable } from 'node:stream'
 import type { Call } from '../transport/transport.ts'
 import type { ConnectionReply, ForwardReply, IncomingRequest } from './forwarding.ts'
 import type { PeerApi } from './peer-api.ts'
 import type { PeerAnswer, PeerCall } from './peer-message.ts'
 
-/** Well below the limit of a frame, however a text is encoded. */
-const PIECE_LENGTH_MAX = 256 * 1024
+/** The chunk size, well below the transport's frame limit. */
+const CHUNK_BYTES_MAX = 256 * 1024
 
 export type ForwardAnswerDeps = {
-  /** Answers the request as if a client had sent it here. Never throws. */
+  /** Handles the request as if a client had sent it to this node. Never throws. */
   answer(request: IncomingRequest): Promise<ForwardReply>
   readonly peers: Pick<PeerApi, 'readUpload'>
 }
 
-type Asker = Pick<Call, 'from' | 'signal'>
+type CallContext = Pick<Call, 'from' | 'signal'>
 
 export async function* answerForward(
   { answer, peers }: ForwardAnswerDeps,
   call: Extract<PeerCall, { readonly type: 'forward' }>,
-  { from, signal }: Asker,
+  { from, signal }: CallContext,
 ): AsyncGenerator<PeerAnswer> {
   const { content, upload, caller, ...head } = call
   const client = { id: from, name: from }
   const reply = await answer({
     ...head,
-    // The connection proves which node forwards it. The message cannot claim another one.
+    // `via` comes from the authenticated connection, so a message cannot claim to come from another node.
     caller: { ...caller, via: from },
     signal,
-    content: content === null ? peers.readUpload(client, upload, 'body', signal) : onlyOf(content),
+    content: content === null ? peers.readUpload(client, upload, 'body', signal) : singleChunk(content),
   })
   const { status, headers } = reply
   if ('connect' in reply) {
     yield { type: 'head', status, headers, connects: true }
-    yield* outputOf(reply, ended => peers.readUpload(client, upload, 'connection', ended), signal)
+    yield* serveConnection(reply, ended => peers.readUpload(client, upload, 'connection', ended), signal)
     return
   }
   const { body } = reply
@@ -44,24 +47,27 @@ export async function* answerForward(
     return
   }
   yield { type: 'head', status, headers }
-  if (call.method !== 'HEAD') for await (const piece of body) yield* piecesOf(Buffer.from(piece))
+  if (call.method !== 'HEAD') for await (const chunk of body) yield* piecesOf(Buffer.from(chunk))
 }
 
-/** Gives the reply a connection to the client, by way of the other node. */
-async function* outputOf(
+/**
+ * Serves an upgraded connection: gives the reply a duplex stream that is tunnelled to the client through the forwarding
+ * node, and yields the stream's output.
+ */
+async function* serveConnection(
   { connect }: ConnectionReply,
-  inputOf: (signal: AbortSignal) => AsyncIterable<Uint8Array>,
+  readInput: (signal: AbortSignal) => AsyncIterable<Uint8Array>,
   signal: AbortSignal,
 ): AsyncGenerator<PeerAnswer> {
   const ended = new AbortController()
   const output = new PassThrough()
-  const input = Readable.from(inputOf(ended.signal), { objectMode: false })
+  const input = Readable.from(readInput(ended.signal), { objectMode: false })
   const connection = Duplex.from({ readable: input, writable: output })
   const end = (): void => {
     ended.abort()
     connection.destroy()
   }
-  // The reply sees the end of its connection. Nobody is left to receive an error.
+  // The reply's handler sees its connection close. Nothing else needs to receive the error.
   connection.on('error', () => undefined)
   signal.addEventListener('abort', end, { once: true })
   const done = connect(connection).then(
@@ -78,10 +84,10 @@ async function* outputOf(
 }
 
 export function* piecesOf(bytes: Uint8Array): Generator<PeerAnswer> {
-  for (let start = 0; start < bytes.byteLength; start += PIECE_LENGTH_MAX)
-    yield { type: 'bytes', bytes: bytes.subarray(start, start + PIECE_LENGTH_MAX) }
+  for (let start = 0; start < bytes.byteLength; start += CHUNK_BYTES_MAX)
+    yield { type: 'bytes', bytes: bytes.subarray(start, start + CHUNK_BYTES_MAX) }
 }
 
-async function* onlyOf(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
+async function* singleChunk(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
   if (bytes.byteLength > 0) yield bytes
 }

@@ -1,23 +1,26 @@
-/** Tells other nodes which images are here, and sends them copies. */
+/**
+ * Peer-to-peer image distribution: reports to other nodes whether this node has an image, and streams its archive to
+ * them.
+ */
 import type { Runtime } from '../runtime/runtime.ts'
 import { piecesOf } from './answer-forward.ts'
 import type { ImageCall, PeerAnswer } from './peer-message.ts'
 
-/** At a time. Nodes that get none ask another node, or the registry. */
+/** The limit of concurrent transfers. A node that is turned away tries another node, or the registry. */
 const COPIES_MAX = 2
 
 export type ImagesHere = Pick<NonNullable<Runtime['images']>, 'find' | 'save'>
 
 export type AnswerImage = (call: ImageCall, signal: AbortSignal) => AsyncGenerator<PeerAnswer>
 
-/** `images`: null when this node runs none. */
+/** `images` is null if this node's runtime has no images. */
 export const createAnswerImage = (images: ImagesHere | null): AnswerImage => {
   let copies = 0
   return async function* ({ image, digest, isWanted }, signal) {
     const found = (await images?.find(image, digest)) ?? null
     const isBusy = copies >= COPIES_MAX
     yield { type: 'image', ...(found ?? { id: null, bytes: 0, platform: '' }), isBusy }
-    // Others may have come while the answer was on its way.
+    // Checks the limit again, because other transfers may have started while the first response was being sent.
     if (images === null || found === null || !isWanted || isBusy || copies >= COPIES_MAX) return
     copies++
     try {

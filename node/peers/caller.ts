@@ -1,26 +1,26 @@
-/** The authenticated sender of a request. A node that forwards a request vouches for its caller. */
+/** The authenticated identity behind an API request. A node that forwards a request vouches for its caller. */
 import type { Grant, Role } from '../../scheduler/index.ts'
 
 export type Caller = {
   readonly role: Role
-  /** `local`, `token/b7k`, or `repair` for a member itself. */
+  /** For example `local`, `token/b7k`, or `repair` for a member node itself. */
   readonly name: string
-  /** The id of the member that forwarded the request; null: none did. */
+  /** The ID of the node that forwarded the request, or null if the request was not forwarded. */
   readonly via: string | null
-  /** The address that the request came from; null: the unix socket. */
+  /** The client's address, or null if the request came over the Unix socket. */
   readonly from: string | null
-  /** The only namespace that it may see and change; null: all. */
+  /** The only namespace that the caller may access, or null for all namespaces. */
   readonly namespace: string | null
-  /** Permissions beside the role. */
+  /** Permissions in addition to the role. */
   readonly grants: readonly Grant[]
-  /** Another caller acts as this user, with this user's rights. Absent: the user itself asks. */
+  /** Set if another caller is impersonating this user, with this user's permissions. */
   readonly impersonation?: Impersonation
 }
 
 export type Impersonation = {
-  /** The authenticated caller, which the audit trail names too. */
+  /** The name of the authenticated caller, which the audit log also records. */
   readonly by: string
-  /** The groups of the user, which bindings may name. */
+  /** The impersonated user's groups, which RBAC bindings may refer to. */
   readonly groups: readonly string[]
 }
 

@@ -1,29 +1,33 @@
-/** What nodes tell each other of the network between them. */
+/** The peer messages of the connectivity check. */
 import { fields, flag, list, number, orNull, type ShapeOf, text, when } from './shape.ts'
 
 const ECHO_LENGTH_MAX = 256 * 1024
-const SIGHTS_MAX = 1_000
+const PROBES_MAX = 1_000
 
-/** How one node reaches another. */
-const sight = fields({
-  /** Its name. */
+/** The result of one node probing one peer. */
+const probe = fields({
+  /** The peer's name. */
   node: text,
-  /** The round-trip time of a small message; null: there was no answer, and `why` has the reason. */
+  /** The round-trip time of a small message. Null if there was no response, in which case `why` has the reason. */
   tookMs: orNull(number),
-  /** Whether a large message came back whole; null: not tried, because the small one did not. */
+  /**
+   * Whether a large message was echoed intact. Null if that is unknown, because the small message or the connection
+   * failed.
+   */
   passesLarge: orNull(flag),
   why: orNull(text),
 })
 
 export const report = fields({
-  /** Of the network interface with the node's address; null: unknown. */
+  /** The MTU of the interface that has the node's address, or null if unknown. */
   mtu: orNull(number),
-  sights: list(sight, SIGHTS_MAX),
+  /** The probe results, one per peer. */
+  sights: list(probe, PROBES_MAX),
 })
 
 export const echo = fields({
   text: when((value): value is string => typeof value === 'string' && value.length <= ECHO_LENGTH_MAX),
 })
 
-export type PeerConnectivity = ShapeOf<typeof sight>
+export type PeerConnectivity = ShapeOf<typeof probe>
 export type ConnectivityReport = ShapeOf<typeof report>

@@ -1,6 +1,6 @@
 /**
- * Checks how this node reaches the others over the cluster's transport: with a small message, and with one that fills many
- * packets. A network that drops large packets passes small ones, so it seems to work.
+ * Probes the connectivity to other nodes over the cluster's transport, with one small and one large message. The large
+ * message detects MTU problems: a network that drops large packets still passes small ones, and so appears to work.
  */
 import { readFile } from 'node:fs/promises'
 import { networkInterfaces } from 'node:os'
@@ -19,25 +19,25 @@ export type SurveyDeps = {
   readonly clock: Clock
 }
 
-/** Peers to check in a large cluster. */
+/** The maximum number of peers that are probed. */
 export const PEERS_ASKED_MAX = 16
 const SMALL_MS = 1_000
 const LARGE_MS = 1_000
-/** Fills many packets, whatever the MTU. */
+/** Large enough to fill many packets at any MTU. */
 const LARGE_TEXT = 'x'.repeat(128 * 1024)
 
-/** Callers that arrive during a check share its result. */
+/** Single-flight: callers that arrive during a check share its result. */
 export const createConnectivityCheck = (deps: SurveyDeps): (() => Promise<ConnectivityReport>) => {
-  let underWay: Promise<ConnectivityReport> | null = null
+  let inFlight: Promise<ConnectivityReport> | null = null
   return () => {
-    underWay ??= survey(deps).finally(() => {
-      underWay = null
+    inFlight ??= survey(deps).finally(() => {
+      inFlight = null
     })
-    return underWay
+    return inFlight
   }
 }
 
-/** Nodes that are alive in the state. */
+/** The peers to probe: other nodes that are alive according to the state. */
 const othersOf = (state: State, self: string): readonly Peer[] =>
   [...state.nodes.values()]
     .filter(node => node.id !== self && node.state === 'alive')
@@ -48,13 +48,13 @@ const survey = async (deps: SurveyDeps): Promise<ConnectivityReport> => {
   const state = deps.state()
   const own = [...state.nodes.values()].find(({ id }) => id === deps.self)
   const [mtu, sights] = await Promise.all([
-    own === undefined ? null : mtuOf(own.address),
-    Promise.all(othersOf(state, deps.self).map(peer => lookAt(deps, peer))),
+    own === undefined ? null : readMtu(own.address),
+    Promise.all(othersOf(state, deps.self).map(peer => probe(deps, peer))),
   ])
   return { mtu, sights }
 }
 
-const lookAt = async ({ peers, clock }: SurveyDeps, peer: Peer): Promise<PeerConnectivity> => {
+const probe = async ({ peers, clock }: SurveyDeps, peer: Peer): Promise<PeerConnectivity> => {
   const startedMs = clock.monotonicMs()
   try {
     await within(clock, SMALL_MS, signal => peers.wallMs(peer, signal))
@@ -62,16 +62,16 @@ const lookAt = async ({ peers, clock }: SurveyDeps, peer: Peer): Promise<PeerCon
     return { node: peer.name, tookMs: null, passesLarge: null, why: messageOf(thrown) }
   }
   const tookMs = Math.round((clock.monotonicMs() - startedMs) * 10) / 10
-  let isOver = (): boolean => false
+  let hasTimedOut = (): boolean => false
   try {
     const text = await within(clock, LARGE_MS, signal => {
-      isOver = () => signal.aborted
+      hasTimedOut = () => signal.aborted
       return peers.echo(peer, LARGE_TEXT, signal)
     })
     return { node: peer.name, tookMs, passesLarge: text === LARGE_TEXT, why: null }
   } catch (thrown) {
-    // Lost packets cause a timeout. An earlier error has another cause.
-    if (isOver()) return { node: peer.name, tookMs, passesLarge: false, why: null }
+    // Dropped packets cause a timeout. An error before the timeout has another cause.
+    if (hasTimedOut()) return { node: peer.name, tookMs, passesLarge: false, why: null }
     return {
       node: peer.name,
       tookMs: null,
@@ -81,23 +81,23 @@ const lookAt = async ({ peers, clock }: SurveyDeps, peer: Peer): Promise<PeerCon
   }
 }
 
-/** Aborts the request after the time. */
-export const within = async <Answer>(
+/** Runs a request with a signal that aborts after `timeoutMs`. */
+export const within = async <Result>(
   clock: Clock,
   timeoutMs: number,
-  ask: (signal: AbortSignal) => Promise<Answer>,
-): Promise<Answer> => {
+  request: (signal: AbortSignal) => Promise<Result>,
+): Promise<Result> => {
   const deadline = new AbortController()
   const cancel = clock.after(timeoutMs, () => deadline.abort())
   try {
-    return await ask(deadline.signal)
+    return await request(deadline.signal)
   } finally {
     cancel()
   }
 }
 
-/** Of the interface with the address. Null on other systems than Linux, and behind NAT. */
-const mtuOf = async (address: string): Promise<number | null> => {
+/** The MTU of the interface that has the address. Null on systems other than Linux, and behind NAT. */
+const readMtu = async (address: string): Promise<number | null> => {
   const named = Object.entries(networkInterfaces()).find(([, own]) =>
     (own ?? []).some(one => one.address === address),
   )

@@ -1,28 +1,28 @@
-/** The types of forwarded requests and their replies, at both ends. */
+/** The types of forwarded API requests and their replies, for both the forwarding and the receiving node. */
 import type { Duplex } from 'node:stream'
 import type { Caller } from './caller.ts'
 
 type RequestHead = {
   readonly method: string
-  /** Without the query, still percent-encoded. */
+  /** The path without the query string, still percent-encoded. */
   readonly path: string
-  /** Every value of each parameter of the query. */
+  /** All values of each query parameter. */
   readonly parameters: Readonly<Record<string, readonly string[]>>
-  /** Lower-case names, without credentials. */
+  /** Headers by lowercase name, with credentials removed. */
   readonly headers: Readonly<Record<string, string>>
   readonly caller: Caller
   readonly requestId: string
   readonly signal: AbortSignal
 }
 
-/** Either `body` or `bytes` is called, once. `body` is for a node with an older version. */
+/** Only one of `body` and `bytes` may be called, and only once. `body` is for peers that run an older version. */
 export type OutgoingRequest = RequestHead & {
   body(): Promise<unknown>
   bytes(): AsyncIterable<Uint8Array>
 }
 
 export type IncomingRequest = RequestHead & {
-  /** Read once. */
+  /** The request body, which can be read only once. */
   readonly content: AsyncIterable<Uint8Array>
 }
 
@@ -32,12 +32,12 @@ type PlainReply = ReplyHead & {
   readonly body: string | Uint8Array | AsyncIterable<string | Uint8Array>
 }
 
-/** The reply takes the client's connection over. `connect` resolves when everything is sent. */
+/** A reply that takes over (hijacks) the client's connection. `connect` resolves when all output has been sent. */
 export type ConnectionReply = ReplyHead & { connect(connection: Duplex): Promise<void> }
 
 export type ForwardReply = PlainReply | ConnectionReply
 
-/** A request of this node itself. Its body is JSON. */
+/** Builds a request that originates on this node, with a JSON body. */
 export const ownRequest = (
   head: Pick<RequestHead, 'method' | 'path' | 'caller' | 'requestId' | 'signal'>,
   body?: unknown,
@@ -51,12 +51,12 @@ export const ownRequest = (
   },
 })
 
-/** The whole body as text. Throws for a reply that is a connection. */
+/** Reads the whole body as a string. Throws for a reply that takes over the connection. */
 export const replyText = async (reply: ForwardReply): Promise<string> => {
-  if ('connect' in reply) throw new Error('a connection is no text')
+  if ('connect' in reply) throw new Error('cannot read an upgraded connection as a string')
   const { body } = reply
   if (typeof body === 'string') return body
-  const pieces: Uint8Array[] = []
-  for await (const piece of body instanceof Uint8Array ? [body] : body) pieces.push(Buffer.from(piece))
-  return Buffer.concat(pieces).toString('utf8')
+  const chunks: Uint8Array[] = []
+  for await (const chunk of body instanceof Uint8Array ? [body] : body) chunks.push(Buffer.from(chunk))
+  return Buffer.concat(chunks).toString('utf8')
 }

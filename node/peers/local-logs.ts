@@ -1,25 +1,25 @@
-/** How the API and other nodes read the logs of the pods that a node runs. */
+/** The interface through which the API and other nodes read the logs of this node's pods. */
 import type { PodId } from '../../scheduler/index.ts'
 import type { LogLine } from '../runtime/runtime.ts'
 
 export type LocalLogLine = LogLine & { readonly container: string }
 
 export type LogOptions = {
-  /** Wait for later lines until the pod ends. */
+  /** Whether to keep streaming new lines until the pod exits. */
   readonly follow: boolean
-  /** Begin with this many of the last lines; null: with all. */
+  /** The number of most recent lines to start with, or null for all lines. */
   readonly tail: number | null
-  /** Leaves older lines out. */
+  /** Omits lines older than this time. */
   readonly sinceMs?: number
-  /** Only the output of the last run that has ended. */
+  /** Whether to return only the output of the last run that has exited, like `kubectl logs --previous`. */
   readonly isPrevious?: boolean
   readonly signal: AbortSignal
 }
 
 /**
- * Log lines of a pod that this node runs, oldest first; `container` null: of all its containers. The next line is read only
- * when the last was taken, so an implementation must not read ahead without bound. Throws Failure: E_NOT_FOUND when the pod
- * is no longer known here, E_RUNTIME_UNAVAILABLE.
+ * Streams the log lines of a local pod, oldest first. If `container` is null, includes all of the pod's containers.
+ * Implementations must respect backpressure and not read ahead without bound. Throws Failure: E_NOT_FOUND if this node
+ * no longer knows the pod, or E_RUNTIME_UNAVAILABLE.
  */
 export type LocalLogs = (
   podId: PodId,

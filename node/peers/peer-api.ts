@@ -1,4 +1,10 @@
-/** Calls to other nodes: forwarded requests, logs, clocks, digests and connectivity. */
+/**
+ * The client side of node-to-node RPC, for data that is not in the replicated state: forwarded API requests, logs,
+ * stats, images, volumes, clocks, state digests and connectivity. A call is one request message and a stream of
+ * responses, over the cluster's authenticated transport. The server (`responder.ts`) sends heartbeats, so a call can
+ * last any time and a dead peer is still detected. Both sides validate every message (`peer-message.ts`). Interactive
+ * sessions need two-way streams, and use `session-open.ts` instead.
+ */
 import type { Clock } from '../async/clock.ts'
 import { withDeadline } from '../async/stream.ts'
 import { failureOf } from '../diagnostics/errors.ts'
@@ -14,38 +20,41 @@ import type { NodeUse } from './stats-message.ts'
 import { createUploads, type UploadPart, type Uploads } from './uploads.ts'
 import type { VolumeQuestion } from './volume-message.ts'
 
-/** To reach the node at all. */
+/** The timeout for reaching the peer. It does not cover the peer's work on the call. */
 const REACH_TIMEOUT_MS = 5_000
-/** A node sends a heartbeat every 5 s while it works on an answer. Two may be late. */
-const SILENCE_MS_MAX = 15_000
+/** The idle timeout. A peer sends a heartbeat every 5 s while it works on a call, and two may be late. */
+const IDLE_MS_MAX = 15_000
 
-/** All throw E_UNREACHABLE naming the node when it does not answer, or stops answering. */
+/** All methods throw E_UNREACHABLE with the node's name if the peer does not respond, or stops responding. */
 export type PeerApi = {
-  /** Returns the peer's reply, even if that is an error. Resolves with the head; the body follows. */
+  /**
+   * Returns the peer's reply, even if it is an HTTP error. Resolves once the status and headers have arrived; the body
+   * is streamed.
+   */
   forward(peer: Peer, request: OutgoingRequest): Promise<ForwardReply>
-  /** Bytes from clients of this node whose requests other nodes answer. */
+  /** The request bodies of this node's clients, waiting to be pulled by the peers that serve those requests. */
   readonly uploads: Uploads
-  /** Bytes from a client of the peer whose request this node answers. */
+  /** Pulls the client's bytes for a request that the peer has forwarded to this node. */
   readUpload(peer: Peer, id: string, part: UploadPart, signal: AbortSignal): AsyncIterable<Uint8Array>
-  /** What the peer has of an image, and its archive if that is wanted. */
+  /** Returns whether the peer has an image, and streams its archive if `isWanted` is set. */
   image(
     peer: Peer,
     call: Omit<ImageCall, 'type'>,
     signal: AbortSignal,
   ): Promise<Omit<ImageAnswer, 'type'> & { readonly archive: AsyncIterable<Uint8Array> }>
-  /** What the peer answers about its volumes. */
+  /** Sends a volume request, and streams the responses. */
   volume(peer: Peer, call: VolumeQuestion, signal: AbortSignal): AsyncIterable<PeerAnswer>
-  /** The log lines of one of the peer's pods. */
+  /** Streams the log lines of one of the peer's pods. */
   logs(peer: Peer, pod: string, container: string | null, options: LogOptions): AsyncIterable<LocalLogLine>
-  /** What the peer and its containers use now. */
+  /** The current resource usage of the peer and its containers. */
   stats(peer: Peer, signal: AbortSignal): Promise<NodeUse>
-  /** The peer's wall clock, milliseconds since the epoch. */
+  /** The peer's wall clock, in milliseconds since the epoch. */
   wallMs(peer: Peer, signal: AbortSignal): Promise<number>
-  /** The digest of the peer's state. */
+  /** The digest of the peer's replica of the state. */
   digest(peer: Peer, signal: AbortSignal): Promise<StateDigest>
-  /** The text, as the peer sent it back. */
+  /** Returns the string as the peer echoed it. */
   echo(peer: Peer, text: string, signal: AbortSignal): Promise<string>
-  /** How the peer reaches the other nodes. */
+  /** Has the peer probe its connectivity to the other nodes. */
   survey(peer: Peer, signal: AbortSignal): Promise<ConnectivityReport>
 }
 
@@ -53,26 +62,26 @@ export const createPeerApi = (transport: Pick<Transport, 'call'>, clock: Clock):
   const uploads = createUploads()
 
   const ask: AskPeer = async function* (peer, call, signal) {
-    const answers = transport.call(peer.id, 'api', call, { timeoutMs: REACH_TIMEOUT_MS, signal })
+    const responses = transport.call(peer.id, 'api', call, { timeoutMs: REACH_TIMEOUT_MS, signal })
     try {
-      for await (const value of withDeadline(answers, SILENCE_MS_MAX, clock, () => silent(peer))) {
-        const answer = answerOf(value)
-        if (answer.type !== 'open' && answer.type !== 'beat') yield answer
+      for await (const value of withDeadline(responses, IDLE_MS_MAX, clock, () => silent(peer))) {
+        const response = answerOf(value)
+        if (response.type !== 'open' && response.type !== 'beat') yield response
       }
     } catch (thrown) {
       throw unreachable(peer, failureOf(thrown))
     }
   }
 
-  /** The first answer of the type. */
-  const askFor = async <Type extends PeerAnswer['type']>(
+  /** Sends a call, and returns the first response of the given type. */
+  const callFor = async <Type extends PeerAnswer['type']>(
     type: Type,
     peer: Peer,
     call: PeerCall,
     signal: AbortSignal,
   ): Promise<Extract<PeerAnswer, { readonly type: Type }>> => {
-    for await (const answer of ask(peer, call, signal))
-      if (answer.type === type) return answer as Extract<PeerAnswer, { readonly type: Type }>
+    for await (const response of ask(peer, call, signal))
+      if (response.type === type) return response as Extract<PeerAnswer, { readonly type: Type }>
     throw cutShort(peer)
   }
 
@@ -80,33 +89,33 @@ export const createPeerApi = (transport: Pick<Transport, 'call'>, clock: Clock):
     forward: (peer, request) => forward({ ask, uploads }, peer, request),
     uploads,
     async *readUpload(peer, id, part, signal) {
-      for await (const answer of ask(peer, { type: 'upload', id, part }, signal))
-        if (answer.type === 'bytes') yield answer.bytes
+      for await (const response of ask(peer, { type: 'upload', id, part }, signal))
+        if (response.type === 'bytes') yield response.bytes
     },
     async image(peer, call, signal) {
-      const answers = ask(peer, { type: 'image', ...call }, signal)
-      const first = await answers.next()
+      const responses = ask(peer, { type: 'image', ...call }, signal)
+      const first = await responses.next()
       if (first.done === true || first.value.type !== 'image') throw cutShort(peer)
       const { type: _, ...found } = first.value
-      if (!call.isWanted) await answers.return(undefined)
-      return { ...found, archive: bytesOf(answers) }
+      if (!call.isWanted) await responses.return(undefined)
+      return { ...found, archive: bytesOf(responses) }
     },
     volume: (peer, call, signal) => ask(peer, { type: 'volume', ...call }, signal),
     async *logs(peer, pod, container, { signal, isPrevious = false, ...options }) {
       const call: PeerCall = { type: 'logs', pod, container, isPrevious, ...options }
-      for await (const answer of ask(peer, call, signal)) if (answer.type === 'line') yield answer.line
+      for await (const response of ask(peer, call, signal)) if (response.type === 'line') yield response.line
     },
-    stats: (peer, signal) => askFor('stats', peer, { type: 'stats' }, signal),
-    wallMs: async (peer, signal) => (await askFor('time', peer, { type: 'clock' }, signal)).wallMs,
-    digest: (peer, signal) => askFor('digest', peer, { type: 'digest' }, signal),
-    echo: async (peer, text, signal) => (await askFor('echo', peer, { type: 'echo', text }, signal)).text,
+    stats: (peer, signal) => callFor('stats', peer, { type: 'stats' }, signal),
+    wallMs: async (peer, signal) => (await callFor('time', peer, { type: 'clock' }, signal)).wallMs,
+    digest: (peer, signal) => callFor('digest', peer, { type: 'digest' }, signal),
+    echo: async (peer, text, signal) => (await callFor('echo', peer, { type: 'echo', text }, signal)).text,
     async survey(peer, signal) {
-      const { mtu, sights } = await askFor('survey', peer, { type: 'survey' }, signal)
+      const { mtu, sights } = await callFor('survey', peer, { type: 'survey' }, signal)
       return { mtu, sights }
     },
   }
 }
 
-async function* bytesOf(answers: AsyncIterable<PeerAnswer>): AsyncGenerator<Uint8Array> {
-  for await (const answer of answers) if (answer.type === 'bytes') yield answer.bytes
+async function* bytesOf(responses: AsyncIterable<PeerAnswer>): AsyncGenerator<Uint8Array> {
+  for await (const response of responses) if (response.type === 'bytes') yield response.bytes
 }

@@ -1,4 +1,4 @@
-/** The messages between nodes under the `api` protocol. */
+/** The schemas of the node-to-node messages of the `api` protocol. */
 import { isGrant, isRole } from './caller.ts'
 import { echo, report } from './connectivity-message.ts'
 import {
@@ -20,7 +20,7 @@ import {
 import { nodeUse } from './stats-message.ts'
 import { volumeHere, volumeQuestion } from './volume-message.ts'
 
-/** Without `via`, which the connection proves. */
+/** A `Caller` without `via`, which the receiver takes from the authenticated connection. */
 const caller = fields(
   {
     role: when(isRole),
@@ -33,7 +33,10 @@ const caller = fields(
 )
 
 const call = messages({
-  /** A client's request, answered by `head` and `bytes`. The node that forwards it has authenticated the caller. */
+  /**
+   * A client's API request. The response is `head`, then `bytes`. The forwarding node has already authenticated the
+   * caller.
+   */
   forward: fields({
     method: text,
     path: when((value): value is string => typeof value === 'string' && value.startsWith('/')),
@@ -41,44 +44,47 @@ const call = messages({
     headers: table(text),
     requestId: text,
     caller,
-    /** The whole body; null: it must be fetched by `upload`. */
+    /** The whole body, or null if the body must be pulled with an `upload` call. */
     content: orNull(bytes),
     upload: text,
   }),
-  /** Fetches bytes of a client whose request is answered here. Answered by `bytes`. */
+  /** Pulls the client's bytes from the node that forwarded a request. The responses are `bytes`. */
   upload: fields({ id: text, part: only('body', 'connection') }),
-  /** The logs of a pod that the other node runs. Answered by `line`. */
+  /** Requests the logs of a pod on the called node. The responses are `line`. */
   logs: fields(
     { pod: text, container: orNull(text), follow: flag, tail: orNull(count) },
     { isPrevious: flag, sinceMs: number },
   ),
-  /** What do you and your containers use? Answered by `stats`. */
+  /** Requests the resource usage of the node and its containers. The response is `stats`. */
   stats: fields({}),
-  /** Answered by `time`. */
+  /** Requests the wall clock. The response is `time`. */
   clock: fields({}),
-  /** Answered by `digest`. */
+  /** Requests the digest of the state. The response is `digest`. */
   digest: fields({}),
-  /** Answered by `image`, and with `isWanted` then by `bytes`: the archive. */
+  /** Looks up an image. The response is `image`. With `isWanted`, the archive follows as `bytes`. */
   image: fields({
-    /** As the workload names it. */
+    /** The image reference from the workload's spec. */
     image: text,
-    /** Null: whatever has the name there. */
+    /** The required digest. If null, any image with that reference matches. */
     digest: orNull(text),
     isWanted: flag,
   }),
   volume: volumeQuestion,
-  /** Send the text back. Answered by `echo`. */
+  /** Requests that the string be sent back. The response is `echo`. */
   echo,
-  /** How do you reach the other nodes? Answered by `survey`. */
+  /** Requests a connectivity check of the other nodes. The response is `survey`. */
   survey: fields({}),
 })
 
-const answer = messages({
-  /** Sent first and at once, because the timeout of a call covers only the way to the node. */
+const response = messages({
+  /** Sent first and immediately, because a call's timeout covers only reaching the node. */
   open: fields({}),
   /** A heartbeat. */
   beat: fields({}),
-  /** `connects`: the reply takes the client's connection over, and the bytes that follow are its output. */
+  /**
+   * The HTTP status and headers. `connects` is set if the reply takes over the client's connection, whose output then
+   * follows as `bytes`.
+   */
   head: fields({ status: count, headers: table(text) }, { connects: only(true) }),
   bytes: fields({ bytes }),
   line: fields({
@@ -88,21 +94,24 @@ const answer = messages({
   digest: fields({ index: count, digest: text }),
   stats: nodeUse,
   image: fields({
-    /** `sha256:…` of its content; null: it is not there. */
+    /** The image's content ID (`sha256:…`), or null if the node does not have the image. */
     id: orNull(text),
     bytes: number,
-    /** `linux/arm64`. */
+    /** For example `linux/arm64`. */
     platform: text,
-    /** Too many are being copied from there. Then no archive follows. */
+    /** Whether the node is at its limit of concurrent transfers. If so, no archive follows. */
     isBusy: flag,
   }),
   volumes: fields({ volumes: list(volumeHere) }),
   volume: fields({
-    /** Of a `confirm`: the files here replace those of the asking node. */
+    /**
+     * Whether the action succeeded. For `confirm`: whether the responding node's files replace those of the calling
+     * node.
+     */
     isDone: flag,
-    /** Of the whole tar that was read. */
+    /** The digest of the whole tar archive of a `read`. */
     digest: orNull(text),
-    /** The nodes that had the volume before, with this one the latest first. */
+    /** The nodes that have held the volume, most recent first, starting with the responding node. */
     history: list(text),
   }),
   echo,
@@ -110,13 +119,16 @@ const answer = messages({
 })
 
 export type PeerCall = ShapeOf<typeof call>
-export type PeerAnswer = ShapeOf<typeof answer>
+export type PeerAnswer = ShapeOf<typeof response>
 export type ImageCall = Extract<PeerCall, { readonly type: 'image' }>
 export type ImageAnswer = Extract<PeerAnswer, { readonly type: 'image' }>
 export type VolumeCall = Extract<PeerCall, { readonly type: 'volume' }>
 
-/** Throws E_INVALID. The router checks the rest of a forwarded request, as for any client. */
+/**
+ * Throws E_INVALID if the call is malformed. The API router validates the rest of a forwarded request, as for any
+ * client.
+ */
 export const callOf = (value: unknown): PeerCall => readAs('call', call, value)
 
-/** Throws E_INVALID. */
-export const answerOf = (value: unknown): PeerAnswer => readAs('answer', answer, value)
+/** Throws E_INVALID if the response is malformed. */
+export const answerOf = (value: unknown): PeerAnswer => readAs('answer', response, value)

@@ -1,4 +1,4 @@
-/** Another node, and the failures to reach it. */
+/** Identifies another node, and builds the errors for calls that fail to reach it. */
 import { Failure } from '../diagnostics/errors.ts'
 import type { PeerId } from '../transport/transport.ts'
 import type { PeerAnswer, PeerCall } from './peer-message.ts'
@@ -6,19 +6,19 @@ import type { PeerAnswer, PeerCall } from './peer-message.ts'
 export type Peer = {
   readonly id: PeerId
   readonly name: string
-  /** From its row in the state. Absent: 1, or unknown. */
+  /** The protocol version from the node's row in the state. Absent if it is 1 or unknown. */
   readonly protocol?: number
 }
 
-/** Sends a call and returns the answers without heartbeats. */
+/** Sends a call and streams its responses, without heartbeats. */
 export type AskPeer = (peer: Peer, call: PeerCall, signal: AbortSignal) => AsyncGenerator<PeerAnswer>
 
 export const silent = (peer: Peer): Failure => new Failure('E_TIMEOUT', `${peer.name} stopped responding`)
 
 export const cutShort = (peer: Peer): Failure =>
-  unreachable(peer, new Failure('E_UNREACHABLE', `${peer.name} ended its answer too early`))
+  unreachable(peer, new Failure('E_UNREACHABLE', `${peer.name} ended its response prematurely`))
 
-/** Adds the node's name to connection failures. Errors of the node itself stay as they are. */
+/** Adds the node's name to connection failures. Errors that the node itself returned are passed on unchanged. */
 export const unreachable = (peer: Peer, failure: Failure): Failure => {
   if (failure.code !== 'E_UNREACHABLE' && failure.code !== 'E_TIMEOUT') return failure
   return new Failure(

@@ -1,4 +1,6 @@
-/** Answers the calls of other nodes. The transport lets only members through. */
+/**
+ * The server side of node-to-node RPC: dispatches the calls of other nodes. The transport admits only cluster members.
+ */
 import type { PodId } from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
 import { withHeartbeats } from '../async/stream.ts'
@@ -26,43 +28,43 @@ export type ResponderDeps = ForwardAnswerDeps & {
   readonly clock: Clock
 }
 
-type Asker = Pick<Call, 'from' | 'signal'>
+type CallContext = Pick<Call, 'from' | 'signal'>
 
-/** For `transport.onCall('api', …)`. */
+/** Creates the handler for `transport.onCall('api', …)`. */
 export const createResponder = (deps: ResponderDeps): Responder =>
   async function* ({ from, request, signal }) {
     yield { type: 'open' }
-    const asked = callOf(request)
-    yield* withHeartbeats(answersTo(deps, asked, { from, signal }), { type: 'beat' }, BEAT_MS, deps.clock)
+    const call = callOf(request)
+    yield* withHeartbeats(dispatch(deps, call, { from, signal }), { type: 'beat' }, BEAT_MS, deps.clock)
   }
 
-async function* answersTo(
+async function* dispatch(
   deps: ResponderDeps,
-  asked: PeerCall,
-  { from, signal }: Asker,
+  call: PeerCall,
+  { from, signal }: CallContext,
 ): AsyncGenerator<PeerAnswer> {
-  switch (asked.type) {
+  switch (call.type) {
     case 'forward':
-      yield* answerForward(deps, asked, { from, signal })
+      yield* answerForward(deps, call, { from, signal })
       return
     case 'upload':
-      for await (const bytes of deps.peers.uploads.read(from, asked.id, asked.part)) yield* piecesOf(bytes)
+      for await (const bytes of deps.peers.uploads.read(from, call.id, call.part)) yield* piecesOf(bytes)
       return
     case 'logs': {
-      const { container, follow, tail, isPrevious = false, sinceMs = 0 } = asked
+      const { container, follow, tail, isPrevious = false, sinceMs = 0 } = call
       const options = { follow, tail, isPrevious, sinceMs, signal }
-      for await (const line of deps.localLogs(asked.pod as PodId, container, options))
+      for await (const line of deps.localLogs(call.pod as PodId, container, options))
         yield { type: 'line', line }
       return
     }
     case 'image':
-      yield* deps.answerImage(asked, signal)
+      yield* deps.answerImage(call, signal)
       return
     case 'stats':
       yield { type: 'stats', ...(await deps.stats()) }
       return
     case 'volume':
-      yield* deps.answerVolume(asked, from, signal)
+      yield* deps.answerVolume(call, from, signal)
       return
     case 'clock':
       yield { type: 'time', wallMs: deps.clock.wallMs() }
@@ -71,7 +73,7 @@ async function* answersTo(
       yield { type: 'digest', ...(await deps.digest()) }
       return
     case 'echo':
-      yield { type: 'echo', text: asked.text }
+      yield { type: 'echo', text: call.text }
       return
     case 'survey':
       yield { type: 'survey', ...(await deps.survey()) }

@@ -1,6 +1,7 @@
 /**
- * The messages of one session over a pipe. Both nodes use it in the same way: each reads one message after the other, and a
- * slow reader slows the other side. Silence longer than SILENCE_MS_MAX means that the other node is gone.
+ * Carries the messages of one interactive session, such as exec or attach, over a transport stream between two nodes.
+ * The channel is symmetric, and has backpressure and heartbeats. A peer that sends nothing for `IDLE_MS_MAX` is
+ * considered dead.
  */
 import type { Clock } from '../async/clock.ts'
 import { createNotifier } from '../async/stream.ts'
@@ -10,15 +11,20 @@ import type { Pipe } from '../transport/transport.ts'
 import { type SessionMessage, sessionMessageOf } from './session-message.ts'
 
 const BEAT_MS = 5_000
-/** Two beats may be late. */
-const SILENCE_MS_MAX = 15_000
-/** Received and not yet read; beyond it the other side has to wait. */
+/** Allows for two late heartbeats. */
+const IDLE_MS_MAX = 15_000
+/** The receive buffer's high-water mark. Above it, the stream is paused. */
 const UNREAD_BYTES_MAX = 256 * 1024
 
 export type SessionChannel = {
-  /** Read once. Ends after `exit` and after `close`. Throws Failure when the other side fails or goes away. */
+  /**
+   * Can be iterated only once. Ends after an `exit` message or a `close` call. Throws Failure if the peer fails or
+   * disconnects.
+   */
   readonly messages: AsyncIterable<Exclude<SessionMessage, { type: 'beat' | 'failure' }>>
-  /** Resolves when there is room for more. Does nothing once the pipe is closed: `messages` tells why. */
+  /**
+   * Resolves when the send buffer can accept more. Does nothing once the pipe is closed; `messages` reports the reason.
+   */
   send(message: SessionMessage): Promise<void>
   /** Closes the pipe at once. Idempotent. */
   close(): void
@@ -32,9 +38,9 @@ export const createSessionChannel = (pipe: Pipe, clock: Clock): SessionChannel =
   let unreadBytes = 0
   let isPaused = false
   let isFull = false
-  let heardMs = clock.monotonicMs()
+  let receivedAtMs = clock.monotonicMs()
   let hasSentSinceBeat = false
-  /** Why no more messages come; null while the pipe is open. */
+  /** Why the channel has ended, or null while the pipe is open. */
   let ending: 'closed' | Failure | null = null
   const closed = new AbortController()
 
@@ -47,8 +53,8 @@ export const createSessionChannel = (pipe: Pipe, clock: Clock): SessionChannel =
   }
 
   const beat = (): void => {
-    const isSilent = !isPaused && clock.monotonicMs() - heardMs > SILENCE_MS_MAX
-    if (isSilent) {
+    const hasTimedOut = !isPaused && clock.monotonicMs() - receivedAtMs > IDLE_MS_MAX
+    if (hasTimedOut) {
       pipe.abort()
       return end(new Failure('E_UNREACHABLE', 'the other node stopped responding'))
     }
@@ -60,7 +66,7 @@ export const createSessionChannel = (pipe: Pipe, clock: Clock): SessionChannel =
 
   pipe.attach({
     onFrame(payload) {
-      heardMs = clock.monotonicMs()
+      receivedAtMs = clock.monotonicMs()
       unread.push(payload)
       unreadBytes += payload.byteLength
       if (unreadBytes > UNREAD_BYTES_MAX && !isPaused) {
@@ -81,7 +87,7 @@ export const createSessionChannel = (pipe: Pipe, clock: Clock): SessionChannel =
     unreadBytes -= payload?.byteLength ?? 0
     if (isPaused && unreadBytes <= UNREAD_BYTES_MAX / 2) {
       isPaused = false
-      heardMs = clock.monotonicMs()
+      receivedAtMs = clock.monotonicMs()
       pipe.resume()
     }
     return payload

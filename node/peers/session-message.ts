@@ -1,4 +1,4 @@
-/** What nodes send each other in a session. */
+/** The schemas of the messages that nodes exchange in an interactive session, such as exec or attach. */
 import type { PodId } from '../../scheduler/index.ts'
 import type { FailureMessage } from '../diagnostics/errors.ts'
 import type { Frame, SessionRequest } from '../runtime/session.ts'
@@ -19,11 +19,11 @@ import {
 
 export type SessionMessage =
   | Frame
-  /** Comes first from the node of the container: the session is open. */
+  /** The first message from the container's node. It confirms that the session is open. */
   | { readonly type: 'open' }
-  /** Sent while there is nothing else to send, so that a dead node is noticed. */
+  /** A heartbeat, sent while the session is idle, so that a dead node is detected. */
   | { readonly type: 'beat' }
-  /** Ends the session in place of `exit`. */
+  /** Ends the session with an error, instead of `exit`. */
   | { readonly type: 'failure'; readonly failure: FailureMessage }
 
 const stream = only('stdin', 'stdout', 'stderr')
@@ -38,7 +38,9 @@ const MESSAGES = {
   failure: fields({ failure: value => value as FailureMessage }),
 }
 
-/** Null for a message of a kind that this version does not know: a newer node may send one. Throws E_INVALID when malformed. */
+/**
+ * Returns null for an unknown message type, which a newer node may send. Throws E_INVALID if the message is malformed.
+ */
 export const sessionMessageOf = (value: unknown): SessionMessage | null => {
   const { type } = readAs('session message', fields({ type: text }), value)
   return Object.hasOwn(MESSAGES, type) ? readAs('session message', messages(MESSAGES), value) : null
@@ -60,5 +62,5 @@ const request = messages({
   extract: fields({ ...target, path: text }),
 })
 
-/** Throws E_INVALID. */
+/** Throws E_INVALID if the request is malformed. */
 export const sessionRequestOf = (value: unknown): SessionRequest => readAs('session request', request, value)

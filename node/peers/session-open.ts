@@ -1,4 +1,7 @@
-/** Opens sessions with containers of any node, and serves those that other nodes open with containers of this one. */
+/**
+ * Opens interactive sessions (exec, attach, port-forward and others) with containers on any node, and serves the
+ * sessions that other nodes open with local containers.
+ */
 import type { State } from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
 import { Failure, failureMessageOf, failureOf } from '../diagnostics/errors.ts'
@@ -7,12 +10,13 @@ import type { Pipe, Transport } from '../transport/transport.ts'
 import { createSessionChannel, type SessionChannel } from './session-channel.ts'
 import { sessionRequestOf } from './session-message.ts'
 
-/** To reach the node at all. What it then needs to open the session is not counted. */
+/** The timeout for reaching the node. It does not cover the time that the node needs to open the session. */
 const REACH_TIMEOUT_MS = 5_000
 
 /**
- * Opens a session with a container, whichever node runs it. The signal closes it. Throws Failure: E_NOT_FOUND (no such pod or
- * container), E_CONFLICT (it does not run now), E_UNREACHABLE, E_VERSION, or what the runtime refuses with.
+ * Opens a session with a container on any node. Aborting the signal closes the session. Throws Failure: E_NOT_FOUND (no
+ * such pod or container), E_CONFLICT (the container is not running), E_UNREACHABLE, E_VERSION, or the runtime's own
+ * error.
  */
 export type OpenSession = (
   request: SessionRequest,
@@ -23,7 +27,7 @@ export type SessionsDeps = {
   readonly self: string
   readonly state: () => State
   readonly transport: Pick<Transport, 'open' | 'onOpen'>
-  /** With a container of this node. */
+  /** Opens a session with a container on this node. */
   readonly openLocal: OpenSession
   readonly clock: Clock
 }
@@ -36,8 +40,8 @@ export const createOpenSession = ({
   clock,
 }: SessionsDeps): OpenSession => {
   transport.onOpen(async ({ request }) => {
-    const asked = sessionRequestOf(request)
-    return pipe => void serve(pipe, signal => openLocal(asked, { signal }), clock)
+    const parsed = sessionRequestOf(request)
+    return pipe => void serve(pipe, signal => openLocal(parsed, { signal }), clock)
   })
   return async (request, options) => {
     const pod = state().pods.get(request.pod)
@@ -51,7 +55,7 @@ export const createOpenSession = ({
       const pipe = await transport.open(pod.node, request, { timeoutMs: REACH_TIMEOUT_MS, signal })
       return await remoteSession(createSessionChannel(pipe, clock), name, signal)
     } catch (thrown) {
-      throw naming(name, failureOf(thrown))
+      throw withNodeName(name, failureOf(thrown))
     }
   }
 }
@@ -75,7 +79,7 @@ const remoteSession = async (
         if (next.value.type !== 'open') yield next.value
       }
     } catch (thrown) {
-      throw naming(node, failureOf(thrown))
+      throw withNodeName(node, failureOf(thrown))
     } finally {
       signal.removeEventListener('abort', channel.close)
       channel.close()
@@ -84,21 +88,22 @@ const remoteSession = async (
   return { frames: frames(), write: frame => channel.send(frame), close: channel.close }
 }
 
-/** The other node closes the pipe, once it has read the last frame. */
+/** Serves a remote session. The calling node closes the pipe after it has read the last frame. */
 const serve = async (
   pipe: Pipe,
   open: (signal: AbortSignal) => Promise<Session>,
   clock: Clock,
 ): Promise<void> => {
   const channel = createSessionChannel(pipe, clock)
-  // Not when the input ends with an error: the command may not have taken what came before.
+  // The session is aborted when the pipe closes, not when its input fails: the command may not have consumed the
+  // earlier input yet.
   const session = open(channel.closed)
-  const pass = async (): Promise<void> => {
+  const pumpInput = async (): Promise<void> => {
     for await (const message of channel.messages)
       if (message.type !== 'open') await (await session).write(message)
   }
-  // The caller has closed the session, or is gone: nobody needs to hear of it.
-  void pass().catch(() => undefined)
+  // The caller has closed the session or disconnected, so the error need not be reported.
+  void pumpInput().catch(() => undefined)
   try {
     const { frames } = await session
     await channel.send({ type: 'open' })
@@ -118,8 +123,8 @@ const tooOld = (node: string): Failure =>
     { facts: { node } },
   )
 
-/** Failures to reach the node get its name. What the node itself refuses stays as it is. */
-const naming = (node: string, failure: Failure): Failure => {
+/** Adds the node's name to connection failures. Errors that the node itself returned are passed on unchanged. */
+const withNodeName = (node: string, failure: Failure): Failure => {
   if (failure.code === 'E_VERSION') return tooOld(node)
   if (failure.code !== 'E_UNREACHABLE' && failure.code !== 'E_TIMEOUT') return failure
   return new Failure(

@@ -1,10 +1,10 @@
 /**
- * What a message from another node must look like. A shape is the check at the receiving end and, by `ShapeOf`, the type as well. It
- * keeps only the fields that it names: newer nodes may send more.
+ * Schema combinators for messages from other nodes. A shape validates a received value, and `ShapeOf` derives its
+ * TypeScript type. Unknown fields are stripped instead of rejected, because newer nodes may send more fields.
  */
 import { Failure } from '../diagnostics/errors.ts'
 
-/** Undefined for a value of another shape. */
+/** A parser that returns undefined if the value does not match. */
 export type Shape<T> = (value: unknown) => T | undefined
 
 export type ShapeOf<S> = S extends Shape<infer T> ? T : never
@@ -13,15 +13,15 @@ type Shapes = Readonly<Record<string, Shape<unknown>>>
 type FieldsOf<S extends Shapes> = { readonly [Name in keyof S]: ShapeOf<S[Name]> }
 
 export const when =
-  <T>(fits: (value: unknown) => value is T): Shape<T> =>
+  <T>(matches: (value: unknown) => value is T): Shape<T> =>
   value =>
-    fits(value) ? value : undefined
+    matches(value) ? value : undefined
 
 export const text = when(value => typeof value === 'string')
 export const flag = when(value => typeof value === 'boolean')
 export const bytes = when(value => value instanceof Uint8Array)
 export const number = when((value): value is number => Number.isFinite(value))
-/** A whole number from 0. */
+/** A non-negative integer. */
 export const count = when((value): value is number => Number.isSafeInteger(value) && Number(value) >= 0)
 
 export const only = <const Value extends string | boolean>(...values: readonly Value[]): Shape<Value> =>
@@ -45,23 +45,23 @@ export const list =
     return items.includes(undefined) ? undefined : (items as T[])
   }
 
-/** With names of any kind. */
+/** An object with arbitrary keys, whose values all match `shape`. */
 export const table = <T>(shape: Shape<T>): Shape<Readonly<Record<string, T>>> =>
   when(
     (value): value is Record<string, T> =>
       isFields(value) && Object.values(value).every(item => shape(item) !== undefined),
   )
 
-/** `more`: fields that may be absent. */
+/** An object with the given required and optional fields. */
 export const fields = <Must extends Shapes, More extends Shapes = Record<never, never>>(
-  must: Must,
-  more?: More,
+  required: Must,
+  optional?: More,
 ): Shape<FieldsOf<Must> & Partial<FieldsOf<More>>> => {
-  const shapes = Object.entries({ ...must, ...more })
+  const shapes = Object.entries({ ...required, ...optional })
   return value => {
     if (!isFields(value)) return undefined
     const known = shapes
-      .filter(([name]) => value[name] !== undefined || Object.hasOwn(must, name))
+      .filter(([name]) => value[name] !== undefined || Object.hasOwn(required, name))
       .map(([name, shape]) => [name, shape(value[name])] as const)
     if (known.some(([, field]) => field === undefined)) return undefined
     return Object.fromEntries(known) as FieldsOf<Must> & Partial<FieldsOf<More>>
@@ -73,7 +73,7 @@ type MessageOf<K extends Kinds> = {
   [Type in keyof K]: { readonly type: Type } & ShapeOf<K[Type]>
 }[keyof K]
 
-/** Messages that tell by `type` which shape they have. */
+/** A union of messages that is discriminated by `type`. */
 export const messages =
   <K extends Kinds>(kinds: K): Shape<MessageOf<K>> =>
   value => {
@@ -86,7 +86,7 @@ export const messages =
 const isFields = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
-/** Throws E_INVALID for a value of another shape. */
+/** Throws E_INVALID if the value does not match the shape. */
 export const readAs = <T>(what: string, shape: Shape<T>, value: unknown): T => {
   const read = shape(value)
   if (read !== undefined) return read

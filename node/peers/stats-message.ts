@@ -1,14 +1,17 @@
-/** What a node and its containers use, as nodes tell each other. */
+/** The schema of the peer message with the resource usage of a node and its containers. */
 import { fields, list, type Shape, type ShapeOf, text } from './shape.ts'
 
-/** Null: unknown. */
+/** A measurement, or null if it is unknown. */
 const amount: Shape<number | null> = value => (Number.isFinite(value) ? (value as number) : null)
 const total: Shape<number> = value => amount(value) ?? 0
 
-/** `cpuMillis`: thousandths of a core in use now. The other counts are sums since the start of the container. */
+/**
+ * `cpuMillis` is the current CPU usage in millicores. The network and disk counters are cumulative since the container
+ * started.
+ */
 const containerUse = fields(
   {
-    /** Its id. */
+    /** The pod's ID. */
     pod: text,
     container: text,
     cpuMillis: amount,
@@ -21,14 +24,16 @@ const containerUse = fields(
     processes: amount,
   },
   {
-    /** Since the start of the container. */
+    /** Cumulative CPU time since the container started. */
     cpuSpentMs: amount,
-    /** By the pod, told of one of its containers. */
+    /** The connections that the whole pod has accepted. Reported on only one of its containers. */
     acceptedConnections: amount,
   },
 )
 
-/** With all that runs on the machine. The disk is that of the data directory. */
+/**
+ * The usage of the whole machine, including processes outside Tutti. The disk is the one that holds the data directory.
+ */
 const machineUse = fields({
   cpuMillis: amount,
   cpuTotalMillis: total,

@@ -1,27 +1,28 @@
 /**
- * Bytes from clients whose requests another node answers. A call can send only one message, so the other node fetches the
- * bytes by calls of its own. It fetches no more than it can use, which slows a fast client.
+ * Holds the request bodies of clients whose requests are forwarded to another node. A peer call carries only one
+ * request message, so the other node pulls the bytes with calls of its own. Pulling also applies backpressure to a fast
+ * client.
  */
 import { Failure } from '../diagnostics/errors.ts'
 import type { PeerId } from '../transport/transport.ts'
 
-/** `connection`: input after the reply has taken the connection over. */
+/** `connection` is the client's input after the reply has taken over the connection. */
 export type UploadPart = 'body' | 'connection'
 
 type Bytes = AsyncIterable<Uint8Array>
 
 export type Upload = {
   readonly id: string
-  /** A call for the part waits until it is given. */
+  /** Provides the bytes of a part. A peer's call for that part waits until they are provided. */
   give(part: UploadPart, bytes: Bytes): void
   /** Idempotent. */
   close(): void
 }
 
 export type Uploads = {
-  /** Only this peer may read it. */
+  /** Registers an upload that only this peer may read. */
   open(peer: PeerId): Upload
-  /** Throws E_NOT_FOUND when the request has ended, or belongs to another peer. */
+  /** Throws E_NOT_FOUND if the request has ended, or belongs to another peer. */
   read(peer: PeerId, id: string, part: UploadPart): Bytes
 }
 

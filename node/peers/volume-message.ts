@@ -1,10 +1,10 @@
-/** What nodes ask and tell each other of their volumes. */
+/** The schemas of the peer messages about volumes. */
 import { either, fields, number, only, orNull, type ShapeOf, text } from './shape.ts'
 
 export const volumeQuestion = either(
-  /** Answered by `volumes`. `isQuick`: without sizes. */
+  /** The response is `volumes`. `isQuick` skips measuring their sizes. */
   fields({ action: only('list') }, { isQuick: only(true) }),
-  /** `read` is answered by `bytes`, a tar, and then like the others by `volume`. */
+  /** The response is `volume`. For `read`, a tar archive precedes it as `bytes`. */
   fields({ action: only('read', 'remove', 'confirm'), name: text }),
 )
 

@@ -1,6 +1,7 @@
 /**
- * A stopping node has that written to the log, so that its pods are kept for it (`scheduler/rules/pods/stopped-node.ts`). Its own disk is not needed.
- * Nothing is kept if its pods end too. If the write fails, the stop looks like a death.
+ * Records a graceful stop in the Raft log, so that the cluster does not reschedule the node's pods during a restart
+ * (`scheduler/rules/pods/stopped-node.ts`). The write does not need the node's own disk. The pods get no grace period
+ * if they exit with the daemon. If the write fails, the cluster treats the stop as a node failure.
  */
 import { KEEP_PODS_MS, type NodeId, type State } from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
@@ -16,7 +17,7 @@ export type StopNotice = {
   readonly log: Log
 }
 
-/** Covers an election, which takes a second. */
+/** Long enough for a leader election, which takes a second. */
 const TIMEOUT_MS = 2_000
 
 export const announceStop = async (notice: StopNotice): Promise<void> => {
@@ -35,7 +36,10 @@ export const announceStop = async (notice: StopNotice): Promise<void> => {
   }
 }
 
-/** There are other nodes. Stopping nodes count, because they may return sooner. */
+/**
+ * Whether this node and at least one other are alive. Nodes that are stopping count too, because they may come back
+ * before this one.
+ */
 const isUseful = (state: State, id: NodeId): boolean =>
   state.nodes.get(id)?.state === 'alive' &&
   [...state.nodes.values()].some(node => node.id !== id && node.state === 'alive')

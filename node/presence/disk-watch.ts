@@ -1,6 +1,6 @@
 /**
- * Watches the free space of this node's disks. A disk counts as full below a limit, and as usable again with twice as much free space, so
- * that the result does not flap.
+ * Monitors the free space and inodes of this node's disks, with hysteresis: a disk counts as full below a threshold,
+ * and as usable again only at twice the threshold, so that the result does not flap.
  */
 import { statfs } from 'node:fs/promises'
 import type { DiskProblem } from '../../scheduler/index.ts'
@@ -10,7 +10,7 @@ export type Room = {
   readonly freeBytes: number
   readonly totalBytes: number
   readonly freeFiles: number
-  /** 0: the file system has no limit of its own. */
+  /** The number of inodes, or 0 if the file system has no fixed limit. */
   readonly totalFiles: number
 }
 
@@ -18,25 +18,26 @@ type WatchedDisk = { readonly path: string; readonly problem: DiskProblem }
 
 const CHECK_MS = 5_000
 /**
- * Debounces the disk for images: it counts as full after this many checks in a row, `RECHECK_MS` apart. A pull or build that does not fit fills
- * the disk for a moment and frees it when it fails, which must not keep other pods off the node.
+ * Debounces the image disk: it counts as full only after this many consecutive checks, `RECHECK_MS` apart. A pull or
+ * build that does not fit fills the disk briefly and frees the space when it fails, which must not keep other pods off
+ * the node.
  */
 const IMAGES_FULL_CHECKS = 20
 const RECHECK_MS = 250
-/** With less, writes of the node itself may fail soon. */
+/** Below this, the daemon's own writes may soon fail. */
 const FULL_BYTES = 64 * 1024 * 1024
-/** For small disks. */
+/** On small disks, the thresholds are capped at this share of the total. */
 const FULL_SHARE = 0.05
 const FULL_FILES = 1_000
 
-/** `wasFull`: the previous result. */
+/** `wasFull` is the previous result. */
 export const isFull = ({ freeBytes, totalBytes, freeFiles, totalFiles }: Room, wasFull: boolean): boolean => {
   const factor = wasFull ? 2 : 1
   const lacksBytes = freeBytes < factor * Math.min(FULL_BYTES, FULL_SHARE * totalBytes)
   return lacksBytes || freeFiles < factor * Math.min(FULL_FILES, FULL_SHARE * totalFiles)
 }
 
-/** Null: unknown, for example for an engine on another machine. */
+/** Returns null if the path cannot be measured, for example for a container engine on another machine. */
 export const roomAt = async (path: string): Promise<Room | null> => {
   const found = await statfs(path).catch(() => null)
   return found === null
@@ -50,34 +51,37 @@ export const roomAt = async (path: string): Promise<Room | null> => {
 }
 
 export type DiskWatch = {
-  /** The data directory. */
+  /** The path of the data directory. */
   readonly data: string
-  /** The engine's images; null: they are not on this machine. */
+  /** The path of the container engine's image store, or null if it is not on this machine. */
   readonly images: string | null
   readonly clock: Clock
   readonly measure?: typeof roomAt
 }
 
-/** Calls `onChange` with the first problem, and with null after the last one. The returned function ends it. */
+/**
+ * Calls `onChange` when the most important problem changes, and with null when no problem is left. Returns a function
+ * that stops the watch.
+ */
 export const watchDisks = (
   { data, images, clock, measure = roomAt }: DiskWatch,
   onChange: (problem: DiskProblem | null) => void,
 ): (() => void) => {
-  // The most important first.
+  // Ordered by importance.
   const disks: readonly WatchedDisk[] = [
     { path: data, problem: 'full' },
     ...(images === null ? [] : [{ path: images, problem: 'images' } as const]),
   ]
   let reported: DiskProblem | null = null
   let imagesFullCount = 0
-  let isOver = false
+  let isStopped = false
   let cancel = (): void => undefined
   const checkAll = async (): Promise<void> => {
-    const rooms = await Promise.all(disks.map(({ path }) => measure(path)))
-    if (isOver) return
+    const spaces = await Promise.all(disks.map(({ path }) => measure(path)))
+    if (isStopped) return
     const full = disks.find(({ problem }, position) => {
-      const room = rooms[position] ?? null
-      return room !== null && isFull(room, problem === reported)
+      const space = spaces[position] ?? null
+      return space !== null && isFull(space, problem === reported)
     })
     const problem = full?.problem ?? null
     imagesFullCount = problem === 'images' ? imagesFullCount + 1 : 0
@@ -90,7 +94,7 @@ export const watchDisks = (
   }
   void checkAll()
   return () => {
-    isOver = true
+    isStopped = true
     cancel()
   }
 }

@@ -1,10 +1,12 @@
-/** What a node says about itself to its cluster. */
+/** Builds the registration in which a node describes itself to the cluster. */
 import { type NodeId, type NodeNetwork, type NodeRegistration, PROTOCOL } from '../../scheduler/index.ts'
 import type { NodeConfig } from '../config.ts'
 import type { DetectedRuntime } from '../runtime/detect.ts'
 import { hostPortOf, reachable, textOf } from '../transport/host-port.ts'
 
-/** All `HOST:PORT` of this node for its peers, best first. They share one port. */
+/**
+ * All `HOST:PORT` addresses at which peers can reach this node, in order of preference. They all have the same port.
+ */
 export const peerAddressesOf = (
   { addresses }: NodeConfig,
   { peerAddress }: NodeRegistration,
@@ -13,7 +15,7 @@ export const peerAddressesOf = (
   return addresses.map(host => textOf({ host, port }))
 }
 
-/** The host for other machines, which may be a name. */
+/** The advertised host, which may be a hostname or an IP address. */
 export const hostOf = ({ addresses, address }: NodeConfig): string => addresses[0] ?? address
 
 type Found = {
@@ -22,9 +24,9 @@ type Found = {
   readonly network: NodeNetwork
   readonly id: NodeId
   readonly version: string
-  /** What its transport has bound. */
+  /** The addresses that the node's transport has bound. */
   readonly listening: readonly string[]
-  /** Of the disk with its data. Null: unknown. */
+  /** The size of the disk that holds the data directory, or null if unknown. */
   readonly diskBytes: number | null
 }
 
@@ -42,7 +44,7 @@ export const factsOf = ({
   id,
   name: config.name,
   address: config.address,
-  // The bound port, with the host for other machines.
+  // Combines the advertised host with the port that was actually bound.
   peerAddress: textOf({
     host: hostOf(config),
     port: Number(listening[0]?.split(':').at(-1) ?? config.listen.port),

@@ -1,4 +1,4 @@
-/** How a node stops being a member: it leaves, or the cluster removes it. */
+/** Ends a node's membership: either the node leaves gracefully, or the cluster has removed it. */
 import { type Author, departedOf, type NodeId } from '../../scheduler/index.ts'
 import { endContainers } from '../agent/end-containers.ts'
 import type { Clock } from '../async/clock.ts'
@@ -14,29 +14,29 @@ export type LeavingDeps = {
   readonly clock: Clock
   readonly log: Log
   readonly stopGraceMs: number
-  /** Tells the other members by gossip that this node leaves. */
+  /** Gossips to the other members that this node is leaving. */
   readonly announceLeave: () => void
-  /** Ends the agent, so that it starts no more containers. */
+  /** Stops the agent, so that it starts no more containers. */
   readonly stopAgent: () => void
-  /** The node cannot go on, and why. */
+  /** Called with the reason when the node must shut down. */
   readonly onFatal: (reason: string) => void
 }
 
 export type Leaving = {
-  /** Moves the pods away, hands leadership over and leaves. The caller stops the node afterwards. */
+  /** Drains the node, transfers leadership, and leaves the cluster. The caller stops the daemon afterwards. */
   leave(by: Author): Promise<void>
-  /** The cluster has removed this node: ends its containers and asks to be stopped. Idempotent. */
+  /** Handles removal from the cluster: stops the node's containers, then calls `onFatal`. Idempotent. */
   removed(): void
-  /** Gives leadership to another voter, where this node leads and one is running. */
+  /** Transfers Raft leadership, if this node is the leader and another voter is running. */
   handOver(): Promise<void>
-  /** The node stops: a removal is no longer handled. */
+  /** Called at shutdown. A later removal is ignored. */
   stop(): void
 }
 
 const SUBMIT_TIMEOUT_MS = 10_000
 const HANDOVER_TIMEOUT_MS = 2_000
 const REMOVED =
-  'this node is no longer a member of its cluster, and has ended its pods; to join again, move its data directory away and start it with a join token'
+  'this node is no longer a member of its cluster, and has stopped its pods; to join again, move its data directory away and start it with a join token'
 
 export const createLeaving = (deps: LeavingDeps): Leaving => {
   const { id, consensus, clock, log } = deps
@@ -47,7 +47,7 @@ export const createLeaving = (deps: LeavingDeps): Leaving => {
   const removed = (): void => {
     if (isLeaving || isRemoved || isStopped) return
     isRemoved = true
-    log.error('this node is no longer a member of its cluster: its pods are ended', {})
+    log.error('this node is no longer a member of its cluster: stopping its pods', {})
     deps.stopAgent()
     void endContainers(deps.runtime, { graceMs: deps.stopGraceMs, log }).then(() => deps.onFatal(REMOVED))
   }
@@ -62,7 +62,7 @@ export const createLeaving = (deps: LeavingDeps): Leaving => {
     if (role !== 'leader' || !hasTransferee) return
     await consensus
       .transferLeadership({ timeoutMs: HANDOVER_TIMEOUT_MS })
-      .catch((thrown: unknown) => log.warn('leadership not handed over', { error: String(thrown) }))
+      .catch((thrown: unknown) => log.warn('leadership transfer failed', { error: String(thrown) }))
   }
 
   return {

@@ -1,5 +1,6 @@
 /**
- * Whether this machine runs short of memory or process ids. A shortage ends with twice as much room, so that the result does not flap.
+ * Detects memory and PID pressure on this machine, with hysteresis: pressure ends only at twice the threshold, so that
+ * the result does not flap.
  */
 import { readFileSync } from 'node:fs'
 import { freemem, totalmem } from 'node:os'
@@ -7,12 +8,15 @@ import type { Pressure } from '../membership/metadata/pressure.ts'
 
 export type MachineRoom = { readonly free: number; readonly total: number }
 
-/** Null: unknown, on other systems than Linux. */
+/** A value is null if it cannot be measured, as with PIDs on systems other than Linux. */
 export type MachineRooms = Readonly<Record<Pressure, MachineRoom | null>>
 
-/** Memory as kubelet's default (`--eviction-hard memory.available<100Mi`), which has none for process ids. */
+/**
+ * The memory threshold is the kubelet's default (`--eviction-hard memory.available<100Mi`). The kubelet has no default
+ * for PIDs.
+ */
 const LIMITS: Readonly<Record<Pressure, number>> = { memory: 100 * 1024 * 1024, pids: 1_000 }
-/** For small machines. */
+/** On small machines, the thresholds are capped at this share of the total. */
 const SHARE = 0.05
 
 export const roomsOfMachine = (): MachineRooms => ({
@@ -22,27 +26,27 @@ export const roomsOfMachine = (): MachineRooms => ({
 
 const processIds = (): MachineRoom | null => {
   try {
-    const [most, threads] = ['pid_max', 'threads-max'].map(name =>
+    const [pidMax, threads] = ['pid_max', 'threads-max'].map(name =>
       Number(readFileSync(`/proc/sys/kernel/${name}`, 'utf8')),
     )
-    // `0.20 0.18 0.12 1/80 11206`: 80 processes and threads.
+    // In `0.20 0.18 0.12 1/80 11206`, 80 is the number of processes and threads.
     const used = Number(/\/(\d+)/.exec(readFileSync('/proc/loadavg', 'utf8'))?.[1])
-    const total = Math.min(most!, threads!)
+    const total = Math.min(pidMax!, threads!)
     return Number.isFinite(total - used) ? { free: total - used, total } : null
   } catch {
     return null
   }
 }
 
-/** The returned function measures. */
+/** Returns a function that measures the machine and lists the current pressures. */
 export const createPressureCheck = (measure = roomsOfMachine): (() => readonly Pressure[]) => {
   let last: readonly Pressure[] = []
   return () => {
-    const rooms = measure()
+    const measured = measure()
     last = (['memory', 'pids'] as const).filter(pressure => {
-      const room = rooms[pressure]
+      const left = measured[pressure]
       const factor = last.includes(pressure) ? 2 : 1
-      return room !== null && room.free < factor * Math.min(LIMITS[pressure], SHARE * room.total)
+      return left !== null && left.free < factor * Math.min(LIMITS[pressure], SHARE * left.total)
     })
     return last
   }

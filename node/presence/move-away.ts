@@ -1,4 +1,4 @@
-/** The first part of leaving: drains the node, and waits until its pods run elsewhere. */
+/** The first step of leaving the cluster: drains the node, and waits until none of its pods is running. */
 import {
   type Author,
   FINISH_MS_MAX,
@@ -22,12 +22,15 @@ export type MoveAway = {
 
 const SUBMIT_TIMEOUT_MS = 10_000
 const MOVE_TIMEOUT_MS = 120_000
-/** Batches finish their work first. */
-const WORK_TIMEOUT_MS = FINISH_MS_MAX + MOVE_TIMEOUT_MS
-/** In the message. */
+/** The timeout if the node has batch pods, which may run to completion first. */
+const BATCH_TIMEOUT_MS = FINISH_MS_MAX + MOVE_TIMEOUT_MS
+/** The maximum number of volumes that the error message lists. */
 const VOLUMES_NAMED_MAX = 5
 
-/** Throws E_CONFLICT on the last running node and on one with volumes, and E_TIMEOUT if a pod fits nowhere else. */
+/**
+ * Throws E_CONFLICT if this is the last running node or if it has volumes. Throws E_TIMEOUT if pods remain, for example
+ * because no other node has capacity.
+ */
 export const moveAway = async ({ id, consensus, clock, by }: MoveAway): Promise<void> => {
   const others = [...consensus.state().nodes.values()].filter(
     node => node.id !== id && node.state === 'alive' && node.stopped === undefined,
@@ -51,9 +54,9 @@ export const moveAway = async ({ id, consensus, clock, by }: MoveAway): Promise<
   await submitted(
     consensus.submit({ type: 'node/Drain', atMs: clock.wallMs(), id }, { timeoutMs: SUBMIT_TIMEOUT_MS, by }),
   )
-  await when(consensus, state => hasNoPods(state, id), {
+  await waitFor(consensus, state => hasNoPods(state, id), {
     clock,
-    timeoutMs: hasWork(consensus.state(), id) ? WORK_TIMEOUT_MS : MOVE_TIMEOUT_MS,
+    timeoutMs: hasBatchPods(consensus.state(), id) ? BATCH_TIMEOUT_MS : MOVE_TIMEOUT_MS,
     what: 'pods still run on this node',
   })
 }
@@ -61,34 +64,34 @@ export const moveAway = async ({ id, consensus, clock, by }: MoveAway): Promise<
 const hasNoPods = (state: State, id: NodeId): boolean =>
   [...(state.podsByNode.get(id) ?? [])].every(pod => isEnded(state.pods.get(pod)?.state ?? 'stopped'))
 
-const hasWork = (state: State, id: NodeId): boolean =>
+const hasBatchPods = (state: State, id: NodeId): boolean =>
   podsOfNode(state, id).some(
     pod => !isEnded(pod.state) && state.workloads.get(pod.workload)?.spec.kind === 'batch',
   )
 
-/** A refusal becomes a Failure with the same code and text. */
+/** Awaits a Raft command, and throws a Failure with the same code and message if the state machine rejected it. */
 export const submitted = async (outcome: Promise<Outcome>): Promise<void> => {
   const result = await outcome
   if (!result.ok)
     throw new Failure(result.refusal.code, result.refusal.message, { facts: result.refusal.facts })
 }
 
-/** Resolves when `isSo` holds for the state. Throws E_TIMEOUT with `what`. */
-const when = (
+/** Resolves when the predicate holds for the state. Throws E_TIMEOUT with `what` in its message. */
+const waitFor = (
   consensus: Pick<Consensus, 'state' | 'subscribe'>,
-  isSo: (state: State) => boolean,
+  predicate: (state: State) => boolean,
   { clock, timeoutMs, what }: { readonly clock: Clock; readonly timeoutMs: number; readonly what: string },
 ): Promise<void> =>
   new Promise((resolve, reject) => {
-    if (isSo(consensus.state())) return resolve()
-    const end = consensus.subscribe(({ state }) => {
-      if (!isSo(state)) return
-      end()
+    if (predicate(consensus.state())) return resolve()
+    const unsubscribe = consensus.subscribe(({ state }) => {
+      if (!predicate(state)) return
+      unsubscribe()
       cancel()
       resolve()
     })
     const cancel = clock.after(timeoutMs, () => {
-      end()
+      unsubscribe()
       reject(new Failure('E_TIMEOUT', `timed out after ${timeoutMs / 1_000} s: ${what}`))
     })
   })

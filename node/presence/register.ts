@@ -1,6 +1,7 @@
 /**
- * A starting node writes to the log that it runs, and its properties. Once that entry is applied here, the own replica is fresh
- * enough to act on.
+ * Node registration, the first step of a node's membership; the other files of this folder report its health and handle
+ * its departure. A starting node writes its properties to the Raft log, which also marks it alive. This doubles as a
+ * read barrier: once the entry is applied locally, the replica is fresh enough to act on.
  */
 import {
   type Cluster,
@@ -21,34 +22,37 @@ import type { Log } from '../diagnostics/log.ts'
 export type RegistrationDeps = {
   readonly consensus: Pick<Consensus, 'state' | 'submit' | 'announce'>
   readonly facts: NodeRegistration
-  /** On the first node: the cluster that it creates. Null on every other node. */
+  /** The cluster to create, if this is its first node. Otherwise null. */
   readonly founded: Cluster | null
-  /** Of a node that was restored from a backup without a row for it. */
+  /** The details to join with, for a node that was restored from a backup that has no row for it. */
   readonly admission: NodeRecord['admission'] | null
   readonly clock: Clock
   readonly log: Log
-  /** True once the node stops: no further attempt is made. */
+  /** Returns true once the node is stopping, which ends the retries. */
   readonly isOver: () => boolean
 }
 
-/** `left`: by the log, this node has left for good. A refusal is final: another attempt would get the same. */
+/**
+ * `known`: registered. `left`: the log says that this node has left permanently. `over`: the node is stopping. A
+ * `Refusal` is final, so it is not retried.
+ */
 export type RegistrationResult = 'known' | 'left' | 'over' | Refusal
 
 const SUBMIT_TIMEOUT_MS = 10_000
 const RETRY_MS = 500
-/** One or two elections take less. The operator should know about anything longer. */
-const SILENCE_MS_MAX = 15_000
-/** How a leader refuses a command that it does not know. */
+/** A warning is logged after this time without a leader. One or two elections take less. */
+const WARN_AFTER_MS = 15_000
+/** The error codes with which a leader rejects a command that it does not know. */
 const UNKNOWN: ReadonlySet<string> = new Set<ErrorCode>(['E_INVALID', 'E_FORBIDDEN'])
 
-/** Retries until the cluster answers, even if there is no quorum for a long time. */
+/** Retries until the cluster responds, however long it has no quorum. */
 export const registerNode = async (deps: RegistrationDeps): Promise<RegistrationResult> => {
   const { consensus, clock, log, isOver } = deps
   const sinceMs = clock.monotonicMs()
-  let isSilenceLogged = false
+  let hasWarned = false
   let isAnnounced = false
   while (!isOver()) {
-    const command = commandOf(deps)
+    const command = buildCommand(deps)
     const isUpgrade = command.type === 'cluster/Upgrade'
     try {
       const outcome = await consensus.submit(command, { timeoutMs: SUBMIT_TIMEOUT_MS })
@@ -56,11 +60,12 @@ export const registerNode = async (deps: RegistrationDeps): Promise<Registration
       if (outcome.ok) return 'known'
       const { refusal } = outcome
       if (refusal.code === 'E_NODE_LEFT') return 'left'
-      // Another node has created the cluster meanwhile. The next attempt sends another command.
+      // E_ALREADY_INITIALISED means that another node has created the cluster meanwhile. The next attempt then sends a
+      // different command.
       if (refusal.code !== 'E_ALREADY_INITIALISED') return refusal
     } catch (thrown) {
       if (!(thrown instanceof Failure)) throw thrown
-      // The leader does not know the command: its program is too old to be a neighbour.
+      // If the leader does not know the command, its version is too old to run alongside this one.
       const refusal =
         isUpgrade && UNKNOWN.has(thrown.code) ? checkProtocol(consensus.state(), deps.facts) : null
       if (refusal !== null) return refusal
@@ -70,35 +75,35 @@ export const registerNode = async (deps: RegistrationDeps): Promise<Registration
           code: thrown.code,
           reason: thrown.message,
         })
-        // The others stop waiting for a stopped node after a while, and start its pods elsewhere.
-        isAnnounced = await isWrittenByOthers(deps)
+        // Register without the local disk. Otherwise the cluster's grace period for a stopped node expires, and its
+        // pods are rescheduled.
+        isAnnounced = await announce(deps)
       }
-      if (!isSilenceLogged && clock.monotonicMs() - sinceMs >= SILENCE_MS_MAX) {
-        isSilenceLogged = true
+      if (!hasWarned && clock.monotonicMs() - sinceMs >= WARN_AFTER_MS) {
+        hasWarned = true
         log.warn('no leader has answered since this node started; its pods run on as they are', {
           code: thrown.code,
           why: 'a majority of the voters cannot be reached, or this node was removed while it was away',
         })
       }
     }
-    await new Promise<void>(resolve => {
-      clock.after(RETRY_MS, resolve)
-    })
+    await new Promise<void>(resolve => void clock.after(RETRY_MS, resolve))
   }
   return 'over'
 }
 
-const isWrittenByOthers = (deps: RegistrationDeps): Promise<boolean> =>
-  deps.consensus.announce(commandOf(deps), { timeoutMs: SUBMIT_TIMEOUT_MS }).then(
+const announce = (deps: RegistrationDeps): Promise<boolean> =>
+  deps.consensus.announce(buildCommand(deps), { timeoutMs: SUBMIT_TIMEOUT_MS }).then(
     () => true,
     () => false,
   )
 
 /**
- * Only the first node creates the cluster. Every other one updates its row, which also declares it alive again. In a cluster that was
- * stopped, and whose nodes skipped a version together, the first one says so before.
+ * Picks the registration command. Only the first node creates the cluster. Every other node updates its row, which also
+ * marks it alive again. If the whole cluster was stopped and its nodes skipped a version together, the first node to
+ * start raises the protocol level before it registers.
  */
-const commandOf = ({ consensus, facts, founded, admission, clock }: RegistrationDeps): Command => {
+const buildCommand = ({ consensus, facts, founded, admission, clock }: RegistrationDeps): Command => {
   const state = consensus.state()
   const { cluster, nodes } = state
   const atMs = clock.wallMs()
@@ -116,7 +121,10 @@ export type RegistrationEvents = {
   readonly onFatal: (reason: string) => void
 }
 
-/** Returns a function that registers the node, unless an attempt is under way or the node stops. */
+/**
+ * Returns a function that registers the node. It does nothing while a registration is in progress, or if the node is
+ * stopping.
+ */
 export const createRegistration = (
   deps: RegistrationDeps,
   { onRegistered, onLeft, onFatal }: RegistrationEvents,

@@ -1,4 +1,7 @@
-/** Keeps the failed reloads of this node in its row. From there they become events, metrics and doctor findings on every node. */
+/**
+ * Publishes this node's failed network configuration reloads (nftables, HAProxy, policies) in its row of the replicated
+ * state. Every node derives events, metrics and `tutti doctor` findings from that row.
+ */
 import { isSame, type NodeNetwork, type NodeRegistration } from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
 import type { Consensus } from '../consensus/consensus.ts'
@@ -16,9 +19,12 @@ export type FailureReportDeps = {
 }
 
 const SUBMIT_TIMEOUT_MS = 10_000
-/** Between two writes, so that a flapping part cannot fill the log. A recovery must last that long, too. */
+/**
+ * The minimum interval between writes, so that a flapping component cannot flood the Raft log. A recovery is reported
+ * only after it has lasted this long.
+ */
 const PAUSE_MS = 3_000
-/** A program's error may quote a whole line of its configuration. */
+/** Reasons are truncated, because a tool's error may quote a whole line of its configuration. */
 const REASON_LENGTH_MAX = 300
 
 /** Returns a function that stops the reports. */
@@ -37,7 +43,8 @@ export const reportFailures = ({
 
   const write = (): void => {
     const row = consensus.state().nodes.get(facts.id)
-    // A registration would declare the node alive. That decision belongs to register.ts.
+    // `node/Update` also marks the node alive, so it is sent only for a node that is already alive. Reviving a node is
+    // the job of register.ts.
     if (isPausing || isStopped || !facts.network || row?.state !== 'alive' || row.stopped !== undefined)
       return
     if (isSame(row.network?.failures ?? {}, failures)) return
@@ -78,7 +85,7 @@ export const reportFailures = ({
   }
 
   network.watchFailures(onChange)
-  // Each registration of the node replaces the failures in its row.
+  // Watch the state, because each registration of the node overwrites the failures in its row.
   const unsubscribe = consensus.subscribe(write)
   onChange()
   return () => {

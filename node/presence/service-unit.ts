@@ -1,6 +1,6 @@
 /**
- * Finds the systemd unit of this program. Pods of the process runtime are in the unit's control group, so its KillMode decides whether
- * they survive the node (systemd.kill(5)).
+ * Determines whether pods will exit together with the daemon under systemd. Pods of the process runtime share the
+ * cgroup of the daemon's unit, so the unit's KillMode decides whether they survive a stop (systemd.kill(5)).
  */
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -9,13 +9,13 @@ import type { RuntimeKind } from '../../scheduler/index.ts'
 
 type ServiceUnit = {
   readonly name: string
-  /** It belongs to the systemd of a user, not of the machine. */
+  /** Whether this is a user unit (`systemctl --user`) instead of a system unit. */
   readonly isUsers: boolean
 }
 
 const TIMEOUT_MS = 2_000
 
-/** From the text of /proc/self/cgroup. Null outside of a service, such as in a terminal. */
+/** Finds the unit in the contents of /proc/self/cgroup. Returns null outside a service, for example in a terminal. */
 export const unitIn = (controlGroups: string): ServiceUnit | null => {
   const path = /^(?:0:|\d+:name=systemd):(.+)$/m
   const systemd = controlGroups
@@ -27,39 +27,41 @@ export const unitIn = (controlGroups: string): ServiceUnit | null => {
   return name?.endsWith('.service') ? { name, isUsers: /^user@\d+\.service$/.test(units[0] ?? '') } : null
 }
 
-/** The KillMode of a unit; null: unknown. */
-const killModeOf = ({ name, isUsers }: ServiceUnit): Promise<string | null> =>
+/** Returns the unit's KillMode, or null if it is unknown. */
+const queryKillMode = ({ name, isUsers }: ServiceUnit): Promise<string | null> =>
   new Promise(resolve => {
     const scope = isUsers ? ['--user'] : []
     execFile(
       'systemctl',
       [...scope, 'show', '--property=LoadState,KillMode', name],
       { timeout: TIMEOUT_MS },
-      // For an unknown unit, systemd prints the default.
+      // Checks LoadState, because systemd prints the default KillMode for a unit that it does not know.
       (_error, stdout) =>
         resolve(/^LoadState=loaded$/m.test(stdout) ? (/^KillMode=(\S+)/m.exec(stdout)?.[1] ?? null) : null),
     )
   })
 
-/** The unit whose stop also ends the pods; null: there is none. */
+/** Returns the daemon's unit if stopping that unit also kills the pods, and null otherwise. */
 export const unitThatEndsPods = async (
   readGroups: () => Promise<string> = () => readFile('/proc/self/cgroup', 'utf8'),
-  askKillMode: (unit: ServiceUnit) => Promise<string | null> = killModeOf,
+  readKillMode: (unit: ServiceUnit) => Promise<string | null> = queryKillMode,
 ): Promise<ServiceUnit | null> => {
   const unit = unitIn(await readGroups().catch(() => ''))
-  const killMode = unit === null ? null : await askKillMode(unit)
+  const killMode = unit === null ? null : await readKillMode(unit)
   return killMode === 'control-group' || killMode === 'mixed' ? unit : null
 }
 
-/** Exists exactly where systemd is the init system: sd_booted(3). */
+/** This directory exists if and only if systemd is the init system (sd_booted(3)). */
 const BOOTED = '/run/systemd/system'
 const STATE_TIMEOUT_MS = 500
 
-/** Asks systemd (systemctl(1), is-system-running). Without an answer, the machine counts as running. */
+/**
+ * Whether the machine is shutting down (systemctl(1), is-system-running). Returns false if systemd does not respond.
+ */
 const isMachineStopping = (): Promise<boolean> => {
   if (!existsSync(BOOTED)) return Promise.resolve(false)
   return new Promise(resolve => {
-    // The exit code is 1 for all states except `running`, so only the text matters.
+    // The exit code is 1 for all states except `running`, so only the output matters.
     execFile('systemctl', ['is-system-running'], { timeout: STATE_TIMEOUT_MS }, (_error, stdout) =>
       resolve(stdout.trim() === 'stopping'),
     )
@@ -67,8 +69,9 @@ const isMachineStopping = (): Promise<boolean> => {
 }
 
 /**
- * Whether the pods end with the node program, because the machine shuts down or systemd ends all processes of the service. Call the returned
- * function when the node stops. The service is checked now, because systemd may be busy then.
+ * Returns a function, to be called at shutdown, that reports whether the pods will exit with the daemon: because the
+ * machine is shutting down, or because systemd kills all processes of the unit. The unit is inspected now, because
+ * systemd may be busy at shutdown.
  */
 export const podsEndWithNode = (
   runtime: RuntimeKind,

@@ -1,7 +1,9 @@
 /**
  * Handles DNS queries: answers cluster names synchronously, and forwards all other names to the host's name servers.
  */
+
 import { isLoopback } from '../../../scheduler/index.ts'
+import { Traffic } from '../proxy/traffic.ts'
 import type { NetworkView } from '../view.ts'
 import { answer, type DnsRecord } from './answer.ts'
 import type { Forward, Way } from './forward.ts'
@@ -32,21 +34,18 @@ export const createResponder = (forward: Forward, findStarting?: FindStartingPod
   let names: Names | null = null
   let rotation = 0
   let forwardedCount = 0
-  const countOf = new Map<string, number>()
+  const inFlight = new Traffic()
 
   /** Forwards a query upstream. Resolves with null if too many queries are in flight, or if no server responded. */
   const forwardLimited = async (query: Buffer, source: string, transport: Way): Promise<Buffer | null> => {
-    const count = countOf.get(source) ?? 0
-    if (forwardedCount >= FORWARDED_MAX || count >= FORWARDED_PER_CLIENT_MAX) return null
+    if (forwardedCount >= FORWARDED_MAX || inFlight.of(source) >= FORWARDED_PER_CLIENT_MAX) return null
     forwardedCount++
-    countOf.set(source, count + 1)
+    inFlight.begin(source)
     try {
       return await forward(query, transport)
     } finally {
       forwardedCount--
-      const left = (countOf.get(source) ?? 1) - 1
-      if (left === 0) countOf.delete(source)
-      else countOf.set(source, left)
+      inFlight.end(source)
     }
   }
 

@@ -2,9 +2,11 @@
  * Listens for DNS queries over UDP and TCP on one address. A misbehaving client can at worst get its own connection
  * closed.
  */
+
 import { createSocket, type RemoteInfo } from 'node:dgram'
 import { once } from 'node:events'
 import { createServer, type Socket } from 'node:net'
+import { Traffic } from '../proxy/traffic.ts'
 import type { Way } from './forward.ts'
 import { asStream, messageIn } from './message.ts'
 
@@ -62,19 +64,16 @@ const listenUdp = async (address: string, port: number, respond: Respond): Promi
 }
 
 const listenTcp = async (address: string, port: number, respond: Respond): Promise<() => Promise<void>> => {
-  const clients = new Map<string, number>()
+  const clients = new Traffic()
   const sockets = new Set<Socket>()
   const server = createServer({ allowHalfOpen: true }, socket => {
     const { remoteAddress: client = '' } = socket
-    const count = (clients.get(client) ?? 0) + 1
-    if (count > CONNECTIONS_PER_CLIENT_MAX) return void socket.destroy()
-    clients.set(client, count)
+    if (clients.of(client) >= CONNECTIONS_PER_CLIENT_MAX) return void socket.destroy()
+    clients.begin(client)
     sockets.add(socket)
     socket.on('close', () => {
       sockets.delete(socket)
-      const left = (clients.get(client) ?? 1) - 1
-      if (left === 0) clients.delete(client)
-      else clients.set(client, left)
+      clients.end(client)
     })
     socket.setTimeout(IDLE_MS, () => socket.destroy())
     serveConnection(socket, client, respond).catch(() => socket.destroy())

@@ -7,7 +7,7 @@ import { messageOf } from '../../diagnostics/errors.ts'
 import type { NetworkView } from '../view.ts'
 import { allChains, type Chain, forwardChain, inputChain, restoreText } from './iptables-text.ts'
 import type { Machine } from './machine.ts'
-import type { RunProgram } from './programs.ts'
+import { type RunProgram, succeeds } from './programs.ts'
 import { isNewRouter, startRouting } from './router.ts'
 import { type Rules, type RulesOptions, rulesOf } from './rules.ts'
 import { changesText, isSameBase, wholeText } from './rules-text.ts'
@@ -44,14 +44,7 @@ export const createFilter = (run: RunProgram, parts: Parts): Filter => {
       const text = changesText(previous, next)
       // An incremental update fails if another program has modified the table. The full ruleset then replaces the
       // table.
-      if (
-        text === '' ||
-        (await run('nft', ['-f', '-'], text).then(
-          () => true,
-          () => false,
-        ))
-      )
-        return
+      if (text === '' || (await succeeds(run('nft', ['-f', '-'], text)))) return
     }
     await run('nft', ['-f', '-'], wholeText(next))
   }
@@ -139,10 +132,7 @@ const createIptables = (run: RunProgram, hasNft: boolean): Iptables => {
 
   const list = async (): Promise<Listed> => (await run('iptables', ['-w', '-S'])).split('\n')
   const hasJump = ({ table, from, name }: Chain): Promise<boolean> =>
-    run('iptables', ['-w', '-t', table, '-C', from, '-j', name]).then(
-      () => true,
-      () => false,
-    )
+    succeeds(run('iptables', ['-w', '-t', table, '-C', from, '-j', name]))
 
   return {
     async update(view, isNewRouter) {

@@ -30,7 +30,7 @@ import { hasPolicy, placePolicies, unguardedAddresses } from './pod-policies.ts'
 import { createPodLinks, type PodLinks, type Subnet } from './pods.ts'
 import { answersTo, PRESENT, presentNames } from './present.ts'
 import { hasLink } from './proc.ts'
-import { runProgram } from './programs.ts'
+import { runProgram, succeeds } from './programs.ts'
 import { createQuarantine } from './quarantine.ts'
 import { removeNetwork } from './remove.ts'
 import { createTunnel, mtuOf } from './tunnel.ts'
@@ -80,10 +80,7 @@ export const openKernel = async (parts: KernelParts): Promise<Kernel> => {
   const found = await findMachine(parts.facts, runProgram)
   if (typeof found !== 'string') {
     const key = found.hasWireguard ? await loadWireguardKey(parts.directory) : null
-    const hadPolicies = await runProgram('nft', ['list', 'chain', 'ip', 'tutti', 'policies']).then(
-      () => true,
-      () => false,
-    )
+    const hadPolicies = await succeeds(runProgram('nft', ['list', 'chain', 'ip', 'tutti', 'policies']))
     return { ...createKernel(parts, found, key), hadPolicies }
   }
   const abilities: NodeNetwork = { pods: 'host-ports', services: 'proxy', reason: found }

@@ -5,7 +5,7 @@ import { messageOf } from '../../diagnostics/errors.ts'
 import { isInContainer, seesEngine } from '../../runtime/engine/containerized-node.ts'
 import { TUNNEL } from './names.ts'
 import { hasLink } from './proc.ts'
-import { PROGRAM_FOLDERS, type RunProgram } from './programs.ts'
+import { PROGRAM_FOLDERS, type RunProgram, succeeds } from './programs.ts'
 import { SAMPLE } from './rules.ts'
 import { REMOVAL, wholeText } from './rules-text.ts'
 
@@ -99,10 +99,7 @@ const nftProblem = async (run: RunProgram, hasZones: boolean): Promise<string | 
 }
 
 const hasWireguard = (run: RunProgram): Promise<boolean> =>
-  run('ip', ['-batch', '-'], 'link add tuttitry type wireguard\nlink del tuttitry\n').then(
-    () => true,
-    () => false,
-  )
+  succeeds(run('ip', ['-batch', '-'], 'link add tuttitry type wireguard\nlink del tuttitry\n'))
 
 const hasProgram = (name: string): boolean =>
   PROGRAM_FOLDERS.some(folder => {

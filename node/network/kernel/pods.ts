@@ -8,7 +8,7 @@ import { podLinkOf } from './names.ts'
 import { batchOf, embeddedDnsRules, hostLines, makeLinkLines, type PodLink, podLines } from './pod-lines.ts'
 import { routeName } from './present.ts'
 import { hasLink, namespaceId, readRoutes, writeSetting } from './proc.ts'
-import type { RunProgram } from './programs.ts'
+import { type RunProgram, succeeds } from './programs.ts'
 
 /** This node's /24 of the pod CIDR. */
 export type Subnet = {
@@ -98,10 +98,7 @@ export const createPodLinks = ({ run, ports, log, subnet, guard, onAddress }: Po
     if (hasLink(name)) {
       // The interface either belongs to this pod, or is left from an earlier attempt whose namespace is still being
       // destroyed.
-      const isAttached = await inside().then(
-        () => true,
-        () => false,
-      )
+      const isAttached = await succeeds(inside())
       if (isAttached) return void (await run('ip', ['-batch', '-'], batchOf(hostLines(link))))
       await run('ip', ['link', 'del', name]).catch(() => undefined)
     }

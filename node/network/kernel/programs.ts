@@ -41,3 +41,10 @@ export const runProgram: RunProgram = (program, args, input = '') =>
     child.stdin?.on('error', () => undefined)
     child.stdin?.end(input)
   })
+
+/** Whether a program ran without an error. */
+export const succeeds = (running: Promise<unknown>): Promise<boolean> =>
+  running.then(
+    () => true,
+    () => false,
+  )

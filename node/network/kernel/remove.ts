@@ -3,17 +3,14 @@ import { chainsOfTutti } from './iptables-text.ts'
 import { ROUTE_PROTOCOL } from './names.ts'
 import { batchOf } from './pod-lines.ts'
 import { linkNames } from './proc.ts'
-import type { RunProgram } from './programs.ts'
+import { type RunProgram, succeeds } from './programs.ts'
 import { isNewRouter, readRules, stopRouting } from './router.ts'
 import { REMOVAL } from './rules-text.ts'
 
 export const removeNetwork = async (run: RunProgram): Promise<void> => {
   /** Ignores failures: an object may be gone already, or the tool may not be installed. */
   const attempt = (program: string, args: readonly string[], input?: string): Promise<boolean> =>
-    run(program, args, input).then(
-      () => true,
-      () => false,
-    )
+    succeeds(run(program, args, input))
   if (await isNewRouter(run)) stopRouting()
   const rules = await readRules(run).catch(() => [])
   const lines = [

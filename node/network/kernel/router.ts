@@ -5,7 +5,7 @@
 import { BRIDGES, forwardChain } from './iptables-text.ts'
 import { ROUTE_PROTOCOL } from './names.ts'
 import { linkNames, readSetting, writeSetting } from './proc.ts'
-import type { RunProgram } from './programs.ts'
+import { type RunProgram, succeeds } from './programs.ts'
 
 const FORWARDING = 'net/ipv4/ip_forward'
 
@@ -15,14 +15,9 @@ const FORWARDING = 'net/ipv4/ip_forward'
  */
 export const isNewRouter = async (run: RunProgram): Promise<boolean> => {
   if (readSetting(FORWARDING) === '0') return true
-  const succeeds = (program: string, ...args: readonly string[]): Promise<boolean> =>
-    run(program, args).then(
-      () => true,
-      () => false,
-    )
   return (
-    (await succeeds('nft', 'list', 'chain', 'ip', 'tutti', 'strangers')) ||
-    (await succeeds('iptables', '-w', '-C', forwardChain.name, '-j', 'DROP'))
+    (await succeeds(run('nft', ['list', 'chain', 'ip', 'tutti', 'strangers']))) ||
+    (await succeeds(run('iptables', ['-w', '-C', forwardChain.name, '-j', 'DROP'])))
   )
 }
 
