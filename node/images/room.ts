@@ -6,7 +6,7 @@ import type { NodeId, State } from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
 import { messageOf } from '../diagnostics/errors.ts'
 import type { Log } from '../diagnostics/log.ts'
-import { type Room, roomAt } from '../presence/disk-watch.ts'
+import { type DiskSpace, measureDisk } from '../presence/disk-watch.ts'
 import type { BuildStore, ImageNeighbours, ImageStore, SpaceNeed } from '../runtime/image-store.ts'
 import { exactName } from '../runtime/images/name.ts'
 import { type EvictionTier, findEvictable } from './eviction.ts'
@@ -49,7 +49,7 @@ export type RoomDeps = {
   state(): Pick<State, 'workloads' | 'objects'>
   readonly clock: Clock
   readonly log: Log
-  readonly measure?: typeof roomAt
+  readonly measure?: typeof measureDisk
 }
 
 export type ImageRoom = Pick<ImageNeighbours, 'makeRoom' | 'measureDisk'> & {
@@ -57,11 +57,11 @@ export type ImageRoom = Pick<ImageNeighbours, 'makeRoom' | 'measureDisk'> & {
   stop(): void
 }
 
-const hasLess = ({ freeBytes, totalBytes }: Room, level: Level, neededBytes = 0): boolean =>
+const hasLess = ({ freeBytes, totalBytes }: DiskSpace, level: Level, neededBytes = 0): boolean =>
   freeBytes < Math.max(neededBytes, Math.min(level.bytes, level.share * totalBytes))
 
 export const createImageRoom = (deps: RoomDeps): ImageRoom => {
-  const { self, images, directory, state, clock, log, measure = roomAt } = deps
+  const { self, images, directory, state, clock, log, measure = measureDisk } = deps
   const { builds } = images
   const evicted = new Set<string>()
 

@@ -18,7 +18,7 @@ import type { Log } from '../diagnostics/log.ts'
 import { dropStartGarbage } from '../measures/memory-use.ts'
 import { type AddressBook, openAddressBook } from '../membership/address-book.ts'
 import { type Network, openNetwork } from '../network/network.ts'
-import { roomAt } from '../presence/disk-watch.ts'
+import { measureDisk } from '../presence/disk-watch.ts'
 import { factsOf, peerAddressesOf } from '../presence/facts.ts'
 import { backUpLogIn } from '../recovery/keep-copy.ts'
 import { publishingOn } from '../runtime/advertised-address.ts'
@@ -88,7 +88,7 @@ export const openResources = async (
     id: identity.peerId as NodeId,
     listening: transport.addresses(),
     version: context.version,
-    diskBytes: (await roomAt(config.dataDirectory))?.totalBytes ?? null,
+    diskBytes: (await measureDisk(config.dataDirectory))?.totalBytes ?? null,
   })
   const book = await openAddressBook({ directory: dataDirectory, log })
   opened.push(() => book.flushed())

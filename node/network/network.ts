@@ -24,8 +24,8 @@ import type { PodNetwork } from '../runtime/pod-network.ts'
 import type { Vault } from '../secrets/vault.ts'
 import { createDns } from './dns/dns.ts'
 import { dnsServicesOf } from './dns/own-services.ts'
+import { drainPod } from './draining.ts'
 import { openKernel } from './kernel/kernel.ts'
-import { endTrafficOf } from './leaving.ts'
 import { createPodApi, type ListenForPods } from './pod-api.ts'
 import { createProxy, type Proxy as ServiceProxy } from './proxy/proxy.ts'
 import { type Certificates, NO_CERTIFICATES } from './sites/certificates.ts'
@@ -249,7 +249,7 @@ export const openNetwork = async ({ config, detected, clock, log }: NetworkParts
       const consensus = followed
       if (consensus === null) return
       const count = async () => (await countConnections()) ?? proxy.connectionsOf(pod.resumes ?? pod.id)
-      await endTrafficOf(pod, { clock, state: () => consensus.state(), countConnections: count })
+      await drainPod(pod, { clock, state: () => consensus.state(), countConnections: count })
       // Wait for the kernel rules that keep late connections to the pod from being refused.
       await kernel.settled()
     },

@@ -12,7 +12,7 @@ import {
 import type { Clock } from '../async/clock.ts'
 import { messageOf } from '../diagnostics/errors.ts'
 import type { Log } from '../diagnostics/log.ts'
-import { type NetworkView, ownService } from './view.ts'
+import { internalService, type NetworkView } from './view.ts'
 
 /** Starts an API listener on an ephemeral port of this address, and resolves with the port. */
 export type ListenForPods = (address: string) => Promise<number>
@@ -81,7 +81,7 @@ export const createPodApi = (parts: {
     const own = port === null ? null : { address: found, port }
     const endpoints = own === null ? [] : [{ pod: null, node: self.id, own, host: null }]
     const target = { targetPort: own?.port ?? PORT, nodePort: null, endpoints }
-    return ownService({
+    return internalService({
       name,
       address: found,
       ports: [{ name: 'https', port: PORT, protocol: 'tcp', ...target }],

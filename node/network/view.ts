@@ -183,7 +183,7 @@ export const isForKernel = ({ sleeper, spec }: ServiceView): boolean =>
  * Builds an internal service of the node, as input for kernel rules. Such services are recognised by a space in their
  * name, which users' service names cannot have.
  */
-export const ownService = ({
+export const internalService = ({
   name,
   address,
   ports,

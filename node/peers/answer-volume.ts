@@ -1,7 +1,11 @@
 /** The handler type for peer calls about this node's volumes. */
-import type { PeerAnswer, VolumeCall } from './peer-message.ts'
+import type { PeerResponse, VolumeCall } from './peer-message.ts'
 
-export type AnswerVolume = (call: VolumeCall, from: string, signal: AbortSignal) => AsyncIterable<PeerAnswer>
+export type AnswerVolume = (
+  call: VolumeCall,
+  from: string,
+  signal: AbortSignal,
+) => AsyncIterable<PeerResponse>
 
 /** The handler for a node whose runtime has no volumes. */
 export const noVolumes: AnswerVolume = async function* ({ action }) {

@@ -2,8 +2,8 @@
 import { buffer } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import type { ForwardReply, OutgoingRequest } from './forwarding.ts'
-import { type AskPeer, cutShort, type Peer } from './peer.ts'
-import type { PeerAnswer } from './peer-message.ts'
+import { type CallPeer, cutShort, type Peer } from './peer.ts'
+import type { PeerResponse } from './peer-message.ts'
 import type { Uploads } from './uploads.ts'
 
 /**
@@ -12,7 +12,7 @@ import type { Uploads } from './uploads.ts'
  */
 const CONTENT_BYTES_MAX = 64 * 1024
 
-export type ForwardDeps = { readonly ask: AskPeer; readonly uploads: Uploads }
+export type ForwardDeps = { readonly ask: CallPeer; readonly uploads: Uploads }
 
 export const forward = async (
   deps: ForwardDeps,
@@ -57,7 +57,10 @@ const withoutNode = ({
 const isSmall = (headers: OutgoingRequest['headers']): boolean =>
   headers['transfer-encoding'] === undefined && Number(headers['content-length'] ?? 0) <= CONTENT_BYTES_MAX
 
-async function* bytesOf(responses: AsyncIterable<PeerAnswer>, close: () => void): AsyncGenerator<Uint8Array> {
+async function* bytesOf(
+  responses: AsyncIterable<PeerResponse>,
+  close: () => void,
+): AsyncGenerator<Uint8Array> {
   try {
     for await (const response of responses) if (response.type === 'bytes') yield response.bytes
   } finally {

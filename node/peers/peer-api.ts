@@ -13,8 +13,14 @@ import type { ConnectivityReport } from './connectivity-message.ts'
 import { forward } from './forward.ts'
 import type { ForwardReply, OutgoingRequest } from './forwarding.ts'
 import type { LocalLogLine, LogOptions } from './local-logs.ts'
-import { type AskPeer, cutShort, type Peer, silent, unreachable } from './peer.ts'
-import { answerOf, type ImageAnswer, type ImageCall, type PeerAnswer, type PeerCall } from './peer-message.ts'
+import { type CallPeer, cutShort, type Peer, silent, unreachable } from './peer.ts'
+import {
+  type ImageAnswer,
+  type ImageCall,
+  type PeerCall,
+  type PeerResponse,
+  parseResponse,
+} from './peer-message.ts'
 import type { StateDigest } from './state-digest.ts'
 import type { NodeUse } from './stats-message.ts'
 import { createUploads, type UploadPart, type Uploads } from './uploads.ts'
@@ -43,7 +49,7 @@ export type PeerApi = {
     signal: AbortSignal,
   ): Promise<Omit<ImageAnswer, 'type'> & { readonly archive: AsyncIterable<Uint8Array> }>
   /** Sends a volume request, and streams the responses. */
-  volume(peer: Peer, call: VolumeQuestion, signal: AbortSignal): AsyncIterable<PeerAnswer>
+  volume(peer: Peer, call: VolumeQuestion, signal: AbortSignal): AsyncIterable<PeerResponse>
   /** Streams the log lines of one of the peer's pods. */
   logs(peer: Peer, pod: string, container: string | null, options: LogOptions): AsyncIterable<LocalLogLine>
   /** The current resource usage of the peer and its containers. */
@@ -61,11 +67,11 @@ export type PeerApi = {
 export const createPeerApi = (transport: Pick<Transport, 'call'>, clock: Clock): PeerApi => {
   const uploads = createUploads()
 
-  const ask: AskPeer = async function* (peer, call, signal) {
+  const ask: CallPeer = async function* (peer, call, signal) {
     const responses = transport.call(peer.id, 'api', call, { timeoutMs: REACH_TIMEOUT_MS, signal })
     try {
       for await (const value of withDeadline(responses, IDLE_MS_MAX, clock, () => silent(peer))) {
-        const response = answerOf(value)
+        const response = parseResponse(value)
         if (response.type !== 'open' && response.type !== 'beat') yield response
       }
     } catch (thrown) {
@@ -74,14 +80,14 @@ export const createPeerApi = (transport: Pick<Transport, 'call'>, clock: Clock):
   }
 
   /** Sends a call, and returns the first response of the given type. */
-  const callFor = async <Type extends PeerAnswer['type']>(
+  const callFor = async <Type extends PeerResponse['type']>(
     type: Type,
     peer: Peer,
     call: PeerCall,
     signal: AbortSignal,
-  ): Promise<Extract<PeerAnswer, { readonly type: Type }>> => {
+  ): Promise<Extract<PeerResponse, { readonly type: Type }>> => {
     for await (const response of ask(peer, call, signal))
-      if (response.type === type) return response as Extract<PeerAnswer, { readonly type: Type }>
+      if (response.type === type) return response as Extract<PeerResponse, { readonly type: Type }>
     throw cutShort(peer)
   }
 
@@ -116,6 +122,6 @@ export const createPeerApi = (transport: Pick<Transport, 'call'>, clock: Clock):
   }
 }
 
-async function* bytesOf(responses: AsyncIterable<PeerAnswer>): AsyncGenerator<Uint8Array> {
+async function* bytesOf(responses: AsyncIterable<PeerResponse>): AsyncGenerator<Uint8Array> {
   for await (const response of responses) if (response.type === 'bytes') yield response.bytes
 }

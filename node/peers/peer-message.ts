@@ -119,16 +119,16 @@ const response = messages({
 })
 
 export type PeerCall = ShapeOf<typeof call>
-export type PeerAnswer = ShapeOf<typeof response>
+export type PeerResponse = ShapeOf<typeof response>
 export type ImageCall = Extract<PeerCall, { readonly type: 'image' }>
-export type ImageAnswer = Extract<PeerAnswer, { readonly type: 'image' }>
+export type ImageAnswer = Extract<PeerResponse, { readonly type: 'image' }>
 export type VolumeCall = Extract<PeerCall, { readonly type: 'volume' }>
 
 /**
  * Throws E_INVALID if the call is malformed. The API router validates the rest of a forwarded request, as for any
  * client.
  */
-export const callOf = (value: unknown): PeerCall => readAs('call', call, value)
+export const parseCall = (value: unknown): PeerCall => readAs('call', call, value)
 
 /** Throws E_INVALID if the response is malformed. */
-export const answerOf = (value: unknown): PeerAnswer => readAs('answer', response, value)
+export const parseResponse = (value: unknown): PeerResponse => readAs('answer', response, value)

@@ -11,7 +11,7 @@ import type { AnswerVolume } from './answer-volume.ts'
 import type { ConnectivityReport } from './connectivity-message.ts'
 import type { LocalLogs } from './local-logs.ts'
 import type { PeerApi } from './peer-api.ts'
-import { callOf, type PeerAnswer, type PeerCall } from './peer-message.ts'
+import { type PeerCall, type PeerResponse, parseCall } from './peer-message.ts'
 import type { StateDigest } from './state-digest.ts'
 import type { NodeUse } from './stats-message.ts'
 
@@ -34,7 +34,7 @@ type CallContext = Pick<Call, 'from' | 'signal'>
 export const createResponder = (deps: ResponderDeps): Responder =>
   async function* ({ from, request, signal }) {
     yield { type: 'open' }
-    const call = callOf(request)
+    const call = parseCall(request)
     yield* withHeartbeats(dispatch(deps, call, { from, signal }), { type: 'beat' }, BEAT_MS, deps.clock)
   }
 
@@ -42,7 +42,7 @@ async function* dispatch(
   deps: ResponderDeps,
   call: PeerCall,
   { from, signal }: CallContext,
-): AsyncGenerator<PeerAnswer> {
+): AsyncGenerator<PeerResponse> {
   switch (call.type) {
     case 'forward':
       yield* answerForward(deps, call, { from, signal })

@@ -6,7 +6,7 @@ import { statfs } from 'node:fs/promises'
 import type { DiskProblem } from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
 
-export type Room = {
+export type DiskSpace = {
   readonly freeBytes: number
   readonly totalBytes: number
   readonly freeFiles: number
@@ -31,14 +31,17 @@ const FULL_SHARE = 0.05
 const FULL_FILES = 1_000
 
 /** `wasFull` is the previous result. */
-export const isFull = ({ freeBytes, totalBytes, freeFiles, totalFiles }: Room, wasFull: boolean): boolean => {
+export const isFull = (
+  { freeBytes, totalBytes, freeFiles, totalFiles }: DiskSpace,
+  wasFull: boolean,
+): boolean => {
   const factor = wasFull ? 2 : 1
   const lacksBytes = freeBytes < factor * Math.min(FULL_BYTES, FULL_SHARE * totalBytes)
   return lacksBytes || freeFiles < factor * Math.min(FULL_FILES, FULL_SHARE * totalFiles)
 }
 
 /** Returns null if the path cannot be measured, for example for a container engine on another machine. */
-export const roomAt = async (path: string): Promise<Room | null> => {
+export const measureDisk = async (path: string): Promise<DiskSpace | null> => {
   const found = await statfs(path).catch(() => null)
   return found === null
     ? null
@@ -56,7 +59,7 @@ export type DiskWatch = {
   /** The path of the container engine's image store, or null if it is not on this machine. */
   readonly images: string | null
   readonly clock: Clock
-  readonly measure?: typeof roomAt
+  readonly measure?: typeof measureDisk
 }
 
 /**
@@ -64,7 +67,7 @@ export type DiskWatch = {
  * that stops the watch.
  */
 export const watchDisks = (
-  { data, images, clock, measure = roomAt }: DiskWatch,
+  { data, images, clock, measure = measureDisk }: DiskWatch,
   onChange: (problem: DiskProblem | null) => void,
 ): (() => void) => {
   // Ordered by importance.

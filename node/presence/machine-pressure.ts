@@ -6,10 +6,10 @@ import { readFileSync } from 'node:fs'
 import { freemem, totalmem } from 'node:os'
 import type { Pressure } from '../membership/metadata/pressure.ts'
 
-export type MachineRoom = { readonly free: number; readonly total: number }
+export type Headroom = { readonly free: number; readonly total: number }
 
 /** A value is null if it cannot be measured, as with PIDs on systems other than Linux. */
-export type MachineRooms = Readonly<Record<Pressure, MachineRoom | null>>
+export type Headrooms = Readonly<Record<Pressure, Headroom | null>>
 
 /**
  * The memory threshold is the kubelet's default (`--eviction-hard memory.available<100Mi`). The kubelet has no default
@@ -19,12 +19,12 @@ const LIMITS: Readonly<Record<Pressure, number>> = { memory: 100 * 1024 * 1024, 
 /** On small machines, the thresholds are capped at this share of the total. */
 const SHARE = 0.05
 
-export const roomsOfMachine = (): MachineRooms => ({
+export const measureMachine = (): Headrooms => ({
   memory: { free: freemem(), total: totalmem() },
   pids: processIds(),
 })
 
-const processIds = (): MachineRoom | null => {
+const processIds = (): Headroom | null => {
   try {
     const [pidMax, threads] = ['pid_max', 'threads-max'].map(name =>
       Number(readFileSync(`/proc/sys/kernel/${name}`, 'utf8')),
@@ -39,7 +39,7 @@ const processIds = (): MachineRoom | null => {
 }
 
 /** Returns a function that measures the machine and lists the current pressures. */
-export const createPressureCheck = (measure = roomsOfMachine): (() => readonly Pressure[]) => {
+export const createPressureCheck = (measure = measureMachine): (() => readonly Pressure[]) => {
   let last: readonly Pressure[] = []
   return () => {
     const measured = measure()

@@ -9,10 +9,10 @@ import { connect } from 'node:tls'
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { Route } from '../../node/network/proxy/route.ts'
-import { certificateFiles, haproxyText } from '../../node/network/sites/busy/haproxy-text.ts'
-import { busyInput } from '../../node/network/sites/busy/sites.ts'
+import type { Balancer } from '../../node/network/proxy/balancer.ts'
 import { NO_CERTIFICATES } from '../../node/network/sites/certificates.ts'
+import { certificateFiles, haproxyText } from '../../node/network/sites/haproxy/haproxy-text.ts'
+import { haproxyInput } from '../../node/network/sites/haproxy/sites.ts'
 import { type SiteEntry, SiteTable } from '../../node/network/sites/table.ts'
 import { addBoundaryTests } from '../harness/network/site-boundaries.ts'
 import { certificatesFor, SiteWorld, site } from '../harness/network/site-world.ts'
@@ -38,11 +38,11 @@ const hostile = fc.array(fc.constantFrom(...PIECES), { maxLength: 3 }).map(parts
 const mostly = <Value>(valid: readonly Value[], invalid: fc.Arbitrary<Value>): fc.Arbitrary<Value> =>
   fc.oneof({ arbitrary: fc.constantFrom(...valid), weight: 2 }, { arbitrary: invalid, weight: 1 })
 
-const routeTo = (name: string, address: string, port: number): Route =>
+const routeTo = (name: string, address: string, port: number): Balancer =>
   ({
     policy: { name, sleeper: null, isLeastBusyFirst: false },
     targets: [{ name, node: null, address, port, avoidedUntilMs: 0 }],
-  }) as unknown as Route
+  }) as unknown as Balancer
 
 const blueEntry = (number: number): fc.Arbitrary<SiteEntry> =>
   fc
@@ -84,7 +84,7 @@ const generate = async (
   pems: Readonly<Record<string, string>>,
 ): Promise<string> => {
   const textFor = async (host: string) => pems[host] ?? null
-  const { sites, certificates } = await busyInput(new SiteTable(entries), { ...NO_CERTIFICATES, textFor })
+  const { sites, certificates } = await haproxyInput(new SiteTable(entries), { ...NO_CERTIFICATES, textFor })
   const folder = join(directory, 'certificates')
   rmSync(folder, { recursive: true, force: true })
   mkdirSync(folder)

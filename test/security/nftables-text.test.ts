@@ -10,8 +10,8 @@ import type { JsonMap } from '../../node/api/manifests/json.ts'
 import { policyOfDocument } from '../../node/dialects/kubernetes/kinds/networking/network-policy.ts'
 import { policyProblems } from '../../node/dialects/kubernetes/kinds/networking/network-policy-problems.ts'
 import { allChains, restoreText } from '../../node/network/kernel/iptables-text.ts'
-import { type Rules, rulesOf } from '../../node/network/kernel/rules.ts'
-import { wholeText } from '../../node/network/kernel/rules-text.ts'
+import { buildRules, type Rules } from '../../node/network/kernel/rules.ts'
+import { formatRuleset } from '../../node/network/kernel/rules-text.ts'
 import { ownLines, peerLines, peersOf, wireguardConfig } from '../../node/network/kernel/tunnel-lines.ts'
 import type { NetworkView } from '../../node/network/view.ts'
 import { findPolicyGaps, type PodId } from '../../scheduler/index.ts'
@@ -94,7 +94,7 @@ const worldWith = (bluePolicy: object | null, ranges?: NetworkView['ranges']): N
 }
 
 const rulesFor = (view: NetworkView): Rules =>
-  rulesOf(
+  buildRules(
     { ...view, services: [...view.services, serviceOf('red/web', [podAt('10.80.1.3', 1)])] },
     {
       isNewRouter: true,
@@ -124,7 +124,7 @@ const assertAccepted = (): void => {
 }
 
 const assertHarmless = (rules: Rules): void => {
-  const text = wholeText(rules)
+  const text = formatRuleset(rules)
   assert.not.match(text, MARK)
   scripts.add(text)
   for (const [name, chain] of BEFORE.chains) assert.is(rules.chains.get(name), chain)

@@ -4,14 +4,14 @@
  */
 import { inNamespace, namespaceOf, type ServiceView } from '../../../scheduler/index.ts'
 import {
-  type Asker,
   type Backend,
   backendsOf,
+  type DnsClient,
   domainOf,
   isDomain,
   labelsOf,
+  type NameOwners,
   type Names,
-  type Namesakes,
   plain,
 } from './names.ts'
 
@@ -57,7 +57,7 @@ const POD_TTL = 5
 /** Limits CNAME chains, because ExternalName services can form a cycle. */
 const ALIASES_MAX = 8
 
-export const answer = (names: Names, { name, type }: DnsQuery, client: Asker): Answer => {
+export const answer = (names: Names, { name, type }: DnsQuery, client: DnsClient): Answer => {
   const aliases: DnsRecord[] = []
   for (let current = name; aliases.length <= ALIASES_MAX; ) {
     const result = find(names, plain(current), client)
@@ -78,7 +78,7 @@ export const answer = (names: Names, { name, type }: DnsQuery, client: Asker): A
   return { type: 'unknown' }
 }
 
-const find = (names: Names, name: string, client: Asker): Resolved | 'unknown' | 'outside' => {
+const find = (names: Names, name: string, client: DnsClient): Resolved | 'unknown' | 'outside' => {
   const { namespace, networks } = client
   const findVisible = (domain: string, zone: string) =>
     isInOtherNetworks(names, domain, client) ? null : findIn(names, domain, zone)
@@ -115,7 +115,7 @@ const find = (names: Names, name: string, client: Asker): Resolved | 'unknown' |
 const isInOtherNetworks = (
   names: Names,
   domain: string,
-  { isSeparate, namespace, networks }: Asker,
+  { isSeparate, namespace, networks }: DnsClient,
 ): boolean => {
   if (!isSeparate) return false
   const labels = domain.split('.')
@@ -131,7 +131,7 @@ const isInOtherNetworks = (
 const linkedService = (
   { services }: Names,
   name: string,
-  { links = {}, namespace }: Asker,
+  { links = {}, namespace }: DnsClient,
 ): ServiceView | null => {
   const [, target] =
     Object.entries(links).find(([alias, workload]) => plain(alias) === name || plain(workload) === name) ?? []
@@ -176,8 +176,8 @@ const resolveService = (names: Names, service: ServiceView): Resolved | 'unknown
  */
 const resolveInNetwork = (
   names: Names,
-  { services, pods }: Namesakes,
-  client: Asker,
+  { services, pods }: NameOwners,
+  client: DnsClient,
 ): Resolved | 'unknown' => {
   const sleeping = services.find(({ sleeper, address }) => sleeper !== null && address !== null)
   return sleeping === undefined
@@ -194,7 +194,7 @@ const resolveInNetwork = (
  * ready, while other pods are, gets only its own address: a check that connects to the service's name must not pass
  * because another pod responds.
  */
-const addressesInNetwork = (names: Names, service: ServiceView, { pod }: Asker): readonly string[] => {
+const addressesInNetwork = (names: Names, service: ServiceView, { pod }: DnsClient): readonly string[] => {
   const ready = backendsOf(names, service).map(({ address }) => address)
   const own = pod?.workload === service.name ? [pod.address] : []
   if (ready.length === 0)

@@ -7,12 +7,12 @@ import { createSocket } from 'node:dgram'
 import { connect, isIPv6 } from 'node:net'
 import type { Clock } from '../../async/clock.ts'
 import type { NameServer, NameServers } from './host-name-servers.ts'
-import { asStream, isAnswerTo, messageIn, RESULT, resultOf } from './message.ts'
+import { asStream, isResponseTo, messageIn, RCODE, resultOf } from './message.ts'
 
-export type Way = 'datagram' | 'stream'
+export type Transport = 'datagram' | 'stream'
 
 /** Resolves with the response, which carries the query's original ID, or with null if no server responded in time. */
-export type Forward = (query: Buffer, transport: Way) => Promise<Buffer | null>
+export type Forward = (query: Buffer, transport: Transport) => Promise<Buffer | null>
 
 /**
  * The delay before the next server is also queried (a hedged request): the first may still respond. Pods switch to
@@ -21,7 +21,7 @@ export type Forward = (query: Buffer, transport: Way) => Promise<Buffer | null>
 const NEXT_SERVER_MS = 800
 const TIMEOUT_MS = 5_000
 /** Response codes after which the next server is tried. */
-const RETRY_CODES: readonly number[] = [RESULT.failed, RESULT.notDone, RESULT.refused]
+const RETRY_CODES: readonly number[] = [RCODE.failed, RCODE.notDone, RCODE.refused]
 
 export const createForward = (clock: Clock, nameServers: NameServers): Forward => {
   /** The server that last responded. It is queried first, so a dead server delays only one query. */
@@ -80,7 +80,7 @@ const sendOverUdp: Send = ({ address, port }, query, done) => {
   const { end, cancel } = once(() => socket.close(), done)
   socket.on('error', () => end(null))
   socket.on('message', response => {
-    if (isAnswerTo(query, response)) end(response)
+    if (isResponseTo(query, response)) end(response)
   })
   // A connected UDP socket receives datagrams only from this server.
   socket.on('connect', () => socket.send(query))
@@ -97,7 +97,7 @@ const sendOverTcp: Send = ({ address, port }, query, done) => {
   socket.on('data', chunk => {
     read = Buffer.concat([read, chunk])
     const response = messageIn(read)
-    if (response !== null) end(isAnswerTo(query, response) ? response : null)
+    if (response !== null) end(isResponseTo(query, response) ? response : null)
   })
   socket.write(asStream(query))
   return cancel
@@ -117,4 +117,4 @@ const once = (close: () => void, done: (response: Buffer | null) => void) => {
   return { end, cancel }
 }
 
-const SEND: Readonly<Record<Way, Send>> = { datagram: sendOverUdp, stream: sendOverTcp }
+const SEND: Readonly<Record<Transport, Send>> = { datagram: sendOverUdp, stream: sendOverTcp }

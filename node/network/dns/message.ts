@@ -16,7 +16,7 @@ export type Query = {
   readonly hasOptions: boolean
 }
 
-export const RESULT = { fine: 0, malformed: 1, failed: 2, unknown: 3, notDone: 4, refused: 5 } as const
+export const RCODE = { fine: 0, malformed: 1, failed: 2, unknown: 3, notDone: 4, refused: 5 } as const
 
 const RECORD_TYPES: ReadonlySet<string> = new Set(['A', 'AAAA', 'CNAME', 'PTR', 'SRV'])
 const HEADER_SIZE = 12
@@ -50,18 +50,18 @@ export const readQuery = (bytes: Buffer): Query | Buffer | null => {
   if (bytes.length < HEADER_SIZE) return null
   const flags = bytes.readUInt16BE(2)
   if (flags & FLAG.response) return null
-  if (flags & FLAG.operation) return encodeError(bytes, HEADER_SIZE, RESULT.notDone)
-  if (bytes.readUInt16BE(4) !== 1) return encodeError(bytes, HEADER_SIZE, RESULT.malformed)
+  if (flags & FLAG.operation) return encodeError(bytes, HEADER_SIZE, RCODE.notDone)
+  if (bytes.readUInt16BE(4) !== 1) return encodeError(bytes, HEADER_SIZE, RCODE.malformed)
   try {
     const question = packet.question.decode(bytes, HEADER_SIZE)
     const questionEnd = HEADER_SIZE + packet.question.decode.bytes
     if (question.class !== 'IN' || TRANSFERS.has(question.type))
-      return encodeError(bytes, questionEnd, RESULT.refused)
+      return encodeError(bytes, questionEnd, RCODE.refused)
     const size = readEdnsSize(bytes, questionEnd)
     const sizeMax = Math.min(SIZE_MAX, Math.max(SIZE_DEFAULT, size ?? 0))
     return { bytes, question, questionEnd, sizeMax, hasOptions: size !== null }
   } catch {
-    return encodeError(bytes, HEADER_SIZE, RESULT.malformed)
+    return encodeError(bytes, HEADER_SIZE, RCODE.malformed)
   }
 }
 
@@ -86,7 +86,7 @@ const encodeError = (bytes: Buffer, end: number, result: number): Buffer => {
   return reply
 }
 
-export const writeRefusal = ({ bytes, questionEnd }: Query, result: number): Buffer =>
+export const writeError = ({ bytes, questionEnd }: Query, result: number): Buffer =>
   encodeError(bytes, questionEnd, result)
 
 /** Encodes a new query, which is used to resolve a CNAME target upstream. */
@@ -98,7 +98,7 @@ export const resultOf = (response: Buffer): number => response.readUInt16BE(2) &
 /**
  * Checks that a response matches the query's ID and question, because any host can send packets to the query's socket.
  */
-export const isAnswerTo = (query: Buffer, response: Buffer): boolean => {
+export const isResponseTo = (query: Buffer, response: Buffer): boolean => {
   if (response.length < HEADER_SIZE || response.readUInt16BE(0) !== query.readUInt16BE(0)) return false
   if ((response.readUInt16BE(2) & FLAG.response) === 0) return false
   try {
@@ -147,7 +147,7 @@ export type Reply = {
  */
 export const writeAnswer = (query: Query, { result, records, isOwn }: Reply, sizeMax: number): Buffer => {
   const { question, hasOptions } = query
-  const header = writeRefusal(query, result)
+  const header = writeError(query, result)
   const end = hasOptions ? [packet.answer.encode({ name: '.', type: 'OPT', udpPayloadSize: SIZE_MAX })] : []
   const soa = records.length === 0 && isOwn ? [encodeSoa(question)] : []
   const answers: Buffer[] = []

@@ -23,7 +23,7 @@ export type Names = {
   /** Pods by address. */
   readonly pods: ReadonlyMap<string, NamedPod>
   /** The owners of each name within a Docker-style network: by network (`shop/default`), then by name. */
-  readonly networks: ReadonlyMap<string, ReadonlyMap<string, Namesakes>>
+  readonly networks: ReadonlyMap<string, ReadonlyMap<string, NameOwners>>
   /** Node addresses by node ID. */
   readonly nodes: ReadonlyMap<string, string>
   /**
@@ -36,13 +36,13 @@ export type Names = {
 }
 
 /** The services and pods that share one name within a network. */
-export type Namesakes = {
+export type NameOwners = {
   readonly services: readonly ServiceView[]
   /** Pods that have the name individually, as their hostname or container ID, rather than through their service. */
   readonly pods: readonly NamedPod[]
 }
 
-export const namesOf = ({ cluster, ranges, self, others, services, pods }: NetworkView): Names => ({
+export const indexNames = ({ cluster, ranges, self, others, services, pods }: NetworkView): Names => ({
   services: new Map(services.map(service => [domainOf(service.name), service])),
   addresses: new Map(
     services.flatMap(service => (service.address === null ? [] : [[service.address, service]])),
@@ -69,7 +69,7 @@ const findRunning = (pods: readonly NamedPod[], nodes: readonly NetworkNode[]): 
 export const domainOf = (name: string): string => `${bareName(name)}.${namespaceOf(name)}`.toLowerCase()
 
 /** The sender of a DNS query. Short names are resolved in its networks first, and then in its namespace. */
-export type Asker = {
+export type DnsClient = {
   readonly namespace: string
   readonly networks: readonly string[]
   /** Docker links: aliases for workloads of the client's namespace that only this client can resolve. */
@@ -89,7 +89,11 @@ export type FindStartingPod = (address: string) => NamedPod | undefined
 /**
  * Identifies a client by its source address. A client that is not a pod is treated as being in the default namespace.
  */
-export const askerAt = ({ pods }: Names, address: string, findStarting?: FindStartingPod): Asker => {
+export const identifyClient = (
+  { pods }: Names,
+  address: string,
+  findStarting?: FindStartingPod,
+): DnsClient => {
   const pod = pods.get(address) ?? findStarting?.(address)
   if (pod === undefined) return { namespace: DEFAULT_NAMESPACE, networks: [] }
   return {
@@ -103,17 +107,17 @@ export const askerAt = ({ pods }: Names, address: string, findStarting?: FindSta
   }
 }
 
-const NO_OWNERS: Namesakes = { services: [], pods: [] }
+const NO_OWNERS: NameOwners = { services: [], pods: [] }
 
 const indexNetworks = (
   services: readonly ServiceView[],
   pods: readonly NamedPod[],
   cluster: string,
 ): Names['networks'] => {
-  const networks = new Map<string, Map<string, Namesakes>>()
-  const namesIn = (owner: string, network: string): Map<string, Namesakes> => {
+  const networks = new Map<string, Map<string, NameOwners>>()
+  const namesIn = (owner: string, network: string): Map<string, NameOwners> => {
     const key = inNamespace(namespaceOf(owner), network)
-    const known = networks.get(key) ?? new Map<string, Namesakes>()
+    const known = networks.get(key) ?? new Map<string, NameOwners>()
     networks.set(key, known)
     return known
   }

@@ -3,7 +3,7 @@
  * failover to the DNS servers of other nodes. Pure.
  */
 import { otherDnsOf, type ServiceView } from '../../../scheduler/index.ts'
-import { type NetworkNode, type NetworkView, ownService } from '../view.ts'
+import { internalService, type NetworkNode, type NetworkView } from '../view.ts'
 import { DNS_PORT } from './dns.ts'
 
 /**
@@ -44,5 +44,5 @@ const serviceOf = (name: string, address: string, serving: readonly ServingNode[
   const ports = (['udp', 'tcp'] as const).map(protocol => {
     return { name: protocol, port: DNS_PORT, targetPort: DNS_PORT, protocol, nodePort: null, endpoints }
   })
-  return ownService({ name, address, ports })
+  return internalService({ name, address, ports })
 }

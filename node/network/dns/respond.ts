@@ -6,18 +6,18 @@ import { isLoopback } from '../../../scheduler/index.ts'
 import { Traffic } from '../proxy/traffic.ts'
 import type { NetworkView } from '../view.ts'
 import { answer, type DnsRecord } from './answer.ts'
-import type { Forward, Way } from './forward.ts'
+import type { Forward, Transport } from './forward.ts'
 import {
   type Query,
-  RESULT,
+  RCODE,
   readAnswer,
   readQuery,
   STREAM_SIZE_MAX,
   writeAnswer,
+  writeError,
   writeQuery,
-  writeRefusal,
 } from './message.ts'
-import { askerAt, type FindStartingPod, type Names, namesOf } from './names.ts'
+import { type FindStartingPod, identifyClient, indexNames, type Names } from './names.ts'
 import type { Respond } from './sockets.ts'
 
 /** Limits forwarded queries in flight, because each uses up to three sockets. */
@@ -37,7 +37,11 @@ export const createResponder = (forward: Forward, findStarting?: FindStartingPod
   const inFlight = new Traffic()
 
   /** Forwards a query upstream. Resolves with null if too many queries are in flight, or if no server responded. */
-  const forwardLimited = async (query: Buffer, source: string, transport: Way): Promise<Buffer | null> => {
+  const forwardLimited = async (
+    query: Buffer,
+    source: string,
+    transport: Transport,
+  ): Promise<Buffer | null> => {
     if (forwardedCount >= FORWARDED_MAX || inFlight.of(source) >= FORWARDED_PER_CLIENT_MAX) return null
     forwardedCount++
     inFlight.begin(source)
@@ -54,11 +58,11 @@ export const createResponder = (forward: Forward, findStarting?: FindStartingPod
     query: Query,
     { name, aliases }: { readonly name: string; readonly aliases: readonly DnsRecord[] },
     source: string,
-    transport: Way,
+    transport: Transport,
   ): Promise<Buffer> => {
     const reply = await forwardLimited(writeQuery(name, query.question.type), source, transport)
     const found = reply && readAnswer(reply)
-    if (!found) return writeRefusal(query, RESULT.failed)
+    if (!found) return writeError(query, RCODE.failed)
     const records = [...aliases, ...found.records]
     return writeAnswer(query, { result: found.result, records, isOwn: false }, sizeFor(query, transport))
   }
@@ -70,32 +74,32 @@ export const createResponder = (forward: Forward, findStarting?: FindStartingPod
     },
     respond(message, source, transport) {
       if (view === null) return null
-      names ??= namesOf(view)
+      names ??= indexNames(view)
       // Without kernel rules, any external host with a route to the node can reach this server. An open resolver can be
       // abused for amplification attacks.
       if (!names.isOwn(source) && !isLoopback(source)) return null
       const query = readQuery(message)
       if (query === null || Buffer.isBuffer(query)) return query
-      const client = askerAt(names, source, findStarting)
+      const client = identifyClient(names, source, findStarting)
       const found = answer(names, query.question, client)
       if (found.type === 'outside') {
         // Forwarded names could exfiltrate data from an internal network.
-        if (client.isInternal) return writeRefusal(query, RESULT.failed)
+        if (client.isInternal) return writeError(query, RCODE.failed)
         if (found.aliases.length > 0) return follow(query, found, source, transport)
         return forwardLimited(message, source, transport).then(
-          reply => reply ?? writeRefusal(query, RESULT.failed),
+          reply => reply ?? writeError(query, RCODE.failed),
         )
       }
       const reply =
         found.type === 'unknown'
-          ? { result: RESULT.unknown, records: [], isOwn: true }
-          : { result: RESULT.fine, records: rotate(found.records, rotation++), isOwn: true }
+          ? { result: RCODE.unknown, records: [], isOwn: true }
+          : { result: RCODE.fine, records: rotate(found.records, rotation++), isOwn: true }
       return writeAnswer(query, reply, sizeFor(query, transport))
     },
   }
 }
 
-const sizeFor = ({ sizeMax }: Query, transport: Way): number =>
+const sizeFor = ({ sizeMax }: Query, transport: Transport): number =>
   transport === 'stream' ? STREAM_SIZE_MAX : sizeMax
 
 /** Round-robin DNS: rotates the records, because many clients use the first address. CNAME records stay in front. */

@@ -7,14 +7,14 @@ import { createSocket, type RemoteInfo } from 'node:dgram'
 import { once } from 'node:events'
 import { createServer, type Socket } from 'node:net'
 import { Traffic } from '../proxy/traffic.ts'
-import type { Way } from './forward.ts'
+import type { Transport } from './forward.ts'
 import { asStream, messageIn } from './message.ts'
 
 /** Returns the response to a message from the address `source`, or null to send none. Never throws. */
 export type Respond = (
   message: Buffer,
   source: string,
-  transport: Way,
+  transport: Transport,
 ) => Buffer | null | Promise<Buffer | null>
 
 /** A query needs at most 300 bytes, but some clients add padding. */

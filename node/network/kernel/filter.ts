@@ -9,8 +9,8 @@ import { allChains, type Chain, forwardChain, inputChain, restoreText } from './
 import type { Machine } from './machine.ts'
 import { type RunProgram, succeeds } from './programs.ts'
 import { isNewRouter, startRouting } from './router.ts'
-import { type Rules, type RulesOptions, rulesOf } from './rules.ts'
-import { changesText, isSameBase, wholeText } from './rules-text.ts'
+import { buildRules, type Rules, type RulesOptions } from './rules.ts'
+import { formatChanges, formatRuleset, isSameBase } from './rules-text.ts'
 
 export type Filter = {
   /** Throws Failure. After a failure, the next call loads the full ruleset. */
@@ -20,12 +20,12 @@ export type Filter = {
   /** The error of the last nftables reload, or null if it succeeded. */
   failure(): string | null
   /** Shell commands whose outputs must be passed to `findDrift`. */
-  readonly questions: readonly string[]
+  readonly probes: readonly string[]
   /**
    * Detects rules that other programs have removed, as a restart of the host's firewall does. The next update restores
    * them.
    */
-  judge(outputs: readonly string[]): FilterState
+  findDrift(outputs: readonly string[]): FilterState
 }
 
 type Parts = Pick<Machine, 'nftProblem' | 'hasZones' | 'hasIptables' | 'hasConntrack'> &
@@ -41,12 +41,12 @@ export const createFilter = (run: RunProgram, parts: Parts): Filter => {
 
   const load = async (previous: Rules | null, next: Rules): Promise<void> => {
     if (previous !== null && isSameBase(previous, next)) {
-      const text = changesText(previous, next)
+      const text = formatChanges(previous, next)
       // An incremental update fails if another program has modified the table. The full ruleset then replaces the
       // table.
       if (text === '' || (await succeeds(run('nft', ['-f', '-'], text)))) return
     }
-    await run('nft', ['-f', '-'], wholeText(next))
+    await run('nft', ['-f', '-'], formatRuleset(next))
   }
 
   const isTableGone = (): Promise<boolean> =>
@@ -57,7 +57,7 @@ export const createFilter = (run: RunProgram, parts: Parts): Filter => {
 
   const updateNft = async (view: NetworkView, isRouter: boolean): Promise<void> => {
     const { holds, hasConntrack, hasZones } = parts
-    const next = rulesOf(view, { holds, refusesWaiting: !hasConntrack, hasZones, isNewRouter: isRouter })
+    const next = buildRules(view, { holds, refusesWaiting: !hasConntrack, hasZones, isNewRouter: isRouter })
     const previous = loaded
     loaded = null
     try {
@@ -82,13 +82,13 @@ export const createFilter = (run: RunProgram, parts: Parts): Filter => {
     },
     installed: () => installed,
     failure: () => failure,
-    questions: [...(hasNft ? ['nft list tables'] : []), ...(iptables?.questions ?? [])],
-    judge(outputs) {
+    probes: [...(hasNft ? ['nft list tables'] : []), ...(iptables?.probes ?? [])],
+    findDrift(outputs) {
       const tables = hasNft ? outputs[0]!.split('\n') : TABLES
       const missing = TABLES.filter(table => !tables.includes(table))
       if (missing.length > 0) loaded = null
       if (missing.includes(TABLES[0]!)) installed = []
-      const rest = iptables?.judge(outputs.slice(hasNft ? 1 : 0)) ?? { missing: [], isOutdated: false }
+      const rest = iptables?.findDrift(outputs.slice(hasNft ? 1 : 0)) ?? { missing: [], isOutdated: false }
       return {
         missing: [...missing.map(table => `${table} of nftables`), ...rest.missing],
         isOutdated: rest.isOutdated,
@@ -103,8 +103,8 @@ type Iptables = {
   /** Throws Failure. */
   update(view: NetworkView, isNewRouter: boolean): Promise<void>
   /** Shell commands whose outputs must be passed to `findDrift`. */
-  readonly questions: readonly string[]
-  judge(outputs: readonly string[]): FilterState
+  readonly probes: readonly string[]
+  findDrift(outputs: readonly string[]): FilterState
 }
 
 type FilterState = {
@@ -151,8 +151,8 @@ const createIptables = (run: RunProgram, hasNft: boolean): Iptables => {
       loaded = chains
       loadedText = text
     },
-    questions: PROBES.slice(0, hasNft ? 1 : undefined),
-    judge(outputs) {
+    probes: PROBES.slice(0, hasNft ? 1 : undefined),
+    findDrift(outputs) {
       const listed = outputs.flatMap(output => output.split('\n'))
       const missing = loaded.filter(({ from, name }) => !listed.includes(`-A ${from} -j ${name}`))
       // A container engine or firewall that starts later may block traffic that was allowed before.

@@ -20,15 +20,15 @@ import type { Log } from '../../diagnostics/log.ts'
 import type { PodNetwork } from '../../runtime/pod-network.ts'
 import type { Proxy as ServiceProxy } from '../proxy/proxy.ts'
 import type { NetworkView } from '../view.ts'
-import { createForgetting, departuresOf } from './connections.ts'
-import { createDamage } from './damage.ts'
+import { createFlusher, findDeparted } from './conntrack.ts'
+import { createDriftLog } from './drift.ts'
 import { createFilter } from './filter.ts'
+import { LIST_INVENTORY, parseInventory, runCommands } from './inventory.ts'
 import { findMachine, type Machine, type MachineFacts, takeLock } from './machine.ts'
 import { TUNNEL } from './names.ts'
 import { checkRanges, freeRanges, readAllRoutes } from './overlap.ts'
 import { hasPolicy, placePolicies, unguardedAddresses } from './pod-policies.ts'
 import { createPodLinks, type PodLinks, type Subnet } from './pods.ts'
-import { answersTo, PRESENT, presentNames } from './present.ts'
 import { hasLink } from './proc.ts'
 import { runProgram, succeeds } from './programs.ts'
 import { createQuarantine } from './quarantine.ts'
@@ -141,7 +141,7 @@ const createKernel = (
     privateKey: key?.privateKey ?? null,
     directory,
   })
-  const flush = createForgetting(runProgram, clock)
+  const flush = createFlusher(runProgram, clock)
   const filter = createFilter(runProgram, { ...machine, holds: ports.holds })
   const quarantine = createQuarantine(runProgram, log)
   let applied: NetworkView | null = null
@@ -159,7 +159,7 @@ const createKernel = (
   let cancelRetry = (): void => undefined
   let isBackingOff = false
   let isStopped = false
-  let isDamaged = false
+  let hasDrift = false
   let checkCount = 0
 
   const settle = (next: Subnet | null | undefined): void => {
@@ -218,11 +218,11 @@ const createKernel = (
       if (applied === null) await ports.tried()
       // The filter rules come first, because they protect what the tunnel exposes.
       await filter.update(view)
-      if (await tunnel.update(view, { isDamaged })) await pods.restore()
-      isDamaged = false
+      if (await tunnel.update(view, { hasDrift })) await pods.restore()
+      hasDrift = false
       const { self, ranges } = view
       settle({ gateway: self.gateway, dns: [self.gateway, otherDnsOf(ranges)], mtu: mtuOf(view, uplinkMtu) })
-      if (hasConntrack && applied !== null) void flush(departuresOf(applied, view))
+      if (hasConntrack && applied !== null) void flush(findDeparted(applied, view))
       applied = view
       problem = null
       retries = 0
@@ -265,22 +265,22 @@ const createKernel = (
     // because they may never stop coming.
     await running
   }
-  const drift = createDamage({ clock, log })
+  const drift = createDriftLog({ clock, log })
   const partsNow = (): readonly string[] => [...tunnel.parts(), ...pods.parts()]
   const compare = async (): Promise<void> => {
     const [view, parts] = [applied, partsNow()]
     const isFilterDue = ++checkCount % CHECKS_PER_FILTER_CHECK === 0
-    const probes = isFilterDue ? filter.questions : []
-    const [output = '', ...outputs] = await answersTo(runProgram, [PRESENT, ...probes])
+    const probes = isFilterDue ? filter.probes : []
+    const [output = '', ...outputs] = await runCommands(runProgram, [LIST_INVENTORY, ...probes])
     // An update has run meanwhile, so the comparison is stale. The next check compares again.
     if (running !== null || applied !== view) return
-    const existing = presentNames(output)
+    const existing = parseInventory(output)
     const desiredNow = new Set(partsNow())
     const missing = parts.filter(part => desiredNow.has(part) && existing?.has(part) === false)
-    const rules = isFilterDue ? filter.judge(outputs) : { missing: [], isOutdated: false }
-    isDamaged ||= missing.length > 0
+    const rules = isFilterDue ? filter.findDrift(outputs) : { missing: [], isOutdated: false }
+    hasDrift ||= missing.length > 0
     drift.found([...missing, ...rules.missing])
-    if (isDamaged || rules.missing.length > 0 || rules.isOutdated) start(desired)
+    if (hasDrift || rules.missing.length > 0 || rules.isOutdated) start(desired)
   }
   const checkDrift = async (): Promise<void> => {
     if (isStopped) return

@@ -7,7 +7,7 @@ import { TUNNEL } from './names.ts'
 import { hasLink } from './proc.ts'
 import { PROGRAM_FOLDERS, type RunProgram, succeeds } from './programs.ts'
 import { SAMPLE } from './rules.ts'
-import { REMOVAL, wholeText } from './rules-text.ts'
+import { formatRuleset, REMOVAL } from './rules-text.ts'
 
 export type MachineFacts = {
   /** False with `--network off`. */
@@ -91,7 +91,7 @@ link del tuttitry
  */
 const nftProblem = async (run: RunProgram, hasZones: boolean): Promise<string | null> => {
   if (!hasProgram('nft')) return 'install nftables'
-  const text = `${wholeText({ ...SAMPLE, hasZones })}${REMOVAL}`.replace(
+  const text = `${formatRuleset({ ...SAMPLE, hasZones })}${REMOVAL}`.replace(
     /(?<=\b(ip|arp) )tutti\b/g,
     'tuttitry',
   )

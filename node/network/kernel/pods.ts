@@ -4,10 +4,10 @@ import { Failure, messageOf } from '../../diagnostics/errors.ts'
 import type { Log } from '../../diagnostics/log.ts'
 import type { Namespace, PodNetwork } from '../../runtime/pod-network.ts'
 import type { Proxy as ServiceProxy } from '../proxy/proxy.ts'
+import { routeName } from './inventory.ts'
 import { podLinkOf } from './names.ts'
 import { batchOf, embeddedDnsRules, hostLines, makeLinkLines, type PodLink, podLines } from './pod-lines.ts'
-import { routeName } from './present.ts'
-import { hasLink, namespaceId, readRoutes, writeSetting } from './proc.ts'
+import { hasLink, namespaceId, readRoutes, writeSysctl } from './proc.ts'
 import { type RunProgram, succeeds } from './programs.ts'
 
 /** This node's /24 of the pod CIDR. */
@@ -105,7 +105,7 @@ export const createPodLinks = ({ run, ports, log, subnet, guard, onAddress }: Po
     const outside = batchOf([...makeLinkLines(link, path), ...hostLines(link)])
     await run('sh', ['-c', BOTH_SIDES, `--net=${path}`, outside, batchOf(podLines(link))])
     // With IPv6, a pod could advertise itself as the host's router. The pod's containers start only after this step.
-    writeSetting(`net/ipv6/conf/${name}/disable_ipv6`, '1')
+    writeSysctl(`net/ipv6/conf/${name}/disable_ipv6`, '1')
   }
 
   /** The attached pods whose network namespace still exists. The kernel deletes a veth pair with its namespace. */

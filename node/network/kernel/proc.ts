@@ -34,7 +34,7 @@ export const namespaceId = (path: string): string | null => {
 }
 
 /** Reads a sysctl such as `net/ipv4/ip_forward`. Returns null if this kernel does not have it. */
-export const readSetting = (path: string): string | null => {
+export const readSysctl = (path: string): string | null => {
   try {
     return readFileSync(`/proc/sys/${path}`, 'utf8').trim()
   } catch {
@@ -43,8 +43,8 @@ export const readSetting = (path: string): string | null => {
 }
 
 /** Sets a sysctl. Returns false if it has another value and cannot be changed. */
-export const writeSetting = (path: string, value: string): boolean => {
-  if (readSetting(path) === value) return true
+export const writeSysctl = (path: string, value: string): boolean => {
+  if (readSysctl(path) === value) return true
   try {
     writeFileSync(`/proc/sys/${path}`, value)
     return true

@@ -4,7 +4,7 @@
  */
 import { BRIDGES, forwardChain } from './iptables-text.ts'
 import { ROUTE_PROTOCOL } from './names.ts'
-import { linkNames, readSetting, writeSetting } from './proc.ts'
+import { linkNames, readSysctl, writeSysctl } from './proc.ts'
 import { type RunProgram, succeeds } from './programs.ts'
 
 const FORWARDING = 'net/ipv4/ip_forward'
@@ -14,7 +14,7 @@ const FORWARDING = 'net/ipv4/ip_forward'
  * unrelated traffic.
  */
 export const isNewRouter = async (run: RunProgram): Promise<boolean> => {
-  if (readSetting(FORWARDING) === '0') return true
+  if (readSysctl(FORWARDING) === '0') return true
   return (
     (await succeeds(run('nft', ['list', 'chain', 'ip', 'tutti', 'strangers']))) ||
     (await succeeds(run('iptables', ['-w', '-C', forwardChain.name, '-j', 'DROP'])))
@@ -22,14 +22,14 @@ export const isNewRouter = async (run: RunProgram): Promise<boolean> => {
 }
 
 /** Must be called after the filter rules are loaded. Otherwise the machine would route external traffic. */
-export const startRouting = (): boolean => writeSetting(FORWARDING, '1')
+export const startRouting = (): boolean => writeSysctl(FORWARDING, '1')
 
 /** Disables IP forwarding, unless a container engine or hypervisor has created a bridge that needs it. */
 export const stopRouting = (): void => {
   const isNeeded = linkNames().some(link =>
     BRIDGES.some(name => (name.endsWith('+') ? link.startsWith(name.slice(0, -1)) : link === name)),
   )
-  if (!isNeeded) writeSetting(FORWARDING, '0')
+  if (!isNeeded) writeSysctl(FORWARDING, '0')
 }
 
 type Rule = { readonly priority: number; readonly protocol?: string }

@@ -28,7 +28,8 @@ delete table arp tutti
 `
 
 /** Formats the full ruleset, which replaces the existing one atomically. */
-export const wholeText = (rules: Rules): string => `${REMOVAL}${baseText(rules)}${changesText(null, rules)}`
+export const formatRuleset = (rules: Rules): string =>
+  `${REMOVAL}${baseText(rules)}${formatChanges(null, rules)}`
 
 /** The static part of the ruleset. The hook priorities make these chains run before Docker's. */
 const baseText = ({
@@ -161,7 +162,7 @@ const NONE: ReadonlyMap<string, string> = new Map()
  * Formats an incremental update, or returns an empty string if nothing has changed. Chains are added before the map
  * elements that refer to them, and deleted after those elements.
  */
-export const changesText = (before: Rules | null, after: Rules): string => {
+export const formatChanges = (before: Rules | null, after: Rules): string => {
   const lines: string[] = []
   for (const name of SETS) {
     const [old, next] = [before?.elements[name] ?? NONE, after.elements[name]]

@@ -54,7 +54,7 @@ export type RulesOptions = Pick<Rules, 'isNewRouter' | 'refusesWaiting' | 'hasZo
   holds(port: number, protocol: 'tcp' | 'udp'): boolean
 }
 
-export const rulesOf = (
+export const buildRules = (
   view: NetworkView,
   { isNewRouter, refusesWaiting, hasZones, holds }: RulesOptions,
 ): Rules => {

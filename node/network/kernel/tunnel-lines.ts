@@ -5,6 +5,7 @@
 import { isIPv4 } from 'node:net'
 import { nodeNumberMax } from '../../../scheduler/index.ts'
 import type { NetworkNode, NetworkView } from '../view.ts'
+import { addressName, routeName, ruleName } from './inventory.ts'
 import {
   INNER_PORT,
   MARK_MASK,
@@ -15,7 +16,6 @@ import {
   TUNNEL_ID,
   WIREGUARD,
 } from './names.ts'
-import { addressName, routeName, ruleName } from './present.ts'
 
 export type Lines = { readonly ip: readonly string[]; readonly bridge: readonly string[] }
 

@@ -9,7 +9,7 @@ import { writeDurably } from '../../files/atomic-write.ts'
 import type { NetworkNode, NetworkView } from '../view.ts'
 import { macOf, TUNNEL, TUNNEL_BYTES, TUNNEL_ID, WIREGUARD, WIREGUARD_BYTES } from './names.ts'
 import { batchOf } from './pod-lines.ts'
-import { hasLink, readRoutes, writeSetting } from './proc.ts'
+import { hasLink, readRoutes, writeSysctl } from './proc.ts'
 import type { RunProgram } from './programs.ts'
 import { readRules } from './router.ts'
 import {
@@ -34,7 +34,7 @@ export type Tunnel = {
    * Resolves with true if it ran the full setup instead of an incremental update. Throws Failure, after which the next
    * call runs the full setup.
    */
-  update(view: NetworkView, options: { readonly isDamaged: boolean }): Promise<boolean>
+  update(view: NetworkView, options: { readonly hasDrift: boolean }): Promise<boolean>
   /** The objects that the tunnel has created, named as in `inventory.ts`, for the drift check. */
   parts(): readonly string[]
 }
@@ -109,10 +109,10 @@ export const createTunnel = ({ run, uplinkMtu, privateKey, directory }: TunnelPa
       ],
       bridge: [],
     })
-    writeSetting(`net/ipv6/conf/${TUNNEL}/disable_ipv6`, '1')
+    writeSysctl(`net/ipv6/conf/${TUNNEL}/disable_ipv6`, '1')
     // Loose reverse-path filtering: replies to external clients arrive through the tunnel, although the route to those
     // clients uses another interface.
-    writeSetting(`net/ipv4/conf/${TUNNEL}/rp_filter`, '2')
+    writeSysctl(`net/ipv4/conf/${TUNNEL}/rp_filter`, '2')
     await execute(joined(peers.map(peer => peerLines(view, peer))))
   }
 
@@ -151,10 +151,10 @@ export const createTunnel = ({ run, uplinkMtu, privateKey, directory }: TunnelPa
   }
 
   return {
-    async update(view, { isDamaged }) {
+    async update(view, { hasDrift }) {
       const { self } = view
       const peers = peersOf(view)
-      if (isDamaged) applied = null
+      if (hasDrift) applied = null
       await encrypt(view, peers)
       const previous = applied
       applied = null

@@ -4,8 +4,8 @@
  */
 import { connect, type Socket } from 'node:net'
 import type { Clock } from '../../async/clock.ts'
+import type { Balancer, Target } from './balancer.ts'
 import { proxyHeader } from './proxy-header.ts'
-import type { Route, Target } from './route.ts'
 import type { Traffic } from './traffic.ts'
 import { AGAIN_MS, type Sleeper, type Usage } from './usage.ts'
 
@@ -59,7 +59,7 @@ export const endConnections = async (connections: ReadonlySet<Relay>, clock: Clo
 }
 
 export class Connection {
-  readonly route: Route
+  readonly route: Balancer
   target: Target | null = null
   readonly #client: Socket
   readonly #parts: ConnectionParts
@@ -77,7 +77,7 @@ export class Connection {
   #cancelRelease: (() => void) | null = null
 
   /** The client's socket must be paused. */
-  constructor(client: Socket, route: Route, parts: ConnectionParts) {
+  constructor(client: Socket, route: Balancer, parts: ConnectionParts) {
     this.#client = client
     this.route = route
     this.#parts = parts
@@ -120,8 +120,8 @@ export class Connection {
     const target = route.pick(this.#client, nowMs, this.#tried)
     if (target !== null) return this.#dial(target)
     const isEmpty = route.targets.length === 0
-    const { patienceMs } = route.policy
-    const leftMs = this.#beganMs + (isEmpty ? patienceMs : Math.min(patienceMs, REFUSED_MS)) - nowMs
+    const { queueTimeoutMs } = route.policy
+    const leftMs = this.#beganMs + (isEmpty ? queueTimeoutMs : Math.min(queueTimeoutMs, REFUSED_MS)) - nowMs
     this.#tried = null
     if (route.denies(this.#client)) {
       this.reset()

@@ -4,9 +4,9 @@
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import { isIPv6 } from 'node:net'
 import type { Clock } from '../../async/clock.ts'
+import type { Balancer, Client, Target } from './balancer.ts'
 import type { ListenAddress, Listening } from './opening.ts'
 import { proxyHeader } from './proxy-header.ts'
-import type { Client, Route, Target } from './route.ts'
 import type { Traffic } from './traffic.ts'
 import type { Sleeper, Usage } from './usage.ts'
 
@@ -32,7 +32,7 @@ export class Datagrams {
   }
 
   /** Rejects with the system's error if the bind fails. */
-  listen(address: Pick<ListenAddress, 'host' | 'port'>, routeOf: () => Route | null): Promise<Listening> {
+  listen(address: Pick<ListenAddress, 'host' | 'port'>, routeOf: () => Balancer | null): Promise<Listening> {
     const { host, port } = address
     const socket = createSocket({ type: isIPv6(host) ? 'udp6' : 'udp4', lookup: lookupLiteral })
     let name = ''
@@ -96,7 +96,7 @@ const lookupLiteral = (
 ): void => done(null, address, isIPv6(address) ? 6 : 4)
 
 type ClientParts = DatagramsParts & {
-  readonly route: Route
+  readonly route: Balancer
   readonly from: RemoteInfo
   readonly ends: Client
   readonly socket: Socket
@@ -108,7 +108,7 @@ type ClientParts = DatagramsParts & {
 const STALE_MS = 1_000
 
 class UdpClient {
-  readonly route: Route
+  readonly route: Balancer
   readonly socket: Socket
   readonly #parts: ClientParts
   readonly #sleeper: Sleeper | null

@@ -4,7 +4,7 @@
  * ephemeral port (a "detour"), and kernel rules redirect the traffic to it.
  */
 import type { ServiceView } from '../../../scheduler/index.ts'
-import { type NetworkNode, ownService } from '../view.ts'
+import { internalService, type NetworkNode } from '../view.ts'
 import type { Bind, ListenAddress } from './opening.ts'
 import { keyOf } from './plan.ts'
 
@@ -50,7 +50,7 @@ export class Detours {
       const { protocol, host, port } = detour.place
       const endpoint = { pod: null, node: id, own: { address: gateway, port: detour.port }, host: null }
       const served = { name: 'main', port, targetPort: port, protocol, nodePort: null, endpoints: [endpoint] }
-      return ownService({ name: `detour ${keyOf(detour.place)}`, address: host, ports: [served] })
+      return internalService({ name: `detour ${keyOf(detour.place)}`, address: host, ports: [served] })
     })
   }
 }

@@ -17,8 +17,8 @@ import {
 } from '../../../scheduler/index.ts'
 import { denyNodeLocal } from '../../runtime/guarded-get.ts'
 import type { NetworkView } from '../view.ts'
+import type { Client, Destination, Gate, Policy } from './balancer.ts'
 import type { Protocol } from './plan.ts'
-import type { Client, Destination, Gate, Policy } from './route.ts'
 
 export type PolicySources = {
   /** Returns null if the cluster has no network policy. */

@@ -5,8 +5,8 @@ import { Detours } from './detours.ts'
 import { type Bind, type ListenAddress, type Opening, openListener } from './opening.ts'
 import {
   doCollide,
-  type Entrance,
-  isWide,
+  type Frontend,
+  isWildcard,
   type Machine,
   type PlannedListener,
   type Protocol,
@@ -30,7 +30,7 @@ const BATCH_DELAY_MS = 4
 export class Listeners {
   readonly #parts: ListenersParts
   #machine: Omit<Machine, 'sharedPorts'> | null = null
-  #entrances: readonly Entrance[] = []
+  #entrances: readonly Frontend[] = []
   #planned: ReadonlyMap<string, PlannedListener> = new Map()
   readonly #openings = new Map<string, Opening>()
   readonly #sharedPorts = new Set<number>()
@@ -46,12 +46,12 @@ export class Listeners {
     this.detours = new Detours(parts.onPorts)
   }
 
-  update(machine: Omit<Machine, 'sharedPorts'>, entrances: readonly Entrance[]): void {
-    const isSame = machine.address === this.#machine?.address && areSame(entrances, this.#entrances)
+  update(machine: Omit<Machine, 'sharedPorts'>, frontends: readonly Frontend[]): void {
+    const isSame = machine.address === this.#machine?.address && areSame(frontends, this.#entrances)
     this.#machine = machine
     if (isSame) return
-    this.#entrances = entrances
-    const ports = new Set(entrances.map(({ port }) => port))
+    this.#entrances = frontends
+    const ports = new Set(frontends.map(({ port }) => port))
     for (const port of this.#sharedPorts) if (!ports.has(port)) this.#sharedPorts.delete(port)
     this.#reconcile()
   }
@@ -82,9 +82,9 @@ export class Listeners {
   }
 
   /** Throws E_PORT_IN_USE if the first attempt to bind one of these frontends fails. */
-  async opened(entrances: readonly Entrance[]): Promise<void> {
+  async opened(frontends: readonly Frontend[]): Promise<void> {
     for (const { place, tried } of [...this.#openings.values()])
-      if (!place.isIpv6Only && entrances.some(entrance => doCollide(entrance, place))) {
+      if (!place.isIpv6Only && frontends.some(entrance => doCollide(entrance, place))) {
         const error = await tried
         if (error !== null) throw portInUse(place, error)
       }
@@ -130,7 +130,7 @@ export class Listeners {
     this.#cancelCheck()
     const isListed =
       !isLoopback(this.#machine.address) &&
-      [...this.#planned.values()].some(({ isPublished, host }) => isPublished && !isWide(host))
+      [...this.#planned.values()].some(({ isPublished, host }) => isPublished && !isWildcard(host))
     if (isListed) this.#cancelCheck = clock.after(ADDRESS_POLL_MS, this.#reconcile)
   }
 
@@ -146,7 +146,7 @@ export class Listeners {
     const isInUse = refusal?.code === 'EADDRINUSE'
     if (isVirtual && isInUse && gateway !== null) void this.detours.open(place, gateway, bind)
     else this.detours.close(place)
-    if (isWide(host) && isInUse && !place.isIpv6Only) {
+    if (isWildcard(host) && isInUse && !place.isIpv6Only) {
       this.#sharedPorts.add(port)
       this.#reconcile()
     }
@@ -154,7 +154,7 @@ export class Listeners {
   }
 }
 
-const areSame = (a: readonly Entrance[], b: readonly Entrance[]): boolean =>
+const areSame = (a: readonly Frontend[], b: readonly Frontend[]): boolean =>
   a.length === b.length &&
   a.every((one, position) => {
     const other = b[position]!

@@ -2,21 +2,21 @@
 import type { Socket } from 'node:net'
 import { isInRange, isLoopback } from '../../../scheduler/index.ts'
 import type { NetworkView } from '../view.ts'
+import type { Balancer } from './balancer.ts'
 import type { ListenAddress } from './opening.ts'
-import type { Route } from './route.ts'
 
 export type Protocol = 'tcp' | 'udp'
 
 /** What handles a connection: a load balancer, or a server inside the daemon. */
-export type Way = Route | { readonly serve: (socket: Socket) => void }
+export type Handler = Balancer | { readonly serve: (socket: Socket) => void }
 
 /** An address and port at which a service, pod or site must be reachable. */
-export type Entrance = {
+export type Frontend = {
   readonly protocol: Protocol
   /** Null means all addresses of the node. */
   readonly host: string | null
   readonly port: number
-  readonly route: Way
+  readonly route: Handler
   /** Whether a wildcard frontend also listens on all IPv6 addresses. */
   readonly isDualStack?: boolean
   /** Set if HAProxy listens on the same port. Linux allows that only if both sockets have SO_REUSEPORT. */
@@ -29,7 +29,7 @@ export type PlannedListener = ListenAddress & {
   /** Whether the listener is on a service's virtual IP. */
   readonly isVirtual: boolean
   /** Returns the handler for a client's socket, or null if nothing is served at the socket's local address. */
-  routeOf(socket: { readonly localAddress?: string | undefined } | null): Way | null
+  routeOf(socket: { readonly localAddress?: string | undefined } | null): Handler | null
 }
 
 export type Machine = Pick<NetworkView, 'cluster' | 'ranges'> & {
@@ -53,19 +53,21 @@ export const keyOf = ({ protocol, host, port }: Pick<ListenAddress, 'protocol' |
 /** The wildcard address of the same family. */
 const wildcardFor = (address: string): string => (address.includes(':') ? '::' : '0.0.0.0')
 
-export const isWide = (host: string | null): boolean => host === null || host === wildcardFor(host)
+export const isWildcard = (host: string | null): boolean => host === null || host === wildcardFor(host)
 
 /** Whether binding both would fail with EADDRINUSE. */
 export const doCollide = (
-  a: Pick<Entrance, 'protocol' | 'host' | 'port'>,
-  b: Pick<Entrance, 'protocol' | 'host' | 'port'>,
+  a: Pick<Frontend, 'protocol' | 'host' | 'port'>,
+  b: Pick<Frontend, 'protocol' | 'host' | 'port'>,
 ): boolean =>
-  a.protocol === b.protocol && a.port === b.port && (a.host === b.host || isWide(a.host) || isWide(b.host))
+  a.protocol === b.protocol &&
+  a.port === b.port &&
+  (a.host === b.host || isWildcard(a.host) || isWildcard(b.host))
 
 /** Returns the listeners by key. If two frontends have the same address and port, the first takes precedence. */
 export const planListeners = (
   machine: Machine,
-  entrances: readonly Entrance[],
+  frontends: readonly Frontend[],
 ): ReadonlyMap<string, PlannedListener> => {
   const listeners = new Map<string, PlannedListener>()
   const add = (listener: PlannedListener): void => {
@@ -75,9 +77,9 @@ export const planListeners = (
   /** TCP ports with a wildcard listener. Binding a specific address on such a port would fail. */
   const wildcard = new Set<string>()
   const published = new Set<string>()
-  for (const { protocol, host, port, route, isDualStack, reusesPort = false } of entrances) {
-    if (!isWide(host)) continue
-    const routeOf = (): Way => route
+  for (const { protocol, host, port, route, isDualStack, reusesPort = false } of frontends) {
+    if (!isWildcard(host)) continue
+    const routeOf = (): Handler => route
     const listener = {
       protocol,
       port,
@@ -100,14 +102,14 @@ export const planListeners = (
       for (const address of machine.addresses()) add({ ...listener, host: address })
     else {
       wildcard.add(`${port}`)
-      add({ ...wildcardTcp(machine, { port, route }, entrances), reusesPort })
+      add({ ...wildcardTcp(machine, { port, route }, frontends), reusesPort })
     }
     // IPv6 gets a separate socket, so that IPv4 still works if IPv6 is unavailable or the port is in use there.
     if (isDualStack && isFirst && !isLoopback(machine.address) && !machine.address.includes(':'))
       add({ ...listener, host: '::', isIpv6Only: true, isPublished: false })
   }
-  for (const { protocol, host, port, route, reusesPort = false } of entrances)
-    if (host !== null && !isWide(host) && !(protocol === 'tcp' && wildcard.has(`${port}`)))
+  for (const { protocol, host, port, route, reusesPort = false } of frontends)
+    if (host !== null && !isWildcard(host) && !(protocol === 'tcp' && wildcard.has(`${port}`)))
       add({
         protocol,
         host,
@@ -127,11 +129,11 @@ export const planListeners = (
  */
 const wildcardTcp = (
   { address, ranges }: Machine,
-  { port, route }: Pick<Entrance, 'port' | 'route'>,
-  entrances: readonly Entrance[],
+  { port, route }: Pick<Frontend, 'port' | 'route'>,
+  frontends: readonly Frontend[],
 ): PlannedListener => {
-  const virtual = new Map<string, Way>()
-  for (const one of entrances)
+  const virtual = new Map<string, Handler>()
+  for (const one of frontends)
     if (one.protocol === 'tcp' && one.port === port && one.host !== null) virtual.set(one.host, one.route)
   return {
     protocol: 'tcp',

@@ -14,14 +14,14 @@ import { ThrottledWarnings } from '../../diagnostics/throttled-warnings.ts'
 import type { HostPort } from '../../runtime/pod-network.ts'
 import { createSiteServer, type SitePorts } from '../sites/site-server.ts'
 import type { NetworkView } from '../view.ts'
+import { Balancer } from './balancer.ts'
 import { Connection, endConnections, type Relay } from './connection.ts'
 import { Datagrams } from './datagrams.ts'
 import { Firewall, NO_POLICIES, type PolicySources } from './firewall.ts'
 import { Listeners } from './listeners.ts'
 import { listenTcp } from './opening.ts'
-import { doCollide, type Entrance, type Machine, type PlannedListener } from './plan.ts'
+import { doCollide, type Frontend, type Machine, type PlannedListener } from './plan.ts'
 import { portInUse } from './problem.ts'
-import { Route } from './route.ts'
 import { destinationsOf, policyOf } from './service-routes.ts'
 import { Traffic } from './traffic.ts'
 import { Usage } from './usage.ts'
@@ -91,9 +91,9 @@ export const createProxy = (parts: ProxyParts): Proxy => {
   const connectionsMax = Math.min(CONNECTIONS_MAX, filesMax() * FILES_SHARE)
   let view: NetworkView | null = null
   /** Load balancers by `service:port`. */
-  let routes: ReadonlyMap<string, Route> = new Map()
-  let published: readonly Entrance[] = []
-  const pods = new Map<string, readonly Entrance[]>()
+  let routes: ReadonlyMap<string, Balancer> = new Map()
+  let published: readonly Frontend[] = []
+  const pods = new Map<string, readonly Frontend[]>()
   const siteServer = createSiteServer(sites, {
     ...tcpParts,
     connectionsMax,
@@ -126,7 +126,7 @@ export const createProxy = (parts: ProxyParts): Proxy => {
         ? listenTcp(listener, socket => accept(socket, find()))
         : datagrams.listen(listener, () => {
             const route = find()?.routeOf(null) ?? null
-            return route instanceof Route ? route : null
+            return route instanceof Balancer ? route : null
           }),
     onPorts,
   })
@@ -136,14 +136,14 @@ export const createProxy = (parts: ProxyParts): Proxy => {
       listeners.update(machineOf(view), [
         ...published,
         ...[...pods.values()].flat(),
-        ...siteServer.entrances(),
+        ...siteServer.frontends(),
       ])
   }
 
   const updateRoutes = (now: NetworkView): void => {
     const previous = routes
-    const current = new Map<string, Route>()
-    const entrances: Entrance[] = []
+    const current = new Map<string, Balancer>()
+    const frontends: Frontend[] = []
     for (const service of now.services)
       for (const port of service.ports) {
         const { protocol, nodePort } = port
@@ -151,16 +151,16 @@ export const createProxy = (parts: ProxyParts): Proxy => {
         if (nodePort === null && address === null) continue
         const policy = { ...policyOf(now, service, port), ...firewall.forService(service, port) }
         const find = () => destinationsOf(now, service, port)
-        const route = previous.get(policy.name) ?? new Route(traffic[protocol], policy, find)
+        const route = previous.get(policy.name) ?? new Balancer(traffic[protocol], policy, find)
         route.update(policy, find)
         current.set(policy.name, route)
-        if (nodePort !== null) entrances.push({ protocol, host: null, port: nodePort, route })
+        if (nodePort !== null) frontends.push({ protocol, host: null, port: nodePort, route })
         const reusesPort = protocol === 'tcp' && siteServer.sharesPort(port.port)
-        if (address !== null) entrances.push({ protocol, host: address, port: port.port, route, reusesPort })
+        if (address !== null) frontends.push({ protocol, host: address, port: port.port, route, reusesPort })
       }
     for (const [name, route] of previous) if (!current.has(name)) route.close()
     routes = current
-    published = entrances
+    published = frontends
   }
 
   /**
@@ -208,7 +208,7 @@ export const createProxy = (parts: ProxyParts): Proxy => {
     detours: () => (view === null ? [] : listeners.detours.services(view.self)),
     problems: () => [
       ...listeners.problems(address => address === view?.self.gateway),
-      ...findSiteConflicts(siteServer.entrances(), published),
+      ...findSiteConflicts(siteServer.frontends(), published),
       ...siteServer.problems(),
     ],
     haproxyFailure: siteServer.haproxyFailure,
@@ -224,9 +224,9 @@ export const createProxy = (parts: ProxyParts): Proxy => {
 }
 
 /** Describes the conflicts in which a service publishes a port that sites need. */
-const findSiteConflicts = (sites: readonly Entrance[], published: readonly Entrance[]): readonly string[] =>
+const findSiteConflicts = (sites: readonly Frontend[], published: readonly Frontend[]): readonly string[] =>
   published.flatMap(({ port, host, route }) =>
-    host === null && route instanceof Route && sites.some(site => site.port === port)
+    host === null && route instanceof Balancer && sites.some(site => site.port === port)
       ? [`sites are not served on port ${port}: ${route.policy.name.replace(/:[^:]*$/, '')} uses it`]
       : [],
   )
@@ -273,19 +273,19 @@ const podFrontend = (
   traffic: Traffic,
   firewall: Firewall,
   { pod, address, port, hostAddress }: PodPort,
-): Entrance & { readonly host: string } => {
+): Frontend & { readonly host: string } => {
   // Container port 0 means that the process listens on the host port's number.
   const target = { name: pod, node: null, address, port: port.container || port.host }
   const policy = {
     name: `${pod}:${port.name}`,
-    isLeastBusyFirst: false,
+    isLeastConnections: false,
     affinityMs: 0,
     sendsProxyHeader: false,
     // Fail fast: there is only this one pod, and a client of its host port wants to know whether it is up.
-    patienceMs: 0,
+    queueTimeoutMs: 0,
     sleeper: null,
     gate: firewall.forHostPort(port.protocol),
   }
-  const route = new Route(traffic, policy, () => [target])
+  const route = new Balancer(traffic, policy, () => [target])
   return { protocol: port.protocol, host: port.hostAddress ?? hostAddress, port: port.host, route }
 }

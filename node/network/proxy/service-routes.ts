@@ -1,7 +1,7 @@
 /** Derives the load balancing policy and the backends of a service port from the network view. Pure. */
 import type { ServiceView } from '../../../scheduler/index.ts'
 import { type NetworkView, reachOf } from '../view.ts'
-import type { Destination, Policy } from './route.ts'
+import type { Destination, Policy } from './balancer.ts'
 
 type ServedPort = ServiceView['ports'][number]
 
@@ -19,10 +19,10 @@ export const policyOf = (view: NetworkView, service: ServiceView, port: ServedPo
     port.endpoints.some(({ pod }) => pod === null)
   return {
     name: `${name}:${port.name}`,
-    isLeastBusyFirst: spec.balance === 'least-connections',
+    isLeastConnections: spec.balance === 'least-connections',
     affinityMs: spec.sessionAffinityMs ?? 0,
     sendsProxyHeader: spec.sendsProxyHeader === true,
-    patienceMs: isElsewhere || isFixed ? 0 : QUEUE_TIMEOUT_MS,
+    queueTimeoutMs: isElsewhere || isFixed ? 0 : QUEUE_TIMEOUT_MS,
     sleeper: sleeper === null ? null : { name: sleeper, afterMs: sleepAfterMs },
   }
 }

@@ -3,7 +3,7 @@ import type { Http2ServerRequest } from 'node:http2'
 import { Readable } from 'node:stream'
 import { valueIn } from './headers.ts'
 import { TOO_LARGE } from './passage.ts'
-import { Refusal, type WebRequest } from './refusal.ts'
+import { HttpError, type WebRequest } from './responses.ts'
 
 /** A request whose body stalls for this long is aborted. */
 const IDLE_MS = 60_000
@@ -65,7 +65,7 @@ export class RequestBody {
 
   readonly #onData = (chunk: Buffer): void => {
     this.#bytes += chunk.length
-    if (this.#bytes > this.#bytesMax) this.#reader?.destroy(new Refusal(413, TOO_LARGE))
+    if (this.#bytes > this.#bytesMax) this.#reader?.destroy(new HttpError(413, TOO_LARGE))
     else if (this.#reader?.push(chunk) === false) this.#request.pause()
   }
 
@@ -73,7 +73,7 @@ export class RequestBody {
     const request = this.#request
     // Node also emits `end` for an HTTP/2 request when the client resets the stream.
     if (request.aborted)
-      return void this.#reader?.destroy(new Refusal(400, 'The request body is incomplete.'))
+      return void this.#reader?.destroy(new HttpError(400, 'The request body is incomplete.'))
     if (this.#reader === null) return
     request.setTimeout(0)
     this.#reader.push(null)

@@ -2,7 +2,7 @@
  * Limits the CPU time that a site's regular expressions can use per request. RE2 needs at most one step per instruction
  * and input character.
  */
-import { Refusal } from './refusal.ts'
+import { HttpError } from './responses.ts'
 
 /** This is some tens of milliseconds for the worst pattern. A typical pattern has 30 instructions. */
 const STEPS_MAX = 1_000_000
@@ -17,6 +17,7 @@ export class Budget {
   /** Throws an `HttpError` when the budget is exhausted. */
   spend(steps: number): void {
     this.#steps += steps
-    if (this.#steps > STEPS_MAX) throw new Refusal(414, 'The URL is too long for the patterns of this site.')
+    if (this.#steps > STEPS_MAX)
+      throw new HttpError(414, 'The URL is too long for the patterns of this site.')
   }
 }

@@ -5,8 +5,8 @@
 import { request } from 'node:http'
 import { connect, type Socket } from 'node:net'
 import type { Readable } from 'node:stream'
+import type { Resolver, Target } from '../proxy/balancer.ts'
 import { KEEP_ALIVE } from '../proxy/connection.ts'
-import type { Resolver, Target } from '../proxy/route.ts'
 import { filterHeaders, grouped, valueIn } from './headers.ts'
 import { DIAL_MS, RESPONSE_HEADER_BYTES_MAX } from './upstreams.ts'
 

@@ -5,11 +5,11 @@
 import type { Socket } from 'node:net'
 import type { Transform } from 'node:stream'
 import type { Dispatcher } from 'undici'
+import type { Target } from '../proxy/balancer.ts'
 import type { Relay } from '../proxy/connection.ts'
-import type { Target } from '../proxy/route.ts'
 import type { Traffic } from '../proxy/traffic.ts'
+import { BackendPicker, cookieOf, markIn, markOf, type PickerParts } from './backend-picker.ts'
 import { hasBody, RequestBody } from './body.ts'
-import { Choice, type ChoiceParts, cookieOf, markIn, markOf } from './choice.ts'
 import { type Controller, dispatchDirect, type Handler } from './direct.ts'
 import {
   grouped,
@@ -24,20 +24,20 @@ import type { Passage } from './passage.ts'
 import {
   breakOff,
   failRequest,
+  HttpError,
   http2Of,
   isGone,
-  Refusal,
   send,
   textReply,
   type WebRequest,
   type WebResponse,
   writeHead,
-} from './refusal.ts'
+} from './responses.ts'
 import { pathFor, type SiteRoute } from './table.ts'
 import { Tunnel } from './upgrade.ts'
 import { RESPONSE_HEADER_BYTES_MAX, type Upstreams } from './upstreams.ts'
 
-export type ExchangeParts = ChoiceParts & {
+export type ExchangeParts = PickerParts & {
   readonly traffic: Traffic
   readonly upstreams: Upstreams
   readonly connections: Set<Relay>
@@ -72,7 +72,7 @@ const INTERIM_MAX = 100
 export class Exchange implements Handler {
   readonly #routed: Routed
   readonly #parts: ExchangeParts
-  readonly #picker: Choice
+  readonly #picker: BackendPicker
   readonly #stickyCookie: string | null
   readonly #body: RequestBody | null
   #brokenCount = 0
@@ -102,7 +102,7 @@ export class Exchange implements Handler {
     this.#body = hasBody(request)
       ? new RequestBody(request, passage?.bodyBytesMax ?? Number.POSITIVE_INFINITY, () => breakOff(response))
       : null
-    this.#picker = new Choice(
+    this.#picker = new BackendPicker(
       found.route,
       {
         client: { remoteAddress: origin.address },
@@ -182,7 +182,7 @@ export class Exchange implements Handler {
     const { request, response, passage } = this.#routed
     const headers = responseHeaders(controller.rawHeaders as readonly Buffer[])
     if (status < 200) return this.#sendInterim(status, headers)
-    if (status > 599) return controller.abort(new Refusal(502, INVALID))
+    if (status > 599) return controller.abort(new HttpError(502, INVALID))
     this.#editResponse(headers)
     this.#encoder = passage?.createEncoder(status, headers) ?? null
     // A 204 must have no `Content-Length` (RFC 9110, section 8.6). HTTP/2 clients reject one that does.
@@ -247,7 +247,7 @@ export class Exchange implements Handler {
     const { request, response, found, upgrade } = this.#routed
     const { traffic, connections } = this.#parts
     const target = this.#target
-    if (upgrade === null || target === null) throw new Refusal(502, INVALID)
+    if (upgrade === null || target === null) throw new HttpError(502, INVALID)
     const headers = responseHeaders(rawHeaders)
     this.#editResponse(headers)
     headers.push('connection', 'Upgrade', 'upgrade', valueIn(rawHeaders, 'upgrade') ?? upgrade)
@@ -295,14 +295,14 @@ const INVALID = 'The response of the application is not valid HTTP.'
  * Maps an error to the response for the client. Returns null for a connection failure, which may be retried on another
  * pod.
  */
-const explainError = (error: Error): Refusal | null => {
-  if (error instanceof Refusal) return error
+const explainError = (error: Error): HttpError | null => {
+  if (error instanceof HttpError) return error
   const { code = '', name } = error as NodeJS.ErrnoException
   if (code === 'UND_ERR_HEADERS_OVERFLOW' || code === 'HPE_HEADER_OVERFLOW')
-    return new Refusal(
+    return new HttpError(
       502,
       `The response headers of the application exceed ${RESPONSE_HEADER_BYTES_MAX / 1024} KiB.`,
     )
-  if (code === 'UND_ERR_INVALID_ARG') return new Refusal(400, 'The request is not valid HTTP.')
-  return name === 'HTTPParserError' || code.startsWith('HPE_') ? new Refusal(502, INVALID) : null
+  if (code === 'UND_ERR_INVALID_ARG') return new HttpError(400, 'The request is not valid HTTP.')
+  return name === 'HTTPParserError' || code.startsWith('HPE_') ? new HttpError(502, INVALID) : null
 }

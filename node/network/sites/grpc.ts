@@ -9,11 +9,11 @@ import {
   type ServerOptions,
 } from 'node:http2'
 import { textOf } from '../../transport/host-port.ts'
-import type { Resolver, Target } from '../proxy/route.ts'
-import { Choice } from './choice.ts'
+import type { Resolver, Target } from '../proxy/balancer.ts'
+import { BackendPicker } from './backend-picker.ts'
 import type { ExchangeParts, Routed } from './exchange.ts'
 import { grouped, requestHeaders } from './headers.ts'
-import { failRequest, http2Of, isGone, refuse, type WebRequest } from './refusal.ts'
+import { failRequest, http2Of, isGone, refuse, type WebRequest } from './responses.ts'
 import { pathFor } from './table.ts'
 import { DIAL_MS, sharingKeyOf } from './upstreams.ts'
 
@@ -95,7 +95,7 @@ export const forwardCall = async (
     mark: null,
     isWaiting: () => !isGone(response),
   }
-  const picker = new Choice(found.route, options, parts)
+  const picker = new BackendPicker(found.route, options, parts)
   // Aborting resets the pod's stream with CANCEL. Closing would first end the stream normally, as if the client had
   // sent everything.
   const cancel = new AbortController()

@@ -11,11 +11,11 @@ import {
   type ServiceView,
   type SiteView,
 } from '../../../scheduler/index.ts'
+import { Balancer, type Destination, type Policy } from '../proxy/balancer.ts'
 import type { Firewall, Referrer } from '../proxy/firewall.ts'
-import { type Destination, type Policy, Route } from '../proxy/route.ts'
 import { destinationsOf, policyOf } from '../proxy/service-routes.ts'
 import type { Traffic } from '../proxy/traffic.ts'
-import { type NetworkView, ownService } from '../view.ts'
+import { internalService, type NetworkView } from '../view.ts'
 import type { SiteEntry } from './table.ts'
 
 type ServedPort = ServiceView['ports'][number]
@@ -63,7 +63,7 @@ class Directory {
     for (let count = 0; count < ALIASES_MAX; count++) {
       const service = this.#find(name, scope)
       if (service === undefined) {
-        const external = ownService({ name: namespace, address: null, ports: [] })
+        const external = internalService({ name: namespace, address: null, ports: [] })
         return ZONE.test(name) ? null : this.backend({ ...external, externalName: name }, `${port}`)
       }
       if (service.externalName === null) return this.backend(service, `${port}`)
@@ -103,10 +103,10 @@ class Directory {
 const emptyPlan = (name: string): Plan => ({
   policy: {
     name,
-    isLeastBusyFirst: false,
+    isLeastConnections: false,
     affinityMs: 0,
     sendsProxyHeader: false,
-    patienceMs: 0,
+    queueTimeoutMs: 0,
     sleeper: null,
   },
   find: () => [],
@@ -117,7 +117,7 @@ const authKeyOf = ({ service }: SiteView, url: string): string => `${service} ${
 export class SiteRoutes {
   readonly #traffic: Traffic
   readonly #firewall: Firewall
-  #routes: ReadonlyMap<string, Route> = new Map()
+  #routes: ReadonlyMap<string, Balancer> = new Map()
 
   constructor(traffic: Traffic, firewall: Firewall) {
     this.#traffic = traffic
@@ -127,12 +127,12 @@ export class SiteRoutes {
   /** Existing balancers are updated in place, so that requests which are queued for a pod see the change. */
   update(view: NetworkView, sites: readonly SiteView[]): readonly SiteEntry[] {
     const directory = new Directory(view)
-    const current = new Map<string, Route>()
-    const upsert = (key: string, plan: () => Plan): Route => {
+    const current = new Map<string, Balancer>()
+    const upsert = (key: string, plan: () => Plan): Balancer => {
       const known = current.get(key)
       if (known !== undefined) return known
       const { policy, find } = plan()
-      const route = this.#routes.get(key) ?? new Route(this.#traffic, policy, find)
+      const route = this.#routes.get(key) ?? new Balancer(this.#traffic, policy, find)
       route.update(policy, find)
       current.set(key, route)
       return route
@@ -180,7 +180,7 @@ export class SiteRoutes {
   }
 
   /** Returns the balancer for the server of a site's forward-auth rule, or null if the site no longer has the rule. */
-  findAuthRoute(site: SiteView, url: string): Route | null {
+  findAuthRoute(site: SiteView, url: string): Balancer | null {
     return this.#routes.get(authKeyOf(site, url)) ?? null
   }
 

@@ -13,7 +13,7 @@ import {
 import type { Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import type { Certificates } from './certificates.ts'
-import { failRequest, type WebRequest, type WebResponse } from './refusal.ts'
+import { failRequest, type WebRequest, type WebResponse } from './responses.ts'
 import { createUpgradeResponse, isUpgradable } from './upgrade.ts'
 
 /** Where a connection came from: the HTTP or HTTPS port, or HAProxy, which sends gRPC over a separate HTTP/2 socket. */

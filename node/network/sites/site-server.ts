@@ -8,10 +8,10 @@
 import { isLoopback } from '../../../scheduler/index.ts'
 import type { SitePortNumbers } from '../../config.ts'
 import { messageOf } from '../../diagnostics/errors.ts'
-import type { Entrance } from '../proxy/plan.ts'
+import type { Frontend } from '../proxy/plan.ts'
 import type { NetworkView } from '../view.ts'
-import type { BusyProxy } from './busy/haproxy.ts'
 import type { Certificates } from './certificates.ts'
+import type { Haproxy } from './haproxy/haproxy.ts'
 import type { SiteSecrets } from './secrets.ts'
 import type { Web, WebParts } from './web.ts'
 
@@ -29,7 +29,7 @@ export type SitePorts = {
 
 export type SiteServer = {
   update(view: NetworkView): void
-  entrances(): readonly Entrance[]
+  frontends(): readonly Frontend[]
   /**
    * Whether HAProxy listens, or will listen, on this TCP port on all addresses. The daemon's listeners on that port
    * then need SO_REUSEPORT.
@@ -58,7 +58,7 @@ export const createSiteServer = (
   { log, onLoaded, ...parts }: Parts,
 ): SiteServer => {
   let web: Web | null = null
-  let haproxy: BusyProxy | null = null
+  let haproxy: Haproxy | null = null
   /** Why HAProxy is not serving. Null if it is, or if it is not enabled. */
   let problem: string | null = null
   let isLoading = false
@@ -66,7 +66,7 @@ export const createSiteServer = (
   let cancelPoll = (): void => undefined
   /** Serialises updates, so that HAProxy always ends up with the newest input. */
   let syncing = Promise.resolve()
-  let entrances: readonly Entrance[] = []
+  let frontends: readonly Frontend[] = []
 
   const sharesPort = (port: number): boolean =>
     isBusy && process.platform === 'linux' && (port === ports?.http || port === ports?.https)
@@ -84,7 +84,7 @@ export const createSiteServer = (
     })
     web = loaded
     if (isBusy) await loadHaproxy(loaded, { http, https })
-    entrances = (['http', 'https'] as const).map(scheme => ({
+    frontends = (['http', 'https'] as const).map(scheme => ({
       protocol: 'tcp',
       host: null,
       port: scheme === 'http' ? http : https,
@@ -97,7 +97,7 @@ export const createSiteServer = (
   }
 
   const loadHaproxy = async (loaded: Web, { http, https }: SitePortNumbers): Promise<void> => {
-    const { hasIpv6, startHaproxy } = await import('./busy/haproxy.ts')
+    const { hasIpv6, startHaproxy } = await import('./haproxy/haproxy.ts')
     const address = latest?.self.address ?? ''
     const host = isLoopback(address) ? address : ''
     haproxy = startHaproxy({
@@ -129,9 +129,9 @@ export const createSiteServer = (
     syncing = syncing
       .then(async () => {
         if (web === null || haproxy === null) return
-        const { busyInput } = await import('./busy/sites.ts')
+        const { haproxyInput } = await import('./haproxy/sites.ts')
         haproxy.update(
-          await busyInput(web.table(), certificates(), address => parts.firewall.isInternal(address)),
+          await haproxyInput(web.table(), certificates(), address => parts.firewall.isInternal(address)),
         )
       })
       .catch(thrown => log.error('failed to update the sites in HAProxy', { error: messageOf(thrown) }))
@@ -150,7 +150,7 @@ export const createSiteServer = (
       isLoading = true
       load(ports).catch(thrown => log.error('sites are not served', { error: messageOf(thrown) }))
     },
-    entrances: () => (latest?.sites.length === 0 || (haproxy !== null && problem === null) ? [] : entrances),
+    frontends: () => (latest?.sites.length === 0 || (haproxy !== null && problem === null) ? [] : frontends),
     sharesPort,
     problems: () =>
       problem === null ? [] : [`HAProxy is not serving sites, so the built-in proxy does: ${problem}`],

@@ -7,11 +7,11 @@ import {
   sitesByHost,
   wildcardOf,
 } from '../../../scheduler/index.ts'
-import type { Route } from '../proxy/route.ts'
+import type { Balancer } from '../proxy/balancer.ts'
 import { Budget } from './budget.ts'
 import { Denials } from './denials.ts'
 
-export type SiteRoute = { readonly site: SiteView; readonly route: Route }
+export type SiteRoute = { readonly site: SiteView; readonly route: Balancer }
 /**
  * A site without a route denies requests if it has a `problem`. Otherwise its service is missing, and the site only
  * reserves its hostname.

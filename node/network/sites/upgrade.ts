@@ -4,11 +4,11 @@
  */
 import { ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
+import type { Target } from '../proxy/balancer.ts'
 import type { Relay } from '../proxy/connection.ts'
-import type { Target } from '../proxy/route.ts'
 import { hasBody } from './body.ts'
 import { listIn } from './headers.ts'
-import type { WebRequest, WebResponse } from './refusal.ts'
+import type { WebRequest, WebResponse } from './responses.ts'
 
 /** Upgrades to these protocols could smuggle requests past the proxy's routing and rules. */
 const CARRIES_HTTP = /^(?:h2c?|http|tls)(?:\/|$)/

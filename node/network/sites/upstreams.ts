@@ -1,7 +1,7 @@
 /** Pools of keep-alive HTTP/1.1 connections to pods. */
 import { Pool } from 'undici'
 import { textOf } from '../../transport/host-port.ts'
-import type { Resolver, Target } from '../proxy/route.ts'
+import type { Resolver, Target } from '../proxy/balancer.ts'
 
 /** The connect timeout. It allows for one lost SYN, which is retransmitted after 1 s. */
 export const DIAL_MS = 2_000

@@ -11,6 +11,7 @@ import type { ConnectionParts } from '../proxy/connection.ts'
 import type { Firewall } from '../proxy/firewall.ts'
 import type { NetworkView } from '../view.ts'
 import type { Certificates } from './certificates.ts'
+import { ConnectionLimiter } from './connection-limiter.ts'
 import { Exchange, type Routed } from './exchange.ts'
 import { forwardCall, GrpcSessions, isGrpc } from './grpc.ts'
 import { findAuthority, listIn, type Origin, PEER_HEADER, SCHEME_HEADER, valueIn } from './headers.ts'
@@ -22,8 +23,7 @@ import {
   send,
   type WebRequest,
   type WebResponse,
-} from './refusal.ts'
-import { Room } from './room.ts'
+} from './responses.ts'
 import { SiteRoutes } from './routes.ts'
 import type { Rules } from './rules/rules.ts'
 import type { SiteSecrets } from './secrets.ts'
@@ -74,7 +74,7 @@ export const createWeb = (parts: WebParts): Web => {
   const sessions = new GrpcSessions()
   const exchangeParts = { clock, usage, traffic, upstreams, connections, sessions }
   const routes = new SiteRoutes(traffic, parts.firewall)
-  const limiter = new Room(connectionsMax)
+  const limiter = new ConnectionLimiter(connectionsMax)
   let table = new SiteTable([])
   let latest: NetworkView | null = null
   /** Null until a site needs the rules module, or if the module failed to load. */

@@ -9,7 +9,7 @@ import { decode, encode, FRAME_BYTES_MAX } from '../../../node/encoding/codec.ts
 import { generateCluster } from '../../../node/membership/generate-cluster.ts'
 import { serveJoins } from '../../../node/membership/join-service.ts'
 import { createToken, parseToken } from '../../../node/membership/token.ts'
-import { callOf } from '../../../node/peers/peer-message.ts'
+import { parseCall } from '../../../node/peers/peer-message.ts'
 import { FrameReader, frameOf } from '../../../node/transport/frames.ts'
 import type { Responder } from '../../../node/transport/transport.ts'
 import type { NodeId, NodeRegistration } from '../../../scheduler/index.ts'
@@ -187,7 +187,7 @@ export const callDoor = (): Door => {
     name: 'calls',
     knock(dice) {
       const one = recorded[Math.floor(dice.random() * recorded.length)]
-      attempt(() => callOf(brokenValue(one, recorded, dice)))
+      attempt(() => parseCall(brokenValue(one, recorded, dice)))
     },
   }
 }

@@ -4,12 +4,12 @@ import { createServer, get } from 'node:http'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { policyOfDocument } from '../../../node/dialects/kubernetes/kinds/networking/network-policy.ts'
+import { Balancer } from '../../../node/network/proxy/balancer.ts'
 import { Firewall } from '../../../node/network/proxy/firewall.ts'
-import { Route } from '../../../node/network/proxy/route.ts'
 import { destinationsOf, policyOf } from '../../../node/network/proxy/service-routes.ts'
 import { Traffic } from '../../../node/network/proxy/traffic.ts'
-import { busyInput } from '../../../node/network/sites/busy/sites.ts'
 import { NO_CERTIFICATES } from '../../../node/network/sites/certificates.ts'
+import { haproxyInput } from '../../../node/network/sites/haproxy/sites.ts'
 import { SiteTable } from '../../../node/network/sites/table.ts'
 import { podPoliciesOf, policyLookupOf, type Service, type WorkloadSpec } from '../../../scheduler/index.ts'
 import { ask, isHeld, ProxyWorld } from '../../harness/network/proxy-world.ts'
@@ -79,10 +79,10 @@ const routeOf = (
   const service = view.services.find(one => one.name === name)!
   const port = service.ports[0]!
   const policy = { ...policyOf(view, service, port), ...firewall[kind](service, port) }
-  return new Route(new Traffic(), policy, () => destinationsOf(view, service, port))
+  return new Balancer(new Traffic(), policy, () => destinationsOf(view, service, port))
 }
 
-const admits = (route: Route, remoteAddress: string): boolean => !route.denies({ remoteAddress })
+const admits = (route: Balancer, remoteAddress: string): boolean => !route.denies({ remoteAddress })
 const egressTo = (labels: object, port: number) => ({
   policyTypes: ['Egress'],
   egress: [{ to: [{ podSelector: { matchLabels: labels } }], ports: [{ port }] }],
@@ -201,7 +201,7 @@ test("without policies, a client's address is not even read", () => {
 
 test("a hand-written endpoint lends nobody the node's access to a protected pod", async () => {
   const world = worldWith(portOf(80))
-  const routeTo = (name: string, address: string, kind: 'forService' | 'forSite'): Route => {
+  const routeTo = (name: string, address: string, kind: 'forService' | 'forSite'): Balancer => {
     putService(world, name, { ports: [portOf(80)], externalEndpoints: endpointsAt(address, 80) })
     return routeOf(world, name, kind)
   }
@@ -219,7 +219,7 @@ test("a hand-written endpoint lends nobody the node's access to a protected pod"
     assert.ok(admits(routeTo(name, address, 'forSite'), OTHER), `${name} ${address}`)
 
   const entry = { site: site('door.test', 'blue/door'), route: routeTo('blue/door', DB, 'forSite') }
-  const { sites } = await busyInput(new SiteTable([entry]), NO_CERTIFICATES)
+  const { sites } = await haproxyInput(new SiteTable([entry]), NO_CERTIFICATES)
   assert.equal(
     sites.map(({ targets }) => targets),
     [null],

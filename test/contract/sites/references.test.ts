@@ -1,8 +1,8 @@
 /** Where the host names in sites lead: aliases (ExternalName) and the URLs of forward authentication. The routes are only asked, never used. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import type { Balancer } from '../../../node/network/proxy/balancer.ts'
 import { Firewall } from '../../../node/network/proxy/firewall.ts'
-import type { Route } from '../../../node/network/proxy/route.ts'
 import { Traffic } from '../../../node/network/proxy/traffic.ts'
 import { SiteRoutes } from '../../../node/network/sites/routes.ts'
 import { podPoliciesOf, policyLookupOf } from '../../../scheduler/index.ts'
@@ -35,7 +35,7 @@ const routesOf = (...sites: Parameters<SiteRoutes['update']>[1]) => {
 }
 
 /** Null: the node would connect to nothing. */
-const addressOf = (route: Route | null | undefined): string | null => route?.pick({}, 0)?.address ?? null
+const addressOf = (route: Balancer | null | undefined): string | null => route?.pick({}, 0)?.address ?? null
 
 const followAlias = (name: string, host: string): string | null => {
   putAlias(name, host)

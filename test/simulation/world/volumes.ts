@@ -3,7 +3,7 @@ import type { Clock } from '../../../node/async/clock.ts'
 import type { Consensus } from '../../../node/consensus/consensus.ts'
 import type { Log } from '../../../node/diagnostics/log.ts'
 import { createPeerApi } from '../../../node/peers/peer-api.ts'
-import { callOf } from '../../../node/peers/peer-message.ts'
+import { parseCall } from '../../../node/peers/peer-message.ts'
 import type { Runtime } from '../../../node/runtime/runtime.ts'
 import type { Transport } from '../../../node/transport/transport.ts'
 import { copiesFrom } from '../../../node/volumes/copies.ts'
@@ -44,7 +44,7 @@ export const serveVolumes = (
   })
   transport.onCall('api', async function* ({ from, request, signal }) {
     yield { type: 'open' }
-    const asked = callOf(request)
+    const asked = parseCall(request)
     if (asked.type === 'volume') yield* answer(asked, from, signal)
   })
   return startVolumeMover({ ...parts, store, copies, peers: createPeerApi(transport, clock) })

@@ -1,6 +1,6 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { endTrafficOf } from '../../../node/network/leaving.ts'
+import { drainPod } from '../../../node/network/draining.ts'
 import { countIn, countServing } from '../../../node/runtime/host/connections.ts'
 import type { NodeId, Pod, PodId, Workload } from '../../../scheduler/index.ts'
 import { containerSpec, workloadSpec } from '../../harness/agent-world.ts'
@@ -62,7 +62,7 @@ const waitOf = async ({
   let asked = 0
   let isOver = false
   const countConnections = async () => connections[Math.min(asked++, connections.length - 1)] ?? 0
-  void endTrafficOf(row, { clock, state: () => stateNow() as never, countConnections }).then(() => {
+  void drainPod(row, { clock, state: () => stateNow() as never, countConnections }).then(() => {
     isOver = true
   })
   for (;;) {

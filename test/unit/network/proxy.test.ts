@@ -1,11 +1,11 @@
 /** What the proxy decides: whose turn it is, which ports it opens, when a workload counts as used. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { Balancer } from '../../../node/network/proxy/balancer.ts'
 import { listenTcp } from '../../../node/network/proxy/opening.ts'
-import { type Entrance, type Machine, planListeners } from '../../../node/network/proxy/plan.ts'
+import { type Frontend, type Machine, planListeners } from '../../../node/network/proxy/plan.ts'
 import { problemsOf } from '../../../node/network/proxy/problem.ts'
 import { proxyHeader } from '../../../node/network/proxy/proxy-header.ts'
-import { Route } from '../../../node/network/proxy/route.ts'
 import { destinationsOf, policyOf } from '../../../node/network/proxy/service-routes.ts'
 import { Traffic } from '../../../node/network/proxy/traffic.ts'
 import { Usage } from '../../../node/network/proxy/usage.ts'
@@ -14,14 +14,14 @@ import { virtualClock } from '../../harness/virtual-clock.ts'
 
 const three = [endpoint('a', 1), endpoint('b', 2, 'birch'), endpoint('c', 3, 'cedar')]
 
-const routeOf = (served: Partial<Served>, traffic = new Traffic()): Route => {
+const routeOf = (served: Partial<Served>, traffic = new Traffic()): Balancer => {
   const view = viewOf([{ endpoints: three, ...served }])
   const service = view.services[0]!
   const port = service.ports[0]!
-  return new Route(traffic, policyOf(view, service, port), () => destinationsOf(view, service, port))
+  return new Balancer(traffic, policyOf(view, service, port), () => destinationsOf(view, service, port))
 }
 
-const picks = (route: Route, count: number, client = '10.0.0.1'): string =>
+const picks = (route: Balancer, count: number, client = '10.0.0.1'): string =>
   Array.from({ length: count }, () => route.pick({ remoteAddress: client }, 0)?.name ?? '-').join(' ')
 
 test('pods take turns, and one that did not answer is left out for a while', () => {
@@ -77,19 +77,19 @@ test('a service for its own node only refuses at once when all pods are elsewher
   const localOnly = { spec: { localOnly: true } } as const
   assert.is(picks(routeOf(localOnly), 2), 'a a')
   const elsewhere = routeOf({ ...localOnly, endpoints: three.slice(1) })
-  assert.equal([picks(elsewhere, 1), elsewhere.policy.patienceMs], ['-', 0])
-  assert.is(routeOf({ ...localOnly, endpoints: [] }).policy.patienceMs, 30_000, 'one may come')
+  assert.equal([picks(elsewhere, 1), elsewhere.policy.queueTimeoutMs], ['-', 0])
+  assert.is(routeOf({ ...localOnly, endpoints: [] }).policy.queueTimeoutMs, 30_000, 'one may come')
 })
 
 test('connections wait for the pods of a workload, unless it is stopped', () => {
-  assert.is(routeOf({ endpoints: [] }).policy.patienceMs, 30_000)
-  assert.is(routeOf({ endpoints: [], isStopped: true }).policy.patienceMs, 0)
+  assert.is(routeOf({ endpoints: [] }).policy.queueTimeoutMs, 30_000)
+  assert.is(routeOf({ endpoints: [], isStopped: true }).policy.queueTimeoutMs, 0)
 })
 
 test('a service can lead out of the cluster', () => {
   const outside = { pod: null, node: null, own: null, host: { address: '192.0.2.7', port: 5432 } }
   const route = routeOf({ endpoints: [outside] })
-  assert.equal([picks(route, 1), route.policy.patienceMs], ['192.0.2.7:5432', 0])
+  assert.equal([picks(route, 1), route.policy.queueTimeoutMs], ['192.0.2.7:5432', 0])
   assert.is(picks(routeOf({ endpoints: [], externalName: 'db.example' }), 1), 'db.example:80')
 })
 
@@ -101,10 +101,10 @@ const machine: Machine = {
   addresses: () => ['127.0.0.1', '192.0.2.1'],
   sharedPorts: new Set(),
 }
-const planned = (self: Partial<Machine>, ...entrances: readonly Omit<Entrance, 'route'>[]) => [
+const planned = (self: Partial<Machine>, ...frontends: readonly Omit<Frontend, 'route'>[]) => [
   ...planListeners(
     { ...machine, ...self },
-    entrances.map(entrance => ({ ...entrance, route: routeOf({}) })),
+    frontends.map(entrance => ({ ...entrance, route: routeOf({}) })),
   ).values(),
 ]
 const places = (...args: Parameters<typeof planned>): readonly string[] =>

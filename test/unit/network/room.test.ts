@@ -3,7 +3,7 @@ import { EventEmitter } from 'node:events'
 import type { Socket } from 'node:net'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { Room } from '../../../node/network/sites/room.ts'
+import { ConnectionLimiter } from '../../../node/network/sites/connection-limiter.ts'
 
 let port = 0
 const visitor = (remoteAddress: string) => {
@@ -21,7 +21,7 @@ const visitor = (remoteAddress: string) => {
 }
 
 test('silent connections make way, first the oldest of whoever has the most', () => {
-  const room = new Room(5)
+  const room = new ConnectionLimiter(5)
   const [one, ...greedy] = ['a', 'b', 'b', 'b', 'b'].map(visitor)
   for (const socket of [one!, ...greedy]) assert.ok(room.enter(socket))
   room.find(greedy[0]!).requests++
@@ -34,7 +34,7 @@ test('silent connections make way, first the oldest of whoever has the most', ()
 })
 
 test('nobody who is served is sent away for another one', () => {
-  const room = new Room(2)
+  const room = new ConnectionLimiter(2)
   const all = ['a', 'b'].map(visitor)
   for (const socket of all) {
     room.enter(socket)

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { Failure } from '../../../node/diagnostics/errors.ts'
-import { answerOf, callOf } from '../../../node/peers/peer-message.ts'
+import { parseCall, parseResponse } from '../../../node/peers/peer-message.ts'
 
 const forward = {
   type: 'forward',
@@ -17,16 +17,20 @@ const forward = {
 }
 
 test('well-formed calls and answers are read unchanged', () => {
-  assert.equal(callOf(forward), forward)
-  assert.equal(callOf({ ...forward, content: null }), { ...forward, content: null })
-  assert.equal(callOf({ type: 'upload', id: '7', part: 'body' }), { type: 'upload', id: '7', part: 'body' })
-  assert.equal(callOf({ type: 'clock', extra: 1 }), { type: 'clock' })
-  assert.equal(callOf({ type: 'digest' }), { type: 'digest' })
+  assert.equal(parseCall(forward), forward)
+  assert.equal(parseCall({ ...forward, content: null }), { ...forward, content: null })
+  assert.equal(parseCall({ type: 'upload', id: '7', part: 'body' }), {
+    type: 'upload',
+    id: '7',
+    part: 'body',
+  })
+  assert.equal(parseCall({ type: 'clock', extra: 1 }), { type: 'clock' })
+  assert.equal(parseCall({ type: 'digest' }), { type: 'digest' })
   const logs = { type: 'logs', pod: 'p1', container: null, follow: true, tail: 5 }
-  assert.equal(callOf({ ...logs, isPrevious: true }), { ...logs, isPrevious: true })
-  assert.equal(callOf(logs), logs)
-  assert.equal(callOf({ type: 'echo', text: 'x' }), { type: 'echo', text: 'x' })
-  assert.equal(callOf({ type: 'survey' }), { type: 'survey' })
+  assert.equal(parseCall({ ...logs, isPrevious: true }), { ...logs, isPrevious: true })
+  assert.equal(parseCall(logs), logs)
+  assert.equal(parseCall({ type: 'echo', text: 'x' }), { type: 'echo', text: 'x' })
+  assert.equal(parseCall({ type: 'survey' }), { type: 'survey' })
   for (const answer of [
     { type: 'echo', text: 'x' },
     { type: 'survey', mtu: 1_500, sights: [{ node: 'ash', tookMs: null, passesLarge: null, why: 'x' }] },
@@ -39,27 +43,27 @@ test('well-formed calls and answers are read unchanged', () => {
     { type: 'digest', index: 4, digest: 'abc' },
     { type: 'line', line: { container: 'main', atMs: 1, stream: 'stdout', line: 'x' } },
   ])
-    assert.equal(answerOf(answer), answer)
+    assert.equal(parseResponse(answer), answer)
 })
 
 test('a node that forwards a request names who acts as its caller', () => {
   const impersonation = { by: 'token/b7k', groups: ['ops'] }
   const caller = { ...forward.caller, name: 'joe', impersonation }
-  assert.equal(callOf({ ...forward, caller }), { ...forward, caller })
+  assert.equal(parseCall({ ...forward, caller }), { ...forward, caller })
   for (const wrong of ['token/b7k', { by: 1, groups: [] }, { by: 'local' }, { by: 'local', groups: [1] }])
-    assert.throws(() => callOf({ ...forward, caller: { ...caller, impersonation: wrong } }))
+    assert.throws(() => parseCall({ ...forward, caller: { ...caller, impersonation: wrong } }))
 })
 
 test('a message cannot claim which node forwards it', () => {
-  const told = callOf({ ...forward, caller: { ...forward.caller, via: 'peer-x' } })
+  const told = parseCall({ ...forward, caller: { ...forward.caller, via: 'peer-x' } })
   assert.equal(told, forward)
 })
 
 test('unknown roles are refused', () => {
   for (const role of ['root', '', null, 0, {}, undefined])
-    assert.throws(() => callOf({ ...forward, caller: { role, name: 'x' } }))
+    assert.throws(() => parseCall({ ...forward, caller: { role, name: 'x' } }))
   for (const wrong of [{ from: 1 }, { namespace: {} }, { grants: ['all'] }, { grants: 'exec' }, { name: 1 }])
-    assert.throws(() => callOf({ ...forward, caller: { ...forward.caller, ...wrong } }))
+    assert.throws(() => parseCall({ ...forward, caller: { ...forward.caller, ...wrong } }))
 })
 
 test('each wrong field of a call is refused', () => {
@@ -74,12 +78,12 @@ test('each wrong field of a call is refused', () => {
     ['caller', 'admin'],
   ]
   for (const [field, value] of wrong)
-    assert.throws(() => callOf({ ...forward, [field]: value }), /malformed/, field)
+    assert.throws(() => parseCall({ ...forward, [field]: value }), /malformed/, field)
 })
 
 test('an echo has a size limit, and a malformed report is refused', () => {
-  assert.throws(() => callOf({ type: 'echo', text: 'x'.repeat(300_000) }), /malformed/)
-  assert.throws(() => callOf({ type: 'echo' }), /malformed/)
+  assert.throws(() => parseCall({ type: 'echo', text: 'x'.repeat(300_000) }), /malformed/)
+  assert.throws(() => parseCall({ type: 'echo' }), /malformed/)
   const sight = { node: 'ash', tookMs: 1, passesLarge: true, why: null }
   for (const [field, value] of [
     ['node', 1],
@@ -87,15 +91,15 @@ test('an echo has a size limit, and a malformed report is refused', () => {
     ['passesLarge', 'yes'],
     ['why', 0],
   ] as const)
-    assert.throws(() => answerOf({ type: 'survey', mtu: null, sights: [{ ...sight, [field]: value }] }))
+    assert.throws(() => parseResponse({ type: 'survey', mtu: null, sights: [{ ...sight, [field]: value }] }))
   for (const sights of [null, [null], Array.from({ length: 1_001 }, () => sight)])
-    assert.throws(() => answerOf({ type: 'survey', mtu: null, sights }))
+    assert.throws(() => parseResponse({ type: 'survey', mtu: null, sights }))
 })
 
 test('any message from a peer is read or refused', () => {
   fc.assert(
     fc.property(fc.anything(), value => {
-      for (const parse of [callOf, answerOf])
+      for (const parse of [parseCall, parseResponse])
         try {
           parse(value)
         } catch (thrown) {

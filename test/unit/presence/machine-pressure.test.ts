@@ -1,7 +1,7 @@
 // When a machine runs short of memory or process ids, and when that ends.
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { createPressureCheck, roomsOfMachine } from '../../../node/presence/machine-pressure.ts'
+import { createPressureCheck, measureMachine } from '../../../node/presence/machine-pressure.ts'
 
 const MB = 1024 * 1024
 
@@ -23,7 +23,7 @@ test('few process ids left are a shortage', () => {
 })
 
 test('this machine tells how many process ids are free', () => {
-  const { pids } = roomsOfMachine()
+  const { pids } = measureMachine()
   assert.ok(pids !== null && pids.free > 0 && pids.free < pids.total)
 })
 

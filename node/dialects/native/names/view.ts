@@ -11,7 +11,7 @@ import {
 import { isOwn } from '../../../api/requests/access.ts'
 import { notFound } from '../../../diagnostics/errors.ts'
 import { answer, type DnsQuery, type DnsRecord } from '../../../network/dns/answer.ts'
-import { type Asker, type Names, namesOf, plain } from '../../../network/dns/names.ts'
+import { type DnsClient, indexNames, type Names, plain } from '../../../network/dns/names.ts'
 import { networkView } from '../../../network/view.ts'
 import type { Caller } from '../../../peers/caller.ts'
 import type { NameView } from './schema.ts'
@@ -37,7 +37,7 @@ export const answerView = (
       why: 'its pods have only ports of their nodes, and names lead to addresses of pods',
       try: 'tutti doctor',
     })
-  const names = namesOf({
+  const names = indexNames({
     ...view,
     services: view.services.filter(service => isOwn(service.name, caller)),
     pods: view.pods.filter(pod => isOwn(pod.workload, caller)),
@@ -64,7 +64,7 @@ export const answerView = (
   })
 }
 
-const askerOf = (state: State, from: string | null, caller: Pick<Caller, 'namespace'>): Asker => {
+const askerOf = (state: State, from: string | null, caller: Pick<Caller, 'namespace'>): DnsClient => {
   if (from === null) return { namespace: caller.namespace ?? DEFAULT_NAMESPACE, networks: [] }
   const workload = state.workloads.get(from)
   if (workload === undefined)

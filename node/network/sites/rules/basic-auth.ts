@@ -1,7 +1,7 @@
 /** HTTP basic authentication (RFC 7617). Users come from the rule itself and from the secret that it names. */
 import { type BasicAuth, inNamespace } from '../../../../scheduler/index.ts'
 import { removeHeader, setHeader, valuesIn } from '../headers.ts'
-import { type Reply, textReply } from '../refusal.ts'
+import { type Reply, textReply } from '../responses.ts'
 import type { SiteSecret, SiteSecrets } from '../secrets.ts'
 import { parseUser } from './htpasswd.ts'
 import type { Passwords } from './passwords.ts'

@@ -5,7 +5,7 @@
 import type { Transform } from 'node:stream'
 import { constants, createBrotliCompress, createGzip } from 'node:zlib'
 import { listIn, removeHeader, setHeader, valueIn } from '../headers.ts'
-import type { WebRequest } from '../refusal.ts'
+import type { WebRequest } from '../responses.ts'
 import { addVary } from './steps.ts'
 
 /** Smaller bodies fit into one packet anyway. */

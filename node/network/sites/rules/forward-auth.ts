@@ -3,17 +3,17 @@
  * denies each request.
  */
 import { type ForwardAuth, namespaceOf, type SiteView } from '../../../../scheduler/index.ts'
-import type { Destination, Route, Target } from '../../proxy/route.ts'
+import type { Balancer, Destination, Target } from '../../proxy/balancer.ts'
 import { Traffic } from '../../proxy/traffic.ts'
-import { Choice, type ChoiceParts } from '../choice.ts'
+import { BackendPicker, type PickerParts } from '../backend-picker.ts'
 import { filterHeaders, removeHeader, responseHeaders, setHeader, valuesIn } from '../headers.ts'
-import { type Reply, redirectReply, textReply } from '../refusal.ts'
+import { type Reply, redirectReply, textReply } from '../responses.ts'
 import { Upstreams } from '../upstreams.ts'
 import { isFraming, type Step, toUrlText, type Visit } from './visit.ts'
 
-export type ForwardAuthParts = ChoiceParts & {
+export type ForwardAuthParts = PickerParts & {
   readonly traffic: Traffic
-  findAuthRoute(site: SiteView, url: string): Route | null
+  findAuthRoute(site: SiteView, url: string): Balancer | null
 }
 
 /** The timeout for the complete response of one backend. */
@@ -104,11 +104,11 @@ export class ForwardAuths {
   }
 
   /** Sends the authentication request, with retries. Returns null if no backend responded. */
-  async #query(namespace: string, route: Route, request: AuthRequest): Promise<Reply | null> {
+  async #query(namespace: string, route: Balancer, request: AuthRequest): Promise<Reply | null> {
     const { usage } = this.#parts
     const { sleeper } = route.policy
     if (this.#inFlight.of(namespace) >= IN_FLIGHT_MAX) return null
-    const picker = new Choice(route, { client: {}, mark: null, isWaiting: () => true }, this.#parts)
+    const picker = new BackendPicker(route, { client: {}, mark: null, isWaiting: () => true }, this.#parts)
     this.#inFlight.begin(namespace)
     usage.begin(sleeper)
     try {
@@ -132,7 +132,7 @@ export class ForwardAuths {
    * Sends one attempt, and follows no redirects. Returns null if the response times out or is too large. Rejects if the
    * connection fails.
    */
-  async #fetch(route: Route, target: Target, { url, headers }: AuthRequest): Promise<Reply | null> {
+  async #fetch(route: Balancer, target: Target, { url, headers }: AuthRequest): Promise<Reply | null> {
     const { clock, traffic } = this.#parts
     const deadline = new AbortController()
     const cancel = clock.after(TIMEOUT_MS, () => deadline.abort())

@@ -7,7 +7,7 @@ import { type SiteRule, type SiteView, wildcardOf } from '../../../../scheduler/
 import type { Budget } from '../budget.ts'
 import { canonicalize, canonicalPathOf, decodePath, hostRankOf, isNeighbour } from '../denials.ts'
 import { filterHeaders, withDashes } from '../headers.ts'
-import { Refusal } from '../refusal.ts'
+import { HttpError } from '../responses.ts'
 import { isProtected, rankOf } from '../table.ts'
 import { Pattern } from './patterns.ts'
 
@@ -99,7 +99,7 @@ export class Neighbours {
       .filter(site => site !== found && isNeighbour(site, found))
     if (others.length === 0) return others
     const canonical = canonicalize(path)
-    if (canonical === null) throw new Refusal(400, 'The path has an encoded dot segment.')
+    if (canonical === null) throw new HttpError(400, 'The path has an encoded dot segment.')
     const plain = [canonical, `${canonical}/`].flatMap(spelling => [spelling, encodePath(spelling)])
     // An unprotected pattern such as `\.css$` matches `/admin;.css`, which the application may treat as `/admin`. So
     // `found` keeps its rank only if it also matches the canonical path.
@@ -110,7 +110,7 @@ export class Neighbours {
         coversPath(site, canonical) &&
         matchesAny(site, [...plain, decodePath(path)], budget),
     )
-    if (covering.length > COVERING_MAX) throw new Refusal(400, 'The path matches too many protected sites.')
+    if (covering.length > COVERING_MAX) throw new HttpError(400, 'The path matches too many protected sites.')
     return covering
   }
 }

@@ -4,7 +4,7 @@
  */
 import { type Matcher, RE2JS } from 're2js'
 import type { Budget } from '../budget.ts'
-import { Refusal } from '../refusal.ts'
+import { HttpError } from '../responses.ts'
 
 const LENGTH_MAX = 1_024
 const INSTRUCTIONS_MAX = 2_000
@@ -68,7 +68,7 @@ export class Pattern {
       if (matcher.end() === end) continue
       budget.spend(template.length)
       result += text.slice(from, matcher.start()) + this.#expand(template, matcher, budget)
-      if (result.length > RESULT_LENGTH_MAX) throw new Refusal(414, 'The rewritten URL is too long.')
+      if (result.length > RESULT_LENGTH_MAX) throw new HttpError(414, 'The rewritten URL is too long.')
       end = matcher.end()
     }
   }

@@ -3,7 +3,7 @@
  * bucket as the time at which it will be full again.
  */
 import type { Clock } from '../../../async/clock.ts'
-import { textReply } from '../refusal.ts'
+import { textReply } from '../responses.ts'
 import { clientKeyOf } from './ranges.ts'
 import type { RuleOf } from './steps.ts'
 import type { Step } from './visit.ts'

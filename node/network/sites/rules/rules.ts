@@ -5,11 +5,11 @@
  */
 import { namespaceOf, type SiteRule, type SiteView } from '../../../../scheduler/index.ts'
 import { unreachable } from '../../../diagnostics/errors.ts'
-import type { Destination } from '../../proxy/route.ts'
+import type { Destination } from '../../proxy/balancer.ts'
 import { Budget } from '../budget.ts'
 import { filterHeaders, type Origin, requestHeaders, valueIn } from '../headers.ts'
 import type { Passage } from '../passage.ts'
-import type { Reply, WebRequest } from '../refusal.ts'
+import type { Reply, WebRequest } from '../responses.ts'
 import type { SiteSecrets } from '../secrets.ts'
 import { hostOf, isProtection, type PathPattern, pathFor, pathOf } from '../table.ts'
 import { compileBasicAuth } from './basic-auth.ts'

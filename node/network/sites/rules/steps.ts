@@ -4,7 +4,7 @@
 import type { HeaderValues, SiteRule } from '../../../../scheduler/index.ts'
 import { listIn, removeHeader, setHeader, valueIn } from '../headers.ts'
 import { TOO_LARGE } from '../passage.ts'
-import { redirectReply, textReply } from '../refusal.ts'
+import { redirectReply, textReply } from '../responses.ts'
 import { pathOf } from '../table.ts'
 import { Pattern } from './patterns.ts'
 import { parseAddress, Ranges } from './ranges.ts'

@@ -1,7 +1,7 @@
 /** The mutable context of a request while it passes through its site's rules. */
 import type { Budget } from '../budget.ts'
 import { HOP_BY_HOP, type Origin } from '../headers.ts'
-import type { Reply, WebRequest } from '../refusal.ts'
+import type { Reply, WebRequest } from '../responses.ts'
 
 export type Visit = {
   /** The original request. */

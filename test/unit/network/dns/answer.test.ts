@@ -3,7 +3,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { rowId } from '../../../../node/encoding/row-id.ts'
 import { answer } from '../../../../node/network/dns/answer.ts'
-import { askerAt, namesOf } from '../../../../node/network/dns/names.ts'
+import { identifyClient, indexNames } from '../../../../node/network/dns/names.ts'
 import { NetworkWorld } from '../../../harness/network-world.ts'
 import { id } from '../../scheduler/fixtures.ts'
 
@@ -19,11 +19,11 @@ const world = new NetworkWorld()
   .run('cron', [IN_DEFAULT])
   .run('shop/set', ['10.80.1.4', '10.80.1.5'], {}, { hostname: 'set-$(INDEX)' })
 
-const names = namesOf(world.view('ash', { 'shop/web': '10.84.1.7' }))
+const names = indexNames(world.view('ash', { 'shop/web': '10.84.1.7' }))
 
 /** `A 10.84.1.7 ttl 30`, or what there is instead of records. */
 const ask = (name: string, type = 'A', asker = IN_SHOP, known = names): string | string[] => {
-  const found = answer(known, { name, type }, askerAt(known, asker))
+  const found = answer(known, { name, type }, identifyClient(known, asker))
   if (found.type !== 'found') return found.type
   return found.records.map(record => {
     const { data } = record
@@ -126,7 +126,7 @@ test('in a pod network, names and aliases lead to all ports of the pods', () => 
     .run('one/alone', ['10.80.1.12'])
     .run('two/db', [other], {}, network('database'))
     .run('two/lazy', [], { count: 0, service: { ports: [http] }, sleepAfterMs: 1_000 }, network('sleepy'))
-  const known = namesOf(project.view('ash', { 'one/db': '10.84.1.1', 'two/lazy': '10.84.1.2' }))
+  const known = indexNames(project.view('ash', { 'one/db': '10.84.1.1', 'two/lazy': '10.84.1.2' }))
   assert.equal(ask('db', 'A', one, known), [`A ${one} ttl 5`])
   assert.equal(ask('database', 'A', one, known), [`A ${one} ttl 5`])
   assert.equal(ask('shared', 'A', one, known), ['A 10.80.1.11 ttl 5', `A ${one} ttl 5`])
@@ -150,7 +150,7 @@ test('containers find each other by name, alias and short id in the networks tha
     .run('alone', [alone], {}, inNetworks())
     .run('api', ['10.80.1.6'])
   const view = containers.view('ash')
-  const known = namesOf(view)
+  const known = indexNames(view)
   const { createdIndex, createdAtMs } = containers.state.workloads.get('db')!
   const id = rowId(view.cluster, { createdIndex, createdAtMs: createdAtMs! })
   for (const name of ['db', 'store', id.slice(0, 12)]) {
@@ -173,7 +173,7 @@ test('a link gives a container a name of its own for another one', () => {
     .run('db', ['10.80.1.3'], {}, { keepContainers })
     .run('web', ['10.80.1.2'], {}, { keepContainers, hostAliases: { Store: 'db', printer: '10.0.0.9' } })
     .run('other', ['10.80.1.4'], {}, { keepContainers })
-  const known = namesOf(linked.view('ash'))
+  const known = indexNames(linked.view('ash'))
   for (const name of ['store', 'db']) {
     assert.equal(ask(name, 'A', '10.80.1.2', known), ['A 10.80.1.3 ttl 5'], name)
     assert.is(ask(name, 'A', '10.80.1.4', known), 'outside', `${name} without the link`)
@@ -191,14 +191,14 @@ test('a service may be an alias, within the cluster or outside', () => {
     alias('b', 'a'),
   ])
     aliases.ok({ type: 'object/Put', spec, checkIndex: null })
-  const known = namesOf(aliases.view('ash'))
+  const known = indexNames(aliases.view('ash'))
   const mail = { type: 'CNAME', name: 'Mail', ttl: 30, data: 'mx.Example.org' } as const
-  assert.equal(answer(known, { name: 'Mail', type: 'A' }, askerAt(known, IN_SHOP)), {
+  assert.equal(answer(known, { name: 'Mail', type: 'A' }, identifyClient(known, IN_SHOP)), {
     type: 'outside',
     name: 'mx.Example.org',
     aliases: [mail],
   })
-  assert.equal(answer(known, { name: 'Mail', type: 'CNAME' }, askerAt(known, IN_SHOP)), {
+  assert.equal(answer(known, { name: 'Mail', type: 'CNAME' }, identifyClient(known, IN_SHOP)), {
     type: 'found',
     records: [mail],
   })
@@ -217,7 +217,7 @@ test('a pod in the network of its node is found at the address of the node', () 
     mixed.apply({ name, count: 1 }, { ports: [port(containerPort, host)] })
   workload('same', 9_100, 9_100)
   workload('other', 80, 9_200).settle()
-  const known = namesOf(mixed.view('ash'))
+  const known = indexNames(mixed.view('ash'))
   const { address } = mixed.state.nodes.get(id('ash'))!
   assert.equal(ask('same', 'A', IN_DEFAULT, known), [`A ${address} ttl 5`])
   assert.equal(ask('_http._tcp.same', 'SRV', IN_DEFAULT, known), ['SRV same-1.same.default.tutti:9100 ttl 5'])

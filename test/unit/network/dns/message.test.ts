@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert'
 import type { DnsRecord } from '../../../../node/network/dns/answer.ts'
 import {
   type Query,
-  RESULT,
+  RCODE,
   readQuery,
   STREAM_SIZE_MAX,
   writeAnswer,
@@ -31,7 +31,7 @@ const queryOf = (bytes: Buffer): Query => {
 const addresses = (count: number): DnsRecord[] =>
   Array.from({ length: count }, (_, i) => ({ type: 'A', name: 'Web.shop', ttl: 5, data: `10.80.1.${i}` }))
 
-const own = { result: RESULT.fine, isOwn: true }
+const own = { result: RCODE.fine, isOwn: true }
 
 test('an answer repeats number and question, and holds the records', () => {
   const query = queryOf(ask('Web.shop'))
@@ -67,7 +67,7 @@ test('what does not fit is left out, and the client is told', () => {
 
 test('an answer without records tells how long that holds', () => {
   const query = queryOf(askInSize('no.shop.tutti', 1_000))
-  const written = writeAnswer(query, { ...own, result: RESULT.unknown, records: [] }, 512)
+  const written = writeAnswer(query, { ...own, result: RCODE.unknown, records: [] }, 512)
   assert.is(written.readUInt16BE(2) & 15, 3)
   assert.is(written.readUInt16BE(8), 1, 'an SOA record')
   assert.equal(packet.decode(written).answers, [])
@@ -84,11 +84,11 @@ test('answers are ignored, and malformed questions refused', () => {
   }
   const without = ask('web')
   without.writeUInt16BE(0, 4)
-  assert.is(resultOf(without), RESULT.malformed, 'no question')
-  assert.is(resultOf(ask('web').subarray(0, 15)), RESULT.malformed, 'half a question')
+  assert.is(resultOf(without), RCODE.malformed, 'no question')
+  assert.is(resultOf(ask('web').subarray(0, 15)), RCODE.malformed, 'half a question')
   const update = ask('web')
   update.writeUInt16BE(5 << 11, 2)
-  assert.is(resultOf(update), RESULT.notDone)
+  assert.is(resultOf(update), RCODE.notDone)
 })
 
 test.run()

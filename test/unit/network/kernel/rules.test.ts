@@ -3,22 +3,22 @@ import { readFileSync } from 'node:fs'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { allChains, restoreText } from '../../../../node/network/kernel/iptables-text.ts'
-import { type RulesOptions, rulesOf } from '../../../../node/network/kernel/rules.ts'
-import { changesText, wholeText } from '../../../../node/network/kernel/rules-text.ts'
+import { buildRules, type RulesOptions } from '../../../../node/network/kernel/rules.ts'
+import { formatChanges, formatRuleset } from '../../../../node/network/kernel/rules-text.ts'
 import type { ServiceView } from '../../../../scheduler/index.ts'
 import { nodeOf, podAt, serviceOf, viewOf } from './views.ts'
 
 const options: RulesOptions = { isNewRouter: true, refusesWaiting: true, hasZones: true, holds: () => true }
 const fileOf = (name: string): string => readFileSync(new URL(name, import.meta.url), 'utf8')
 const ruled = (services: readonly ServiceView[], over: Partial<RulesOptions> = {}) =>
-  rulesOf(viewOf({ services }), { ...options, ...over })
+  buildRules(viewOf({ services }), { ...options, ...over })
 const keysOf = (...asked: Parameters<typeof ruled>) => {
   const { services, published } = ruled(...asked).elements
   return [...services.keys(), ...published.keys()]
 }
 
 test('the whole text has members, services and the guard', () => {
-  assert.fixture(wholeText(rulesOf(viewOf(), options)), fileOf('rules.nft'))
+  assert.fixture(formatRuleset(buildRules(viewOf(), options)), fileOf('rules.nft'))
 })
 
 test('without nftables, iptables guards the pods', () => {
@@ -31,19 +31,19 @@ test('a change replaces the chain of one service, and nothing else', () => {
   const after = ruled([serviceOf('api', both, { address: '10.84.1.2' }), serviceOf('web', both.slice(1))])
   const chain = [...after.chains].find(([name, rule]) => before.chains.get(name) !== rule)![0]
   assert.is(
-    changesText(before, after),
+    formatChanges(before, after),
     `flush chain ip tutti ${chain}
 add rule ip tutti ${chain} meta l4proto tcp dnat ip to numgen random mod 1 map { 0 : 10.81.2.9 . 8080 }
 `,
   )
-  assert.is(changesText(after, after), '')
+  assert.is(formatChanges(after, after), '')
 })
 
 test('a service without ready pods leaves the kernel, elements first', () => {
   const before = ruled([serviceOf('web', [podAt('10.80.1.2', 1)])])
   const [chain] = before.chains.keys()
   assert.is(
-    changesText(before, ruled([serviceOf('web', [])])),
+    formatChanges(before, ruled([serviceOf('web', [])])),
     `delete element ip tutti services { 10.84.1.1 . tcp . 80 }
 delete element ip tutti published { tcp . 8000 }
 delete chain ip tutti ${chain}
@@ -70,10 +70,10 @@ test('the kernel only forwards what it can', () => {
 })
 
 test('a node that has left is in no set', () => {
-  const before = rulesOf(viewOf(), options)
-  const after = rulesOf(viewOf({ others: [nodeOf(258)] }), options)
+  const before = buildRules(viewOf(), options)
+  const after = buildRules(viewOf({ others: [nodeOf(258)] }), options)
   assert.is(
-    changesText(before, after),
+    formatChanges(before, after),
     `delete element ip tutti members { 10.0.0.2 }
 delete element ip tutti ingress { 02:74:74:00:00:02 }
 delete element ip tutti dead { 10.80.2.0/24 }

@@ -7,11 +7,7 @@ import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Failure } from '../../../../node/diagnostics/errors.ts'
-import {
-  createForgetting,
-  departuresOf,
-  forgetConnections,
-} from '../../../../node/network/kernel/connections.ts'
+import { createFlusher, findDeparted, flushConntrack } from '../../../../node/network/kernel/conntrack.ts'
 import { checkRanges, freeRanges, type Route } from '../../../../node/network/kernel/overlap.ts'
 import {
   lastRuleOf,
@@ -111,11 +107,11 @@ test('default routes and Tutti’s own are no obstacle, and a founder learns a f
 test('connections to pods that are gone begin anew', async () => {
   const [here, there] = [podAt('10.80.1.2', 1), podAt('10.81.2.9', 258)]
   const before = viewOf({ others: [nodeOf(258)] })
-  assert.equal(departuresOf(before, before), [])
+  assert.equal(findDeparted(before, before), [])
   const leaving = { ...before, services: [serviceOf('web', [here])] }
-  assert.equal(departuresOf(before, leaving), [there.own!.address])
+  assert.equal(findDeparted(before, leaving), [there.own!.address])
   const others = [nodeOf(258, { isAlive: false })]
-  const dead = departuresOf(before, { ...leaving, others })
+  const dead = findDeparted(before, { ...leaving, others })
   assert.equal(dead, ['10.81.2.9'])
   const folder = mkdtempSync(join(tmpdir(), 'tutti-conntrack-'))
   const commandsFor = async (pods: readonly string[]): Promise<string> => {
@@ -124,7 +120,7 @@ test('connections to pods that are gone begin anew', async () => {
     // It fails, as the real one does when there are no connections.
     writeFileSync(join(folder, 'conntrack'), `#!/bin/sh\necho "$*" >>${file}; exit 1`, { mode: 0o755 })
     const env = { PATH: `${folder}:${process.env.PATH}` }
-    await forgetConnections(
+    await flushConntrack(
       async (program, args) => execFileSync(program, args, { env, encoding: 'utf8' }),
       pods,
     )
@@ -145,7 +141,7 @@ test('connections to pods that are gone begin anew', async () => {
 test('a pod that leaves may first answer who is connecting to it', async () => {
   const clock = virtualClock()
   const forgotten: string[] = []
-  const forget = createForgetting(async (_, args) => {
+  const forget = createFlusher(async (_, args) => {
     forgotten.push(args.at(-1)!)
     return ''
   }, clock)

@@ -37,12 +37,9 @@ const LOCAL_PROXY_MS = 50
 const DRAIN_MS_MAX = 10_000
 const POLL_MS = 200
 
-export const endTrafficOf = async (
-  pod: Pod,
-  { clock, state, countConnections }: LeavingParts,
-): Promise<void> => {
+export const drainPod = async (pod: Pod, { clock, state, countConnections }: LeavingParts): Promise<void> => {
   const pause = (ms: number): Promise<void> => new Promise(done => void clock.after(ms, done))
-  const delayMs = hearingMs(state(), pod)
+  const delayMs = propagationMs(state(), pod)
   if (delayMs === null) return
   if (delayMs > 0) await pause(delayMs)
   const restartedMs = clock.monotonicMs() + RESTART_MS_MAX
@@ -61,7 +58,7 @@ export const endTrafficOf = async (
  * How long clients may still be routed to the pod. Null if draining is pointless, because the pod has no clients or no
  * other pod would serve them.
  */
-export const hearingMs = (state: Rows, pod: Pod): number | null => {
+export const propagationMs = (state: Rows, pod: Pod): number | null => {
   const workload = state.workloads.get(pod.workload)
   if (workload === undefined || workload.stopped) return null
   const { kind, count, service } = workload.spec

@@ -40,7 +40,7 @@ const networkOf = (address: string): string => address.slice(0, address.lastInde
  * dead node. Once their conntrack entries are deleted, a client's next SYN reaches another pod. UDP flows are included,
  * because they have no visible end.
  */
-export const departuresOf = (before: NetworkView, after: NetworkView): readonly string[] => {
+export const findDeparted = (before: NetworkView, after: NetworkView): readonly string[] => {
   // An unchanged service keeps its object identity between views.
   const changedIn = (view: NetworkView, other: NetworkView): readonly ServiceView[] => {
     const same = new Set(other.services)
@@ -56,7 +56,7 @@ const PER_POD_MAX = 16
 const DELETE_UDP = 'conntrack -D -p udp --reply-src "$pod"'
 const DELETE_SYN_SENT = 'conntrack -D -p tcp --state SYN_SENT'
 
-export const forgetConnections = async (run: RunProgram, pods: readonly string[]): Promise<void> => {
+export const flushConntrack = async (run: RunProgram, pods: readonly string[]): Promise<void> => {
   if (pods.length === 0) return
   const script =
     pods.length > PER_POD_MAX
@@ -78,7 +78,7 @@ const HANDSHAKE_MS = 300
  * Returns a function that deletes conntrack entries in batches, in the background. Deletion is slow on a busy machine,
  * and rule updates must not wait for it.
  */
-export const createForgetting = (
+export const createFlusher = (
   run: RunProgram,
   clock: Pick<Clock, 'after'>,
 ): ((pods: readonly string[]) => Promise<void>) => {
@@ -92,7 +92,7 @@ export const createForgetting = (
       const next = [...due]
       due.clear()
       await new Promise<void>(done => void clock.after(HANDSHAKE_MS, done))
-      await forgetConnections(run, next)
+      await flushConntrack(run, next)
     }
     isRunning = false
   }

@@ -11,7 +11,7 @@ export type WebRequest = IncomingMessage
 export type WebResponse = ServerResponse
 
 /** Thrown to reject a request with an HTTP status. `message` is a sentence for the end user. */
-export class Refusal extends Error {
+export class HttpError extends Error {
   readonly status: number
 
   constructor(status: number, message: string) {
@@ -70,6 +70,6 @@ export const refuse = (response: WebResponse, status: number, text: string): voi
 
 /** Handles an exception by failing only this request. An uncaught exception would crash the daemon. */
 export const failRequest = (response: WebResponse, thrown: unknown): void => {
-  if (thrown instanceof Refusal && !response.headersSent) refuse(response, thrown.status, thrown.message)
+  if (thrown instanceof HttpError && !response.headersSent) refuse(response, thrown.status, thrown.message)
   else breakOff(response)
 }

@@ -23,11 +23,11 @@ export type Target = Destination & {
 export type Policy = {
   /** The service and port, such as `web:http`, for messages. */
   readonly name: string
-  readonly isLeastBusyFirst: boolean
+  readonly isLeastConnections: boolean
   readonly affinityMs: number
   readonly sendsProxyHeader: boolean
   /** How long a connection waits while there is no backend, or none accepts it. */
-  readonly patienceMs: number
+  readonly queueTimeoutMs: number
   /** The scale-to-zero workload that these connections wake and keep running, if any. */
   readonly sleeper: Sleeper | null
   readonly gate?: Gate
@@ -64,7 +64,7 @@ const CLIENTS_MAX = 10_000
  */
 const SLOW_START_MAX = 4
 
-export class Route {
+export class Balancer {
   policy: Policy
   /** The queue of connections without a backend. Each callback is called when a backend may be available. */
   readonly waiting = new Set<() => void>()
@@ -97,7 +97,7 @@ export class Route {
 
   /** Called when the service is deleted. Fails all queued connections. */
   close(): void {
-    this.update({ ...this.policy, patienceMs: 0 }, () => [])
+    this.update({ ...this.policy, queueTimeoutMs: 0 }, () => [])
     this.release(this.waiting.size)
   }
 
@@ -145,7 +145,7 @@ export class Route {
         avoided ??= target
         continue
       }
-      if (!this.policy.isLeastBusyFirst) return target
+      if (!this.policy.isLeastConnections) return target
       const open = this.#traffic.of(target.name)
       if (open >= bestOpen) continue
       best = target

@@ -11,10 +11,16 @@ import { join } from 'node:path'
 import type { Clock } from '../../../async/clock.ts'
 import { messageOf } from '../../../diagnostics/errors.ts'
 import type { Log } from '../../../diagnostics/log.ts'
-import { type BusySite, type BusyText, certificateFiles, grpcSocketOf, haproxyText } from './haproxy-text.ts'
+import {
+  certificateFiles,
+  grpcSocketOf,
+  type HaproxySettings,
+  type HaproxySite,
+  haproxyText,
+} from './haproxy-text.ts'
 import { hasLoaded, type Master, reload } from './master-socket.ts'
 
-export type BusyParts = Omit<BusyText, 'certificates' | 'own'> & {
+export type HaproxyParts = Omit<HaproxySettings, 'certificates' | 'own'> & {
   readonly clock: Clock
   readonly log: Log
   /** Hands a connection from HAProxy to the built-in proxy. */
@@ -26,14 +32,14 @@ export type BusyParts = Omit<BusyText, 'certificates' | 'own'> & {
   onProblem(problem: string | null): void
 }
 
-export type BusyInput = {
-  readonly sites: readonly BusySite[]
+export type HaproxyInput = {
+  readonly sites: readonly HaproxySite[]
   /** PEM by server name: the certificate chain, followed by its key. */
   readonly certificates: ReadonlyMap<string, string>
 }
 
-export type BusyProxy = {
-  update(input: BusyInput): void
+export type Haproxy = {
+  update(input: HaproxyInput): void
   stop(): void
 }
 
@@ -82,7 +88,7 @@ const checkFile = (file: string): Promise<string | null> =>
     )
   })
 
-export const startHaproxy = ({ clock, log, serve, onProblem, ...settings }: BusyParts): BusyProxy => {
+export const startHaproxy = ({ clock, log, serve, onProblem, ...settings }: HaproxyParts): Haproxy => {
   const folder = createFolder()
   const [file, own, certificates] = ['haproxy.cfg', 'own.sock', 'certificates'].map(name =>
     join(folder, name),
@@ -93,7 +99,7 @@ export const startHaproxy = ({ clock, log, serve, onProblem, ...settings }: Busy
     createServer({ allowHalfOpen: true }, socket => serve(socket, 'haproxy')).listen(own),
     createServer(socket => serve(socket, 'haproxy-grpc')).listen(grpcSocketOf(own)),
   ]
-  let latest: BusyInput | null = null
+  let latest: HaproxyInput | null = null
   let written = ''
   let isDue = false
   let isStopped = false
@@ -104,7 +110,7 @@ export const startHaproxy = ({ clock, log, serve, onProblem, ...settings }: Busy
   let applying = Promise.resolve()
   let cancelRetry = (): void => undefined
 
-  const write = ({ sites, certificates: pems }: BusyInput): boolean => {
+  const write = ({ sites, certificates: pems }: HaproxyInput): boolean => {
     const text = haproxyText(sites, {
       ...settings,
       own,

@@ -32,18 +32,21 @@ export const addressName = (link: string, address: string): string => `address $
 const END = 'tutti: end of answer'
 
 /** Runs the commands in a single shell, and returns the output of each. The output of a command that fails is empty. */
-export const answersTo = async (run: RunProgram, commands: readonly string[]): Promise<readonly string[]> => {
+export const runCommands = async (
+  run: RunProgram,
+  commands: readonly string[],
+): Promise<readonly string[]> => {
   const script = commands.map(command => `${command} 2>/dev/null\necho '${END}'\n`).join('')
   return (await run('sh', ['-c', script])).split(`${END}\n`).slice(0, -1)
 }
 
 /** Prints three lines of JSON: the routing rules, Tutti's routes, and the addresses. */
-export const PRESENT = `printf 'rule show\\nroute show table all proto ${ROUTE_PROTOCOL}\\naddress show\\n' | ip -j -4 -batch -`
+export const LIST_INVENTORY = `printf 'rule show\\nroute show table all proto ${ROUTE_PROTOCOL}\\naddress show\\n' | ip -j -4 -batch -`
 
 /**
  * Parses the output of `LIST_INVENTORY`. Returns null if one of its commands failed, in which case nothing is known.
  */
-export const presentNames = (output: string): ReadonlySet<string> | null => {
+export const parseInventory = (output: string): ReadonlySet<string> | null => {
   const [rules, routes, links] = output
     .split('\n')
     .filter(line => line.trim() !== '')

@@ -5,19 +5,19 @@
 import { type SiteView, wildcardOf } from '../../../../scheduler/index.ts'
 import type { Certificates } from '../certificates.ts'
 import type { SiteEntry, SiteTable } from '../table.ts'
-import type { BusyInput } from './haproxy.ts'
-import { type BusySite, isPlainHost, isPlainPath } from './haproxy-text.ts'
+import type { HaproxyInput } from './haproxy.ts'
+import { type HaproxySite, isPlainHost, isPlainPath } from './haproxy-text.ts'
 import { type CheckedPem, checkPem } from './pem.ts'
 
 const hasPlainMatch = ({ path, pathPattern, isStringPrefix }: SiteView): boolean =>
   isPlainPath(path) && pathPattern === undefined && !isStringPrefix
 
 /** `isInternal` returns whether the proxy's firewall could deny connections to an address. */
-export const busyInput = async (
+export const haproxyInput = async (
   table: SiteTable,
   certificates: Certificates,
   isInternal: (address: string) => boolean = () => true,
-): Promise<BusyInput> => {
+): Promise<HaproxyInput> => {
   const { entries, denials } = table
   const hosts = new Map(entries.map(({ site }) => [site.host, site]))
   const certified = new Map<string, CheckedPem>()
@@ -36,7 +36,7 @@ export const busyInput = async (
   // built-in proxy must check those sites too.
   const protectedHosts = new Set(table.protectedSites.map(({ host }) => host))
   const protectedServices = new Set(table.protectedSites.map(({ service }) => service))
-  const describe = ({ site, route }: SiteEntry): readonly BusySite[] => {
+  const describe = ({ site, route }: SiteEntry): readonly HaproxySite[] => {
     if (route === null || unsupported.has(site.host)) return []
     const { policy, targets } = route
     // HAProxy does not enforce network policies, which decide whether a manual endpoint may be used.
@@ -55,7 +55,7 @@ export const busyInput = async (
       {
         site,
         targets: isBuiltIn ? null : targets,
-        isLeastBusyFirst: policy.isLeastBusyFirst,
+        isLeastConnections: policy.isLeastConnections,
         isRedirected: site.https === undefined && certified.has(site.host),
       },
     ]
@@ -66,7 +66,7 @@ export const busyInput = async (
     .map(({ path: _path, isExact: _isExact, ...site }) => ({
       site,
       targets: null,
-      isLeastBusyFirst: false,
+      isLeastConnections: false,
       isRedirected: false,
     }))
   return { sites: [...entries.flatMap(describe), ...fallbacks], certificates: byServerName(certified, hosts) }

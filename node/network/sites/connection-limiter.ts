@@ -15,7 +15,7 @@ const keyOf = ({ remoteAddress, remotePort }: Remote): string => `${remoteAddres
 /** Evicts one hundredth of the cap at a time, because each eviction scans all connections. */
 const EVICTION_DIVISOR = 100
 
-export class Room {
+export class ConnectionLimiter {
   readonly #max: number
   /** The open connections, oldest first. */
   readonly #connections = new Map<string, ClientConnection>()

@@ -4,7 +4,7 @@
  */
 import { hashText } from '../../../scheduler/index.ts'
 import type { Clock } from '../../async/clock.ts'
-import type { Route, Target } from '../proxy/route.ts'
+import type { Balancer, Target } from '../proxy/balancer.ts'
 import { AGAIN_MS, type Usage } from '../proxy/usage.ts'
 
 const COOKIE = 'tutti_pod'
@@ -12,9 +12,9 @@ const RETRY_MS = 100
 /** How long to retry pods that are ready but refuse connections. */
 const REFUSED_MS = 5_000
 
-export type ChoiceParts = { readonly clock: Clock; readonly usage: Usage }
+export type PickerParts = { readonly clock: Clock; readonly usage: Usage }
 
-export type Asked = {
+export type PickOptions = {
   readonly client: { readonly remoteAddress?: string | undefined }
   /** The value of the client's sticky session cookie, or null if any pod will do. */
   readonly mark: string | null
@@ -32,14 +32,14 @@ export const cookieOf = (target: Target, path: string, scheme: 'http' | 'https')
   `${COOKIE}=${markOf(target)}; Path=${path}; HttpOnly; SameSite=Lax${scheme === 'https' ? '; Secure' : ''}`
 
 /** Yields the backends to try for one request, each at most once per round. */
-export class Choice {
-  readonly #route: Route
-  readonly #parts: ChoiceParts
-  readonly #request: Asked
+export class BackendPicker {
+  readonly #route: Balancer
+  readonly #parts: PickerParts
+  readonly #request: PickOptions
   readonly #beganMs: number
   #tried: Set<Target> | null = null
 
-  constructor(route: Route, request: Asked, parts: ChoiceParts) {
+  constructor(route: Balancer, request: PickOptions, parts: PickerParts) {
     this.#route = route
     this.#request = request
     this.#parts = parts
@@ -77,10 +77,12 @@ export class Choice {
       const target = this.now()
       if (target !== null) return target
       this.#tried = null
-      const { patienceMs, sleeper } = this.#route.policy
+      const { queueTimeoutMs, sleeper } = this.#route.policy
       const isEmpty = this.#route.targets.length === 0
       const leftMs =
-        this.#beganMs + (isEmpty ? patienceMs : Math.min(patienceMs, REFUSED_MS)) - clock.monotonicMs()
+        this.#beganMs +
+        (isEmpty ? queueTimeoutMs : Math.min(queueTimeoutMs, REFUSED_MS)) -
+        clock.monotonicMs()
       if (leftMs <= 0 || !this.#request.isWaiting() || this.#route.denies(this.#request.client)) return null
       if (isEmpty) usage.wake(sleeper)
       await this.#wait(Math.min(leftMs, isEmpty ? AGAIN_MS : RETRY_MS))

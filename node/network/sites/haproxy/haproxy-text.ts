@@ -6,23 +6,23 @@
 import { isIP } from 'node:net'
 import type { SiteView } from '../../../../scheduler/index.ts'
 import { textOf } from '../../../transport/host-port.ts'
-import type { Target } from '../../proxy/route.ts'
-import { markOf } from '../choice.ts'
+import type { Target } from '../../proxy/balancer.ts'
+import { markOf } from '../backend-picker.ts'
 import { hostRankOf } from '../denials.ts'
 import { PEER_HEADER, SCHEME_HEADER } from '../headers.ts'
 
-export type BusySite = {
+export type HaproxySite = {
   readonly site: SiteView
   /**
    * Null if the built-in proxy must serve the site, for example because its pods are scaled to zero or still starting.
    */
   readonly targets: readonly Target[] | null
-  readonly isLeastBusyFirst: boolean
+  readonly isLeastConnections: boolean
   /** Whether plain HTTP is redirected to HTTPS. */
   readonly isRedirected: boolean
 }
 
-export type BusyText = {
+export type HaproxySettings = {
   /** The bind addresses, such as `10.0.0.1:80`. */
   readonly http: string
   readonly https: string
@@ -87,7 +87,7 @@ export const certificateFiles = (
 }
 
 /** HAProxy uses the first matching rule, so sites are sorted by specificity: by hostname, then by path length. */
-export const haproxyText = (sites: readonly BusySite[], settings: BusyText): string => {
+export const haproxyText = (sites: readonly HaproxySite[], settings: HaproxySettings): string => {
   const { http, https, certificates, own, connectionsMax, hasIpv6, services, trustedProxies = [] } = settings
   const ordered = sites
     .flatMap(sanitize)
@@ -171,7 +171,7 @@ const isPlainTarget = ({ address, port }: Target): boolean =>
   port > 0 &&
   port <= 65_535
 
-const sanitize = (entry: BusySite): readonly BusySite[] => {
+const sanitize = (entry: HaproxySite): readonly HaproxySite[] => {
   const { path, isExact: _isExact, ...wholeHost } = entry.site
   if (!isPlainHost(wholeHost.host)) return []
   if (!isPlainPath(path)) return [{ ...entry, site: wholeHost, targets: null }]
@@ -192,7 +192,7 @@ const conditionOf = ({ host, path, isExact }: SiteView): string => {
 }
 
 const backendText = (
-  { site, targets, isLeastBusyFirst, isRedirected }: BusySite,
+  { site, targets, isLeastConnections, isRedirected }: HaproxySite,
   at: number,
   secure: string,
 ): string => {
@@ -214,7 +214,7 @@ const backendText = (
           `  server pod-${number} ${textOf({ host: target.address, port: target.port })}${isSticky ? ` cookie ${markOf(target)}` : ''}${more}\n`,
       )
       .join('')
-  const head = `  balance ${isLeastBusyFirst ? 'leastconn' : 'roundrobin'}\n${redirect}${FORWARDING}${strip}${cookie}`
+  const head = `  balance ${isLeastConnections ? 'leastconn' : 'roundrobin'}\n${redirect}${FORWARDING}${strip}${cookie}`
   return `backend site-${at}\n${head}${serversFor('')}backend site-${at}-grpc\n${head}${serversFor(' proto h2')}`
 }
 

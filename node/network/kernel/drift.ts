@@ -5,7 +5,7 @@
 import type { Clock } from '../../async/clock.ts'
 import type { Log } from '../../diagnostics/log.ts'
 
-export type Damage = {
+export type DriftLog = {
   /** Records the parts that a check found missing. Does nothing if the list is empty. */
   found(missing: readonly string[]): void
   problems(): readonly string[]
@@ -15,7 +15,7 @@ export type Damage = {
 const REPORT_MS = 600_000
 const NAMED_MAX = 3
 
-export const createDamage = ({ clock, log }: { readonly clock: Clock; readonly log: Log }): Damage => {
+export const createDriftLog = ({ clock, log }: { readonly clock: Clock; readonly log: Log }): DriftLog => {
   let last: { readonly atMs: number; readonly what: string } | null = null
   return {
     found(missing) {
