@@ -40,7 +40,7 @@ const mostly = <Value>(valid: readonly Value[], invalid: fc.Arbitrary<Value>): f
 
 const routeTo = (name: string, address: string, port: number): Balancer =>
   ({
-    policy: { name, sleeper: null, isLeastBusyFirst: false },
+    policy: { name, sleeper: null, isLeastConnections: false },
     targets: [{ name, node: null, address, port, avoidedUntilMs: 0 }],
   }) as unknown as Balancer
 

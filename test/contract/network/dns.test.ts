@@ -247,7 +247,7 @@ test('when another program has port 53 of all addresses, kernel rules lead to an
       ],
     )
     assert.equal(await resolverOf(API).resolve4('api'), [API])
-    assert.match(without.problems()[0] ?? '', /another program has port 53/)
+    assert.match(without.problems()[0] ?? '', /another process uses port 53/)
     other.close()
     await until('the port to be taken when it is free', 10_000, () =>
       without.ports().size === 2 ? true : null,

@@ -327,8 +327,8 @@ test('ranges that the machine uses are refused, with the flag that helps', async
   assert.is(
     await refusalOf(ranges, true),
     `this machine already uses addresses of 10.80.0.0/14, the range for pods
-it has the route 10.83.0.0/16 via 10.99.1.254 on eth0, and pods would take its packets
-tutti start --pod-range 10.112.0.0/14, or --network off: pods then have only ports of this node`,
+it has the route 10.83.0.0/16 via 10.99.1.254 on eth0, and pods would capture its traffic
+tutti start --pod-range 10.112.0.0/14, or --network off: pods can then use only host ports`,
   )
   assert.match(await refusalOf(ranges, false), /\ntutti start --network off: /)
   assert.match(await refusalOf({ ...ranges, pods: '10.99.0.0/16' }, true), /the (route|address) 10\.99\.1\./)

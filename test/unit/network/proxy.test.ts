@@ -162,8 +162,8 @@ test('a port that is not served is named once, with the reason and what helps', 
     address => address === '10.80.1.1',
   )
   assert.equal(said, [
-    'port 80/tcp is not served by this node: ports below 1024 need root, or: sysctl -w net.ipv4.ip_unprivileged_port_start=80',
-    'port 8080/tcp is not served by this node on 127.0.0.1: another program of the machine listens there',
+    'port 80/tcp is not served by this node: ports below 1024 require root, or: sysctl -w net.ipv4.ip_unprivileged_port_start=80',
+    'port 8080/tcp is not served by this node on 127.0.0.1: another process on this machine listens on it',
   ])
 })
 
