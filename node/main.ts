@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs'
 import type { Author, RuntimeKind, State } from '../scheduler/index.ts'
 import { startCertificates } from './acme/start.ts'
 import { followPodLimits, followPodNetworks } from './agent/assignments/running-pods.ts'
-import { createAuditWriter, noteRefusal } from './api/audit-notes.ts'
+import { auditFailedJoin, createAuditWriter } from './api/audit-writer.ts'
 import { assembleNode } from './assemble.ts'
 import { coalescingClock, systemClock } from './async/clock.ts'
 import { resolveConfig, type StartOptions } from './config.ts'
@@ -112,7 +112,7 @@ const run = async (resources: NodeResources, ended: RunningNode['ended']): Promi
     .catch(thrown => log.warn('record of this node not saved', { error: messageOf(thrown) }))
   const notes = createAuditWriter({ node: facts, consensus, clock, randomId: randomUUID, log })
   opened.push(() => notes.stop())
-  startMembership(resources, node, noteRefusal(notes))
+  startMembership(resources, node, auditFailedJoin(notes))
   const leave = async (by: Author) => {
     await node.leave(by)
     network.leave()

@@ -306,7 +306,7 @@ export const RULES: readonly Rule[] = [
       'node/dialects/native/workload-file.ts',
       'node/api/manifests/docker-flags.ts',
       'node/api/manifests/json.ts',
-      'node/api/manifests/processors.ts',
+      'node/api/manifests/architectures.ts',
       'node/api/manifests/quantities.ts',
       'node/api/manifests/engine-socket.ts',
       'node/api/manifests/shell-words.ts',

@@ -1,7 +1,7 @@
 /** `tutti run`: a workload from flags. The node checks it as strictly as a workload file. */
 import { readFileSync } from 'node:fs'
 import { omitEmpty } from '../../node/api/manifests/json.ts'
-import { shellWordIn } from '../../node/api/manifests/shell-words.ts'
+import { findShellSyntax } from '../../node/api/manifests/shell-words.ts'
 import { messageOf } from '../../node/diagnostics/errors.ts'
 import { waitForBatch } from '../batch/wait.ts'
 import {
@@ -115,7 +115,7 @@ const variablesOf = (file: string, environment: Environment): Readonly<Record<st
 
 /** `curl -f localhost || exit 1`, as `docker run --health-cmd` takes it. */
 const shellIfNeeded = (command: string | null): string | readonly string[] | null =>
-  command !== null && shellWordIn(command) !== null ? ['sh', '-c', command] : command
+  command !== null && findShellSyntax(command) !== null ? ['sh', '-c', command] : command
 
 const healthOf = (flags: Flags): Record<string, unknown> =>
   omitEmpty({

@@ -1,8 +1,8 @@
 /** Durations, points in time and sizes as people write and read them. */
-import { durationOf } from '../../node/api/manifests/quantities.ts'
+import { toMillis } from '../../node/api/manifests/quantities.ts'
 
 /** Milliseconds of a duration as workload files have them; null when it is none. */
-export const parseDuration = (text: string): number | null => durationOf(text.trim())
+export const parseDuration = (text: string): number | null => toMillis(text.trim())
 
 /** `0.4s`, `14.2s`, `2m05s`: how long something took. */
 export const elapsed = (ms: number): string => {

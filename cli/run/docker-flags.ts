@@ -1,6 +1,6 @@
 /** Flags of `tutti run` that have the names and forms of `docker run`, as fields of a workload file. */
 
-import { CONTENT_KEY, propagationOf, splitPair } from '../../node/api/manifests/docker-flags.ts'
+import { CONTENT_KEY, parsePropagation, splitPair } from '../../node/api/manifests/docker-flags.ts'
 import { omitEmpty } from '../../node/api/manifests/json.ts'
 import { splitWords } from '../../node/api/manifests/shell-words.ts'
 import { parseTmpfsOptions } from '../../node/api/manifests/tmpfs-options.ts'
@@ -191,7 +191,7 @@ const mountOf = (text: string): Record<string, unknown> => {
 }
 
 const propagated = (word: string): Record<string, unknown> => {
-  const parsed = propagationOf(word)
+  const parsed = parsePropagation(word)
   if (parsed.ok) return parsed.value
   throw usage(`bind-propagation of --mount ${parsed.message}`)
 }

@@ -16,7 +16,7 @@ import type { EngineProxy } from '../runtime/engine-proxy.ts'
 import type { Runtime } from '../runtime/runtime.ts'
 import type { Vault } from '../secrets/vault.ts'
 import type { Transport } from '../transport/transport.ts'
-import type { AuditEvent } from './audit-notes.ts'
+import type { AuditEvent } from './audit-writer.ts'
 
 /** Whether the container runtime answers now, with a sentence for people. */
 export type RuntimeHealth = { readonly isReachable: boolean; readonly text: string }

@@ -1,6 +1,6 @@
 /** The settings of a workload's stored documents and labels that have no effect, for `tutti explain`. Loads a dialect's translation on first use. */
 import { reviewSiteLabels, type Workload } from '../../scheduler/index.ts'
-import { reviewManifest, type Translation } from '../api/manifests/rule.ts'
+import { reviewManifest, type Translation } from '../api/manifests/shared-workload.ts'
 
 const loadKubernetes = async (workload: Workload): Promise<Translation | undefined> => {
   const kind = (await import('./kubernetes/kinds/workloads/workloads.ts')).kindOfWorkload(workload)

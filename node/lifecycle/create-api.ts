@@ -6,8 +6,8 @@ import type { Impersonate } from '../api/dialect.ts'
 import { createGateway } from '../api/gateway/gateway.ts'
 import { createDispatch } from '../api/http/dispatch.ts'
 import { createErrorReplies } from '../api/http/errors.ts'
-import { forwardedRequestOf } from '../api/http/incoming.ts'
-import { createPublicAnswers } from '../api/http/public.ts'
+import { buildForwardedRequest } from '../api/http/incoming.ts'
+import { createPublicHandler } from '../api/http/public.ts'
 import { createRouter } from '../api/http/router.ts'
 import { type ApiServer, createApiServer } from '../api/http/server.ts'
 import type { Authenticate } from '../api/logins/auth.ts'
@@ -46,7 +46,7 @@ export const createApi = (options: ApiOptions, deps: ApiDeps, factories = DIALEC
   const router = createRouter(dialects)
   const errorReply = createErrorReplies(router)
   const dispatch = createDispatch({ router, errorReply, gateway, peers, node, log, note })
-  const answer = (request: IncomingRequest) => dispatch(forwardedRequestOf(request, clock))
+  const answer = (request: IncomingRequest) => dispatch(buildForwardedRequest(request, clock))
   const digest = () => stateDigest(gateway.state(), clock)
   const answerImage = createAnswerImage(deps.images ?? null)
   const answerVolume = deps.answerVolume ?? noVolumes
@@ -71,13 +71,13 @@ export const createApi = (options: ApiOptions, deps: ApiDeps, factories = DIALEC
   const unsubscribe = consensus.subscribe(loadForVoter)
   loadForVoter()
   const isReady = (): boolean => gateway.status().hasQuorum
-  const answerStranger = createPublicAnswers({ clock, logins, isReady, dashboardFile })
+  const servePublic = createPublicHandler({ clock, logins, isReady, dashboardFile })
   const server: ApiServer = createApiServer(options, {
     ...deps,
     dispatch: counted(dispatch),
     errorReply,
     logins,
-    answerStranger,
+    servePublic,
     authenticateOthers,
     impersonate,
   })

@@ -1,7 +1,7 @@
 /** Who may call which route and what a namespace holds: the table of access against real servers. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { AuditEvent } from '../../node/api/audit-notes.ts'
+import type { AuditEvent } from '../../node/api/audit-writer.ts'
 import type { DialectFactory } from '../../node/api/dialect.ts'
 import { type Access, checkAccess } from '../../node/api/requests/access.ts'
 import type { ApiRequest } from '../../node/api/requests/request.ts'

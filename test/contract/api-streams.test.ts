@@ -1,6 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { STREAMS_MAX, STREAMS_OF_ADDRESS_MAX } from '../../node/api/http/exchange.ts'
+import { STREAMS_MAX, STREAMS_PER_IP_MAX } from '../../node/api/http/exchange.ts'
 import type { EventView, LogView } from '../../node/dialects/native/schema.ts'
 import { ask, follow } from '../harness/api/client.ts'
 import { bearer, closeAll, house } from '../harness/api/house.ts'
@@ -120,7 +120,7 @@ streams('one address cannot use up all streams', async () => {
   const { remote, tokenFor } = await house()
   const sent = bearer(await tokenFor('viewer'))
   const open = []
-  for (let count = 0; count < STREAMS_OF_ADDRESS_MAX; count++)
+  for (let count = 0; count < STREAMS_PER_IP_MAX; count++)
     open.push(await follow(remote, '/tutti/v1/events?follow=1', sent))
   assert.is((await ask(remote, '/tutti/v1/events?follow=1', sent)).status, 429)
   const other = await follow({ ...remote, localAddress: '127.0.0.2' }, '/tutti/v1/events?follow=1', sent)

@@ -2,7 +2,7 @@
  * Translates a service's `healthcheck` into a health check, or into labels that enable the HEALTHCHECK of its image.
  * Pure.
  */
-import { shown } from '../../../node/api/manifests/quantities.ts'
+import { formatValue } from '../../../node/api/manifests/quantities.ts'
 import { compact, type Tree, type TreeReader } from './values.ts'
 
 const LABEL = 'tutti.healthcheck'
@@ -45,7 +45,7 @@ export const toHealth = (service: TreeReader, isAwaited: boolean): Health => {
     return { check: null, labels: { [LABEL]: 'image', ...times, ...required } }
   }
   if (first !== 'CMD' && first !== 'CMD-SHELL') {
-    section.refuse('test', `must begin with CMD, CMD-SHELL or NONE, got ${shown(first)}`)
+    section.refuse('test', `must begin with CMD, CMD-SHELL or NONE, got ${formatValue(first)}`)
     return { check: null, labels: {} }
   }
   const check = {

@@ -5,7 +5,7 @@ import {
   emptyDirName,
   type MountFields,
   parseMount,
-  propagationOf,
+  parsePropagation,
 } from '../../../node/api/manifests/docker-flags.ts'
 import { ENGINE_SOCKET, hostPathFor } from '../../../node/api/manifests/engine-socket.ts'
 import { parseTmpfsOptions, tmpfsOptionsOf } from '../../../node/api/manifests/tmpfs-options.ts'
@@ -85,7 +85,7 @@ const longMount = (service: string, named: Named, reader: TreeReader): readonly 
   const volume = reader.map('volume')
   const tmpfs = reader.map('tmpfs')
   const createsPath = bind?.flag('create_host_path') !== false
-  const propagation = propagationOf(bind?.text('propagation') ?? '')
+  const propagation = parsePropagation(bind?.text('propagation') ?? '')
   const subPath = volume?.text('subpath') ?? null
   const size = tmpfs?.bytes('size') ?? null
   bind?.text('selinux')

@@ -3,7 +3,7 @@
  * are read as null.
  */
 import { nearest } from '../../../node/api/manifests/nearest.ts'
-import { parseMemory, shown } from '../../../node/api/manifests/quantities.ts'
+import { formatValue, parseMemory } from '../../../node/api/manifests/quantities.ts'
 import { splitWords } from '../../../node/api/manifests/shell-words.ts'
 
 export type Path = readonly (string | number)[]
@@ -79,7 +79,7 @@ export class TreeReader {
   text(name: string): string | null {
     const value = this.value(name)
     if (value === null || typeof value === 'string') return value
-    return this.refuse(name, `must be a string, got ${shown(value)}`)
+    return this.refuse(name, `must be a string, got ${formatValue(value)}`)
   }
 
   flag(name: string): boolean | null {
@@ -88,7 +88,7 @@ export class TreeReader {
     if (['true', 'yes', 'on', '1'].includes(text)) return true
     return ['false', 'no', 'off', '0'].includes(text)
       ? false
-      : this.refuse(name, `must be true or false, got ${shown(text)}`)
+      : this.refuse(name, `must be true or false, got ${formatValue(text)}`)
   }
 
   number(name: string): number | null {
@@ -97,7 +97,7 @@ export class TreeReader {
     const value = Number(text)
     return Number.isFinite(value) && text.trim() !== ''
       ? value
-      : this.refuse(name, `must be a number, got ${shown(text)}`)
+      : this.refuse(name, `must be a number, got ${formatValue(text)}`)
   }
 
   integer(name: string, min: number, max: number): number | null {
@@ -113,7 +113,7 @@ export class TreeReader {
     if (text === null) return null
     const [, amount, unit = 'us'] = /^(-?\d+(?:\.\d+)?)(us|µs|ms|s)?$/.exec(text) ?? []
     if (amount === undefined)
-      return this.refuse(name, `must be a number of microseconds, or such as 50ms, got ${shown(text)}`)
+      return this.refuse(name, `must be a number of microseconds, or such as 50ms, got ${formatValue(text)}`)
     return Math.round(Number(amount) * (unit === 's' ? 1_000_000 : unit === 'ms' ? 1000 : 1))
   }
 
@@ -132,7 +132,7 @@ export class TreeReader {
     if (value === null) return []
     const list = typeof value === 'string' ? [value] : value
     if (Array.isArray(list) && list.every(item => typeof item === 'string')) return list
-    this.refuse(name, `must be a list of strings, got ${shown(value)}`)
+    this.refuse(name, `must be a list of strings, got ${formatValue(value)}`)
     return []
   }
 
@@ -141,7 +141,7 @@ export class TreeReader {
     const value = this.value(name)
     if (value === null) return []
     if (Array.isArray(value) && value.every(item => typeof item === 'string' || isTree(item))) return value
-    this.refuse(name, `must be a list, got ${shown(value)}`)
+    this.refuse(name, `must be a list, got ${formatValue(value)}`)
     return []
   }
 
@@ -165,7 +165,7 @@ export class TreeReader {
     const value = this.value(name)
     if (value === null) return null
     if (isTree(value)) return new TreeReader(value, [...this.path, name], this.notes)
-    return this.refuse(name, `must be a map, got ${shown(value)}`)
+    return this.refuse(name, `must be a map, got ${formatValue(value)}`)
   }
 
   /** Rejects each field that has not been read as unknown. Extension fields (`x-…`) are allowed. */

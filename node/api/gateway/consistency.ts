@@ -19,11 +19,11 @@ export const parseConsistency = (text: string): Consistency | null => {
   return parsed.ok ? { ageMsMax: parsed.value } : null
 }
 
-export const consistencyText = (consistency: Consistency): string =>
+export const formatConsistency = (consistency: Consistency): string =>
   typeof consistency === 'string' ? consistency : `${BOUND}${consistency.ageMsMax}ms`
 
 /** `otherwise`: without the parameter. Throws E_INVALID. */
-export const consistencyOf = ({ query }: ApiRequest, otherwise: Consistency): Consistency => {
+export const readConsistency = ({ query }: ApiRequest, otherwise: Consistency): Consistency => {
   const text = query.consistency
   if (text === undefined) return otherwise
   const consistency = parseConsistency(text)

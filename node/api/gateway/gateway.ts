@@ -19,7 +19,7 @@ import type { Consensus, ConsensusStatus } from '../../consensus/consensus.ts'
 import { type ErrorCode, Failure } from '../../diagnostics/errors.ts'
 import { nearest } from '../manifests/nearest.ts'
 import { nearestWorkload } from '../requests/names.ts'
-import { type Consistency, consistencyText } from './consistency.ts'
+import { type Consistency, formatConsistency } from './consistency.ts'
 import { createFreshness, type Freshness } from './freshness.ts'
 import { requireUpgrade } from './require-upgrade.ts'
 import { createTransactions, type Write } from './transaction.ts'
@@ -130,10 +130,10 @@ const tooOld = (thrown: unknown, consistency: Consistency, provenAgeMs: number |
   const { code, message, facts, cause } = thrown
   const known = provenAgeMs === null ? 'never' : `${Math.round(provenAgeMs)} ms ago`
   return new Failure(code, {
-    message: `no ${consistencyText(consistency)} read is possible now: ${message}`,
+    message: `no ${formatConsistency(consistency)} read is possible now: ${message}`,
     why: `only the leader of a majority knows what the newest write is; this node last asked it ${known}`,
     try: 'tutti status, or read what this node has, with its age: consistency local',
-    facts: { ...facts, consistency: consistencyText(consistency) },
+    facts: { ...facts, consistency: formatConsistency(consistency) },
     cause,
   })
 }

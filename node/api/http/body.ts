@@ -36,7 +36,7 @@ const bodyFailure = (thrown: unknown): Failure =>
   thrown instanceof Failure ? thrown : new Failure('E_INVALID', 'the body was cut short', { cause: thrown })
 
 /** The two ways to read one body. After `body`, `bytes` returns the same JSON, so that a request can still be forwarded. */
-export const readersOf = (body: RequestBody, clock: Clock): Pick<ApiRequest, 'body' | 'bytes'> => {
+export const bodyReaders = (body: RequestBody, clock: Clock): Pick<ApiRequest, 'body' | 'bytes'> => {
   let parsed: Promise<unknown> | null = null
   return {
     body: () => (parsed ??= readJson(body, clock)),

@@ -18,7 +18,7 @@ export type CertificateDeps = {
 }
 
 /** Calls `use` with each certificate. Open connections keep the one that they began with. */
-export const keepCertificate = (deps: CertificateDeps, use: (issued: Issued) => void): { stop(): void } => {
+export const startRenewal = (deps: CertificateDeps, use: (issued: Issued) => void): { stop(): void } => {
   const { clock, log } = deps
   let current: Issued | null = null
   let cancel = (): void => undefined

@@ -10,7 +10,7 @@ import { type ErrorReplies, NO_REQUEST } from './errors.ts'
 /** Of one server. More are closed at once. */
 const CONNECTIONS_MAX = 512
 /** Of one address, so that others can still connect. */
-export const CONNECTIONS_OF_ADDRESS_MAX = 384
+export const CONNECTIONS_PER_IP_MAX = 384
 /** Time for the client to read the end of the answer and to close its side. */
 const CLOSE_DELAY_MS = 500
 /** The same after a takeover. A client that is still starting may write first, and loses the answer if the connection is closed by then. */
@@ -27,10 +27,10 @@ export const limitConnections = (server: Server, { clock, incidents, errorReply 
   server.maxConnections = CONNECTIONS_MAX
   // This event comes before the TLS handshake, so connections without one count too.
   ;(server as NetServer).on('connection', socket => {
-    const from = placeOf(socket)
+    const from = clientKeyOf(socket)
     if (from === null) return
     const count = counts.get(from) ?? 0
-    if (count >= CONNECTIONS_OF_ADDRESS_MAX) {
+    if (count >= CONNECTIONS_PER_IP_MAX) {
       incidents.note('an address has too many API connections', { peer: from, nowMs: clock.monotonicMs() })
       return void socket.destroy()
     }
@@ -48,7 +48,7 @@ export const limitConnections = (server: Server, { clock, incidents, errorReply 
 export const addressOf = ({ remoteAddress = '' }: Socket): string => remoteAddress.replace(/^::ffff:/, '')
 
 /** The address for the limits. In IPv6 one machine has a network of 64 bits (RFC 4291). Null: the unix socket. */
-export const placeOf = (socket: Socket): string | null => {
+export const clientKeyOf = (socket: Socket): string | null => {
   const address = addressOf(socket)
   if (!address.includes(':')) return address === '' ? null : address
   const [head = '', tail] = address.split('::')

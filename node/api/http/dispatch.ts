@@ -4,12 +4,12 @@ import { ERRORS, Failure, notFound } from '../../diagnostics/errors.ts'
 import type { Log } from '../../diagnostics/log.ts'
 import type { Peer } from '../../peers/peer.ts'
 import type { PeerApi } from '../../peers/peer-api.ts'
-import type { AuditEvent } from '../audit-notes.ts'
-import { consistencyOf } from '../gateway/consistency.ts'
+import type { AuditEvent } from '../audit-writer.ts'
+import { readConsistency } from '../gateway/consistency.ts'
 import type { Gateway } from '../gateway/gateway.ts'
 import { checkAccess } from '../requests/access.ts'
-import { nodeNamed } from '../requests/names.ts'
-import { type ApiRequest, authorOf, timeoutOf } from '../requests/request.ts'
+import { requireNode } from '../requests/names.ts'
+import { type ApiRequest, authorOf, queryTimeout } from '../requests/request.ts'
 import type { Answer, Params, Route } from '../requests/route.ts'
 import type { ErrorReplies } from './errors.ts'
 import type { Router } from './router.ts'
@@ -68,8 +68,8 @@ export const createDispatch = (deps: DispatchDeps): Dispatch => {
   const answerHere = async (request: ApiRequest, route: Route, params: Params): Promise<Answer> => {
     const isRead = route.method === 'GET' || route.method === 'HEAD'
     if (router.dialectOf(request).freshness === 'client') {
-      const consistency = consistencyOf(request, 'local')
-      if (isRead) await gateway.read(consistency, timeoutOf(request, READ_TIMEOUT_MS))
+      const consistency = readConsistency(request, 'local')
+      if (isRead) await gateway.read(consistency, queryTimeout(request, READ_TIMEOUT_MS))
     } else if (route.isOptimistic) return answerOptimistically(request, route, params)
     else if (route.access.scope !== 'any') await renewState()
     return route.handler(request, params)
@@ -144,6 +144,6 @@ const wrongMethod = ({ method, path }: ApiRequest, allowed: string): Failure =>
 const otherNode = (request: ApiRequest, state: State, selfId: string): Peer | null => {
   const name = request.query.node
   if (name === undefined || request.isForwarded) return null
-  const node = nodeNamed(state, name)
+  const node = requireNode(state, name)
   return node.id === selfId ? null : node
 }

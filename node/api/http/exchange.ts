@@ -7,25 +7,25 @@ import type { Impersonate } from '../dialect.ts'
 import { isStream, isTakeover, type Reply } from '../requests/reply.ts'
 import type { Answer } from '../requests/route.ts'
 import type { ClientConnection } from './client-connection.ts'
-import { closeSoon, placeOf, TAKEOVER_CLOSE_DELAY_MS } from './connections.ts'
+import { clientKeyOf, closeSoon, TAKEOVER_CLOSE_DELAY_MS } from './connections.ts'
 import type { Dispatch } from './dispatch.ts'
 import type { ErrorReplies } from './errors.ts'
-import { apiRequestOf, failedRequestOf, type IncomingDeps } from './incoming.ts'
-import type { AnswerStranger } from './public.ts'
+import { buildRequest, type IncomingDeps, parseHead } from './incoming.ts'
+import type { PublicHandler } from './public.ts'
 import { firstOf } from './send.ts'
-import { takeUnreadBody } from './unread-body.ts'
+import { drainBody } from './unread-body.ts'
 
 /** Streams that may be open at once on one node. Each needs a connection and work behind it. */
 export const STREAMS_MAX = 128
 /** Of one address, so that others can still open some. */
-export const STREAMS_OF_ADDRESS_MAX = 96
+export const STREAMS_PER_IP_MAX = 96
 
 /** What stands between a request and the routes. It differs between the unix socket and TCP. */
 export type ListenerPolicy = {
   /** Throws E_FORBIDDEN for a foreign web page or an unknown host name. */
   check(request: IncomingMessage): void
   /** Null: only known callers get an answer. */
-  readonly answerStranger: AnswerStranger
+  readonly servePublic: PublicHandler
   /** Finds the caller by the socket and the headers. Throws E_AUTH. */
   authenticate(request: IncomingMessage): Caller | Promise<Caller>
 }
@@ -77,7 +77,7 @@ export const createExchanges = (deps: ExchangeDeps): Exchanges => {
   const hasRoom = ({ from }: Open): boolean => {
     const streams = [...open.keys()].filter(exchange => exchange.isStream)
     if (streams.length >= STREAMS_MAX) return false
-    return from === null || streams.filter(stream => stream.from === from).length < STREAMS_OF_ADDRESS_MAX
+    return from === null || streams.filter(stream => stream.from === from).length < STREAMS_PER_IP_MAX
   }
 
   const answerTo = async (
@@ -87,10 +87,10 @@ export const createExchanges = (deps: ExchangeDeps): Exchanges => {
   ): Promise<Answer> => {
     const { message, body } = client
     policy.check(message)
-    const open = await policy.answerStranger(message, body)
+    const open = await policy.servePublic(message, body)
     if (open !== null) return open
     const caller = impersonate(await policy.authenticate(message), message)
-    const answer = await dispatch(apiRequestOf(message, body, caller, exchange, deps))
+    const answer = await dispatch(buildRequest(message, body, caller, exchange, deps))
     if (!isStream(answer)) return answer
     if (!hasRoom(exchange)) {
       exchange.abort()
@@ -107,14 +107,14 @@ export const createExchanges = (deps: ExchangeDeps): Exchanges => {
     } catch (thrown) {
       const isUnknown = hasCode(thrown, 'E_AUTH')
       const headers = isUnknown ? { 'www-authenticate': 'Bearer realm="tutti"' } : {}
-      return errorReply(thrown, failedRequestOf(message), { headers })
+      return errorReply(thrown, parseHead(message), { headers })
     }
   }
 
   return {
     async serve(client, policy) {
       const { message, response } = client
-      const exchange = new Open(placeOf(message.socket))
+      const exchange = new Open(clientKeyOf(message.socket))
       open.set(exchange, client)
       // The client has gone, so its work is aborted.
       response.once('close', () => response.writableFinished || exchange.abort())
@@ -131,7 +131,7 @@ export const createExchanges = (deps: ExchangeDeps): Exchanges => {
           await closeSoon(connection, deps.clock, TAKEOVER_CLOSE_DELAY_MS)
         } else {
           // A reply in pieces may be made of the body.
-          if (!isStream(answer)) await takeUnreadBody(client, deps.clock)
+          if (!isStream(answer)) await drainBody(client, deps.clock)
           await writeReply(client, answer)
         }
         if (message.method === 'HEAD') exchange.abort()
@@ -154,7 +154,7 @@ export const createExchanges = (deps: ExchangeDeps): Exchanges => {
 const tooManyStreams = (): Failure =>
   new Failure('E_BUSY', {
     message: 'this node has too many open streams',
-    why: `at most ${STREAMS_MAX} streams may be open at once, ${STREAMS_OF_ADDRESS_MAX} of them from one address`,
+    why: `at most ${STREAMS_MAX} streams may be open at once, ${STREAMS_PER_IP_MAX} of them from one address`,
     try: 'ask another node with --connect, or end some of them',
   })
 

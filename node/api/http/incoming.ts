@@ -6,7 +6,7 @@ import type { Caller } from '../../peers/caller.ts'
 import type { IncomingRequest } from '../../peers/forwarding.ts'
 import type { ApiRequest } from '../requests/request.ts'
 import type { RequestHead } from '../requests/route.ts'
-import { type RequestBody, readersOf } from './body.ts'
+import { bodyReaders, type RequestBody } from './body.ts'
 import { withoutWebSocketBearer } from './websocket/bearer.ts'
 
 const REQUEST_ID = /^[\w.:-]{1,128}$/
@@ -21,13 +21,13 @@ export type IncomingDeps = {
 }
 
 /** For errors: nothing is checked yet. Never throws. */
-export const failedRequestOf = ({ method = '', url = '', headers }: IncomingMessage): RequestHead => {
+export const parseHead = ({ method = '', url = '', headers }: IncomingMessage): RequestHead => {
   const [path, text] = splitOnce(url, '?')
   return { method, path, query: lastValuesOf(parametersOf(text)), headers: textsOf(headers) }
 }
 
 /** Throws E_INVALID for a target that is not a path, and for a malformed request id. */
-export const apiRequestOf = (
+export const buildRequest = (
   message: IncomingMessage,
   body: RequestBody,
   caller: Caller,
@@ -49,16 +49,16 @@ export const apiRequestOf = (
     get signal() {
       return exchange.signal
     },
-    ...readersOf(body, clock),
+    ...bodyReaders(body, clock),
   }
 }
 
 /** A request that another node forwards. */
-export const forwardedRequestOf = (request: IncomingRequest, clock: Clock): ApiRequest => ({
+export const buildForwardedRequest = (request: IncomingRequest, clock: Clock): ApiRequest => ({
   ...request,
   query: lastValuesOf(request.parameters),
   isForwarded: true,
-  ...readersOf({ lengthBytes: null, bytes: request.content }, clock),
+  ...bodyReaders({ lengthBytes: null, bytes: request.content }, clock),
 })
 
 /** The URL parser is not used, because it would rewrite `..` and accept another host. */

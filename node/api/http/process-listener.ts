@@ -11,9 +11,9 @@ import type { Log } from '../../diagnostics/log.ts'
 import { writeDurably } from '../../files/atomic-write.ts'
 import type { Caller } from '../../peers/caller.ts'
 import type { Authenticate } from '../logins/auth.ts'
-import { variableOfPeer } from '../logins/process-variable.ts'
+import { readPeerVariable } from '../logins/process-variable.ts'
 import type { ListenerPolicy } from './exchange.ts'
-import type { AnswerStranger } from './public.ts'
+import type { PublicHandler } from './public.ts'
 import type { TcpAddress } from './socket.ts'
 
 const HOST = '127.0.0.1'
@@ -29,7 +29,7 @@ type ListenerDeps = {
   readonly log: Log
   open(
     address: TcpAddress,
-    policy: { readonly answerStranger: AnswerStranger } & Pick<ListenerPolicy, 'authenticate'>,
+    policy: { readonly servePublic: PublicHandler } & Pick<ListenerPolicy, 'authenticate'>,
   ): Promise<TcpAddress>
 }
 
@@ -53,7 +53,7 @@ export const createProcessListener = ({
   const tokenOf = ({ headers, socket }: IncomingMessage): Promise<string | null> | string => {
     const [, given] = /^Bearer +(\S+)$/i.exec(headers.authorization ?? '') ?? []
     if (given !== undefined) return given
-    const token = tokens.get(socket) ?? variableOfPeer(socket, TOKEN_VARIABLE)
+    const token = tokens.get(socket) ?? readPeerVariable(socket, TOKEN_VARIABLE)
     tokens.set(socket, token)
     return token
   }
@@ -71,7 +71,7 @@ export const createProcessListener = ({
   }
 
   const openAt = async (wanted: number): Promise<string> => {
-    const { port } = await open({ host: HOST, port: wanted }, { answerStranger: () => null, authenticate })
+    const { port } = await open({ host: HOST, port: wanted }, { servePublic: () => null, authenticate })
     if (port !== wanted) await writeDurably(directory, PORT_FILE, `${port}\n`)
     return `${HOST}:${port}`
   }

@@ -7,7 +7,7 @@ import { json, type Reply } from '../requests/reply.ts'
 import { type RequestBody, readJson } from './body.ts'
 
 /** Null: this is only for known callers. */
-export type AnswerStranger = (
+export type PublicHandler = (
   request: IncomingMessage,
   body: RequestBody,
 ) => Reply | Promise<Reply | null> | null
@@ -23,12 +23,7 @@ export type PublicDeps = {
 
 export const LOGIN_PATH = '/ui/login'
 
-export const createPublicAnswers = ({
-  clock,
-  logins,
-  isReady,
-  dashboardFile,
-}: PublicDeps): AnswerStranger => {
+export const createPublicHandler = ({ clock, logins, isReady, dashboardFile }: PublicDeps): PublicHandler => {
   const health = (isWell: boolean): Reply => ({
     status: isWell ? 200 : 503,
     headers: { 'content-type': 'text/plain' },

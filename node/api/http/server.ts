@@ -13,18 +13,18 @@ import type { ApiDeps, ApiOptions } from '../deps.ts'
 import type { Impersonate } from '../dialect.ts'
 import { type AuthDeps, createAuthenticator } from '../logins/auth.ts'
 import type { Logins } from '../logins/logins.ts'
-import { keepCertificate } from './certificates.ts'
+import { startRenewal } from './certificates.ts'
 import { type ClientConnection, plainConnection, upgradedConnection } from './client-connection.ts'
 import { addressOf, limitConnections } from './connections.ts'
 import type { Dispatch } from './dispatch.ts'
-import { takeEitherScheme } from './either-scheme.ts'
 import type { ErrorReplies } from './errors.ts'
 import { createExchanges, type Exchanges, type ListenerPolicy } from './exchange.ts'
 import { checkNoOrigin, checkOrigin, type OwnNames, ownNames } from './origin.ts'
 import { ownHosts } from './own-hosts.ts'
 import { createProcessListener } from './process-listener.ts'
-import type { AnswerStranger } from './public.ts'
-import { listenOnSocket, listenOnTcp, shareSocket, type TcpAddress, tcpAddressOf } from './socket.ts'
+import type { PublicHandler } from './public.ts'
+import { listenOnSocket, listenOnTcp, parseTcpAddress, shareSocket, type TcpAddress } from './socket.ts'
+import { acceptTlsToo } from './tls-detection.ts'
 import { webSocketBearer } from './websocket/bearer.ts'
 
 const HEADERS_MAX = 100
@@ -104,7 +104,7 @@ export type ServerDeps = Pick<ApiDeps, 'node' | 'consensus' | 'clock' | 'log' | 
   readonly errorReply: ErrorReplies
   readonly logins: Pick<Logins, 'callerOf'>
   /** For requests without credentials. */
-  readonly answerStranger: AnswerStranger
+  readonly servePublic: PublicHandler
   readonly authenticateOthers: AuthDeps['authenticateOthers']
 }
 
@@ -129,18 +129,15 @@ export const createApiServer = (options: ApiOptions, deps: ServerDeps): ApiServe
 
   const localPolicy: ListenerPolicy = {
     check: ({ headers: { host, origin } }) => checkNoOrigin({ host, origin }),
-    answerStranger: () => null,
+    servePublic: () => null,
     authenticate: () => LOCAL,
   }
 
-  const remotePolicy = (
-    own: (scheme: Scheme) => OwnNames,
-    answerStranger: AnswerStranger,
-  ): ListenerPolicy => ({
+  const remotePolicy = (own: (scheme: Scheme) => OwnNames, servePublic: PublicHandler): ListenerPolicy => ({
     check: ({ headers: { host, origin }, socket }) =>
       checkOrigin({ host, origin }, own('encrypted' in socket ? 'https' : 'http')),
-    answerStranger: (message, body) =>
-      credentialsOf(message) === undefined ? answerStranger(message, body) : null,
+    servePublic: (message, body) =>
+      credentialsOf(message) === undefined ? servePublic(message, body) : null,
     authenticate: message =>
       authenticate({
         authorization: credentialsOf(message),
@@ -170,7 +167,7 @@ export const createApiServer = (options: ApiOptions, deps: ServerDeps): ApiServe
 
   const openTcp = async (
     wanted: TcpAddress,
-    { hosts, scheme, answerStranger, authenticate }: TcpPolicy,
+    { hosts, scheme, servePublic, authenticate }: TcpPolicy,
   ): Promise<TcpAddress> => {
     let own = ownNamesOn(hosts, wanted.port)
     const tlsOptions = { ...TLS, ...HALF_OPEN }
@@ -179,9 +176,9 @@ export const createApiServer = (options: ApiOptions, deps: ServerDeps): ApiServe
     const server = equip(
       bare as Server,
       { exchanges, clock },
-      { ...remotePolicy(of => own[of], answerStranger), ...(authenticate && { authenticate }) },
+      { ...remotePolicy(of => own[of], servePublic), ...(authenticate && { authenticate }) },
     )
-    const tls = scheme === 'http' ? takeEitherScheme(server, tlsOptions, clock) : (bare as TlsServer)
+    const tls = scheme === 'http' ? acceptTlsToo(server, tlsOptions, clock) : (bare as TlsServer)
     limitConnections(server, limits)
     keepTrack(server)
     const address = await listenOnTcp(server, wanted)
@@ -196,10 +193,10 @@ export const createApiServer = (options: ApiOptions, deps: ServerDeps): ApiServe
   }
 
   const openRemote = async (listen: string): Promise<void> => {
-    const wanted = tcpAddressOf(listen)
+    const wanted = parseTcpAddress(listen)
     const scheme = isLoopback(wanted.host) ? 'http' : 'https'
     const hosts = ownHosts(wanted.host, [deps.node.name, ...options.hostNames])
-    const { host, port } = await openTcp(wanted, { hosts, scheme, answerStranger: deps.answerStranger })
+    const { host, port } = await openTcp(wanted, { hosts, scheme, servePublic: deps.servePublic })
     url = `${scheme}://${host.includes(':') ? `[${host}]` : host}:${port}`
   }
 
@@ -241,7 +238,7 @@ export const createApiServer = (options: ApiOptions, deps: ServerDeps): ApiServe
     async listenForPods(host) {
       const { port } = await openTcp(
         { host, port: 0 },
-        { hosts: [...POD_NAMES, host], scheme: 'https', answerStranger: () => null },
+        { hosts: [...POD_NAMES, host], scheme: 'https', servePublic: () => null },
       )
       return port
     },
@@ -257,7 +254,7 @@ type TcpPolicy = {
   readonly hosts: readonly string[]
   readonly scheme: Scheme
   /** For requests without credentials. */
-  readonly answerStranger: AnswerStranger
+  readonly servePublic: PublicHandler
   /** Absent: by the token of the request. */
   readonly authenticate?: ListenerPolicy['authenticate']
 }
@@ -274,7 +271,7 @@ const certify = (
   hosts: readonly string[],
   { consensus, clock, log, node }: ServerDeps,
 ): { stop(): void } =>
-  keepCertificate(
+  startRenewal(
     {
       cluster: () => consensus.state().cluster,
       subscribe: listener => consensus.subscribe(() => listener()),

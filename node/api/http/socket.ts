@@ -76,7 +76,7 @@ const removeStale = async (path: string): Promise<void> => {
 export type TcpAddress = { readonly host: string; readonly port: number }
 
 /** Parses `HOST:PORT` or `[IPv6]:PORT`. Throws E_INVALID. */
-export const tcpAddressOf = (text: string): TcpAddress => {
+export const parseTcpAddress = (text: string): TcpAddress => {
   const match = /^(?:\[([0-9a-fA-F:.]+)\]|([^:\s]+)):(\d{1,5})$/.exec(text)
   const host = match?.[1] ?? match?.[2]
   const port = Number(match?.[3])

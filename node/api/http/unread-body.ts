@@ -10,7 +10,7 @@ const WAIT_MS = 300
  * Otherwise the connection would be closed with the reply. A client that is still writing then reports a broken pipe, and not the answer:
  * Docker's clients do. Large bodies are refused before they are sent.
  */
-export const takeUnreadBody = async (
+export const drainBody = async (
   { message, body, isReusable }: ClientConnection,
   clock: Clock,
 ): Promise<void> => {

@@ -8,14 +8,14 @@ import type { Clock } from '../../async/clock.ts'
 import { Failure } from '../../diagnostics/errors.ts'
 import { hashSecret, parseToken } from '../../membership/token.ts'
 import type { Caller } from '../../peers/caller.ts'
-import type { AuditEvent } from '../audit-notes.ts'
-import { createAttempts } from './attempts.ts'
+import type { AuditEvent } from '../audit-writer.ts'
 import { isSession, type Logins } from './logins.ts'
+import { createAttempts } from './rate-limit.ts'
 
 /** The hash of no secret. An unknown token takes as long to check as a known one. */
 const NO_HASH = '0'.repeat(64)
 
-export type Proof = {
+export type Credentials = {
   readonly authorization: string | undefined
   /** Where the connection comes from. */
   readonly address: string
@@ -45,12 +45,12 @@ export type AuthDeps = {
 }
 
 /** Throws E_AUTH, or E_BUSY after too many failures. */
-export type Authenticator = (proof: Proof) => Caller | Promise<Caller>
+export type Authenticator = (proof: Credentials) => Caller | Promise<Caller>
 
 export const createAuthenticator = (deps: AuthDeps): Authenticator => {
   const { state, clock, logins, note, authenticateOthers } = deps
   const attempts = createAttempts()
-  const check = ({ authorization, address, path }: Proof): Caller => {
+  const check = ({ authorization, address, path }: Credentials): Caller => {
     if (authorization === undefined) throw refused('this address takes requests with a token only')
     const text = tokenIn(authorization)
     const session = text !== undefined && isSession(text) ? text : null

@@ -11,7 +11,7 @@ type Connection = Pick<Socket, 'localAddress' | 'localPort' | 'remoteAddress' | 
 const BATCH = 32
 
 /** As /proc/net/tcp and tcp6 write it on a little-endian machine: `0100007F:1E14`. Null: no IPv4 address. */
-export const endpointText = (address: string, port: number): readonly [v4: string, v6: string] | null => {
+export const formatEndpoint = (address: string, port: number): readonly [v4: string, v6: string] | null => {
   const bytes = address.replace(/^::ffff:/, '').split('.')
   if (bytes.length !== 4) return null
   const word = bytes
@@ -23,12 +23,12 @@ export const endpointText = (address: string, port: number): readonly [v4: strin
 }
 
 /** The inode of the other end's socket, in the text of /proc/net/tcp or tcp6. Null: it is not there. */
-export const inodeOfPeer = (
+export const findPeerInode = (
   table: string,
   { localAddress = '', localPort = 0, remoteAddress = '', remotePort = 0 }: Connection,
 ): string | null => {
-  const theirs = endpointText(remoteAddress, remotePort)
-  const ours = endpointText(localAddress, localPort)
+  const theirs = formatEndpoint(remoteAddress, remotePort)
+  const ours = formatEndpoint(localAddress, localPort)
   if (theirs === null || ours === null) return null
   for (const line of table.split('\n')) {
     const [, local = '', remote = '', , , , , , , inode = '0'] = line.trim().split(/\s+/)
@@ -74,9 +74,9 @@ const inherited = (rows: ReadonlyMap<string, Row>, row: Row): string | null => {
 }
 
 /** The value of the variable in the process that has opened the connection. Null: it has none, or is not of this machine. */
-export const variableOfPeer = async (connection: Connection, variable: string): Promise<string | null> => {
+export const readPeerVariable = async (connection: Connection, variable: string): Promise<string | null> => {
   const tables = await Promise.all(['tcp', 'tcp6'].map(name => textOf(`/proc/net/${name}`)))
-  const inode = tables.map(table => inodeOfPeer(table, connection)).find(each => each !== null)
+  const inode = tables.map(table => findPeerInode(table, connection)).find(each => each !== null)
   if (inode === undefined) return null
   const pids = (await readdir('/proc').catch(() => [])).filter(name => /^\d+$/.test(name))
   const rows = new Map<string, Row>()

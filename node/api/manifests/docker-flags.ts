@@ -41,7 +41,7 @@ export const PROPAGATION_NAMES = { 'host-to-container': 'rslave', bidirectional:
 /** `Z` and `z` label files for SELinux, and the others are hints for a Mac. */
 const WITHOUT_EFFECT = new Set(['rw', 'z', 'Z', 'cached', 'delegated', 'consistent', 'nocopy'])
 
-export const propagationOf = (word: string): Parsed<Pick<MountFields, 'propagation'>> => {
+export const parsePropagation = (word: string): Parsed<Pick<MountFields, 'propagation'>> => {
   if (!Object.hasOwn(PROPAGATION, word))
     return refuse(
       `must be ${Object.keys(PROPAGATION)
@@ -75,7 +75,7 @@ export const parseMount = (value: unknown): Parsed<MountFields> => {
   for (const option of options.split(',')) {
     if (option === 'ro' || option === 'readonly') fields = { ...fields, readOnly: true }
     else if (option !== '' && !WITHOUT_EFFECT.has(option)) {
-      const propagation = propagationOf(option)
+      const propagation = parsePropagation(option)
       if (!propagation.ok) return refuse('has an option that is none of ro, rw, rslave and rshared', option)
       fields = { ...fields, ...propagation.value }
     }
@@ -121,5 +121,5 @@ const limitOf = (value: unknown): number | null => {
 }
 
 /** `A=1`. A name without a value removes the variable of the image, which has no effect here. */
-export const variablesOf = (texts: readonly string[]): Readonly<Record<string, string>> =>
+export const parseEnv = (texts: readonly string[]): Readonly<Record<string, string>> =>
   Object.fromEntries(texts.map(text => splitPair(text, '=')).filter(([, value]) => value !== undefined))

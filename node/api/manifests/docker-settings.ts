@@ -12,7 +12,7 @@ import {
 } from './docker-parameters.ts'
 import type { DocumentReader } from './document-reader.ts'
 import type { JsonMap } from './json.ts'
-import { isLine } from './parameters.ts'
+import { isShellForm } from './shell-form.ts'
 
 const ALIASES = new Map([
   ['network', 'net'],
@@ -41,7 +41,9 @@ export const readDockerSettings = (
 /** The settings for which a document has no other field. */
 export const writeDockerSettings = (container: ContainerSpec, pod: PodTemplate): readonly JsonMap[] =>
   [
-    ...(isLine(container) ? [] : (container.entrypoint ?? []).map(word => ['entrypoint', word] as const)),
+    ...(isShellForm(container)
+      ? []
+      : (container.entrypoint ?? []).map(word => ['entrypoint', word] as const)),
     ...writeBasicFlags(container, pod),
     ...writeExtendedFlags(container, pod),
   ].map(([key, value]) => ({ key, value }))

@@ -1,7 +1,7 @@
 /** Reads the fields of a document. A value of the wrong type throws an error with its place in the document. */
 import { type Failure, invalidField } from '../../diagnostics/errors.ts'
 import type { Json, JsonMap } from './json.ts'
-import { shown } from './quantities.ts'
+import { formatValue } from './quantities.ts'
 
 /** One map of a document. Null counts as absent, because clients written in Go send it for fields that are not set. */
 export class DocumentReader {
@@ -106,4 +106,4 @@ export class DocumentReader {
 }
 
 export const wrongType = (path: string, wanted: string, value: Json): Failure =>
-  invalidField(path, `${path} must be ${wanted}, got ${shown(value)}`)
+  invalidField(path, `${path} must be ${wanted}, got ${formatValue(value)}`)

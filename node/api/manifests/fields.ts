@@ -169,7 +169,7 @@ const isUnset = (value: Json, unless: Unless | undefined): boolean =>
   (typeof unless === 'function' ? unless(value) : unless !== undefined && isSame(value, unless))
 
 /** `pod.containers[0].image` as the document names it; null: the document has no such field. */
-export const documentPathOf = (fields: Fields, specPath: string): string | null => {
+export const findDocumentPath = (fields: Fields, specPath: string): string | null => {
   const wanted = specPath.replace(/\[\d+\]/g, '[]')
   let best: { readonly path: string; readonly length: number } | null = null
   for (const [path, field] of rowsOf(fields)) {

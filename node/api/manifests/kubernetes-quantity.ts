@@ -22,18 +22,18 @@ export const parseQuantity = (value: Json | undefined): number | null => {
 }
 
 /** Throws for what is no amount. `path`: where it is in the document. */
-export const quantityOf = (value: Json | undefined, path: string): number => {
+export const readQuantity = (value: Json | undefined, path: string): number => {
   const amount = parseQuantity(value)
   if (amount !== null && amount >= 0) return amount
   throw invalid(`${path}: ${JSON.stringify(value)} is no quantity, as 500m and 128Mi are`)
 }
 
 /** `2`, `500m` */
-export const cpuText = (millis: number): string =>
+export const formatCpu = (millis: number): string =>
   millis % 1_000 === 0 ? String(millis / 1_000) : `${millis}m`
 
 /** `128Mi`: in the largest unit that needs no fraction. */
-export const bytesText = (bytes: number): string => {
+export const formatBytes = (bytes: number): string => {
   const unit = bytes === 0 ? undefined : BINARY.find(name => bytes % factorOf(name) === 0)
   return unit === undefined ? String(bytes) : `${bytes / factorOf(unit)}${unit}`
 }

@@ -24,7 +24,7 @@ export const byFields =
     names.map(name => (isMap(item) ? JSON.stringify(fieldOf(item, name)) : '')).join(' ')
 
 /** By the text before a sign: `A` of `A=1`. */
-export const byTextBefore =
+export const byPrefix =
   (sign: string): KeyOf =>
   item =>
     String(item).split(sign, 1)[0]!

@@ -1,6 +1,6 @@
 /** How amounts, ports and conditions are written in workload files and flags. Pure; each refusal is the end of a sentence. */
 import type { Constraint, ConstraintOperator } from '../../../scheduler/index.ts'
-import { onMachines } from './processors.ts'
+import { withUnameArch } from './architectures.ts'
 
 export type Parsed<T> =
   | { readonly ok: true; readonly value: T }
@@ -50,7 +50,7 @@ const DURATION = new RegExp(
 )
 
 /** The value as a person wrote it, short enough for a sentence. */
-export const shown = (value: unknown): string => {
+export const formatValue = (value: unknown): string => {
   if (value === undefined) return 'nothing'
   if (Array.isArray(value)) return 'a list'
   if (typeof value === 'object' && value !== null) return 'a map'
@@ -60,7 +60,7 @@ export const shown = (value: unknown): string => {
 
 export const refuse = (message: string, value: unknown): Parsed<never> => ({
   ok: false,
-  message: `${message}, got ${shown(value)}`,
+  message: `${message}, got ${formatValue(value)}`,
 })
 
 /** `0.5`, `"0.5"` or `"500m"` as thousandths of a core. */
@@ -88,7 +88,7 @@ export const parseMemory = (value: unknown): Parsed<number> => {
 }
 
 /** Milliseconds of `500ms`, `5s`, `1.5m`, `1m30s`, `1d`, or of a bare number of seconds; null when it is none of these. */
-export const durationOf = (text: string): number | null => {
+export const toMillis = (text: string): number | null => {
   const match = DURATION.exec(/^[\d.]+$/.test(text) ? `${text}s` : text)
   if (match === null || text === '') return null
   const units = Object.values(DURATION_UNITS)
@@ -96,7 +96,7 @@ export const durationOf = (text: string): number | null => {
 }
 
 export const parseDuration = (value: unknown): Parsed<number> => {
-  const ms = typeof value === 'number' || typeof value === 'string' ? durationOf(String(value)) : null
+  const ms = typeof value === 'number' || typeof value === 'string' ? toMillis(String(value)) : null
   if (ms !== null && ms <= DURATION_MS_MAX) return { ok: true, value: ms }
   return refuse('must be a duration such as 500ms, 5s or 1m30s', value)
 }
@@ -171,7 +171,7 @@ export const parseConstraint = (value: unknown): Parsed<Constraint> => {
   }
   const weight = wish?.[1] === undefined ? SOFT_WEIGHT_DEFAULT : Number(wish[1])
   if (weight < 1 || weight > 100) return refuse('must have a weight from 1 to 100 after the ~', value)
-  return { ok: true, value: { ...onMachines(found), hard: wish === null, weight } }
+  return { ok: true, value: { ...withUnameArch(found), hard: wish === null, weight } }
 }
 
 /** Of a schedule: `R5/2026-12-24T18:00:00Z/P1D`, `2026-12-24/P1D` and `PT15M` are ISO 8601 intervals. All other texts are for cron. */

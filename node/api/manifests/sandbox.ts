@@ -3,11 +3,11 @@ import { DOWNLOADS_FOLDER } from '../../../scheduler/index.ts'
 import { invalid } from '../../diagnostics/errors.ts'
 
 /** Relative paths begin where Mesos has the files of a task. */
-export const wholePath = (path: string, hasImage: boolean): string =>
+export const sandboxPath = (path: string, hasImage: boolean): string =>
   path.startsWith('/') || !hasImage ? path : `${DOWNLOADS_FOLDER}/${path}`
 
 /** `list`: where the document has the address. Throws E_INVALID. */
-export const checkedAddress = (url: string, list: string): string => {
+export const requireHttpUrl = (url: string, list: string): string => {
   if (/^https?:\/\//i.test(url)) return url
   throw invalid({
     message: `${list} has the address "${url}", which is not one of HTTP`,

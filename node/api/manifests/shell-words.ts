@@ -55,7 +55,7 @@ const TAKES_SEMICOLON = /^-(?:exec|ok)(?:dir)?$/
 const FILLS_IN = /^-|(?:^|\/)java$/
 
 /** The first word, outside of quotes, that means something to a shell and nothing to a program. */
-export const shellWordIn = (text: string): string | null => {
+export const findShellSyntax = (text: string): string | null => {
   const words = text.replace(QUOTED, 'x').trim().split(/\s+/)
   const fillsIn = FILLS_IN.test(words[0] ?? '')
   const isFind = words.some(word => TAKES_SEMICOLON.test(word))

@@ -3,7 +3,7 @@ import { isEnded, type Pod, type State, slotKey } from '../../../scheduler/index
 import type { Fault } from '../../chaos/fault.ts'
 import { Failure, notFound } from '../../diagnostics/errors.ts'
 import type { Access } from '../requests/access.ts'
-import { nodeNamed } from '../requests/names.ts'
+import { requireNode } from '../requests/names.ts'
 import { type OperationDeps, operation, recordAuditEvent } from './operation.ts'
 import { openSessionFor } from './sessions.ts'
 
@@ -59,7 +59,7 @@ const podsHere = ({ pods }: State, node: string): readonly Pod[] =>
 
 const withIds = (fault: Fault, state: State): Fault =>
   fault.type === 'cut-off' && fault.from !== null
-    ? { ...fault, from: fault.from.map(name => nodeNamed(state, name).id) }
+    ? { ...fault, from: fault.from.map(name => requireNode(state, name).id) }
     : fault
 
 const notAllowed = (name: string): Failure =>

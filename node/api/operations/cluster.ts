@@ -9,7 +9,7 @@ import {
 } from '../../../scheduler/index.ts'
 import { Failure, invalid } from '../../diagnostics/errors.ts'
 import type { Peer } from '../../peers/peer.ts'
-import { nameOfNode, nodeNamed } from '../requests/names.ts'
+import { nameOfNode, requireNode } from '../requests/names.ts'
 import { diagnose } from './doctor/doctor.ts'
 import { collectFindings } from './doctor/findings.ts'
 import {
@@ -17,8 +17,8 @@ import {
   CLUSTER_VIEWER,
   type OperationDeps,
   operation,
+  readForWrite,
   recordAuditEvent,
-  stateToChange,
   submit,
   WRITE_TIMEOUT_MS,
   type Written,
@@ -49,7 +49,7 @@ export const clusterOperations = (deps: OperationDeps) => {
           try: 'tutti voters 5',
           facts: { field: 'count' },
         })
-      const before = (await stateToChange(deps, call)).cluster?.votersMax ?? VOTERS_MAX_DEFAULT
+      const before = (await readForWrite(deps, call)).cluster?.votersMax ?? VOTERS_MAX_DEFAULT
       const index = await submit(deps, call, { type: 'cluster/SetVoters', votersMax: count })
       return { index, changed: before !== count, count }
     }),
@@ -60,7 +60,7 @@ export const clusterOperations = (deps: OperationDeps) => {
       ADMIN,
       async (call, { waitMs }: Wait) => {
         if (!isWait(waitMs)) throw noWait('zone')
-        const state = await stateToChange(deps, call)
+        const state = await readForWrite(deps, call)
         const changed = zoneLossMsOf(state.cluster) !== waitMs
         const index = await submit(deps, call, { type: 'cluster/SetZoneLoss', waitMs })
         return { index, changed, waitMs }
@@ -73,7 +73,7 @@ export const clusterOperations = (deps: OperationDeps) => {
       ADMIN,
       async (call, { waitMs }: Wait) => {
         if (!isWait(waitMs)) throw noWait('region')
-        const state = await stateToChange(deps, call)
+        const state = await readForWrite(deps, call)
         const changed = regionLossMsOf(state.cluster) !== waitMs
         const index = await submit(deps, call, { type: 'cluster/SetRegionLoss', waitMs })
         return { index, changed, waitMs }
@@ -85,7 +85,7 @@ export const clusterOperations = (deps: OperationDeps) => {
       const { timeoutMs = WRITE_TIMEOUT_MS } = call
       const state = gateway.state()
       const { leader, voters } = gateway.status()
-      const target = to === null ? null : nodeNamed(state, to)
+      const target = to === null ? null : requireNode(state, to)
       if (target !== null && !voters.includes(target.id)) throw notVoting(target.name)
       if (leader === null) throw noLeader()
       if (target?.id === leader) return { index: state.index, changed: false, to: target.name }

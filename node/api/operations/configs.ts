@@ -26,7 +26,7 @@ import {
   OPERATOR,
   type OperationDeps,
   operation,
-  stateToChange,
+  readForWrite,
   VIEWER,
   type Written,
   writeOf,
@@ -119,13 +119,13 @@ const operationsFor = (deps: OperationDeps, kind: ConfigKind) => {
       return found(state, nameFor(call, 'read', name))
     }),
     put: operation(`change ${kind}s`, writer, async (call, change: ConfigChange): Promise<ConfigWritten> => {
-      await stateToChange(deps, call)
+      await readForWrite(deps, call)
       const name = nameFor(call, 'change', change.name)
       checkDnsProviderAccess(call, name)
       return write(deps, call, { ...change, name }, kind)
     }),
     remove: operation(`remove ${kind}s`, writer, async (call, input: Removal): Promise<Written & Named> => {
-      const state = await stateToChange(deps, call)
+      const state = await readForWrite(deps, call)
       const name = nameFor(call, 'remove', input.name)
       checkDnsProviderAccess(call, name)
       const { modifiedIndex } = found(state, name)

@@ -74,7 +74,7 @@ type Change = {
  * Notes whether commands of the host may run beside the containers of an engine, and downloads may reach the node's loopback. Every operator
  * may write both: without the permission, the commands run on nodes that run nothing else, and such downloads fail.
  */
-export const withReach = (
+export const withNodeAccess = (
   { caller }: Call,
   state: State,
   { row, spec, hasCommands }: Change,

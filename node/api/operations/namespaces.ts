@@ -25,7 +25,7 @@ import {
   CLUSTER_VIEWER,
   type OperationDeps,
   operation,
-  stateToChange,
+  readForWrite,
   type Written,
 } from './operation.ts'
 import type { serviceOperations } from './services/services.ts'
@@ -157,7 +157,7 @@ export const namespaceOperations = (deps: OperationDeps, contents: Contents) => 
     put: operation('change namespaces', CLUSTER_OPERATOR, put),
     /** With all that is in it. It goes once its last pod has ended. */
     remove: operation('remove namespaces', CLUSTER_OPERATOR, async (call, { name, mark }: Removal) => {
-      const state = await stateToChange(deps, call)
+      const state = await readForWrite(deps, call)
       if (name === DEFAULT_NAMESPACE)
         throw invalid({
           message: `the namespace ${name} stays`,

@@ -8,7 +8,7 @@ import {
   VANISH_MS_MAX,
 } from '../../../scheduler/index.ts'
 import { invalid } from '../../diagnostics/errors.ts'
-import { nodeNamed } from '../requests/names.ts'
+import { requireNode } from '../requests/names.ts'
 import { authorOf } from '../requests/request.ts'
 import {
   ADMIN,
@@ -17,7 +17,7 @@ import {
   CLUSTER_VIEWER,
   type OperationDeps,
   operation,
-  stateToChange,
+  readForWrite,
   submit,
   type Written,
 } from './operation.ts'
@@ -61,7 +61,7 @@ export const nodeOperations = (deps: OperationDeps) => {
     type: 'node/Drain' | 'node/Activate',
     { name, withinMs }: Drain,
   ): Promise<NodeChange> => {
-    const node = nodeNamed(await stateToChange(deps, call), name)
+    const node = requireNode(await readForWrite(deps, call), name)
     const time = type === 'node/Drain' && withinMs !== undefined ? { withinMs } : {}
     const index = await submit(deps, call, { type, id: node.id, ...time })
     const changed = (gateway.state().nodes.get(node.id)?.modifiedIndex ?? index) >= index
@@ -94,8 +94,8 @@ export const nodeOperations = (deps: OperationDeps) => {
     ),
     /** They outlive restarts of the node. Absent fields stay as they are. */
     set: operation('change nodes', CLUSTER_OPERATOR, async (call, { name, ...settings }: NodeSettings) => {
-      const state = await stateToChange(deps, call)
-      const { id } = nodeNamed(state, name)
+      const state = await readForWrite(deps, call)
+      const { id } = requireNode(state, name)
       const intent = { type: 'node/Set', id, ...settings } as const
       const index = await submit(deps, call, intent)
       const node = gateway.state().nodes.get(id)!
@@ -103,7 +103,7 @@ export const nodeOperations = (deps: OperationDeps) => {
     }),
     /** Ends the membership of a node that does not run, for good. */
     remove: operation('remove nodes', ADMIN, async (call, { name, isForced }: Removal) => {
-      const node = nodeNamed(await stateToChange(deps, call), name)
+      const node = requireNode(await readForWrite(deps, call), name)
       if (node.state === 'left') return { index: gateway.state().index, changed: false, node }
       checkRemoval(viewInputOf(deps), node, { isForced })
       const index = await submit(deps, call, { type: 'node/Leave', id: node.id })

@@ -90,7 +90,7 @@ export const transaction = <Result>(
 ): Promise<{ readonly index: number; readonly result: Result }> => gateway.transaction(writeOf(call), act)
 
 /** For a write that depends on the present state. */
-export const stateToChange = (
+export const readForWrite = (
   { gateway }: Pick<OperationDeps, 'gateway'>,
   { consistency = 'linear', timeoutMs = WRITE_TIMEOUT_MS }: Call,
 ): Promise<State> => gateway.read(consistency, timeoutMs)

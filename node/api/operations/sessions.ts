@@ -3,10 +3,10 @@ import { type State, slotKey } from '../../../scheduler/index.ts'
 import { failureOf, notFound } from '../../diagnostics/errors.ts'
 import type { OpenSession } from '../../peers/session-open.ts'
 import type { Session, SessionRequest } from '../../runtime/session.ts'
-import type { AuditEvent } from '../audit-notes.ts'
+import type { AuditEvent } from '../audit-writer.ts'
 import { type Access, checkCaller, isOwn } from '../requests/access.ts'
 import { type ApiRequest, authorOf } from '../requests/request.ts'
-import { checkEntry } from './tenancy/privileges.ts'
+import { checkSession } from './tenancy/privileges.ts'
 
 const withGrant = (grant: 'exec' | 'copy'): Access => ({ role: 'operator', grant, scope: 'namespace' })
 
@@ -48,7 +48,7 @@ export const openSessionFor = async (
   const pod = gateway.state().pods.get(request.pod)
   if (pod === undefined || !isOwn(pod.workload, caller))
     throw notFound({ message: `there is no pod ${request.pod}`, try: 'tutti ps' })
-  if (SESSION_ACCESS[request.type].grant !== undefined) checkEntry(caller, gateway.state(), pod)
+  if (SESSION_ACCESS[request.type].grant !== undefined) checkSession(caller, gateway.state(), pod)
   const { who, from } = authorOf(caller)
   const target = `pod/${slotKey(pod.workload, pod.slot)}`
   const record = (outcome: string): void =>

@@ -22,7 +22,7 @@ import {
   CLUSTER_VIEWER,
   type OperationDeps,
   operation,
-  stateToChange,
+  readForWrite,
   type Written,
 } from './operation.ts'
 import { putStored, removeStored } from './store/objects.ts'
@@ -135,7 +135,7 @@ export const shareOperations = (deps: OperationDeps) => {
     const { isForced = false } = change
     const tenant = tenantOfRole(change.tenant)
     checkTenant(tenant)
-    const state = await stateToChange(deps, call)
+    const state = await readForWrite(deps, call)
     const share = changed(settingsOf(state, tenant) ?? {}, change)
     if (change.guarantee && !isForced) checkGuarantees(state, tenant, share)
     const lock = SHARE_KIND.get(state, shareObjectOf(tenant))?.modifiedIndex ?? 0
@@ -150,7 +150,7 @@ export const shareOperations = (deps: OperationDeps) => {
 
   const remove = async (call: Call, input: { readonly tenant: string }): Promise<Written> => {
     const tenant = tenantOfRole(input.tenant)
-    const state = await stateToChange(deps, call)
+    const state = await readForWrite(deps, call)
     if (settingsOf(state, tenant) === null) {
       const known = sharesOf(state).flatMap(({ settings, tenant: { name } }) => (settings ? [name] : []))
       const guess = nearest(tenant, known)

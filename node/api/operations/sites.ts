@@ -26,7 +26,7 @@ import {
   type Call,
   type OperationDeps,
   operation,
-  stateToChange,
+  readForWrite,
   VIEWER,
   type Written,
 } from './operation.ts'
@@ -101,7 +101,7 @@ const whyNoAnswer = (
 const ENDS_SOON_MS = 14 * 86_400_000
 
 /** A sentence each. Null: there are no sites. */
-export const siteProblemsOf = async (
+export const findSiteProblems = async (
   state: State,
   { vault, clock }: StateDeps,
 ): Promise<readonly string[] | null> => {
@@ -156,7 +156,7 @@ const shareHost = async (
     const labels = Object.fromEntries(namespaces.map(namespace => [namespace, '']))
     return putStored(deps, call, { ...object, labels, lock: null })
   }
-  const { objects, index } = await stateToChange(deps, call)
+  const { objects, index } = await readForWrite(deps, call)
   return objects.has(`${object.kind}/${object.name}`)
     ? removeStored(deps, call, object)
     : { index, changed: false }

@@ -22,7 +22,7 @@ export type PodUse = {
   readonly containers: readonly { readonly name: string; readonly use: ContainerUse | null }[]
 }
 
-export type MachineUseOf = {
+export type NodeStats = {
   readonly node: Node
   readonly machine: MachineUse | null
   readonly error: string | null
@@ -91,7 +91,7 @@ export const statsOperations = (deps: OperationDeps) => {
         return { pod, containers: running.map(({ name }) => ({ name, use: useOf(name) })) }
       })
     }),
-    nodes: operation('read stats of nodes', CLUSTER_VIEWER, async (): Promise<readonly MachineUseOf[]> => {
+    nodes: operation('read stats of nodes', CLUSTER_VIEWER, async (): Promise<readonly NodeStats[]> => {
       const state = gateway.state()
       const nodes = [...state.nodes.values()].filter(node => node.state !== 'left')
       const answered = await read(

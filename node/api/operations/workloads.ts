@@ -12,21 +12,26 @@ import {
 import { Failure, hasCode, notFound } from '../../diagnostics/errors.ts'
 import type { UntimedCommand } from '../gateway/gateway.ts'
 import { type Json, omitUndefined } from '../manifests/json.ts'
-import { type Accepted, acceptDocument, rememberDocument, type Translation } from '../manifests/rule.ts'
+import {
+  type Accepted,
+  acceptDocument,
+  cacheDocument,
+  type Translation,
+} from '../manifests/shared-workload.ts'
 import { isOwn, ownName } from '../requests/access.ts'
 import { nearestWorkload } from '../requests/names.ts'
 import { applyComputed, type ComputedApply } from './apply-workload.ts'
 import { planApply } from './dry-run.ts'
 import { checkImagesExist } from './images/availability.ts'
 import {
-  digestsOfNew,
   NO_DIGESTS,
+  resolveDigests,
   unpinnedNotes,
   withDigests,
   withNewDigests,
   withoutDigests,
 } from './images/digests.ts'
-import { checkIsolation, checkRollback, withReach } from './isolation.ts'
+import { checkIsolation, checkRollback, withNodeAccess } from './isolation.ts'
 import { checkChange, withinLimits } from './limits/limits.ts'
 import { withInternalNetworks } from './networks/internal.ts'
 import {
@@ -34,7 +39,7 @@ import {
   OPERATOR,
   type OperationDeps,
   operation,
-  stateToChange,
+  readForWrite,
   submit,
   VIEWER,
   type Written,
@@ -145,7 +150,7 @@ export const workloadOperations = (deps: OperationDeps) => {
       checkNeighbours(call.caller, state, row, apply.spec)
       checkWorkloadSites(state, row, apply.spec)
       const limited = withInternalNetworks(state, withinLimits(state, row, apply))
-      const spec = withReach(call, state, { row, spec: limited, hasCommands })
+      const spec = withNodeAccess(call, state, { row, spec: limited, hasCommands })
       return { apply: { ...apply, spec }, dependsOnRow }
     }
     const { spec } = checked(before).apply
@@ -153,7 +158,7 @@ export const workloadOperations = (deps: OperationDeps) => {
     await checkWorkloadRules(before, spec)
     const digests =
       imageDigests === undefined
-        ? await digestsOfNew(deps, spec, before?.spec ?? null, gateway.state())
+        ? await resolveDigests(deps, spec, before?.spec ?? null, gateway.state())
         : { ...NO_DIGESTS, found: imageDigests }
     const compute = (row: Workload | null) => {
       const { apply, dependsOnRow } = checked(row)
@@ -176,7 +181,7 @@ export const workloadOperations = (deps: OperationDeps) => {
   const renewImages = async (call: Call, name: string): Promise<WorkloadChange | null> => {
     const row = rowOf(name)
     if (row === null) return null
-    const digests = await digestsOfNew(deps, withoutDigests(row.spec), null, gateway.state())
+    const digests = await resolveDigests(deps, withoutDigests(row.spec), null, gateway.state())
     if (withNewDigests(row.spec, digests) === row.spec) return null
     await checkImagesExist(deps, row.spec, withNewDigests(row.spec, digests))
     const compute = (present: Workload | null) => {
@@ -219,12 +224,12 @@ export const workloadOperations = (deps: OperationDeps) => {
       const { change, warnings } = accepted!
       const row = rowOf(name)
       if (applied.before === null && row !== null)
-        rememberDocument(translation, row, change, withoutDigests(row.spec))
+        cacheDocument(translation, row, change, withoutDigests(row.spec))
       return { ...applied, warnings: [...warnings, ...applied.notes] }
     }),
     /** Writes nothing. */
     planApply: operation('change workloads', OPERATOR, async (call, input: ApplyInput) => {
-      const state = await stateToChange(deps, call)
+      const state = await readForWrite(deps, call)
       const name = wholeName(input.spec.name, call)
       const row = state.workloads.get(name) ?? null
       const { apply } = applyOn(row, name, input)
@@ -238,7 +243,7 @@ export const workloadOperations = (deps: OperationDeps) => {
         spec: withInternalNetworks(state, withinLimits(state, row, apply)),
         hasCommands: true,
       }
-      const allowed = withReach(call, state, change)
+      const allowed = withNodeAccess(call, state, change)
       const spec = withDigests(allowed, row?.spec ?? null, NO_DIGESTS)
       const { checkIndex } = input
       return planApply(state, { type: 'workload/Apply', ...apply, spec, checkIndex, atMs: clock.wallMs() })

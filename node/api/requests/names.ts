@@ -6,7 +6,7 @@ import { nearest } from '../manifests/nearest.ts'
 const ID_CHARACTERS_SHOWN = 12
 
 /** By name or id. Of several nodes with the name, the one that is still a member. Throws E_NOT_FOUND with a guess. */
-export const nodeNamed = (state: State, name: string): Node => {
+export const requireNode = (state: State, name: string): Node => {
   const byId = state.nodes.get(name as NodeId)
   if (byId !== undefined) return byId
   const named = [...state.nodes.values()].filter(node => node.name === name)

@@ -40,7 +40,7 @@ export type ApiRequest = {
 }
 
 /** `1`, `true` and an empty value are true; absent, `0` and `false` are false. Throws E_INVALID for others. */
-export const flagOf = (request: ApiRequest, name: string): boolean => {
+export const queryFlag = (request: ApiRequest, name: string): boolean => {
   const text = request.query[name]
   if (text === undefined || text === '0' || text === 'false') return false
   if (text === '' || text === '1' || text === 'true') return true
@@ -48,7 +48,7 @@ export const flagOf = (request: ApiRequest, name: string): boolean => {
 }
 
 /** A whole number of the query within limits, null when absent. Throws E_INVALID. */
-export const numberOf = (
+export const queryInteger = (
   request: ApiRequest,
   name: string,
   limits: { readonly min: number; readonly max: number },
@@ -66,11 +66,11 @@ export const numberOf = (
 const TIMEOUT_MS_MAX = 120_000
 
 /** `?timeout=`: how many milliseconds a read or write may wait for the leader. Throws E_INVALID. */
-export const timeoutOf = (request: ApiRequest, otherwiseMs: number): number =>
-  numberOf(request, 'timeout', { min: 1, max: TIMEOUT_MS_MAX }) ?? otherwiseMs
+export const queryTimeout = (request: ApiRequest, otherwiseMs: number): number =>
+  queryInteger(request, 'timeout', { min: 1, max: TIMEOUT_MS_MAX }) ?? otherwiseMs
 
 /** The body as a map with these fields only. No body is an empty one. Throws E_INVALID. */
-export const fieldsOf = async (request: ApiRequest, known: readonly string[]): Promise<DocumentReader> => {
+export const readFields = async (request: ApiRequest, known: readonly string[]): Promise<DocumentReader> => {
   const body = (await request.body()) ?? {}
   if (!isMap(body)) throw invalid('the body must be a JSON object')
   const unknown = Object.keys(body).find(key => !known.includes(key))
@@ -83,5 +83,5 @@ export const fieldsOf = async (request: ApiRequest, known: readonly string[]): P
 }
 
 /** An object whose values are all texts, such as labels. */
-export const isTexts = (value: unknown): value is Readonly<Record<string, string>> =>
+export const isStringMap = (value: unknown): value is Readonly<Record<string, string>> =>
   isMap(value) && Object.values(value).every(text => typeof text === 'string')

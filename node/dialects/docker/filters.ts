@@ -1,7 +1,7 @@
 /** Filters of lists, as Docker's clients write them. A wrong name or value throws E_INVALID. */
 
 import { isMap } from '../../api/manifests/json.ts'
-import { durationOf } from '../../api/manifests/quantities.ts'
+import { toMillis } from '../../api/manifests/quantities.ts'
 import type { ApiRequest } from '../../api/requests/request.ts'
 import { invalid } from '../../diagnostics/errors.ts'
 import { instantOf, wrongValue } from './parameters.ts'
@@ -104,6 +104,6 @@ export const ageAndLabels = (filters: Filters, nowMs: number) => {
 }
 
 const instantBefore = (text: string, nowMs: number): number => {
-  const ago = /[a-z]$/i.test(text) && !text.endsWith('Z') ? durationOf(text) : null
+  const ago = /[a-z]$/i.test(text) && !text.endsWith('Z') ? toMillis(text) : null
   return ago === null ? instantOf({ query: { until: text } }, 'until')! : nowMs - ago
 }

@@ -1,6 +1,6 @@
 /** The settings of this node's engine: clients read its drivers, registries and runtimes before they use them. */
 
-import { textOf } from '../../api/operations/images/engines.ts'
+import { readText } from '../../api/operations/images/engines.ts'
 import type { ApiRequest } from '../../api/requests/request.ts'
 import { Failure } from '../../diagnostics/errors.ts'
 import type { Act, DockerDeps } from './deps.ts'
@@ -66,7 +66,7 @@ const askOwn = async (deps: DockerDeps, request: ApiRequest, path: string): Prom
   const signal = AbortSignal.any([request.signal, AbortSignal.timeout(ANSWER_MS_MAX)])
   try {
     const { status, body } = await askEngine(engine, { ...request, signal }, { path })
-    const text = await textOf(body)
+    const text = await readText(body)
     return status === 200 ? JSON.parse(text) : {}
   } catch (thrown) {
     request.signal.throwIfAborted()

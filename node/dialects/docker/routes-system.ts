@@ -1,6 +1,6 @@
 /** What a client asks of the server itself: which version of the API it speaks, and how it is. */
 import { machine, release } from 'node:os'
-import { goArchOf } from '../../api/manifests/processors.ts'
+import { goArchOf } from '../../api/manifests/architectures.ts'
 import { viewInputOf } from '../../api/operations/view-input.ts'
 import { json } from '../../api/requests/reply.ts'
 import { type Handler, type Route, route } from '../../api/requests/route.ts'

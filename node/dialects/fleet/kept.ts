@@ -3,7 +3,7 @@ import { type ClusterObject, defineKind, type Workload } from '../../../schedule
 import type { DialectDeps } from '../../api/dialect.ts'
 import { checkFields } from '../../api/manifests/fields.ts'
 import { type Json, type JsonMap, mapOf } from '../../api/manifests/json.ts'
-import { shownDocument } from '../../api/manifests/rule.ts'
+import { renderDocument } from '../../api/manifests/shared-workload.ts'
 import { transaction } from '../../api/operations/operation.ts'
 import { ownName } from '../../api/requests/access.ts'
 import type { ApiRequest } from '../../api/requests/request.ts'
@@ -32,7 +32,7 @@ export const isKept = ({ type, isTemplate }: UnitName): boolean => isTemplate ||
 
 /** Stays as it is when only the lines of the service change. */
 export const triggersOf = (workload: Workload | undefined): JsonMap => {
-  const { timer, socket } = (workload === undefined ? {} : shownDocument(UNITS, workload)) as JsonMap
+  const { timer, socket } = (workload === undefined ? {} : renderDocument(UNITS, workload)) as JsonMap
   return { ...(timer ? { timer } : {}), ...(socket ? { socket } : {}) }
 }
 
@@ -142,7 +142,7 @@ export const keptUnits = (deps: DialectDeps) => {
       )
     const triggers = isOn ? [...others, { name, document: kept }] : others
     const isTriggered = triggers.length > 0
-    const { [type]: _former, ...document } = withPresentRules(shownDocument(UNITS, workload) as JsonMap)
+    const { [type]: _former, ...document } = withPresentRules(renderDocument(UNITS, workload) as JsonMap)
     const next = { ...document, ...(isTriggered ? { [type]: linesOfTriggers(type, triggers) } : {}) }
     if (!isOn && !isReadable(next)) {
       await stopUnit(deps, request, workload)

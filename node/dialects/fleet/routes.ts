@@ -2,12 +2,12 @@
 import { inNamespace, namespaceOf, type Workload } from '../../../scheduler/index.ts'
 import type { DialectDeps } from '../../api/dialect.ts'
 import { isMap, type JsonMap, mapOf } from '../../api/manifests/json.ts'
-import { shown } from '../../api/manifests/quantities.ts'
-import { shownDocument } from '../../api/manifests/rule.ts'
+import { formatValue } from '../../api/manifests/quantities.ts'
+import { renderDocument } from '../../api/manifests/shared-workload.ts'
 import { transaction } from '../../api/operations/operation.ts'
 import { ownName } from '../../api/requests/access.ts'
 import { empty, json, type Reply } from '../../api/requests/reply.ts'
-import { type ApiRequest, numberOf } from '../../api/requests/request.ts'
+import { type ApiRequest, queryInteger } from '../../api/requests/request.ts'
 import { type Route, route } from '../../api/requests/route.ts'
 import { warningHeader } from '../../api/requests/warnings.ts'
 import { conflict, invalid, notFound } from '../../diagnostics/errors.ts'
@@ -26,7 +26,7 @@ const MISSING_TOLD_MAX = 5
 const MACHINE_CHANGES_MAX = 1_000
 
 const page = (request: ApiRequest, name: string, all: readonly JsonMap[]): Reply => {
-  const from = numberOf(request, 'nextPageToken', { min: 0, max: 1e9 }) ?? 0
+  const from = queryInteger(request, 'nextPageToken', { min: 0, max: 1e9 }) ?? 0
   const rest = from + PAGE < all.length ? { nextPageToken: String(from + PAGE) } : {}
   return json({ [name]: all.slice(from, from + PAGE), ...rest })
 }
@@ -90,7 +90,7 @@ export const fleetRoutes = (deps: DialectDeps): readonly Route[] => {
     const isOtherKind =
       before?.stopped === true &&
       before.spec.kind !== spec.kind &&
-      isOfEarlierRules(shownDocument(UNITS, before))
+      isOfEarlierRules(renderDocument(UNITS, before))
     const { warnings } = isOtherKind
       ? (await transaction(deps, request, replace)).result
       : await write(request)
@@ -115,7 +115,7 @@ export const fleetRoutes = (deps: DialectDeps): readonly Route[] => {
     if (!isMap(body)) throw invalid('the body must be a unit, as a JSON object')
     const name = parseUnitName(text)
     if (body.name !== undefined && body.name !== text)
-      throw invalid(`the path has the unit ${text}, and the body ${shown(body.name)}`)
+      throw invalid(`the path has the unit ${text}, and the body ${formatValue(body.name)}`)
     if (name.type !== 'service' && !isKept(name))
       throw invalid({
         message: `${text} is not supported: there are services, timers and sockets`,
@@ -123,7 +123,7 @@ export const fleetRoutes = (deps: DialectDeps): readonly Route[] => {
       })
     const state = body.desiredState ?? undefined
     if (state !== undefined && !isState(state))
-      throw invalid(`desiredState must be one of ${STATES.join(', ')}, got ${shown(state)}`)
+      throw invalid(`desiredState must be one of ${STATES.join(', ')}, got ${formatValue(state)}`)
     const given = Array.isArray(body.options) && body.options.length > 0 ? readOptions(body.options) : null
     if (isKept(name)) {
       const { isNew, warnings } = await kept.put(request, name, { options: given, state: state ?? null })
@@ -151,7 +151,7 @@ export const fleetRoutes = (deps: DialectDeps): readonly Route[] => {
       return written(before === undefined, await apply(request, name, document))
     }
     if (wanted === 'launched') {
-      const document = { ...withPresentRules(mapOf(shownDocument(UNITS, before))), desiredState: wanted }
+      const document = { ...withPresentRules(mapOf(renderDocument(UNITS, before))), desiredState: wanted }
       return written(false, await apply(request, name, document))
     }
     await stopUnit(deps, request, before, { desiredState: wanted })

@@ -2,7 +2,7 @@
 import type { Workload } from '../../../scheduler/index.ts'
 import type { DialectDeps } from '../../api/dialect.ts'
 import { type JsonMap, mapOf } from '../../api/manifests/json.ts'
-import { shownDocument } from '../../api/manifests/rule.ts'
+import { renderDocument } from '../../api/manifests/shared-workload.ts'
 import type { ApiRequest } from '../../api/requests/request.ts'
 import { UNCHANGED_UNITS, UNITS } from './units/translation.ts'
 
@@ -17,7 +17,7 @@ export const stopUnit = async (
   await operations.workloads.applyDocument.run(request, {
     name: workload.spec.name,
     document: {
-      ...mapOf(text === undefined ? shownDocument(UNITS, workload) : JSON.parse(text)),
+      ...mapOf(text === undefined ? renderDocument(UNITS, workload) : JSON.parse(text)),
       ...changes,
     },
     translation: UNCHANGED_UNITS,

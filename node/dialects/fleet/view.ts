@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import { isReady, type Pod, podsOfWorkload, type State, type Workload } from '../../../scheduler/index.ts'
 import type { Json, JsonMap } from '../../api/manifests/json.ts'
-import { shownDocument } from '../../api/manifests/rule.ts'
+import { renderDocument } from '../../api/manifests/shared-workload.ts'
 import { optionsOf, type UnitOption, type UnitState } from './units/document.ts'
 import { machineOf } from './units/names.ts'
 import { UNITS } from './units/translation.ts'
@@ -31,12 +31,12 @@ export const hashOf = (options: readonly UnitOption[]): string => {
 
 export const wantedState = (workload: Workload): UnitState => {
   if (!workload.stopped) return 'launched'
-  const { desiredState } = shownDocument(UNITS, workload) as JsonMap
+  const { desiredState } = renderDocument(UNITS, workload) as JsonMap
   return desiredState === 'inactive' ? 'inactive' : 'loaded'
 }
 
 export const optionsOfWorkload = (workload: Workload): readonly UnitOption[] =>
-  optionsOf(shownDocument(UNITS, workload))
+  optionsOf(renderDocument(UNITS, workload))
 
 /** `fleetctl restart` stops a unit, and then waits until it sees it launched. So a stop must not be seen at once. */
 const STOP_SHOWN_MS = 1_500

@@ -2,7 +2,7 @@
 
 import type { Dialect, DialectDeps } from '../../api/dialect.ts'
 import type { JsonMap } from '../../api/manifests/json.ts'
-import { InvalidDocument } from '../../api/manifests/rule.ts'
+import { InvalidDocument } from '../../api/manifests/shared-workload.ts'
 import { json } from '../../api/requests/reply.ts'
 import type { RequestHead, Route } from '../../api/requests/route.ts'
 import type { Failure } from '../../diagnostics/errors.ts'

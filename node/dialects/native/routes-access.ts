@@ -5,7 +5,7 @@ import { CODE_MS } from '../../api/logins/logins.ts'
 import { ADMIN } from '../../api/operations/operation.ts'
 import { viewInputOf } from '../../api/operations/view-input.ts'
 import { json, jsonLines } from '../../api/requests/reply.ts'
-import { flagOf } from '../../api/requests/request.ts'
+import { queryFlag } from '../../api/requests/request.ts'
 import { type Route, route } from '../../api/requests/route.ts'
 import { pinOf } from '../../membership/token.ts'
 import { auditLines } from './audit-lines.ts'
@@ -35,6 +35,6 @@ export const accessRoutes = (deps: DialectDeps): readonly Route[] => [
     return json(link)
   }),
   route('GET', '/audit', ADMIN, request =>
-    jsonLines(auditLines(deps.gateway, { follow: flagOf(request, 'follow'), signal: request.signal })),
+    jsonLines(auditLines(deps.gateway, { follow: queryFlag(request, 'follow'), signal: request.signal })),
   ),
 ]

@@ -4,7 +4,7 @@ import type { DialectDeps } from '../../api/dialect.ts'
 import type { ConfigChange } from '../../api/operations/configs.ts'
 import { isoTime, viewInputOf } from '../../api/operations/view-input.ts'
 import { json } from '../../api/requests/reply.ts'
-import { type ApiRequest, fieldsOf, isTexts } from '../../api/requests/request.ts'
+import { type ApiRequest, isStringMap, readFields } from '../../api/requests/request.ts'
 import { type Route, route } from '../../api/requests/route.ts'
 import { invalidField, notFound } from '../../diagnostics/errors.ts'
 import { listOf } from './list.ts'
@@ -15,12 +15,12 @@ export const configRoutes = (deps: DialectDeps): readonly Route[] => [
   ...routesFor(deps, 'config'),
   ...routesFor(deps, 'secret'),
   route('POST', '/recovery-key', deps.operations.configs.createRecoveryKey.access, async request => {
-    await fieldsOf(request, [])
+    await readFields(request, [])
     const key = await deps.operations.configs.createRecoveryKey.run(callOf(request), undefined)
     return json({ key } satisfies RecoveryKeyCreated)
   }),
   route('POST', '/unlock', deps.operations.configs.unlock.access, async request => {
-    const fields = await fieldsOf(request, ['key'])
+    const fields = await readFields(request, ['key'])
     await deps.operations.configs.unlock.run(callOf(request), { key: fields.text('key') })
     const { index } = deps.gateway.state()
     return written({ index, changed: true, message: 'the nodes of this cluster can read its secrets' })
@@ -101,11 +101,11 @@ const changeOf = async (request: ApiRequest): Promise<ConfigChange> => {
     'labels',
     'immutable',
   ] satisfies (keyof ConfigRequest)[]
-  const fields = await fieldsOf(request, known)
+  const fields = await readFields(request, known)
   const name = fields.text('name')
   if (name === '') throw invalidField('name', 'name must be a text')
   const data = fields.value('data') ?? {}
-  if (!isTexts(data)) throw invalidField('data', 'data must be an object of texts in base64')
+  if (!isStringMap(data)) throw invalidField('data', 'data must be an object of texts in base64')
   return {
     name,
     data: Object.fromEntries(Object.entries(data).map(([key, text]) => [key, bytesOf(key, text)])),

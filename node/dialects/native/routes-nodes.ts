@@ -1,7 +1,7 @@
 /** Routes that change which nodes are members, take pods, vote and lead. */
 import type { DialectDeps } from '../../api/dialect.ts'
 import { noLeader } from '../../api/operations/cluster.ts'
-import { fieldsOf, flagOf } from '../../api/requests/request.ts'
+import { queryFlag, readFields } from '../../api/requests/request.ts'
 import type { Handler, Route } from '../../api/requests/route.ts'
 import { callOf, written } from './write.ts'
 
@@ -9,7 +9,7 @@ export const nodeRoutes = ({ operations, peers, node }: DialectDeps): readonly R
   const { cluster, nodes } = operations
 
   const drain: Handler = async (request, { name = '' }) => {
-    const fields = await fieldsOf(request, ['withinMs'])
+    const fields = await readFields(request, ['withinMs'])
     const time = fields.has('withinMs') ? { withinMs: fields.number('withinMs') } : {}
     const result = await nodes.drain.run(callOf(request), { name, ...time })
     const message = result.changed
@@ -19,14 +19,14 @@ export const nodeRoutes = ({ operations, peers, node }: DialectDeps): readonly R
   }
 
   const activate: Handler = async (request, { name = '' }) => {
-    await fieldsOf(request, [])
+    await readFields(request, [])
     const result = await nodes.activate.run(callOf(request), { name })
     const message = `${result.node.name} takes pods ${result.changed ? 'again' : 'already'}`
     return written({ ...result, message })
   }
 
   const remove: Handler = async (request, { name = '' }) => {
-    const result = await nodes.remove.run(callOf(request), { name, isForced: flagOf(request, 'force') })
+    const result = await nodes.remove.run(callOf(request), { name, isForced: queryFlag(request, 'force') })
     const message = result.changed
       ? `${result.node.name} is removed; its key is not admitted again`
       : `${result.node.name} is no longer a member`
@@ -34,13 +34,13 @@ export const nodeRoutes = ({ operations, peers, node }: DialectDeps): readonly R
   }
 
   const leave: Handler = async request => {
-    await fieldsOf(request, [])
+    await readFields(request, [])
     const result = await nodes.leave.run(callOf(request), undefined)
     return written({ ...result, message: `${node.name} has moved its work away and left the cluster` })
   }
 
   const setVoters: Handler = async request => {
-    const fields = await fieldsOf(request, ['count'])
+    const fields = await readFields(request, ['count'])
     const result = await cluster.setVoters.run(callOf(request), { count: fields.value('count') })
     return written({
       ...result,
@@ -51,7 +51,7 @@ export const nodeRoutes = ({ operations, peers, node }: DialectDeps): readonly R
   const settingLoss =
     (place: 'zone' | 'region'): Handler =>
     async request => {
-      const fields = await fieldsOf(request, ['waitMs'])
+      const fields = await readFields(request, ['waitMs'])
       // Null has a meaning, and must not stand for a field that was forgotten.
       const asked = fields.names().includes('waitMs') ? (fields.value('waitMs') ?? null) : undefined
       const operation = place === 'zone' ? cluster.setZoneLoss : cluster.setRegionLoss
@@ -65,7 +65,7 @@ export const nodeRoutes = ({ operations, peers, node }: DialectDeps): readonly R
     }
 
   const transfer: Handler = async request => {
-    const to = (await fieldsOf(request, ['to'])).textOrNull('to')
+    const to = (await readFields(request, ['to'])).textOrNull('to')
     const result = await cluster.transfer.run(callOf(request), { to })
     if ('leader' in result) {
       if (request.isForwarded) throw noLeader()

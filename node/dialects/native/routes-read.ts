@@ -6,7 +6,7 @@ import { raftView } from '../../api/operations/raft-view.ts'
 import { type ViewInput, viewInputOf } from '../../api/operations/view-input.ts'
 import { type Access, isOwn, ownName } from '../../api/requests/access.ts'
 import { json } from '../../api/requests/reply.ts'
-import { flagOf } from '../../api/requests/request.ts'
+import { queryFlag } from '../../api/requests/request.ts'
 import type { Handler, Route } from '../../api/requests/route.ts'
 import type { Caller } from '../../peers/caller.ts'
 import { listOf } from './list.ts'
@@ -62,7 +62,7 @@ export const readRoutes = (deps: DialectDeps): readonly Route[] => {
       const input = viewInputOf(deps)
       const { caller, query } = request
       const workload = query.workload === undefined ? null : ownName(query.workload, caller)
-      const pods = podsView(input, { workload, isAll: flagOf(request, 'all') })
+      const pods = podsView(input, { workload, isAll: queryFlag(request, 'all') })
       return json(
         listOf(
           input,

@@ -2,7 +2,7 @@
 import type { DialectDeps } from '../../api/dialect.ts'
 import { viewInputOf } from '../../api/operations/view-input.ts'
 import { json, jsonLines } from '../../api/requests/reply.ts'
-import { fieldsOf } from '../../api/requests/request.ts'
+import { readFields } from '../../api/requests/request.ts'
 import { type Route, route } from '../../api/requests/route.ts'
 import { listOf } from './list.ts'
 import type { RecoveryResult, RecoveryView } from './schema.ts'
@@ -12,7 +12,7 @@ export const recoveryRoutes = (deps: DialectDeps): readonly Route[] => {
   const { recovery } = deps.operations
   return [
     route('POST', '/readmission', recovery.readmit.access, async request => {
-      const fields = await fieldsOf(request, ['node'])
+      const fields = await readFields(request, ['node'])
       return jsonLines(await recovery.readmit.run(callOf(request), { member: fields.value('node') }))
     }),
     route('GET', '/backup', recovery.backUp.access, async request =>
@@ -24,7 +24,7 @@ export const recoveryRoutes = (deps: DialectDeps): readonly Route[] => {
       return json(listOf(viewInputOf(deps), [{ ...found, survivors } satisfies RecoveryView]))
     }),
     route('POST', '/recovery', recovery.recover.access, async request => {
-      await fieldsOf(request, [])
+      await readFields(request, [])
       const { index, changed, term, backupPath } = await recovery.recover.run(callOf(request), undefined)
       const { self } = viewInputOf(deps)
       return json({

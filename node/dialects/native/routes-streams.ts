@@ -8,7 +8,7 @@ import { VIEWER } from '../../api/operations/operation.ts'
 import { ownTarget } from '../../api/requests/access.ts'
 import { listed } from '../../api/requests/names.ts'
 import { jsonLines, type Reply } from '../../api/requests/reply.ts'
-import { type ApiRequest, flagOf, numberOf } from '../../api/requests/request.ts'
+import { type ApiRequest, queryFlag, queryInteger } from '../../api/requests/request.ts'
 import { type Route, route } from '../../api/requests/route.ts'
 import { Failure, invalid, notFound } from '../../diagnostics/errors.ts'
 import { checkTarget, logTarget, previousTarget } from './target.ts'
@@ -27,18 +27,18 @@ export const streamRoutes = ({ gateway, clock, operations }: DialectDeps): reado
     const pods = anyOf(targets.map(target => (isPrevious ? previousTarget : logTarget)(state, target)))
     const { container = null } = request.query
     if (container !== null) checkContainer(state, pods.pods(state), container)
-    const follow = flagOf(request, 'follow')
+    const follow = queryFlag(request, 'follow')
     if (follow && isPrevious) throw invalid('a run that has ended cannot be followed: ask without follow')
-    const tail = numberOf(request, 'tail', { min: 0, max: TAIL_MAX })
+    const tail = queryInteger(request, 'tail', { min: 0, max: TAIL_MAX })
     const input = { target: pods, container, follow, tail, sinceMs: sinceOf(request), isPrevious }
     return jsonLines(await operations.logs.read.run(request, input))
   }
   return [
     route('GET', '/events', VIEWER, request => {
-      const fromIndex = numberOf(request, 'from', { min: 0, max: Number.MAX_SAFE_INTEGER }) ?? 0
+      const fromIndex = queryInteger(request, 'from', { min: 0, max: Number.MAX_SAFE_INTEGER }) ?? 0
       const watched = gateway.events({
         fromIndex,
-        follow: flagOf(request, 'follow'),
+        follow: queryFlag(request, 'follow'),
         signal: request.signal,
       })
       return jsonLines(eventsView(watched, { nowMs: () => clock.wallMs(), caller: request.caller }))
@@ -50,7 +50,7 @@ export const streamRoutes = ({ gateway, clock, operations }: DialectDeps): reado
       const named = request.parameters.target ?? []
       const targets = named.map(name => ownTarget(name, request.caller, gateway.state()))
       if (targets.length === 0) throw invalid('target is missing: it names a workload or a pod')
-      return logs(request, targets, { isPrevious: flagOf(request, 'previous') })
+      return logs(request, targets, { isPrevious: queryFlag(request, 'previous') })
     }),
     // A separate path, because older nodes would ignore a new parameter and return all runs.
     route('GET', '/logs/:target/previous', operations.logs.read.access, (request, { target = '' }) =>

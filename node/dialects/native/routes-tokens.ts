@@ -5,7 +5,7 @@ import type { Operations } from '../../api/operations/operations.ts'
 import type { NewToken } from '../../api/operations/tokens.ts'
 import { isoTime } from '../../api/operations/view-input.ts'
 import { json } from '../../api/requests/reply.ts'
-import { type ApiRequest, fieldsOf } from '../../api/requests/request.ts'
+import { type ApiRequest, readFields } from '../../api/requests/request.ts'
 import { type Route, route } from '../../api/requests/route.ts'
 import { invalidField } from '../../diagnostics/errors.ts'
 import { GRANT_NAMES, isGrant, isRole } from '../../peers/caller.ts'
@@ -45,7 +45,7 @@ const newTokenOf = async (request: ApiRequest): Promise<NewToken> => {
     'namespace',
     'grants',
   ] satisfies (keyof TokenRequest)[]
-  const fields = await fieldsOf(request, known)
+  const fields = await readFields(request, known)
   const kind = fields.text('kind', '')
   const role = fields.text('role', 'viewer')
   if (kind !== 'join' && kind !== 'api') throw invalidField('kind', 'kind must be join or api')

@@ -3,7 +3,7 @@
 import type { DialectDeps } from '../../api/dialect.ts'
 import { viewInputOf } from '../../api/operations/view-input.ts'
 import { json } from '../../api/requests/reply.ts'
-import { fieldsOf, flagOf } from '../../api/requests/request.ts'
+import { queryFlag, readFields } from '../../api/requests/request.ts'
 import { type Route, route } from '../../api/requests/route.ts'
 import { invalidField } from '../../diagnostics/errors.ts'
 import { listOf } from './list.ts'
@@ -31,7 +31,7 @@ export const volumeRoutes = (deps: DialectDeps): readonly Route[] => {
       return json(listOf(input, views))
     }),
     route('POST', '/volumes', volumes.create.access, async request => {
-      const fields = await fieldsOf(request, ['name', 'node', 'shared'])
+      const fields = await readFields(request, ['name', 'node', 'shared'])
       const input = {
         name: fields.text('name'),
         on: fields.textOrNull('node'),
@@ -41,12 +41,12 @@ export const volumeRoutes = (deps: DialectDeps): readonly Route[] => {
       return written(await volumes.create.run(callOf(request), input))
     }),
     route('POST', '/volumes/:name/move', volumes.move.access, async (request, { name = '' }) => {
-      const fields = await fieldsOf(request, ['to', 'force'])
+      const fields = await readFields(request, ['to', 'force'])
       const input = { name, to: fields.text('to'), isForced: fields.flag('force') }
       return written(await volumes.move.run(callOf(request), input))
     }),
     route('DELETE', '/volumes/:name', volumes.remove.access, async (request, { name = '' }) =>
-      written(await volumes.remove.run(callOf(request), { name, isForced: flagOf(request, 'force') })),
+      written(await volumes.remove.run(callOf(request), { name, isForced: queryFlag(request, 'force') })),
     ),
   ]
 }

@@ -4,7 +4,7 @@ import type { Gateway } from '../../api/gateway/gateway.ts'
 import { mapOf } from '../../api/manifests/json.ts'
 import type { Operations } from '../../api/operations/operations.ts'
 import type { ApplyInput, WorkloadChange } from '../../api/operations/workloads.ts'
-import { type ApiRequest, fieldsOf } from '../../api/requests/request.ts'
+import { type ApiRequest, readFields } from '../../api/requests/request.ts'
 import type { Handler, Method, Route } from '../../api/requests/route.ts'
 import { invalid, invalidField } from '../../diagnostics/errors.ts'
 import { markImagePort } from './manifest/image-port.ts'
@@ -52,7 +52,7 @@ export const workloadRoutes = (
   }
 
   const scale: Handler = async (request, { name = '' }) => {
-    const count = (await fieldsOf(request, ['count'])).number('count')
+    const count = (await readFields(request, ['count'])).number('count')
     const result = await workloads.scale.run(callOf(request), { name, count })
     const message = result.changed
       ? `${result.name}: ${result.before?.spec.count ?? '?'} → ${count}`
@@ -61,7 +61,7 @@ export const workloadRoutes = (
   }
 
   const stop: Handler = async (request, { name = '' }) => {
-    await fieldsOf(request, [])
+    await readFields(request, [])
     const result = await workloads.stop.run(callOf(request), { name })
     const message = result.changed
       ? isTemplate(result)
@@ -72,7 +72,7 @@ export const workloadRoutes = (
   }
 
   const restart: Handler = async (request, { name = '' }) => {
-    await fieldsOf(request, [])
+    await readFields(request, [])
     const result = await workloads.restart.run(callOf(request), { name })
     const restarted = isTemplate(result)
       ? 'uses its newest images from the next run on'
@@ -84,7 +84,7 @@ export const workloadRoutes = (
   }
 
   const rollback: Handler = async (request, { name = '' }) => {
-    const version = (await fieldsOf(request, ['version'])).numberOrNull('version')
+    const version = (await readFields(request, ['version'])).numberOrNull('version')
     const result = await workloads.rollback.run(callOf(request), { name, version })
     const message = result.changed
       ? `${result.name} goes back, pod by pod`
@@ -120,7 +120,7 @@ const isTemplate = ({ before }: WorkloadChange): boolean =>
 const applyInputOf = async (
   request: ApiRequest,
 ): Promise<ApplyInput & { readonly isDryRun: boolean; readonly file: unknown }> => {
-  const fields = await fieldsOf(request, ['spec', 'checkIndex', 'dryRun'] satisfies (keyof ApplyRequest)[])
+  const fields = await readFields(request, ['spec', 'checkIndex', 'dryRun'] satisfies (keyof ApplyRequest)[])
   const checkIndex = fields.numberOrNull('checkIndex')
   if (checkIndex !== null && !(Number.isSafeInteger(checkIndex) && checkIndex >= 0))
     throw invalidField('checkIndex', 'checkIndex must be a whole number')

@@ -12,7 +12,7 @@ import {
   slotKey,
 } from '../../../scheduler/index.ts'
 import { type LogTarget } from '../../api/operations/logs.ts'
-import { nearestWorkload, nodeNamed } from '../../api/requests/names.ts'
+import { nearestWorkload, requireNode } from '../../api/requests/names.ts'
 import { type Failure, notFound } from '../../diagnostics/errors.ts'
 import type { Caller } from '../../peers/caller.ts'
 
@@ -26,7 +26,7 @@ export const podTarget = (state: State, text: string): LogTarget => {
   }
   const { workload, slot, node } = target
   if (slot !== null && !isSlot(state, workload, slot)) throw unknownTarget(state, text)
-  const nodeId = node === null ? null : nodeNamed(state, node).id
+  const nodeId = node === null ? null : requireNode(state, node).id
   const isMeant = (pod: Pod): boolean =>
     (slot === null || pod.slot === slot) && (nodeId === null || pod.node === nodeId)
   return { pods: now => currentPods(now, workload).filter(isMeant), isOnePod: false }

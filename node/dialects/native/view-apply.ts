@@ -9,7 +9,7 @@ import {
   type WorkloadSpec,
 } from '../../../scheduler/index.ts'
 import { countReplaced, type PlannedApply } from '../../api/operations/dry-run.ts'
-import { unguardedNote } from '../../api/operations/networks/unguarded.ts'
+import { unenforcedWarning } from '../../api/operations/networks/unenforced.ts'
 import { formatSiteWarnings } from '../../api/operations/services/site-admission.ts'
 import type { Applied } from '../../api/operations/workloads.ts'
 import { nameOfNode } from '../../api/requests/names.ts'
@@ -35,7 +35,7 @@ export const appliedText = (
     ...(isSame(before?.spec.service, spec.service) ? [] : openPortsOf(state, name)),
     ...(replaced > 0 ? [replacementText(replaced, spec)] : []),
     ...guessesOf(spec, state),
-    ...(spec.allowFrom === undefined ? [] : unguardedNote(state)),
+    ...(spec.allowFrom === undefined ? [] : unenforcedWarning(state)),
     ...notes,
   ].join('\n')
 }

@@ -8,7 +8,7 @@ import {
   protocolOf,
   reservedOn,
 } from '../../../scheduler/index.ts'
-import { platformOf } from '../../api/manifests/processors.ts'
+import { platformOf } from '../../api/manifests/architectures.ts'
 import { criticalRegionOf, failureTolerance, livingVoters } from '../../api/operations/quorum.ts'
 import { roundOrNull, writesOf } from '../../api/operations/raft-view.ts'
 import type { ViewInput } from '../../api/operations/view-input.ts'

@@ -1,7 +1,7 @@
 /** The fields of a workload file and what each may hold, as a strict zod model. Defaults are filled in by workload-file.ts. */
 import { z } from 'zod'
 import { isWorkloadName, LABEL_KEY } from '../../../scheduler/index.ts'
-import { parseDuration, parseInterval, shown } from '../../api/manifests/quantities.ts'
+import { formatValue, parseDuration, parseInterval } from '../../api/manifests/quantities.ts'
 import { batchShape } from './manifest/batch-fields.ts'
 import { containerFields } from './manifest/container-fields.ts'
 import { placeShape } from './manifest/place-fields.ts'
@@ -34,7 +34,7 @@ const workloadName = as(
       ? { ok: true, value: text }
       : {
           ok: false,
-          message: `must be a name of letters, digits and _ . : @ -, perhaps after a namespace and a slash, got ${shown(value)}`,
+          message: `must be a name of letters, digits and _ . : @ -, perhaps after a namespace and a slash, got ${formatValue(value)}`,
         }
   }),
 )

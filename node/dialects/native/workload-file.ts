@@ -3,7 +3,7 @@ import type { z } from 'zod'
 import { type PodTemplate, type Problem, validateSpec, type WorkloadSpec } from '../../../scheduler/index.ts'
 import { omitUndefined } from '../../api/manifests/json.ts'
 import { nearest } from '../../api/manifests/nearest.ts'
-import { shown } from '../../api/manifests/quantities.ts'
+import { formatValue } from '../../api/manifests/quantities.ts'
 import { asFile, FILE_NAMES } from './manifest/as-file.ts'
 import { completeBatch } from './manifest/batch-fields.ts'
 import { changesOf, IN_FULL } from './manifest/changes.ts'
@@ -139,7 +139,7 @@ const issuesOf = (issue: z.core.$ZodIssue, value: unknown, above: Issue['path'])
       const message = `must be ${issue.values
         .map(String)
         .join(', ')
-        .replace(/, ([^,]*)$/, ' or $1')}, got ${shown(got)}`
+        .replace(/, ([^,]*)$/, ' or $1')}, got ${formatValue(got)}`
       return [
         withGuess(
           { path, message },
@@ -156,7 +156,9 @@ const issuesOf = (issue: z.core.$ZodIssue, value: unknown, above: Issue['path'])
     }
     case 'invalid_type':
       if (got === undefined) return [{ path, message: 'is missing' }]
-      return [{ path, message: `must be ${TYPE_WORDS[issue.expected] ?? issue.expected}, got ${shown(got)}` }]
+      return [
+        { path, message: `must be ${TYPE_WORDS[issue.expected] ?? issue.expected}, got ${formatValue(got)}` },
+      ]
     case 'too_small':
       return [{ path, message: `must hold at least ${issue.minimum}` }]
     case 'too_big':

@@ -1,8 +1,8 @@
 /** What the native routes share: how a request becomes a call, and the form of a write's result. */
-import { consistencyOf } from '../../api/gateway/consistency.ts'
+import { readConsistency } from '../../api/gateway/consistency.ts'
 import { type Call, WRITE_TIMEOUT_MS } from '../../api/operations/operation.ts'
 import { json, type Reply } from '../../api/requests/reply.ts'
-import { type ApiRequest, timeoutOf } from '../../api/requests/request.ts'
+import { type ApiRequest, queryTimeout } from '../../api/requests/request.ts'
 import type { WriteResult } from './schema.ts'
 
 /** With the client's `?timeout=` and `?consistency=`. Throws E_INVALID. */
@@ -13,8 +13,8 @@ export const callOf = (request: ApiRequest): Call => ({
   get signal() {
     return request.signal
   },
-  timeoutMs: timeoutOf(request, WRITE_TIMEOUT_MS),
-  consistency: consistencyOf(request, 'linear'),
+  timeoutMs: queryTimeout(request, WRITE_TIMEOUT_MS),
+  consistency: readConsistency(request, 'linear'),
 })
 
 export const written = ({

@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert'
 import { chooseChallenge, readDnsProviders } from '../../../node/acme/dns/providers.ts'
 import { serveCertificates } from '../../../node/acme/serving.ts'
 import { createStore } from '../../../node/acme/store.ts'
-import { siteProblemsOf } from '../../../node/api/operations/sites.ts'
+import { findSiteProblems } from '../../../node/api/operations/sites.ts'
 import { issue } from '../../../node/ca/cluster-ca.ts'
 import type { SiteView } from '../../../node/dialects/native/sites/schema.ts'
 import { generateCluster } from '../../../node/membership/generate-cluster.ts'
@@ -82,7 +82,7 @@ const start = async () => {
       (await admin.must('GET', '/tutti/v1/sites'))
         .json<{ items: SiteView[] }>()
         .items.map(site => site.certificate),
-    doctor: async () => (await siteProblemsOf(deps.consensus.state(), deps))?.join('\n') ?? '',
+    doctor: async () => (await findSiteProblems(deps.consensus.state(), deps))?.join('\n') ?? '',
   }
 }
 

@@ -4,7 +4,7 @@ import { type AddressInfo, connect, type Socket } from 'node:net'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DialectFactory } from '../../../node/api/dialect.ts'
-import { CONNECTIONS_OF_ADDRESS_MAX, limitConnections, placeOf } from '../../../node/api/http/connections.ts'
+import { CONNECTIONS_PER_IP_MAX, clientKeyOf, limitConnections } from '../../../node/api/http/connections.ts'
 import { SERVER_LIMITS } from '../../../node/api/http/server.ts'
 import { VIEWER } from '../../../node/api/operations/operation.ts'
 import { empty, json } from '../../../node/api/requests/reply.ts'
@@ -94,7 +94,7 @@ test('one address cannot use up all connections, and may connect again when some
     for (let count = 0; count < 512; count++) silent.push(await open(remote.port, '127.0.0.1'))
     assert.is(await status('127.0.0.1'), null, 'it has as many as it may have')
     assert.is(await status('127.0.0.2'), 401, 'another address is heard')
-    for (const socket of silent.splice(0, silent.length - CONNECTIONS_OF_ADDRESS_MAX / 2)) socket.destroy()
+    for (const socket of silent.splice(0, silent.length - CONNECTIONS_PER_IP_MAX / 2)) socket.destroy()
     const sinceMs = performance.now()
     while ((await status('127.0.0.1')) === null) assert.ok(performance.now() - sinceMs < 5_000)
   } finally {
@@ -129,10 +129,10 @@ test('a reply tells how long its idle connection stays open', async () => {
 test('the limit counts IPv4 addresses, and networks of 64 bits in IPv6', () => {
   const places = ['10.0.0.1', '::ffff:10.0.0.1', '2001:db8::1', '2001:db8:0:0:9:8:7:6', '2001:db8:0:1::1']
   assert.equal(
-    places.map(remoteAddress => placeOf({ remoteAddress } as Socket)),
+    places.map(remoteAddress => clientKeyOf({ remoteAddress } as Socket)),
     ['10.0.0.1', '10.0.0.1', '2001:db8:0:0::/64', '2001:db8:0:0::/64', '2001:db8:0:1::/64'],
   )
-  assert.is(placeOf({} as Socket), null, 'the unix socket')
+  assert.is(clientKeyOf({} as Socket), null, 'the unix socket')
 })
 
 test.run()

@@ -2,8 +2,8 @@
 import { DocumentReader } from '../../../node/api/manifests/document-reader.ts'
 import { fieldTable } from '../../../node/api/manifests/fields.ts'
 import type { Json } from '../../../node/api/manifests/json.ts'
-import { byTextBefore, mergeRules } from '../../../node/api/manifests/merge.ts'
-import type { Translation } from '../../../node/api/manifests/rule.ts'
+import { byPrefix, mergeRules } from '../../../node/api/manifests/merge.ts'
+import type { Translation } from '../../../node/api/manifests/shared-workload.ts'
 import { Failure } from '../../../node/diagnostics/errors.ts'
 import type { RestartPolicy } from '../../../scheduler/index.ts'
 import { baseSpec } from './deployments.ts'
@@ -39,7 +39,7 @@ export const containers: Translation = {
     OnBuild: 'stored',
     Id: 'output',
   }),
-  rules: mergeRules({ Env: byTextBefore('=') }),
+  rules: mergeRules({ Env: byPrefix('=') }),
   read(document, current) {
     const fields = new DocumentReader(document)
     const container = {
@@ -47,7 +47,7 @@ export const containers: Translation = {
       image: fields.text('Image'),
       command: fields.texts('Cmd'),
       env: Object.fromEntries(
-        fields.texts('Env').map(text => [byTextBefore('=')(text), text.replace(/^[^=]*=?/, '')]),
+        fields.texts('Env').map(text => [byPrefix('=')(text), text.replace(/^[^=]*=?/, '')]),
       ),
       ports: [],
       resources: { cpuMillis: 0, memoryBytes: fields.number('MemoryMb', 0) * MEBIBYTE },

@@ -2,7 +2,7 @@
 import { DocumentReader } from '../../../node/api/manifests/document-reader.ts'
 import { fieldTable } from '../../../node/api/manifests/fields.ts'
 import type { Json } from '../../../node/api/manifests/json.ts'
-import type { Translation } from '../../../node/api/manifests/rule.ts'
+import type { Translation } from '../../../node/api/manifests/shared-workload.ts'
 import type { ContainerSpec, WorkloadSpec } from '../../../scheduler/index.ts'
 
 type Container = {

@@ -1,7 +1,7 @@
 /** An API of two routes for the documents of a translation. `node/docs/dialects.md` explains it. */
 import type { DialectFactory } from '../../../node/api/dialect.ts'
 import type { Json } from '../../../node/api/manifests/json.ts'
-import { shownDocument, type Translation } from '../../../node/api/manifests/rule.ts'
+import { renderDocument, type Translation } from '../../../node/api/manifests/shared-workload.ts'
 import { json } from '../../../node/api/requests/reply.ts'
 
 export const documentDialect =
@@ -17,7 +17,7 @@ export const documentDialect =
         access: workloads.get.access,
         async handler(request, { name = '' }) {
           const row = await workloads.get.run(request, { name })
-          return json({ ...(shownDocument(translation, row) as object), version: row.modifiedIndex })
+          return json({ ...(renderDocument(translation, row) as object), version: row.modifiedIndex })
         },
       })
       routes.add({

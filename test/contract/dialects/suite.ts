@@ -8,9 +8,9 @@ import { childOf, rowsOf } from '../../../node/api/manifests/paths.ts'
 import {
   acceptDocument,
   type Row,
-  shownDocument,
+  renderDocument,
   type Translation,
-} from '../../../node/api/manifests/rule.ts'
+} from '../../../node/api/manifests/shared-workload.ts'
 import { Failure } from '../../../node/diagnostics/errors.ts'
 import { isSame, type WorkloadSpec } from '../../../scheduler/index.ts'
 import { type Edit, edits, renames } from './edits.ts'
@@ -41,7 +41,7 @@ const afterEdit = (translation: Translation, row: Row, edit: Edit): Row => {
   const { write } = translation
   const edited = merge(
     write(row.spec),
-    shownDocument(translation, row),
+    renderDocument(translation, row),
     write(edit.apply(row.spec)),
     translation.rules,
   )
@@ -143,7 +143,7 @@ export const PROPERTIES: readonly Property[] = [
       const { translation, examples } = subject
       fc.assert(
         fc.property(rows(subject), fc.constantFrom(...examples), (row, example) => {
-          assert.equal(shownDocument(translation, afterPut(translation, row, example)), example)
+          assert.equal(renderDocument(translation, afterPut(translation, row, example)), example)
         }),
         RUNS,
       )
@@ -153,7 +153,7 @@ export const PROPERTIES: readonly Property[] = [
     name: 'a document asks for the same, whatever the workload was before',
     check(subject) {
       const { translation, examples } = subject
-      const described = (spec: WorkloadSpec): Json => shownDocument(translation, { spec })
+      const described = (spec: WorkloadSpec): Json => renderDocument(translation, { spec })
       fc.assert(
         fc.property(rows(subject), fc.constantFrom(...examples), (row, example) => {
           const { spec } = afterPut(translation, row, example)
@@ -169,10 +169,10 @@ export const PROPERTIES: readonly Property[] = [
       const { translation } = subject
       fc.assert(
         fc.property(rows(subject), row => {
-          const shown = shownDocument(translation, row)
+          const shown = renderDocument(translation, row)
           const after = afterPut(translation, row, shown)
           assert.equal(after.spec, row.spec)
-          assert.equal(shownDocument(translation, after), shown)
+          assert.equal(renderDocument(translation, after), shown)
         }),
         RUNS,
       )
@@ -207,7 +207,7 @@ export const PROPERTIES: readonly Property[] = [
           const changed = { ...row, spec: edit.apply(row.spec) }
           const { write } = translation
           const written = pathsChanged(write(row.spec), write(changed.spec))
-          const shown = pathsChanged(shownDocument(translation, row), shownDocument(translation, changed))
+          const shown = pathsChanged(renderDocument(translation, row), renderDocument(translation, changed))
           assert.equal(
             shown.filter(path => !written.includes(path)),
             [],

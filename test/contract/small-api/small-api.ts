@@ -1,7 +1,7 @@
 /** An API of a few routes, as an example of how little a new one needs. */
 import type { DialectFactory } from '../../../node/api/dialect.ts'
 import { json } from '../../../node/api/requests/reply.ts'
-import { fieldsOf } from '../../../node/api/requests/request.ts'
+import { readFields } from '../../../node/api/requests/request.ts'
 
 export const smallApi: DialectFactory = ({ operations }) => ({
   name: 'small',
@@ -32,7 +32,7 @@ export const smallApi: DialectFactory = ({ operations }) => ({
       path: '/small/apps/:name/size',
       access: workloads.scale.access,
       handler: async (request, { name = '' }) => {
-        const count = (await fieldsOf(request, ['size'])).number('size')
+        const count = (await readFields(request, ['size'])).number('size')
         const { changed } = await workloads.scale.run(request, { name, count })
         return json({ changed })
       },

@@ -3,7 +3,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createGateway } from '../../../node/api/gateway/gateway.ts'
 import type { OperationDeps } from '../../../node/api/operations/operation.ts'
-import { siteProblemsOf } from '../../../node/api/operations/sites.ts'
+import { findSiteProblems } from '../../../node/api/operations/sites.ts'
 import { workloadOperations } from '../../../node/api/operations/workloads.ts'
 import { type Labels, sitesOf, type WorkloadSpec } from '../../../scheduler/index.ts'
 import { closeAll } from '../../harness/api/house.ts'
@@ -28,7 +28,7 @@ const start = async () => {
     red: await tenantOf(made, 'red'),
     blue: await tenantOf(made, 'blue'),
     sites: () => sitesOf(consensus.state()),
-    diagnose: async () => (await siteProblemsOf(consensus.state(), world.deps('ash')))?.join('\n') ?? '',
+    diagnose: async () => (await findSiteProblems(consensus.state(), world.deps('ash')))?.join('\n') ?? '',
   }
 }
 

@@ -6,7 +6,7 @@ import type { ApiDeps } from '../../../node/api/deps.ts'
 import { createGateway } from '../../../node/api/gateway/gateway.ts'
 import { createDispatch, type Dispatch } from '../../../node/api/http/dispatch.ts'
 import { createErrorReplies } from '../../../node/api/http/errors.ts'
-import { forwardedRequestOf } from '../../../node/api/http/incoming.ts'
+import { buildForwardedRequest } from '../../../node/api/http/incoming.ts'
 import { createRouter, type Router } from '../../../node/api/http/router.ts'
 import { createLogins } from '../../../node/api/logins/logins.ts'
 import { createOperations } from '../../../node/api/operations/operations.ts'
@@ -133,7 +133,7 @@ const prepare = async (
   const content = async function* () {
     if (body !== undefined) yield Buffer.from(JSON.stringify(body))
   }
-  const forwarded = forwardedRequestOf(
+  const forwarded = buildForwardedRequest(
     {
       method,
       path,

@@ -1,7 +1,7 @@
 /** What nodes see at their doors on its way to the log: counted, bounded, and sent again until it is there. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type AuditEvent, createAuditWriter } from '../../../node/api/audit-notes.ts'
+import { type AuditEvent, createAuditWriter } from '../../../node/api/audit-writer.ts'
 import type { SubmitOptions } from '../../../node/consensus/consensus.ts'
 import { Failure } from '../../../node/diagnostics/errors.ts'
 import { silentLog } from '../../../node/diagnostics/log.ts'

@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Json } from '../../../node/api/manifests/json.ts'
-import type { Translation } from '../../../node/api/manifests/rule.ts'
+import type { Translation } from '../../../node/api/manifests/shared-workload.ts'
 import { CONTAINERS } from '../../../node/dialects/docker/containers/documents/translation.ts'
 import { SERVICES } from '../../../node/dialects/docker/swarm/services/translation.ts'
 import { controllerOfKind } from '../../../node/dialects/kubernetes/kinds/controllers/all.ts'

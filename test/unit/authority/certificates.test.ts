@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { keepCertificate } from '../../../node/api/http/certificates.ts'
+import { startRenewal } from '../../../node/api/http/certificates.ts'
 import type { Issued } from '../../../node/ca/cluster-ca.ts'
 import { silentLog } from '../../../node/diagnostics/log.ts'
 import { generateCluster } from '../../../node/membership/generate-cluster.ts'
@@ -20,7 +20,7 @@ const setUp = (cluster: Cluster | null) => {
   const all: Issued[] = []
   let known = cluster
   let listener: (() => void) | null = null
-  const keeper = keepCertificate(
+  const keeper = startRenewal(
     {
       cluster: () => known,
       subscribe(next) {

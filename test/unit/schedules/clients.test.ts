@@ -1,7 +1,7 @@
 /** Each API shows every schedule, and a client that writes a document back unchanged changes nothing. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { acceptDocument, shownDocument } from '../../../node/api/manifests/rule.ts'
+import { acceptDocument, renderDocument } from '../../../node/api/manifests/shared-workload.ts'
 import { UNITS } from '../../../node/dialects/fleet/units/translation.ts'
 import { CRON_JOBS } from '../../../node/dialects/kubernetes/kinds/controllers/cronjobs/translation.ts'
 import { JOBS } from '../../../node/dialects/marathon/jobs/translation.ts'
@@ -45,7 +45,7 @@ for (const [written, schedule, text] of SCHEDULES)
     assert.equal(spec.schedule, schedule)
     assert.equal(specOf(spec.schedule).schedule, schedule, 'the API takes what it shows')
     for (const dialect of DIALECTS) {
-      const document = shownDocument(dialect, { spec })
+      const document = renderDocument(dialect, { spec })
       assert.equal(
         acceptDocument(dialect, { spec }, document).change.spec,
         spec,

@@ -2,9 +2,9 @@
 import { type DiskProblem, diskWords, type NodeNetwork } from '../../../../scheduler/index.ts'
 import { listed } from '../../requests/names.ts'
 import type { CriticalRegion } from '../quorum.ts'
+import { abridge, checkMtu, checkReach, type NodeConnectivity } from './connectivity.ts'
 import { type Diagnosis, failure, ok, warning } from './diagnosis.ts'
-import { type Enforcement, judgePolicies, judgeReloads } from './enforcement.ts'
-import { few, judgeMtu, judgeReach, type NodeConnectivity } from './pairs.ts'
+import { checkPolicies, checkReloads, type Enforcement } from './enforcement.ts'
 
 export type Findings = {
   readonly hasQuorum: boolean
@@ -182,11 +182,11 @@ const judgeProtocols: Judge = ({ protocols }) => {
 
 /** A stopped node is unreachable without a network fault. */
 const judgePairs: Judge = ({ views, stopped }) =>
-  judgeReach(
+  checkReach(
     views.map(view => ({ ...view, sights: view.sights.filter(({ node }) => !stopped.includes(node)) })),
   )
 
-const judgePackets: Judge = ({ views }) => judgeMtu(views)
+const judgePackets: Judge = ({ views }) => checkMtu(views)
 
 const judgeSpace: Judge = ({ freeDisk }) => {
   if (freeDisk === null) return warning('space', 'the free space is not known', 'df -h')
@@ -207,7 +207,7 @@ const judgeRoom: Judge = ({ diskProblems, lowDisks }) => {
     )
     return warning(
       'disks',
-      `${few(each)}; builds and pulls may fail there`,
+      `${abridge(each)}; builds and pulls may fail there`,
       'tutti images; on the node: docker system df',
     )
   }
@@ -215,13 +215,13 @@ const judgeRoom: Judge = ({ diskProblems, lowDisks }) => {
   const each = diskProblems.map(({ node, problem }) => `${node}: ${diskWords(problem)}`)
   return failure(
     'disks',
-    `${few(each)}; new pods go elsewhere`,
+    `${abridge(each)}; new pods go elsewhere`,
     `free some space on ${listed(diskProblems.map(({ node }) => node))}: df -h`,
   )
 }
 
 const judgeNetwork: Judge = ({ network: { own, withoutAddresses, problems } }) => {
-  if (problems.length > 0) return warning('network', few(problems), 'tutti services; ss -lntup')
+  if (problems.length > 0) return warning('network', abridge(problems), 'tutti services; ss -lntup')
   if (own === null) return ok('network', 'pods have ports of their nodes until all members know services')
   const why = own.reason === undefined ? '' : `: ${own.reason}`
   if (own.pods === 'host-ports') return ok('network', `pods of this node have only ports of it${why}`)
@@ -234,7 +234,7 @@ const judgeNetwork: Judge = ({ network: { own, withoutAddresses, problems } }) =
 const judgeSites: Judge = ({ siteProblems }) => {
   if (siteProblems === null) return ok('sites', 'there are none')
   if (siteProblems.length === 0) return ok('sites', 'all are answered')
-  return warning('sites', few(siteProblems), 'tutti sites')
+  return warning('sites', abridge(siteProblems), 'tutti sites')
 }
 
 const judgeLoop: Judge = ({ loopLagMs }) => {
@@ -320,8 +320,8 @@ const JUDGES: readonly Judge[] = [
   judgeSpace,
   judgeRoom,
   judgeNetwork,
-  ({ enforcement }) => judgeReloads(enforcement),
-  ({ enforcement }) => judgePolicies(enforcement),
+  ({ enforcement }) => checkReloads(enforcement),
+  ({ enforcement }) => checkPolicies(enforcement),
   judgeSites,
   judgeLoop,
   judgeRuntime,

@@ -9,8 +9,8 @@ import {
   type State,
 } from '../../../../scheduler/index.ts'
 import { type Json, listOf, mapOf } from '../../manifests/json.ts'
+import { abridge } from './connectivity.ts'
 import { type Diagnosis, failure, ok, warning } from './diagnosis.ts'
-import { few } from './pairs.ts'
 
 type Problem = { readonly text: string; readonly try: string }
 
@@ -32,7 +32,7 @@ export const findEnforcement = (state: State): Enforcement => {
   )
   const { invalid, unenforced } = findPolicyGaps(state)
   const problem = (what: string, names: readonly string[], hint: string): readonly Problem[] =>
-    names.length === 0 ? [] : [{ text: `${what}: ${few(names)}`, try: hint }]
+    names.length === 0 ? [] : [{ text: `${what}: ${abridge(names)}`, try: hint }]
   return {
     failedReloads: failing.flatMap(({ name, nftables, haproxy }) => [
       ...(nftables === undefined
@@ -91,12 +91,12 @@ const isDocumentOnly = ({ objects }: State, row: ObjectRow): boolean => {
   )
 }
 
-export const judgeReloads = ({ failedReloads }: Enforcement): Diagnosis =>
+export const checkReloads = ({ failedReloads }: Enforcement): Diagnosis =>
   failedReloads.length === 0
     ? ok('reloads', 'no node reports a failed reload of nftables or HAProxy')
-    : failure('reloads', few(failedReloads), 'tutti events; the log of that node has each attempt')
+    : failure('reloads', abridge(failedReloads), 'tutti events; the log of that node has each attempt')
 
-export const judgePolicies = ({ policyProblems }: Enforcement): Diagnosis => {
+export const checkPolicies = ({ policyProblems }: Enforcement): Diagnosis => {
   const [first] = policyProblems
   if (first === undefined) return ok('policies', 'no network policy is without effect')
   return warning('policies', policyProblems.map(({ text }) => text).join('. '), first.try)

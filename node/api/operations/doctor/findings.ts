@@ -13,12 +13,12 @@ import { nameOfNode } from '../../requests/names.ts'
 import { type DiskDeps, findLowDisks } from '../images/disks.ts'
 import type { Call } from '../operation.ts'
 import { criticalRegionOf, failureTolerance } from '../quorum.ts'
-import { siteProblemsOf } from '../sites.ts'
+import { findSiteProblems } from '../sites.ts'
 import type { ViewInput } from '../view-input.ts'
+import type { NodeConnectivity } from './connectivity.ts'
 import type { Findings } from './doctor.ts'
 import { findEnforcement } from './enforcement.ts'
-import { freeSpaceOf, listeningOn, modeOf, openEnginesOn, syncPaceOf } from './looks.ts'
-import type { NodeConnectivity } from './pairs.ts'
+import { findOpenEngines, measureFsync, probeListeners, readFreeSpace, readMode } from './host-checks.ts'
 
 const PEER_TIMEOUT_MS = 1_500
 /** A peer checks its own peers first. */
@@ -59,12 +59,12 @@ export const collectFindings = async (
     lowDisks,
     siteProblems,
   ] = await Promise.all([
-    freeSpaceOf(dataDirectory),
-    modeOf(dataDirectory),
-    syncPaceOf(dataDirectory, deps.clock),
+    readFreeSpace(dataDirectory),
+    readMode(dataDirectory),
+    measureFsync(dataDirectory, deps.clock),
     deps.runtimeHealth().catch(thrown => ({ isReachable: false, text: messageOf(thrown) })),
-    openEnginesOn(['127.0.0.1', ...hosts]),
-    listeningOn([
+    findOpenEngines(['127.0.0.1', ...hosts]),
+    probeListeners([
       ...(own === undefined ? [] : [{ what: 'peers', address: own.peerAddress }]),
       ...(own?.apiAddress == null ? [] : [{ what: 'the API', address: own.apiAddress }]),
     ]),
@@ -73,7 +73,7 @@ export const collectFindings = async (
     replicasOf(deps, state, asked, signal),
     viewsOf(deps, asked, signal),
     findLowDisks(deps, call, own === undefined ? asked : [own, ...asked]),
-    siteProblemsOf(state, deps),
+    findSiteProblems(state, deps),
   ])
   return {
     hasQuorum: status.hasQuorum,

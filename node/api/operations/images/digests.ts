@@ -68,7 +68,7 @@ export const withNewDigests = (spec: WorkloadSpec, { found }: Digests): Workload
   )
 
 /** Asks for the images that the present spec does not name. Throws E_CONFLICT for a built one that no node has. */
-export const digestsOfNew = async (
+export const resolveDigests = async (
   deps: DigestDeps,
   asked: WorkloadSpec,
   present: WorkloadSpec | null,

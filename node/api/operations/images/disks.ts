@@ -2,7 +2,7 @@
 import type { Node } from '../../../../scheduler/index.ts'
 import { within } from '../../../peers/connectivity.ts'
 import type { Call, OperationDeps } from '../operation.ts'
-import { askEngineOf } from './engines.ts'
+import { callEngine } from './engines.ts'
 
 export type DiskDeps = Pick<OperationDeps, 'clock' | 'engine' | 'gateway' | 'images' | 'node' | 'peers'>
 
@@ -16,7 +16,7 @@ const ANSWER_MS_MAX = 2_000
 export const fetchImageDisk = async (deps: DiskDeps, call: Call, node: Node): Promise<ImageDisk | null> => {
   if (node.id === deps.node.id) return (await deps.images?.measureDisk?.()) ?? null
   const answer = await within(deps.clock, ANSWER_MS_MAX, deadline =>
-    askEngineOf(deps, { ...call, signal: AbortSignal.any([deadline, call.signal]) }, node, {
+    callEngine(deps, { ...call, signal: AbortSignal.any([deadline, call.signal]) }, node, {
       method: 'GET',
       path: DISK_PATH,
     }),

@@ -2,7 +2,7 @@
 import type { State } from '../../../../scheduler/index.ts'
 import { imageNamed, type NamedImage, namedImages, shownName } from '../../../images/names.ts'
 import { clusterIdOf, digestFor, isCopyName } from '../../../runtime/images/name.ts'
-import { shownLabels } from './own-labels.ts'
+import { visibleLabels } from './own-labels.ts'
 
 type Labels = Readonly<Record<string, string>>
 
@@ -74,7 +74,7 @@ export const inspectedImage = <Document extends ImageDocument>(
 ): Document => ({
   ...image,
   RepoTags: tagsOf(state, image, namedImages(state)),
-  ...(image.Config ? { Config: { ...image.Config, Labels: shownLabels(image.Config.Labels) } } : {}),
+  ...(image.Config ? { Config: { ...image.Config, Labels: visibleLabels(image.Config.Labels) } } : {}),
 })
 
 /**
@@ -98,7 +98,7 @@ export const mergedImages = (
     const containers = [known?.Containers, image.Containers].filter(count => (count ?? -1) >= 0)
     merged.set(image.Id, {
       ...image,
-      Labels: shownLabels(image.Labels ?? null),
+      Labels: visibleLabels(image.Labels ?? null),
       RepoTags: [...new Set(tags)].sort(),
       RepoDigests: [...new Set(digests)].sort(),
       Containers:
@@ -117,5 +117,5 @@ export const pinOf = (state: Objects, name: string, image: ImageDocument): strin
 }
 
 /** No name leads to it. Another image that has the same name on another node is no reason to lose it. */
-export const isNameless = (state: Objects, image: ImageDocument): boolean =>
+export const isDangling = (state: Objects, image: ImageDocument): boolean =>
   tagsOf(state, image, namedImages(state)).length === 0

@@ -9,7 +9,7 @@ import type { ApiRequest } from '../../requests/request.ts'
 import type { Call, OperationDeps } from '../operation.ts'
 import { type ImageDocument, withClusterId } from './documents.ts'
 
-export type EngineQuestion = {
+export type EngineCall = {
   readonly method: string
   /** Without the version: `/images/json`. */
   readonly path: string
@@ -20,7 +20,7 @@ export type EngineQuestion = {
   readonly headers?: Readonly<Record<string, string>>
 }
 
-export type NodeAnswer = {
+export type NodeResponse = {
   readonly node: Node
   readonly status: number
   /** Parsed; null: it is no JSON. */
@@ -45,7 +45,7 @@ export const noEngine = ({ nodes }: State, what: string): Failure => {
 }
 
 /** Throws E_INVALID when this node runs commands without an engine. */
-export const engineHere = ({ engine, node }: Pick<Deps, 'engine' | 'node'>, what: string): EngineProxy => {
+export const localEngine = ({ engine, node }: Pick<Deps, 'engine' | 'node'>, what: string): EngineProxy => {
   if (engine !== undefined) return engine
   throw invalid({
     message: `${what} takes a container engine`,
@@ -54,7 +54,7 @@ export const engineHere = ({ engine, node }: Pick<Deps, 'engine' | 'node'>, what
   })
 }
 
-export const queryOf = (parameters: EngineQuestion['parameters'] = {}): string => {
+export const queryOf = (parameters: EngineCall['parameters'] = {}): string => {
   const pairs = Object.entries(parameters).flatMap(([name, values]) =>
     values.map((value): [string, string] => [name, value]),
   )
@@ -78,14 +78,14 @@ export const forPeer = <Request extends Pick<ApiRequest, 'path' | 'headers'>>(re
 }
 
 /** Throws E_UNREACHABLE, or E_RUNTIME_UNAVAILABLE. */
-export const askEngineOf = async (
+export const callEngine = async (
   deps: Deps,
   { caller, requestId, signal }: Call,
   node: Node,
-  { method, path, parameters = {}, version, headers = {} }: EngineQuestion,
-): Promise<NodeAnswer> => {
+  { method, path, parameters = {}, version, headers = {} }: EngineCall,
+): Promise<NodeResponse> => {
   if (node.id === deps.node.id) {
-    const engine = engineHere(deps, 'this request')
+    const engine = localEngine(deps, 'this request')
     const own = version === undefined ? {} : { version }
     const question = { method, path: `${path}${queryOf(parameters)}`, ...own, headers, signal }
     const answer = await engine.ask(question)
@@ -114,14 +114,14 @@ const isPieces = (
 
 type Pieces = AsyncIterable<string | Uint8Array> | Iterable<string | Uint8Array>
 
-export const textOf = async (body: Pieces): Promise<string> => {
+export const readText = async (body: Pieces): Promise<string> => {
   const pieces: Uint8Array[] = []
   for await (const piece of body) pieces.push(Buffer.from(piece))
   return Buffer.concat(pieces).toString()
 }
 
 const documentOf = async (body: Pieces): Promise<unknown> => {
-  const text = await textOf(body)
+  const text = await readText(body)
   try {
     return JSON.parse(text)
   } catch {
@@ -130,14 +130,14 @@ const documentOf = async (body: Pieces): Promise<unknown> => {
 }
 
 /** What all nodes answer that do. Throws when none does. */
-export const askEngines = async (
+export const callEngines = async (
   deps: Deps,
   call: Call,
-  question: EngineQuestion,
+  question: EngineCall,
   nodes: readonly Node[] = engineNodes(deps),
-): Promise<readonly NodeAnswer[]> => {
+): Promise<readonly NodeResponse[]> => {
   if (nodes.length === 0) throw noEngine(deps.gateway.state(), 'this request')
-  const settled = await Promise.allSettled(nodes.map(node => askEngineOf(deps, call, node, question)))
+  const settled = await Promise.allSettled(nodes.map(node => callEngine(deps, call, node, question)))
   const answers = settled.flatMap(each => (each.status === 'fulfilled' ? [each.value] : []))
   const [failed] = settled.flatMap(each => (each.status === 'rejected' ? [each.reason] : []))
   if (answers.length > 0 || failed === undefined) return answers
@@ -145,14 +145,14 @@ export const askEngines = async (
 }
 
 /** The message of an engine's refusal. */
-export const refusalOf = ({ document }: Pick<NodeAnswer, 'document'>): string => {
+export const engineError = ({ document }: Pick<NodeResponse, 'document'>): string => {
   const { message } = (document ?? {}) as { readonly message?: unknown }
   return typeof message === 'string' ? message : 'the engine gives no reason'
 }
 
 /** Of an answer to `GET /images/json`. Throws what the engine refuses. */
-export const imagesIn = (answer: NodeAnswer): readonly ImageDocument[] => {
+export const imagesIn = (answer: NodeResponse): readonly ImageDocument[] => {
   if (answer.status === 200 && Array.isArray(answer.document)) return answer.document.map(withClusterId)
   const code = answer.status === 400 ? 'E_INVALID' : 'E_RUNTIME_UNAVAILABLE'
-  throw new Failure(code, refusalOf(answer))
+  throw new Failure(code, engineError(answer))
 }

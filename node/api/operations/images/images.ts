@@ -24,11 +24,11 @@ import {
   VIEWER,
 } from '../operation.ts'
 import { mergedImages } from './documents.ts'
-import { askEngines, type EngineQuestion, engineNodes, imagesIn } from './engines.ts'
+import { callEngines, type EngineCall, engineNodes, imagesIn } from './engines.ts'
 import { buildInventory } from './inventory.ts'
 import { checkOwnNames, visibleImages } from './ownership.ts'
 
-type ImageQuery = Pick<EngineQuestion, 'parameters' | 'version' | 'headers'> & {
+type ImageQuery = Pick<EngineCall, 'parameters' | 'version' | 'headers'> & {
   /** Another node has passed the question on. */
   readonly isOfThisNode?: boolean
 }
@@ -75,7 +75,7 @@ export const imageOperations = (deps: OperationDeps) => {
     /** For people. Empty in a cluster without engines. */
     inventory: operation('list images', VIEWER, async call => {
       const question = { method: 'GET', path: '/images/json', parameters: { digests: ['1'] } }
-      const answers = engineNodes(deps).length === 0 ? [] : await askEngines(deps, call, question)
+      const answers = engineNodes(deps).length === 0 ? [] : await callEngines(deps, call, question)
       return buildInventory(
         gateway.state(),
         call.caller,
@@ -90,7 +90,7 @@ export const imageOperations = (deps: OperationDeps) => {
       const all = engineNodes(deps)
       const nodes = isOfThisNode ? all.filter(({ id }) => id === deps.node.id) : all
       const question = { method: 'GET', path: '/images/json', ...asked }
-      const answers = await askEngines(deps, call, question, nodes)
+      const answers = await callEngines(deps, call, question, nodes)
       return visibleImages(call.caller, mergedImages(gateway.state(), answers.map(imagesIn)))
     }),
     /** Each name means this image from now on, on all nodes. */

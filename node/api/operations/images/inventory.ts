@@ -4,7 +4,7 @@ import { type ImageUse, isMeantBy, listImageUses } from '../../../images/names.t
 import { isOwn } from '../../requests/access.ts'
 import type { Caller } from '../../requests/request.ts'
 import { mergedImages } from './documents.ts'
-import { imagesIn, type NodeAnswer } from './engines.ts'
+import { imagesIn, type NodeResponse } from './engines.ts'
 import { visibleImages } from './ownership.ts'
 
 export type ImageEntry = {
@@ -23,7 +23,7 @@ export type ImageEntry = {
 export const buildInventory = (
   state: State,
   caller: Caller,
-  answers: readonly NodeAnswer[],
+  answers: readonly NodeResponse[],
 ): readonly ImageEntry[] => {
   const lists = answers.map(imagesIn)
   const holders = lists.map(list => new Set(list.map(({ Id }) => Id)))

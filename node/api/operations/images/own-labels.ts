@@ -17,7 +17,7 @@ export const withoutLabels = (labels: Labels | null | undefined, asked: Labels =
 })
 
 /** As clients see the image. */
-export const shownLabels = <L extends Labels | null | undefined>(labels: L): L =>
+export const visibleLabels = <L extends Labels | null | undefined>(labels: L): L =>
   labels === null || labels === undefined
     ? labels
     : (Object.fromEntries(

@@ -18,7 +18,15 @@ import { isOwn } from '../../requests/access.ts'
 import { OPERATOR, type OperationDeps, operation, VIEWER } from '../operation.ts'
 import { objectOperations, putStored } from '../store/objects.ts'
 import { type Amounts, type NamedQuota, QUOTA_KIND, quotasOf } from './documents.ts'
-import { type Asked, amountOf, amountText, limitsOf, type Usage, usageOf, usageOfNamespace } from './usage.ts'
+import {
+  type Desired,
+  formatAmount,
+  limitsOf,
+  parseAmount,
+  type Usage,
+  usageOf,
+  usageOfNamespace,
+} from './usage.ts'
 
 const isBestEffort = ({ pod }: WorkloadSpec): boolean =>
   [limitsOf(pod), ...pod.containers.map(({ resources }) => resources)].every(
@@ -70,25 +78,25 @@ const unspecified = (hard: Amounts, { containers }: WorkloadSpec['pod']): string
     .join('; ')
 
 /** `pods=3,requests.cpu=500m` */
-export const listed = (names: readonly string[], textOf: (name: string) => string): string =>
+export const formatPairs = (names: readonly string[], textOf: (name: string) => string): string =>
   names
     .toSorted()
     .map(name => `${name}=${textOf(name)}`)
     .join(',')
 
 /** Null: the quota has room for it. */
-export const exceededText = (
+export const formatExceeded = (
   { name: quota, hard }: NamedQuota,
   used: Usage,
   requested: Usage,
 ): string | null => {
   const over = Object.keys(hard).filter(name => {
     const more = requested[name] ?? 0
-    return more > 0 && (used[name] ?? 0) + more > amountOf(name, hard[name]!)
+    return more > 0 && (used[name] ?? 0) + more > parseAmount(name, hard[name]!)
   })
   if (over.length === 0) return null
-  const textOf = (usage: Usage) => listed(over, name => amountText(name, usage[name] ?? 0))
-  const limited = listed(over, name => hard[name]!)
+  const textOf = (usage: Usage) => formatPairs(over, name => formatAmount(name, usage[name] ?? 0))
+  const limited = formatPairs(over, name => hard[name]!)
   return `exceeded quota: ${quota}, requested: ${textOf(requested)}, used: ${textOf(used)}, limited: ${limited}`
 }
 
@@ -100,7 +108,7 @@ const refusal = (quota: string, message: string): Failure =>
   })
 
 /** `before`: null for a new workload. Throws E_FORBIDDEN. */
-export const checkQuotas = (state: State, before: Workload | null, asked: Asked): void => {
+export const checkQuotas = (state: State, before: Workload | null, asked: Desired): void => {
   const { spec } = asked
   const namespace = namespaceOf(spec.name)
   const quotas = quotasOf(state, namespace).filter(quota => isWithin(quota, spec))
@@ -118,7 +126,7 @@ export const checkQuotas = (state: State, before: Workload | null, asked: Asked)
     const missing = unspecified(quota.hard, spec.pod)
     if (missing !== '') throw refusal(quota.name, `failed quota: ${quota.name}: must specify ${missing}`)
     const requested = moreThan(before !== null && isWithin(quota, before.spec) ? own : {})
-    const exceeded = exceededText(quota, usedOf(state, namespace, quota), requested)
+    const exceeded = formatExceeded(quota, usedOf(state, namespace, quota), requested)
     if (exceeded !== null) throw refusal(quota.name, exceeded)
   }
 }

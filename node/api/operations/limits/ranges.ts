@@ -9,7 +9,7 @@ import {
 } from '../../../../scheduler/index.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
 import { type Amounts, type LimitItem, limitItemsOf } from './documents.ts'
-import { amountOf, amountText, limitsOf } from './usage.ts'
+import { formatAmount, limitsOf, parseAmount } from './usage.ts'
 
 /** 0: it says nothing about it. */
 type Bounds = { readonly requests: Resources; readonly limits: Resources }
@@ -38,26 +38,26 @@ const withDefaults = (container: ContainerSpec, { default: most = {}, defaultReq
   const { requests, limits } = boundsOf(container)
   const filled = (present: Resources, defaults: Amounts): Resources => {
     const missing = namesIn(defaults).filter(name => present[KEYS[name]] === 0)
-    const values = missing.map(name => [KEYS[name], Math.ceil(amountOf(name, defaults[name]!))])
+    const values = missing.map(name => [KEYS[name], Math.ceil(parseAmount(name, defaults[name]!))])
     return { ...present, ...Object.fromEntries(values) }
   }
   return withBounds(container, { requests: filled(requests, defaultRequest), limits: filled(limits, most) })
 }
 
 const belowMin = (type: string, name: Name, least: string, { requests, limits }: Bounds): string | null => {
-  const [request, limit, bound] = [requests[KEYS[name]], limits[KEYS[name]], amountOf(name, least)]
+  const [request, limit, bound] = [requests[KEYS[name]], limits[KEYS[name]], parseAmount(name, least)]
   const start = `minimum ${name} usage per ${type} is ${least}`
   if (request === 0) return `${start}.  No request is specified`
-  if (request < bound) return `${start}, but request is ${amountText(name, request)}`
-  return limit > 0 && limit < bound ? `${start}, but limit is ${amountText(name, limit)}` : null
+  if (request < bound) return `${start}, but request is ${formatAmount(name, request)}`
+  return limit > 0 && limit < bound ? `${start}, but limit is ${formatAmount(name, limit)}` : null
 }
 
 const aboveMax = (type: string, name: Name, most: string, { requests, limits }: Bounds): string | null => {
-  const [request, limit, bound] = [requests[KEYS[name]], limits[KEYS[name]], amountOf(name, most)]
+  const [request, limit, bound] = [requests[KEYS[name]], limits[KEYS[name]], parseAmount(name, most)]
   const start = `maximum ${name} usage per ${type} is ${most}`
   if (limit === 0) return `${start}.  No limit is specified`
-  if (limit > bound) return `${start}, but limit is ${amountText(name, limit)}`
-  return request > bound ? `${start}, but request is ${amountText(name, request)}` : null
+  if (limit > bound) return `${start}, but limit is ${formatAmount(name, limit)}`
+  return request > bound ? `${start}, but request is ${formatAmount(name, request)}` : null
 }
 
 const aboveRatio = (type: string, name: Name, most: string, { requests, limits }: Bounds): string | null => {
@@ -66,7 +66,7 @@ const aboveRatio = (type: string, name: Name, most: string, { requests, limits }
   if (request === 0) return `${start}, but no request is specified or request is 0`
   if (limit === 0) return `${start}, but no limit is specified or limit is 0`
   const ratio = limit / request
-  return ratio > amountOf('ratio', most) ? `${start}, but provided ratio is ${ratio.toFixed(6)}` : null
+  return ratio > parseAmount('ratio', most) ? `${start}, but provided ratio is ${ratio.toFixed(6)}` : null
 }
 
 const problemsOf = (item: LimitItem, bounds: Bounds): readonly string[] => {

@@ -8,13 +8,13 @@ import {
   type State,
   type Workload,
 } from '../../../../scheduler/index.ts'
-import { bytesText, cpuText, parseQuantity } from '../../manifests/kubernetes-quantity.ts'
+import { formatBytes, formatCpu, parseQuantity } from '../../manifests/kubernetes-quantity.ts'
 
 /** By the name of a resource, as quotas have it: thousandths of a core, bytes, or a count. */
 export type Usage = Readonly<Record<string, number>>
 
 /** A workload as it is, or as a client wants it. */
-export type Asked = Pick<Workload, 'spec' | 'stopped' | 'isAsleep' | 'batch'>
+export type Desired = Pick<Workload, 'spec' | 'stopped' | 'isAsleep' | 'batch'>
 
 /** What a container may use at most: 0 for no limit. */
 export const limitsOf = ({ containers }: Pick<PodTemplate, 'containers'>): Resources =>
@@ -26,13 +26,13 @@ export const limitsOf = ({ containers }: Pick<PodTemplate, 'containers'>): Resou
   })
 
 /** Pods that it wants, also while they do not run yet. */
-const countPods = (state: State, workload: Asked): number => {
+const countPods = (state: State, workload: Desired): number => {
   const { spec, batch } = workload
   if (batch?.end !== undefined) return 0
   return Math.min(countWanted(state, workload), spec.parallelism ?? Number.POSITIVE_INFINITY)
 }
 
-export const usageOf = (state: State, workload: Asked): Usage => {
+export const usageOf = (state: State, workload: Desired): Usage => {
   const pods = countPods(state, workload)
   const [requests, limits] = [resourceRequestsOf(workload.spec.pod), limitsOf(workload.spec.pod)]
   return {
@@ -65,9 +65,9 @@ const isCpu = (name: string): boolean => /(^|\.)cpu$/.test(name)
 const isBytes = (name: string): boolean => /(^|\.)(memory|storage|ephemeral-storage)$/.test(name)
 
 /** `500m`, `1Gi`, `3` */
-export const amountText = (name: string, amount: number): string =>
-  isCpu(name) ? cpuText(amount) : isBytes(name) ? bytesText(amount) : String(amount)
+export const formatAmount = (name: string, amount: number): string =>
+  isCpu(name) ? formatCpu(amount) : isBytes(name) ? formatBytes(amount) : String(amount)
 
 /** In the unit of `Usage`. The text has been checked when it was written. */
-export const amountOf = (name: string, text: string): number =>
+export const parseAmount = (name: string, text: string): number =>
   (parseQuantity(text) ?? 0) * (isCpu(name) ? 1_000 : 1)

@@ -16,7 +16,7 @@ import {
   CLUSTER_VIEWER,
   type OperationDeps,
   operation,
-  stateToChange,
+  readForWrite,
   submit,
   type Written,
 } from '../operation.ts'
@@ -34,7 +34,7 @@ const TRY = 'tutti machines set --max 20 --webhook https://machines.example.org/
 
 export const machineOperations = (deps: OperationDeps) => {
   const set = async (call: Call, change: MachinesChange): Promise<Written> => {
-    const before = (await stateToChange(deps, call)).cluster?.machines?.settings
+    const before = (await readForWrite(deps, call)).cluster?.machines?.settings
     const { hook, max, min = 1, ...times } = { ...before, ...change }
     if (hook === undefined)
       throw invalid({
@@ -65,7 +65,7 @@ export const machineOperations = (deps: OperationDeps) => {
       'change how machines are asked for',
       ADMIN,
       async (call): Promise<Written & { readonly drained: readonly string[] }> => {
-        const { cluster, nodes } = await stateToChange(deps, call)
+        const { cluster, nodes } = await readForWrite(deps, call)
         const removals = cluster?.machines?.requests.filter(
           one => one.action === 'remove' && isOpenRequest(one),
         )

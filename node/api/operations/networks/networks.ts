@@ -8,7 +8,7 @@ import {
 } from '../../../../scheduler/index.ts'
 import { notFound } from '../../../diagnostics/errors.ts'
 import { applyComputed } from '../apply-workload.ts'
-import { OPERATOR, type OperationDeps, operation, stateToChange, writeOf } from '../operation.ts'
+import { OPERATOR, type OperationDeps, operation, readForWrite, writeOf } from '../operation.ts'
 import { putStored, removeStored } from '../store/objects.ts'
 import { NETWORK_KIND, withInternalNetworks } from './internal.ts'
 
@@ -41,7 +41,7 @@ export const networkOperations = (deps: OperationDeps) => ({
   /** Its pods run on, and find others at once. */
   join: operation('change the networks of workloads', OPERATOR, async (call, membership: Membership) => {
     const { workload: name, change, manifestOf } = membership
-    await stateToChange(deps, call)
+    await readForWrite(deps, call)
     const compute = (row: Workload | null) => {
       if (row === null) throw notFound(`there is no workload ${name}`)
       const { spec, stopped } = row

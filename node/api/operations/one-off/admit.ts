@@ -13,7 +13,7 @@ import { conflict, Failure, invalidField } from '../../../diagnostics/errors.ts'
 import { checkCaller, ownName } from '../../requests/access.ts'
 import { listed } from '../../requests/names.ts'
 import type { Caller } from '../../requests/request.ts'
-import { type Call, OPERATOR, type OperationDeps, stateToChange } from '../operation.ts'
+import { type Call, OPERATOR, type OperationDeps, readForWrite } from '../operation.ts'
 import type { Operations } from '../operations.ts'
 import { checkPrivileges } from '../tenancy/privileges.ts'
 import { buildOneOff, copyModel, type Overrides, type Streams } from './spec.ts'
@@ -37,7 +37,7 @@ export const admitOneOff = async (deps: OneOffDeps, call: Call, input: OneOffInp
   // As for `tutti attach`. Without input, the caller gets what a batch and its logs would give.
   if (input.hasInput || input.tty)
     checkCaller(call.caller, 'give input or a terminal to a command', { ...OPERATOR, grant: 'exec' })
-  const state = await stateToChange(deps, call)
+  const state = await readForWrite(deps, call)
   checkMembers(state)
   const asked =
     'spec' in source

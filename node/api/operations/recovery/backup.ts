@@ -42,7 +42,7 @@ export type Readmission = {
 const PIECE_BYTES = 128 * 1024
 
 /** Later changes are not in the backup. */
-export const backupOf = (
+export const createBackup = (
   state: State,
   { epoch }: Pick<ConsensusStatus, 'epoch'>,
   node: LocalNode,
@@ -66,7 +66,7 @@ export const backupOf = (
 }
 
 /** What a member needs that lost its log. Throws E_NO_LEADER when this node no longer leads. */
-export const readmissionOf = (
+export const createReadmission = (
   state: State,
   status: ConsensusStatus,
   node: LocalNode,
@@ -78,7 +78,7 @@ export const readmissionOf = (
   const readmission: Readmission = { type: 'readmission', leader: node.id, term, voters, learners, epoch }
   return (async function* () {
     yield readmission
-    yield* backupOf(state, status, node, clock)
+    yield* createBackup(state, status, node, clock)
   })()
 }
 

@@ -8,12 +8,12 @@ import {
   CLUSTER_VIEWER,
   type OperationDeps,
   operation,
+  readForWrite,
   recordAuditEvent,
-  stateToChange,
   WRITE_TIMEOUT_MS,
   type Written,
 } from '../operation.ts'
-import { backupOf, readmissionOf } from './backup.ts'
+import { createBackup, createReadmission } from './backup.ts'
 import { readmit } from './readmission.ts'
 import { checkRecovery, findSurvivors } from './survivors.ts'
 
@@ -28,9 +28,9 @@ export const recoveryOperations = (deps: OperationDeps) => {
   return {
     /** The whole state. It holds the cluster's key. */
     backUp: operation('take backups', { ...ADMIN, grant: 'secrets' }, async call => {
-      const state = await stateToChange(deps, call)
+      const state = await readForWrite(deps, call)
       recordAuditEvent(deps, call, { action: 'backup', target: 'cluster' })
-      return backupOf(state, gateway.status(), node, clock)
+      return createBackup(state, gateway.status(), node, clock)
     }),
     survivors: operation('look for survivors', CLUSTER_VIEWER, call => findSurvivors(deps, call)),
     /** From this node's log, after a permanent loss of quorum. */
@@ -57,7 +57,7 @@ export const recoveryOperations = (deps: OperationDeps) => {
       const target = `node/${nameOfNode(gateway.state(), member)}`
       recordAuditEvent(deps, call, { action: 'readmission', target })
       log.warn('a member that lost its log is readmitted', { member })
-      return readmissionOf(gateway.state(), gateway.status(), node, clock)
+      return createReadmission(gateway.state(), gateway.status(), node, clock)
     }),
   }
 }

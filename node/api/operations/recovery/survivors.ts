@@ -40,7 +40,7 @@ export const findSurvivors = async (deps: OperationDeps, call: Call): Promise<Su
     node => node.state !== 'left' && node.id !== deps.node.id,
   )
   const asked = await Promise.all(others.map(node => askOne(deps, node, call)))
-  return survivorsOf(picture.self.name, [{ name: picture.self.name, answer: raftView(picture) }, ...asked])
+  return rankSurvivors(picture.self.name, [{ name: picture.self.name, answer: raftView(picture) }, ...asked])
 }
 
 const askOne = async (
@@ -71,7 +71,7 @@ const isMoreAdvanced = (one: RaftView, other: RaftView): boolean => {
 }
 
 /** Among equal logs, that of `self` is chosen, because the operator is there. */
-export const survivorsOf = (self: string, asked: readonly Asked[]): Survivors => {
+export const rankSurvivors = (self: string, asked: readonly Asked[]): Survivors => {
   const answers = asked.flatMap(({ answer }) => (typeof answer === 'string' ? [] : [answer]))
   const best = answers
     .filter(answer => answer.fatal === null && answer.lastIndex > 0)

@@ -17,18 +17,18 @@ import {
   OPERATOR,
   type OperationDeps,
   operation,
-  stateToChange,
+  readForWrite,
   submit,
   VIEWER,
   type Written,
 } from '../operation.ts'
 import { checkNodePorts } from '../tenancy/neighbours.ts'
-import { outsideAddress } from './outside.ts'
+import { parseExternalAddress } from './external-address.ts'
 
 type Named = { readonly name: string }
 type ServiceChange = Written & { readonly message: string }
 
-export type OutsideService = Named & {
+export type ExternalService = Named & {
   /** `10.0.0.5:5432` */
   readonly to: readonly string[]
   readonly alias: string | null
@@ -51,8 +51,8 @@ const keyOf = (name: string): string => `service/${name}`
 export const serviceOperations = (deps: OperationDeps) => {
   const { gateway } = deps
 
-  const create = async (call: Call, { name: asked, ...outside }: OutsideService): Promise<ServiceChange> => {
-    const state = await stateToChange(deps, call)
+  const create = async (call: Call, { name: asked, ...outside }: ExternalService): Promise<ServiceChange> => {
+    const state = await readForWrite(deps, call)
     const name = ownName(asked, call.caller)
     if (state.workloads.has(name) || state.objects.has(keyOf(name)))
       throw new Failure('E_NAME_TAKEN', {
@@ -72,7 +72,7 @@ export const serviceOperations = (deps: OperationDeps) => {
     call: Call,
     { name: asked, service, labels, manifest, lock: checkIndex }: WrittenService,
   ): Promise<Written> => {
-    const state = await stateToChange(deps, call)
+    const state = await readForWrite(deps, call)
     const name = ownName(asked, call.caller)
     const former = state.objects.get(keyOf(name))?.spec
     checkNodePorts(call.caller, state, service, former?.type === 'service' ? former : {})
@@ -87,7 +87,7 @@ export const serviceOperations = (deps: OperationDeps) => {
   }
 
   const remove = async (call: Call, { name: asked }: Named): Promise<ServiceChange> => {
-    const state = await stateToChange(deps, call)
+    const state = await readForWrite(deps, call)
     const name = ownName(asked, call.caller)
     const object = state.objects.get(keyOf(name))
     if (object === undefined && state.workloads.has(name))
@@ -119,14 +119,14 @@ export const serviceOperations = (deps: OperationDeps) => {
   }
 }
 
-const serviceTo = ({ to, alias, port }: Omit<OutsideService, 'name'>, { cluster }: State): Service => {
+const serviceTo = ({ to, alias, port }: Omit<ExternalService, 'name'>, { cluster }: State): Service => {
   if ((alias === null) === (to.length === 0))
     throw invalidField('to', 'a service leads either to addresses or to an alias: one of them is needed')
   if (alias !== null) {
     if (port !== null) throw invalidField('port', 'an alias has the ports of its host: leave port out')
     return { type: 'service', externalName: alias }
   }
-  const externalEndpoints = to.map(text => outsideAddress(text, cluster?.network))
+  const externalEndpoints = to.map(text => parseExternalAddress(text, cluster?.network))
   return { type: 'service', externalEndpoints, ports: [portOf(port, externalEndpoints[0]!.port)] }
 }
 

@@ -8,7 +8,7 @@ import {
   OPERATOR,
   type OperationDeps,
   operation,
-  stateToChange,
+  readForWrite,
   submit,
   type Written,
 } from '../operation.ts'
@@ -39,7 +39,7 @@ export const putStored = async (
   call: Call,
   { kind, name: asked, labels, lock, manifest, owner, ...fields }: StoredInput,
 ): Promise<Written> => {
-  const state = await stateToChange(deps, call)
+  const state = await readForWrite(deps, call)
   if (manifest === undefined && protocolLevel(state) < 4)
     throw new Failure('E_VERSION', {
       message: `${kind} without a document of Kubernetes wait until the whole cluster is upgraded`,
@@ -68,7 +68,7 @@ export const removeStored = async (
   call: Call,
   { kind, name: asked }: KeptObject,
 ): Promise<Written> => {
-  await stateToChange(deps, call)
+  await readForWrite(deps, call)
   const key = `${kind}/${ownName(asked, call.caller)}`
   return { index: await submit(deps, call, { type: 'object/Remove', key, checkIndex: null }), changed: true }
 }

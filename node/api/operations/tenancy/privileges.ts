@@ -76,7 +76,7 @@ export const checkConsumers = (
 }
 
 /** Before a session that runs code in a pod or reads from it. Callers of the whole cluster need only the session's permission. Throws E_FORBIDDEN. */
-export const checkEntry = (caller: Caller, { workloads }: State, { workload, generation }: Pod): void => {
+export const checkSession = (caller: Caller, { workloads }: State, { workload, generation }: Pod): void => {
   if (caller.namespace === null) return
   const action = `open a session in ${workload}`
   const pod = revisionOf(workloads.get(workload), generation)?.pod

@@ -13,14 +13,14 @@ import type { Peer } from '../../../peers/peer.ts'
 import type { PeerResponse } from '../../../peers/peer-message.ts'
 import type { VolumeHere, VolumeQuestion } from '../../../peers/volume-message.ts'
 import { checkCaller, isOwn, ownName } from '../../requests/access.ts'
-import { nodeNamed } from '../../requests/names.ts'
+import { requireNode } from '../../requests/names.ts'
 import {
   type Call,
   CLUSTER_OPERATOR,
   OPERATOR,
   type OperationDeps,
   operation,
-  stateToChange,
+  readForWrite,
   submit,
   VIEWER,
   type Written,
@@ -146,7 +146,7 @@ export const volumeOperations = (deps: OperationDeps) => {
     call: Call,
     { name: asked, bytes, labels, manifest, lock: checkIndex }: WrittenVolume,
   ): Promise<Written> => {
-    const state = await stateToChange(deps, call)
+    const state = await readForWrite(deps, call)
     const name = writableName(asked, call)
     const before = state.objects.get(volumeKey(name))?.spec
     const { labels: _, ...present } =
@@ -164,14 +164,14 @@ export const volumeOperations = (deps: OperationDeps) => {
     call: Call,
     { name: asked, on, isShared, labels = {}, options }: NewVolume,
   ): Promise<VolumeChange> => {
-    const state = await stateToChange(deps, call)
+    const state = await readForWrite(deps, call)
     const name = writableName(asked, call)
     if (state.objects.has(volumeKey(name)))
       throw new Failure('E_NAME_TAKEN', {
         message: `there is a volume ${name} already`,
         try: 'tutti volume ls',
       })
-    const node = on === null ? null : nodeNamed(state, on)
+    const node = on === null ? null : requireNode(state, on)
     // A mount of the kernel reaches directories and devices of the node, and what other machines have.
     if (options !== undefined && !isOnlyMemory(options))
       checkCaller(call.caller, `make volumes by a mount of ${options.device}`, {
@@ -198,7 +198,7 @@ export const volumeOperations = (deps: OperationDeps) => {
     call: Call,
     { name: asked, isForced }: Named & { readonly isForced: boolean },
   ): Promise<VolumeChange> => {
-    const state = await stateToChange(deps, call)
+    const state = await readForWrite(deps, call)
     const name = writableName(asked, call)
     const { spec, modifiedIndex } = objectNamed(state, name)
     const home = spec.node === null ? undefined : state.nodes.get(spec.node)
@@ -230,9 +230,9 @@ export const volumeOperations = (deps: OperationDeps) => {
     call: Call,
     { name, to, isForced }: Named & { readonly to: string; readonly isForced: boolean },
   ): Promise<VolumeChange> => {
-    const state = await stateToChange(deps, call)
+    const state = await readForWrite(deps, call)
     const { spec, modifiedIndex: checkIndex } = objectNamed(state, name)
-    const { wanted, message } = planMove(state, spec, { to: nodeNamed(state, to), isForced })
+    const { wanted, message } = planMove(state, spec, { to: requireNode(state, to), isForced })
     return wanted === null
       ? { index: state.index, changed: false, message }
       : put(call, wanted, { checkIndex, message })
@@ -243,7 +243,7 @@ export const volumeOperations = (deps: OperationDeps) => {
     call: Call,
     { name: asked, on }: Named & { readonly on: NodeId },
   ): Promise<Written> => {
-    const state = await stateToChange(deps, call)
+    const state = await readForWrite(deps, call)
     const name = writableName(asked, call)
     const row = state.objects.get(volumeKey(name))
     const present = row?.spec.type === 'volume' ? row.spec : ({ type: 'volume', name } as const)

@@ -1,6 +1,6 @@
 /** The filters of `docker ps`. They throw E_INVALID, and E_NOT_FOUND for a container or node that they name. */
 import { compilePattern, type State } from '../../../../scheduler/index.ts'
-import { nodeNamed } from '../../../api/requests/names.ts'
+import { requireNode } from '../../../api/requests/names.ts'
 import type { Caller } from '../../../api/requests/request.ts'
 import { type Failure, invalid } from '../../../diagnostics/errors.ts'
 import { type FilterTable, hasLabels } from '../filters.ts'
@@ -83,7 +83,7 @@ export const CONTAINER_FILTERS: FilterTable<Container, Scope> = {
   },
   // As in the classic Swarm.
   node: (values, { state }) => {
-    const nodes = values.map(name => nodeNamed(state, name).id)
+    const nodes = values.map(name => requireNode(state, name).id)
     return ({ pod }) => nodes.includes(pod.node)
   },
 }

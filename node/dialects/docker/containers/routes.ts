@@ -1,6 +1,6 @@
 /** Containers: those of all pods of the cluster, whichever node is asked. */
 import { isEnded, type State } from '../../../../scheduler/index.ts'
-import { engineHere } from '../../../api/operations/images/engines.ts'
+import { localEngine } from '../../../api/operations/images/engines.ts'
 import { openSessionFor, SESSION_ACCESS } from '../../../api/operations/sessions.ts'
 import { isOwn } from '../../../api/requests/access.ts'
 import { json, jsonLines, type Reply } from '../../../api/requests/reply.ts'
@@ -103,7 +103,7 @@ export const engineRoutes = (deps: DockerDeps): readonly Route[] =>
       const container = findContainer(deps.gateway.state(), name, request.caller)
       const id = engineIdOf(container)
       return answerOn(deps, request, container.pod.node, async () => {
-        const engine = engineHere(deps, `docker ${what === 'export' ? 'export' : 'diff'}`)
+        const engine = localEngine(deps, `docker ${what === 'export' ? 'export' : 'diff'}`)
         return replyOf(await askEngine(engine, request, { path: `/containers/${id}/${what}` }))
       })
     },

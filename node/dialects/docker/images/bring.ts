@@ -1,7 +1,7 @@
 /** Makes the engine of this node have what names of images mean in the cluster. */
 
 import type { ImageDocument } from '../../../api/operations/images/documents.ts'
-import { refusalOf } from '../../../api/operations/images/engines.ts'
+import { engineError } from '../../../api/operations/images/engines.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
 import { shownName } from '../../../images/names.ts'
@@ -38,5 +38,5 @@ export const tagHere: Act<[localId: string, name: string], void> = async (deps, 
     parameters: { repo: [repo], tag: [tag] },
   })
   if (answer.status === 201) return
-  throw new Failure(answer.status === 400 ? 'E_INVALID' : 'E_RUNTIME_UNAVAILABLE', refusalOf(answer))
+  throw new Failure(answer.status === 400 ? 'E_INVALID' : 'E_RUNTIME_UNAVAILABLE', engineError(answer))
 }

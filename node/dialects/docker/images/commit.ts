@@ -1,6 +1,6 @@
 /** `docker commit`: an image of the files of a container, made where the container is. */
 
-import { engineHere, queryOf, textOf } from '../../../api/operations/images/engines.ts'
+import { localEngine, queryOf, readText } from '../../../api/operations/images/engines.ts'
 import { withoutLabels } from '../../../api/operations/images/own-labels.ts'
 import { CLUSTER_OPERATOR } from '../../../api/operations/operation.ts'
 import { checkCaller } from '../../../api/requests/access.ts'
@@ -24,18 +24,18 @@ export const commitContainer = async (deps: DockerDeps, request: ApiRequest): Pr
   const container = findContainer(deps.gateway.state(), text, request.caller)
   const id = engineIdOf(container)
   return answerOn(deps, request, container.pod.node, async () => {
-    const engine = engineHere(deps, 'docker commit')
+    const engine = localEngine(deps, 'docker commit')
     const { signal } = request
     const inspected = await engine.ask({ method: 'GET', path: `/containers/${id}/json`, signal })
     if (inspected.status !== 200) return replyOf(inspected)
-    const { Config } = JSON.parse(await textOf(inspected.body))
+    const { Config } = JSON.parse(await readText(inspected.body))
     const asked = ((await request.body()) ?? {}) as { readonly Labels?: Readonly<Record<string, string>> }
     const body = Buffer.from(JSON.stringify({ ...asked, Labels: withoutLabels(Config.Labels, asked.Labels) }))
     const path = `/commit${queryOf({ ...request.parameters, container: [id] })}`
     const headers = { 'content-type': 'application/json' }
     const answer = await engine.ask({ method: 'POST', path, headers, body, signal })
     if (answer.status !== 201) return replyOf(answer)
-    const made: unknown = JSON.parse(await textOf(answer.body))
+    const made: unknown = JSON.parse(await readText(answer.body))
     if (repo !== '') await giveNames(deps, request, [name])
     return json(made, 201)
   })

@@ -1,7 +1,7 @@
 /** `docker system df`: what the engines of all nodes keep, each thing once. */
 
 import { type ImageDocument, mergedImages } from '../../../api/operations/images/documents.ts'
-import { engineHere, queryOf } from '../../../api/operations/images/engines.ts'
+import { localEngine, queryOf } from '../../../api/operations/images/engines.ts'
 import { json, type Reply } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
@@ -139,7 +139,7 @@ export const diskUse = async (deps: DockerDeps, request: ApiRequest): Promise<Re
   const kinds = kindsIn(request, dialogue)
   if (request.isForwarded)
     return replyOf(
-      await askEngine(engineHere(deps, 'docker system df'), request, {
+      await askEngine(localEngine(deps, 'docker system df'), request, {
         path: `${path}${queryOf(parameters)}`,
       }),
     )

@@ -1,11 +1,11 @@
 /** Asks the engines of the nodes in the version of Docker's API that the client speaks. */
 import type { Node, NodeId } from '../../../../scheduler/index.ts'
 import {
-  askEngineOf,
-  askEngines,
-  type EngineQuestion,
+  callEngine,
+  callEngines,
+  type EngineCall,
   engineNodes,
-  type NodeAnswer,
+  type NodeResponse,
   noEngine,
 } from '../../../api/operations/images/engines.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
@@ -14,7 +14,7 @@ import type { DockerDeps } from '../deps.ts'
 import { passedHeaders } from '../engine.ts'
 import { spokenVersion } from '../versions.ts'
 
-export type EngineQuery = Pick<EngineQuestion, 'method' | 'path' | 'parameters'>
+export type EngineQuery = Pick<EngineCall, 'method' | 'path' | 'parameters'>
 
 /** This node, to ask its engine alone. */
 export const thisNode = (deps: DockerDeps): Node => {
@@ -31,7 +31,7 @@ export const anyEngineNode = (deps: DockerDeps, what: string): NodeId => {
 }
 
 /** What the client says about itself with every question. */
-export const spokenBy = (request: ApiRequest): Pick<EngineQuestion, 'version' | 'headers'> => {
+export const spokenBy = (request: ApiRequest): Pick<EngineCall, 'version' | 'headers'> => {
   const version = spokenVersion(request)
   return { ...(version === undefined ? {} : { version }), headers: passedHeaders(request) }
 }
@@ -42,11 +42,11 @@ export const askNode = (
   request: ApiRequest,
   node: Node,
   question: EngineQuery,
-): Promise<NodeAnswer> => askEngineOf(deps, request, node, { ...question, ...spokenBy(request) })
+): Promise<NodeResponse> => callEngine(deps, request, node, { ...question, ...spokenBy(request) })
 
 /** What all nodes answer that do. Throws when none does. */
 export const askAll = (
   deps: DockerDeps,
   request: ApiRequest,
   question: EngineQuery,
-): Promise<readonly NodeAnswer[]> => askEngines(deps, request, { ...question, ...spokenBy(request) })
+): Promise<readonly NodeResponse[]> => callEngines(deps, request, { ...question, ...spokenBy(request) })

@@ -7,7 +7,7 @@ import {
   pinOf,
   withClusterId,
 } from '../../../api/operations/images/documents.ts'
-import { engineNodes, type NodeAnswer, refusalOf } from '../../../api/operations/images/engines.ts'
+import { engineError, engineNodes, type NodeResponse } from '../../../api/operations/images/engines.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { Failure, invalid, notFound } from '../../../diagnostics/errors.ts'
 import { imageNamed, type NamedImage } from '../../../images/names.ts'
@@ -61,7 +61,7 @@ export const findImage = async (
   const isHere = ({ id }: Node): boolean => id === deps.node.id
   const others = isAnywhere ? nodes.filter(node => !isHere(node)) : []
   const here = nodes.find(isHere)
-  const askFor = (reference: string, node: Node): Promise<NodeAnswer> =>
+  const askFor = (reference: string, node: Node): Promise<NodeResponse> =>
     askNode(deps, request, node, { method: 'GET', path: `/images/${reference}/json` })
   const named = imageNamed(state, name)
   if (here !== undefined && named?.keepers[0] === here.id) {
@@ -73,7 +73,7 @@ export const findImage = async (
     }
   }
   for (const reference of questionsFor(name, named)) {
-    const ask = (node: Node): Promise<NodeAnswer> => askFor(reference, node)
+    const ask = (node: Node): Promise<NodeResponse> => askFor(reference, node)
     const isId = here !== undefined && reference.startsWith('sha256:')
     const found =
       (here === undefined ? null : foundIn(await ask(here))) ??
@@ -86,14 +86,14 @@ export const findImage = async (
   return null
 }
 
-const foundIn = (answer: NodeAnswer): Omit<FoundImage, 'pin'> | null => {
+const foundIn = (answer: NodeResponse): Omit<FoundImage, 'pin'> | null => {
   const { node, status, document } = answer
   if (status === 200) {
     const image = document as ImageDocument
     return isOwnImage(image) ? null : { node, image: withClusterId(image), localId: image.Id }
   }
   if (status === 404) return null
-  throw new Failure(status === 400 ? 'E_INVALID' : 'E_RUNTIME_UNAVAILABLE', refusalOf(answer))
+  throw new Failure(status === 400 ? 'E_INVALID' : 'E_RUNTIME_UNAVAILABLE', engineError(answer))
 }
 
 /** A node that does not answer has no image for now. */

@@ -1,7 +1,7 @@
 /** Answers of an engine that has made or fetched images: their names hold for the whole cluster before the client sees the end. */
 import { hashText, type Node, type NodeId } from '../../../../scheduler/index.ts'
 import { type ImageDocument, withClusterId } from '../../../api/operations/images/documents.ts'
-import { engineHere, engineNodes } from '../../../api/operations/images/engines.ts'
+import { engineNodes, localEngine } from '../../../api/operations/images/engines.ts'
 import type { Reply } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { messageOf } from '../../../diagnostics/errors.ts'
@@ -47,7 +47,7 @@ export const giveNames: Act<[readonly string[], Origin?], readonly NamedImage[]>
   names,
   { isInRegistry = false, ...variants } = {},
 ) => {
-  engineHere(deps, 'naming an image')
+  localEngine(deps, 'naming an image')
   const self = thisNode(deps)
   const images: NamedImage[] = []
   for (const name of new Set(names.map(shownName))) {

@@ -1,7 +1,7 @@
 /** `docker image prune` and `docker builder prune`, on all nodes. */
 
-import { type ImageDocument, isNameless, mergedImages } from '../../../api/operations/images/documents.ts'
-import { engineHere, imagesIn, queryOf } from '../../../api/operations/images/engines.ts'
+import { type ImageDocument, isDangling, mergedImages } from '../../../api/operations/images/documents.ts'
+import { imagesIn, localEngine, queryOf } from '../../../api/operations/images/engines.ts'
 import { json, type Reply } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { hasCode } from '../../../diagnostics/errors.ts'
@@ -27,7 +27,7 @@ export const pruneImages = async (deps: DockerDeps, request: ApiRequest): Promis
   // Copies don't know what they were built from.
   for (const image of lists.flat()) if (image.ParentId) known.set(image.Id, image)
   const parents = new Set([...known.values()].map(({ ParentId }) => ParentId))
-  const named = new Set([...known.values()].filter(image => !isNameless(state, image)).map(({ Id }) => Id))
+  const named = new Set([...known.values()].filter(image => !isDangling(state, image)).map(({ Id }) => Id))
   const isUnneeded = (image: ImageDocument): boolean =>
     matches(image) &&
     !parents.has(image.Id) &&
@@ -66,7 +66,7 @@ export const pruneBuilds = async (deps: DockerDeps, request: ApiRequest): Promis
   const path = '/build/prune'
   if (request.isForwarded) {
     const whole = `${path}${queryOf(request.parameters)}`
-    return replyOf(await askEngine(engineHere(deps, 'docker builder prune'), request, { path: whole }))
+    return replyOf(await askEngine(localEngine(deps, 'docker builder prune'), request, { path: whole }))
   }
   const answers = await askAll(deps, request, { method: 'POST', path, parameters: request.parameters })
   const results = answers.flatMap(({ status, document }) =>

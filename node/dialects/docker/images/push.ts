@@ -1,6 +1,6 @@
 /** `docker push`: from a node that has the image, with the client's credentials. */
 
-import { engineHere, queryOf } from '../../../api/operations/images/engines.ts'
+import { localEngine, queryOf } from '../../../api/operations/images/engines.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import type { Answer } from '../../../api/requests/route.ts'
 import { shownName } from '../../../images/names.ts'
@@ -33,7 +33,7 @@ export const pushImage = async (deps: DockerDeps, request: ApiRequest, name: str
   return answerOn(deps, request, node, async () => {
     for (const each of names) await bringHere(deps, request, each)
     const path = `/images/${name}/push${queryOf(request.parameters)}`
-    const answer = await askEngine(engineHere(deps, 'docker push'), request, { path })
+    const answer = await askEngine(localEngine(deps, 'docker push'), request, { path })
     // From now on its registry has it.
     return withFinish(
       answer,

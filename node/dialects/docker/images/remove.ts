@@ -2,11 +2,11 @@
 import type { Node } from '../../../../scheduler/index.ts'
 import { type ImageDocument, mergedImages, namesIn } from '../../../api/operations/images/documents.ts'
 import {
-  engineHere,
+  engineError,
   imagesIn,
-  type NodeAnswer,
+  localEngine,
+  type NodeResponse,
   queryOf,
-  refusalOf,
 } from '../../../api/operations/images/engines.ts'
 import { checkOwnNames } from '../../../api/operations/images/ownership.ts'
 import { json, type Reply } from '../../../api/requests/reply.ts'
@@ -42,7 +42,7 @@ export const removeImage = async (deps: DockerDeps, request: ApiRequest, name: s
   // Another node removes it everywhere, and this one from its own engine.
   if (request.isForwarded) {
     const path = `/images/${name}${queryOf(request.parameters)}`
-    return replyOf(await askEngine(engineHere(deps, 'docker rmi'), request, { path }))
+    return replyOf(await askEngine(localEngine(deps, 'docker rmi'), request, { path }))
   }
   const { image } = await imageOf(deps, request, name)
   const question = { method: 'GET', path: '/images/json', parameters: { all: ['1'], digests: ['1'] } }
@@ -100,7 +100,7 @@ const checkUnused = (
 /**
  * No container of the cluster has the image any more, but a node may still be removing the last one. A container that is only the engine's stays.
  */
-const withPatience: Act<[() => Promise<NodeAnswer>], NodeAnswer> = async ({ clock }, { signal }, ask) => {
+const withPatience: Act<[() => Promise<NodeResponse>], NodeResponse> = async ({ clock }, { signal }, ask) => {
   const untilMs = clock.monotonicMs() + REMOVAL_MS_MAX
   for (;;) {
     const answer = await ask()
@@ -120,7 +120,7 @@ type Unwanted = {
 export const removeFrom = async (
   deps: DockerDeps,
   request: ApiRequest,
-  answers: readonly NodeAnswer[],
+  answers: readonly NodeResponse[],
   { image, name }: Unwanted,
 ): Promise<readonly Removed[]> => {
   const { force = [], noprune = [] } = request.parameters
@@ -129,7 +129,7 @@ export const removeFrom = async (
     const parameters = { repo: [repo], tag: [tag] }
     await askNode(deps, request, node, { method: 'POST', path: `/images/${Id}/tag`, parameters })
   }
-  const removeOn = async (answer: NodeAnswer): Promise<readonly Removed[]> => {
+  const removeOn = async (answer: NodeResponse): Promise<readonly Removed[]> => {
     const held = imagesIn(answer).find(({ Id }) => Id === image.Id)
     if (held === undefined) return []
     const tags = namesIn(held)
@@ -146,7 +146,7 @@ export const removeFrom = async (
       if (result.status === 200) removed.push(...(result.document as Removed[]))
       // Nodes may share an engine.
       else if (result.status !== 404)
-        throw new Failure(result.status === 409 ? 'E_CONFLICT' : 'E_RUNTIME_UNAVAILABLE', refusalOf(result))
+        throw new Failure(result.status === 409 ? 'E_CONFLICT' : 'E_RUNTIME_UNAVAILABLE', engineError(result))
     }
     return removed
   }

@@ -5,7 +5,7 @@ import {
   inspectedImage,
   withClusterId,
 } from '../../../api/operations/images/documents.ts'
-import { engineHere, queryOf, refusalOf } from '../../../api/operations/images/engines.ts'
+import { engineError, localEngine, queryOf } from '../../../api/operations/images/engines.ts'
 import { CLUSTER_OPERATOR, OPERATOR, VIEWER } from '../../../api/operations/operation.ts'
 import { checkCaller } from '../../../api/requests/access.ts'
 import { empty, json, type Reply } from '../../../api/requests/reply.ts'
@@ -33,7 +33,7 @@ const history: Verb = async (deps, request, name) => {
   const { node, localId } = await imageOf(deps, request, name)
   const path = `/images/${localId}/history${queryOf(request.parameters)}`
   return answerOn(deps, request, node.id, async () =>
-    replyOf(await askEngine(engineHere(deps, 'docker history'), request, { path })),
+    replyOf(await askEngine(localEngine(deps, 'docker history'), request, { path })),
   )
 }
 
@@ -68,7 +68,7 @@ const inspectImage = async (deps: DockerDeps, request: ApiRequest, name: string)
     parameters,
   })
   if (answer.status !== 200)
-    throw new Failure(answer.status === 404 ? 'E_NOT_FOUND' : 'E_RUNTIME_UNAVAILABLE', refusalOf(answer))
+    throw new Failure(answer.status === 404 ? 'E_NOT_FOUND' : 'E_RUNTIME_UNAVAILABLE', engineError(answer))
   const exact = answer.document as ImageDocument & { readonly Os?: string; readonly Architecture?: string }
   // Older engines have one platform for each image, and ignore the parameter.
   const own = `${exact.Os}/${exact.Architecture}`

@@ -2,7 +2,7 @@
 
 import { DISK_PATH } from '../../../api/operations/images/disks.ts'
 import type { ImageDocument } from '../../../api/operations/images/documents.ts'
-import { engineHere, queryOf } from '../../../api/operations/images/engines.ts'
+import { localEngine, queryOf } from '../../../api/operations/images/engines.ts'
 import { CLUSTER_OPERATOR, CLUSTER_VIEWER, OPERATOR, VIEWER } from '../../../api/operations/operation.ts'
 import { SESSION_ACCESS } from '../../../api/operations/sessions.ts'
 import { checkCaller } from '../../../api/requests/access.ts'
@@ -32,7 +32,7 @@ const askRegistry = (deps: DockerDeps, request: ApiRequest, what: string) =>
   answerOn(deps, request, anyEngineNode(deps, what), async () => {
     const path = `${request.path.replace(VERSION, '')}${queryOf(request.parameters)}`
     const hasBody = request.method === 'POST'
-    return replyOf(await askEngine(engineHere(deps, what), request, { path, hasBody }))
+    return replyOf(await askEngine(localEngine(deps, what), request, { path, hasBody }))
   })
 
 export const imageRoutes = (deps: DockerDeps): readonly Route[] => {
@@ -78,7 +78,7 @@ const createImage = (deps: DockerDeps, request: ApiRequest): ReturnType<Route['h
     )
   return answerOn(deps, request, anyEngineNode(deps, what), async () => {
     const path = `/images/create${queryOf(request.parameters)}`
-    const answer = await askEngine(engineHere(deps, what), request, { path, hasBody: isImport })
+    const answer = await askEngine(localEngine(deps, what), request, { path, hasBody: isImport })
     let imported = ''
     return withFinish(
       answer,

@@ -1,5 +1,5 @@
 /** `docker save` and `docker load`: one archive with images that several nodes may have. */
-import { engineHere, queryOf } from '../../../api/operations/images/engines.ts'
+import { localEngine, queryOf } from '../../../api/operations/images/engines.ts'
 import { CLUSTER_OPERATOR } from '../../../api/operations/operation.ts'
 import { checkCaller } from '../../../api/requests/access.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
@@ -25,7 +25,7 @@ export const saveImages: Act<[names: readonly string[]]> = async (deps, request,
     for (const name of names)
       await recordImage(deps, request, 'save', { id: await bringHere(deps, request, name) })
     const path = `/images/get${queryOf({ names })}`
-    return replyOf(await askEngine(engineHere(deps, 'docker save'), request, { path }))
+    return replyOf(await askEngine(localEngine(deps, 'docker save'), request, { path }))
   })
 }
 
@@ -35,7 +35,7 @@ const LOADED = /^Loaded image: (\S+)/
 export const loadImages = (deps: DockerDeps, request: ApiRequest): Promise<Answer> =>
   answerOn(deps, request, anyEngineNode(deps, 'docker load'), async () => {
     const path = `/images/load${queryOf(request.parameters)}`
-    const answer = await askEngine(engineHere(deps, 'docker load'), request, { path, hasBody: true })
+    const answer = await askEngine(localEngine(deps, 'docker load'), request, { path, hasBody: true })
     const names: string[] = []
     return withFinish(
       answer,

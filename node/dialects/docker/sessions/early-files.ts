@@ -3,7 +3,7 @@
  * another image, with which the container starts wherever it is placed. What is copied into one of its volumes makes the volume.
  */
 import type { NodeId } from '../../../../scheduler/index.ts'
-import { engineHere, queryOf, textOf } from '../../../api/operations/images/engines.ts'
+import { localEngine, queryOf, readText } from '../../../api/operations/images/engines.ts'
 import { empty } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { conflict, type Failure } from '../../../diagnostics/errors.ts'
@@ -39,7 +39,7 @@ export const archiveOfUnstarted: Act<[Container]> = async (deps, request, contai
   const home: NodeId = chosen ?? node.id
   return answerOn(deps, request, home, async () => {
     const id = home === node.id ? localId : await bringHere(deps, request, from)
-    const engine = engineHere(deps, 'docker cp')
+    const engine = localEngine(deps, 'docker cp')
     const mounts = volume === null ? [] : [await mountOf(deps, request, volume)]
     const stand = await createStandIn(engine, { image: id, config: image.Config, mounts }, request.signal)
     return archiveOf(deps, request, { container, stand, isKept: volume !== null })
@@ -62,7 +62,7 @@ const homeOf = (
 const mountOf = async (deps: DockerDeps, request: ApiRequest, volume: EarlyVolume): Promise<object> => {
   const isMade = request.method === 'PUT' || volume.home !== null
   const Source = isMade
-    ? { Source: await makeHere(deps, engineHere(deps, 'docker cp'), request, volume) }
+    ? { Source: await makeHere(deps, localEngine(deps, 'docker cp'), request, volume) }
     : {}
   return { Type: 'volume', Target: volume.path, ...Source }
 }
@@ -75,23 +75,23 @@ type Copied = {
 }
 
 const archiveOf: Act<[Copied]> = async (deps, request, { container: { name, pod, spec }, stand, isKept }) => {
-  const engine = engineHere(deps, 'docker cp')
+  const engine = localEngine(deps, 'docker cp')
   const { method, signal } = request
   const asked = { method, path: `/containers/${stand.id}/archive${queryOf(request.parameters)}`, signal }
   const refused = (text: string): Failure => refusedBy(text, { id: stand.id, name })
   try {
     if (method !== 'PUT') {
       const answer = await engine.ask(asked)
-      if (answer.status !== 200) throw refused(await textOf(answer.body))
+      if (answer.status !== 200) throw refused(await readText(answer.body))
       return { ...replyOf(answer), body: until(answer.body, stand.remove) }
     }
     const headers = { 'content-type': 'application/x-tar' }
     const answer = await engine.ask({ ...asked, headers, body: request.bytes() })
-    const said = await textOf(answer.body)
+    const said = await readText(answer.body)
     if (answer.status !== 200) throw refused(said)
     if (!isKept) {
       const made = await engine.ask({ method: 'POST', path: `/commit?container=${stand.id}&pause=0`, signal })
-      const text = await textOf(made.body)
+      const text = await readText(made.body)
       if (made.status !== 201) throw refused(text)
       const { Id: digest } = JSON.parse(text) as { readonly Id: string }
       const change = { name: pod.workload, from: spec?.imageDigest, digest }

@@ -4,7 +4,7 @@
  */
 import { type Mount, type NodeId, type State, volumeKey, volumeNameOf } from '../../../../scheduler/index.ts'
 import { planApply } from '../../../api/operations/dry-run.ts'
-import { queryOf, textOf } from '../../../api/operations/images/engines.ts'
+import { queryOf, readText } from '../../../api/operations/images/engines.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { conflict, Failure } from '../../../diagnostics/errors.ts'
 import type { EngineProxy } from '../../../runtime/engine-proxy.ts'
@@ -90,7 +90,7 @@ export const makeHere = async (
   const label = Object.entries(labels).map(pair => pair.join('='))
   const path = `/volumes${queryOf({ filters: [JSON.stringify({ label })] })}`
   const listed = await engine.ask({ method: 'GET', path, signal })
-  const { Volumes } = JSON.parse(await textOf(listed.body)) as {
+  const { Volumes } = JSON.parse(await readText(listed.body)) as {
     readonly Volumes?: readonly { readonly Name: string }[] | null
   }
   const [present] = Volumes ?? []
@@ -102,7 +102,7 @@ export const makeHere = async (
     body: Buffer.from(JSON.stringify({ Labels: { ...labels, ...FIRST } })),
     signal,
   })
-  const text = await textOf(made.body)
+  const text = await readText(made.body)
   if (made.status !== 201) throw refusedBy(text)
   return (JSON.parse(text) as { readonly Name: string }).Name
 }

@@ -1,6 +1,6 @@
 /** A container that stands in for one that no node has yet: the same image, and never started. */
 
-import { textOf } from '../../../api/operations/images/engines.ts'
+import { readText } from '../../../api/operations/images/engines.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
 import type { EngineProxy } from '../../../runtime/engine-proxy.ts'
 
@@ -34,7 +34,7 @@ export const createStandIn = async (
     body: Buffer.from(JSON.stringify(body)),
     signal,
   })
-  const text = await textOf(answer.body)
+  const text = await readText(answer.body)
   if (answer.status !== 201) throw refusedBy(text)
   const { Id: id } = JSON.parse(text) as { readonly Id: string }
   return {
@@ -47,7 +47,7 @@ export const createStandIn = async (
         path,
         signal: new AbortController().signal,
       })
-      await textOf(rest)
+      await readText(rest)
     },
   }
 }

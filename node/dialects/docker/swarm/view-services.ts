@@ -9,7 +9,7 @@ import {
   type WorkloadSpec,
 } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
-import { type Row, shownDocument } from '../../../api/manifests/rule.ts'
+import { type Row, renderDocument } from '../../../api/manifests/shared-workload.ts'
 import { isoTime } from '../../../api/operations/view-input.ts'
 import { rowId } from '../../../encoding/row-id.ts'
 import { withDefaults } from './services/defaults.ts'
@@ -40,7 +40,7 @@ export const serviceOf = (
 ): object => {
   const { createdAtMs = 0, modifiedAtMs = createdAtMs, modifiedIndex, statusIndex = 0, versions } = workload
   const specOf = (row: Row): JsonMap =>
-    withIds(withoutCredentials(withDefaults(shownDocument(SERVICES, row), isWhole)), workload.spec, state)
+    withIds(withoutCredentials(withDefaults(renderDocument(SERVICES, row), isWhole)), workload.spec, state)
   const Spec = specOf(workload)
   const address = workload.assigned?.address
   const Ports = portsOf(workload)

@@ -1,6 +1,6 @@
 /** The filters of `docker volume ls` and `docker volume prune`. */
 import { isUnnamedVolume, type State } from '../../../../scheduler/index.ts'
-import { nodeNamed } from '../../../api/requests/names.ts'
+import { requireNode } from '../../../api/requests/names.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import {
   ageAndLabels,
@@ -28,7 +28,7 @@ const FILTERS: FilterTable<DockerVolume, State> = {
   }),
   // As in the classic Swarm.
   node: (values, state) => {
-    const nodes: readonly (string | null)[] = values.map(name => nodeNamed(state, name).id)
+    const nodes: readonly (string | null)[] = values.map(name => requireNode(state, name).id)
     return ({ node }) => nodes.includes(node)
   },
 }

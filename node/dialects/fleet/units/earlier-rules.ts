@@ -4,7 +4,7 @@
  */
 import type { PlacePolicy, WorkloadSpec } from '../../../../scheduler/index.ts'
 import { type Json, type JsonMap, mapOf, omitUndefined } from '../../../api/manifests/json.ts'
-import type { Translation } from '../../../api/manifests/rule.ts'
+import type { Translation } from '../../../api/manifests/shared-workload.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
 import { REVISION } from './document.ts'
 import { writePlace } from './place.ts'

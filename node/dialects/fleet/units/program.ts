@@ -1,6 +1,6 @@
 /** What a service runs: a container for a plain `docker run`, and otherwise commands of the node. Pure. */
 import type { ContainerSpec, EnvSource, PodTemplate } from '../../../../scheduler/index.ts'
-import { variablesOf } from '../../../api/manifests/docker-flags.ts'
+import { parseEnv } from '../../../api/manifests/docker-flags.ts'
 import { omitUnset } from '../../../api/manifests/json.ts'
 import { parseMemory } from '../../../api/manifests/quantities.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
@@ -52,7 +52,7 @@ const readEnvironment = ({ service, name: unit }: Service): Required<Pick<Variab
   assertAtMost(texts.length, UNIT_LIMITS.variables, 'environment variables')
   const ofNode: Record<string, 'H' | 'm'> = {}
   const known: Record<string, string> = {}
-  for (const [name, value] of Object.entries(variablesOf(texts))) {
+  for (const [name, value] of Object.entries(parseEnv(texts))) {
     const specifier = value.replaceAll('%%', '').match(/%([Hm])/)?.[1] as 'H' | 'm' | undefined
     if (specifier === undefined) known[name] = value.replaceAll('%%', '%')
     else if (value === `%${specifier}`) ofNode[name] = specifier

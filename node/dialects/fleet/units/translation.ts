@@ -2,8 +2,8 @@
 import type { ContainerSpec, WorkloadSpec } from '../../../../scheduler/index.ts'
 import { fieldTable } from '../../../api/manifests/fields.ts'
 import { type Json, omitEmpty } from '../../../api/manifests/json.ts'
-import { byTextBefore, mergeRules } from '../../../api/manifests/merge.ts'
-import type { Translation } from '../../../api/manifests/rule.ts'
+import { byPrefix, mergeRules } from '../../../api/manifests/merge.ts'
+import type { Translation } from '../../../api/manifests/shared-workload.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
 import { readDependencies, writeDependencies } from './dependencies.ts'
 import { writeDockerRun } from './docker-run.ts'
@@ -145,7 +145,7 @@ const writeUnit = (spec: WorkloadSpec): Json => {
 export const UNITS: Translation = {
   name: 'fleet',
   fields: UNIT_FIELDS,
-  rules: mergeRules({ 'sections.Service.Environment': byTextBefore('=') }),
+  rules: mergeRules({ 'sections.Service.Environment': byPrefix('=') }),
   read: (document, current) =>
     current !== null && isOfEarlierRules(document)
       ? readByEarlierRules(document, current, { read: readUnit, write: writeUnit })

@@ -1,6 +1,6 @@
 /** `kubectl --as`: an admin acts as another user, with the rights of that user. */
 import type { State } from '../../../../scheduler/index.ts'
-import type { AuditEvent } from '../../../api/audit-notes.ts'
+import type { AuditEvent } from '../../../api/audit-writer.ts'
 import type { Impersonate } from '../../../api/dialect.ts'
 import { omitUndefined, omitUnset } from '../../../api/manifests/json.ts'
 import { checkCaller } from '../../../api/requests/access.ts'

@@ -2,7 +2,7 @@
 import type { State } from '../../../../scheduler/index.ts'
 import { mapOf } from '../../../api/manifests/json.ts'
 import { limitItemsOf } from '../../../api/operations/limits/documents.ts'
-import { amountOf } from '../../../api/operations/limits/usage.ts'
+import { parseAmount } from '../../../api/operations/limits/usage.ts'
 import { forbidden } from '../core/errors.ts'
 import type { KindNames } from '../core/kind.ts'
 import type { KubernetesObject } from '../core/object.ts'
@@ -23,7 +23,7 @@ export const checkClaimRange = (
   const storage = storageOf(after)
   // A claim that predates the LimitRange may still be updated, as long as its size stays the same.
   if (before !== null && storageOf(before) === storage) return
-  const bytes = (text: string): number => amountOf('storage', text)
+  const bytes = (text: string): number => parseAmount('storage', text)
   const why = (word: string, limit: string): string =>
     `${word} storage usage per ${CLAIM} is ${limit}, but request is ${storage}`
   const problems = limitItemsOf(state, namespace)

@@ -2,8 +2,8 @@
 import type { Quota, State } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import { quotasOf } from '../../../api/operations/limits/documents.ts'
-import { exceededText } from '../../../api/operations/limits/quotas.ts'
-import { amountOf, type Usage } from '../../../api/operations/limits/usage.ts'
+import { formatExceeded } from '../../../api/operations/limits/quotas.ts'
+import { parseAmount, type Usage } from '../../../api/operations/limits/usage.ts'
 import { forbidden } from '../core/errors.ts'
 import { type Kind, type KindNames, resourceName } from '../core/kind.ts'
 import type { KubernetesObject } from '../core/object.ts'
@@ -22,7 +22,7 @@ const usageOf = (kind: KindNames, { spec }: KubernetesObject): Usage => {
   if (kind.plural === 'services') for (const name of SERVICE_TYPES[String(type)] ?? []) own[name] = 1
   if (kind.plural === 'persistentvolumeclaims') {
     const { storage = '0' } = ((resources as JsonMap | undefined)?.requests ?? {}) as { storage?: string }
-    own['requests.storage'] = amountOf('requests.storage', storage)
+    own['requests.storage'] = parseAmount('requests.storage', storage)
   }
   return own
 }
@@ -66,7 +66,7 @@ export const checkCounts = (
   const requested: Usage = Object.fromEntries(changes.filter(([, amount]) => amount > 0))
   if (Object.keys(requested).length === 0) return
   for (const quota of quotasOf(state, namespace)) {
-    const exceeded = exceededText(quota, countsOf(state, kinds, namespace, quota), requested)
+    const exceeded = formatExceeded(quota, countsOf(state, kinds, namespace, quota), requested)
     if (exceeded !== null) throw forbidden(kind, name, exceeded)
   }
 }

@@ -1,7 +1,7 @@
 /** Kubernetes' form of an error: a `Status`, whose message its clients print. */
 
 import { type JsonMap, omitUnset } from '../../../api/manifests/json.ts'
-import { InvalidDocument } from '../../../api/manifests/rule.ts'
+import { InvalidDocument } from '../../../api/manifests/shared-workload.ts'
 import { json, type Reply } from '../../../api/requests/reply.ts'
 import { type ErrorCode, Failure } from '../../../diagnostics/errors.ts'
 import { type FieldProblem, type KindNames, resourceName } from './kind.ts'

@@ -1,6 +1,6 @@
 /** What clients ask of the server itself: its version, and whether it works. */
 import { machine } from 'node:os'
-import { goArchOf } from '../../../api/manifests/processors.ts'
+import { goArchOf } from '../../../api/manifests/architectures.ts'
 import { json } from '../../../api/requests/reply.ts'
 import type { Route } from '../../../api/requests/route.ts'
 import type { KubernetesDeps } from '../core/deps.ts'

@@ -1,7 +1,7 @@
 /** What pods and nodes use now, for `kubectl top`. */
 import { namespaceOf } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
-import { bytesText, cpuText, parseQuantity } from '../../../api/manifests/kubernetes-quantity.ts'
+import { formatBytes, formatCpu, parseQuantity } from '../../../api/manifests/kubernetes-quantity.ts'
 import { CLUSTER_OPERATOR, CLUSTER_VIEWER, OPERATOR, VIEWER } from '../../../api/operations/operation.ts'
 import { NAME } from '../core/columns.ts'
 import {
@@ -30,8 +30,8 @@ type Usage = { readonly cpu?: string; readonly memory?: string }
 
 /** What is unknown is left out. */
 const usageOf = ({ cpuMillis, memoryBytes }: Use): Usage => ({
-  ...(cpuMillis === null ? {} : { cpu: cpuText(Math.round(cpuMillis)) }),
-  ...(memoryBytes === null ? {} : { memory: bytesText(Math.ceil(memoryBytes / 1_024) * 1_024) }),
+  ...(cpuMillis === null ? {} : { cpu: formatCpu(Math.round(cpuMillis)) }),
+  ...(memoryBytes === null ? {} : { memory: formatBytes(Math.ceil(memoryBytes / 1_024) * 1_024) }),
 })
 
 /** Of a node, or of all containers of a pod. */
@@ -46,8 +46,11 @@ const cellOf = (amount: number | null, text: (amount: number) => string): string
 
 const COLUMNS: readonly Column[] = [
   NAME,
-  { name: 'Cpu', cell: object => cellOf(sumOf(object, 'cpu'), cores => cpuText(Math.round(cores * 1_000))) },
-  { name: 'Memory', cell: object => cellOf(sumOf(object, 'memory'), bytesText) },
+  {
+    name: 'Cpu',
+    cell: object => cellOf(sumOf(object, 'cpu'), cores => formatCpu(Math.round(cores * 1_000))),
+  },
+  { name: 'Memory', cell: object => cellOf(sumOf(object, 'memory'), formatBytes) },
   { name: 'Window', cell: ({ window }) => String(window) },
 ]
 

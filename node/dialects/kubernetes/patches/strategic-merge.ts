@@ -3,7 +3,7 @@
  * with `$` say more: what to remove, to keep, and in which order.
  */
 import { isMap, type Json, type JsonMap } from '../../../api/manifests/json.ts'
-import { shown } from '../../../api/manifests/quantities.ts'
+import { formatValue } from '../../../api/manifests/quantities.ts'
 import { badRequest } from '../core/errors.ts'
 import type { Schema } from '../schema/schema.ts'
 
@@ -141,7 +141,7 @@ const mergeItems = (
     repeats.set(key, (repeats.get(key) ?? 0) + 1)
     if (repeats.get(key)! > KEY_REPEATS_MAX)
       throw badRequest(
-        `a list of the patch has more than ${KEY_REPEATS_MAX} items with the merge key ${shown(key)}`,
+        `a list of the patch has more than ${KEY_REPEATS_MAX} items with the merge key ${formatValue(key)}`,
       )
     const present = merged.get(key)
     merged.set(

@@ -1,6 +1,6 @@
 /** What Kubernetes calls the labels that it gives every node, and the effects of taints. */
 import type { Taint } from '../../../../scheduler/index.ts'
-import { goArchOf } from '../../../api/manifests/processors.ts'
+import { goArchOf } from '../../../api/manifests/architectures.ts'
 
 const KNOWN: Readonly<Record<string, string>> = {
   'kubernetes.io/hostname': 'node.name',

@@ -1,8 +1,8 @@
 /** Conditions on labels: `matchLabels`, `matchExpressions`, and terms of node affinity. Pure. */
 import type { Constraint } from '../../../../scheduler/index.ts'
+import { withUnameArch } from '../../../api/manifests/architectures.ts'
 import type { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import { type JsonMap, omitEmpty } from '../../../api/manifests/json.ts'
-import { onMachines } from '../../../api/manifests/processors.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
 import { shownValue } from './node-labels.ts'
 
@@ -49,7 +49,7 @@ export const readExpressions = (
       ({ attribute: attributeOf(key), operator: '==', values: [value], hard, weight }) as const,
   ),
   ...[...fields.maps('matchExpressions'), ...fields.maps('matchFields')].map(expression => ({
-    ...onMachines(readExpression(expression, attributeOf)),
+    ...withUnameArch(readExpression(expression, attributeOf)),
     hard,
     weight,
   })),

@@ -1,6 +1,6 @@
 /** Makes a document fit its schema, as the original server does when it reads one: types are checked, and unknown fields fall away. */
 import { isMap, type Json, type JsonMap } from '../../../api/manifests/json.ts'
-import { shown } from '../../../api/manifests/quantities.ts'
+import { formatValue } from '../../../api/manifests/quantities.ts'
 import type { Schema } from '../schema/schema.ts'
 
 const PATTERN = /^([+-]?)(\d*)(?:\.(\d*))?(?:([numkMGTPE]?)|([KMGTPE]i)|[eE]([+-]?\d{1,3}))$/
@@ -181,6 +181,6 @@ const WORDS: Readonly<Record<string, string>> = {
 
 /** Values of secrets are never shown. */
 const mismatch = (value: Json, { type, format }: Schema, path: string): never => {
-  const got = format === 'byte' ? '' : `, got ${shown(value)}`
+  const got = format === 'byte' ? '' : `, got ${formatValue(value)}`
   throw new TypeMismatch(`${path || 'the object'} must be ${WORDS[format ?? type] ?? WORDS[type]}${got}`)
 }

@@ -4,7 +4,7 @@ import type { Workload } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { assertEnforceable } from '../../../api/manifests/fields.ts'
 import { isMap, type Json, type JsonMap, mapOf } from '../../../api/manifests/json.ts'
-import { shownDocument } from '../../../api/manifests/rule.ts'
+import { renderDocument } from '../../../api/manifests/shared-workload.ts'
 import { ownName } from '../../../api/requests/access.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { conflict, Failure, invalid } from '../../../diagnostics/errors.ts'
@@ -35,7 +35,7 @@ export const isApp = (workload: Workload): boolean => workload.spec.kind !== 'ba
 /** For the way back. */
 export const savedDocument = (workload: Workload): SavedDocument => {
   const translation = isPod(workload) ? PODS : APPS
-  return { dialect: translation.name, document: shownDocument(translation, workload) as JsonMap }
+  return { dialect: translation.name, document: renderDocument(translation, workload) as JsonMap }
 }
 
 export const noApp = (id: string): Failure => new Failure('E_NOT_FOUND', `App '${id}' does not exist`)
@@ -109,7 +109,7 @@ export const changesOf = (deps: DialectDeps, request: ApiRequest) => {
       [...gateway.state().workloads.values()]
         .filter(each => each.manifests?.[APPS.name] !== undefined)
         .flatMap(each =>
-          servicePortsOf(shownDocument(APPS, each) as JsonMap).map(port => [port, each.spec.name] as const),
+          servicePortsOf(renderDocument(APPS, each) as JsonMap).map(port => [port, each.spec.name] as const),
         ),
     )
 
@@ -133,7 +133,7 @@ export const changesOf = (deps: DialectDeps, request: ApiRequest) => {
   const put = (document: JsonMap, sent: JsonMap | null, lock: number | null = null): Change => {
     const name = whole(String(document.id ?? ''))
     const row = appAt(String(document.id ?? ''))
-    const before = row === undefined ? null : (shownDocument(APPS, row) as JsonMap)
+    const before = row === undefined ? null : (renderDocument(APPS, row) as JsonMap)
     assertDocumentSize(document, before)
     const completed = complete(document, name, before)
     if (sent !== null && !isScalingOnly(sent)) assertEnforceable(reviewApp(completed))
@@ -153,7 +153,7 @@ export const changesOf = (deps: DialectDeps, request: ApiRequest) => {
     const id = pathOf(String(document.id ?? ''))
     const name = whole(id)
     const row = gateway.state().workloads.get(name)
-    const before = row === undefined ? null : (shownDocument(PODS, row) as JsonMap)
+    const before = row === undefined ? null : (renderDocument(PODS, row) as JsonMap)
     assertDocumentSize(document, before)
     if (!isRestored) assertEnforceable(reviewPod(document))
     const input = {
@@ -187,11 +187,11 @@ export const changesOf = (deps: DialectDeps, request: ApiRequest) => {
       const { version, ...fields } = update
       const row = appAt(id)
       if (row === undefined) return put({ ...fields, id }, fields, 0)
-      const shown = shownDocument(APPS, row) as JsonMap
+      const shown = renderDocument(APPS, row) as JsonMap
       if (typeof version === 'string' && Object.keys(fields).every(name => name === 'id')) {
         const former = findVersion(row, version)
         if (former === null) throw new Failure('E_NOT_FOUND', `App '${id}' has no version ${version}`)
-        return put(shownDocument(APPS, former) as JsonMap, null)
+        return put(renderDocument(APPS, former) as JsonMap, null)
       }
       return put({ ...(isPartial ? updated(shown, fields) : fields), id: shown.id ?? id }, fields)
     },

@@ -2,7 +2,7 @@
 import type { Download } from '../../../../scheduler/index.ts'
 import type { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import { type JsonMap, omitEmpty } from '../../../api/manifests/json.ts'
-import { checkedAddress } from '../../../api/manifests/sandbox.ts'
+import { requireHttpUrl } from '../../../api/manifests/sandbox.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
 
 /** As in Mesos, a plain path and `file://localhost/…` are files of the node too. Throws E_INVALID. */
@@ -10,7 +10,7 @@ const addressOf = (uri: string, list: string): string => {
   const [, path] = /^(?:file:(?:\/\/(?:localhost)?)?)?(\/[^/].*)$/is.exec(uri) ?? []
   // Mesos takes the path as it is. A valid escape is kept, so that an address reads back the same.
   if (path !== undefined) return `file://${path.replace(/[\s#?\\]|%(?![\da-f]{2})/gi, encodeURIComponent)}`
-  if (!/^file:/i.test(uri)) return checkedAddress(uri, list)
+  if (!/^file:/i.test(uri)) return requireHttpUrl(uri, list)
   throw invalid(
     `${list} has the address "${uri}"; a file of the node has three slashes, as in file:///srv/app.tgz`,
   )

@@ -2,7 +2,7 @@
 import type { Workload } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { isMap, type JsonMap } from '../../../api/manifests/json.ts'
-import { shownDocument } from '../../../api/manifests/rule.ts'
+import { renderDocument } from '../../../api/manifests/shared-workload.ts'
 import { json, type Reply } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
@@ -52,7 +52,7 @@ export const appRoutes = (deps: DialectDeps): readonly Route[] => {
     const found = (await all(request)).filter(workload => {
       const app = appOfWorkload(workload)
       if (id !== undefined && !app.includes(id)) return false
-      const line = (shownDocument(APPS, workload) as JsonMap).cmd
+      const line = (renderDocument(APPS, workload) as JsonMap).cmd
       if (cmd !== undefined && !(typeof line === 'string' && line.includes(cmd))) return false
       return matches(workload.spec.pod.labels) && `${app}/`.startsWith(group)
     })
@@ -74,7 +74,7 @@ export const appRoutes = (deps: DialectDeps): readonly Route[] => {
     if (version === null)
       throw new Failure('E_NOT_FOUND', `App '${appOfWorkload(workload)}' has no version ${item}`)
     return json({
-      ...withoutHostNetwork(shownDocument(APPS, version) as JsonMap),
+      ...withoutHostNetwork(renderDocument(APPS, version) as JsonMap),
       version: new Date(item).toISOString(),
     })
   }

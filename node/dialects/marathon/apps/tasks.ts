@@ -9,7 +9,7 @@ import {
   type Workload,
 } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
-import { shownDocument } from '../../../api/manifests/rule.ts'
+import { renderDocument } from '../../../api/manifests/shared-workload.ts'
 import { appOfWorkload, taskOf } from '../names.ts'
 import { servicePortsOf } from './defaults.ts'
 import { APPS } from './translation.ts'
@@ -50,7 +50,7 @@ export const viewTask = (state: State, workload: Workload, pod: Pod) => {
     host: node?.address ?? '',
     state: taskStatusOf(pod),
     ports: pod.ports.map(({ host }) => host),
-    servicePorts: servicePortsOf(shownDocument(APPS, workload) as JsonMap),
+    servicePorts: servicePortsOf(renderDocument(APPS, workload) as JsonMap),
     ipAddresses: [{ ipAddress: pod.address ?? node?.address ?? '', protocol: 'IPv4' }],
     stagedAt: iso(pod.createdAtMs),
     ...(startedAtMs === 0 ? {} : { startedAt: iso(startedAtMs) }),

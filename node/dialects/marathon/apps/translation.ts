@@ -5,8 +5,8 @@ import { readDockerSettings, writeDockerSettings } from '../../../api/manifests/
 import { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import { type Json, type JsonMap, omitDefault, omitEmpty, omitUnset } from '../../../api/manifests/json.ts'
 import { byFields, byValue, mergeRules } from '../../../api/manifests/merge.ts'
-import { isLine } from '../../../api/manifests/parameters.ts'
-import type { Translation } from '../../../api/manifests/rule.ts'
+import type { Translation } from '../../../api/manifests/shared-workload.ts'
+import { isShellForm } from '../../../api/manifests/shell-form.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
 import { warnOfOwnNetwork } from '../host-network.ts'
 import { assertAtMost, ID_LENGTH_MAX } from '../limits.ts'
@@ -221,7 +221,7 @@ const writeApp = (spec: WorkloadSpec): Json => {
 }
 
 const writeCommand = (container: ContainerSpec): JsonMap =>
-  isLine(container) ? { cmd: container.command.at(-1)! } : { args: container.command }
+  isShellForm(container) ? { cmd: container.command.at(-1)! } : { args: container.command }
 
 export const APPS: Translation = {
   name: 'marathon',
@@ -240,5 +240,5 @@ export const APPS: Translation = {
     ...reviewApp(document).warnings,
     ...warnOfOwnNetwork(document as JsonMap, readApp(document, null), 'set container.docker.network to HOST'),
   ],
-  mend: withNamed,
+  repair: withNamed,
 }

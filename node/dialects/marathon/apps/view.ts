@@ -1,7 +1,7 @@
 /** An app as clients see it: its document with the defaults, and how it is. Pure. */
 import { isReady, type State, type Workload } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
-import { shownDocument } from '../../../api/manifests/rule.ts'
+import { renderDocument } from '../../../api/manifests/shared-workload.ts'
 import { openDeployments } from '../deployments/view.ts'
 import { withoutHostNetwork } from '../host-network.ts'
 import { withDefaults } from './defaults.ts'
@@ -13,7 +13,7 @@ const NOTHING: ReadonlySet<number> = new Set()
 
 /** What it runs by, with its version. */
 export const appOf = (workload: Workload): JsonMap => ({
-  ...withDefaults(withoutHostNetwork(shownDocument(APPS, workload) as JsonMap), {
+  ...withDefaults(withoutHostNetwork(renderDocument(APPS, workload) as JsonMap), {
     used: NOTHING,
     before: null,
   }),

@@ -8,7 +8,7 @@ import {
 import { CONTENT_KEY } from '../../../api/manifests/docker-flags.ts'
 import type { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import { isMap, type Json, type JsonMap, mapOf } from '../../../api/manifests/json.ts'
-import { wholePath } from '../../../api/manifests/sandbox.ts'
+import { sandboxPath } from '../../../api/manifests/sandbox.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
 
 /** `db/password` is one key of a secret, and `password` the whole of one with a single value. */
@@ -59,10 +59,10 @@ export const readVolumes = (
     const relative = volume.text('containerPath', '')
     if (volume.has('secret')) {
       const { config, key } = secretAt(sourceOfSecret(app, volume.text('secret')))
-      return { path: wholePath(relative, hasImage), source: { config, kind: 'secret' }, subPath: key }
+      return { path: sandboxPath(relative, hasImage), source: { config, kind: 'secret' }, subPath: key }
     }
     if (relative === '') throw invalid('a volume needs a containerPath')
-    const path = wholePath(relative, hasImage)
+    const path = sandboxPath(relative, hasImage)
     const access = volume.text('mode', 'RW').toUpperCase() === 'RO' ? { readOnly: true as const } : {}
     if (volume.has('external'))
       return { path, source: { volume: volume.map('external').text('name') }, ...access }

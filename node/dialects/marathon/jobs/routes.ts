@@ -3,12 +3,12 @@ import { inNamespace, namespaceOf, type Workload } from '../../../../scheduler/i
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { assertEnforceable } from '../../../api/manifests/fields.ts'
 import { isMap, type JsonMap } from '../../../api/manifests/json.ts'
-import { shownDocument } from '../../../api/manifests/rule.ts'
+import { renderDocument } from '../../../api/manifests/shared-workload.ts'
 import { transaction } from '../../../api/operations/operation.ts'
 import { ownName } from '../../../api/requests/access.ts'
 import { empty, json, type Reply } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
-import { fieldsOf } from '../../../api/requests/request.ts'
+import { readFields } from '../../../api/requests/request.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
 import { warningHeader } from '../../../api/requests/warnings.ts'
 import { conflict, Failure, invalid, notFound } from '../../../diagnostics/errors.ts'
@@ -57,7 +57,7 @@ export const jobRoutes = (deps: DialectDeps): readonly Route[] => {
       throw invalid('a job needs a schedule, such as R/2026-12-24T18:00:00Z/P1D, or parents')
     const name = jobName(String(body.name ?? ''))
     const row = rowAt(request, name)
-    assertDocumentSize(body, row === undefined ? null : (shownDocument(JOBS, row) as JsonMap))
+    assertDocumentSize(body, row === undefined ? null : (renderDocument(JOBS, row) as JsonMap))
     assertEnforceable(reviewJob(body))
     for (const parent of Array.isArray(body.parents) ? body.parents : []) {
       // A job may show its parents by their workload names.
@@ -178,7 +178,7 @@ export const jobRoutes = (deps: DialectDeps): readonly Route[] => {
       objects.put.access,
       async (request, { name = '', task = '' }) => {
         const job = find(request, name)
-        const count = (await fieldsOf(request, ['numAdditionalElementsProcessed'])).number(
+        const count = (await readFields(request, ['numAdditionalElementsProcessed'])).number(
           'numAdditionalElementsProcessed',
         )
         if (!(job.runs?.recent ?? []).some(({ workload }) => workload === task))

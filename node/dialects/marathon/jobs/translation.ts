@@ -4,8 +4,8 @@ import { readDockerSettings, writeDockerSettings } from '../../../api/manifests/
 import { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import { type Json, type JsonMap, omitDefault, omitEmpty, omitUnset } from '../../../api/manifests/json.ts'
 import { byFields, byValue, mergeRules } from '../../../api/manifests/merge.ts'
-import { isLine } from '../../../api/manifests/parameters.ts'
-import type { Translation } from '../../../api/manifests/rule.ts'
+import type { Translation } from '../../../api/manifests/shared-workload.ts'
+import { isShellForm } from '../../../api/manifests/shell-form.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
 import { readConstraints, writeConstraints } from '../apps/constraints.ts'
 import { readDownloads, writeDownloads } from '../apps/downloads.ts'
@@ -120,7 +120,7 @@ const writeJob = ({ name, pod, place, restart, priority, schedule }: WorkloadSpe
   if (container === undefined) return { name }
   const { image, command, resources, env } = container
   const [first = '', ...others] = command
-  const words: JsonMap = isLine(container)
+  const words: JsonMap = isShellForm(container)
     ? { command: command.at(-1)! }
     : command.length === 0
       ? {}

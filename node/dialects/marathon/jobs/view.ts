@@ -1,14 +1,14 @@
 /** Jobs with how they went, and the graph of what follows what. Pure. */
 import { bareName, inNamespace, namespaceOf, type Run, type Workload } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
-import { shownDocument } from '../../../api/manifests/rule.ts'
+import { renderDocument } from '../../../api/manifests/shared-workload.ts'
 import { JOBS } from './translation.ts'
 
 export const isJob = ({ spec }: Workload): boolean => spec.schedule !== undefined
 
 /** As its client called it. */
 export const nameOfJob = (workload: Workload): string =>
-  String((shownDocument(JOBS, workload) as JsonMap).name)
+  String((renderDocument(JOBS, workload) as JsonMap).name)
 
 /** Whether `name` is the name of the job. The workload's name does not tell, because `a b` and `a#b` give the same name. */
 export const hasJobName = (workload: Workload, name: string): boolean => {
@@ -48,7 +48,7 @@ export const viewJob = (workload: Workload): JsonMap => {
     environmentVariables: [],
     arguments: [],
     fetch: [],
-    ...(shownDocument(JOBS, workload) as JsonMap),
+    ...(renderDocument(JOBS, workload) as JsonMap),
     successCount: workload.runs?.succeeded ?? 0,
     errorCount: workload.runs?.failed ?? 0,
     errorsSinceLastSuccess: sinceSuccess,

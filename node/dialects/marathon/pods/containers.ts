@@ -2,8 +2,8 @@
 import type { ContainerSpec, HealthCheck, Mount, Port } from '../../../../scheduler/index.ts'
 import { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import { type Json, type JsonMap, omitDefault, omitEmpty, omitUnset } from '../../../api/manifests/json.ts'
-import { isLine } from '../../../api/manifests/parameters.ts'
-import { wholePath } from '../../../api/manifests/sandbox.ts'
+import { sandboxPath } from '../../../api/manifests/sandbox.ts'
+import { isShellForm } from '../../../api/manifests/shell-form.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
 import { readTimes, writeTimes } from '../apps/checks.ts'
 import { readDownloads, writeDownloads } from '../apps/downloads.ts'
@@ -98,7 +98,7 @@ const readMount = (mount: DocumentReader, pod: DocumentReader, hasImage: boolean
   const name = mount.text('name')
   const volume = pod.maps('volumes').find(each => each.text('name') === name)
   if (volume === undefined) throw invalid(`the volume ${name} is mounted, and missing below volumes`)
-  const path = wholePath(mount.text('mountPath'), hasImage)
+  const path = sandboxPath(mount.text('mountPath'), hasImage)
   const access = mount.flag('readOnly') ? { readOnly: true as const } : {}
   if (volume.has('host'))
     return { path, source: { hostPath: volume.text('host'), create: 'directory' }, ...access }
@@ -131,13 +131,13 @@ const readCheck = (container: DocumentReader, ports: readonly Port[]): HealthChe
 export const writePodContainer = (container: ContainerSpec): JsonMap => {
   const { name, image, command, entrypoint = [], ports, resources, mounts = [] } = container
   const [credentials] = container.registryCredentials ?? []
-  const words = isLine(container) ? { shell: command.at(-1)! } : { argv: [...entrypoint, ...command] }
+  const words = isShellForm(container) ? { shell: command.at(-1)! } : { argv: [...entrypoint, ...command] }
   return {
     name,
     ...omitEmpty<Json>({
       exec: omitEmpty<Json>({
         command: omitEmpty<Json>(words),
-        overrideEntrypoint: !isLine(container) && entrypoint.length > 0 ? true : null,
+        overrideEntrypoint: !isShellForm(container) && entrypoint.length > 0 ? true : null,
       }),
       resources: omitEmpty({
         cpus: omitDefault(resources.cpuMillis / MILLIS, USUAL.cpus),

@@ -2,7 +2,7 @@
 import type { PodId, Workload } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
-import { shownDocument } from '../../../api/manifests/rule.ts'
+import { renderDocument } from '../../../api/manifests/shared-workload.ts'
 import { transaction } from '../../../api/operations/operation.ts'
 import { ownName } from '../../../api/requests/access.ts'
 import { empty, json, type Reply } from '../../../api/requests/reply.ts'
@@ -75,7 +75,7 @@ export const podRoutes = (deps: DialectDeps): readonly Route[] => {
       if (item === undefined) return json(versionsOf(workload))
       const version = findVersion(workload, item)
       if (version === null) throw new Failure('E_NOT_FOUND', `Pod '${id}' has no version ${item}`)
-      return json({ ...withoutHostNetwork(shownDocument(PODS, version) as JsonMap), version: item })
+      return json({ ...withoutHostNetwork(renderDocument(PODS, version) as JsonMap), version: item })
     }),
     route('PUT', '/v2/pods/*', access, async (request, { '*': path = '' }) => {
       const body = appBody(await request.body())

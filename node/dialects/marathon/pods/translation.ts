@@ -11,7 +11,7 @@ import {
   omitEmpty,
 } from '../../../api/manifests/json.ts'
 import { byFields, byValue, mergeRules } from '../../../api/manifests/merge.ts'
-import type { Translation } from '../../../api/manifests/rule.ts'
+import type { Translation } from '../../../api/manifests/shared-workload.ts'
 import { readConstraints, writeConstraints } from '../apps/constraints.ts'
 import { readUnreachable, readUpdate, writeUnreachable, writeUpdate } from '../apps/strategies.ts'
 import { pathOf } from '../apps/translation.ts'
@@ -163,5 +163,5 @@ export const PODS: Translation = {
       'create the pod with the mode host in networks',
     ),
   ],
-  mend: (merged, written) => withNamed(withOwn(merged, written), written),
+  repair: (merged, written) => withNamed(withOwn(merged, written), written),
 }

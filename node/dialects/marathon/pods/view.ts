@@ -1,7 +1,7 @@
 /** How the pods of a workload are, as Marathon tells it. Pure. */
 import { isReady, type Pod, type State, type Workload } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
-import { shownDocument } from '../../../api/manifests/rule.ts'
+import { renderDocument } from '../../../api/manifests/shared-workload.ts'
 import { iso, livingPods, taskStatusOf } from '../apps/tasks.ts'
 import { versionOf } from '../apps/versions.ts'
 import { withoutHostNetwork } from '../host-network.ts'
@@ -11,7 +11,7 @@ import { PODS } from './translation.ts'
 
 /** With what Marathon adds. */
 export const podOf = (workload: Workload): JsonMap => ({
-  ...withPodDefaults(withoutHostNetwork(shownDocument(PODS, workload) as JsonMap)),
+  ...withPodDefaults(withoutHostNetwork(renderDocument(PODS, workload) as JsonMap)),
   version: versionOf(workload),
 })
 

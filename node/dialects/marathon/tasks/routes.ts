@@ -4,7 +4,7 @@ import type { DialectDeps } from '../../../api/dialect.ts'
 import { transaction } from '../../../api/operations/operation.ts'
 import { json, type Reply } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
-import { fieldsOf } from '../../../api/requests/request.ts'
+import { readFields } from '../../../api/requests/request.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
 import { changesOf, isApp } from '../apps/changes.ts'
@@ -87,7 +87,7 @@ export const taskRoutes = (deps: DialectDeps): readonly Route[] => {
       return tasksReply(request, tasks)
     }),
     route('POST', '/v2/tasks/delete', containers.removePod.access, async request => {
-      const ids = new Set((await fieldsOf(request, ['ids'])).texts('ids'))
+      const ids = new Set((await readFields(request, ['ids'])).texts('ids'))
       const tasks = (await all(request)).filter(({ id }) => ids.has(id))
       const deployed = await killTasks(deps, request, tasks)
       return deployed === null ? json({ tasks }) : deployedReply(deployed)

@@ -2,7 +2,7 @@
 
 import { wrongType } from '../../../api/manifests/document-reader.ts'
 import { isMap, isUnset, type Json, type JsonMap } from '../../../api/manifests/json.ts'
-import { shown } from '../../../api/manifests/quantities.ts'
+import { formatValue } from '../../../api/manifests/quantities.ts'
 import { type Failure, invalidField } from '../../../diagnostics/errors.ts'
 import type { Field, Message, ValueType } from './schema.ts'
 
@@ -80,7 +80,7 @@ const checkValue = (type: ValueType, value: Json, place: string, inside: Inside)
     case 'enum':
       if (typeof value !== 'string') throw wrongType(place, 'a name', value)
       if (type.numbers.has(value)) return value
-      inside.onUnknown?.(`${place} = ${shown(value)}`, place.slice(place.lastIndexOf('.') + 1))
+      inside.onUnknown?.(`${place} = ${formatValue(value)}`, place.slice(place.lastIndexOf('.') + 1))
       return null
     case 'bytes':
       if (typeof value !== 'string' || /[^A-Za-z0-9+/=\s]/.test(value))

@@ -4,7 +4,7 @@ import { isSame } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { checkFields, fieldTable } from '../../../api/manifests/fields.ts'
 import { type JsonMap, mapOf } from '../../../api/manifests/json.ts'
-import { stateToChange } from '../../../api/operations/operation.ts'
+import { readForWrite } from '../../../api/operations/operation.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import type { Answer } from '../../../api/requests/route.ts'
 import { warningHeader } from '../../../api/requests/warnings.ts'
@@ -64,7 +64,7 @@ export const createSubscriber = (deps: DialectDeps, sessions: Sessions, viewer: 
 
   /** The cluster knows every framework to which it has assigned an id, until it is removed. */
   const wasRemoved = async (request: ApiRequest, id: string): Promise<boolean> =>
-    !(await stateToChange(deps, request)).objects.has(frameworkKey(id)) &&
+    !(await readForWrite(deps, request)).objects.has(frameworkKey(id)) &&
     (ASSIGNED_ID.test(id) || viewer.cluster().completed.some(framework => framework.id === id))
 
   return {
@@ -125,7 +125,7 @@ export const createSubscriber = (deps: DialectDeps, sessions: Sessions, viewer: 
       if (foreign !== undefined)
         throw invalid(`suppressed_roles names the role ${foreign}, which the framework lacks`)
       // The lock keeps an update from reviving a framework that is being removed.
-      const lock = (await stateToChange(deps, request)).objects.get(frameworkKey(id))?.modifiedIndex
+      const lock = (await readForWrite(deps, request)).objects.get(frameworkKey(id))?.modifiedIndex
       if (lock === undefined) throw invalid('Framework cannot be found')
       await operations.store(FRAMEWORK_KIND).put(request, { ...rowOf(id, info, session.id), lock })
       if (sessions.find(id)?.session !== session) return warnings

@@ -4,8 +4,8 @@ import { DOWNLOADS_FOLDER, isSame } from '../../../../scheduler/index.ts'
 import { CONTENT_KEY } from '../../../api/manifests/docker-flags.ts'
 import type { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import { type JsonMap, omitEmpty } from '../../../api/manifests/json.ts'
-import { isLine } from '../../../api/manifests/parameters.ts'
-import { checkedAddress } from '../../../api/manifests/sandbox.ts'
+import { requireHttpUrl } from '../../../api/manifests/sandbox.ts'
+import { isShellForm } from '../../../api/manifests/shell-form.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
 
 const SHELL = ['/bin/sh', '-c'] as const
@@ -51,7 +51,7 @@ export const writeCommand = (container: ContainerSpec): JsonMap => {
   const { image, command, entrypoint = [] } = container
   if (image === null)
     return writeWords(isSame(entrypoint, IN_SANDBOX) ? command : [...entrypoint, ...command])
-  if (isLine(container)) return { value: command[0]! }
+  if (isShellForm(container)) return { value: command[0]! }
   return command.length === 0 ? {} : { shell: false, arguments: command }
 }
 
@@ -134,7 +134,7 @@ export const readUris = (command: DocumentReader): readonly Download[] =>
   command.maps('uris').map(uri => {
     const name = uri.text('output_file', '')
     return {
-      url: checkedAddress(uri.text('value'), 'command.uris'),
+      url: requireHttpUrl(uri.text('value'), 'command.uris'),
       ...(name === '' ? {} : { name }),
       ...(uri.flag('executable') ? { isExecutable: true as const } : {}),
       ...(uri.value('extract') === false ? { isKept: true as const } : {}),

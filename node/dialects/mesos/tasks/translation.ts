@@ -12,7 +12,7 @@ import {
   omitUnset,
 } from '../../../api/manifests/json.ts'
 import { byFields, type KeyOf, mergeRules } from '../../../api/manifests/merge.ts'
-import type { Translation } from '../../../api/manifests/rule.ts'
+import type { Translation } from '../../../api/manifests/shared-workload.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
 import { idOf, type Owner, readTask, writeTask } from './container.ts'
 import { TASK_FIELDS } from './fields.ts'

@@ -4,7 +4,7 @@ import { DEFAULT_NAMESPACE, DOWNLOADS_FOLDER } from '../../../../scheduler/index
 import { CONTENT_KEY } from '../../../api/manifests/docker-flags.ts'
 import { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
-import { wholePath } from '../../../api/manifests/sandbox.ts'
+import { sandboxPath } from '../../../api/manifests/sandbox.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
 import { reservedEntries, volumeOf } from '../reservations/entries.ts'
 import { referenceTo } from './command.ts'
@@ -33,7 +33,7 @@ export const readVolumes = (task: DocumentReader, hasImage: boolean): readonly M
     .map('container')
     .maps('volumes')
     .map(volume => {
-      const path = wholePath(volume.text('container_path'), hasImage)
+      const path = sandboxPath(volume.text('container_path'), hasImage)
       const reference = volume.map('source').map('secret').map('reference')
       if (reference.names().length > 0) {
         const subPath = reference.text('key', '') || CONTENT_KEY
@@ -55,7 +55,7 @@ export const readPersistentVolumes = (
     const access = volume.text('mode', 'RW') === 'RO' ? { readOnly: true as const } : {}
     return [
       {
-        path: wholePath(volume.text('container_path'), hasImage),
+        path: sandboxPath(volume.text('container_path'), hasImage),
         source: { volume: volumeOf(agent, entry), namespace: DEFAULT_NAMESPACE },
         ...access,
       },

@@ -4,7 +4,7 @@ import type { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import type { ContainerFault } from '../../../api/operations/chaos.ts'
 import type { Operations } from '../../../api/operations/operations.ts'
 import { json } from '../../../api/requests/reply.ts'
-import { fieldsOf } from '../../../api/requests/request.ts'
+import { readFields } from '../../../api/requests/request.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
 import type { Fault } from '../../../chaos/fault.ts'
 import { invalidField } from '../../../diagnostics/errors.ts'
@@ -17,7 +17,7 @@ const SHIFT_MS = { min: -86_400_000, max: 86_400_000 } as const
 
 export const chaosRoutes = ({ chaos }: Operations): readonly Route[] => [
   route('POST', '/chaos', chaos.inflict.access, async request => {
-    const fields = await fieldsOf(request, ['fault', 'forMs', 'from', 'ms', 'pod'])
+    const fields = await readFields(request, ['fault', 'forMs', 'from', 'ms', 'pod'])
     const name = FAULTS.find(known => known === fields.text('fault', ''))
     if (name === undefined) throw invalidField('fault', `fault must be one of ${FAULTS.join(', ')}`)
     const forMs = numberIn(fields, 'forMs', FOR_MS)

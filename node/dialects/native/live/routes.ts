@@ -4,7 +4,7 @@ import type { DialectDeps } from '../../../api/dialect.ts'
 import { VIEWER } from '../../../api/operations/operation.ts'
 import { viewInputOf } from '../../../api/operations/view-input.ts'
 import { jsonLines } from '../../../api/requests/reply.ts'
-import { type ApiRequest, flagOf } from '../../../api/requests/request.ts'
+import { type ApiRequest, queryFlag } from '../../../api/requests/request.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
 import { createNotifier, pause } from '../../../async/stream.ts'
 import { prepareTimes } from '../schedules/views.ts'
@@ -17,7 +17,7 @@ const PAUSE_MS = 100
 const BEAT_MS = 1_000
 
 export const liveRoutes = (deps: DialectDeps): readonly Route[] => [
-  route('GET', '/live', VIEWER, request => jsonLines(updates(deps, request, flagOf(request, 'follow')))),
+  route('GET', '/live', VIEWER, request => jsonLines(updates(deps, request, queryFlag(request, 'follow')))),
 ]
 
 async function* updates(

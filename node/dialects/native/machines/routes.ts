@@ -11,7 +11,7 @@ import type { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import type { MachinesNow } from '../../../api/operations/machines/machines.ts'
 import { nameOfNode } from '../../../api/requests/names.ts'
 import { json } from '../../../api/requests/reply.ts'
-import { fieldsOf } from '../../../api/requests/request.ts'
+import { readFields } from '../../../api/requests/request.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
 import { callOf, written } from '../write.ts'
@@ -80,7 +80,7 @@ export const machineRoutes = ({ operations: { machines } }: DialectDeps): readon
     return json(now === null ? NONE : viewOf(now))
   }),
   route('POST', '/machines', machines.set.access, async request => {
-    const fields = await fieldsOf(request, FIELDS)
+    const fields = await readFields(request, FIELDS)
     const numbers = Object.fromEntries(
       NUMBERS.flatMap(name => (fields.has(name) ? [[name, fields.number(name)]] : [])),
     )

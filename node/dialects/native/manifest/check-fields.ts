@@ -3,7 +3,7 @@ import { z } from 'zod'
 import type { HealthCheck, Hook, Port } from '../../../../scheduler/index.ts'
 import { omitUndefined } from '../../../api/manifests/json.ts'
 import { nearest } from '../../../api/manifests/nearest.ts'
-import { parseDuration, parseInterval, shown } from '../../../api/manifests/quantities.ts'
+import { formatValue, parseDuration, parseInterval } from '../../../api/manifests/quantities.ts'
 import { as, type Complaint, command, filled, flag, name, namesOf, read, whole } from './readers.ts'
 
 const path = z.string().regex(/^\/[\x21-\x7e]*$/, 'must be a path that begins with /')
@@ -62,7 +62,7 @@ const portOf = (ports: readonly Port[], asked: Asked): Port | Complaint => {
     String(asked),
     ports.map(each => each.name),
   )
-  const message = `names port ${shown(asked)}, which the container does not declare`
+  const message = `names port ${formatValue(asked)}, which the container does not declare`
   return guess === null ? { message } : { message, guess }
 }
 

@@ -1,6 +1,6 @@
 /** A workload file changes only what it can describe. Fields that clients of other APIs have set stay. */
 import type { WorkloadSpec } from '../../../../scheduler/index.ts'
-import { mergeSpecs } from '../../../api/manifests/rule.ts'
+import { mergeSpecs } from '../../../api/manifests/shared-workload.ts'
 import { FIELDS } from '../workload-fields.ts'
 import { FILE_NAMES, GIVEN } from './as-file.ts'
 

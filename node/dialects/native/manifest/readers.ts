@@ -1,7 +1,7 @@
 /** How the fields of a workload file are read: texts, numbers, commands, short forms. Each error completes a sentence that begins with the field. */
 import { z } from 'zod'
-import { type Parsed, shown } from '../../../api/manifests/quantities.ts'
-import { shellWordIn, splitWords, type Words } from '../../../api/manifests/shell-words.ts'
+import { formatValue, type Parsed } from '../../../api/manifests/quantities.ts'
+import { findShellSyntax, splitWords, type Words } from '../../../api/manifests/shell-words.ts'
 
 const WORDS_MAX = 512
 const NAMES_MAX = 256
@@ -41,7 +41,7 @@ export const matching = (pattern: RegExp, what: string) =>
     read<string>(value =>
       typeof value === 'string' && pattern.test(value)
         ? { ok: true, value }
-        : { ok: false, message: `must be ${what}, got ${shown(value)}` },
+        : { ok: false, message: `must be ${what}, got ${formatValue(value)}` },
     ),
   )
 
@@ -56,7 +56,7 @@ export const parseWhole = (
   const number = typeof value === 'string' && /^\d{1,9}$/.test(value) ? Number(value) : value
   return typeof number === 'number' && Number.isInteger(number) && number >= least && number <= most
     ? { ok: true, value: number }
-    : { ok: false, message: `must be a whole number from ${least} to ${most}, got ${shown(value)}` }
+    : { ok: false, message: `must be a whole number from ${least} to ${most}, got ${formatValue(value)}` }
 }
 
 export const name = matching(NAME, 'a name of lower-case letters, digits and dashes')
@@ -69,7 +69,7 @@ export const loose = as(
       return { ok: false, message: `must be text: a number this long loses digits, got ${value}` }
     if (typeof value === 'number' || typeof value === 'boolean') return { ok: true, value: String(value) }
     if (typeof value === 'string' && value.length <= TEXT_LENGTH_MAX) return { ok: true, value }
-    return { ok: false, message: `must be text, got ${shown(value)}` }
+    return { ok: false, message: `must be text, got ${formatValue(value)}` }
   }),
 )
 
@@ -85,7 +85,7 @@ export const namesOf = (pattern: RegExp, what: string) =>
 
 /** No shell runs it, so what only a shell understands would reach the program as a word. */
 const splitCommand = (text: string): Words => {
-  const word = shellWordIn(text)
+  const word = findShellSyntax(text)
   if (word === null) return splitWords(text)
   const list = `["sh", "-c", ${text.length > COMMAND_SHOWN_MAX ? '"…"' : JSON.stringify(text.trim())}]`
   return { ok: false, message: `has ${word}, which needs a shell: write ${list}, or put ${word} in quotes` }
@@ -141,5 +141,5 @@ export const percent = (most = Number.POSITIVE_INFINITY) =>
     const isShare = typeof number === 'number' && Number.isInteger(number) && number > 0 && number <= most
     if (isShare) return { ok: true, value: number }
     const limit = Number.isFinite(most) ? `, at most ${most}%` : ''
-    return { ok: false, message: `must be a share such as 70%${limit}, got ${shown(value)}` }
+    return { ok: false, message: `must be a share such as 70%${limit}, got ${formatValue(value)}` }
   })

@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import type { Port, ServicePort, ServiceSpec, WorkloadSpec } from '../../../../scheduler/index.ts'
 import { omitUndefined } from '../../../api/manifests/json.ts'
-import { type Parsed, parseInterval, parsePort, shown } from '../../../api/manifests/quantities.ts'
+import { formatValue, type Parsed, parseInterval, parsePort } from '../../../api/manifests/quantities.ts'
 import type { ContainerFields } from './container-fields.ts'
 import {
   as,
@@ -36,7 +36,7 @@ const parseTarget = (value: unknown): Parsed<number | string> => {
   if (number !== null) return { ok: true, value: number }
   return typeof value === 'string' && PORT_NAME.test(value)
     ? { ok: true, value }
-    : { ok: false, message: `must be the number or name of a port of the pod, got ${shown(value)}` }
+    : { ok: false, message: `must be the number or name of a port of the pod, got ${formatValue(value)}` }
 }
 
 /** Null: any free one. */
@@ -44,7 +44,7 @@ const parsePublished = (value: unknown): Parsed<number | null> => {
   const number = portNumber(value)
   if (number !== null || value === null || value === true || value === 'true')
     return { ok: true, value: number }
-  const message = `must be a port from 1 to ${PORT_MAX}, or true for any free one, got ${shown(value)}`
+  const message = `must be a port from 1 to ${PORT_MAX}, or true for any free one, got ${formatValue(value)}`
   return { ok: false, message }
 }
 
@@ -100,8 +100,8 @@ export const countField = read<{ readonly most: number; readonly sleeps: boolean
     ok: false,
     message:
       most === undefined
-        ? `must be a whole number from 0 to ${COUNT_MAX}, got ${shown(value)}`
-        : `must begin with 0 as a range, such as 0..3: pods that sleep while nobody uses them, got ${shown(value)}`,
+        ? `must be a whole number from 0 to ${COUNT_MAX}, got ${formatValue(value)}`
+        : `must begin with 0 as a range, such as 0..3: pods that sleep while nobody uses them, got ${formatValue(value)}`,
   }
 })
 
@@ -194,7 +194,7 @@ const targetOf = (fields: PortFields, ports: readonly Port[]): Target | Complain
     // A command listens where it is told to, so its port has only a name.
     (typeof target === 'number' ? own.find(each => each.container === 0) : undefined)
   if (declared === undefined)
-    return { message: `leads to port ${shown(target)}, which no container has among its ports` }
+    return { message: `leads to port ${formatValue(target)}, which no container has among its ports` }
   const number = port ?? (typeof target === 'number' ? target : declared.container)
   if (number === 0) return { message: 'needs a port: the one that clients use' }
   return {

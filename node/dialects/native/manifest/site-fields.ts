@@ -2,7 +2,7 @@
 import { z } from 'zod'
 import { findRedirectTarget, type ServiceSpec, type Site } from '../../../../scheduler/index.ts'
 import { omitUndefined } from '../../../api/manifests/json.ts'
-import { type Parsed, shown } from '../../../api/manifests/quantities.ts'
+import { formatValue, type Parsed } from '../../../api/manifests/quantities.ts'
 import { siteHost, sitePath } from '../../../api/manifests/site-names.ts'
 import type { ContainerFields } from './container-fields.ts'
 import { filled, flag, loose, read, shorthand } from './readers.ts'
@@ -16,7 +16,7 @@ const PORT_DEFAULT = 80
 const parseHost = (value: unknown): Parsed<string> => {
   const host = value === '' ? '' : siteHost(typeof value === 'string' ? value : ' ')
   if (host !== null) return { ok: true, value: host }
-  return { ok: false, message: `must be a host name such as shop.example.com, got ${shown(value)}` }
+  return { ok: false, message: `must be a host name such as shop.example.com, got ${formatValue(value)}` }
 }
 
 /** `shop.example.com`, `example.com/shop`. */
@@ -86,7 +86,7 @@ export const withSitePorts = (
     const own = typeof wanted === 'string' ? declared.find(({ name }) => name === wanted) : declared[0]
     if (typeof wanted === 'string' && own === undefined) {
       complain(['sites', at, 'port'], {
-        message: `leads to port ${shown(port)}, which no container has among its ports`,
+        message: `leads to port ${formatValue(port)}, which no container has among its ports`,
       })
       return -1
     }

@@ -8,7 +8,7 @@ import {
   type SiteRule,
 } from '../../../../scheduler/index.ts'
 import { omitUndefined } from '../../../api/manifests/json.ts'
-import { durationOf, type Parsed, parseMemory, shown } from '../../../api/manifests/quantities.ts'
+import { formatValue, type Parsed, parseMemory, toMillis } from '../../../api/manifests/quantities.ts'
 import { filled, flag, loose, read, whole } from './readers.ts'
 
 const ITEMS_MAX = 1_000
@@ -48,9 +48,9 @@ const asRules = <Schema extends z.ZodType>(
 
 const parseSeconds = (value: unknown): Parsed<number> => {
   const text = typeof value === 'number' || typeof value === 'string' ? String(value) : ''
-  const ms = /^\d{1,10}$/.test(text) ? Number(text) * 1_000 : durationOf(text)
+  const ms = /^\d{1,10}$/.test(text) ? Number(text) * 1_000 : toMillis(text)
   if (ms !== null) return { ok: true, value: Math.round(ms / 1_000) }
-  return { ok: false, message: `must be a duration such as 1h or 365d, got ${shown(value)}` }
+  return { ok: false, message: `must be a duration such as 1h or 365d, got ${formatValue(value)}` }
 }
 
 /** Null: HSTS is off. */
@@ -63,10 +63,10 @@ const parseHstsAge = (value: unknown): Parsed<number | null> => {
 const parseRate = (value: unknown): Parsed<{ readonly requests: number; readonly periodMs: number }> => {
   const [, requests, period = ''] =
     /^(\d{1,10})\/(.{1,32})$/.exec(typeof value === 'string' ? value : '') ?? []
-  const periodMs = durationOf(/^\d/.test(period) ? period : `1${period}`)
+  const periodMs = toMillis(/^\d/.test(period) ? period : `1${period}`)
   if (requests !== undefined && periodMs !== null)
     return { ok: true, value: { requests: Number(requests), periodMs } }
-  return { ok: false, message: `must be a rate such as 100/s or 5/10m, got ${shown(value)}` }
+  return { ok: false, message: `must be a rate such as 100/s or 5/10m, got ${formatValue(value)}` }
 }
 
 const redirect = mapOr('to', { to: loose, pattern: loose.optional(), status: whole(301, 308).optional() })

@@ -8,7 +8,7 @@ import {
   type WorkloadSpec,
 } from '../../../../scheduler/index.ts'
 import { omitUndefined } from '../../../api/manifests/json.ts'
-import { type Parsed, parseDuration, parseInterval, shown } from '../../../api/manifests/quantities.ts'
+import { formatValue, type Parsed, parseDuration, parseInterval } from '../../../api/manifests/quantities.ts'
 import { flag, percent, read, whole } from './readers.ts'
 import { COUNT_MAX } from './service-fields.ts'
 
@@ -22,7 +22,7 @@ const amount = (least: 0 | 1) =>
       return { ok: true, value: { percent: Number(percent) } }
     const count = whole(least, COUNT_MAX).safeParse(value)
     if (count.success) return { ok: true, value: { count: count.data } }
-    const message = `must be a whole number from ${least} to ${COUNT_MAX} or a share such as 25%, got ${shown(value)}`
+    const message = `must be a whole number from ${least} to ${COUNT_MAX} or a share such as 25%, got ${formatValue(value)}`
     return { ok: false, message }
   })
 
@@ -32,7 +32,7 @@ const ratio = read<number>(value => {
   const share = percent === undefined ? Number(value) : Number(percent) / 100
   return (typeof value === 'string' || typeof value === 'number') && share >= 0 && share <= 1
     ? { ok: true, value: share }
-    : { ok: false, message: `must be a share such as 20%, got ${shown(value)}` }
+    : { ok: false, message: `must be a share such as 20%, got ${formatValue(value)}` }
 })
 
 /** Null: never. */
@@ -66,7 +66,7 @@ const positive = read<number>(value => {
   const number = typeof value === 'string' ? Number(value) : value
   return typeof number === 'number' && number > 0 && Number.isFinite(number)
     ? { ok: true, value: number }
-    : { ok: false, message: `must be a number above 0, got ${shown(value)}` }
+    : { ok: false, message: `must be a number above 0, got ${formatValue(value)}` }
 })
 
 const scaleQueryShape = { url: z.string(), query: z.string(), value: positive }
@@ -89,7 +89,7 @@ export const changeShape = {
     const number = typeof value === 'string' && /^-?\d{1,7}$/.test(value) ? Number(value) : value
     return typeof number === 'number' && Number.isInteger(number)
       ? { ok: true, value: number }
-      : { ok: false, message: `must be a whole number, got ${shown(value)}` }
+      : { ok: false, message: `must be a whole number, got ${formatValue(value)}` }
   }).optional(),
   unreachable: z.strictObject(unreachableShape).optional(),
   autoscale: z.strictObject(autoscaleShape).optional(),

@@ -2,7 +2,7 @@
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { viewInputOf } from '../../../api/operations/view-input.ts'
 import { json } from '../../../api/requests/reply.ts'
-import { fieldsOf } from '../../../api/requests/request.ts'
+import { readFields } from '../../../api/requests/request.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
 import { listOf } from '../list.ts'
 import { API_VERSION } from '../schema.ts'
@@ -18,7 +18,7 @@ export const scheduleRoutes = (deps: DialectDeps): readonly Route[] => {
       return json(listOf(viewInputOf(deps), runsView(workload)))
     }),
     route('POST', '/workloads/:name/run', schedules.run.access, async (request, { name = '' }) => {
-      const fields = await fieldsOf(request, ['parameters'] satisfies (keyof RunRequest)[])
+      const fields = await readFields(request, ['parameters'] satisfies (keyof RunRequest)[])
       const parameters = fields.textMap('parameters')
       const { index, run } = await schedules.run.run(callOf(request), { name, parameters })
       const message = `${run} begins`

@@ -4,7 +4,7 @@ import type { DialectDeps } from '../../../api/dialect.ts'
 import { viewInputOf } from '../../../api/operations/view-input.ts'
 import { isOwn } from '../../../api/requests/access.ts'
 import { json } from '../../../api/requests/reply.ts'
-import { fieldsOf } from '../../../api/requests/request.ts'
+import { readFields } from '../../../api/requests/request.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
 import { invalidField } from '../../../diagnostics/errors.ts'
 import { listOf } from '../list.ts'
@@ -32,7 +32,7 @@ export const serviceRoutes = (deps: DialectDeps): readonly Route[] => {
       return json(listOf(input, targetsView(input.state, service)))
     }),
     route('POST', '/services', services.create.access, async request => {
-      const fields = await fieldsOf(request, [
+      const fields = await readFields(request, [
         'name',
         'to',
         'alias',

@@ -1,11 +1,11 @@
 /** Routes that connect to a port of a pod. Each request carries one TCP connection. */
 import { isEnded, type Pod } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
-import { createForwardNotes } from '../../../api/operations/forward-notes.ts'
+import { createForwardAudit } from '../../../api/operations/port-forward-audit.ts'
 import { SESSION_ACCESS } from '../../../api/operations/sessions.ts'
 import { listed, nameOfNode } from '../../../api/requests/names.ts'
 import { json } from '../../../api/requests/reply.ts'
-import { fieldsOf } from '../../../api/requests/request.ts'
+import { readFields } from '../../../api/requests/request.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
 import { conflict, type Failure, invalidField, notFound } from '../../../diagnostics/errors.ts'
 import type { SessionRequest } from '../../../runtime/session.ts'
@@ -19,7 +19,7 @@ type Port = Pick<Extract<SessionRequest, { readonly type: 'port-forward' }>, 'po
 
 export const forwardRoutes = (deps: DialectDeps): readonly Route[] => {
   const access = SESSION_ACCESS['port-forward']
-  const note = createForwardNotes(deps)
+  const note = createForwardAudit(deps)
   return [
     route('GET', '/forward/:target', access, (request, { target = '' }) => {
       const pod = podOf(deps, request, target)
@@ -35,7 +35,7 @@ export const forwardRoutes = (deps: DialectDeps): readonly Route[] => {
     }),
     route('POST', '/forward/:target', access, async (request, { target = '' }) => {
       checkUpgrade(request, 'tutti port-forward')
-      const port = (await fieldsOf(request, ['port'])).value('port')
+      const port = (await readFields(request, ['port'])).value('port')
       const pod = podOf(deps, request, target)
       return openFrames({ ...deps, note }, request, {
         type: 'port-forward',

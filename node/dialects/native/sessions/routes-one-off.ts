@@ -7,7 +7,7 @@ import { admitOneOff, type OneOffInput } from '../../../api/operations/one-off/a
 import { openOneOff } from '../../../api/operations/one-off/session.ts'
 import { OPERATOR } from '../../../api/operations/operation.ts'
 import { openSessionFor, SESSION_ACCESS } from '../../../api/operations/sessions.ts'
-import { fieldsOf } from '../../../api/requests/request.ts'
+import { readFields } from '../../../api/requests/request.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
 import type { Clock } from '../../../async/clock.ts'
 import { invalid } from '../../../diagnostics/errors.ts'
@@ -25,7 +25,7 @@ const HEARTBEAT = encodeFrame({ type: 'data', stream: 'stdout', bytes: new Uint8
 export const oneOffRoutes = (deps: DialectDeps): readonly Route[] => [
   route('POST', '/one-off', OPERATOR, async request => {
     checkUpgrade(request, 'tutti run --like')
-    const fields = await fieldsOf(request, [...LIKE_FIELDS, 'spec', 'stdin', 'tty'])
+    const fields = await readFields(request, [...LIKE_FIELDS, 'spec', 'stdin', 'tty'])
     const input = {
       source: await readSource(fields),
       hasInput: fields.flag('stdin'),
@@ -43,7 +43,7 @@ export const oneOffRoutes = (deps: DialectDeps): readonly Route[] => [
     }
   }),
   route('POST', '/signal/:target', SESSION_ACCESS.signal, async (request, { target = '' }) => {
-    const fields = await fieldsOf(request, ['signal', 'container'])
+    const fields = await readFields(request, ['signal', 'container'])
     const signal = fields.text('signal')
     const pod = podOf(deps, request, target)
     const { containers = [] } = deps.gateway.state().workloads.get(pod.workload)?.spec.pod ?? {}

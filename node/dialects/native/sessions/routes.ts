@@ -6,7 +6,7 @@ import { send } from '../../../api/http/send.ts'
 import type { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import { openSessionFor, SESSION_ACCESS, type SessionsDeps } from '../../../api/operations/sessions.ts'
 import type { Takeover } from '../../../api/requests/reply.ts'
-import { type ApiRequest, fieldsOf } from '../../../api/requests/request.ts'
+import { type ApiRequest, readFields } from '../../../api/requests/request.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
 import { conflict, Failure, failureOf, invalidField } from '../../../diagnostics/errors.ts'
 import type { Session, SessionRequest } from '../../../runtime/session.ts'
@@ -20,7 +20,7 @@ export const sessionRoutes = (deps: DialectDeps): readonly Route[] => {
   return [
     route('POST', '/exec/:target', SESSION_ACCESS.exec, async (request, { target = '' }) => {
       checkUpgrade(request, 'tutti exec')
-      const fields = await fieldsOf(request, ['command', 'container', 'env', 'user', 'workingDir', 'tty'])
+      const fields = await readFields(request, ['command', 'container', 'env', 'user', 'workingDir', 'tty'])
       const [user, workingDir] = [fields.textOrNull('user'), fields.textOrNull('workingDir')]
       if (fields.texts('command').length === 0)
         throw invalidField('command', 'command must be a list of words')
@@ -33,13 +33,13 @@ export const sessionRoutes = (deps: DialectDeps): readonly Route[] => {
     }),
     route('POST', '/debug/:target', SESSION_ACCESS.debug, async (request, { target = '' }) => {
       checkUpgrade(request, 'tutti debug')
-      const fields = await fieldsOf(request, ['image', 'command', 'container', 'env', 'tty'])
+      const fields = await readFields(request, ['image', 'command', 'container', 'env', 'tty'])
       const image = fields.textOrNull('image') ?? DEBUG_IMAGE
       return open(request, { type: 'debug', image, ...commandIn(fields, podOf(deps, request, target)) })
     }),
     route('POST', '/attach/:target', SESSION_ACCESS.attach, async (request, { target = '' }) => {
       checkUpgrade(request, 'tutti attach')
-      const fields = await fieldsOf(request, ['container', 'fromStart'])
+      const fields = await readFields(request, ['container', 'fromStart'])
       const [container, fromStart] = [fields.textOrNull('container'), fields.flag('fromStart')]
       return open(request, { type: 'attach', pod: podOf(deps, request, target).id, container, fromStart })
     }),

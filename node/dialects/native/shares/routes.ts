@@ -4,7 +4,7 @@ import type { DialectDeps } from '../../../api/dialect.ts'
 import { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import { viewInputOf } from '../../../api/operations/view-input.ts'
 import { json } from '../../../api/requests/reply.ts'
-import { fieldsOf } from '../../../api/requests/request.ts'
+import { readFields } from '../../../api/requests/request.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
 import { invalidField } from '../../../diagnostics/errors.ts'
 import { listOf } from '../list.ts'
@@ -31,7 +31,7 @@ export const shareRoutes = (deps: DialectDeps): readonly Route[] => {
       return json(listOf(viewInputOf(deps), rows.map(shareView)))
     }),
     route('POST', '/shares', shares.put.access, async request => {
-      const fields = await fieldsOf(request, FIELDS)
+      const fields = await readFields(request, FIELDS)
       const tenant = fields.text('tenant')
       const result = await shares.put.run(callOf(request), {
         tenant,

@@ -5,7 +5,7 @@ import { describeRule } from '../../../api/operations/services/site-rules.ts'
 import type { SiteState } from '../../../api/operations/sites.ts'
 import { viewInputOf } from '../../../api/operations/view-input.ts'
 import { json } from '../../../api/requests/reply.ts'
-import { fieldsOf } from '../../../api/requests/request.ts'
+import { readFields } from '../../../api/requests/request.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
 import { listOf } from '../list.ts'
 import { callOf, written } from '../write.ts'
@@ -19,7 +19,7 @@ export const siteRoutes = (deps: DialectDeps): readonly Route[] => {
       return json(listOf(viewInputOf(deps), states.map(viewOf)))
     }),
     route('POST', '/sites/shares', sites.share.access, async request => {
-      const fields = await fieldsOf(request, ['host', 'namespaces'] satisfies (keyof SiteShareRequest)[])
+      const fields = await readFields(request, ['host', 'namespaces'] satisfies (keyof SiteShareRequest)[])
       const [host, namespaces] = [fields.text('host'), fields.texts('namespaces')]
       const result = await sites.share.run(callOf(request), { host, namespaces })
       const message =

@@ -3,7 +3,7 @@ import type { RolloutAction } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { viewInputOf } from '../../../api/operations/view-input.ts'
 import { json } from '../../../api/requests/reply.ts'
-import { fieldsOf } from '../../../api/requests/request.ts'
+import { readFields } from '../../../api/requests/request.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
 import { invalidField } from '../../../diagnostics/errors.ts'
 import { listOf } from '../list.ts'
@@ -25,7 +25,7 @@ export const updateRoutes = (deps: DialectDeps): readonly Route[] => {
       return json(listOf(input, historyView(workload, nameOf)))
     }),
     route('POST', '/workloads/:name/rollout', workloads.steer.access, async (request, { name = '' }) => {
-      const fields = await fieldsOf(request, ['action'] satisfies (keyof RolloutRequest)[])
+      const fields = await readFields(request, ['action'] satisfies (keyof RolloutRequest)[])
       const action = fields.text('action', '')
       if (!isAction(action))
         throw invalidField('action', `action must be one of ${Object.keys(TOLD).join(', ')}`)

@@ -1,6 +1,6 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { consistencyText, parseConsistency } from '../../../../node/api/gateway/consistency.ts'
+import { formatConsistency, parseConsistency } from '../../../../node/api/gateway/consistency.ts'
 import { createFreshness } from '../../../../node/api/gateway/freshness.ts'
 
 test('there are three forms of consistency, and other texts are refused', () => {
@@ -24,7 +24,7 @@ test('there are three forms of consistency, and other texts are refused', () => 
 
 test('a consistency is written as it is parsed', () => {
   for (const text of ['local', 'linear', 'bounded:500ms'])
-    assert.is(consistencyText(parseConsistency(text)!), text)
+    assert.is(formatConsistency(parseConsistency(text)!), text)
 })
 
 /** Barriers that are answered when the test says so, on clocks that it moves. */

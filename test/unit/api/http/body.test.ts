@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { readersOf, readJson } from '../../../../node/api/http/body.ts'
+import { bodyReaders, readJson } from '../../../../node/api/http/body.ts'
 import { systemClock } from '../../../../node/async/clock.ts'
 import { type ErrorCode, failureOf } from '../../../../node/diagnostics/errors.ts'
 import { virtualClock } from '../../../harness/virtual-clock.ts'
@@ -49,7 +49,7 @@ const readSlowly = async (
       yield Buffer.from('1')
     }
   }
-  const request = readersOf({ lengthBytes: null, bytes: { [Symbol.asyncIterator]: send } }, clock)
+  const request = bodyReaders({ lengthBytes: null, bytes: { [Symbol.asyncIterator]: send } }, clock)
   try {
     if (way === 'body') return String(await request.body()).length
     let count = 0

@@ -3,7 +3,7 @@ import { PassThrough } from 'node:stream'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { ClientConnection } from '../../../../node/api/http/client-connection.ts'
-import { takeUnreadBody } from '../../../../node/api/http/unread-body.ts'
+import { drainBody } from '../../../../node/api/http/unread-body.ts'
 import { virtualClock } from '../../../harness/virtual-clock.ts'
 
 const begin = (lengthBytes: number | null, headers: Readonly<Record<string, string>> = {}) => {
@@ -11,7 +11,7 @@ const begin = (lengthBytes: number | null, headers: Readonly<Record<string, stri
   const clock = virtualClock()
   let isTaken = false
   const client = { message, body: { lengthBytes }, isReusable: () => false } as unknown as ClientConnection
-  const taken = takeUnreadBody(client, clock).then(() => {
+  const taken = drainBody(client, clock).then(() => {
     isTaken = true
   })
   return { message, clock, taken, isTaken: () => isTaken }

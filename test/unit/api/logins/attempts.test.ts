@@ -1,6 +1,6 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { createAttempts } from '../../../../node/api/logins/attempts.ts'
+import { createAttempts } from '../../../../node/api/logins/rate-limit.ts'
 import { Failure } from '../../../../node/diagnostics/errors.ts'
 
 const isBusy = (thrown: unknown): boolean => thrown instanceof Failure && thrown.code === 'E_BUSY'

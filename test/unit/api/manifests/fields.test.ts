@@ -1,6 +1,6 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { checkFields, documentPathOf, fieldTable } from '../../../../node/api/manifests/fields.ts'
+import { checkFields, fieldTable, findDocumentPath } from '../../../../node/api/manifests/fields.ts'
 import type { Json } from '../../../../node/api/manifests/json.ts'
 import { Failure } from '../../../../node/diagnostics/errors.ts'
 
@@ -88,10 +88,10 @@ test('a document that is nested too deeply is refused', () => {
 })
 
 test('a problem of the spec is told with the name that the document has for the field', () => {
-  assert.is(documentPathOf(fields, 'pod.containers[2].image'), 'containers[2].image')
-  assert.is(documentPathOf(fields, 'pod.containers[0].health.port'), 'containers[0].probe')
-  assert.is(documentPathOf(fields, 'pod.containers[0].name'), null)
-  assert.is(documentPathOf(fields, 'place.maxPerNode'), null)
+  assert.is(findDocumentPath(fields, 'pod.containers[2].image'), 'containers[2].image')
+  assert.is(findDocumentPath(fields, 'pod.containers[0].health.port'), 'containers[0].probe')
+  assert.is(findDocumentPath(fields, 'pod.containers[0].name'), null)
+  assert.is(findDocumentPath(fields, 'place.maxPerNode'), null)
 })
 
 test.run()

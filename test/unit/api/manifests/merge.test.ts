@@ -1,7 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Json } from '../../../../node/api/manifests/json.ts'
-import { byFields, byTextBefore, byValue, merge, mergeRules } from '../../../../node/api/manifests/merge.ts'
+import { byFields, byPrefix, byValue, merge, mergeRules } from '../../../../node/api/manifests/merge.ts'
 
 test('only what differs between base and theirs is changed', () => {
   const base = { image: 'a', count: 1, env: { A: '1', B: '2' } }
@@ -61,7 +61,7 @@ test('a removed map loses what base had of it, a removed item all', () => {
 
 test('a rule says how a list or map is merged', () => {
   const cases: readonly [Parameters<typeof mergeRules>[0][string], Json, Json, Json, Json][] = [
-    [byTextBefore('='), ['A=1', 'B=2'], ['B=2', 'A=1', 'C=3'], ['A=5', 'B=2'], ['B=2', 'A=5', 'C=3']],
+    [byPrefix('='), ['A=1', 'B=2'], ['B=2', 'A=1', 'C=3'], ['A=5', 'B=2'], ['B=2', 'A=5', 'C=3']],
     [byValue, ['x', 'y'], ['x', 'own', 'y'], ['x', 'z'], ['x', 'z', 'own']],
     [
       byFields('port', 'protocol'),

@@ -1,8 +1,8 @@
 /** Processors by the names of each API. Nodes tell that of `uname -m`. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { goArchOf } from '../../../../node/api/manifests/architectures.ts'
 import type { JsonMap } from '../../../../node/api/manifests/json.ts'
-import { goArchOf } from '../../../../node/api/manifests/processors.ts'
 import { parseConstraint } from '../../../../node/api/manifests/quantities.ts'
 import { SERVICES } from '../../../../node/dialects/docker/swarm/services/translation.ts'
 import { labelsOfNode } from '../../../../node/dialects/kubernetes/kinds/cluster/nodes/view.ts'

@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../node/api/manifests/json.ts'
-import { acceptDocument, reviewManifest } from '../../../../node/api/manifests/rule.ts'
+import { acceptDocument, reviewManifest } from '../../../../node/api/manifests/shared-workload.ts'
 import { DEPLOYMENTS } from '../../../../node/dialects/kubernetes/kinds/controllers/deployments/translation.ts'
 import type { ExplainView } from '../../../../node/dialects/native/schema.ts'
 import { classifyUnknown } from '../../../../scheduler/index.ts'

@@ -1,7 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Json } from '../../../../node/api/manifests/json.ts'
-import { acceptDocument, type Row, shownDocument } from '../../../../node/api/manifests/rule.ts'
+import { acceptDocument, type Row, renderDocument } from '../../../../node/api/manifests/shared-workload.ts'
 import { Failure } from '../../../../node/diagnostics/errors.ts'
 import { containers } from '../../../contract/dialects/containers.ts'
 import { deployments } from '../../../contract/dialects/deployments.ts'
@@ -25,16 +25,16 @@ const web = {
 test('a document shows the changes of other clients, and keeps all else as it was sent', () => {
   const created = put(deployments, null, web)
   const scaled = { ...created, spec: { ...created.spec, count: 5 } }
-  assert.equal(shownDocument(deployments, scaled), { ...web, spec: { ...web.spec, replicas: 5 } })
+  assert.equal(renderDocument(deployments, scaled), { ...web, spec: { ...web.spec, replicas: 5 } })
 })
 
 test('a client of another API changes what it sees and removes nothing else', () => {
   const created = put(deployments, null, web)
-  const seen = shownDocument(containers, created)
+  const seen = renderDocument(containers, created)
   assert.equal(seen, { Name: 'web', Image: 'nginx:1.27', Replicas: 3, Env: ['A=1'] })
   const updated = put(containers, created, { ...(seen as object), Image: 'nginx:1.28', Env: ['B=2'] })
   const [main, log] = web.spec.containers
-  assert.equal(shownDocument(deployments, updated), {
+  assert.equal(renderDocument(deployments, updated), {
     ...web,
     spec: {
       ...web.spec,
@@ -43,7 +43,7 @@ test('a client of another API changes what it sees and removes nothing else', ()
   })
   const back = put(deployments, updated, web)
   assert.equal(back.spec, created.spec, 'the old document brings the old spec back')
-  assert.equal(shownDocument(containers, back), seen)
+  assert.equal(renderDocument(containers, back), seen)
 })
 
 test('a field that a complete document omits is removed', () => {
@@ -54,7 +54,7 @@ test('a field that a complete document omits is removed', () => {
 
 test('the shown document of a row is made once', () => {
   const row = put(deployments, null, web)
-  assert.is(shownDocument(deployments, row), shownDocument(deployments, row))
+  assert.is(renderDocument(deployments, row), renderDocument(deployments, row))
 })
 
 test('a manifest that this version does not take is shown as if there were none', () => {
@@ -65,7 +65,7 @@ test('a manifest that this version does not take is shown as if there were none'
       throw new Failure('E_INVALID', 'spec.containers is missing')
     },
   }
-  assert.equal(shownDocument(strict, row), deployments.write(row.spec))
+  assert.equal(renderDocument(strict, row), deployments.write(row.spec))
 })
 
 test('an invalid value is told with the name of its field in the document', () => {

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { shellWordIn, splitWords } from '../../../../node/api/manifests/shell-words.ts'
+import { findShellSyntax, splitWords } from '../../../../node/api/manifests/shell-words.ts'
 
 const wordsOf = (text: string): readonly string[] | string => {
   const split = splitWords(text)
@@ -62,7 +62,7 @@ test('words that only a shell understands are found outside of quotes', () => {
     ['java -jar shop.jar --server.port=$PORT', '$PORT'],
     ['grep ^a$ -- $file', null],
   ]
-  for (const [text, word] of cases) assert.is(shellWordIn(text), word, text)
+  for (const [text, word] of cases) assert.is(findShellSyntax(text), word, text)
 })
 
 test('any words come back when they are quoted', () => {

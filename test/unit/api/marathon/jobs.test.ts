@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Json } from '../../../../node/api/manifests/json.ts'
-import { acceptDocument } from '../../../../node/api/manifests/rule.ts'
+import { acceptDocument } from '../../../../node/api/manifests/shared-workload.ts'
 import { JOBS } from '../../../../node/dialects/marathon/jobs/translation.ts'
 import { csvOf } from '../../../../node/dialects/marathon/jobs/view.ts'
 import { loadCalendar, nextTime } from '../../../../node/schedules/calendar.ts'

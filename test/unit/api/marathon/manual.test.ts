@@ -2,7 +2,11 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Json, JsonMap } from '../../../../node/api/manifests/json.ts'
-import { type Accepted, acceptDocument, type Translation } from '../../../../node/api/manifests/rule.ts'
+import {
+  type Accepted,
+  acceptDocument,
+  type Translation,
+} from '../../../../node/api/manifests/shared-workload.ts'
 import { Failure } from '../../../../node/diagnostics/errors.ts'
 import { withDefaults } from '../../../../node/dialects/marathon/apps/defaults.ts'
 import { receivedApp } from '../../../../node/dialects/marathon/apps/received.ts'

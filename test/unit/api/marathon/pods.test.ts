@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Json } from '../../../../node/api/manifests/json.ts'
-import { acceptDocument, shownDocument } from '../../../../node/api/manifests/rule.ts'
+import { acceptDocument, renderDocument } from '../../../../node/api/manifests/shared-workload.ts'
 import { PODS } from '../../../../node/dialects/marathon/pods/translation.ts'
 import { PROPERTIES } from '../../../contract/dialects/suite.ts'
 
@@ -86,7 +86,7 @@ test('once another client has changed a shared variable for one container, each 
   const [one, two] = change.spec.pod.containers
   const containers = [{ ...one!, env: { A: '2' } }, two!]
   const spec = { ...change.spec, pod: { ...change.spec.pod, containers } }
-  const shown = shownDocument(PODS, { spec, manifests: { [PODS.name]: change.manifest.text } })
+  const shown = renderDocument(PODS, { spec, manifests: { [PODS.name]: change.manifest.text } })
   assert.equal(PODS.read(shown, spec), spec)
 })
 

@@ -1,7 +1,11 @@
 // What the nodes see of each other: the ways that are closed, and those on which large messages are lost.
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { judgeMtu, judgeReach, type NodeConnectivity } from '../../../../node/api/operations/doctor/pairs.ts'
+import {
+  checkMtu,
+  checkReach,
+  type NodeConnectivity,
+} from '../../../../node/api/operations/doctor/connectivity.ts'
 
 const view = (
   from: string,
@@ -16,28 +20,28 @@ const view = (
 const blind = { tookMs: null, passesLarge: null, why: 'node cedar does not answer' } as const
 
 test('when all nodes reach each other, the slowest connection is named', () => {
-  const found = judgeReach([view('ash', 'birch'), view('birch', 'ash', { tookMs: 80.5 })])
+  const found = checkReach([view('ash', 'birch'), view('birch', 'ash', { tookMs: 80.5 })])
   assert.equal(
     [found.state, found.text],
     ['ok', 'all 2 ways are open; the slowest is from birch to ash, 80.5 ms there and back'],
   )
-  assert.is(judgeReach([{ from: 'ash', mtu: null, sights: [] }]).text, 'no other node to reach')
+  assert.is(checkReach([{ from: 'ash', mtu: null, sights: [] }]).text, 'no other node to reach')
 })
 
 test('a blocked connection between two other nodes is found with its direction', () => {
-  const found = judgeReach([view('ash', 'cedar'), view('birch', 'cedar', blind), view('cedar', 'birch')])
+  const found = checkReach([view('ash', 'cedar'), view('birch', 'cedar', blind), view('cedar', 'birch')])
   assert.is(found.state, 'warning')
   assert.is(found.text, 'birch does not reach cedar (node cedar does not answer)')
   assert.match(found.try ?? '', /7701/)
 })
 
 test('of many blocked connections, a few are named', () => {
-  const found = judgeReach(Array.from({ length: 40 }, (_, at) => view(`n${at}`, 'cedar', blind)))
+  const found = checkReach(Array.from({ length: 40 }, (_, at) => view(`n${at}`, 'cedar', blind)))
   assert.match(found.text, /n4 does not reach cedar .*; and 35 more$/)
 })
 
 test('a path that loses only large messages is a failure', () => {
-  const found = judgeMtu([view('ash', 'birch', { passesLarge: false }), view('birch', 'ash')])
+  const found = checkMtu([view('ash', 'birch', { passesLarge: false }), view('birch', 'ash')])
   assert.equal(
     [found.state, found.text],
     ['failure', 'small messages pass and large ones are lost from ash to birch'],
@@ -45,14 +49,14 @@ test('a path that loses only large messages is a failure', () => {
 })
 
 test('different MTUs are a warning, except for loopback and unknown ones', () => {
-  const found = judgeMtu([view('ash', 'b', {}, 9_000), view('birch', 'a'), view('cedar', 'a')])
+  const found = checkMtu([view('ash', 'b', {}, 9_000), view('birch', 'a'), view('cedar', 'a')])
   assert.is(found.state, 'warning')
   assert.match(found.text, /\(birch, cedar 1500, ash 9000\)/)
-  assert.is(judgeMtu([view('ash', 'b', {}, 65_536), { ...view('birch', 'a'), mtu: null }]).state, 'ok')
+  assert.is(checkMtu([view('ash', 'b', {}, 65_536), { ...view('birch', 'a'), mtu: null }]).state, 'ok')
 })
 
 test('an unreachable node is no sign of a wrong MTU', () => {
-  assert.is(judgeMtu([view('ash', 'birch', blind)]).state, 'ok')
+  assert.is(checkMtu([view('ash', 'birch', blind)]).state, 'ok')
 })
 
 test.run()

@@ -1,13 +1,13 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { AuditEvent } from '../../../../node/api/audit-notes.ts'
-import { createForwardNotes } from '../../../../node/api/operations/forward-notes.ts'
+import type { AuditEvent } from '../../../../node/api/audit-writer.ts'
+import { createForwardAudit } from '../../../../node/api/operations/port-forward-audit.ts'
 import { virtualClock } from '../../../harness/virtual-clock.ts'
 
 test('a caller’s connections to one port are recorded once in ten minutes, and failures apart', () => {
   const clock = virtualClock(0)
   const recorded: AuditEvent[] = []
-  const note = createForwardNotes({ clock, note: event => void recorded.push(event) })
+  const note = createForwardAudit({ clock, note: event => void recorded.push(event) })
   const event = (changes: Partial<AuditEvent> = {}): AuditEvent => ({
     trail: 'done',
     who: 'token/anne',

@@ -1,6 +1,6 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { checkRecovery, survivorsOf } from '../../../../node/api/operations/recovery/survivors.ts'
+import { checkRecovery, rankSurvivors } from '../../../../node/api/operations/recovery/survivors.ts'
 import { Failure } from '../../../../node/diagnostics/errors.ts'
 import type { RaftView } from '../../../../node/dialects/native/schema.ts'
 import { raft } from '../../../harness/fake-cluster.ts'
@@ -33,7 +33,7 @@ const codeOf = (act: () => void): string => {
 
 test('the most advanced log is the one that would win an election, but a newer epoch comes first', () => {
   const bestOf = (changes: Partial<RaftView>): string | null =>
-    survivorsOf('ash', [
+    rankSurvivors('ash', [
       lost('ash', { lastTerm: 8, lastIndex: 240 }),
       lost('birch', changes),
       silent('cedar'),
@@ -47,7 +47,7 @@ test('the most advanced log is the one that would win an election, but a newer e
 })
 
 test('only the node with the most advanced log may recover the cluster, and others name that node', () => {
-  const view = survivorsOf('ash', [lost('ash'), lost('birch', { lastIndex: 300 }), silent('cedar')])
+  const view = rankSurvivors('ash', [lost('ash'), lost('birch', { lastIndex: 300 }), silent('cedar')])
   assert.is(view.refusal, null)
   assert.is(
     codeOf(() => checkRecovery('birch', view)),
@@ -60,24 +60,34 @@ test('only the node with the most advanced log may recover the cluster, and othe
 })
 
 test('a recovery is refused while there is a leader, or a quorum that can elect one', () => {
-  const led = survivorsOf('ash', [
+  const led = rankSurvivors('ash', [
     lost('ash'),
     lost('birch', { leader: 'doug', hasQuorum: true }),
     silent('cedar'),
   ])
   assert.match(led.refusal?.message ?? '', /doug leads/)
-  const three = survivorsOf('ash', [lost('ash'), lost('birch'), lost('cedar'), silent('doug'), silent('elm')])
+  const three = rankSurvivors('ash', [
+    lost('ash'),
+    lost('birch'),
+    lost('cedar'),
+    silent('doug'),
+    silent('elm'),
+  ])
   assert.match(three.refusal?.message ?? '', /there is still a quorum: ash, birch, cedar/)
   assert.is(
     codeOf(() => checkRecovery('ash', three)),
     'E_CONFLICT',
   )
-  const broken = survivorsOf('ash', [lost('ash'), lost('birch'), lost('cedar', { fatal: 'the disk failed' })])
+  const broken = rankSurvivors('ash', [
+    lost('ash'),
+    lost('birch'),
+    lost('cedar', { fatal: 'the disk failed' }),
+  ])
   assert.is(broken.refusal, null, 'a voter without a disk elects nobody')
 })
 
 test('learners do not count for a quorum, but the cluster may be recovered from one', () => {
-  const view = survivorsOf('ash', [
+  const view = rankSurvivors('ash', [
     lost('fir', { role: 'learner', lastIndex: 300 }),
     lost('ash'),
     lost('gum', { role: 'learner' }),
@@ -95,7 +105,7 @@ test('learners do not count for a quorum, but the cluster may be recovered from 
 })
 
 test('a recovery is refused when no node has a log', () => {
-  const view = survivorsOf('ash', [lost('ash', { lastIndex: 0, lastTerm: 0 }), silent('birch')])
+  const view = rankSurvivors('ash', [lost('ash', { lastIndex: 0, lastTerm: 0 }), silent('birch')])
   assert.is(view.best, null)
   assert.match(view.refusal?.try ?? '', /tutti restore/)
 })

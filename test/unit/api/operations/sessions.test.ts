@@ -1,6 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { AuditEvent } from '../../../../node/api/audit-notes.ts'
+import type { AuditEvent } from '../../../../node/api/audit-writer.ts'
 import { openSessionFor, SESSION_ACCESS } from '../../../../node/api/operations/sessions.ts'
 import { Failure } from '../../../../node/diagnostics/errors.ts'
 import type { Caller } from '../../../../node/peers/caller.ts'

@@ -1,6 +1,6 @@
 /** The short form of a mount: `data:/var/lib/data`, `/srv/www:/www:ro`. Docker's own errors name what is wrong with it. Pure. */
 import type { Mount } from '../../../../../scheduler/index.ts'
-import { PROPAGATION_NAMES, propagationOf } from '../../../../api/manifests/docker-flags.ts'
+import { PROPAGATION_NAMES, parsePropagation } from '../../../../api/manifests/docker-flags.ts'
 import { invalid } from '../../../../diagnostics/errors.ts'
 
 export type Bind = {
@@ -27,7 +27,7 @@ export const readBind = (text: string): Bind => {
   if (more !== undefined || parts.slice(0, 2).includes(''))
     throw invalid(`invalid volume specification: '${text}'`)
   const options = mode === '' ? [] : mode.split(',')
-  const known = options.map(option => ({ option, propagation: propagationOf(option) }))
+  const known = options.map(option => ({ option, propagation: parsePropagation(option) }))
   const isKnown = ({ option, propagation }: (typeof known)[number]): boolean =>
     ACCESS.includes(option) || OTHERS.includes(option) || propagation.ok
   const isContradictory = ACCESS.every(access => options.includes(access))

@@ -9,7 +9,7 @@ import {
 } from '../../../../../scheduler/index.ts'
 import { DocumentReader } from '../../../../api/manifests/document-reader.ts'
 import { isUnset, type Json, type JsonMap, listOf, mapOf } from '../../../../api/manifests/json.ts'
-import type { Translation } from '../../../../api/manifests/rule.ts'
+import type { Translation } from '../../../../api/manifests/shared-workload.ts'
 import type { Caller } from '../../../../api/requests/request.ts'
 import { Failure, hasCode, invalid } from '../../../../diagnostics/errors.ts'
 import { findNetwork } from '../../networks/networks.ts'

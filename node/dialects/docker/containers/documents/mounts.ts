@@ -1,6 +1,6 @@
 /** Files from outside the image, in the five ways in which Docker's clients ask for them. Pure. */
 import { compareText, type Mount, type MountSource } from '../../../../../scheduler/index.ts'
-import { PROPAGATION_NAMES, propagationOf } from '../../../../api/manifests/docker-flags.ts'
+import { PROPAGATION_NAMES, parsePropagation } from '../../../../api/manifests/docker-flags.ts'
 import type { DocumentReader } from '../../../../api/manifests/document-reader.ts'
 import { withApiSocket, withEngineSocket } from '../../../../api/manifests/engine-socket.ts'
 import { type JsonMap, omitUnset } from '../../../../api/manifests/json.ts'
@@ -99,7 +99,7 @@ const readMount = (mount: DocumentReader, unnamed: (path: string) => MountSource
   if (!source.startsWith('/')) throw refuse(`invalid mount path: '${source}' mount path must be absolute`)
   const options = mount.map('BindOptions')
   const mode = options.text('Propagation', '') || 'rprivate'
-  const propagation = propagationOf(mode)
+  const propagation = parsePropagation(mode)
   if (!propagation.ok) throw refuse(`invalid propagation mode: ${mode}`)
   const create = options.flag('CreateMountpoint') ? { create: 'directory' as const } : {}
   return mountOf({ path, ...propagation.value }, { hostPath: source, ...create }, readOnly)

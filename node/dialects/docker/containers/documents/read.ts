@@ -5,7 +5,7 @@ import type {
   RestartPolicy,
   WorkloadSpec,
 } from '../../../../../scheduler/index.ts'
-import { variablesOf } from '../../../../api/manifests/docker-flags.ts'
+import { parseEnv } from '../../../../api/manifests/docker-flags.ts'
 import { DocumentReader } from '../../../../api/manifests/document-reader.ts'
 import { type Json, type JsonMap, omitUnset } from '../../../../api/manifests/json.ts'
 import { invalid } from '../../../../diagnostics/errors.ts'
@@ -93,7 +93,7 @@ const readMain = (
     name: current?.name ?? 'main',
     image: body.text('Image', ''),
     command: body.texts('Cmd'),
-    env: variablesOf(body.texts('Env')),
+    env: parseEnv(body.texts('Env')),
     ports: readPorts(body, host, current?.ports ?? []),
     health: readReported(body.map('Healthcheck'), body.texts('Shell')),
     ...readAmounts(host),

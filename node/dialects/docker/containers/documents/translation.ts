@@ -2,8 +2,8 @@
 import type { ContainerSpec, RestartPolicy, State, WorkloadSpec } from '../../../../../scheduler/index.ts'
 import { DocumentReader } from '../../../../api/manifests/document-reader.ts'
 import { type Json, type JsonMap, omitUnset } from '../../../../api/manifests/json.ts'
-import { byFields, byTextBefore, byValue, mergeRules } from '../../../../api/manifests/merge.ts'
-import { shownDocument, type Translation } from '../../../../api/manifests/rule.ts'
+import { byFields, byPrefix, byValue, mergeRules } from '../../../../api/manifests/merge.ts'
+import { renderDocument, type Translation } from '../../../../api/manifests/shared-workload.ts'
 import { isKnownTmpfsOption } from '../../../../api/manifests/tmpfs-options.ts'
 import type { Container } from '../containers.ts'
 import { pathOfBind } from './bind.ts'
@@ -117,12 +117,12 @@ export const CONTAINERS: Translation = {
   name: 'docker',
   fields: CONTAINER_FIELDS,
   rules: mergeRules({
-    Env: byTextBefore('='),
+    Env: byPrefix('='),
     Healthcheck: 'removed-whole',
     'HostConfig.Binds': (item: Json) => pathOfBind(String(item)),
     'HostConfig.Mounts': byFields('Target'),
     'HostConfig.PortBindings.*': 'atomic',
-    'HostConfig.ExtraHosts': byTextBefore(':'),
+    'HostConfig.ExtraHosts': byPrefix(':'),
     'HostConfig.Links': byValue,
     'HostConfig.CapAdd': byValue,
     'HostConfig.CapDrop': byValue,
@@ -142,7 +142,7 @@ export const documentOf = (state: State, { pod, revision, spec }: Container): Js
   const workload = state.workloads.get(pod.workload)
   if (workload === undefined || revision === null || spec === null) return {}
   const isPresent = revision.generation === workload.generation && revision.pod.containers[0] === spec
-  if (isPresent) return shownDocument(CONTAINERS, workload) as JsonMap
+  if (isPresent) return renderDocument(CONTAINERS, workload) as JsonMap
   const { restart } = revision
   return CONTAINERS.write({
     ...workload.spec,

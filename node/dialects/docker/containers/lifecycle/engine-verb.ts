@@ -1,6 +1,6 @@
 /** Signals, pauses and the size of the terminal: the container's engine carries them out, or its node's own runtime. They change no row. */
 import { slotKey } from '../../../../../scheduler/index.ts'
-import { refusalOf } from '../../../../api/operations/images/engines.ts'
+import { engineError } from '../../../../api/operations/images/engines.ts'
 import { recordAuditEvent } from '../../../../api/operations/operation.ts'
 import { openSessionFor, type SessionsDeps } from '../../../../api/operations/sessions.ts'
 import { empty } from '../../../../api/requests/reply.ts'
@@ -38,7 +38,7 @@ export const byEngine = (
       if (verb !== 'resize') recordAuditEvent(deps, request, { action: verb, target })
       return empty(answer.status)
     }
-    return dockerError(conflict(refusalOf(answer).replaceAll(id, container.id)), answer.status)
+    return dockerError(conflict(engineError(answer).replaceAll(id, container.id)), answer.status)
   })
 
 type Deps = SessionsDeps & Pick<DockerDeps, 'node'>

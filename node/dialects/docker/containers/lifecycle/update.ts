@@ -3,7 +3,7 @@ import { hasHostCommands } from '../../../../../scheduler/index.ts'
 import { DocumentReader } from '../../../../api/manifests/document-reader.ts'
 import { checkFields } from '../../../../api/manifests/fields.ts'
 import type { Json, JsonMap } from '../../../../api/manifests/json.ts'
-import { shownDocument } from '../../../../api/manifests/rule.ts'
+import { renderDocument } from '../../../../api/manifests/shared-workload.ts'
 import { json } from '../../../../api/requests/reply.ts'
 import { conflict } from '../../../../diagnostics/errors.ts'
 import type { Act } from '../../deps.ts'
@@ -42,7 +42,7 @@ export const updateContainer: Act<[Container]> = async ({ gateway, operations },
     })
   const changes = Object.fromEntries(Object.entries(body).filter(([, value]) => isSet(value)))
   if (Object.keys(changes).length === 0) return json({ Warnings: null })
-  const shown = shownDocument(CONTAINERS, workload) as JsonMap
+  const shown = renderDocument(CONTAINERS, workload) as JsonMap
   const host = (shown.HostConfig ?? {}) as JsonMap
   const problem = problemOf(host, changes)
   if (problem !== null) throw conflict(`Cannot update container ${container.id}: ${problem}`)

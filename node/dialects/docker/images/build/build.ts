@@ -1,7 +1,7 @@
 /** `docker build` on one node. Names in the Dockerfile mean the images of the whole cluster. */
 
-import { platformOf } from '../../../../api/manifests/processors.ts'
-import { engineHere, engineNodes, queryOf } from '../../../../api/operations/images/engines.ts'
+import { platformOf } from '../../../../api/manifests/architectures.ts'
+import { engineNodes, localEngine, queryOf } from '../../../../api/operations/images/engines.ts'
 import { CLUSTER_OPERATOR } from '../../../../api/operations/operation.ts'
 import { checkCaller } from '../../../../api/requests/access.ts'
 import { json, type Reply } from '../../../../api/requests/reply.ts'
@@ -125,7 +125,7 @@ const buildHere: Act<[Build], Reply> = async (deps, request, build) => {
 const startBuild: Act<[Build], EngineAnswer> = async (deps, request, build) => {
   const { values, network, held } = build
   const { namespace } = request.caller
-  const engine = engineHere(deps, 'docker build')
+  const engine = localEngine(deps, 'docker build')
   const session = await buildSession(engine, request)
   held.defer(() => session?.close())
   const parameters = {

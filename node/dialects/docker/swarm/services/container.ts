@@ -7,7 +7,7 @@ import type {
   Security,
   WorkloadSpec,
 } from '../../../../../scheduler/index.ts'
-import { variablesOf } from '../../../../api/manifests/docker-flags.ts'
+import { parseEnv } from '../../../../api/manifests/docker-flags.ts'
 import type { DocumentReader } from '../../../../api/manifests/document-reader.ts'
 import { type Json, type JsonMap, omitEmpty, omitUnset } from '../../../../api/manifests/json.ts'
 import { invalid } from '../../../../diagnostics/errors.ts'
@@ -27,7 +27,7 @@ export const readContainer = (
 ): Omit<ContainerSpec, 'ports'> => {
   const fields = task.map('ContainerSpec')
   const known = current === null ? undefined : mainOf(current.pod)
-  const env = variablesOf(fields.texts('Env'))
+  const env = parseEnv(fields.texts('Env'))
   const expands = Object.values(env).some(hasTemplate)
   const expanded = Object.fromEntries(
     Object.entries(env).map(([name, value]) => [name, withVariables(value, `${PATH}.Env`, service)]),

@@ -4,7 +4,7 @@ import {
   CONTENT_KEY,
   emptyDirName,
   PROPAGATION_NAMES,
-  propagationOf,
+  parsePropagation,
 } from '../../../../api/manifests/docker-flags.ts'
 import type { DocumentReader } from '../../../../api/manifests/document-reader.ts'
 import { type Json, type JsonMap, omitDefault, omitEmpty } from '../../../../api/manifests/json.ts'
@@ -32,7 +32,7 @@ const readMount = (fields: DocumentReader, current: readonly Mount[]): Mount => 
   const path = fields.text('Target')
   const bind = fields.map('BindOptions')
   const type = fields.text('Type', 'bind')
-  const propagation = propagationOf(bind.text('Propagation', '') || 'rprivate')
+  const propagation = parsePropagation(bind.text('Propagation', '') || 'rprivate')
   if (!propagation.ok) return refuse(`the propagation of the mount ${path} ${propagation.message}`)
   const subPath = fields.map('VolumeOptions').text('Subpath', '')
   return {

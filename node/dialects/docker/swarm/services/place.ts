@@ -1,8 +1,8 @@
 /** On which nodes tasks run. Pure. */
 import type { Constraint, PlacePolicy } from '../../../../../scheduler/index.ts'
+import { withUnameArch } from '../../../../api/manifests/architectures.ts'
 import type { DocumentReader } from '../../../../api/manifests/document-reader.ts'
 import { type Json, type JsonMap, omitEmpty } from '../../../../api/manifests/json.ts'
-import { onMachines } from '../../../../api/manifests/processors.ts'
 import { invalid } from '../../../../diagnostics/errors.ts'
 
 const CONSTRAINT = /^([\w./-]+)\s*(==|!=)\s*(\S.*)?$/
@@ -34,7 +34,7 @@ const readConstraint = (text: string): readonly Constraint[] => {
   const [attribute, operator, value] = parsed(text)
   if (Object.hasOwn(WITHOUT_EFFECT, attribute)) return []
   const name = LABEL.exec(attribute)?.[1] ?? (Object.hasOwn(ATTRIBUTES, attribute) && ATTRIBUTES[attribute])
-  if (name) return [onMachines({ attribute: name, operator, values: [value], hard: true, weight: 1 })]
+  if (name) return [withUnameArch({ attribute: name, operator, values: [value], hard: true, weight: 1 })]
   throw invalid({
     message: `invalid constraint "${text}"`,
     why: 'it must be about node.labels.NAME, node.hostname, node.id or node.platform',

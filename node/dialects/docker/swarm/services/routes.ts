@@ -2,7 +2,7 @@
 import type { Workload } from '../../../../../scheduler/index.ts'
 import { DocumentReader } from '../../../../api/manifests/document-reader.ts'
 import { isMap, type Json, type JsonMap } from '../../../../api/manifests/json.ts'
-import { shownDocument } from '../../../../api/manifests/rule.ts'
+import { renderDocument } from '../../../../api/manifests/shared-workload.ts'
 import { empty, json } from '../../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
 import { type Route, route } from '../../../../api/requests/route.ts'
@@ -33,7 +33,7 @@ export const serviceRoutes = (deps: DockerDeps): readonly Route[] => {
       caller: request.caller,
       secrets,
       configs: own,
-      before: row && shownDocument(SERVICES, row),
+      before: row && renderDocument(SERVICES, row),
     })
     return keepCredentials(request, named, row, operations)
   }

@@ -3,8 +3,8 @@ import type { PodTemplate, WorkloadSpec } from '../../../../../scheduler/index.t
 import { DocumentReader } from '../../../../api/manifests/document-reader.ts'
 import { withApiSocket, withEngineSocket } from '../../../../api/manifests/engine-socket.ts'
 import { type Json, type JsonMap, omitDefault, omitEmpty, omitUnset } from '../../../../api/manifests/json.ts'
-import { byFields, byTextBefore, byValue, mergeRules } from '../../../../api/manifests/merge.ts'
-import type { Translation } from '../../../../api/manifests/rule.ts'
+import { byFields, byPrefix, byValue, mergeRules } from '../../../../api/manifests/merge.ts'
+import type { Translation } from '../../../../api/manifests/shared-workload.ts'
 import { invalid } from '../../../../diagnostics/errors.ts'
 import { mainOf, msOf, nanosOf, readContainer, writeContainer } from './container.ts'
 import { portItemKey, readEndpoint, readNetworks, writeEndpoint, writeNetworks } from './endpoint.ts'
@@ -144,7 +144,7 @@ export const SERVICES: Translation = {
   name: 'swarm',
   fields: SERVICE_FIELDS,
   rules: mergeRules({
-    [`${CONTAINER}.Env`]: byTextBefore('='),
+    [`${CONTAINER}.Env`]: byPrefix('='),
     [`${CONTAINER}.Mounts`]: byFields('Target'),
     [`${CONTAINER}.Secrets`]: byFields('SecretName'),
     [`${CONTAINER}.Configs`]: byFields('ConfigName'),

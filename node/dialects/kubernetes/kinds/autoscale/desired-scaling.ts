@@ -1,7 +1,7 @@
 /** What a HorizontalPodAutoscaler asks of a workload, and back. Pure. */
 import { type Autoscale, cpuOf, isSame, memoryOf, type PodTemplate } from '../../../../../scheduler/index.ts'
 import { type Json, omitUndefined } from '../../../../api/manifests/json.ts'
-import { quantityOf } from '../../../../api/manifests/kubernetes-quantity.ts'
+import { readQuantity } from '../../../../api/manifests/kubernetes-quantity.ts'
 import { merge, mergeRules } from '../../../../api/manifests/merge.ts'
 import { type AutoscalerSpec, type Metric, type Rules, resourceMetric } from './document.ts'
 
@@ -39,7 +39,7 @@ const percentOf = ({ type, resource }: Metric, pod: PodTemplate | null): Read =>
   const whole = name === 'cpu' ? cpuOf(pod) / 1_000 : memoryOf(pod)
   if (whole === null)
     return { problem: 'memory needs containers with a request or limit to compare its use with' }
-  const percent = averageUtilization ?? Math.round((quantityOf(averageValue, name) / whole) * 100)
+  const percent = averageUtilization ?? Math.round((readQuantity(averageValue, name) / whole) * 100)
   if (percent >= 1 && percent <= PERCENT_MAX) return { percent }
   const share = `${percent} % of what a pod requests`
   return { problem: `the target of ${name} is ${share}, and must be 1 to ${PERCENT_MAX} %` }

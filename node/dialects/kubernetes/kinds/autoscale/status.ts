@@ -1,7 +1,7 @@
 /** How a HorizontalPodAutoscaler does, in the words of the original server where it has some. Pure. */
 import { cpuOf, isReady, memoryOf, type Workload } from '../../../../../scheduler/index.ts'
 import { type Json, type JsonMap, omitEmpty } from '../../../../api/manifests/json.ts'
-import { bytesText, cpuText } from '../../../../api/manifests/kubernetes-quantity.ts'
+import { formatBytes, formatCpu } from '../../../../api/manifests/kubernetes-quantity.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
 import type { KubernetesDeps } from '../../core/deps.ts'
 import type { KubernetesObject } from '../../core/object.ts'
@@ -41,8 +41,8 @@ export const withCurrent = async (
     return { ...share, averageValue: text(average) }
   }
   const uses: Use = {
-    cpu: use('cpuMillis', cpuOf(template), cpuText),
-    memory: use('memoryBytes', memoryOf(template), bytes => bytesText(Math.ceil(bytes / 1_024) * 1_024)),
+    cpu: use('cpuMillis', cpuOf(template), formatCpu),
+    memory: use('memoryBytes', memoryOf(template), bytes => formatBytes(Math.ceil(bytes / 1_024) * 1_024)),
   }
   // Clients match them with the metrics of the spec by their order.
   const currentMetrics = (specOf(object).metrics ?? []).map(({ type, resource }): Json => {

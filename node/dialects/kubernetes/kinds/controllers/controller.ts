@@ -1,7 +1,7 @@
 /** What a kind is whose objects are workloads. */
 import type { State, Workload } from '../../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../../api/manifests/json.ts'
-import type { Translation } from '../../../../api/manifests/rule.ts'
+import type { Translation } from '../../../../api/manifests/shared-workload.ts'
 import type { Kind, KindNames } from '../../core/kind.ts'
 import type { KubernetesObject } from '../../core/object.ts'
 import type { ShownSelector } from '../workloads/selector.ts'

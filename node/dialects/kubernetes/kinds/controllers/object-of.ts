@@ -1,6 +1,6 @@
 /** The object that a workload is. Pure. */
 import { namespaceOf, type State, type Workload } from '../../../../../scheduler/index.ts'
-import { isAsWritten, shownDocument, type Translation } from '../../../../api/manifests/rule.ts'
+import { isAsWritten, renderDocument, type Translation } from '../../../../api/manifests/shared-workload.ts'
 import { apiVersionOf } from '../../core/kind.ts'
 import type { KubernetesObject, Metadata, OwnerReference } from '../../core/object.ts'
 import { uidOf, withOutput } from '../../core/row-metadata.ts'
@@ -18,7 +18,7 @@ export const objectOf = (
   nowMs: number,
 ): KubernetesObject => {
   const { translation, selectorOf, withRow, statusOf, kind } = controller
-  const shown = withPullPolicies(shownDocument(translation, workload) as KubernetesObject)
+  const shown = withPullPolicies(renderDocument(translation, workload) as KubernetesObject)
   const own = { ...shown.metadata, generation: generationOf(workload, shown.metadata, translation) }
   const metadata = metadataOf(state, workload, own as Metadata, controller)
   const named = { ...shown, apiVersion: apiVersionOf(controller), kind, metadata }

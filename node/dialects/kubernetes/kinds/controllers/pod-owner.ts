@@ -1,7 +1,7 @@
 /** The object that a pod belongs to, and the labels by which clients find its pods. Pure. */
 import type { Labels, Pod, State, Workload } from '../../../../../scheduler/index.ts'
 import { type JsonMap, mapOf } from '../../../../api/manifests/json.ts'
-import { shownDocument } from '../../../../api/manifests/rule.ts'
+import { renderDocument } from '../../../../api/manifests/shared-workload.ts'
 import type { OwnerReference } from '../../core/object.ts'
 import { uidOf } from '../../core/row-metadata.ts'
 import { hasLonePods } from '../workloads/removals.ts'
@@ -65,7 +65,7 @@ const labelsByKind = (kind: string, { name, uid, hash, pod }: PodNames): Labels 
 
 /** Pods show the labels that the selector of their workload requires, whoever has written the workload. */
 const selectedLabels = (workload: Workload, { translation, selectorOf }: Controller, uid: string): Labels => {
-  const selector = mapOf(shownDocument(translation, workload) as JsonMap, 'spec').selector as
+  const selector = mapOf(renderDocument(translation, workload) as JsonMap, 'spec').selector as
     | JsonMap
     | undefined
   if (selector === undefined) return selectorOf?.(workload, uid).matchLabels ?? {}

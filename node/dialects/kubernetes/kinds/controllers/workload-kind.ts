@@ -1,7 +1,7 @@
 /** Reading, writing and removing objects that are workloads. */
 import { DEFAULT_NAMESPACE, isTemplate, type State, type Workload } from '../../../../../scheduler/index.ts'
 import type { Json, JsonMap } from '../../../../api/manifests/json.ts'
-import { acceptDocument } from '../../../../api/manifests/rule.ts'
+import { acceptDocument } from '../../../../api/manifests/shared-workload.ts'
 import { OPERATOR, VIEWER } from '../../../../api/operations/operation.ts'
 import { Failure } from '../../../../diagnostics/errors.ts'
 import type { KubernetesDeps } from '../../core/deps.ts'

@@ -4,7 +4,7 @@ import { type Json, type JsonMap, omitEmpty } from '../../../../api/manifests/js
 import { parseQuantity } from '../../../../api/manifests/kubernetes-quantity.ts'
 import { type Amounts, quotaIn } from '../../../../api/operations/limits/documents.ts'
 import { isKnownScope, usedOf } from '../../../../api/operations/limits/quotas.ts'
-import { amountText } from '../../../../api/operations/limits/usage.ts'
+import { formatAmount } from '../../../../api/operations/limits/usage.ts'
 import { CLUSTER_OPERATOR, VIEWER } from '../../../../api/operations/operation.ts'
 import { countsOf } from '../../admission/counts.ts'
 import { AGE, NAME } from '../../core/columns.ts'
@@ -59,7 +59,7 @@ export const quotaKind = (deps: KubernetesDeps, all: () => readonly Kind[]): Kin
     const { hard } = quota
     const { namespace = '' } = object.metadata
     const used = { ...usedOf(state, namespace, quota), ...countsOf(state, all(), namespace, quota) }
-    const texts = Object.keys(hard).map(name => [name, amountText(name, used[name] ?? 0)])
+    const texts = Object.keys(hard).map(name => [name, formatAmount(name, used[name] ?? 0)])
     return { hard, used: Object.fromEntries(texts) }
   }
   const stored = storedKind(deps, {

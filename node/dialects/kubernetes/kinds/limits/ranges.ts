@@ -1,7 +1,7 @@
 /** The kind LimitRange: defaults and bounds for single containers, pods and claims. */
 import { type Json, omitEmpty } from '../../../../api/manifests/json.ts'
 import type { Amounts, LimitItem } from '../../../../api/operations/limits/documents.ts'
-import { amountOf } from '../../../../api/operations/limits/usage.ts'
+import { parseAmount } from '../../../../api/operations/limits/usage.ts'
 import { CLUSTER_OPERATOR, VIEWER } from '../../../../api/operations/operation.ts'
 import { CLAIM } from '../../admission/claim-range.ts'
 import { NAME } from '../../core/columns.ts'
@@ -70,7 +70,8 @@ const itemProblems = (item: LimitItem, path: string): readonly FieldProblem[] =>
   return [...names].toSorted().flatMap(name =>
     PAIRS.flatMap(([low, high, at]) => {
       const [less, more] = [amounts(low)[name], amounts(high)[name]]
-      if (less === undefined || more === undefined || amountOf(name, less) <= amountOf(name, more)) return []
+      if (less === undefined || more === undefined || parseAmount(name, less) <= parseAmount(name, more))
+        return []
       const limit = low === 'defaultRequest' && high === 'default' ? 'default limit' : WORDS[high]
       const why = `${WORDS[low]} value ${less} is greater than ${limit} value ${more}`
       return [invalidValue(`${path}.${at}[${name}]`, amounts(at)[name], why)]

@@ -8,7 +8,7 @@ import {
   type State,
 } from '../../../../../scheduler/index.ts'
 import { type JsonMap, mapOf } from '../../../../api/manifests/json.ts'
-import { stateToChange } from '../../../../api/operations/operation.ts'
+import { readForWrite } from '../../../../api/operations/operation.ts'
 import {
   assertHostsAvailable,
   assertNoNewRejections,
@@ -44,7 +44,7 @@ export const admitIngress: NonNullable<StoredKind['admit']> = async (
     assertHostsAvailable(state, namespace, hosts)
     return hosts
   }
-  const state = await stateToChange(deps, request)
+  const state = await readForWrite(deps, request)
   const hosts = check(state)
   const former = state.objects.has(owner)
     ? readIngressDocument(row.name, writtenIn(state.objects.get(owner)) as JsonMap).sites

@@ -1,6 +1,6 @@
 /** Kinds about traffic from outside and between pods. */
 import { type JsonMap, mapOf } from '../../../../api/manifests/json.ts'
-import { unguardedNote } from '../../../../api/operations/networks/unguarded.ts'
+import { unenforcedWarning } from '../../../../api/operations/networks/unenforced.ts'
 import { labelsText } from '../../core/columns.ts'
 import { kindNames } from '../../core/kind.ts'
 import type { KubernetesObject } from '../../core/object.ts'
@@ -67,7 +67,7 @@ export const NETWORKING_KINDS: readonly StoredKind[] = [
     meaningOf: policyOfDocument,
     problemsOf: policyProblems,
     statusOf: statusOfPolicy,
-    warningsOf: (_, state) => unguardedNote(state),
+    warningsOf: (_, state) => unenforcedWarning(state),
     columns: [
       {
         name: 'Pod-Selector',

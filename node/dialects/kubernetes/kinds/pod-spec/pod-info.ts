@@ -2,7 +2,7 @@
 import { ADDRESS_VARIABLE, type ContainerSpec, type PodInfo } from '../../../../../scheduler/index.ts'
 import type { DocumentReader } from '../../../../api/manifests/document-reader.ts'
 import type { JsonMap } from '../../../../api/manifests/json.ts'
-import { quantityOf } from '../../../../api/manifests/kubernetes-quantity.ts'
+import { readQuantity } from '../../../../api/manifests/kubernetes-quantity.ts'
 import { Failure } from '../../../../diagnostics/errors.ts'
 
 const FIELDS: Readonly<Record<string, PodInfo>> = {
@@ -63,7 +63,7 @@ export const toldByField = (fieldPath: string, { annotations, serviceAccount, is
 export const toldByResource = (fields: DocumentReader, own: string, { amounts }: PodFacts): Told => {
   const [kind = '', name = ''] = fields.text('resource').split('.')
   const divisorText = String(fields.value('divisor') ?? '1')
-  const divisor = quantityOf(divisorText, 'resourceFieldRef.divisor') || 1
+  const divisor = readQuantity(divisorText, 'resourceFieldRef.divisor') || 1
   const { resources, limits } = amounts.get(fields.text('containerName', '') || own) ?? {
     resources: { cpuMillis: 0, memoryBytes: 0 },
   }

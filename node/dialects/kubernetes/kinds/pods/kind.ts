@@ -8,7 +8,7 @@ import {
   type State,
 } from '../../../../../scheduler/index.ts'
 import type { Json, JsonMap } from '../../../../api/manifests/json.ts'
-import { acceptDocument } from '../../../../api/manifests/rule.ts'
+import { acceptDocument } from '../../../../api/manifests/shared-workload.ts'
 import { OPERATOR, VIEWER } from '../../../../api/operations/operation.ts'
 import type { KubernetesDeps } from '../../core/deps.ts'
 import { forbidden } from '../../core/errors.ts'

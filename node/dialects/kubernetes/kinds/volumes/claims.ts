@@ -8,7 +8,7 @@ import {
   volumeKey,
 } from '../../../../../scheduler/index.ts'
 import type { Json, JsonMap } from '../../../../api/manifests/json.ts'
-import { bytesText, parseQuantity } from '../../../../api/manifests/kubernetes-quantity.ts'
+import { formatBytes, parseQuantity } from '../../../../api/manifests/kubernetes-quantity.ts'
 import { OPERATOR, VIEWER } from '../../../../api/operations/operation.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
 import { messageOf } from '../../../../diagnostics/errors.ts'
@@ -153,7 +153,7 @@ export const claimObject = (state: State, row: VolumeRow): KubernetesObject => {
   const labels = row.spec.labels ?? template?.metadata?.labels
   const asked: Spec = {
     accessModes: row.spec.shared ? ['ReadWriteMany'] : ['ReadWriteOnce'],
-    resources: { requests: { storage: bytes === undefined ? UNLIMITED : bytesText(bytes) } },
+    resources: { requests: { storage: bytes === undefined ? UNLIMITED : formatBytes(bytes) } },
     ...(written.spec as JsonMap | undefined),
   }
   const storage = asked.resources?.requests?.storage ?? UNLIMITED

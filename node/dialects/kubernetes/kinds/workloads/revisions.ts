@@ -11,7 +11,7 @@ import {
   type WorkloadSpec,
 } from '../../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../../api/manifests/json.ts'
-import { shownDocument, type Translation } from '../../../../api/manifests/rule.ts'
+import { renderDocument, type Translation } from '../../../../api/manifests/shared-workload.ts'
 import { objectNameOf } from './workloads.ts'
 
 export type Revision = {
@@ -55,7 +55,7 @@ export const revisionsOf = (workload: Workload): readonly Revision[] => {
 
 /** Its document of that time. */
 export const documentOf = (translation: Translation, { row }: Revision): JsonMap =>
-  shownDocument(translation, row) as JsonMap
+  renderDocument(translation, row) as JsonMap
 
 /** Null: its template is no longer known. */
 export const hashOfPod = (workload: Workload, { generation }: Pick<Pod, 'generation'>): string | null => {

@@ -4,7 +4,7 @@ import type { Json, JsonMap } from '../../../../api/manifests/json.ts'
 import { CLUSTER_VIEWER, VIEWER } from '../../../../api/operations/operation.ts'
 import { checkCaller } from '../../../../api/requests/access.ts'
 import { json } from '../../../../api/requests/reply.ts'
-import { type ApiRequest, numberOf } from '../../../../api/requests/request.ts'
+import { type ApiRequest, queryInteger } from '../../../../api/requests/request.ts'
 import { type Route, route } from '../../../../api/requests/route.ts'
 import { AGENT_STATE_PATH, executorOfCaller } from '../../executor/tokens.ts'
 import type { TaskView } from '../framework-view.ts'
@@ -54,10 +54,10 @@ export const olderRoutes = (deps: DialectDeps, viewer: Viewer, askLeader: AskLea
   const tasks = (request: ApiRequest): JsonMap => {
     const { task_id, framework_id, order } = request.query
     const limits = { min: 0, max: COUNT_MAX }
-    const first = numberOf(request, 'offset', limits) ?? 0
+    const first = queryInteger(request, 'offset', limits) ?? 0
     // A known client asks for all by -1.
     const count =
-      request.query.limit === '-1' ? COUNT_MAX : (numberOf(request, 'limit', limits) ?? TASKS_COUNT)
+      request.query.limit === '-1' ? COUNT_MAX : (queryInteger(request, 'limit', limits) ?? TASKS_COUNT)
     const direction = order === 'asc' ? 1 : -1
     const { frameworks, completed } = viewer.withMarathon()
     const found = [...frameworks, ...completed]

@@ -1,7 +1,7 @@
 /** `docker create` without a node. */
 
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
-import { acceptDocument } from '../../../../../node/api/manifests/rule.ts'
+import { acceptDocument } from '../../../../../node/api/manifests/shared-workload.ts'
 import { containerToCreate } from '../../../../../node/dialects/docker/containers/documents/create.ts'
 import { ANYBODY, type DockerWorld } from '../world.ts'
 

@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Json, JsonMap } from '../../../../../node/api/manifests/json.ts'
-import { acceptDocument } from '../../../../../node/api/manifests/rule.ts'
+import { acceptDocument } from '../../../../../node/api/manifests/shared-workload.ts'
 import { Failure } from '../../../../../node/diagnostics/errors.ts'
 import { containerToCreate } from '../../../../../node/dialects/docker/containers/documents/create.ts'
 import { writeMounts } from '../../../../../node/dialects/docker/containers/documents/mounts.ts'

@@ -1,6 +1,6 @@
 /** Bodies of `POST /containers/create`, under the rules that hold for the documents of every API. */
 import { test } from 'uvu'
-import type { Translation } from '../../../../../node/api/manifests/rule.ts'
+import type { Translation } from '../../../../../node/api/manifests/shared-workload.ts'
 import { readContainer } from '../../../../../node/dialects/docker/containers/documents/read.ts'
 import { surroundingsIn } from '../../../../../node/dialects/docker/containers/documents/surroundings.ts'
 import { CONTAINERS } from '../../../../../node/dialects/docker/containers/documents/translation.ts'

@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 import { hostnameOf, type RunSource, runOf } from '../../../../../node/agent/assignments/assignments.ts'
 import { podInfoOf } from '../../../../../node/agent/assignments/pod-info.ts'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
-import { shownDocument } from '../../../../../node/api/manifests/rule.ts'
+import { renderDocument } from '../../../../../node/api/manifests/shared-workload.ts'
 import { STATEFUL_SETS } from '../../../../../node/dialects/kubernetes/kinds/controllers/statefulsets/translation.ts'
 import { nameFilesOf } from '../../../../../node/runtime/docker/pod/dns-files.ts'
 import { type Pod, podsOfWorkload, revisionOf } from '../../../../../scheduler/index.ts'
@@ -68,7 +68,7 @@ test('a StatefulSet from before pods had a domain is shown as it was written', (
   const row = cluster.state.workloads.get('db')!
   const { subdomain, serviceVariables: _, ...pod } = row.spec.pod
   assert.is(subdomain, 'db')
-  const shown = shownDocument(STATEFUL_SETS, { ...row, spec: { ...row.spec, pod } })
+  const shown = renderDocument(STATEFUL_SETS, { ...row, spec: { ...row.spec, pod } })
   assert.is((shown as { spec: JsonMap }).spec.serviceName, 'db')
 })
 

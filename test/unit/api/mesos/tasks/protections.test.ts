@@ -3,7 +3,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
-import { reviewManifest } from '../../../../../node/api/manifests/rule.ts'
+import { reviewManifest } from '../../../../../node/api/manifests/shared-workload.ts'
 import { checkVolumes } from '../../../../../node/dialects/mesos/reservations/offered.ts'
 import { reviewLaunch } from '../../../../../node/dialects/mesos/tasks/review.ts'
 import { TASKS } from '../../../../../node/dialects/mesos/tasks/translation.ts'

@@ -2,7 +2,7 @@
 import type { ContainerSpec, Resources } from '../../../../../../scheduler/index.ts'
 import type { DocumentReader } from '../../../../../api/manifests/document-reader.ts'
 import { type JsonMap, omitEmpty } from '../../../../../api/manifests/json.ts'
-import { bytesText, cpuText, quantityOf } from '../../../../../api/manifests/kubernetes-quantity.ts'
+import { formatBytes, formatCpu, readQuantity } from '../../../../../api/manifests/kubernetes-quantity.ts'
 import { Failure } from '../../../../../diagnostics/errors.ts'
 
 type Amounts = Pick<ContainerSpec, 'resources' | 'limits'>
@@ -12,15 +12,15 @@ const KNOWN = new Set(['cpu', 'memory', 'ephemeral-storage'])
 
 const amountsOf = (fields: DocumentReader, path: string): Partial<Resources> => {
   for (const name of fields.names())
-    if (!KNOWN.has(name) && quantityOf(fields.value(name), `${path}.${name}`) > 0)
+    if (!KNOWN.has(name) && readQuantity(fields.value(name), `${path}.${name}`) > 0)
       throw new Failure('E_INVALID', {
         message: `${path}.${name}: nodes of Tutti only have cpu and memory`,
         try: 'choose nodes by a label, and mount their devices with a hostPath',
       })
   const [cpu, memory] = [fields.value('cpu'), fields.value('memory')]
   return {
-    ...(cpu === undefined ? {} : { cpuMillis: Math.ceil(quantityOf(cpu, `${path}.cpu`) * 1_000 - 1e-6) }),
-    ...(memory === undefined ? {} : { memoryBytes: Math.ceil(quantityOf(memory, `${path}.memory`)) }),
+    ...(cpu === undefined ? {} : { cpuMillis: Math.ceil(readQuantity(cpu, `${path}.cpu`) * 1_000 - 1e-6) }),
+    ...(memory === undefined ? {} : { memoryBytes: Math.ceil(readQuantity(memory, `${path}.memory`)) }),
   }
 }
 
@@ -47,12 +47,12 @@ export const writeResources = ({ resources, limits }: Amounts): JsonMap => {
     least === limit ? null : text(least)
   return omitEmpty({
     limits: omitEmpty({
-      cpu: most.cpuMillis === 0 ? null : cpuText(most.cpuMillis),
-      memory: most.memoryBytes === 0 ? null : bytesText(most.memoryBytes),
+      cpu: most.cpuMillis === 0 ? null : formatCpu(most.cpuMillis),
+      memory: most.memoryBytes === 0 ? null : formatBytes(most.memoryBytes),
     }),
     requests: omitEmpty({
-      cpu: request(resources.cpuMillis, most.cpuMillis, cpuText),
-      memory: request(resources.memoryBytes, most.memoryBytes, bytesText),
+      cpu: request(resources.cpuMillis, most.cpuMillis, formatCpu),
+      memory: request(resources.memoryBytes, most.memoryBytes, formatBytes),
     }),
   })
 }

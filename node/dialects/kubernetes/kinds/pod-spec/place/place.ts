@@ -5,9 +5,9 @@ import {
   type PlacePolicy,
   type WorkloadSpec,
 } from '../../../../../../scheduler/index.ts'
+import { withUnameArch } from '../../../../../api/manifests/architectures.ts'
 import type { DocumentReader } from '../../../../../api/manifests/document-reader.ts'
 import { type JsonMap, omitEmpty, omitUndefined, omitUnset } from '../../../../../api/manifests/json.ts'
-import { onMachines } from '../../../../../api/manifests/processors.ts'
 import { attributeOf, EFFECTS, effectOf, labelOf, shownValue } from '../../../selectors/node-labels.ts'
 import { HARD, readExpressions, writeExpression } from '../../../selectors/selectors.ts'
 import { PREFERRED, REQUIRED, readPodAffinity, writePodAffinity } from './pod-affinity.ts'
@@ -98,7 +98,7 @@ export const readPlace = (pod: DocumentReader): Pick<WorkloadSpec, 'place' | 'un
   const nodeAffinity = pod.map('affinity').map('nodeAffinity')
   const anyOf = readTerms(nodeAffinity)
   const equal = (attribute: string, value: string): Constraint =>
-    onMachines({ attribute, operator: '==', values: [value], ...HARD })
+    withUnameArch({ attribute, operator: '==', values: [value], ...HARD })
   const isFirst = (one: Constraint, at: number, all: readonly Constraint[]): boolean =>
     all.findIndex(other => isSame(one, other)) === at
   return {

@@ -2,7 +2,7 @@
 import type { FileSource, Mount, MountSource } from '../../../../../../scheduler/index.ts'
 import type { DocumentReader } from '../../../../../api/manifests/document-reader.ts'
 import { omitUnset } from '../../../../../api/manifests/json.ts'
-import { quantityOf } from '../../../../../api/manifests/kubernetes-quantity.ts'
+import { readQuantity } from '../../../../../api/manifests/kubernetes-quantity.ts'
 import { Failure } from '../../../../../diagnostics/errors.ts'
 import { type PodFacts, toldByField, toldByResource } from '../pod-info.ts'
 
@@ -70,7 +70,7 @@ const readSource = (volume: DocumentReader, name: string, facts: PodFacts): Moun
   const empty = volume.map('emptyDir')
   const limit = empty.value('sizeLimit')
   if (empty.text('medium', '') !== 'Memory') return { emptyDir: name }
-  return { emptyDir: name, memoryBytes: limit === undefined ? 0 : quantityOf(limit, 'emptyDir.sizeLimit') }
+  return { emptyDir: name, memoryBytes: limit === undefined ? 0 : readQuantity(limit, 'emptyDir.sizeLimit') }
 }
 
 type ConfigFiles = Extract<FileSource, { readonly config: string }>

@@ -1,7 +1,7 @@
 /** Mounts as Kubernetes has them: a pod declares volumes, and its containers name them. Pure. */
 import type { FileSource, Mount, MountSource, PodTemplate } from '../../../../../../scheduler/index.ts'
 import { type JsonMap, omitDefault, omitEmpty } from '../../../../../api/manifests/json.ts'
-import { bytesText } from '../../../../../api/manifests/kubernetes-quantity.ts'
+import { formatBytes } from '../../../../../api/manifests/kubernetes-quantity.ts'
 import { fieldOfPodInfo } from '../pod-info.ts'
 import { PROPAGATIONS } from './read.ts'
 
@@ -107,6 +107,6 @@ const writeSource = (source: MountSource): JsonMap => {
   const { memoryBytes } = source
   // A volume without a source is an empty directory.
   if (memoryBytes === undefined) return {}
-  const sizeLimit = memoryBytes === 0 ? null : bytesText(memoryBytes)
+  const sizeLimit = memoryBytes === 0 ? null : formatBytes(memoryBytes)
   return { emptyDir: omitEmpty({ medium: 'Memory', sizeLimit }) }
 }

@@ -5,7 +5,7 @@ import { DocumentReader } from '../../../../../api/manifests/document-reader.ts'
 import { fieldTable } from '../../../../../api/manifests/fields.ts'
 import type { Json, JsonMap } from '../../../../../api/manifests/json.ts'
 import { mergeRules } from '../../../../../api/manifests/merge.ts'
-import type { Translation } from '../../../../../api/manifests/rule.ts'
+import type { Translation } from '../../../../../api/manifests/shared-workload.ts'
 import { DIALECT } from '../../../core/object.ts'
 import { METADATA_FIELDS } from '../../pod-spec/metadata-fields.ts'
 import { readTemplate, TEMPLATE_RULES, withVolumeNames, writeTemplate } from '../../pod-spec/template.ts'
@@ -46,5 +46,5 @@ export const PODS: Translation = {
   rules: mergeRules(TEMPLATE_RULES),
   read: readPod,
   write: writePod,
-  mend: (merged, written) => withVolumeNames(merged as JsonMap, written as JsonMap),
+  repair: (merged, written) => withVolumeNames(merged as JsonMap, written as JsonMap),
 }

@@ -15,7 +15,7 @@ import { DocumentReader } from '../../../../../api/manifests/document-reader.ts'
 import { fieldTable } from '../../../../../api/manifests/fields.ts'
 import { type JsonMap, omitEmpty } from '../../../../../api/manifests/json.ts'
 import { mergeRules } from '../../../../../api/manifests/merge.ts'
-import { shownDocument, type Translation } from '../../../../../api/manifests/rule.ts'
+import { renderDocument, type Translation } from '../../../../../api/manifests/shared-workload.ts'
 import { DIALECT, type KubernetesObject, type Metadata } from '../../../core/object.ts'
 import { timeOf, withOutput } from '../../../core/row-metadata.ts'
 import { ownerOfPod } from '../../controllers/pod-owner.ts'
@@ -44,7 +44,7 @@ const TEMPLATES: Translation = {
   rules: mergeRules(TEMPLATE_RULES),
   read: (document, current) => ({ ...NOTHING, ...readTemplate(new DocumentReader(document), current) }),
   write: spec => writeTemplate(spec),
-  mend: (merged, written) => withVolumeNames(merged as JsonMap, written as JsonMap),
+  repair: (merged, written) => withVolumeNames(merged as JsonMap, written as JsonMap),
 }
 
 /** Of a CronJob it is deeper. A pod without a controller is its own template. */
@@ -78,7 +78,7 @@ const makeTemplate = ({ spec, manifests }: Workload, { pod, restart }: Revision)
     spec: { ...spec, pod, restart },
     ...(text === undefined ? {} : { manifests: { [DIALECT]: JSON.stringify(templateIn(text)) } }),
   }
-  return templateWithDefaults(shownDocument(TEMPLATES, row) as JsonMap) as Template
+  return templateWithDefaults(renderDocument(TEMPLATES, row) as JsonMap) as Template
 }
 
 type Document = { readonly metadata: Partial<Metadata>; readonly spec: JsonMap }
@@ -89,7 +89,7 @@ const documentOf = ({ workload, pod }: SeenPod): Document => {
     return { metadata: {}, spec: { containers } }
   }
   // It has no template: the whole document is the client's.
-  if (isBare(workload)) return shownDocument(PODS, workload) as Document
+  if (isBare(workload)) return renderDocument(PODS, workload) as Document
   return templateOf(workload, pod?.generation ?? workload.generation)
 }
 

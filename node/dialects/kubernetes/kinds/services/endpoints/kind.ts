@@ -16,7 +16,7 @@ import {
   type State,
   type Workload,
 } from '../../../../../../scheduler/index.ts'
-import { outsideAddress } from '../../../../../api/operations/services/outside.ts'
+import { parseExternalAddress } from '../../../../../api/operations/services/external-address.ts'
 import type { ApiRequest } from '../../../../../api/requests/request.ts'
 import { messageOf } from '../../../../../diagnostics/errors.ts'
 import type { KubernetesDeps } from '../../../core/deps.ts'
@@ -159,7 +159,7 @@ export const endpointKind = (deps: KubernetesDeps, kind: EndpointKind): Kind => 
     const { network } = gateway.state().cluster ?? {}
     for (const { address, port } of endpointsOfDocument(document))
       try {
-        outsideAddress(`${address}:${port}`, network)
+        parseExternalAddress(`${address}:${port}`, network)
       } catch (thrown) {
         const why = messageOf(thrown)
         throw invalid(names, document.metadata.name, [invalidValue('addresses', address, why)])

@@ -1,7 +1,7 @@
 /** `kubectl port-forward`: connections to the ports of a pod. */
 
 import { handshake, wantsWebSocket } from '../../../../../../api/http/websocket/handshake.ts'
-import { createForwardNotes } from '../../../../../../api/operations/forward-notes.ts'
+import { createForwardAudit } from '../../../../../../api/operations/port-forward-audit.ts'
 import { SESSION_ACCESS } from '../../../../../../api/operations/sessions.ts'
 import type { ApiRequest } from '../../../../../../api/requests/request.ts'
 import type { Answer } from '../../../../../../api/requests/route.ts'
@@ -113,7 +113,7 @@ const BASE64 = 'v4.base64.channel.k8s.io'
 const PROTOCOLS = [TUNNEL, 'v4.channel.k8s.io', BASE64, ''] as const
 
 export const forwardStreams = (deps: KubernetesDeps): readonly Subresource[] => {
-  const note = createForwardNotes(deps)
+  const note = createForwardAudit(deps)
   const subresource = {
     name: 'portforward',
     answers: { group: '', version: 'v1', kind: 'PodPortForwardOptions' },

@@ -1,13 +1,13 @@
 /** Records forwarded connections in the audit trail: the first of a caller to a port, not each of the hundreds that a browser makes. */
 import type { Clock } from '../../async/clock.ts'
-import type { AuditEvent } from '../audit-notes.ts'
+import type { AuditEvent } from '../audit-writer.ts'
 
 /** Further connections within this time belong to the one that was recorded. */
 const SAME_MS = 10 * 60_000
 /** Callers, pods and ports that are remembered. Forgotten ones are recorded again. */
 const KNOWN_MAX = 1_000
 
-export const createForwardNotes = ({
+export const createForwardAudit = ({
   note,
   clock,
 }: {

@@ -5,7 +5,7 @@ import { listed } from '../../requests/names.ts'
 const SHOWN_MAX = 5
 
 /** A sentence, or nothing. */
-export const unguardedNote = ({ nodes }: Pick<State, 'nodes'>): readonly string[] => {
+export const unenforcedWarning = ({ nodes }: Pick<State, 'nodes'>): readonly string[] => {
   const names = [...nodes.values()].flatMap(({ name, state, network }) =>
     state === 'alive' && (network?.pods !== 'addresses' || network.services !== 'kernel') ? [name] : [],
   )

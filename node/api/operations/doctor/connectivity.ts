@@ -10,20 +10,20 @@ const NAMED_MAX = 5
 /** Loopback interfaces have a larger one. */
 const MTU_REAL_MAX = 60_000
 
-export const few = (words: readonly string[]): string =>
+export const abridge = (words: readonly string[]): string =>
   words.length <= NAMED_MAX
     ? words.join('; ')
     : `${words.slice(0, NAMED_MAX).join('; ')}; and ${words.length - NAMED_MAX} more`
 
 /** Covers all pairs of nodes, not only those with this node. */
-export const judgeReach = (views: readonly NodeConnectivity[]): Diagnosis => {
+export const checkReach = (views: readonly NodeConnectivity[]): Diagnosis => {
   const blind = views.flatMap(({ from, sights }) =>
     sights
       .filter(({ tookMs }) => tookMs === null)
       .map(({ node, why }) => `${from} does not reach ${node}${why === null ? '' : ` (${why})`}`),
   )
   if (blind.length > 0)
-    return warning('reachability', few(blind), 'let port 7701 through between those nodes, both ways')
+    return warning('reachability', abridge(blind), 'let port 7701 through between those nodes, both ways')
   const all = views.flatMap(({ from, sights }) => sights.map(sight => ({ from, ...sight })))
   const slowest = all.reduce<(typeof all)[number] | null>(
     (worst, one) => ((one.tookMs ?? 0) > (worst?.tookMs ?? -1) ? one : worst),
@@ -37,14 +37,14 @@ export const judgeReach = (views: readonly NodeConnectivity[]): Diagnosis => {
 }
 
 /** If only large messages are lost, the path has a smaller MTU than the interfaces at its ends. */
-export const judgeMtu = (views: readonly NodeConnectivity[]): Diagnosis => {
+export const checkMtu = (views: readonly NodeConnectivity[]): Diagnosis => {
   const lost = views.flatMap(({ from, sights }) =>
     sights.filter(({ passesLarge }) => passesLarge === false).map(({ node }) => `from ${from} to ${node}`),
   )
   if (lost.length > 0)
     return failure(
       'mtu',
-      `small messages pass and large ones are lost ${few(lost)}`,
+      `small messages pass and large ones are lost ${abridge(lost)}`,
       'ip link set dev INTERFACE mtu 1400 on both ends, or let ICMP "fragmentation needed" through',
     )
   const real = views.filter(({ mtu }) => mtu !== null && mtu < MTU_REAL_MAX)

@@ -10,7 +10,7 @@ const HANDSHAKE = 0x16
 const SILENCE_MS_MAX = 10_000
 
 /** Call it before the server listens. The result has no certificate yet, and so refuses handshakes. */
-export const takeEitherScheme = (server: Server, options: TlsOptions, clock: Clock): TlsServer => {
+export const acceptTlsToo = (server: Server, options: TlsOptions, clock: Clock): TlsServer => {
   const [serve] = server.listeners('connection') as ((this: Server, socket: Socket) => void)[]
   server.removeAllListeners('connection')
   const tls = createServer(options, socket => serve!.call(server, socket))

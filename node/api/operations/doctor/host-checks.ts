@@ -12,18 +12,18 @@ const SYNC_BYTES = 4_096
 /** For a stalled disk. The writes until then count. */
 const SYNC_MS_MAX = 3_000
 
-export const freeSpaceOf = async (path: string): Promise<Findings['freeDisk']> => {
+export const readFreeSpace = async (path: string): Promise<Findings['freeDisk']> => {
   const found = await statfs(path).catch(() => null)
   return found === null ? null : { bytes: found.bavail * found.bsize, totalBytes: found.blocks * found.bsize }
 }
 
-export const modeOf = async (path: string): Promise<Findings['dataDirectory']> => {
+export const readMode = async (path: string): Promise<Findings['dataDirectory']> => {
   const found = await stat(path).catch(() => null)
   return found === null ? null : { path, mode: found.mode }
 }
 
 /** Times several small synchronous writes. Null: the directory is not writable. */
-export const syncPaceOf = async (directory: string, clock: Clock): Promise<Findings['sync']> => {
+export const measureFsync = async (directory: string, clock: Clock): Promise<Findings['sync']> => {
   const path = join(directory, `doctor-${process.pid}-${Math.round(clock.monotonicMs())}.tmp`)
   const tookMs: number[] = []
   let file: Awaited<ReturnType<typeof open>> | null = null
@@ -47,14 +47,14 @@ export const syncPaceOf = async (directory: string, clock: Clock): Promise<Findi
 }
 
 /** The addresses where a container engine takes commands without authentication. */
-export const openEnginesOn = async (hosts: readonly string[]): Promise<readonly string[]> => {
+export const findOpenEngines = async (hosts: readonly string[]): Promise<readonly string[]> => {
   const unique = [...new Set(hosts)]
   const open = await Promise.all(unique.map(host => isOpen(host, ENGINE_PORT)))
   return unique.filter((_, position) => open[position]).map(host => `${host}:${ENGINE_PORT}`)
 }
 
 /** Whether each address (`host:port`) takes connections from here. */
-export const listeningOn = (
+export const probeListeners = (
   addresses: readonly { readonly what: string; readonly address: string }[],
 ): Promise<Findings['listening']> =>
   Promise.all(

@@ -13,8 +13,8 @@ import {
 import { Failure } from '../../diagnostics/errors.ts'
 import {
   assertEnforceable,
-  documentPathOf,
   type Fields,
+  findDocumentPath,
   findNewRejections,
   limitWarnings,
   reviewFields,
@@ -40,7 +40,7 @@ export type Translation = {
   /** The shortest document that describes the spec, as far as the dialect can. */
   write(spec: WorkloadSpec): Json
   /** Mends references within a merged document, where clients have other names than `written`, what `write` made. Absent: there are none. */
-  mend?(merged: Json, written: Json): Json
+  repair?(merged: Json, written: Json): Json
 }
 
 /** The part of a workload's row that the rule needs. */
@@ -99,7 +99,7 @@ const shownBy = (translation: Translation, row: Row): Shown => {
 }
 
 /** What a GET returns, before the dialect adds its output. Callers don't change it. */
-export const shownDocument = (translation: Translation, row: Row): Json => shownBy(translation, row).document
+export const renderDocument = (translation: Translation, row: Row): Json => shownBy(translation, row).document
 
 /** Whether nothing that the dialect shows has changed since its last document. */
 export const isAsWritten = (translation: Translation, row: Row): boolean =>
@@ -109,7 +109,7 @@ export const isAsWritten = (translation: Translation, row: Row): boolean =>
  * A new workload shows the document that it was made of, so the answer to its client takes no further translation. `present`: as for
  * `acceptDocument`.
  */
-export const rememberDocument = (
+export const cacheDocument = (
   translation: Translation,
   row: Row,
   { spec, manifest: { dialect, text } }: Accepted['change'],
@@ -135,7 +135,7 @@ const updatedManifest = ({ name, rules, read, ...dialect }: Translation, { spec,
   }
   const base = write(asked)
   const merged = merge(base, manifest, written, rules)
-  return { document: dialect.mend?.(merged, written) ?? merged, isManifest: isSame(base, written) }
+  return { document: dialect.repair?.(merged, written) ?? merged, isManifest: isSame(base, written) }
 }
 
 /** Maps have no order. Without one, a list that `write` makes of a map would seem to change. */
@@ -173,7 +173,7 @@ export const acceptDocument = (
     row === null || present === null
       ? asked
       : withNonRoot(
-          mergeSpecs(translation.read(shownDocument(translation, row), present), present, asked),
+          mergeSpecs(translation.read(renderDocument(translation, row), present), present, asked),
           asked,
           findUnenforcedNonRoot(translation, row),
         )
@@ -243,7 +243,7 @@ export class InvalidDocument extends Failure {
 
   constructor({ fields }: Translation, problems: readonly Problem[]) {
     const named = problems.map(({ path, message }) => ({
-      path: documentPathOf(fields, path) ?? path,
+      path: findDocumentPath(fields, path) ?? path,
       message,
     }))
     const message = named.map(problem => `${problem.path}: ${problem.message}`).join('\n')

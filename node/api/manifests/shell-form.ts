@@ -2,7 +2,7 @@
 import type { ContainerSpec } from '../../../scheduler/index.ts'
 
 /** A shell runs it: `cmd`. */
-export const isLine = ({ image, entrypoint = [], command }: ContainerSpec): boolean => {
+export const isShellForm = ({ image, entrypoint = [], command }: ContainerSpec): boolean => {
   const words = image === null ? command : entrypoint
   const rest = image === null ? entrypoint.length === 0 && command.length === 3 : command.length === 1
   return words[0] === '/bin/sh' && words[1] === '-c' && rest && (image === null || entrypoint.length === 2)

@@ -33,7 +33,7 @@ const SEVERAL: Readonly<Partial<Record<Constraint['operator'], Constraint['opera
 }
 
 /** The same condition by the names that nodes tell, whichever it was written with. */
-export const onMachines = <One extends Condition>(condition: One): One => {
+export const withUnameArch = <One extends Condition>(condition: One): One => {
   const { attribute, operator, values } = condition
   if (attribute !== 'node.arch' || !['==', '!=', 'in', 'notin'].includes(operator)) return condition
   const machines = [...new Set(values.flatMap(machinesOf))]

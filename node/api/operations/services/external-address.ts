@@ -6,7 +6,7 @@ import { invalidField } from '../../../diagnostics/errors.ts'
 type Address = { readonly address: string; readonly port: number }
 
 /** `10.0.0.5:5432`. Throws E_INVALID. */
-export const outsideAddress = (text: string, network: ClusterNetwork | undefined): Address => {
+export const parseExternalAddress = (text: string, network: ClusterNetwork | undefined): Address => {
   const [, address = '', port = ''] = /^([^:]+):(\d{1,5})$/.exec(text) ?? []
   const number = Number(port)
   if (address === '' || number < 1 || number > 65_535)

@@ -25,14 +25,14 @@ const FINAL: ReadonlySet<ErrorCode> = new Set<ErrorCode>(['E_INVALID', 'E_FORBID
 
 export type AuditEvent = Omit<Note, 'seenAtMs'>
 
-export type AuditNotes = { note(sighting: AuditEvent): void; stop(): void }
+export type AuditWriter = { note(sighting: AuditEvent): void; stop(): void }
 
 type Waiting = { readonly note: Note; count: number }
 
 /** A retry has the same id, so the events are recorded once. */
 type Batch = { readonly requestId: string; readonly command: Extract<Command, { type: 'audit/Note' }> }
 
-export type NotesDeps = {
+export type AuditDeps = {
   readonly node: { readonly id: string }
   readonly consensus: Pick<Consensus, 'state' | 'submit'>
   readonly clock: Clock
@@ -40,7 +40,7 @@ export type NotesDeps = {
   readonly log: Log
 }
 
-export const createAuditWriter = ({ node, consensus, clock, randomId, log }: NotesDeps): AuditNotes => {
+export const createAuditWriter = ({ node, consensus, clock, randomId, log }: AuditDeps): AuditWriter => {
   let acts: Note[] = []
   let leftOut = 0
   const waiting = new Map<string, Waiting>()
@@ -166,8 +166,8 @@ type RefusedJoin = {
 }
 
 /** Writes refused joins to the audit trail. */
-export const noteRefusal =
-  ({ note }: AuditNotes) =>
+export const auditFailedJoin =
+  ({ note }: AuditWriter) =>
   ({ peer, host, token, code }: RefusedJoin): void =>
     note({
       trail: 'tried',
