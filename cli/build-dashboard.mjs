@@ -1,5 +1,5 @@
-// Makes `.build/dashboard/`, the files that every node serves to browsers. `npm run setup` does that in a clone, build.mjs in a package.
-// Plain JavaScript for old Nodes.
+// // Builds `.build/dashboard/`, the static files that every node serves to browsers. Called by `npm run setup` in a
+// clone, and by build.mjs for a package. Plain JavaScript, so that old versions of Node.js can run it.
 import {
   existsSync,
   mkdirSync,
@@ -15,7 +15,7 @@ import { fileURLToPath } from 'node:url'
 
 const ROOT = dirname(dirname(fileURLToPath(import.meta.url)))
 const SOURCE = join(ROOT, 'cli', 'dashboard')
-/** It shares the words and the numbers of the command line. */
+/** The dashboard shares the CLI's formatting code in `cli/output/`. */
 const SOURCES = [SOURCE, join(ROOT, 'cli', 'output')]
 const OUTPUT = join(ROOT, '.build', 'dashboard')
 const FILES = ['index.html', 'icon.svg']
@@ -27,13 +27,13 @@ function newestMs(folder) {
     .reduce((a, b) => Math.max(a, b), 0)
 }
 
-/** Whether the sources have changed since. */
+/** Whether the build is missing or older than its sources. */
 export function isDashboardOld() {
   const built = join(OUTPUT, FILES[0])
   return !existsSync(built) || SOURCES.some(folder => statSync(built).mtimeMs < newestMs(folder))
 }
 
-/** Returns what went into the files, by path. */
+/** Builds the dashboard, and returns esbuild's input files by path. */
 export async function buildDashboard() {
   const { build } = await import('esbuild')
   const { metafile, outputFiles } = await build({
@@ -58,10 +58,10 @@ export async function buildDashboard() {
   mkdirSync(OUTPUT, { recursive: true })
   const built = [
     ...outputFiles.map(({ path, contents }) => [basename(path), contents]),
-    // Last: they show that the others are complete.
+    // // Written last, because the timestamp of index.html marks the build as complete.
     ...[...FILES].reverse().map(name => [name, readFileSync(join(SOURCE, name))]),
   ]
-  // A node may serve the files meanwhile, so none is ever missing or half written.
+  // // Atomic writes, because a node may be serving the files during the build.
   for (const [name, contents] of built) {
     const path = join(OUTPUT, name)
     writeFileSync(`${path}.${process.pid}`, contents)

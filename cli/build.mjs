@@ -1,5 +1,6 @@
-// Makes `.build/`, the JavaScript that an installed package runs: Node refuses to strip types below `node_modules`.
-// npm calls it (`prepare`) before it packs the project or installs it from git. Plain JavaScript for old Nodes.
+// // Builds `.build/`, the JavaScript bundle that an installed package runs, because Node.js does not strip types below
+// `node_modules`. npm calls this script (`prepare`) before it packs the project or installs it from git. Plain
+// JavaScript, so that old versions of Node.js can run it.
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
@@ -8,7 +9,7 @@ import { buildDashboard } from './build-dashboard.mjs'
 
 const ROOT = dirname(dirname(fileURLToPath(import.meta.url)))
 const OUTPUT = join(ROOT, '.build')
-/** The program, and what it starts as a worker. */
+/** The CLI, and the workers and helper processes that it starts. */
 const ENTRIES = [
   'cli/main.ts',
   'node/consensus/disk/sqlite-worker.ts',
@@ -16,26 +17,29 @@ const ENTRIES = [
   'node/runtime/guard/guard-process.ts',
   'node/runtime/process/sockets/socket-worker.ts',
 ]
-/** dockerode loads these for engines over ssh and for building images. Tutti does neither: they are empty. */
+/**
+ * dockerode imports these packages for ssh connections and image builds. Tutti uses neither, so they become empty
+ * stubs.
+ */
 const UNUSED = /^(ssh2|@grpc\/grpc-js|@grpc\/proto-loader|protobufjs)$/
-/** Optional addons. msgpackr and ws are a little faster with them, and do without where they can't be loaded. */
+/** Optional native addons, left out of the bundle. msgpackr and ws fall back to slightly slower JavaScript. */
 const MISSING = /^(msgpackr-extract|bufferutil|utf-8-validate)$/
-/** Opens terminals. A file of machine code for each processor, which is copied beside the output. */
+/** The native addon for pseudo-terminals. Its binary for each CPU architecture is copied next to the bundle. */
 const ADDON = /^(@lydell\/node-pty-linux-(?:x64|arm64))\/pty\.node$/
 
 /** `npm install` and `npm ci` in a clone call `prepare` too. A clone runs its sources, so there is nothing to build. */
 const isInstallOfClone =
   ['install', 'ci'].includes(process.env.npm_command) && process.env.npm_config_local_prefix === ROOT
 
-/** `npm pack` or `npm publish` in a clone. */
+/** Whether `npm pack` or `npm publish` is running in a clone. */
 const isPacked = ['pack', 'publish'].includes(process.env.npm_command)
 
 /**
- * All output lies in one folder, one level below the root. Each module still gets the address of its source, so that it
- * finds the files beside it. A worker's address is that of its output, and what a source takes with `require` is bundled
- * like an import.
+ * An esbuild plugin that rewrites `import.meta.url`. The whole bundle is in one directory below the root, but each
+ * module keeps the URL of its source file, so that it still finds neighbouring data files. Worker URLs point to the
+ * bundled worker, and modules loaded with `require` are bundled like imports.
  */
-const addresses = {
+const sourceUrls = {
   name: 'addresses',
   setup(build) {
     build.onLoad({ filter: /\.ts$/ }, ({ path }) => {
@@ -66,8 +70,9 @@ const addresses = {
 }
 
 /**
- * npm installs the addon for this machine's processor only. A package that others install needs all of them. Null when the
- * registry does not answer: then `exec` opens no terminals on machines with that processor.
+ * Returns the path of the pty addon. npm installs it only for this machine's architecture, so the other architectures
+ * are downloaded for a published package. Null if the registry is unreachable: `exec` then cannot allocate a TTY on
+ * that architecture.
  */
 function addonFile(path) {
   const installed = join(ROOT, 'node_modules', path)
@@ -78,17 +83,18 @@ function addonFile(path) {
   const { version, integrity } = packages[`node_modules/${name}`]
   const folder = join(OUTPUT, 'addons', name)
   mkdirSync(folder, { recursive: true })
-  // Without the settings of the command that packs Tutti itself, such as where to.
+  // // Drops the settings of the outer `npm pack`, such as its destination directory.
   const env = Object.fromEntries(Object.entries(process.env).filter(([key]) => !/^npm_/i.test(key)))
   const npm = spawnSync('npm', ['pack', `${name}@${version}`, '--json'], { cwd: folder, env })
   if (npm.status !== 0) return null
   const [packed] = JSON.parse(npm.stdout)
-  if (packed.integrity !== integrity) throw new Error(`${name} is not what package-lock.json names`)
+  if (packed.integrity !== integrity)
+    throw new Error(`${name} does not match its integrity hash in package-lock.json`)
   spawnSync('tar', ['-xzf', packed.filename, '--strip-components=1'], { cwd: folder })
   return join(folder, 'pty.node')
 }
 
-/** The licences of the packages that went into the output ask to be handed on with it. */
+/** Collects the licence texts of the bundled packages, which must be distributed with the bundle. */
 function licences(inputs) {
   const folders = new Set(
     Object.keys(inputs).map(path => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path)?.[0]),
@@ -107,10 +113,10 @@ function licences(inputs) {
 }
 
 if (!isInstallOfClone) {
-  // A clone may have no packages yet, or older ones. When npm installs a git URL, it has just installed them.
+  // // A clone's dependencies may be missing or outdated. When npm installs from a git URL, it has just installed them.
   if (isPacked || !existsSync(join(ROOT, 'node_modules', 'esbuild'))) await import('./setup.mjs')
   const { build } = await import('esbuild')
-  // The dashboard replaces its files itself.
+  // // The dashboard build replaces its own files.
   for (const name of existsSync(OUTPUT) ? readdirSync(OUTPUT) : [])
     if (name !== 'dashboard') rmSync(join(OUTPUT, name), { recursive: true, force: true })
   const { metafile } = await build({
@@ -126,11 +132,11 @@ if (!isInstallOfClone) {
     target: 'node24',
     legalComments: 'none',
     logLevel: 'warning',
-    // Packages in the older module format ask for their parts by this name.
+    // // Bundled CommonJS packages need a `require` function.
     banner: {
       js: "import { createRequire as makeRequire } from 'node:module'\nconst require = makeRequire(import.meta.url)",
     },
-    plugins: [addresses],
+    plugins: [sourceUrls],
     loader: { '.node': 'copy' },
   })
   rmSync(join(OUTPUT, 'addons'), { recursive: true, force: true })

@@ -1,4 +1,4 @@
-/** What a verb is: the one shape that the command line, the shell and completion share. */
+/** The definition of a CLI command, shared by the argument parser, the interactive shell and tab completion. */
 import { parseMemory } from '../node/api/manifests/quantities.ts'
 import { Failure } from '../node/diagnostics/errors.ts'
 import type { Client } from './client/client.ts'
@@ -7,7 +7,7 @@ import type { Style } from './output/style.ts'
 import type { Terminal } from './output/terminal.ts'
 import { parseDuration } from './output/time.ts'
 
-/** What a place on the command line can be completed with: names of the live cluster, or files of this machine. */
+/** The source of completions for an argument or flag: names from the live cluster, or local files. */
 export type LiveKind =
   | 'workload'
   | 'project'
@@ -42,7 +42,7 @@ export type ArgumentSpec = {
   readonly count: 'one' | 'optional' | 'many' | 'any'
   readonly choices?: readonly string[]
   readonly completes?: LiveKind
-  /** `shop/` stands for all workloads of a project. */
+  /** Whether the argument accepts `shop/` for all workloads of a project. */
   readonly takesProject?: true
 }
 
@@ -56,25 +56,28 @@ export const argument = (
 export type Command = {
   readonly arguments?: readonly ArgumentSpec[]
   readonly options?: readonly OptionSpec[]
-  /** Shown below the help, each a line to copy. */
+  /** Command lines to copy, shown at the end of the help. */
   readonly examples: readonly string[]
-  /** Whether words after `--` belong to it (`run … -- CMD`). */
+  /** Whether the command accepts a container command after `--` (`run … -- CMD`). */
   readonly takesCommand?: boolean
-  /** Whether flags behind the first word belong to a command in its arguments: `exec web.2 ls -l`. A function decides by the words. */
+  /**
+   * Whether flags after the first argument belong to the container command, as in `exec web.2 ls -l`. A function
+   * decides this from the arguments.
+   */
   readonly passesFlags?: boolean | ((words: readonly string[]) => boolean)
-  /** Whether it is told to stop by Ctrl-C only: `--timeout` has no default then. */
+  /** Whether the command runs until Ctrl-C. If so, `--timeout` has no default. */
   readonly isEndless?: (flags: Flags) => boolean
-  /** Default for `--timeout`; 30 seconds when absent. */
+  /** The default for `--timeout`. 30 seconds if absent. */
   readonly timeoutMs?: number
-  /** Resolves with the exit code; without one it is 0. Throws Failure for everything that a person must be told. */
+  /** Resolves with the exit code, or with nothing for 0. Throws a Failure for every error that the user must see. */
   run(call: Call, session: CommandContext): Promise<number> | Promise<void>
 }
 
-/** A verb's place in the table: cheap to read, its module is loaded only when it is needed. */
+/** An entry in the command table. The command's module is loaded lazily. */
 export type Verb = {
-  /** One word, or two for cluster plumbing: `token create`. */
+  /** One word, or two for a subcommand such as `token create`. */
   readonly name: string
-  /** Former names, which go on working. Help shows the name only. */
+  /** Previous names, which still work. Help does not show them. */
   readonly aliases: readonly string[]
   readonly summary: string
   readonly group: 'workloads' | 'cluster' | 'access'
@@ -83,12 +86,12 @@ export type Verb = {
 
 export type Call = {
   readonly args: readonly string[]
-  /** The words after `--`; null without one. */
+  /** The arguments after `--`. Null if there is no `--`. */
   readonly rest: readonly string[] | null
   readonly flags: Flags
 }
 
-/** Everything a verb may touch. */
+/** The dependencies that are passed to a running command. */
 export type CommandContext = {
   readonly terminal: Terminal
   readonly style: Style
@@ -96,29 +99,29 @@ export type CommandContext = {
   readonly errorStyle: Style
   readonly format: Format
   readonly client: Client
-  /** Aborts on Ctrl-C and when `--timeout` runs out. */
+  /** Aborts on Ctrl-C and when `--timeout` expires. */
   readonly signal: AbortSignal
   readonly settings: Settings
-  /** What a person types to call this program. */
+  /** How the user invokes the CLI, for hints: `tutti`, `npx tutti` or a path. */
   readonly ownName: string
-  /** The table of verbs, for completion. */
+  /** The command table, for completion. */
   readonly verbs: readonly Verb[]
-  /** Runs another command line with the same terminal; for the shell. */
+  /** Runs another command line on the same terminal. Used by the interactive shell. */
   invoke(argv: readonly string[], options: InvokeOptions): Promise<number>
 }
 
 export type InvokeOptions = { readonly signal: AbortSignal; readonly node: string | null }
 
-/** What the environment and the global flags say, read once. */
+/** The settings from environment variables, global flags and the current context, read once. */
 export type Settings = {
   readonly connect: readonly string[]
-  /** TUTTI_TOKEN as it was said (perhaps `file:PATH`): opens the API off the unix socket, and joins a cluster. */
+  /** The API or join token, possibly still as `file:PATH`. Not needed on the unix socket. */
   readonly token: string | null
-  /** The certificate (PEM) that servers are checked against; null: the one that the token pins is asked for. */
+  /** The CA certificate (PEM) that verifies servers. If null, the CA is fetched and checked against the token's pin. */
   readonly authority: string | null
-  /** The context that this comes from; null: none. */
+  /** The name of the context that these settings come from, or null. */
   readonly context: string | null
-  /** For those who look for files of this user. */
+  /** The environment variables, for commands that locate the user's files. */
   readonly environment: Readonly<Record<string, string | undefined>>
   readonly stateDirectory: string
   readonly version: string
@@ -133,7 +136,7 @@ export class Flags {
     this.#values = values
   }
 
-  /** Whether it was given. */
+  /** Whether the flag was given. */
   has(name: string): boolean {
     const value = this.#values[name]
     return Array.isArray(value) ? value.length > 0 : value !== undefined && value !== false
@@ -153,16 +156,16 @@ export class Flags {
     return Array.isArray(value) ? value.map(String) : []
   }
 
-  /** Throws E_USAGE when the text is not a whole number of at least `least`. */
-  whole(name: string, least = 0): number | null {
+  /** Parses an integer flag. Throws E_USAGE unless the value is an integer of at least `min`. */
+  whole(name: string, min = 0): number | null {
     const text = this.text(name)
     if (text === null) return null
     const value = Number(text)
-    if (/^\d{1,15}$/.test(text) && value >= least) return value
-    throw usage(`--${dashed(name)} must be a whole number from ${least}, got "${text}"`)
+    if (/^\d{1,15}$/.test(text) && value >= min) return value
+    throw usage(`--${dashed(name)} must be an integer of at least ${min}, got "${text}"`)
   }
 
-  /** Milliseconds; throws E_USAGE when the text is no duration. */
+  /** Parses a duration flag into milliseconds. Throws E_USAGE if the value is invalid. */
   duration(name: string): number | null {
     const text = this.text(name)
     if (text === null) return null
@@ -171,7 +174,7 @@ export class Flags {
     throw usage(`--${dashed(name)} must be a duration such as 500ms, 5s or 1m30s, got "${text}"`)
   }
 
-  /** A number of bytes; throws E_USAGE when the text is none. */
+  /** Parses a size flag into bytes. Throws E_USAGE if the value is invalid. */
   bytes(name: string): number | null {
     const text = this.text(name)
     if (text === null) return null
@@ -192,7 +195,7 @@ export class Flags {
   }
 }
 
-/** A command line that cannot be meant: exit code 2. */
+/** Creates the error for an invalid command line (exit code 2). */
 export const usage = (
   message: string,
   options: { readonly why?: string; readonly try?: string } = {},

@@ -1,12 +1,11 @@
-/** Commands and flags of docker and kubectl, and what does the same here. */
+/** Suggests the Tutti equivalent when a user types a command or flag of docker, kubectl or nomad. */
 
 type Names = Readonly<Record<string, readonly string[]>>
 
-/** What is called otherwise elsewhere, by its names there. */
+/** Inverts a table, to map each foreign name to its Tutti equivalent. */
 const byForeign = (names: Names): ReadonlyMap<string, string> =>
   new Map(Object.entries(names).flatMap(([own, others]) => others.map(other => [other, own] as const)))
 
-/** Commands. */
 export const COMMANDS = byForeign({
   'tutti abort NAME': ['deployment fail'],
   'tutti activate NODE': ['uncordon'],
@@ -58,7 +57,6 @@ export const COMMANDS = byForeign({
   'tutti workloads NAME -o yaml': ['inspect'],
 })
 
-/** Flags. */
 const FLAGS = byForeign({
   '--count': ['--instances', '--replicas', '--scale'],
   '--cpu': ['--cpus'],
@@ -72,7 +70,7 @@ const FLAGS = byForeign({
 
 type Advice = { readonly why: string; readonly try?: string }
 
-/** Flags for which there is none here, and why or what helps. */
+/** Advice for flags that have no equivalent. */
 const WITHOUT_FLAG: Readonly<Record<string, Advice>> = {
   '--file': { why: 'apply reads files', try: 'tutti apply -f FILE' },
   '--force': { why: 'it is not needed: running pods are stopped and removed', try: 'tutti rm NAME' },
@@ -81,10 +79,10 @@ const WITHOUT_FLAG: Readonly<Record<string, Advice>> = {
     try: 'tutti run --name NAME IMAGE',
   },
   '--namespace': { why: 'the namespace is part of the name', try: 'tutti run --name prod/web IMAGE' },
-  '--replicas': { why: 'the number follows the name', try: 'tutti scale web=3' },
-  '--volumes': { why: 'volumes stay, and tutti down names them', try: 'tutti volume rm PROJECT/VOLUME' },
+  '--replicas': { why: 'the count follows the name', try: 'tutti scale web=3' },
+  '--volumes': { why: 'volumes are kept, and tutti down lists them', try: 'tutti volume rm PROJECT/VOLUME' },
 }
-/** The commands for which the advice is true, where it isn't for all. */
+/** Restricts the advice for a flag to these commands. */
 const ONLY_FOR: Readonly<Record<string, readonly string[]>> = {
   '--file': ['run', 'scale', 'restart'],
   '--force': ['rm'],
@@ -97,10 +95,10 @@ const SHORT: Readonly<Record<string, readonly string[]>> = {
   '-v': ['--volumes'],
 }
 
-/** The command line that does the same; null for a word that isn't known from elsewhere. */
+/** Returns the equivalent Tutti command line, or null if the foreign command is unknown. */
 export const commandForForeign = (words: string): string | null => COMMANDS.get(words) ?? null
 
-/** What to say of a flag that the verb doesn't know; `known` are those that it does. Null: nothing. */
+/** Returns advice for an unknown flag, or null. `known` is the flags that the command accepts. */
 export const adviceForFlag = (flag: string, verb: string, known: readonly string[]): Advice | null => {
   const other = FLAGS.get(flag)
   if (other !== undefined && known.includes(other)) return { why: `did you mean ${other}?` }

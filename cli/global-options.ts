@@ -1,15 +1,15 @@
-/** Flags that every verb takes. */
+/** The flags that every command accepts. */
 import { type OptionSpec, option } from './command.ts'
 import { FORMATS } from './output/format.ts'
 
 export const GLOBAL_OPTIONS: readonly OptionSpec[] = [
-  option('-o, --output <format>', 'how to print lists', { choices: FORMATS }),
-  option('-q, --quiet', 'names only'),
-  { flags: '--connect <address>', description: 'the node to talk to: unix:PATH or http(s)://HOST:PORT' },
-  option('--context <name>', 'the cluster to talk to, as context ls shows it'),
-  option('--consistency <how>', 'how fresh reads are: local, linear or bounded:500ms'),
+  option('-o, --output <format>', 'output format', { choices: FORMATS }),
+  option('-q, --quiet', 'print only names'),
+  option('--connect <address>', 'node to connect to: unix:PATH or http(s)://HOST:PORT'),
+  option('--context <name>', 'context to use (see context ls)'),
+  option('--consistency <how>', 'read consistency: local, linear or bounded:500ms'),
   option('--timeout <duration>', 'stop waiting after this time'),
-  option('--no-color', 'no colours'),
-  option('--ascii', 'no glyphs beyond ASCII'),
-  option('--debug', 'show where an error comes from'),
+  option('--no-color', 'disable colour output'),
+  option('--ascii', 'use only ASCII characters'),
+  option('--debug', 'print stack traces of errors'),
 ]

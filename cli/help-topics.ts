@@ -1,11 +1,11 @@
-/** The pages of the manual in `cli/docs/`: `tutti help TOPIC` shows what the README links to. */
+/** The help topics: `tutti help TOPIC` shows a page of the manual in `cli/docs/`. */
 import { readdirSync, readFileSync } from 'node:fs'
 
 const PAGES = new URL('./docs/', import.meta.url)
 
 export type Topic = { readonly name: string; readonly title: string }
 
-/** Null when there is no such page. */
+/** Returns the Markdown of a topic, or null if there is no such topic. */
 export const pageOf = (topic: string): string | null =>
   topicNames().includes(topic) ? readFileSync(new URL(`${topic}.md`, PAGES), 'utf8') : null
 

@@ -1,4 +1,9 @@
-/** One command line from its words to its exit code: for the process and, line by line, for the shell. */
+/**
+ * Runs one command line and returns its exit code. Both the process (`main.ts`) and the interactive shell call
+ * `invoke`, so a command behaves the same in both. It finds the command in the table, loads only that command's module,
+ * parses its flags, and runs it with a context that holds the terminal, the API client and an abort signal. Commands
+ * throw a `Failure`, which is printed here and mapped to an exit code.
+ */
 import { Failure, failureOf } from '../node/diagnostics/errors.ts'
 import { clientFor } from './client/client-for.ts'
 import { type Command, type CommandContext, type Flags, usage } from './command.ts'
@@ -19,16 +24,16 @@ export type Host = {
   readonly terminal: Terminal
   readonly environment: Environment
   readonly isRoot: boolean
-  /** The node that shall answer (the shell's `.on NODE`); null: the one that is connected to. */
+  /** The node that must handle requests (the shell's `.on NODE`). If null, the connected node handles them. */
   readonly node: string | null
 }
 
 export const EXIT_INTERRUPTED = 130
-/** Of a page of the manual that doesn't go to a terminal. */
+/** The width of a help topic when stdout is not a terminal. */
 const PAGE_COLUMNS = 100
 const TIMEOUT_MS_DEFAULT = 30_000
 
-/** Never throws: every failure is told on stderr in its four parts. `signal` aborts on Ctrl-C. */
+/** Never throws: errors are printed to stderr. `signal` aborts on Ctrl-C. */
 export const invoke = async (argv: readonly string[], host: Host, signal: AbortSignal): Promise<number> => {
   const isDebug = argv.includes('--debug')
   const deadline = new AbortController()
@@ -46,7 +51,7 @@ export const invoke = async (argv: readonly string[], host: Host, signal: AbortS
         ownName(host.environment.PATH),
       ),
     )
-    if (isDebug) host.terminal.note(`${stackOf(failure)}\n`)
+    if (isDebug) host.terminal.note(`${formatStack(failure)}\n`)
     return exitCodeOf(failure)
   }
 }
@@ -63,33 +68,33 @@ const invokeRequest = async (
     await terminal.write(renderPage(pageOf(request.topic) ?? '', style, terminal.columns() ?? PAGE_COLUMNS))
     return 0
   }
-  if (request.verb === null) {
+  const { verb } = request
+  if (verb === null) {
     await host.terminal.write(overviewText())
     return 0
   }
-  const { command } = await request.verb.load()
+  const { command } = await verb.load()
   const help = async (): Promise<number> => {
-    const verb = request.verb as NonNullable<typeof request.verb>
     await host.terminal.write(helpText(verb, command, host.terminal.columns()))
     return 0
   }
   if (request.type === 'help') return help()
   let call: ReturnType<typeof readCall>
   try {
-    call = readCall(request.verb, command, request.words)
+    call = readCall(verb, command, request.words)
   } catch (thrown) {
     if (thrown instanceof HelpAsked) return help()
     throw thrown
   }
-  const session = sessionOf(call.flags, host, signal)
+  const session = createContext(call.flags, host, signal)
   const stopTimer = startTimer(command, call.flags, deadline)
   try {
     return (await command.run(call, session)) || 0
   } catch (thrown) {
-    throw isVagueUsage(thrown)
+    throw isUsageWithoutHint(thrown)
       ? usage(thrown.message, {
           ...(thrown.why === undefined ? {} : { why: thrown.why }),
-          try: `tutti ${request.verb.name} --help`,
+          try: `tutti ${verb.name} --help`,
         })
       : thrown
   } finally {
@@ -97,7 +102,7 @@ const invokeRequest = async (
   }
 }
 
-const isVagueUsage = (thrown: unknown): thrown is Failure =>
+const isUsageWithoutHint = (thrown: unknown): thrown is Failure =>
   thrown instanceof Failure && thrown.code === 'E_USAGE' && thrown.hint === undefined
 
 const startTimer = (command: Command, flags: Flags, deadline: AbortController): (() => void) => {
@@ -106,14 +111,14 @@ const startTimer = (command: Command, flags: Flags, deadline: AbortController): 
     flags.duration('timeout') ?? (isEndless ? null : (command.timeoutMs ?? TIMEOUT_MS_DEFAULT))
   if (timeoutMs === null) return () => {}
   const failure = new Failure('E_TIMEOUT', {
-    message: `not done within ${elapsed(timeoutMs)}`,
+    message: `timed out after ${elapsed(timeoutMs)}`,
     try: `--timeout ${Math.ceil(timeoutMs / 500)}s    or: tutti status`,
   })
   const timer = setTimeout(() => deadline.abort(failure), timeoutMs)
   return () => clearTimeout(timer)
 }
 
-const sessionOf = (flags: Flags, host: Host, signal: AbortSignal): CommandContext => {
+const createContext = (flags: Flags, host: Host, signal: AbortSignal): CommandContext => {
   const settings = readSettings(
     host.environment,
     { connect: flags.text('connect'), context: flags.text('context'), isDebug: flags.is('debug') },
@@ -157,7 +162,7 @@ const styleFor = (isPlain: boolean, isAscii: boolean, isTTY: boolean, host: Host
     }),
   })
 
-const stackOf = (thrown: unknown): string =>
+const formatStack = (thrown: unknown): string =>
   thrown instanceof Error
-    ? `${thrown.stack ?? thrown.message}${thrown.cause === undefined ? '' : `\ncaused by ${stackOf(thrown.cause)}`}`
+    ? `${thrown.stack ?? thrown.message}${thrown.cause === undefined ? '' : `\ncaused by ${formatStack(thrown.cause)}`}`
     : String(thrown)

@@ -1,4 +1,7 @@
-/** The process of the command line: streams, signals, exit code. Nothing else here knows that it is a process. */
+/**
+ * The entry point of the CLI process. Binds the standard streams, signals, environment and exit code, and passes them
+ * to `invoke`, so that commands also run in the interactive shell and in tests.
+ */
 import { EXIT_INTERRUPTED, invoke } from './invoke.ts'
 import { makeTerminal } from './output/terminal.ts'
 
@@ -9,13 +12,13 @@ const main = async (argv: readonly string[]): Promise<number> => {
   let exitOfSignal = EXIT_INTERRUPTED
   for (const [name, number] of Object.entries(SIGNAL_NUMBERS)) {
     process.on(name, () => {
-      // The second one means it: whatever the command still does is cut short.
+      // // A second signal exits immediately, without waiting for the command to clean up.
       if (interruption.signal.aborted) process.exit(128 + number)
       exitOfSignal = 128 + number
       interruption.abort()
     })
   }
-  // `tutti logs web | head`: the reader has seen enough.
+  // // A closed pipe is not an error, as in `tutti logs web | head`.
   process.stdout.on('error', error => process.exit((error as NodeJS.ErrnoException).code === 'EPIPE' ? 0 : 1))
   const host = {
     terminal: makeTerminal({ input: process.stdin, output: process.stdout, error: process.stderr }),
@@ -31,7 +34,10 @@ const main = async (argv: readonly string[]): Promise<number> => {
   return code === EXIT_INTERRUPTED ? exitOfSignal : code
 }
 
-/** Started by an older Node (bin.mjs): when that one is killed, this one must not go on unseen. */
+/**
+ * If bin.mjs started this process from an older Node.js, exits when that launcher is killed, instead of running on as
+ * an orphan.
+ */
 const followLauncher = (): void => {
   if (process.env.TUTTI_LAUNCHED === undefined) return
   delete process.env.TUTTI_LAUNCHED
@@ -39,19 +45,19 @@ const followLauncher = (): void => {
   process.channel?.unref()
 }
 
-/** Other users of the machine can read its command lines: a token that was said on this one is hidden from them. */
+/** Redacts a literal `--token` from the process title, because other users of the machine can read command lines. */
 const hideToken = (argv: readonly string[]): void => {
-  const shown = argv.map((word, at) => {
+  const redacted = argv.map((word, at) => {
     if (argv[at - 1] === '--token' && !/^(file:|-$)/.test(word)) return '…'
     return word.replace(/^--token=(?!file:|-$).*/, '--token=…')
   })
-  if (shown.some((word, at) => word !== argv[at])) process.title = `tutti ${shown.join(' ')}`
+  if (redacted.some((word, at) => word !== argv[at])) process.title = `tutti ${redacted.join(' ')}`
 }
 
 hideToken(process.argv.slice(2))
-// Node's own warnings (experimental modules) are for developers.
+// // Node's own warnings, such as those about experimental modules, are shown only with --debug.
 if (!process.argv.includes('--debug')) process.removeAllListeners('warning')
 followLauncher()
 const code = await main(process.argv.slice(2))
-// Both streams are flushed first; a leaked handle must not keep a finished command alive.
+// // Flushes both streams, then exits explicitly, so that a leaked handle cannot keep a finished command alive.
 process.stdout.write('', () => process.stderr.write('', () => process.exit(code)))

@@ -1,14 +1,17 @@
-/** What a person types to call this program: `tutti` where the shell finds it, else the way to it. */
+/** Determines how the user invokes the CLI, for hints: `tutti` if it is on the PATH, or else `npx tutti` or a path. */
 import { realpathSync } from 'node:fs'
 import { delimiter, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-/** The program in one file starts another one, which it has unpacked, and tells its own path. */
+/**
+ * The path of the launcher. The single-file executable unpacks and starts the real CLI, and passes its own path in
+ * TUTTI_FILE.
+ */
 const LAUNCHER = process.env.TUTTI_FILE || fileURLToPath(new URL('./bin.mjs', import.meta.url))
-/** npm adds these folders to the PATH of what it runs. The person's own shell doesn't have them. */
+/** npm adds these directories to the PATH of its scripts. The user's shell does not have them. */
 const ADDED_BY_NPM = /node_modules\/\.bin\/?$/
 
-/** Null when the folder was removed meanwhile. */
+/** Null if the working directory has been removed. */
 const currentDirectory = (): string | null => {
   try {
     return process.cwd()
@@ -17,7 +20,7 @@ const currentDirectory = (): string | null => {
   }
 }
 
-/** `path` is the PATH of the environment (unknown: `tutti`), `directory` the one where the person is. */
+/** `path` is the PATH variable; if it is unset, the result is `tutti`. `directory` is the user's working directory. */
 export const ownName = (path: string | undefined, directory: string | null = currentDirectory()): string => {
   const folders = path?.split(delimiter).filter(folder => !ADDED_BY_NPM.test(folder))
   if (folders === undefined || folders.some(folder => isLauncher(join(folder, 'tutti')))) return 'tutti'
@@ -27,7 +30,7 @@ export const ownName = (path: string | undefined, directory: string | null = cur
   return near.startsWith('..') ? LAUNCHER : `./${near}`
 }
 
-/** Command lines in the text, as a person has to type them who calls this program `name`. */
+/** Replaces `tutti` with `name` in the command lines that a message contains. */
 export const asTyped = (text: string, name: string): string =>
   text.replace(/(?<![\w/.-])tutti(?= [a-z])/g, () => name)
 

@@ -1,8 +1,16 @@
-/** Words of a command line to a verb and its call: flags, help, and guesses for what was mistyped. */
+/** Parses a command line into a command and its flags, renders help, and suggests corrections for typos. */
 import { CommanderError, Option, Command as Parser } from 'commander'
 import { nearest } from '../node/api/manifests/nearest.ts'
 import type { Failure } from '../node/diagnostics/errors.ts'
-import { type Call, type Command, Flags, type OptionSpec, usage, type Verb } from './command.ts'
+import {
+  type ArgumentSpec,
+  type Call,
+  type Command,
+  Flags,
+  type OptionSpec,
+  usage,
+  type Verb,
+} from './command.ts'
 import { NOUNS, VERBS, verbNamed } from './commands/verbs.ts'
 import { adviceForFlag, commandForForeign } from './foreign-commands.ts'
 import { GLOBAL_OPTIONS } from './global-options.ts'
@@ -10,13 +18,13 @@ import { topicNames, topics } from './help-topics.ts'
 
 const VALUE_FLAGS = new Set(['-o', '--output', '--connect', '--context', '--consistency', '--timeout'])
 
-/** What a command line asks for: a verb with its words, or help. */
+/** The meaning of a command line: a command with its arguments, command help, or a help topic. */
 export type Request =
   | { readonly type: 'call'; readonly verb: Verb; readonly words: readonly string[] }
   | { readonly type: 'help'; readonly verb: Verb | null }
   | { readonly type: 'topic'; readonly verb: null; readonly topic: string }
 
-/** Finds the verb, wherever global flags stand. Throws E_USAGE with a guess for an unknown one. */
+/** Finds the command, skipping global flags. Throws E_USAGE with a suggestion if the command is unknown. */
 export const readRequest = (argv: readonly string[]): Request => {
   const at = verbPosition(argv, 0)
   const flagsBefore = argv.slice(0, at)
@@ -28,18 +36,19 @@ export const readRequest = (argv: readonly string[]): Request => {
     return { type: 'help', verb: null }
   }
   if (first === 'help') {
-    const wanted = argv
+    const subject = argv
       .slice(at + 1)
       .filter(word => !word.startsWith('-'))
       .join(' ')
-    // The page `images` is older than the command of that name, which has `--help`.
-    if (topicNames().includes(wanted)) return { type: 'topic', verb: null, topic: wanted }
-    return { type: 'help', verb: wanted === '' ? null : find(wanted) }
+    // // A topic takes precedence over a command of the same name (`images`), whose help is still available with
+    // `--help`.
+    if (topicNames().includes(subject)) return { type: 'topic', verb: null, topic: subject }
+    return { type: 'help', verb: subject === '' ? null : find(subject) }
   }
   const verb = verbNamed(first)
   const secondAt = verbPosition(argv, at + 1)
   const both = `${first} ${argv[secondAt] ?? ''}`.trim()
-  // `shares` is a verb, and so is `shares set`.
+  // // A command may also have subcommands: `shares` and `shares set`.
   if (verb !== undefined && (both === first || !NOUNS.has(first) || verbNamed(both) === undefined))
     return { type: 'call', verb, words: [...flagsBefore, ...argv.slice(at + 1)] }
   if (!NOUNS.has(first)) return { type: 'help', verb: find(first, argv[at + 1]) }
@@ -58,15 +67,17 @@ const verbPosition = (argv: readonly string[], from: number): number => {
 const find = (name: string, next = ''): Verb => {
   const verb = verbNamed(name)
   if (verb !== undefined) return verb
-  const same = commandForForeign(`${name} ${next}`) ?? commandForForeign(name)
-  if (same !== null)
-    throw usage(`there is no command "${name}"`, { why: `did you mean "${same}"?`, try: same })
+  const equivalent = commandForForeign(`${name} ${next}`) ?? commandForForeign(name)
+  if (equivalent !== null)
+    throw usage(`there is no command "${name}"`, { why: `did you mean "${equivalent}"?`, try: equivalent })
   const noun = name.split(' ')[0] ?? ''
   if (NOUNS.has(noun)) {
     const known = VERBS.filter(each => each.name.startsWith(`${noun} `)).map(each =>
       each.name.slice(noun.length + 1),
     )
-    throw usage(`tutti ${noun} needs one of: ${known.join(', ')}`, { try: `tutti ${noun} ${known[0]}` })
+    throw usage(`tutti ${noun} requires a subcommand: ${known.join(', ')}`, {
+      try: `tutti ${noun} ${known[0]}`,
+    })
   }
   const guess = nearest(name, [...VERBS.map(each => each.name), ...NOUNS])
   throw usage(`there is no command "${name}"`, {
@@ -75,24 +86,24 @@ const find = (name: string, next = ''): Verb => {
   })
 }
 
-/** Reads the words of a verb. Throws E_USAGE, or HelpAsked when they ask for help. */
+/** Parses the arguments of a command. Throws E_USAGE, or HelpAsked for `--help`. */
 export const readCall = (verb: Verb, command: Command, words: readonly string[]): Call => {
   const cut = words.indexOf('--')
   const own = cut === -1 ? words : words.slice(0, cut)
   const rest = cut === -1 ? null : words.slice(cut + 1)
   const isHelp = (word: string | undefined): boolean => word === '--help' || word === '-h'
-  // A command in the arguments has a help of its own.
+  // // In `exec web.2 ls --help`, the flag belongs to the container command.
   const { passesFlags = false } = command
   const isPassing = typeof passesFlags === 'boolean' ? passesFlags : passesFlags(words)
   if (isPassing ? isHelp(own[0]) : own.some(isHelp)) throw new HelpAsked()
-  const parser = parserOf(verb, command).passThroughOptions(isPassing)
+  const parser = buildParser(verb, command).passThroughOptions(isPassing)
   try {
     parser.parse(rest !== null && command.takesCommand !== true ? [...own, '--', ...rest] : [...own], {
       from: 'user',
     })
   } catch (thrown) {
     if (!(thrown instanceof CommanderError)) throw thrown
-    throw thrown.code === 'commander.helpDisplayed' ? new HelpAsked() : usageOf(thrown, verb, parser)
+    throw thrown.code === 'commander.helpDisplayed' ? new HelpAsked() : toUsageError(thrown, verb, parser)
   }
   return {
     args: parser.args,
@@ -101,28 +112,25 @@ export const readCall = (verb: Verb, command: Command, words: readonly string[])
   }
 }
 
-/** `--help` was among the words. */
+/** Thrown when the arguments contain `--help`. */
 export class HelpAsked extends Error {}
 
-const parserOf = (verb: Verb, command: Command): Parser => {
+const buildParser = (verb: Verb, command: Command): Parser => {
   const parser = new Parser(`tutti ${verb.name}`)
     .description(verb.summary)
     .exitOverride()
     .helpOption('-h, --help', 'show this help')
     .showSuggestionAfterError(false)
     .configureOutput({ writeErr: () => {}, writeOut: () => {} })
-  for (const argument of command.arguments ?? []) {
-    const text = argument.count === 'many' || argument.count === 'any' ? `${argument.name}...` : argument.name
-    const isRequired = argument.count === 'one' || argument.count === 'many'
-    parser.argument(isRequired ? `<${text}>` : `[${text}]`, argument.description)
-  }
-  for (const option of command.options ?? []) parser.addOption(optionOf(option))
-  parser.optionsGroup('Everywhere:')
-  for (const option of GLOBAL_OPTIONS) parser.addOption(optionOf(option))
+  for (const argument of command.arguments ?? [])
+    parser.argument(placeholderOf(argument), argument.description)
+  for (const option of command.options ?? []) parser.addOption(buildOption(option))
+  parser.optionsGroup('Global options:')
+  for (const option of GLOBAL_OPTIONS) parser.addOption(buildOption(option))
   return parser
 }
 
-const optionOf = (spec: OptionSpec): Option => {
+const buildOption = (spec: OptionSpec): Option => {
   const option = new Option(spec.flags, spec.description)
   if (spec.choices !== undefined) option.choices(spec.choices)
   if (spec.isRepeatable === true) {
@@ -131,7 +139,7 @@ const optionOf = (spec: OptionSpec): Option => {
   return option
 }
 
-const usageOf = (error: CommanderError, verb: Verb, parser: Parser): Failure => {
+const toUsageError = (error: CommanderError, verb: Verb, parser: Parser): Failure => {
   const message = error.message.replace(/^error: /, '').replace(/\.$/, '')
   const flag = /unknown option '(-[^'=]*)/.exec(message)?.[1]
   const known = parser.options.flatMap(option => option.long ?? [])
@@ -147,13 +155,13 @@ const usageOf = (error: CommanderError, verb: Verb, parser: Parser): Failure => 
 const HELP_WIDTH_MAX = 100
 const GROUPS = { workloads: 'Workloads', cluster: 'Cluster', access: 'Access' } as const
 
-/** Help for everything. */
+/** The top-level help. */
 export const overviewText = (): string => {
   const width = Math.max(...VERBS.map(verb => verb.name.length)) + 2
   const lines = [
     'Tutti runs containers on a cluster without a control plane.',
     '',
-    'Usage: tutti VERB [TARGET…] [flags]',
+    'Usage: tutti COMMAND [TARGET…] [flags]',
   ]
   for (const [group, title] of Object.entries(GROUPS)) {
     lines.push('', `${title}:`)
@@ -161,17 +169,21 @@ export const overviewText = (): string => {
       lines.push(`  ${verb.name.padEnd(width)}${verb.summary}`)
     }
   }
-  lines.push('', 'Everywhere:')
+  lines.push('', 'Global options:')
   for (const option of GLOBAL_OPTIONS) lines.push(`  ${option.flags.padEnd(24)}${option.description}`)
   lines.push('', 'Topics (tutti help TOPIC):')
   for (const { name, title } of topics()) lines.push(`  ${name.padEnd(width)}${title}`)
-  lines.push('', 'tutti VERB --help shows flags and examples. First steps: tutti demo, or tutti start.', '')
+  lines.push(
+    '',
+    'tutti COMMAND --help shows flags and examples. To get started: tutti demo, or tutti start.',
+    '',
+  )
   return lines.join('\n')
 }
 
-/** Help for one verb. */
+/** The help of one command. */
 export const helpText = (verb: Verb, command: Command, width = HELP_WIDTH_MAX): string => {
-  const text = parserOf(verb, command)
+  const text = buildParser(verb, command)
     .configureHelp({ helpWidth: Math.min(width, HELP_WIDTH_MAX) })
     .usage(usageLine(command))
     .helpInformation()
@@ -179,10 +191,12 @@ export const helpText = (verb: Verb, command: Command, width = HELP_WIDTH_MAX): 
   return `${text}\nExamples:\n${command.examples.map(example => `  ${example}\n`).join('')}`
 }
 
+const placeholderOf = ({ name, count }: ArgumentSpec): string => {
+  const text = count === 'many' || count === 'any' ? `${name}...` : name
+  return count === 'one' || count === 'many' ? `<${text}>` : `[${text}]`
+}
+
 const usageLine = (command: Command): string => {
-  const words = (command.arguments ?? []).map(argument => {
-    const text = argument.count === 'many' || argument.count === 'any' ? `${argument.name}...` : argument.name
-    return argument.count === 'one' || argument.count === 'many' ? `<${text}>` : `[${text}]`
-  })
+  const words = (command.arguments ?? []).map(placeholderOf)
   return ['[flags]', ...words, ...(command.takesCommand === true ? ['[-- CMD...]'] : [])].join(' ')
 }

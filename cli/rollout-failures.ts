@@ -1,4 +1,4 @@
-/** What a person is told when the pods of a write do not come up: why, what they printed, and what to try. */
+/** The errors for a rollout whose pods do not become ready: the cause, the pods' last output, and what to try. */
 
 import { Failure } from '../node/diagnostics/errors.ts'
 import type { PodView, WorkloadView } from '../node/dialects/native/schema.ts'
@@ -6,29 +6,29 @@ import type { UpdateView } from '../node/dialects/native/updates/schema.ts'
 import type { CommandContext } from './command.ts'
 import { ENDED, isAsWanted } from './output/pod-state.ts'
 
-/** A moment of the workload. */
+/** A workload and its pods at the time of one poll. */
 export type Look = { readonly workload: WorkloadView; readonly pods: readonly PodView[] }
 
-const LINES_SHOWN = 5
-const LINES_WITHIN_MS = 2_000
+const TAIL_LINES = 5
+const LOGS_TIMEOUT_MS = 2_000
 
-/** The cluster has given the new version up. `printed`: by a pod that failed. */
+/** The error for an update that the cluster has marked as failed. `printed` is the last output of a failed pod. */
 export const updateFailed = (
   { name, generation }: WorkloadView,
   { state, undone, reason }: UpdateView,
   printed: readonly string[],
 ): Failure => {
-  const said = printed.length === 0 ? [] : ['it printed:', ...printed.map(line => `  ${line}`)]
+  const output = printed.length === 0 ? [] : ['last output:', ...printed.map(line => `  ${line}`)]
   const version = undone ?? generation
   const outcome =
     undone === null
-      ? 'its pods stay as they are'
+      ? 'its pods are left unchanged'
       : state === 'failed'
-        ? 'the way back failed, too'
-        : 'the version before runs again'
+        ? 'the rollback also failed'
+        : 'rolled back to the previous version'
   return new Failure('E_DEPLOY_FAILED', {
     message: `the update of ${name} to version ${version} failed; ${outcome}`,
-    why: [reason ?? 'its pods did not stay up', ...said].join('\n'),
+    why: [reason ?? 'its pods did not become available', ...output].join('\n'),
     try:
       state === 'failed'
         ? `tutti explain ${name} · tutti rollback ${name}`
@@ -36,21 +36,25 @@ export const updateFailed = (
   })
 }
 
-/** What a pod printed in its last run. Empty when it cannot be had at once. */
+/**
+ * Fetches the last log lines of a pod, from its current or else its previous run. Empty if they are not available
+ * quickly.
+ */
 export const lastLines = async (
   pod: string,
   { client, signal }: CommandContext,
 ): Promise<readonly string[]> => {
-  const within = client.with({ signal: AbortSignal.any([signal, AbortSignal.timeout(LINES_WITHIN_MS)]) })
+  const limited = client.with({ signal: AbortSignal.any([signal, AbortSignal.timeout(LOGS_TIMEOUT_MS)]) })
   for (const isPrevious of [false, true]) {
     const lines: string[] = []
     try {
-      const options = { follow: false, tail: LINES_SHOWN, container: null, isPrevious }
-      for await (const { stream, line } of within.logs([pod], options)) if (stream !== 'gap') lines.push(line)
+      const options = { follow: false, tail: TAIL_LINES, container: null, isPrevious }
+      for await (const { stream, line } of limited.logs([pod], options))
+        if (stream !== 'gap') lines.push(line)
     } catch {
-      // The failure is told without them.
+      // // The failure is reported without the log lines.
     }
-    if (lines.length > 0) return lines.slice(-LINES_SHOWN)
+    if (lines.length > 0) return lines.slice(-TAIL_LINES)
   }
   return []
 }
@@ -62,9 +66,9 @@ export const deployFailed = ({ workload, pods }: Look, pod: PodView): Failure =>
   const olderCount = pods.filter(
     each => each.id !== null && !isAsWanted(each, workload) && !ENDED.has(each.state),
   ).length
-  const older = olderCount === 1 ? '1 pod runs' : `${olderCount} pods run`
+  const older = olderCount === 1 ? '1 old pod keeps' : `${olderCount} old pods keep`
   return new Failure('E_DEPLOY_FAILED', {
-    message: `${pod.name} failed${where}${olderCount === 0 ? '' : `; the update has stopped, and ${older} on as before`}`,
+    message: `${pod.name} failed${where}${olderCount === 0 ? '' : `; the update has stopped, and ${older} running`}`,
     why: reason,
     try: `tutti logs ${pod.name} · tutti explain ${pod.name} · tutti ${previous === null ? 'rm' : 'rollback'} ${name}`,
   })
@@ -75,13 +79,16 @@ export const doesNotFit = (workload: WorkloadView): Failure => {
   const more = workload.pending.length - 1
   const name = `${workload.name}.${first?.slot ?? 1}`
   return new Failure('E_PLACEMENT', {
-    message: `no node can take ${name}${more > 0 ? ` and ${more} more` : ''}`,
+    message: `cannot schedule ${name}${more > 0 ? ` and ${more} more` : ''}`,
     ...(first === undefined ? {} : { why: first.reason }),
-    try: `tutti explain ${name} · it stays wanted and is placed when a node fits`,
+    try: `tutti explain ${name} · it stays pending until a node fits`,
   })
 }
 
-/** The failure to place a workload, with the cure where every node lacks an engine; as it was in all other cases. */
+/**
+ * Adds a hint to a placement error if the workload needs an image and no node has a container engine. Returns other
+ * errors unchanged.
+ */
 export const withEngineCure = async (
   thrown: unknown,
   name: string,

@@ -1,4 +1,7 @@
-/** Which cluster is meant, and what the environment says: the only file of the command line that reads it. */
+/**
+ * Resolves the CLI's settings, including the cluster to connect to, from flags, environment variables and the contexts
+ * file.
+ */
 import { readFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
@@ -13,7 +16,7 @@ export type Environment = Readonly<Record<string, string | undefined>>
 const SYSTEM_DATA_DIRECTORY = '/var/lib/tutti'
 const SECRET_BYTES_MAX = 4096
 
-/** The secret itself, or what the file of `file:PATH` holds; `-` is left to the command that may read stdin. Throws E_USAGE. */
+/** Returns the literal secret, or the contents of `file:PATH`. The caller handles `-` (stdin). Throws E_USAGE. */
 export const readSecret = (text: string): string => {
   if (!text.startsWith('file:')) return text.trim()
   const path = text.slice('file:'.length)
@@ -26,13 +29,13 @@ export const readSecret = (text: string): string => {
   throw usage(`the token file ${path} is too large to hold a token`)
 }
 
-const listed = (addresses: string): readonly string[] =>
+const splitAddresses = (addresses: string): readonly string[] =>
   addresses
     .split(',')
     .map(address => address.trim())
     .filter(address => address !== '')
 
-/** Throws E_USAGE with a guess. */
+/** Finds a context by name. Throws E_USAGE with a suggestion if there is none. */
 export const contextNamed = (name: string, { contexts }: Contexts): Context => {
   const found = contexts.find(context => context.name === name)
   if (found !== undefined) return found
@@ -49,24 +52,24 @@ export const contextNamed = (name: string, { contexts }: Contexts): Context => {
 type ClusterAccess = Pick<Settings, 'connect' | 'token' | 'authority' | 'context'>
 
 /**
- * Where to: `--connect`, `--context`, TUTTI_CONNECT (several with commas), TUTTI_CONTEXT, the context in use, the default
- * sockets; the first that is said. TUTTI_TOKEN is stronger than the token of a context.
+ * Chooses the cluster. In order of precedence: `--connect`, `--context`, TUTTI_CONNECT (comma-separated),
+ * TUTTI_CONTEXT, the current context, the default sockets. TUTTI_TOKEN overrides the token of a context.
  */
-const accessOf = (environment: Environment, flags: GlobalFlags, isRoot: boolean): ClusterAccess => {
+const resolveAccess = (environment: Environment, flags: GlobalFlags, isRoot: boolean): ClusterAccess => {
   const token = environment.TUTTI_TOKEN || null
   const plain = { token, authority: null, context: null }
-  if (flags.connect) return { ...plain, connect: listed(flags.connect) }
+  if (flags.connect) return { ...plain, connect: splitAddresses(flags.connect) }
   if (flags.context === null && environment.TUTTI_CONNECT)
-    return { ...plain, connect: listed(environment.TUTTI_CONNECT) }
+    return { ...plain, connect: splitAddresses(environment.TUTTI_CONNECT) }
   const contexts = readContexts(contextsPath(environment))
   const name = flags.context ?? (environment.TUTTI_CONTEXT || contexts.current)
-  if (name === null) return { ...plain, connect: sockets(environment, isRoot) }
+  if (name === null) return { ...plain, connect: defaultSockets(environment, isRoot) }
   const { addresses, authority, ...context } = contextNamed(name, contexts)
   return { connect: addresses, token: token ?? context.token, authority, context: name }
 }
 
-/** Of the nodes on this machine. */
-const sockets = (environment: Environment, isRoot: boolean): readonly string[] => {
+/** The default unix sockets of nodes on this machine. */
+const defaultSockets = (environment: Environment, isRoot: boolean): readonly string[] => {
   const own = defaultDataDirectory(environment, isRoot)
   const directories = environment.TUTTI_DATA || isRoot ? [own] : [own, SYSTEM_DATA_DIRECTORY]
   return directories.map(directory => `unix:${socketPath(directory)}`)
@@ -81,7 +84,7 @@ export type GlobalFlags = {
 export const readSettings = (environment: Environment, flags: GlobalFlags, isRoot: boolean): Settings => {
   const stateHome = environment.XDG_STATE_HOME || join(environment.HOME || homedir(), '.local', 'state')
   return {
-    ...accessOf(environment, flags, isRoot),
+    ...resolveAccess(environment, flags, isRoot),
     environment,
     stateDirectory: join(stateHome, 'tutti'),
     version: readVersion(),

@@ -1,6 +1,6 @@
-// Installs the project's packages when they are missing or older than the lockfile, and builds the dashboard when its sources have
-// changed. Plain JavaScript for old Nodes; `npm start`, `npm test` and `npm run check` call it first, so that a fresh clone needs no other
-// command.
+// // Installs the dependencies if they are missing or older than the lockfile, and builds the dashboard if its sources
+// have changed. `npm start`, `npm test` and `npm run check` call this script first, so that a fresh clone needs no
+// other command. Plain JavaScript, so that old versions of Node.js can run it.
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
@@ -12,11 +12,11 @@ const root = dirname(dirname(fileURLToPath(import.meta.url)))
 const lockfile = join(root, 'package-lock.json')
 const packages = join(root, 'node_modules')
 const stamp = join(packages, '.tutti-lock')
-const wanted = createHash('sha256').update(readFileSync(lockfile)).digest('hex')
+const lockHash = createHash('sha256').update(readFileSync(lockfile)).digest('hex')
 
-/** By this script, or after the last change of the lockfile by a person who typed `npm ci`. */
+/** Whether the current lockfile was installed, by this script or by a manual `npm ci`. */
 function isInstalled() {
-  if (existsSync(stamp) && readFileSync(stamp, 'utf8') === wanted) return true
+  if (existsSync(stamp) && readFileSync(stamp, 'utf8') === lockHash) return true
   const own = join(packages, '.package-lock.json')
   return existsSync(join(packages, 'esbuild')) && existsSync(own) && changedMs(own) > changedMs(lockfile)
 }
@@ -28,8 +28,8 @@ function changedMs(file) {
 if (!isInstalled()) {
   const startedMs = Date.now()
   process.stderr.write(' installing packages (first run only) …\n')
-  // Not `npm ci`: it removes what is there first. Versions and integrity still come from the lockfile, which is left as
-  // it is. Scripts of dependencies are not needed: none runs.
+  // // Not `npm ci`, which deletes node_modules first. Versions and integrity hashes still come from the lockfile,
+  // which is not modified. No dependency needs its install scripts.
   const npm = spawnSync(
     'npm',
     [
@@ -47,13 +47,13 @@ if (!isInstalled()) {
     },
   )
   if (npm.error !== undefined || npm.status !== 0) {
-    const why = npm.error !== undefined ? npm.error.message : `npm install ended with status ${npm.status}`
+    const why = npm.error !== undefined ? npm.error.message : `npm install exited with status ${npm.status}`
     process.stderr.write(
       `error: the packages could not be installed\n  why: ${why}\n  try: npm install --include=dev --ignore-scripts\n`,
     )
     process.exit(1)
   }
-  writeFileSync(stamp, wanted)
+  writeFileSync(stamp, lockHash)
   process.stderr.write(` ✔ packages installed  ${((Date.now() - startedMs) / 1000).toFixed(1)}s\n`)
 }
 

@@ -1,9 +1,9 @@
-/** In which order workloads of files start: each after those that it depends on. */
+/** Orders the workloads of files so that each starts after its dependencies. */
 import { Failure } from '../node/diagnostics/errors.ts'
 import { inNamespace, namespaceOf } from '../scheduler/index.ts'
 import type { FileWorkload } from './workload-yaml.ts'
 
-/** As in the files otherwise. Workloads that depend on each other would all wait for ever: throws E_INVALID. */
+/** A topological sort that otherwise keeps the file order. Throws E_INVALID for a dependency cycle. */
 export const inStartOrder = (workloads: readonly FileWorkload[]): readonly FileWorkload[] => {
   const byName = new Map(workloads.map(workload => [workload.name, workload]))
   const ordered = new Set<FileWorkload>()
@@ -13,7 +13,7 @@ export const inStartOrder = (workloads: readonly FileWorkload[]): readonly FileW
     if (waiting.includes(name))
       throw new Failure('E_INVALID', {
         message: `${[...waiting.slice(waiting.indexOf(name)), name].join(' depends on ')}; nothing was changed`,
-        why: 'each of them would wait for the others',
+        why: 'a dependency cycle: each would wait for the others',
         try: 'remove one of these dependencies',
       })
     for (const other of dependenciesOf(workload)) {
@@ -26,7 +26,7 @@ export const inStartOrder = (workloads: readonly FileWorkload[]): readonly FileW
   return [...ordered]
 }
 
-/** The workloads that others of the files wait for until they have done their work. */
+/** The names of the workloads that others list in `dependsOnSuccess`. */
 export const awaitedToSucceed = (workloads: readonly FileWorkload[]): ReadonlySet<string> =>
   new Set(workloads.flatMap(workload => namesOf(workload, 'dependsOnSuccess')))
 

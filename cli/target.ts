@@ -1,4 +1,7 @@
-/** How things are named on the command line: `web`, `web.2`, `web@ash`, `web.2@ash`, `node/ash`, a pod's id, the project `shop/`. */
+/**
+ * Parses targets on the command line: `web`, `web.2`, `web@ash`, `web.2@ash`, `node/ash`, a pod id, or the project
+ * `shop/`.
+ */
 import { nearest } from '../node/api/manifests/nearest.ts'
 import { Failure } from '../node/diagnostics/errors.ts'
 import type { PodView } from '../node/dialects/native/schema.ts'
@@ -11,7 +14,7 @@ import {
 } from '../scheduler/names/namespace.ts'
 import { type ArgumentSpec, argument, type CommandContext } from './command.ts'
 
-/** For commands that connect to one container. */
+/** The target argument of commands that connect to one container. */
 export const ONE_POD: ArgumentSpec = argument(
   'target',
   'web.2, a pod id, or web for any of its pods',
@@ -33,13 +36,13 @@ export const workloadsOfProject = <Item extends { readonly name: string }>(
 export const unknownProject = (project: string): Failure =>
   new Failure('E_NOT_FOUND', {
     message: `there is no project ${project}`,
-    why: 'no workload that you may see is in this namespace',
+    why: 'this namespace has no workload that you are allowed to see',
     try: LISTS.workload,
   })
 
 /**
- * Targets as the node's lists name them. A bare name is a workload where there is one, in the namespace of the token if it has one.
- * Otherwise it may be a project, and becomes `shop/`.
+ * Qualifies targets with their namespace. A bare name is a workload if one exists, in the token's namespace if the
+ * token has one. Otherwise the name may be a project, and becomes `shop/`.
  */
 export const resolveTargets = async (
   targets: readonly string[],
@@ -50,14 +53,17 @@ export const resolveTargets = async (
   const names = new Set(workloads.map(({ name }) => name))
   return targets.map(text => {
     if (text.includes('/')) return text
-    const whole = inNamespace(namespace ?? DEFAULT_NAMESPACE, text)
-    if (parseTarget(whole, { hasPod: () => false, hasWorkload: name => names.has(name) }) !== null)
-      return whole
+    const qualified = inNamespace(namespace ?? DEFAULT_NAMESPACE, text)
+    if (parseTarget(qualified, { hasPod: () => false, hasWorkload: name => names.has(name) }) !== null)
+      return qualified
     return text !== DEFAULT_NAMESPACE && workloadsOfProject(text, workloads).length > 0 ? `${text}/` : text
   })
 }
 
-/** For routes that know no projects: each is replaced by its workloads. Throws E_NOT_FOUND for a project without any. */
+/**
+ * Replaces each project with its workloads, for API routes that do not accept projects. Throws E_NOT_FOUND for an empty
+ * project.
+ */
 export const expandProjects = async (
   targets: readonly string[],
   { client }: Pick<CommandContext, 'client'>,
@@ -75,7 +81,10 @@ export const expandProjects = async (
 
 type Test = (pod: PodView) => boolean
 
-/** Whether one of the targets means a pod. `pods`: all pods, because their workloads decide how a target is read. */
+/**
+ * Returns a predicate for the pods that match any target. `pods` must be all pods, because the existing workload names
+ * decide how a target is parsed.
+ */
 export const podFilter = (targets: readonly string[], pods: readonly PodView[]): Test => {
   const ids = new Set(pods.map(pod => pod.id))
   const workloads = new Set(pods.map(pod => pod.workload))
@@ -93,16 +102,19 @@ export const podFilter = (targets: readonly string[], pods: readonly PodView[]):
       (target.slot === null || pod.slot === target.slot) &&
       (target.node === null || pod.node === target.node)
   })
-  return pod => tests.some(isMeant => isMeant(pod))
+  return pod => tests.some(matches => matches(pod))
 }
 
-/** `node/ash` and `@ash` name a node; null for anything else. */
+/** The node name in `node/ash` or `@ash`. Null for other targets. */
 const nodeIn = (target: string): string | null => /^(?:node\/|@)(.*)$/s.exec(target)?.[1] ?? null
 
-/** `node/ash` and `ash` both name the node ash. */
+/** Strips the optional `node/` prefix. */
 export const nodeName = (target: string): string => target.replace(/^node\//, '')
 
-/** Targets without a pod are fine when their workload or node exists. Throws E_NOT_FOUND for the first that does not. */
+/**
+ * Throws E_NOT_FOUND for the first target whose workload, project or node does not exist. A target without pods is
+ * valid.
+ */
 export const checkTargets = async (
   targets: readonly string[],
   pods: readonly PodView[],
@@ -123,12 +135,12 @@ export const checkTargets = async (
   }
 }
 
-/** The part of an unknown target that looks like the name of a workload. */
+/** Strips the slot and node from a target, leaving the workload name. */
 const workloadIn = (text: string): string => text.replace(/@[^@]*$/, '').replace(/\.\d+$/, '')
 
 const LISTS = { node: 'tutti nodes', workload: 'tutti workloads', volume: 'tutti volume ls' } as const
 
-/** Throws E_NOT_FOUND, with a guess, for the first name that nothing has. */
+/** Throws E_NOT_FOUND, with a suggestion, for the first unknown name. */
 export const checkNames = (
   names: readonly string[],
   known: readonly { readonly name: string }[],
@@ -146,7 +158,7 @@ export const checkNames = (
   })
 }
 
-/** For a list of all things of a kind, or of those that are named. */
+/** A list source for the named items of a kind, or for all items if no names are given. */
 export const onlyNamed = <Item extends { readonly name: string }>(
   names: readonly string[],
   kind: keyof typeof LISTS,

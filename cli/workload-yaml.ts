@@ -1,4 +1,5 @@
-/** Workload files as text: every complaint is told with its file, line and column. */
+/** Parses and validates workload files. Each error is reported with its file, line and column. */
+
 import { type Document, LineCounter } from 'yaml'
 import { Failure } from '../node/diagnostics/errors.ts'
 import {
@@ -19,7 +20,7 @@ export { WORKLOAD_BYTES_MAX }
 
 const LIMITS: Limits = { parts: 300_000, documents: 100, values: VALUES_MAX, depth: DEPTH_MAX }
 
-/** A file of services, whatever its name. */
+/** Detects a Compose file by its content, regardless of the file name. */
 export const isCompose = (text: string): boolean =>
   /^(?:services|include)[ \t]*:|^["']services["'][ \t]*:|^[^\S\n\r]*\{\s*(?:"(?:name|version)"\s*:\s*"[^"]*"\s*,\s*)*"services"\s*:/m.test(
     text,
@@ -28,15 +29,15 @@ export const isCompose = (text: string): boolean =>
 export type FileWorkload = {
   readonly name: string
   readonly value: unknown
-  /** It was stopped when a cluster wrote the file. */
+  /** Whether the workload was stopped when the file was exported from a cluster. */
   readonly isStopped: boolean
-  /** Where it begins: `web.yaml:12`. */
+  /** The location of the workload in its file: `web.yaml:12`. */
   readonly at: string
-  /** Ports with a number for the host are meant for every node, as in compose files. */
+  /** Whether published host ports are opened on every node, as for Compose files. */
   readonly opensEverywhere?: boolean
 }
 
-/** The workloads of one file, in order, all of them right. Throws Failure: E_INVALID with every complaint, E_TOO_LARGE. */
+/** Returns the validated workloads of a file, in order. Throws E_INVALID with all validation errors, or E_TOO_LARGE. */
 export const readWorkloads = (text: string, file: string): readonly FileWorkload[] => {
   if (Buffer.byteLength(text) > WORKLOAD_BYTES_MAX) {
     throw new Failure('E_TOO_LARGE', `${file} is larger than ${WORKLOAD_BYTES_MAX} bytes`)
@@ -44,27 +45,27 @@ export const readWorkloads = (text: string, file: string): readonly FileWorkload
   const lines = new LineCounter()
   lines.addNewLine(0)
   for (let at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) lines.addNewLine(at + 1)
-  const complaints: { readonly offset: number; readonly sentence: string }[] = []
+  const errors: { readonly offset: number; readonly sentence: string }[] = []
   const complain: Complain = (offset, sentence) => {
-    complaints.push({ offset, sentence })
+    errors.push({ offset, sentence })
   }
-  const refuse = (): void => {
-    if (complaints.length === 0) return
-    const others = complaints.splice(0).sort((a, b) => a.offset - b.offset)
+  const throwErrors = (): void => {
+    if (errors.length === 0) return
+    const others = errors.splice(0).sort((a, b) => a.offset - b.offset)
     reportSuspects(text, complain, 'workload')
-    const told = [...complaints, ...others].map(({ offset, sentence }) => {
+    const messages = [...errors, ...others].map(({ offset, sentence }) => {
       const { line, col } = lines.linePos(offset)
       return `${file}:${line}:${col}  ${sentence}`
     })
-    throw refused(file, told)
+    throw refused(file, messages)
   }
   const documents = readDocuments(text, LIMITS, complain)
-  refuse()
+  throwErrors()
   const workloads = documents.flatMap(document => readDocument(document, complain))
-  refuse()
+  throwErrors()
   if (workloads.length === 0)
     throw new Failure('E_INVALID', {
-      message: `${file} holds no workload`,
+      message: `${file} contains no workload`,
       try: 'a file with name, count and pod.containers',
     })
   return workloads.map(({ offset, ...workload }) => ({
@@ -80,11 +81,11 @@ const readDocument = (document: Document.Parsed, complain: Complain): readonly F
     limits: LIMITS,
     complain,
   })
-  // Nothing between two `---`.
+  // // An empty document between two `---`.
   if (plain === null || plain.value === null) return []
   return specsIn(plain.value).flatMap(({ above, spec, isStopped }) => {
     if (spec === undefined) {
-      complain(plain.offsetOf(above, false), 'holds no workload: an item of a list needs a spec')
+      complain(plain.offsetOf(above, false), 'contains no workload: a list item requires a spec')
       return []
     }
     const value = asFile(spec)
@@ -101,7 +102,9 @@ const readDocument = (document: Document.Parsed, complain: Complain): readonly F
 
 type Fields = Readonly<Record<string | number, unknown>>
 
-/** The part of the path that leads to a spec where a document is the output of `tutti workloads -o yaml`, or one item of it. */
+/**
+ * The prefix of `path` up to the spec, if the document is the output of `tutti workloads -o yaml` or one item of it.
+ */
 const specPathOf = (path: Path): Path => {
   if (path[0] === 'items') return path.slice(0, 3)
   return path.slice(0, path[0] === 'spec' ? 1 : 0)

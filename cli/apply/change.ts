@@ -1,38 +1,43 @@
 /**
- * `tutti apply` where some services come in place of others: they get the ports of these when they are ready, and then the others end. When
- * they do not get ready, the others serve on.
+ * `tutti apply` when new services replace old ones. The new services start first, and take over the node ports of the
+ * old ones once they are ready. Then the old services are removed. If the new services never become ready, the old ones
+ * keep serving.
  */
 
 import { Failure } from '../../node/diagnostics/errors.ts'
 import type { WorkloadView } from '../../node/dialects/native/schema.ts'
 import type { Call, CommandContext } from '../command.ts'
 import { escapeLine } from '../output/escape.ts'
+import { isForPeople } from '../output/format.ts'
 import { report, type Written, waitForAll } from '../output/report.ts'
 import type { FileWorkload } from '../workload-yaml.ts'
 import { inTheWay, reserves, stopAll } from './leaving.ts'
 import type { Steps, Wanted } from './passing-ports.ts'
 
-const PUT_BACK_WITHIN_MS = 30_000
+const ROLLBACK_TIMEOUT_MS = 30_000
 
 export type Change = {
   readonly workloads: readonly FileWorkload[]
   readonly wanted: ReadonlyMap<string, Wanted>
   readonly steps: ReadonlyMap<string, Steps>
   readonly present: readonly WorkloadView[]
-  /** Those of `present` that are to be removed. */
+  /** The existing workloads that this apply removes. */
   readonly leaving: readonly WorkloadView[]
-  /** Results to tell with those of the workloads. They are taken out once they are told. */
+  /**
+   * Earlier results, such as written configs, to report together with the workloads. Each is removed from the array
+   * once it is reported.
+   */
   readonly untold: Written[]
-  /** Writes all of them, in order. */
+  /** Applies the workloads one by one, in order. */
   write(workloads: readonly FileWorkload[], session: CommandContext): Promise<readonly Written[]>
 }
 
 export const applyChange = async (change: Change, call: Call, session: CommandContext): Promise<number> => {
   const { workloads, wanted, steps, present, leaving, untold, write } = change
-  const at = (step: 'before' | 'between' | 'after', isOne: (steps: Steps) => boolean) =>
+  const at = (step: 'before' | 'between' | 'after', matches: (steps: Steps) => boolean) =>
     workloads.flatMap(workload => {
       const own = steps.get(workload.name)
-      return own !== undefined && isOne(own) ? [{ ...workload, value: own[step] }] : []
+      return own !== undefined && matches(own) ? [{ ...workload, value: own[step] }] : []
     })
   const known = new Set(present.map(({ name }) => name))
   const created = workloads.filter(({ name }) => !known.has(name))
@@ -40,9 +45,8 @@ export const applyChange = async (change: Change, call: Call, session: CommandCo
     leaving,
     created.flatMap(({ name }) => wanted.get(name)?.spec.pod ?? []),
   )
-  // Programs get one document, at the end.
-  const isForPeople = session.format === 'table' || session.format === 'wide'
-  let isPassing = false
+  // // Machine-readable formats get a single document, at the end.
+  let isHandingOver = false
   const removed: WorkloadView[] = []
   try {
     await stopAll(stopped, session)
@@ -52,7 +56,7 @@ export const applyChange = async (change: Change, call: Call, session: CommandCo
     }))
     const written = await write(first, session)
     untold.push(...written)
-    if (isForPeople) await report(untold.splice(0), session)
+    if (isForPeople(session.format)) await report(untold.splice(0), session)
     if (!call.flags.is('detach')) {
       const code = await waitForAll(written, session).catch(async thrown => {
         const rest = leaving.filter(each => !stopped.includes(each))
@@ -67,42 +71,42 @@ export const applyChange = async (change: Change, call: Call, session: CommandCo
         return code
       }
     }
-    isPassing = true
+    isHandingOver = true
     await write(
       at('between', ({ gives }) => gives),
       session,
     )
-    const ended: Written[] = []
+    const removals: Written[] = []
     for (const workload of leaving) {
-      ended.push({ name: workload.name, result: await session.client.remove(workload.name) })
+      removals.push({ name: workload.name, result: await session.client.remove(workload.name) })
       removed.push(workload)
     }
     const taken = await write(
       at('after', ({ takes }) => takes),
       session,
     )
-    await report([...untold.splice(0), ...taken, ...ended], session)
+    await report([...untold.splice(0), ...taken, ...removals], session)
     return 0
   } catch (thrown) {
     if (untold.length > 0) await report(untold, session)
-    // The time of the command itself may be over.
-    const client = session.client.with({ signal: AbortSignal.timeout(PUT_BACK_WITHIN_MS) })
-    const within = { ...session, client }
-    if (isPassing)
+    // // The rollback gets its own deadline, because the command's timeout may have expired.
+    const client = session.client.with({ signal: AbortSignal.timeout(ROLLBACK_TIMEOUT_MS) })
+    const rollback = { ...session, client }
+    if (isHandingOver)
       await write(
         at('between', ({ takes }) => takes),
-        within,
+        rollback,
       )
-    // They would use what the others have, too.
+    // // The new workloads need the volumes or ports of the stopped ones, so they must stop before those restart.
     if (stopped.length > 0) for (const { name } of created) await client.stop(name).catch(() => {})
     for (const { spec } of removed) await client.apply({ spec })
     for (const workload of stopped) if (!removed.includes(workload)) await client.restart(workload.name)
-    if (isPassing)
+    if (isHandingOver)
       await write(
         at('before', ({ gives }) => gives),
-        within,
+        rollback,
       )
-    for (const { name } of leaving) session.terminal.note(`${escapeLine(name)} serves on\n`)
+    for (const { name } of leaving) session.terminal.note(`${escapeLine(name)} keeps running\n`)
     throw thrown
   }
 }

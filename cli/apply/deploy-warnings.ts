@@ -1,18 +1,24 @@
-/** What is wrong with a workload whose pods are all ready. Only its nodes know the image, so no warning can come before the pods run. */
+/**
+ * Warnings about a workload whose pods are all ready. They depend on the image, which only the nodes can inspect, so
+ * they cannot be given before the pods run.
+ */
 import { setTimeout as pause } from 'node:timers/promises'
 import { isHealthRequired, SITE_PORT_DEFAULT, sitesOfSpec } from '../../scheduler/index.ts'
 import type { CommandContext } from '../command.ts'
 import { isAsWanted } from '../output/pod-state.ts'
 import type { Look } from '../rollout-failures.ts'
 
-/** A program without a health check counts as ready before it listens. */
+/** How long to wait for a site to respond. A pod without a health check is ready before its process listens. */
 const LISTEN_WAIT_MS = 5_000
 const POLL_MS = 250
 
-/** A sentence each. */
-export const findDeployWarnings = async (look: Look, session: CommandContext): Promise<readonly string[]> => {
-  const { name, spec } = look.workload
-  const pod = look.pods.find(each => each.state === 'running' && isAsWanted(each, look.workload))
+/** Returns one sentence per warning. */
+export const findDeployWarnings = async (
+  snapshot: Look,
+  session: CommandContext,
+): Promise<readonly string[]> => {
+  const { name, spec } = snapshot.workload
+  const pod = snapshot.pods.find(each => each.state === 'running' && isAsWanted(each, snapshot.workload))
   if (pod === undefined) return []
   const warnings: string[] = []
   if (isHealthRequired(spec.labels) && pod.health === 'none')
@@ -38,11 +44,11 @@ const findSiteProblems = async (
       const sites = await client.sites()
       const failing = sites.filter(({ owner, problem }) => owner === `workload/${name}` && problem !== null)
       if (failing.length === 0 || performance.now() >= untilMs)
-        return failing.map(({ url, problem }) => `${url} does not answer: ${problem}`)
+        return failing.map(({ url, problem }) => `${url} does not respond: ${problem}`)
       await pause(POLL_MS, undefined, { signal })
     }
   } catch {
-    // The deploy itself has succeeded, and `tutti sites` shows the same.
+    // // Not an error: the deploy has succeeded, and `tutti sites` shows the same problems.
     return []
   }
 }

@@ -1,4 +1,4 @@
-/** Services that a compose file no longer has. They serve on until those that come in their place are ready. */
+/** Orphans: services that were removed from a Compose file. They keep serving until their replacements are ready. */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { WorkloadView } from '../../node/dialects/native/schema.ts'
 import type { CommandContext } from '../command.ts'
@@ -9,23 +9,26 @@ const POLL_MS = 200
 type Leaving = Pick<WorkloadView, 'name' | 'spec'>
 type Pod = WorkloadView['spec']['pod']
 
-/** What only one of two services can have: volumes, which both would write to, and ports of their own node. */
-const heldBy = ({ containers }: Pod): readonly string[] =>
+/** The resources that two services cannot share: volumes, which both would write to, and host ports. */
+const exclusiveResources = ({ containers }: Pod): readonly string[] =>
   containers.flatMap(({ mounts = [], ports }) => [
     ...mounts.flatMap(({ source }) => ('volume' in source ? [`volume ${source.volume}`] : [])),
     ...ports.flatMap(({ host, protocol }) => (host === null ? [] : [`port ${host}/${protocol}`])),
   ])
 
-/** Those that must end before the new ones begin. */
+/**
+ * Returns the orphans that must stop before the new pods start, because they hold a volume or host port that those pods
+ * need.
+ */
 export const inTheWay = <Each extends Leaving>(
   leaving: readonly Each[],
   created: readonly Pod[],
 ): readonly Each[] => {
-  const needed = new Set(created.flatMap(heldBy))
-  return leaving.filter(({ spec }) => heldBy(spec.pod).some(each => needed.has(each)))
+  const needed = new Set(created.flatMap(exclusiveResources))
+  return leaving.filter(({ spec }) => exclusiveResources(spec.pod).some(each => needed.has(each)))
 }
 
-/** Their rows stay, so they can start again. */
+/** Stops the workloads and waits for their pods to exit. Their definitions are retained, so they can be restarted. */
 export const stopAll = async (
   workloads: readonly Leaving[],
   { client, signal }: CommandContext,
@@ -36,6 +39,6 @@ export const stopAll = async (
       await pause(POLL_MS, undefined, { signal })
 }
 
-/** Whether its end could make room for others. */
+/** Whether the workload reserves CPU or memory, so that stopping it frees capacity. */
 export const reserves = ({ spec }: Leaving): boolean =>
   spec.pod.containers.some(({ resources }) => resources.cpuMillis > 0 || resources.memoryBytes > 0)

@@ -1,4 +1,4 @@
-/** Ports of the nodes that pass from one workload to another in one `tutti apply`. Pure. */
+/** Plans the handover of node ports from one workload to another within one `tutti apply`. Pure. */
 import type { WorkloadView } from '../../node/dialects/native/schema.ts'
 import { parseWorkload } from '../../node/dialects/native/workload-file.ts'
 import { openOnEveryNode } from '../run/publish.ts'
@@ -6,19 +6,21 @@ import type { FileWorkload } from '../workload-yaml.ts'
 
 type Spec = WorkloadView['spec']
 type Port = NonNullable<NonNullable<Spec['service']>['ports']>[number]
-/** What is left out is completed by the cluster. */
-type OwnPort = { readonly [Field in keyof Port]?: Port[Field] | undefined }
-/** In the form of a file. */
+/** A service port with optional fields. The cluster fills in the defaults. */
+type PartialPort = { readonly [Field in keyof Port]?: Port[Field] | undefined }
+/** A workload in the format of a workload file. */
 type Value = Readonly<Record<string, unknown>>
 
-/** `value`: with its ports open on every node, where the file means that. */
+/**
+ * The desired state of a workload. For a Compose file, `value` already has its published ports converted to node ports.
+ */
 export type Wanted = { readonly value: Value; readonly spec: Spec }
 
-/** How a workload is written that gives ports, takes some, or both. */
+/** The three successive versions of a workload that releases node ports (`gives`), acquires some (`takes`), or both. */
 export type Steps = {
-  /** It has those that it gives, and not yet those that it takes. */
+  /** The workload still has the ports that it releases, and does not yet have the ports that it acquires. */
   readonly before: Value
-  /** Neither. */
+  /** The workload has neither the released nor the acquired ports. */
   readonly between: Value
   readonly after: Value
   readonly gives: boolean
@@ -42,54 +44,57 @@ const keysOf = ({ service }: Spec): readonly string[] =>
   (service?.ports ?? []).flatMap(port => keyOf(port) ?? [])
 
 /**
- * By name. `present`: all workloads of the cluster; `leaving`: those that are to be removed. A port whose owner keeps it does not pass: the
- * cluster refuses to give it away.
+ * Returns the handover steps by workload name. `existing` is all workloads of the cluster, and `leaving` names those to
+ * be removed. A port that its owner still uses is not handed over: the cluster rejects the conflicting write.
  */
 export const passingPorts = (
-  wanted: ReadonlyMap<string, Wanted>,
-  present: readonly Pick<WorkloadView, 'name' | 'spec'>[],
+  desired: ReadonlyMap<string, Wanted>,
+  existing: readonly Pick<WorkloadView, 'name' | 'spec'>[],
   leaving: ReadonlySet<string>,
 ): ReadonlyMap<string, Steps> => {
-  const owners = new Map(present.flatMap(({ name, spec }) => keysOf(spec).map(key => [key, name] as const)))
-  const isGiven = (key: string, owner: string): boolean => {
-    const next = wanted.get(owner)
+  const owners = new Map(existing.flatMap(({ name, spec }) => keysOf(spec).map(key => [key, name] as const)))
+  const isReleased = (key: string, owner: string): boolean => {
+    const next = desired.get(owner)
     return next === undefined ? leaving.has(owner) : !keysOf(next.spec).includes(key)
   }
-  const passing = new Map<string | null, string>()
-  for (const [name, { spec }] of wanted)
+  const handovers = new Map<string | null, string>()
+  for (const [name, { spec }] of desired)
     for (const key of keysOf(spec)) {
       const owner = owners.get(key)
-      if (owner !== undefined && owner !== name && isGiven(key, owner)) passing.set(key, owner)
+      if (owner !== undefined && owner !== name && isReleased(key, owner)) handovers.set(key, owner)
     }
   const steps = new Map<string, Steps>()
-  for (const [name, { value, spec }] of wanted) {
+  for (const [name, { value, spec }] of desired) {
     const ports = spec.service?.ports ?? []
     const inner = new Set(spec.pod.containers.flatMap(each => each.ports.map(port => port.container)))
-    const former = present.find(each => each.name === name)?.spec.service?.ports ?? []
-    const given = former.filter(
-      port => passing.get(keyOf(port)) === name && inner.has(Number(port.targetPort)),
+    const previous = existing.find(each => each.name === name)?.spec.service?.ports ?? []
+    const released = previous.filter(
+      port => handovers.get(keyOf(port)) === name && inner.has(Number(port.targetPort)),
     )
-    const takes = ports.some(port => passing.has(keyOf(port)))
-    if (!takes && given.length === 0) continue
-    const between = ports.map(port => (passing.has(keyOf(port)) ? closed(port) : port))
+    const takes = ports.some(port => handovers.has(keyOf(port)))
+    if (!takes && released.length === 0) continue
+    const between = ports.map(port => (handovers.has(keyOf(port)) ? closed(port) : port))
     const withPorts = (list: readonly unknown[]): Value =>
       list.length === 0 ? value : { ...value, service: { ...spec.service, ports: list } }
     steps.set(name, {
-      before: withPorts(given.reduce<readonly OwnPort[]>(opened, between)),
+      before: withPorts(released.reduce<readonly PartialPort[]>(opened, between)),
       between: withPorts(between),
       after: value,
-      gives: given.length > 0,
+      gives: released.length > 0,
       takes,
     })
   }
   return steps
 }
 
-/** Only other pods reach it, by the name of the service. */
-const closed = ({ nodePort: _nodePort, ...port }: Port): OwnPort => port
+/** Drops the node port, so that only other pods can reach the port, through the service's name. */
+const closed = ({ nodePort: _nodePort, ...port }: Port): PartialPort => port
 
-/** `ports` and a port of the nodes that leads to the same port of the pod as before. */
-const opened = (ports: readonly OwnPort[], { nodePort, targetPort, protocol }: Port): readonly OwnPort[] => {
+/** Returns `ports` plus a node port that forwards to the same pod port as before. */
+const opened = (
+  ports: readonly PartialPort[],
+  { nodePort, targetPort, protocol }: Port,
+): readonly PartialPort[] => {
   const at = ports.findIndex(
     port => port.nodePort === undefined && port.targetPort === targetPort && port.protocol === protocol,
   )

@@ -1,11 +1,14 @@
-/** Lets the cluster check every service of a Compose project before the first one is written, so that a rejection leaves no half of it. */
+/**
+ * Validates every service of a Compose project with a dry run before the first one is written, so that a rejection does
+ * not leave the project half applied.
+ */
 import type { CommandContext } from '../command.ts'
 import { applyOpen } from '../run/publish.ts'
 import type { FileWorkload } from '../workload-yaml.ts'
 
 /**
- * Each dry run sees the cluster as it is now. So it leaves out what an earlier write of the same change may make possible: dependencies, and
- * the pods that a quota counts. Throws the cluster's rejection.
+ * Throws the cluster's rejection, if any. Each dry run sees the current cluster state, so the spec omits what an
+ * earlier write of the same apply could make valid: dependencies, and the pod count, which quotas limit.
  */
 export const precheck = async (
   workloads: readonly FileWorkload[],

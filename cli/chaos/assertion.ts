@@ -1,4 +1,4 @@
-/** What a user asserts of a workload: `web.healthy>=2`. */
+/** An invariant that the user asserts for a workload during a chaos run, such as `web.healthy>=2`. */
 import type { WorkloadView } from '../../node/dialects/native/schema.ts'
 import { usage } from '../command.ts'
 
@@ -20,7 +20,9 @@ export const parseAssertion = (text: string): Assertion => {
     /^(.+)\.(healthy|running)\s*(>=|<=|=)\s*(\d{1,6})$/.exec(text.trim()) ?? []
   const compare = COMPARISONS[sign]
   if (compare === undefined)
-    throw usage(`"${text}" is no assertion`, { try: "--assert 'web.healthy>=2'; also running, <= and =" })
+    throw usage(`"${text}" is not a valid assertion`, {
+      try: "--assert 'web.healthy>=2'; also running, <= and =",
+    })
   return {
     text,
     workload,

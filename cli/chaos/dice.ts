@@ -1,8 +1,8 @@
-/** Dice with a seed, so that a run can be repeated. */
+/** A seeded random number generator, so that a chaos run can be reproduced. */
 
 export type Dice = () => number
 
-/** Mulberry32: small, and good enough to choose nodes. */
+/** Mulberry32: small, and good enough to choose nodes and faults. */
 export const diceOf = (seed: number): Dice => {
   let state = seed >>> 0
   return () => {
@@ -13,5 +13,5 @@ export const diceOf = (seed: number): Dice => {
   }
 }
 
-export const pick = <Item>(items: readonly Item[], dice: Dice): Item | undefined =>
-  items[Math.floor(dice() * items.length)]
+export const pick = <Item>(items: readonly Item[], random: Dice): Item | undefined =>
+  items[Math.floor(random() * items.length)]

@@ -1,18 +1,18 @@
-/** Watches the promises of the cluster during a run: what it has acknowledged stays, and it goes on answering. Pure. */
+/** The checker of a chaos run. Verifies that acknowledged writes are durable, and measures availability. Pure. */
 
 export type Series = {
   readonly tries: number
   readonly failures: number
-  /** Between two successes, or the beginning or end and the next one. */
+  /** The longest interval without a success, including the intervals at the start and the end of the run. */
   readonly longestGapMs: number
 }
 
 export type Verdict = {
   readonly writes: Series & { readonly lost: readonly string[] }
-  /** Null: no address was asked. */
+  /** Statistics of the HTTP load. Null without `--load`. */
   readonly requests: Series | null
   readonly elections: number
-  /** Each with the times at which it did not hold. */
+  /** For each user assertion, the times at which it was violated, in milliseconds since the start. */
   readonly broken: Readonly<Record<string, readonly number[]>>
   readonly isGood: boolean
 }
@@ -61,13 +61,16 @@ export class Judge {
     this.#requests = new Attempts(nowMs)
   }
 
-  /** `id`: of the request, as the audit trail has it. */
+  /** Records a write attempt. `id` is its request id, which also appears in the audit trail. */
   write(id: string, isAcknowledged: boolean, nowMs: number): void {
     this.#writes.add(isAcknowledged, nowMs)
     if (isAcknowledged) this.#acknowledged.add(id)
   }
 
-  /** What the audit trail had during the run. It keeps the newest changes only, so in the end it may lack the first writes. */
+  /**
+   * Records the ids seen in the audit trail during the run. The trail retains only the newest changes, so the first
+   * writes may be gone by the end.
+   */
   recorded(ids: ReadonlySet<string>): void {
     for (const id of ids) this.#recorded.add(id)
   }
@@ -82,19 +85,19 @@ export class Judge {
     this.#term = Math.max(term, this.#term ?? 0)
   }
 
-  /** Whether what the user asserts holds now. */
+  /** Records one evaluation of a user assertion. */
   assertion(text: string, holds: boolean, nowMs: number): void {
     const times = this.#broken.get(text) ?? []
     this.#broken.set(text, times)
     if (!holds) times.push(Math.round(nowMs - this.#startedMs))
   }
 
-  /** `recorded`: the ids of the writes that the cluster knows of in the end. */
+  /** Computes the result. `recorded` is the ids of the writes that are in the audit trail at the end of the run. */
   verdict(recorded: ReadonlySet<string>, nowMs: number): Verdict {
     const acknowledged = [...this.#acknowledged]
-    const oldestKept = acknowledged.findIndex(id => recorded.has(id))
+    const oldestRetained = acknowledged.findIndex(id => recorded.has(id))
     const lost = acknowledged.filter(
-      (id, at) => !recorded.has(id) && !(at < oldestKept && this.#recorded.has(id)),
+      (id, at) => !recorded.has(id) && !(at < oldestRetained && this.#recorded.has(id)),
     )
     const broken = Object.fromEntries(this.#broken)
     const isWritable = this.#acknowledged.size > 0

@@ -1,4 +1,4 @@
-/** Reaches every node by itself, because the one that is asked may be the broken one. */
+/** A direct client for each node, because the node that the CLI is connected to may be the one with the fault. */
 import { isLoopback } from '../../scheduler/index.ts'
 import { namesOfClosed } from '../client/api-address.ts'
 import { Client } from '../client/client.ts'
@@ -7,10 +7,10 @@ import { type CommandContext, usage } from '../command.ts'
 
 export type Reached = { readonly name: string; readonly client: Client }
 
-/** For the last look, after the run. */
-const SPARE_MS = 600_000
+/** Extra token lifetime for the final checks after the run. */
+const TOKEN_MARGIN_MS = 600_000
 
-/** With a token that lasts as long as the run. */
+/** Creates a client for each live node, with a temporary admin token that outlasts the run. */
 export const reachAll = async (
   { client, signal }: CommandContext,
   forMs: number,
@@ -18,15 +18,15 @@ export const reachAll = async (
   const nodes = (await client.nodes()).filter(({ state }) => state === 'alive')
   const closed = namesOfClosed(nodes)
   if (closed.length > 0)
-    throw usage(`the API of ${closed.join(', ')} is open on the node's own machine only`, {
-      why: 'the judge asks all nodes, since any may be broken',
+    throw usage(`the API of ${closed.join(', ')} is not reachable from other machines`, {
+      why: 'the checker needs all nodes, because any of them may fail',
       try: 'tutti start --api HOST:7700',
     })
   const { token } = await client.createToken({
     kind: 'api',
     role: 'admin',
     name: 'chaos',
-    ttlMs: forMs + SPARE_MS,
+    ttlMs: forMs + TOKEN_MARGIN_MS,
   })
   return nodes.map(({ name, apiAddress }) => {
     const address = parseAddress(`https://${apiAddress}`)
@@ -36,15 +36,18 @@ export const reachAll = async (
   })
 }
 
-/** The first answer. Each node has `withinMs`, because a broken one may never answer. Null: none has answered. */
-export const firstAnswer = async <Answer>(
+/**
+ * Tries the nodes in order and returns the first response, or null. Each attempt times out after `withinMs`, because a
+ * faulty node may hang.
+ */
+export const firstAnswer = async <Result>(
   nodes: readonly Reached[],
   withinMs: number,
-  ask: (client: Client) => Promise<Answer>,
-): Promise<Answer | null> => {
+  request: (client: Client) => Promise<Result>,
+): Promise<Result | null> => {
   for (const { client } of nodes) {
-    const answer = await ask(client.with({ signal: AbortSignal.timeout(withinMs) })).catch(() => null)
-    if (answer !== null) return answer
+    const response = await request(client.with({ signal: AbortSignal.timeout(withinMs) })).catch(() => null)
+    if (response !== null) return response
   }
   return null
 }

@@ -1,10 +1,10 @@
-/** Which faults a run has, and when. The same seed gives the same ones. */
+/** The fault schedule of a chaos run. The same seed gives the same schedule. */
 import type { FaultName, FaultRequest } from '../../node/dialects/native/chaos/schema.ts'
 import { type Dice, pick } from './dice.ts'
 
 export type Planned = {
   readonly atMs: number
-  /** Who it is when the time has come. */
+  /** How the target node is chosen when the fault is injected. */
   readonly target: 'leader' | 'random'
   readonly request: FaultRequest
 }
@@ -15,34 +15,37 @@ export type Wanted = {
   readonly faults: readonly FaultName[]
 }
 
-/** One fault at a time, with a rest after it: a cluster promises to bear one. */
+/**
+ * The maximum fraction of each interval that a fault lasts. The cluster guarantees to tolerate one fault at a time, so
+ * it gets the rest of the interval to recover.
+ */
 const FAULT_SHARE = 0.5
 const SHORTEST_MS = 1_000
-/** Nodes refuse longer ones. */
+/** Nodes reject longer faults. */
 const LONGEST_MS = 600_000
-/** With less time between them, the shortest faults have no rest. */
+/** With a shorter interval, even the shortest fault would leave too little time to recover. */
 export const EVERY_MS_MIN = SHORTEST_MS / FAULT_SHARE
 const SLOW_MS = 150
 const CLOCK_MS = 60_000
 
-export const scheduleOf = ({ forMs, everyMs, faults }: Wanted, dice: Dice): readonly Planned[] => {
+export const scheduleOf = ({ forMs, everyMs, faults }: Wanted, random: Dice): readonly Planned[] => {
   const count = Math.max(1, Math.floor(forMs / everyMs))
   return Array.from({ length: count }, (_, at) => {
-    const fault = pick(faults, dice) ?? 'kill'
-    const lastsMs = everyMs * FAULT_SHARE * (0.5 + dice() / 2)
+    const fault = pick(faults, random) ?? 'kill'
+    const durationMs = everyMs * FAULT_SHARE * (0.5 + random() / 2)
     return {
       atMs: at * everyMs,
-      target: dice() < 0.5 ? 'leader' : 'random',
+      target: random() < 0.5 ? 'leader' : 'random',
       request: {
         fault,
-        forMs: Math.round(Math.min(LONGEST_MS, Math.max(SHORTEST_MS, lastsMs))),
-        ...detailsOf(fault, dice),
+        forMs: Math.round(Math.min(LONGEST_MS, Math.max(SHORTEST_MS, durationMs))),
+        ...detailsOf(fault, random),
       },
     }
   })
 }
 
-const detailsOf = (fault: FaultName, dice: Dice): Partial<FaultRequest> => {
+const detailsOf = (fault: FaultName, random: Dice): Partial<FaultRequest> => {
   if (fault === 'slow') return { ms: SLOW_MS }
-  return fault === 'clock' ? { ms: dice() < 0.5 ? CLOCK_MS : -CLOCK_MS } : {}
+  return fault === 'clock' ? { ms: random() < 0.5 ? CLOCK_MS : -CLOCK_MS } : {}
 }

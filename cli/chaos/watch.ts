@@ -1,4 +1,4 @@
-/** The work of a run beside the faults: writes, requests, and looks at the state. */
+/** The background traffic of a chaos run: test writes, HTTP load, and polls of the cluster state. */
 import { randomUUID } from 'node:crypto'
 import { setTimeout as wait } from 'node:timers/promises'
 import type { Assertion } from './assertion.ts'
@@ -7,78 +7,78 @@ import { firstAnswer, type Reached } from './reach.ts'
 
 export type Watched = {
   readonly nodes: readonly Reached[]
-  readonly judge: Judge
+  readonly checker: Judge
   readonly assertions: readonly Assertion[]
-  /** An address that the cluster serves. Null: none. */
+  /** The URL that receives the HTTP load. Null if there is no load. */
   readonly load: string | null
   readonly signal: AbortSignal
 }
 
 const WRITE_EVERY_MS = 200
 const REQUEST_EVERY_MS = 50
-const LOOK_EVERY_MS = 250
-const ANSWER_MS = 2_000
-/** The audit trail keeps 4,000 changes of all clients. */
+const POLL_EVERY_MS = 250
+const TIMEOUT_MS = 2_000
+/** How often the audit trail is read. It retains only the last 4,000 changes of all clients. */
 const RECORDED_EVERY_MS = 60_000
 
-/** The config that the writes change. */
+/** The name of the config that the test writes update. */
 export const CONFIG = 'chaos-judge'
 
-/** Ends early when the signal aborts. */
+/** Sleeps, and resolves early when the signal aborts. */
 export const pause = (ms: number, signal: AbortSignal): Promise<void> =>
   wait(Math.max(0, ms), undefined, { signal }).catch(() => undefined)
 
-const again = async (signal: AbortSignal, everyMs: number, act: () => Promise<void>): Promise<void> => {
+const repeat = async (signal: AbortSignal, everyMs: number, act: () => Promise<void>): Promise<void> => {
   while (!signal.aborted) {
     await act()
     await pause(everyMs, signal)
   }
 }
 
-/** Resolves after the signal, when the last answers are there. */
-export const watchAll = async ({ nodes, judge, assertions, load, signal }: Watched): Promise<void> => {
-  let turn = 0
-  /** Another one first each time: clients of a cluster ask any node. */
-  const inTurn = (): readonly Reached[] => {
-    const first = turn++ % nodes.length
+/** Runs the traffic until the signal aborts, and resolves once the requests in flight have completed. */
+export const watchAll = async ({ nodes, checker, assertions, load, signal }: Watched): Promise<void> => {
+  let offset = 0
+  /** Round robin over the nodes, because real clients may connect to any node. */
+  const rotated = (): readonly Reached[] => {
+    const first = offset++ % nodes.length
     return [...nodes.slice(first), ...nodes.slice(0, first)]
   }
   const write = async (): Promise<void> => {
     const id = `chaos-${randomUUID()}`
     const data = { value: Buffer.from(id).toString('base64') }
-    const done = await firstAnswer(inTurn(), ANSWER_MS, client =>
+    const done = await firstAnswer(rotated(), TIMEOUT_MS, client =>
       client.with({ requestId: id }).putConfig('config', { name: CONFIG, data }),
     )
-    judge.write(id, done !== null, performance.now())
+    checker.write(id, done !== null, performance.now())
   }
-  const ask = async (url: string): Promise<void> => {
-    const answer = await fetch(url, { signal: AbortSignal.timeout(ANSWER_MS) }).catch(() => null)
-    await answer?.arrayBuffer().catch(() => null)
-    judge.request(answer !== null && answer.status < 500, performance.now())
+  const request = async (url: string): Promise<void> => {
+    const response = await fetch(url, { signal: AbortSignal.timeout(TIMEOUT_MS) }).catch(() => null)
+    await response?.arrayBuffer().catch(() => null)
+    checker.request(response !== null && response.status < 500, performance.now())
   }
-  const look = async (): Promise<void> => {
-    const found = await firstAnswer(inTurn(), ANSWER_MS, async client => ({
+  const poll = async (): Promise<void> => {
+    const found = await firstAnswer(rotated(), TIMEOUT_MS, async client => ({
       status: await client.status(),
       workloads: await client.workloads(),
     }))
     if (found === null) return
-    judge.leader(found.status.term)
+    checker.leader(found.status.term)
     for (const assertion of assertions) {
       const workload = found.workloads.find(({ name }) => name === assertion.workload)
       const holds = workload !== undefined && assertion.holds(workload)
-      judge.assertion(assertion.text, holds, performance.now())
+      checker.assertion(assertion.text, holds, performance.now())
     }
   }
-  const record = async (): Promise<void> => judge.recorded((await recordedWrites(inTurn())) ?? new Set())
+  const record = async (): Promise<void> => checker.recorded((await recordedWrites(rotated())) ?? new Set())
   await Promise.all([
-    again(signal, WRITE_EVERY_MS, write),
-    again(signal, RECORDED_EVERY_MS, record),
-    again(signal, LOOK_EVERY_MS, look),
-    ...(load === null ? [] : [again(signal, REQUEST_EVERY_MS, () => ask(load))]),
+    repeat(signal, WRITE_EVERY_MS, write),
+    repeat(signal, RECORDED_EVERY_MS, record),
+    repeat(signal, POLL_EVERY_MS, poll),
+    ...(load === null ? [] : [repeat(signal, REQUEST_EVERY_MS, () => request(load))]),
   ])
 }
 
-/** The ids of all writes that the audit trail still has. */
+/** Returns the request ids of the successful writes that are still in the audit trail. Null if no node responds. */
 export const recordedWrites = async (nodes: readonly Reached[]): Promise<ReadonlySet<string> | null> =>
   firstAnswer(nodes, 30_000, async client => {
     const ids = new Set<string>()

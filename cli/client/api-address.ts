@@ -1,29 +1,32 @@
-/** Where other programs than this one find the API. */
+/** Finds the TCP address of the API for other programs, such as kubectl, Prometheus and browsers. */
 import type { NodeView } from '../../node/dialects/native/schema.ts'
 import { type CommandContext, usage } from '../command.ts'
 import { type Address, parseAddress } from './http.ts'
 
 type ApiAddress = Extract<Address, { readonly host: string }>
 
-/** The address that this command uses itself, or that of the node behind the unix socket. `who` needs it. */
+/**
+ * Returns the TCP address that this command uses, or else the API address of the node behind the unix socket. `program`
+ * names the program that needs the address, for the error message.
+ */
 export const apiAddressOf = async (
   { settings, client }: CommandContext,
-  who: string,
+  program: string,
 ): Promise<ApiAddress> => {
   const [first] = settings.connect.map(parseAddress).filter(address => address.type !== 'unix')
   if (first !== undefined) return first as ApiAddress
   const { node } = await client.status()
   const { apiAddress } = (await client.nodes()).find(({ name }) => name === node) ?? {}
   if (apiAddress) return parseAddress(`https://${apiAddress}`) as ApiAddress
-  throw usage(`the API of ${node} is open on its unix socket only`, {
-    why: `${who} needs an address`,
+  throw usage(`the API of ${node} listens only on its unix socket`, {
+    why: `${program} needs a TCP address`,
     try: 'tutti start --api 127.0.0.1:7700',
   })
 }
 
 /**
- * Names of the nodes that other machines cannot ask: their API is open on the unix socket only or, as by default, on their own loopback.
- * Then several nodes have the same address.
+ * Returns the names of the nodes whose API other machines cannot reach. Such an API listens only on the unix socket, or
+ * on loopback (the default). Loopback is detected by several nodes having the same address.
  */
 export const namesOfClosed = (nodes: readonly NodeView[]): readonly string[] =>
   nodes

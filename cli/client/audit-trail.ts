@@ -1,4 +1,7 @@
-/** A reader's side of the audit trail: follows the chain of hashes by itself, and takes nobody's word for a record. */
+/**
+ * Client-side verification of the audit trail. Recomputes the hash chain instead of trusting the hashes that a node
+ * sends.
+ */
 import { createHash } from 'node:crypto'
 import { Failure } from '../../node/diagnostics/errors.ts'
 import type { AuditLine } from '../../node/dialects/native/schema-access.ts'
@@ -6,14 +9,17 @@ import type { AuditRecord, TrailName } from '../../scheduler/index.ts'
 
 export type AuditItem = AuditRecord & { readonly trail: TrailName; readonly hash: string }
 
-/** Where a trail has been followed to. */
+/** The verified part of a trail: its first record number, the next expected number, and the latest hash. */
 export type Followed = { readonly first: number; readonly next: number; readonly head: string }
 
 export type Follower = {
-  /** The record of a line, checked; null for a line that begins a trail. Throws E_DISK_DAMAGED for a broken chain. */
+  /**
+   * Verifies a line and returns its record. Null for the header line of a trail. Throws E_DISK_DAMAGED if the chain is
+   * broken.
+   */
   take(line: AuditLine): AuditItem | null
   followed(): ReadonlyMap<TrailName, Followed>
-  /** The hash of a record that was read, by trail and number; null for one that was not. */
+  /** The hash of a verified record. Null if the record was not read. */
   hashOf(trail: TrailName, number: number): string | null
 }
 
@@ -45,7 +51,7 @@ const broken = (trail: TrailName, number: number): Failure =>
     'E_DISK_DAMAGED',
     {
       message: `the audit trail "${trail}" is broken at record ${number}`,
-      why: 'the record does not follow from the one before it: something was changed or left out',
+      why: 'its hash does not follow from the previous record: a record was modified or removed',
       try: 'compare with the other nodes: tutti audit --verify --connect …',
     },
     { facts: { trail, record: number } },

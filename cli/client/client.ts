@@ -1,4 +1,9 @@
-/** The native API as functions, one for each route. */
+/**
+ * The client of the native API, with one method per route. The CLI talks to any one node, which forwards requests to
+ * other nodes where needed. `requester.ts` adds request ids and read-your-writes consistency, `http.ts` tries the
+ * configured addresses in order, and `trust.ts` verifies a server against the cluster key pinned in the token before
+ * the token is sent.
+ */
 import type { IncomingMessage } from 'node:http'
 import type { Duplex, Readable } from 'node:stream'
 import type { FaultRequest } from '../../node/dialects/native/chaos/schema.ts'
@@ -60,7 +65,7 @@ import type { HistoryView, RolloutRequest } from '../../node/dialects/native/upd
 import type { HttpRequest } from './http.ts'
 import { type ClientOptions, type Query, Requester, searchOf } from './requester.ts'
 
-/** A path whose parts may hold any character. */
+/** A template tag that URL-encodes the interpolated path segments. */
 const at = (texts: TemplateStringsArray, ...parts: readonly string[]): string =>
   String.raw({ raw: texts }, ...parts.map(encodeURIComponent))
 
@@ -74,7 +79,7 @@ export class Client {
     this.#api = new Requester(options, written)
   }
 
-  /** The same client with another signal, or answered by another node. */
+  /** Derives a client with other options, such as another abort signal or target node. */
   with(options: Partial<Omit<ClientOptions, 'target'>>): Client {
     return new Client({ ...this.#api.options, ...options }, this.#api.written)
   }
@@ -83,13 +88,13 @@ export class Client {
   raft = (): Promise<readonly RaftView[]> => this.#api.list('raft')
   digest = (): Promise<DigestView> => this.#api.one('digest')
   nodes = (): Promise<readonly NodeView[]> => this.#api.list('nodes')
-  /** `all`: also pods that ended and are still remembered. */
+  /** With `all`, includes terminated pods that the cluster still retains. */
   pods = (
     options: { readonly all?: boolean; readonly workload?: string } = {},
   ): Promise<readonly PodView[]> =>
     this.#api.list('pods', { workload: options.workload, all: options.all === true ? 1 : null })
   workloads = (): Promise<readonly WorkloadView[]> => this.#api.list('workloads')
-  /** What running containers use now; of no targets: all. */
+  /** The current resource usage of the targets' containers, or of all containers if there are no targets. */
   stats = (targets: readonly string[]): Promise<readonly ContainerStatsView[]> =>
     this.#api.list('stats', targets.length === 0 ? {} : { target: targets })
   nodeStats = (): Promise<readonly NodeStatsView[]> => this.#api.list('stats/nodes')
@@ -109,7 +114,7 @@ export class Client {
   events = (options: { readonly from?: number; readonly follow: boolean }): AsyncGenerator<EventView> =>
     this.#api.lines('events', { from: options.from, follow: options.follow ? 1 : null })
 
-  /** Of several targets, one stream in the order of time. */
+  /** Streams logs. The logs of several targets are merged by timestamp. */
   logs = (
     targets: readonly string[],
     {
@@ -132,7 +137,7 @@ export class Client {
     return this.#api.lines(`${at`logs/${target}`}${isPrevious ? '/previous' : ''}`, query)
   }
 
-  /** A connection that carries the frames of a session. */
+  /** Opens an upgraded connection that carries the frames of an exec session. */
   exec = (target: string, request: ExecRequest): Promise<Duplex> =>
     this.#api.connect(at`exec/${target}`, request)
   debug = (target: string, request: DebugRequest): Promise<Duplex> =>
@@ -142,22 +147,22 @@ export class Client {
   oneOff = (request: OneOffRequest): Promise<Duplex> => this.#api.connect('one-off', request)
   sendSignal = (target: string, signal: string): Promise<WriteResult> =>
     this.#api.write('POST', at`signal/${target}`, { signal })
-  /** Carries one TCP connection to a port. */
+  /** Opens a tunnel for one TCP connection to a pod's port. */
   forward = (target: string, request: ForwardRequest): Promise<Duplex> =>
     this.#api.connect(at`forward/${target}`, request)
-  /** Where such a connection would go now. */
+  /** Returns the pod and port that `forward` would connect to now. */
   forwardView = (target: string, port: string): Promise<ForwardView> =>
     this.#api.one(at`forward/${target}`, { port })
 
-  /** What is at a path in a container, as a tar. */
-  copyOut = (target: string, place: FilePlace): Promise<Readable> =>
-    this.#api.send({ method: 'GET', path: this.#api.path(at`files/${target}`, place) })
-  /** Unpacks a tar into a folder of a container. */
-  copyIn = async (target: string, place: FilePlace, bytes: Readable): Promise<void> => {
-    await this.#api.exchange({ method: 'PUT', path: this.#api.path(at`files/${target}`, place), bytes })
+  /** Downloads a path from a container as a tar archive. */
+  copyOut = (target: string, location: FilePlace): Promise<Readable> =>
+    this.#api.send({ method: 'GET', path: this.#api.path(at`files/${target}`, location) })
+  /** Extracts a tar archive into a directory of a container. */
+  copyIn = async (target: string, location: FilePlace, bytes: Readable): Promise<void> => {
+    await this.#api.exchange({ method: 'PUT', path: this.#api.path(at`files/${target}`, location), bytes })
   }
 
-  /** A dry run reads and writes nothing, so it is the one of these that takes a consistency. */
+  /** A dry run only reads, so it is the only write request that accepts a consistency level. */
   apply = (request: ApplyRequest): Promise<WriteResult> =>
     this.#api.write('POST', 'workloads', request, {
       consistency: request.dryRun === true ? this.#api.options.consistency : null,
@@ -166,7 +171,7 @@ export class Client {
     this.#api.write('POST', at`workloads/${name}/scale`, { count })
   stop = (name: string): Promise<WriteResult> => this.#api.write('POST', at`workloads/${name}/stop`)
   restart = (name: string): Promise<WriteResult> => this.#api.write('POST', at`workloads/${name}/restart`)
-  /** `version`: a generation; null: the last that ran well. */
+  /** Rolls back to the generation `version`, or to the last stable version if `version` is null. */
   rollback = (name: string, version: number | null): Promise<WriteResult> =>
     this.#api.write('POST', at`workloads/${name}/rollback`, version === null ? {} : { version })
   steer = (name: string, request: RolloutRequest): Promise<WriteResult> =>
@@ -180,7 +185,7 @@ export class Client {
     ...(await this.configsOf('config')),
     ...(await this.configsOf('secret')),
   ]
-  /** With its values; those of a secret are never told. */
+  /** Returns a config with its values. The values of a secret are never returned. */
   config = (kind: 'config' | 'secret', name: string, version: number | null = null): Promise<ConfigView> =>
     this.#api.one(at`${kind}s/${name}`, { version })
   putConfig = (kind: 'config' | 'secret', request: ConfigRequest): Promise<WriteResult> =>
@@ -198,18 +203,18 @@ export class Client {
   sites = (): Promise<readonly SiteView[]> => this.#api.list('sites')
   shareSite = (request: SiteShareRequest): Promise<WriteResult> =>
     this.#api.write('POST', 'sites/shares', request)
-  /** What is behind a service, ready or not. */
+  /** The endpoints of a service, whether they are ready or not. */
   serviceTargets = (name: string): Promise<readonly ServiceTargetView[]> =>
     this.#api.list(at`services/${name}`)
   createService = (request: ServiceRequest): Promise<WriteResult> =>
     this.#api.write('POST', 'services', request)
   removeService = (name: string): Promise<WriteResult> => this.#api.write('DELETE', at`services/${name}`)
-  /** What DNS answers pods. */
-  answerTo = (asked: {
+  /** Resolves a DNS name as a pod would. */
+  resolveName = (query: {
     readonly name: string
     readonly from: string | null
     readonly type: string
-  }): Promise<readonly NameView[]> => this.#api.list('names', asked)
+  }): Promise<readonly NameView[]> => this.#api.list('names', query)
   images = (): Promise<readonly ImageView[]> => this.#api.list('images')
   volumes = (): Promise<readonly VolumeView[]> => this.#api.list('volumes')
   createVolume = (request: {
@@ -241,14 +246,17 @@ export class Client {
   recover = (): Promise<RecoveryResult> => this.#api.write('POST', 'recovery')
   leave = (): Promise<WriteResult> => this.#api.write('POST', 'leave')
   createToken = (request: TokenRequest): Promise<TokenCreated> => this.#api.write('POST', 'tokens', request)
-  /** The node that answers breaks itself. */
+  /** Injects a fault into the node that handles the request. */
   breakNode = (request: FaultRequest): Promise<{ readonly message: string }> =>
     this.#api.write('POST', 'chaos', request)
-  /** Into the dashboard, as the caller. */
+  /** Creates a one-time link that logs in to the dashboard with the caller's identity. */
   createLoginLink = (): Promise<LoginLink> => this.#api.write('POST', 'login-links')
   revokeToken = (id: string): Promise<WriteResult> => this.#api.write('DELETE', at`tokens/${id}`)
 
-  /** Asks the images and containers of all nodes as one engine, in the words of Docker's API. `bytes`: a body of any length. */
+  /**
+   * Calls the Docker API, which presents the images and containers of all nodes as one engine. `bytes` is a streamed
+   * tar body.
+   */
   engine = (
     method: HttpRequest['method'],
     path: string,

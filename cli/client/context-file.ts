@@ -1,4 +1,4 @@
-/** The clusters that this user has logged in to: one small private file. Reads and writes it, and decides nothing. */
+/** Reads and writes `contexts.json`, the private file that holds the clusters this user has logged in to. */
 import { mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -7,12 +7,12 @@ import { usage } from '../command.ts'
 
 export type Context = {
   readonly name: string
-  /** Of nodes of the cluster, tried in this order. */
+  /** The API addresses of the cluster's nodes, tried in this order. */
   readonly addresses: readonly string[]
   readonly token: string
-  /** The certificate of the cluster's authority, PEM; null where the address is a loopback one without TLS. */
+  /** The cluster's CA certificate, in PEM. Null for a loopback address without TLS. */
   readonly authority: string | null
-  /** The cluster's own name. */
+  /** The name of the cluster, which may differ from the name of the context. */
   readonly cluster: string
 }
 
@@ -20,7 +20,7 @@ export type Contexts = { readonly current: string | null; readonly contexts: rea
 
 export const CONTEXT_NAME = /^[A-Za-z0-9][\w.-]{0,62}$/
 
-const PRIVATE = 0o077
+const GROUP_AND_OTHERS = 0o077
 
 export const contextsPath = (environment: Readonly<Record<string, string | undefined>>): string =>
   join(
@@ -29,7 +29,7 @@ export const contextsPath = (environment: Readonly<Record<string, string | undef
     'contexts.json',
   )
 
-/** Throws E_USAGE when the file is open to others, or is not what this program writes. */
+/** Throws E_USAGE if the file is malformed, or accessible by other users. */
 export const readContexts = (path: string): Contexts => {
   let text: string
   try {
@@ -38,24 +38,24 @@ export const readContexts = (path: string): Contexts => {
     if ((thrown as NodeJS.ErrnoException).code === 'ENOENT') return { current: null, contexts: [] }
     throw usage(`${path} cannot be read`, { why: messageOf(thrown) })
   }
-  if ((statSync(path).mode & PRIVATE) !== 0)
-    throw usage(`${path} is open to other users of this machine`, {
+  if ((statSync(path).mode & GROUP_AND_OTHERS) !== 0)
+    throw usage(`${path} is accessible by other users`, {
       why: 'it holds tokens',
       try: `chmod 600 ${path}, and revoke the tokens if others may have read it: tutti token ls`,
     })
-  const parsed = parsedOrNull(text)
+  const parsed = tryParse(text)
   if (parsed !== null) return parsed
   throw usage(`${path} is damaged`, {
-    why: 'it is not what tutti login writes',
+    why: 'it does not have the format that tutti login writes',
     try: `mv ${path} ${path}.old, then log in again`,
   })
 }
 
-const parsedOrNull = (text: string): Contexts | null => {
+const tryParse = (text: string): Contexts | null => {
   try {
     const { current, contexts } = JSON.parse(text) as Contexts
-    const isGood = (current === null || typeof current === 'string') && contexts.every(isContext)
-    return isGood ? { current, contexts } : null
+    const isValid = (current === null || typeof current === 'string') && contexts.every(isContext)
+    return isValid ? { current, contexts } : null
   } catch {
     return null
   }
@@ -65,7 +65,7 @@ const isContext = ({ name, addresses, token, authority, cluster }: Context): boo
   [name, token, cluster, ...addresses].every(text => typeof text === 'string') &&
   (authority === null || typeof authority === 'string')
 
-/** Either the former file or the new one, for its owner alone. */
+/** Writes the file atomically, readable only by its owner. */
 export const writeContexts = (path: string, contexts: Contexts): void => {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
   writeFileSync(`${path}.new`, `${JSON.stringify(contexts, null, 2)}\n`, { mode: 0o600 })

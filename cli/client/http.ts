@@ -1,4 +1,6 @@
-/** One request to one node, over its unix socket or TCP: tries the addresses in order, and says what it tried. */
+/**
+ * Sends one HTTP request over a unix socket or TCP. Tries the addresses in order, and lists the attempts in the error.
+ */
 import type { IncomingMessage, RequestOptions } from 'node:http'
 import type { Duplex, Readable } from 'node:stream'
 import { ERRORS, type ErrorCode, Failure } from '../../node/diagnostics/errors.ts'
@@ -12,18 +14,23 @@ export type Address =
 export type Target = {
   readonly addresses: readonly string[]
   readonly token: string | null
-  /** The certificate (PEM) that TLS servers are checked against; null: that of the cluster which the token pins. */
+  /**
+   * The CA certificate (PEM) that verifies TLS servers. If null, the CA is fetched and checked against the token's pin.
+   */
   readonly authority?: string | null
 }
 
 export type HttpRequest = {
   readonly method: string
-  /** With its query. */
+  /** The path, including the query string. */
   readonly path: string
   readonly body?: unknown
-  /** A body of any length, in place of `body`. Read once a node has taken the connection, and so sent to one node only. */
+  /**
+   * A streamed body, instead of `body`. It can be read only once, so there is no failover after a node accepts the
+   * connection.
+   */
   readonly bytes?: Readable
-  /** The protocol to go on with on the same connection. */
+  /** The protocol for an HTTP upgrade. */
   readonly upgrade?: string
   readonly headers?: Readonly<Record<string, string>>
   readonly signal: AbortSignal
@@ -33,7 +40,7 @@ const CONNECT_TIMEOUT_MS = 3000
 const BODY_BYTES_MAX = 64 * 1024 * 1024
 const LINE_LENGTH_MAX = 4 * 1024 * 1024
 
-const NOT_OURS = 'its certificate is not of the cluster that was logged in to'
+const WRONG_CLUSTER = 'its certificate does not belong to the cluster that you logged in to'
 
 /** `unix:/path`, `/path`, `http://host:port`, `https://…` or `host:port`. Throws E_USAGE for anything else. */
 export const parseAddress = (text: string): Address => {
@@ -43,7 +50,7 @@ export const parseAddress = (text: string): Address => {
   const url = URL.parse(/^https?:\/\//.test(text) ? text : `http://${text}`)
   if (url === null || url.hostname === '' || url.pathname !== '/') {
     throw new Failure('E_USAGE', {
-      message: `"${text}" is not the address of a node`,
+      message: `"${text}" is not a valid node address`,
       why: 'it must be unix:PATH or http(s)://HOST:PORT',
       try: 'TUTTI_CONNECT=http://127.0.0.1:7700 tutti status',
     })
@@ -53,14 +60,14 @@ export const parseAddress = (text: string): Address => {
   return { type, host: url.hostname.replace(/^\[|\]$/g, ''), port }
 }
 
-/** `connection`: when the node goes on with the protocol of `upgrade`. */
+/** `connection` is set if the node accepted the HTTP upgrade. */
 export type Opened = { readonly response: IncomingMessage; readonly connection: Duplex | null }
 
-/** The response of the first node that takes the connection. Throws Failure: E_UNREACHABLE, or what the node answered. */
+/** Returns the response of the first node that accepts the connection. Throws E_UNREACHABLE, or the node's error. */
 export const send = async (target: Target, request: HttpRequest): Promise<IncomingMessage> =>
   (await open(target, request)).response
 
-/** The connection itself, once the node speaks the protocol of `upgrade` on it. Throws as `send`. */
+/** Returns the connection after a successful HTTP upgrade. Throws like `send`. */
 export const connect = async (
   target: Target,
   request: HttpRequest & { readonly upgrade: string },
@@ -69,7 +76,7 @@ export const connect = async (
   if (connection !== null) return connection
   response.destroy()
   throw new Failure('E_VERSION', {
-    message: `the node does not speak ${request.upgrade}`,
+    message: `the node does not support ${request.upgrade}`,
     why: 'it runs an older version, or a proxy is in front of it',
     try: 'tutti version',
   })
@@ -77,10 +84,13 @@ export const connect = async (
 
 const open = (target: Target, request: HttpRequest): Promise<Opened> =>
   ask(target, request, async ({ response }) => {
-    if ((response.statusCode ?? 500) >= 400) throw await failureOfResponse(response)
+    if ((response.statusCode ?? 500) >= 400) throw await readFailure(response)
   })
 
-/** What the first node that takes the connection answers, refusals too unless `check` throws. Throws E_UNREACHABLE. */
+/**
+ * Returns the response of the first node that accepts the connection, even an error response, unless `check` throws.
+ * Throws E_UNREACHABLE.
+ */
 export const ask = async (
   target: Target,
   request: HttpRequest,
@@ -98,7 +108,7 @@ export const ask = async (
     }
   }
   throw new Failure('E_UNREACHABLE', {
-    message: 'no node answers',
+    message: 'no node is reachable',
     why: `tried ${tried.join(', then ')}`,
     try: 'tutti start    or name a running node: TUTTI_CONNECT=http://HOST:7700',
   })
@@ -109,8 +119,9 @@ const attempt = async (
   { token, authority = null }: Target,
   request: HttpRequest,
 ): Promise<Opened> => {
-  if (address.type === 'http' && token !== null && !isLoopback(address.host)) throw inTheClear(address)
-  const trust = address.type === 'https' ? await trustIn(address, { token, authority }, request.signal) : {}
+  if (address.type === 'http' && token !== null && !isLoopback(address.host)) throw insecure(address)
+  const trust =
+    address.type === 'https' ? await resolveTls(address, { token, authority }, request.signal) : {}
   const body = request.body === undefined ? null : JSON.stringify(request.body)
   const options: RequestOptions = {
     method: request.method,
@@ -128,7 +139,7 @@ const attempt = async (
     },
     ...(address.type === 'unix' ? { socketPath: address.path } : { host: address.host, port: address.port }),
   }
-  // An import of node:http also loads Node's WebSocket, which takes a third of the time of a short command.
+  // // Importing node:http also loads Node's WebSocket, which takes a third of a short command's run time.
   const { request: begin } = process.getBuiltinModule(address.type === 'https' ? 'node:https' : 'node:http')
   return new Promise((resolve, reject) => {
     const outgoing = begin(options, response => resolve({ response, connection: null }))
@@ -136,56 +147,59 @@ const attempt = async (
       if (head.length > 0) connection.unshift(head)
       resolve({ response, connection })
     })
-    const timer = setTimeout(
-      () => outgoing.destroy(new Error('did not take the connection')),
-      CONNECT_TIMEOUT_MS,
-    )
+    const timer = setTimeout(() => outgoing.destroy(new Error('connection timed out')), CONNECT_TIMEOUT_MS)
     let isSent = false
-    const isTaken = (): void => clearTimeout(timer)
+    const onConnect = (): void => clearTimeout(timer)
     const sendBytes = (): void => {
       isSent = request.bytes !== undefined
       request.bytes?.on('error', error => outgoing.destroy(error)).pipe(outgoing)
     }
     outgoing.once('socket', socket => {
-      socket.once('connect', isTaken)
+      socket.once('connect', onConnect)
       socket.once(address.type === 'https' ? 'secureConnect' : 'connect', sendBytes)
     })
     outgoing.once('close', () => clearTimeout(timer))
-    outgoing.once('error', error => reject(isSent ? cutOff(error) : error))
+    outgoing.once('error', error => reject(isSent ? closedEarly(error) : error))
     if (request.bytes === undefined) outgoing.end(body ?? undefined)
   })
 }
 
-/** The node may have done what was asked, so that no other one is. */
-const cutOff = (error: Error): Failure =>
+/**
+ * The error for a connection that closes after the body was sent. The node may have executed the request, so no other
+ * node is tried.
+ */
+const closedEarly = (error: Error): Failure =>
   new Failure(
     'E_UNREACHABLE',
-    { message: 'the node ended the connection without an answer', why: error.message, try: 'tutti nodes' },
+    { message: 'the node closed the connection without a response', why: error.message, try: 'tutti nodes' },
     { cause: error },
   )
 
-const inTheClear = (server: HostPort): Failure =>
+const insecure = (server: HostPort): Failure =>
   new Failure('E_USAGE', {
-    message: `http://${textOf(server)} would carry the token in the clear`,
+    message: `http://${textOf(server)} would send the token unencrypted`,
     why: 'without TLS, only loopback addresses are allowed',
     try: `https://${textOf(server)}`,
   })
 
-/** Authorities that were fetched: one look serves all requests of a command. */
-const fetched = new Map<string, Promise<string>>()
+/** A cache of CA certificates, so that a command fetches each one only once. */
+const caCache = new Map<string, Promise<string>>()
 
-/** Throws E_AUTH when nothing says whose server it must be, E_JOIN_WRONG_CLUSTER when it is another’s. */
-const trustIn = async (
+/**
+ * Returns the TLS options for a server. Throws E_AUTH if there is neither a CA certificate nor a token, and
+ * E_JOIN_WRONG_CLUSTER if the server belongs to another cluster.
+ */
+const resolveTls = async (
   { host, port }: { readonly host: string; readonly port: number },
   { token, authority }: { readonly token: string | null; readonly authority: string | null },
   signal: AbortSignal,
 ): Promise<{ readonly ca: string; readonly checkServerIdentity: () => undefined }> => {
-  // Only members hold the authority's key, and all are as good: which of them it is, under which name, does not matter.
+  // // Skips hostname verification: only cluster members hold the CA key, and all members are equally trusted.
   const checkServerIdentity = (): undefined => undefined
   if (authority !== null) return { ca: authority, checkServerIdentity }
   if (token === null)
     throw new Failure('E_AUTH', {
-      message: `https://${textOf({ host, port })} takes requests with a token only`,
+      message: `https://${textOf({ host, port })} requires a token`,
       why: 'a token is only valid for its own cluster',
       try: `tutti login https://${textOf({ host, port })}`,
     })
@@ -193,51 +207,51 @@ const trustIn = async (
   const { fetchAuthority } = await import('./trust.ts')
   const { pin } = parseToken(token)
   const key = `${host} ${port} ${pin}`
-  const known = fetched.get(key) ?? fetchAuthority({ host, port }, pin, signal)
-  fetched.set(key, known)
-  known.catch(() => fetched.delete(key))
+  const known = caCache.get(key) ?? fetchAuthority({ host, port }, pin, signal)
+  caCache.set(key, known)
+  known.catch(() => caCache.delete(key))
   return { ca: await known, checkServerIdentity }
 }
 
 const REASONS: Readonly<Record<string, string>> = {
   ENOENT: 'no such socket',
-  ECONNREFUSED: 'no program listens there',
-  EACCES: 'not allowed to open it (whose node is it?)',
+  ECONNREFUSED: 'connection refused',
+  EACCES: 'permission denied (does another user run the node?)',
   ENOTFOUND: 'no such host',
   EHOSTUNREACH: 'host unreachable',
-  ECONNRESET: 'the connection was cut',
+  ECONNRESET: 'connection reset',
   CERT_HAS_EXPIRED: 'its certificate has expired, or a clock is wrong',
   CERT_NOT_YET_VALID: 'its certificate is not valid yet, or a clock is wrong',
-  CERT_SIGNATURE_FAILURE: NOT_OURS,
-  DEPTH_ZERO_SELF_SIGNED_CERT: NOT_OURS,
-  SELF_SIGNED_CERT_IN_CHAIN: NOT_OURS,
-  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: NOT_OURS,
-  UNABLE_TO_VERIFY_LEAF_SIGNATURE: NOT_OURS,
+  CERT_SIGNATURE_FAILURE: WRONG_CLUSTER,
+  DEPTH_ZERO_SELF_SIGNED_CERT: WRONG_CLUSTER,
+  SELF_SIGNED_CERT_IN_CHAIN: WRONG_CLUSTER,
+  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: WRONG_CLUSTER,
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE: WRONG_CLUSTER,
 }
 
-/** Whether a server took the connection and answered a TLS greeting with something else, such as plain HTTP. */
+/** Whether the server replied to the TLS handshake with another protocol, such as plain HTTP. */
 export const isNotTls = (thrown: unknown): boolean =>
   /^(EPROTO|ERR_SSL_(WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG|HTTP_REQUEST))$/.test(
     (thrown as NodeJS.ErrnoException).code ?? '',
   )
 
-/** Why the server at an address cannot be talked to, in words. */
+/** Describes a connection error for the user. */
 export const reasonOf = (thrown: unknown, address: string): string => {
-  if (isNotTls(thrown)) return 'it does not speak TLS, but plain HTTP or something else'
+  if (isNotTls(thrown)) return 'it does not use TLS, but plain HTTP or another protocol'
   const { code, message } = thrown as NodeJS.ErrnoException
-  // So ends plain HTTP to a server that waits for a TLS greeting.
+  // // A TLS server resets the connection when it receives plain HTTP.
   if (code === 'ECONNRESET' && !/^(unix:|\/|https:)/.test(address))
-    return 'the connection was cut; if it speaks TLS, write https://'
+    return 'connection reset; if the node uses TLS, write https://'
   return (code === undefined ? undefined : REASONS[code]) ?? message
 }
 
-/** The whole body as JSON. Throws E_INTERNAL when it is none, E_TOO_LARGE when there is no end to it. */
+/** Reads the body as JSON. Throws E_INTERNAL if it is not JSON, and E_TOO_LARGE if it exceeds the size limit. */
 export const readJson = async (response: IncomingMessage): Promise<unknown> => {
   const chunks: Buffer[] = []
   let size = 0
   for await (const chunk of response) {
     size += (chunk as Buffer).length
-    if (size > BODY_BYTES_MAX) throw new Failure('E_TOO_LARGE', 'the answer is too large')
+    if (size > BODY_BYTES_MAX) throw new Failure('E_TOO_LARGE', 'the response is too large')
     chunks.push(chunk as Buffer)
   }
   const text = Buffer.concat(chunks).toString('utf8')
@@ -245,45 +259,45 @@ export const readJson = async (response: IncomingMessage): Promise<unknown> => {
     return JSON.parse(text)
   } catch {
     throw new Failure('E_INTERNAL', {
-      message: `the node answered with something that is not JSON (HTTP ${response.statusCode})`,
+      message: `the response of the node is not JSON (HTTP ${response.statusCode})`,
       why: 'another program may be listening on that address',
     })
   }
 }
 
-/** The values of a body of JSON lines, as they come. */
+/** Yields the values of a JSON Lines body as they arrive. */
 export async function* readLines(response: IncomingMessage): AsyncGenerator<unknown> {
   let rest = ''
   response.setEncoding('utf8')
   for await (const chunk of response) {
     const lines = (rest + chunk).split('\n')
     rest = lines.pop() ?? ''
-    if (rest.length > LINE_LENGTH_MAX) throw new Failure('E_TOO_LARGE', 'a line of the answer is too long')
+    if (rest.length > LINE_LENGTH_MAX) throw new Failure('E_TOO_LARGE', 'a line of the response is too long')
     for (const line of lines) if (line !== '') yield JSON.parse(line)
   }
   if (rest !== '') yield JSON.parse(rest)
 }
 
-const failureOfResponse = async (response: IncomingMessage): Promise<Failure> => {
+const readFailure = async (response: IncomingMessage): Promise<Failure> => {
   const body = (await readJson(response)) as { error?: Record<string, unknown>; message?: unknown } | null
-  // In the words of Docker's API, the message stands alone.
+  // // Errors of the Docker API have only a top-level `message`.
   const error = body?.error ?? (typeof body?.message === 'string' ? { message: body.message } : undefined)
   const status = response.statusCode ?? 500
   const code = String(error?.code ?? '')
   const known = Object.hasOwn(ERRORS, code) ? (code as ErrorCode) : codeOfStatus(status)
   const facts = (error?.facts ?? {}) as Failure['facts']
-  // Only an unknown route is told with its method.
+  // // Only the error for an unknown route has a `method` fact.
   if (known === 'E_NOT_FOUND' && 'method' in facts)
     return new Failure('E_VERSION', {
-      message: 'the node that was asked runs an older version, which does not know this command',
+      message: 'the node runs an older version, which does not support this command',
       why: String(error?.message),
-      try: 'upgrade it, or ask another node: tutti nodes -o wide',
+      try: 'upgrade it, or connect to another node: tutti nodes -o wide',
     })
   return new Failure(
     known,
     {
       message:
-        typeof error?.message === 'string' ? error.message : `the node refused the request (HTTP ${status})`,
+        typeof error?.message === 'string' ? error.message : `the node rejected the request (HTTP ${status})`,
       ...(typeof error?.why === 'string' ? { why: error.why } : {}),
       ...(typeof error?.try === 'string' ? { try: error.try } : {}),
     },

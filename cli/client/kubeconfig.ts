@@ -1,4 +1,4 @@
-/** The file in which kubectl finds its clusters. Puts one cluster into it, and leaves the others and all comments as they are. */
+/** Adds or updates one context in a kubeconfig file, preserving the other entries and all comments. */
 import { chmodSync, mkdirSync, readFileSync, realpathSync, renameSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
@@ -7,54 +7,54 @@ import { messageOf } from '../../node/diagnostics/errors.ts'
 import { usage } from '../command.ts'
 
 export type KubeContext = {
-  /** Also of its cluster and its user. */
+  /** The name of the context, and of its cluster and user entries. */
   readonly name: string
   /** `https://HOST:PORT` */
   readonly server: string
-  /** PEM. */
+  /** The CA certificate, in PEM. */
   readonly authority: string
   readonly token: string
-  /** Null: kubectl's own, `default`. */
+  /** If null, kubectl uses `default`. */
   readonly namespace: string | null
 }
 
-/** As kubectl chooses it: the first file of KUBECONFIG, else the one below the home directory. */
+/** The file that kubectl uses: the first path in KUBECONFIG, or else `~/.kube/config`. */
 export const kubeconfigPath = (environment: Readonly<Record<string, string | undefined>>): string => {
   const named = environment.KUBECONFIG?.split(delimiter).find(path => path !== '')
   return named ?? join(environment.HOME || homedir(), '.kube', 'config')
 }
 
-/** The file with this context in it, in use. Throws E_USAGE for a file that is no kubeconfig. */
+/** Returns the kubeconfig with this context added and made current. Throws E_USAGE if `text` is not a kubeconfig. */
 export const withContext = (text: string, path: string, context: KubeContext): string => {
   const isEmpty = text.replace(/^\s*#.*$/gm, '').trim() === ''
   const document = parseDocument(isEmpty ? `${text.trimEnd()}\napiVersion: v1\nkind: Config\n` : text)
   const isConfig = isMap(document.contents) && document.errors.length === 0
   if (!isConfig)
-    throw usage(`${path} is no kubeconfig`, {
+    throw usage(`${path} is not a valid kubeconfig`, {
       why: document.errors[0]?.message ?? 'it must be a YAML map',
       try: 'name another file in KUBECONFIG, or print the context instead: tutti kubeconfig --print',
     })
   const { name, server, authority, token, namespace } = context
   const data = Buffer.from(authority).toString('base64')
-  put(document, path, 'clusters', { name, cluster: { server, 'certificate-authority-data': data } })
-  put(document, path, 'users', { name, user: { token } })
+  upsert(document, path, 'clusters', { name, cluster: { server, 'certificate-authority-data': data } })
+  upsert(document, path, 'users', { name, user: { token } })
   const where = namespace === null ? {} : { namespace }
-  put(document, path, 'contexts', { name, context: { cluster: name, user: name, ...where } })
+  upsert(document, path, 'contexts', { name, context: { cluster: name, user: name, ...where } })
   document.set('current-context', name)
   return document.toString({ lineWidth: 0 })
 }
 
 type Item = { readonly name: string; readonly [field: string]: unknown }
 
-/** In place of the item of the same name. */
-const put = (document: Document, path: string, field: string, item: Item): void => {
+/** Adds the item to a list, replacing an item of the same name. */
+const upsert = (document: Document, path: string, field: string, item: Item): void => {
   // kubectl writes an empty list as null.
   const list = document.get(field, true) as YAMLSeq | null | undefined
   const node = document.createNode(item)
   if (!isSeq(list)) {
     const value = document.get(field)
     if (value !== null && value !== undefined)
-      throw usage(`${path} is no kubeconfig`, { why: `${field} must be a list` })
+      throw usage(`${path} is not a valid kubeconfig`, { why: `${field} must be a list` })
     document.set(field, document.createNode([item]))
     return
   }
@@ -73,16 +73,16 @@ export const readKubeconfig = (path: string): string => {
   }
 }
 
-/** Either the former file or the new one, for its owner alone. A link stays a link. */
+/** Writes the file atomically, readable only by its owner. A symbolic link is followed, not replaced. */
 export const writeKubeconfig = (path: string, text: string): void => {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
-  const target = targetOf(path)
+  const target = resolveLink(path)
   writeFileSync(`${target}.new`, text, { mode: 0o600 })
   chmodSync(`${target}.new`, 0o600)
   renameSync(`${target}.new`, target)
 }
 
-const targetOf = (path: string): string => {
+const resolveLink = (path: string): string => {
   try {
     return realpathSync(path)
   } catch {

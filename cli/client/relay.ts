@@ -1,4 +1,7 @@
-/** Passes HTTP requests of programs on this machine to a node, with the rights of this command. */
+/**
+ * The reverse proxy behind `tutti proxy`. Forwards HTTP requests from local programs to a node, with the user's
+ * credentials.
+ */
 import { createServer, type IncomingMessage, type OutgoingHttpHeaders, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
@@ -8,57 +11,70 @@ import { ERRORS, Failure, failureOf } from '../../node/diagnostics/errors.ts'
 import { isLoopback } from '../../scheduler/rules/network/ranges.ts'
 import { ask, type HttpRequest, type Opened, type Target } from './http.ts'
 
-/** Of a request that goes on with another protocol. */
-const FIRST_BYTES_MAX = 1024 * 1024
+/** The maximum body size of an upgrade request. */
+const UPGRADE_BYTES_MAX = 1024 * 1024
 
-/** Mesos' calls may come twice, and some of its clients end when one fails. */
+/**
+ * Mesos scheduler calls are retried on another node. They are safe to repeat, and some frameworks exit when a call
+ * fails.
+ */
 const REPEATABLE = '/api/v1/scheduler'
 const REPEATABLE_BYTES_MAX = 64 * 1024 * 1024
 
-/** They hold for one connection (RFC 9110, 7.6.1). */
-const OF_CONNECTION = ['connection', 'keep-alive', 'proxy-connection', 'te', 'transfer-encoding', 'upgrade']
-/** The node gets its own name, and the rights of this command. Pages were checked here. */
+/** Hop-by-hop headers (RFC 9110, 7.6.1). */
+const HOP_BY_HOP = ['connection', 'keep-alive', 'proxy-connection', 'te', 'transfer-encoding', 'upgrade']
+/**
+ * Headers that are not forwarded. The node gets its own Host and the user's credentials, and the proxy has already
+ * checked the origin.
+ */
 const REPLACED = ['host', 'origin', 'referer', 'expect', 'authorization', 'proxy-authorization', 'cookie']
-const DROPPED: ReadonlySet<string> = new Set([...OF_CONNECTION, ...REPLACED])
+const DROPPED: ReadonlySet<string> = new Set([...HOP_BY_HOP, ...REPLACED])
 
-const isOfConnection = (name: string): boolean => OF_CONNECTION.includes(name.toLowerCase())
+const isHopByHop = (name: string): boolean => HOP_BY_HOP.includes(name.toLowerCase())
 
-const foreign = (why: string): Failure =>
+const forbidden = (why: string): Failure =>
   new Failure('E_FORBIDDEN', {
-    message: 'requests of web pages are refused',
+    message: 'requests from web pages are not allowed',
     why,
-    try: 'another program, such as curl, or a browser without the page: tutti ui',
+    try: 'use a program such as curl, or open the dashboard: tutti ui',
   })
 
-/** Throws E_FORBIDDEN for what a web page could send: by a name that leads here (DNS rebinding), or to another site than its own. */
+/**
+ * Protects against DNS rebinding and cross-site requests. Throws E_FORBIDDEN unless Host is an IP address or a loopback
+ * name, and the request is same-origin.
+ */
 export const checkSender = ({ headers }: Pick<IncomingMessage, 'headers'>): void => {
   const { host = '', origin } = headers
   const name = URL.parse(`http://${host}`)?.hostname ?? ''
   const isAddress = /^(\[.*\]|[\d.]+)$/.test(name)
-  if (!isAddress && !isLoopback(name)) throw foreign(`the request is for "${host}", which is no address`)
+  if (!isAddress && !isLoopback(name))
+    throw forbidden(`the request is for "${host}", which is not an IP address`)
   const site = headers['sec-fetch-site']
-  if (origin !== undefined && origin !== `http://${host}`) throw foreign(`it comes from ${origin}`)
-  if (site === 'cross-site' || site === 'same-site') throw foreign('it comes from another site')
+  if (origin !== undefined && origin !== `http://${host}`) throw forbidden(`it comes from ${origin}`)
+  if (site === 'cross-site' || site === 'same-site') throw forbidden('it comes from another site')
 }
 
-const sentHeaders = ({ headers }: IncomingMessage): Record<string, string> =>
+const requestHeaders = ({ headers }: IncomingMessage): Record<string, string> =>
   Object.fromEntries(
     Object.entries(headers)
       .filter(([name]) => !DROPPED.has(name))
       .map(([name, value]) => [name, String(value)]),
   )
 
-/** With each value of a header that comes several times. */
-const answerHeaders = ({ headersDistinct }: IncomingMessage): OutgoingHttpHeaders =>
-  Object.fromEntries(Object.entries(headersDistinct).filter(([name]) => !isOfConnection(name)))
+/** The response headers to forward, with all values of repeated headers. */
+const responseHeaders = ({ headersDistinct }: IncomingMessage): OutgoingHttpHeaders =>
+  Object.fromEntries(Object.entries(headersDistinct).filter(([name]) => !isHopByHop(name)))
 
-const refuse = (reply: ServerResponse, thrown: unknown): void => {
+const sendError = (reply: ServerResponse, thrown: unknown): void => {
   const { code, message, why, hint } = failureOf(thrown)
   const body = JSON.stringify({ error: { code, message, why, try: hint }, message })
   reply.writeHead(ERRORS[code].status, { 'content-type': 'application/json' }).end(`${body}\n`)
 }
 
-/** A stream of a Mesos framework ends where it was cut: its records have lengths, and some clients only notice an end. */
+/**
+ * Copies a response body. An interrupted Mesos event stream is ended cleanly: its records are length-prefixed, so
+ * truncation is detectable, and some clients notice only a clean end.
+ */
 const copy = async (response: IncomingMessage, reply: ServerResponse): Promise<void> => {
   if (response.headers['mesos-stream-id'] === undefined) return pipeline(response, reply)
   await pipeline(response, reply, { end: false }).catch(() => undefined)
@@ -66,9 +82,9 @@ const copy = async (response: IncomingMessage, reply: ServerResponse): Promise<v
 }
 
 export type Relay = {
-  /** Takes the requests of a connection. */
+  /** Serves the requests of a connection. */
   accept(socket: Socket): void
-  /** Ends all connections. */
+  /** Closes all connections. */
   close(): void
 }
 
@@ -77,7 +93,7 @@ export const createRelay = (target: Target): Relay => {
 
   const send = async (request: HttpRequest & { readonly bytes: Readable }): Promise<Opened> => {
     if (request.path !== REPEATABLE) return ask(target, request)
-    const body = await wholeOf(request.bytes)
+    const body = await readBody(request.bytes)
     for (let left = target.addresses.length; ; left--)
       try {
         return await ask(target, { ...request, bytes: Readable.from([body]) })
@@ -86,7 +102,7 @@ export const createRelay = (target: Target): Relay => {
       }
   }
 
-  const pass = async (request: IncomingMessage, reply: ServerResponse, bytes: Readable): Promise<void> => {
+  const forward = async (request: IncomingMessage, reply: ServerResponse, bytes: Readable): Promise<void> => {
     const gone = new AbortController()
     reply.once('close', () => gone.abort())
     const { upgrade } = request.headers
@@ -95,32 +111,32 @@ export const createRelay = (target: Target): Relay => {
       const { response, connection } = await send({
         method: request.method ?? 'GET',
         path: request.url ?? '/',
-        headers: sentHeaders(request),
+        headers: requestHeaders(request),
         bytes,
         ...(upgrade === undefined ? {} : { upgrade }),
         signal: gone.signal,
       })
-      if (connection !== null) return await join(reply, response, connection)
-      reply.writeHead(response.statusCode ?? 502, response.statusMessage, answerHeaders(response))
-      // The first event of a stream may take a while.
+      if (connection !== null) return await splice(reply, response, connection)
+      reply.writeHead(response.statusCode ?? 502, response.statusMessage, responseHeaders(response))
+      // // Sends the headers now, because the first event of a stream may take a while.
       reply.flushHeaders()
       await copy(response, reply)
     } catch (thrown) {
       if (reply.headersSent) reply.destroy()
-      else if (!gone.signal.aborted) refuse(reply, thrown)
+      else if (!gone.signal.aborted) sendError(reply, thrown)
     }
   }
 
-  const server = createServer((request, reply) => void pass(request, reply, request))
-  // Programs that keep a connection would send into one that is just being closed.
+  const server = createServer((request, reply) => void forward(request, reply, request))
+  // // Disables the idle timeout, which races with a client's next request on a keep-alive connection.
   server.keepAliveTimeout = 0
   server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
     const reply = new ServerResponse(request)
     reply.shouldKeepAlive = false
     reply.assignSocket(socket)
     reply.once('finish', () => socket.end())
-    readFirst(request, socket, head).then(
-      bytes => pass(request, reply, Readable.from([bytes])),
+    readUpgradeBody(request, socket, head).then(
+      bytes => forward(request, reply, Readable.from([bytes])),
       () => socket.destroy(),
     )
   })
@@ -137,33 +153,37 @@ export const createRelay = (target: Target): Relay => {
   }
 }
 
-const wholeOf = async (bytes: Readable): Promise<Buffer> => {
-  const pieces: Buffer[] = []
+const readBody = async (bytes: Readable): Promise<Buffer> => {
+  const chunks: Buffer[] = []
   let length = 0
-  for await (const piece of bytes) {
-    pieces.push(piece)
-    length += piece.length
-    if (length > REPEATABLE_BYTES_MAX) throw new Failure('E_TOO_LARGE', 'a call may have 64 MiB')
+  for await (const chunk of bytes) {
+    chunks.push(chunk)
+    length += chunk.length
+    if (length > REPEATABLE_BYTES_MAX) throw new Failure('E_TOO_LARGE', 'a call must not exceed 64 MiB')
   }
-  return Buffer.concat(pieces)
+  return Buffer.concat(chunks)
 }
 
-/** The body of a request with an upgrade, which Node leaves on the connection. */
-const readFirst = async ({ headers }: IncomingMessage, socket: Socket, head: Buffer): Promise<Buffer> => {
+/** Reads the body of an upgrade request, which Node.js leaves on the socket. */
+const readUpgradeBody = async (
+  { headers }: IncomingMessage,
+  socket: Socket,
+  head: Buffer,
+): Promise<Buffer> => {
   const length = Number(headers['content-length'] ?? 0)
-  if (length > FIRST_BYTES_MAX) throw new Failure('E_TOO_LARGE', 'a request with an upgrade may have 1 MiB')
+  if (length > UPGRADE_BYTES_MAX) throw new Failure('E_TOO_LARGE', 'an upgrade request must not exceed 1 MiB')
   let bytes = head
   while (bytes.length < length) {
-    const next = (socket.read() as Buffer | null) ?? (await moreOf(socket))
+    const next = (socket.read() as Buffer | null) ?? (await readChunk(socket))
     bytes = Buffer.concat([bytes, next])
   }
   if (bytes.length > length) socket.unshift(bytes.subarray(length))
   return bytes.subarray(0, length)
 }
 
-const moreOf = (socket: Socket): Promise<Buffer> =>
+const readChunk = (socket: Socket): Promise<Buffer> =>
   new Promise((resolve, reject) => {
-    const close = (): void => reject(new Error('the connection has ended'))
+    const close = (): void => reject(new Error('the connection was closed'))
     socket.once('close', close)
     socket.once('readable', () => {
       socket.off('close', close)
@@ -171,8 +191,12 @@ const moreOf = (socket: Socket): Promise<Buffer> =>
     })
   })
 
-/** The client and the node go on with their own protocol. */
-const join = async (reply: ServerResponse, response: IncomingMessage, connection: Duplex): Promise<void> => {
+/** Forwards the upgrade response, then pipes bytes between the client and the node. */
+const splice = async (
+  reply: ServerResponse,
+  response: IncomingMessage,
+  connection: Duplex,
+): Promise<void> => {
   const { socket } = reply
   if (socket === null) return void connection.destroy()
   const { rawHeaders, statusCode, statusMessage } = response

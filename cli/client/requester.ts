@@ -14,18 +14,18 @@ export type Query = Readonly<Record<string, string | number | boolean | readonly
 
 export type ClientOptions = {
   readonly target: Target
-  /** Name of the node that shall answer; null: whichever is connected to. */
+  /** The node that must handle the request. If null, the connected node handles it. */
   readonly node: string | null
   readonly signal: AbortSignal
-  /** `local`, `linear` or `bounded:500ms` for every read; the node's default, `local`, when absent. */
+  /** The consistency of all reads: `local`, `linear` or `bounded:500ms`. Defaults to `local`. */
   readonly consistency?: string | null
-  /** Of the next write. Absent: each has a new one. */
+  /** The request id for writes. If absent, each write gets a random id. */
   readonly requestId?: string
-  /** Told of each list whose and how old it is. */
+  /** Called for each list with its metadata: the responding node, and the age of the data. */
   readonly onMeta?: (meta: ListMeta) => void
 }
 
-/** Items of a list; a single object, which some routes answer with, is a list of one. */
+/** The items of a list response. A single object is treated as a list of one. */
 const itemsOf = <Item>(body: unknown): readonly Item[] => {
   const items = (body as { items?: unknown }).items
   return Array.isArray(items) ? (items as Item[]) : [body as Item]
@@ -56,7 +56,7 @@ export class Requester {
   async one<T>(path: string, query: Query = {}): Promise<T> {
     const [item] = await this.list<T>(path, query)
     if (item !== undefined) return item
-    throw new Failure('E_NOT_FOUND', `the node knows nothing about ${path}`)
+    throw new Failure('E_NOT_FOUND', `the node returned nothing for ${path}`)
   }
 
   async list<Item>(path: string, query: Query = {}): Promise<readonly Item[]> {

@@ -1,4 +1,7 @@
-/** Which server may see a token: one whose authority is that of the cluster that the token pins. Asks without showing it. */
+/**
+ * Certificate pinning. A token contains a pin of its cluster's key. The server's CA is verified against that pin before
+ * the token is sent.
+ */
 import { X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
 import { connect, type DetailedPeerCertificate, type TLSSocket } from 'node:tls'
@@ -8,13 +11,13 @@ import { textOf } from '../../node/transport/host-port.ts'
 
 export type Server = { readonly host: string; readonly port: number }
 
-const ANSWER_WITHIN_MS = 5_000
-/** Ours are two: the server's own and the authority's. */
+const HANDSHAKE_TIMEOUT_MS = 5_000
+/** The maximum chain length. A node sends two certificates: its own and the CA's. */
 const CHAIN_MAX = 8
 
 /**
- * The authority's certificate (PEM) that a server shows, once it is proven to be that of the cluster with this pin; every
- * later connection is checked against it. Throws E_JOIN_WRONG_CLUSTER, or what the network throws.
+ * Returns the server's CA certificate (PEM) if it matches the pin. Later connections are verified against that CA.
+ * Throws E_JOIN_WRONG_CLUSTER, or a network error.
  */
 export const fetchAuthority = async (server: Server, pin: string, signal: AbortSignal): Promise<string> => {
   const socket = await handshake(server, signal)
@@ -28,24 +31,24 @@ export const fetchAuthority = async (server: Server, pin: string, signal: AbortS
   }
   throw new Failure('E_JOIN_WRONG_CLUSTER', {
     message: `${textOf(server)} does not belong to the cluster of the token`,
-    why: 'its certificate is not signed by that cluster, so the token was not shown to it',
-    try: 'check the address, or make a token on that very cluster: tutti token create --role viewer',
+    why: 'its certificate is not signed by that cluster, so the token was not sent',
+    try: 'check the address, or create a token on that cluster: tutti token create --role viewer',
   })
 }
 
-/** Nothing is sent over this connection: it is there to be shown certificates. */
+/** Opens an unverified TLS connection, only to read the server's certificates. No data is sent over it. */
 const handshake = ({ host, port }: Server, signal: AbortSignal): Promise<TLSSocket> =>
   new Promise((resolve, reject) => {
     const name = isIP(host) === 0 ? { servername: host } : {}
     const socket = connect({ host, port, ...name, rejectUnauthorized: false })
-    const give = (thrown: unknown): void => {
+    const fail = (thrown: unknown): void => {
       socket.destroy()
       reject(thrown)
     }
-    const abort = (): void => give(signal.reason)
+    const abort = (): void => fail(signal.reason)
     signal.addEventListener('abort', abort, { once: true })
-    socket.setTimeout(ANSWER_WITHIN_MS, () => give(new Error('did not finish the TLS handshake')))
-    socket.once('error', give)
+    socket.setTimeout(HANDSHAKE_TIMEOUT_MS, () => fail(new Error('TLS handshake timed out')))
+    socket.once('error', fail)
     socket.once('secureConnect', () => {
       signal.removeEventListener('abort', abort)
       resolve(socket)

@@ -1,11 +1,14 @@
-/** `tutti actors`: the live actors of the answering node, as a tree. */
+/** `tutti actors`: shows the supervision tree of the actors in a node's daemon. */
 import type { ActorView } from '../../node/dialects/native/schema.ts'
 import type { Command } from '../command.ts'
 import { type Column, print } from '../output/list.ts'
 
 type Branch = ActorView & { readonly label: string }
 
-/** Rows in tree order; each label is drawn with its place in the tree. Parents that are not listed are skipped over. */
+/**
+ * Returns the rows in tree order, with tree-drawing labels. An actor whose parent is not listed appears below its
+ * nearest listed ancestor.
+ */
 export const treeOf = (actors: readonly ActorView[], isAscii: boolean): readonly Branch[] => {
   const sorted = [...actors].sort((a, b) => (a.path < b.path ? -1 : a.path > b.path ? 1 : 0))
   const paths = new Set(sorted.map(actor => actor.path))
@@ -45,8 +48,7 @@ export const command: Command = {
   examples: ['tutti actors', 'tutti actors -o jsonl'],
   async run(_call, session) {
     const actors = await session.client.actors()
-    const isTable = session.format === 'table' || session.format === 'wide'
-    if (isTable) {
+    if (session.format === 'table' || session.format === 'wide') {
       const items = treeOf(actors, session.style.isAscii)
       await print({ items, columns, name: actor => actor.path, empty: 'no actors' }, session)
     } else {

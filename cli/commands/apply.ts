@@ -1,4 +1,7 @@
-/** `tutti apply`: workloads from files, also from those of Docker Compose. Everything is checked before anything is written. */
+/**
+ * `tutti apply`: creates or updates workloads from workload files, Compose files or systemd units. All files are
+ * validated before anything is written.
+ */
 import type { ApplyRequest } from '../../node/dialects/native/schema.ts'
 import { precheck } from '../apply/precheck.ts'
 import { type Command, type CommandContext, option } from '../command.ts'
@@ -11,8 +14,8 @@ import type { FileWorkload } from '../workload-yaml.ts'
 export const command: Command = {
   options: [
     FILE_OPTION,
-    option('--check-index <index>', 'refuse when a workload changed since (0: when it exists)'),
-    option('--dry-run', 'show what would change, and change nothing'),
+    option('--check-index <index>', 'fail if a workload changed after this index (0: if it exists)'),
+    option('--dry-run', 'show the changes without applying them'),
     ...COMPOSE_OPTIONS,
     DETACH_OPTION,
   ],
@@ -29,30 +32,30 @@ export const command: Command = {
     const { workloads, compose } = await readFiles(call, session, 'apply')
     const awaited = awaitedToSucceed(workloads)
     const ordered = inStartOrder(workloads).filter(({ name, isStopped }) => {
-      if (isStopped) session.terminal.note(`${name} is left out: the file has "stopped: true"\n`)
+      if (isStopped) session.terminal.note(`${name} is skipped: the file has "stopped: true"\n`)
       return !isStopped
     })
     const checkIndex = call.flags.whole('checkIndex')
     const isDryRun = call.flags.is('dryRun')
     const others: Written[] = []
-    // Only the first write of a workload can expect it unchanged.
+    // // Optimistic locking applies only to the first write of each workload, because that write changes its index.
     const locked = new Set(checkIndex === null ? [] : ordered.map(({ name }) => name))
     const write = async (
       list: readonly FileWorkload[],
-      within: CommandContext,
+      context: CommandContext,
     ): Promise<readonly Written[]> => {
       const written: Written[] = []
       for (const { name, value, opensEverywhere = false } of list) {
         const apply = opensEverywhere
-          ? (request: ApplyRequest) => applyOpen(request, within)
-          : within.client.apply
+          ? (request: ApplyRequest) => applyOpen(request, context)
+          : context.client.apply
         const request = {
           spec: value,
           ...(checkIndex !== null && locked.delete(name) ? { checkIndex } : {}),
           ...(isDryRun ? { dryRun: true } : {}),
         }
         const result = await apply(request).catch(async thrown => {
-          // What was written before stays, and has to be known.
+          // // Earlier writes are not undone, so they must be reported.
           await report([...others.splice(0), ...written], session)
           throw thrown
         })
@@ -60,7 +63,7 @@ export const command: Command = {
       }
       return written
     }
-    // One workload alone takes nothing from others.
+    // // A single workload outside a Compose project has no ports to take over and no orphans.
     const present = compose !== null || ordered.length > 1 ? await session.client.workloads() : []
     const leaving = compose?.findOrphans(present) ?? []
     const { passingPorts, wantedOf } = await import('../apply/passing-ports.ts')

@@ -1,22 +1,21 @@
-/** `tutti autoscale`: lets the cluster decide how many pods a workload has. */
+/** `tutti autoscale`: configures horizontal autoscaling of a workload. */
 import { argument, type Command, type Flags, option, usage } from '../command.ts'
 import { DEPLOY_TIMEOUT_MS, DETACH_OPTION, reportAndWait } from '../output/report.ts'
 
-/** In the form of a workload file. The node checks the values. */
-const autoscaleOf = (flags: Flags, name: string): Readonly<Record<string, unknown>> => {
+/** Builds the `autoscale` field of a workload file from the flags. The node validates the values. */
+const buildAutoscale = (flags: Flags, name: string): Readonly<Record<string, unknown>> => {
   const max = flags.whole('max', 1)
-  if (max === null)
-    throw usage('--max is missing: the most pods', { try: `tutti autoscale ${name} --max 10` })
+  if (max === null) throw usage('--max is required', { try: `tutti autoscale ${name} --max 10` })
   const [url, query, value] = [flags.text('prometheus'), flags.text('query'), flags.text('value')]
-  const asked = [url, query, value].filter(text => text !== null).length
-  if (asked > 0 && asked < 3) throw usage('--prometheus, --query and --value go together')
-  const measures = {
+  const queryFlags = [url, query, value].filter(text => text !== null).length
+  if (queryFlags > 0 && queryFlags < 3) throw usage('--prometheus, --query and --value must be used together')
+  const metrics = {
     cpu: flags.text('cpu'),
     memory: flags.text('memory'),
     connections: flags.text('connections'),
-    query: asked === 0 ? null : { url, query, value },
+    query: queryFlags === 0 ? null : { url, query, value },
   }
-  const given = Object.entries(measures).filter(([, measure]) => measure !== null)
+  const given = Object.entries(metrics).filter(([, metric]) => metric !== null)
   return {
     min: flags.whole('min', 1) ?? 1,
     max,
@@ -26,18 +25,18 @@ const autoscaleOf = (flags: Flags, name: string): Readonly<Record<string, unknow
 }
 
 export const command: Command = {
-  arguments: [argument('workload', 'such as web', 'one', { completes: 'workload' })],
+  arguments: [argument('workload', 'workload name', 'one', { completes: 'workload' })],
   options: [
-    option('--min <count>', 'the fewest pods; default: 1'),
-    option('--max <count>', 'the most pods'),
-    option('--cpu <percent>', 'the processor use to aim at; default: 80%'),
-    option('--memory <percent>', 'the memory use to aim at'),
-    option('--connections <number>', 'new connections each second that one pod is for'),
-    option('--prometheus <url>', 'a server to ask --query'),
-    option('--query <query>', 'a query with one number as its answer'),
-    option('--value <number>', 'the part of that number that one pod is for'),
-    option('--down-after <duration>', 'how long fewer pods must be enough; default: 5m'),
-    option('--off', 'keep the present number from now on'),
+    option('--min <count>', 'minimum number of pods; default: 1'),
+    option('--max <count>', 'maximum number of pods'),
+    option('--cpu <percent>', 'target CPU utilization; default: 80%'),
+    option('--memory <percent>', 'target memory utilization'),
+    option('--connections <number>', 'target new connections per second per pod'),
+    option('--prometheus <url>', 'Prometheus server for --query'),
+    option('--query <query>', 'PromQL query that returns one number'),
+    option('--value <number>', 'target value of --query per pod'),
+    option('--down-after <duration>', 'stabilization window for scaling down; default: 5m'),
+    option('--off', 'disable autoscaling, and keep the current count'),
     DETACH_OPTION,
   ],
   examples: [
@@ -49,9 +48,9 @@ export const command: Command = {
   async run(call, session) {
     const [name = ''] = call.args
     const { spec, modifiedIndex } = await session.client.workload(name)
-    const { autoscale: _former, ...rest } = spec
-    const wanted = call.flags.is('off') ? rest : { ...rest, autoscale: autoscaleOf(call.flags, name) }
-    const result = await session.client.apply({ spec: wanted, checkIndex: modifiedIndex })
+    const { autoscale: _previous, ...rest } = spec
+    const desired = call.flags.is('off') ? rest : { ...rest, autoscale: buildAutoscale(call.flags, name) }
+    const result = await session.client.apply({ spec: desired, checkIndex: modifiedIndex })
     return reportAndWait([{ name, result }], call, session)
   },
 }

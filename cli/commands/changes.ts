@@ -1,4 +1,7 @@
-/** Commands that change each thing they name, one after the other, such as `tutti pause web db`. Their names are those of the verbs. */
+/**
+ * Commands that apply one change to each named object in turn, such as `tutti pause web db`. The keys are the command
+ * names in `verbs.ts`.
+ */
 import type { WriteResult } from '../../node/dialects/native/schema.ts'
 import type { RolloutAction } from '../../scheduler/index.ts'
 import type { Client } from '../client/client.ts'
@@ -11,11 +14,11 @@ type Change = {
   readonly argument: Omit<ArgumentSpec, 'count'>
   readonly options?: readonly OptionSpec[]
   readonly examples: readonly string[]
-  /** Whether it replaces pods: the command waits for the new ones. */
+  /** Whether the change replaces pods, so that the command waits for the new ones. */
   readonly awaitsPods?: boolean
-  /** By what was typed. */
+  /** Normalizes an argument to the name of the object. */
   readonly nameOf?: (typed: string) => string
-  make(client: Client, name: string, flags: Flags): Promise<WriteResult>
+  apply(client: Client, name: string, flags: Flags): Promise<WriteResult>
 }
 
 const changeEach = ({
@@ -24,7 +27,7 @@ const changeEach = ({
   examples,
   awaitsPods = false,
   nameOf = typed => typed,
-  make,
+  apply,
 }: Change): Command => ({
   arguments: [{ ...argument, count: 'many' }],
   options: awaitsPods ? [...options, DETACH_OPTION] : options,
@@ -33,28 +36,28 @@ const changeEach = ({
   async run(call, session) {
     const written: Written[] = []
     for (const name of call.args.map(nameOf))
-      written.push({ name, result: await make(session.client, name, call.flags) })
+      written.push({ name, result: await apply(session.client, name, call.flags) })
     if (awaitsPods) return reportAndWait(written, call, session)
     await report(written, session)
     return 0
   },
 })
 
-const WORKLOAD = { name: 'workload', description: 'which', completes: 'workload' } as const
+const WORKLOAD = { name: 'workload', description: 'workload name', completes: 'workload' } as const
 
 const steer = (action: RolloutAction): Command =>
   changeEach({
     argument: WORKLOAD,
     examples: [`tutti ${action} web`],
     awaitsPods: action !== 'pause',
-    make: (client, name) => client.steer(name, { action }),
+    apply: (client, name) => client.steer(name, { action }),
   })
 
 const removeConfigs = (kind: 'config' | 'secret'): Command =>
   changeEach({
-    argument: { name: 'name', description: `of a ${kind}`, completes: kind },
+    argument: { name: 'name', description: `${kind} name`, completes: kind },
     examples: [`tutti ${kind} rm app`],
-    make: (client, name) => client.removeConfig(kind, name),
+    apply: (client, name) => client.removeConfig(kind, name),
   })
 
 export const CHANGES: Readonly<Record<string, Command>> = {
@@ -64,54 +67,49 @@ export const CHANGES: Readonly<Record<string, Command>> = {
   abort: steer('abort'),
   promote: steer('promote'),
   'service rm': changeEach({
-    argument: { name: 'service', description: 'which', completes: 'service' },
+    argument: { name: 'service', description: 'service name', completes: 'service' },
     examples: ['tutti service rm db'],
-    make: (client, name) => client.removeService(name),
+    apply: (client, name) => client.removeService(name),
   }),
   'volume create': changeEach({
-    argument: { name: 'volume', description: 'its name' },
+    argument: { name: 'volume', description: 'volume name' },
     options: [
-      option('--on <node>', 'where its files and pods shall be', { completes: 'node' }),
-      option('--shared', 'a directory on each node, for pods that may run anywhere'),
+      option('--on <node>', 'node for the volume and its pods', { completes: 'node' }),
+      option('--shared', 'create a directory on each node, so that pods can run anywhere'),
     ],
     examples: ['tutti volume create data --on ash', 'tutti volume create cache --shared'],
-    make(client, name, flags) {
+    apply(client, name, flags) {
       const on = flags.text('on')
       return client.createVolume({ name, node: on && nodeName(on), shared: flags.is('shared') })
     },
   }),
   'sites unshare': changeEach({
-    argument: { name: 'hostname', description: 'as it was shared' },
+    argument: { name: 'hostname', description: 'shared hostname' },
     examples: ['tutti sites unshare example.com'],
-    make: (client, host) => client.shareSite({ host, namespaces: [] }),
+    apply: (client, host) => client.shareSite({ host, namespaces: [] }),
   }),
   'shares remove': changeEach({
-    argument: { name: 'namespace', description: 'or a role of Mesos' },
+    argument: { name: 'namespace', description: 'namespace or Mesos role' },
     examples: ['tutti shares remove prod'],
-    make: (client, name) => client.removeShare(name),
+    apply: (client, name) => client.removeShare(name),
   }),
   'config rm': removeConfigs('config'),
   'secret rm': removeConfigs('secret'),
   activate: changeEach({
-    argument: { name: 'node', description: 'which', completes: 'node' },
+    argument: { name: 'node', description: 'node name', completes: 'node' },
     examples: ['tutti activate ash'],
     nameOf: nodeName,
-    make: (client, name) => client.activate(name),
+    apply: (client, name) => client.activate(name),
   }),
   'node rm': changeEach({
-    argument: { name: 'node', description: 'which', completes: 'node' },
-    options: [
-      option(
-        '--force',
-        'also a node that runs, which is cut off at once, or one with the only copy of a volume',
-      ),
-    ],
+    argument: { name: 'node', description: 'node name', completes: 'node' },
+    options: [option('--force', 'also evict a running node, or one with the only copy of a volume')],
     examples: ['tutti node rm ash', 'tutti node rm --force ash'],
-    make: (client, name, flags) => client.removeNode(nodeName(name), { force: flags.is('force') }),
+    apply: (client, name, flags) => client.removeNode(nodeName(name), { force: flags.is('force') }),
   }),
   'token revoke': changeEach({
-    argument: { name: 'id', description: 'the token’s id, as token ls shows it', completes: 'token' },
+    argument: { name: 'id', description: 'token id (see token ls)', completes: 'token' },
     examples: ['tutti token revoke b7k'],
-    make: (client, id) => client.revokeToken(id),
+    apply: (client, id) => client.revokeToken(id),
   }),
 }

@@ -1,4 +1,4 @@
-/** `tutti completion`: the script that teaches an outer shell to ask `tutti complete`. */
+/** `tutti completion`: prints a shell completion script, which calls `tutti complete` for its candidates. */
 import { argument, type Command, usage } from '../command.ts'
 import { BASH_SCRIPT, FISH_SCRIPT, POWERSHELL_SCRIPT, ZSH_SCRIPT } from '../shell/scripts.ts'
 

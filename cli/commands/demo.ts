@@ -1,10 +1,10 @@
-/** `tutti demo`: three nodes and a sample web workload on this machine; Ctrl-C leaves nothing of it behind. */
+/** `tutti demo`: runs three nodes and a sample web workload on this machine. Ctrl-C removes them all. */
 import { type Command, option } from '../command.ts'
 
 export const command: Command = {
   options: [
-    option('--runtime <runtime>', 'what runs the pods', { choices: ['auto', 'docker', 'process'] }),
-    option('--keep', 'keep the data directory at the end'),
+    option('--runtime <runtime>', 'runtime for the pods', { choices: ['auto', 'docker', 'process'] }),
+    option('--keep', 'keep the data directory on exit'),
   ],
   examples: ['tutti demo'],
   isEndless: () => true,

@@ -1,4 +1,4 @@
-/** `tutti doctor`: the node's own checks, and whether it can be asked at all. */
+/** `tutti doctor`: checks the connection to a node, and runs the node's diagnostics. */
 
 import { Failure } from '../../node/diagnostics/errors.ts'
 import type { DoctorView } from '../../node/dialects/native/schema.ts'
@@ -6,7 +6,7 @@ import type { Command, CommandContext } from '../command.ts'
 import { type Column, print } from '../output/list.ts'
 import { asTyped } from '../own-name.ts'
 
-/** `name`: what the person types for this program. */
+/** `name` is how the user invokes the CLI. */
 const columnsFor = (name: string): readonly Column<DoctorView>[] => [
   { title: 'CHECK', cell: check => check.check },
   { title: 'STATE', cell: check => check.state, as: 'state' },
@@ -14,13 +14,18 @@ const columnsFor = (name: string): readonly Column<DoctorView>[] => [
   { title: 'TRY', cell: check => check.try && asTyped(check.try, name) },
 ]
 
-/** The checks that need no node: reaching one is the first. */
-const examine = async (session: CommandContext): Promise<readonly DoctorView[]> => {
+/**
+ * Returns the connection check followed by the node's checks. If the node is unreachable, returns only local checks.
+ */
+const runChecks = async (session: CommandContext): Promise<readonly DoctorView[]> => {
   const started = performance.now()
   try {
     const checks = await session.client.doctor()
     const ms = Math.round(performance.now() - started)
-    return [{ check: 'connection', state: 'ok', text: `the node answered in ${ms} ms`, try: null }, ...checks]
+    return [
+      { check: 'connection', state: 'ok', text: `the node responded in ${ms} ms`, try: null },
+      ...checks,
+    ]
   } catch (thrown) {
     if (!(thrown instanceof Failure) || thrown.code !== 'E_UNREACHABLE') throw thrown
     return [
@@ -33,7 +38,7 @@ const examine = async (session: CommandContext): Promise<readonly DoctorView[]> 
 export const command: Command = {
   examples: ['tutti doctor'],
   async run(_call, session) {
-    const items = await examine(session)
+    const items = await runChecks(session)
     const columns = columnsFor(session.ownName)
     await print({ items, columns, name: check => check.check, empty: 'nothing to check' }, session)
     return items.some(check => check.state === 'failure') ? 1 : 0

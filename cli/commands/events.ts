@@ -1,4 +1,4 @@
-/** `tutti events`: what the log made happen, each with the index that caused it. */
+/** `tutti events`: lists cluster events, each with the index of the log entry that caused it. */
 import type { EventView } from '../../node/dialects/native/schema.ts'
 import { type Command, option } from '../command.ts'
 import type { Format } from '../output/format.ts'
@@ -16,22 +16,14 @@ const columns: readonly Column<EventView>[] = [
 const view = { columns, name: (event: EventView): string => event.subject, empty: 'no events' }
 
 export const command: Command = {
-  options: [
-    option('-f, --follow', 'keep running and add new events'),
-    option('--from <index>', 'from this log index on'),
-  ],
+  options: [option('-f, --follow', 'stream new events'), option('--from <index>', 'start at this log index')],
   examples: ['tutti events -f', 'tutti events --from 200 -o jsonl'],
   isEndless: flags => flags.is('follow'),
   async run(call, session) {
     const from = call.flags.whole('from')
     const isFollow = call.flags.is('follow')
     const events = session.client.events({ follow: isFollow, ...(from === null ? {} : { from }) })
-    if (!isFollow) {
-      const items: EventView[] = []
-      for await (const event of events) items.push(event)
-      await print({ ...view, items }, session)
-      return
-    }
+    if (!isFollow) return print({ ...view, items: await Array.fromAsync(events) }, session)
     const format: Format = session.format === 'json' ? 'jsonl' : session.format
     const widths = [10, 5, 14, 12]
     let hasHeader = true

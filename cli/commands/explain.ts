@@ -1,4 +1,4 @@
-/** `tutti explain`: why a pod, workload or node is as it is, or what an error code means. */
+/** `tutti explain`: explains the state and placement of a pod, workload or node, or the meaning of an error code. */
 import { nearest } from '../../node/api/manifests/nearest.ts'
 import { ERRORS, type ErrorCode } from '../../node/diagnostics/errors.ts'
 import type { ExplainView, PodView } from '../../node/dialects/native/schema.ts'
@@ -12,7 +12,7 @@ import { clock } from '../output/time.ts'
 import { podFilter } from '../target.ts'
 
 const OUTPUT_LINES = 10
-/** The explanation must not wait for a slow node. */
+/** The timeout for fetching logs, so that a slow node does not delay the explanation. */
 const OUTPUT_MS_MAX = 5_000
 
 type Candidate = ExplainView['decisions'][number]['candidates'][number]
@@ -47,14 +47,17 @@ const fetchPods = async (
   { client }: CommandContext,
 ): Promise<readonly PodView[]> => {
   const pods = await client.pods({ all: decisions[0]?.podId === target })
-  const meant = pods.filter(podFilter([target], pods))
-  return meant.length > 0 ? meant : pods.filter(({ node }) => node === target)
+  const matching = pods.filter(podFilter([target], pods))
+  return matching.length > 0 ? matching : pods.filter(({ node }) => node === target)
 }
 
 const isCrashing = (pod: PodView): boolean =>
   !pod.isNodeDead && (['restarting', 'failed'].includes(podState(pod)) || (pod.failures ?? 0) > 0)
 
-/** What the first crashing pod printed before its last end. Empty: there is none, or its node does not answer. */
+/**
+ * Fetches the last output of the first crashing pod, from before its last exit. Empty if no pod is crashing, or its
+ * node does not respond.
+ */
 const fetchLastOutput = async (
   pods: readonly PodView[],
   session: CommandContext,
@@ -79,7 +82,7 @@ const fetchLastOutput = async (
   ]
 }
 
-const linesOf = (
+const formatExplanation = (
   view: ExplainView,
   pods: readonly PodView[],
   { style, terminal }: CommandContext,
@@ -119,7 +122,7 @@ export const command: Command = {
         pods.filter(({ node }) => node !== view.target),
         session,
       )
-      await printOne(view, view.target, () => [...output, ...linesOf(view, pods, session)], session)
+      await printOne(view, view.target, () => [...output, ...formatExplanation(view, pods, session)], session)
     }
   },
 }

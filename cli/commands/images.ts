@@ -1,4 +1,4 @@
-/** `tutti images`: the images of all nodes, and who needs them. */
+/** `tutti images`: lists the images of all nodes, and the workloads that use them. */
 import type { ImageView } from '../../node/dialects/native/images/schema.ts'
 import { argument, type Command } from '../command.ts'
 import { type Column, listCommand } from '../output/list.ts'
@@ -16,7 +16,7 @@ const columns: readonly Column<ImageView>[] = [
 ]
 
 export const command: Command = listCommand(
-  argument('text', 'only images whose name contains it', 'any'),
+  argument('text', 'show only images whose name contains this text', 'any'),
   ['tutti images', 'tutti images shop-web', 'tutti images -o json'],
   (texts, { client }) => ({
     name: ({ name }: ImageView) => name,

@@ -1,4 +1,4 @@
-/** `tutti logs`: what pods print, merged by time, each line behind the name of its pod and node. */
+/** `tutti logs`: prints the output of pods, merged by timestamp. Each line is prefixed with its pod and node. */
 import type { LogView } from '../../node/dialects/native/schema.ts'
 import { pointToRuns } from '../batch/runs-text.ts'
 import { argument, type Command, type CommandContext, type Flags, option, usage } from '../command.ts'
@@ -14,19 +14,19 @@ export type GutterOptions = {
   readonly style: Style
   readonly isRaw: boolean
   readonly hasTime: boolean
-  /** Names of containers are told only where a pod has several. */
+  /** Whether the prefix includes the container name. Set if a pod has several containers. */
   readonly hasContainer: boolean
   readonly width: number
 }
 
-/** The same for a pod at each call, and another for its neighbour. */
+/** A stable colour for a pod. Consecutive slots of a workload get different colours. */
 const colourOf = (pod: string): Tint => {
   const [, workload = pod, slot = '0'] = /^(.*)\.(\d+)$/s.exec(pod) ?? []
   const start = [...workload].reduce((sum, letter) => (sum * 31 + (letter.codePointAt(0) ?? 0)) % 997, 0)
   return PALETTE[(start + Number(slot)) % PALETTE.length] ?? 'cyan'
 }
 
-/** Makes lines for people; the gutter grows when a longer name comes and never shrinks. */
+/** Returns a formatter for log lines. The prefix column (gutter) grows for longer names, and never shrinks. */
 export const lineWriter = (options: GutterOptions): ((log: LogView) => string) => {
   const { style } = options
   let width = options.width
@@ -42,8 +42,11 @@ export const lineWriter = (options: GutterOptions): ((log: LogView) => string) =
   }
 }
 
-/** What stands before the lines. `isBare`: nothing, because one container of one pod is meant for good. */
-const gutterOf = async (
+/**
+ * Computes the layout of the prefix column. `isBare` means that no prefix is needed, because the target is a single
+ * container.
+ */
+const measureGutter = async (
   targets: readonly string[],
   container: string | null,
   session: CommandContext,
@@ -64,8 +67,8 @@ const gutterOf = async (
   }
 }
 
-/** Null: from the beginning. Throws E_USAGE. */
-const sinceIn = (flags: Flags): string | null => {
+/** Parses `--since` into an ISO timestamp. Null if the flag is absent. Throws E_USAGE. */
+const parseSince = (flags: Flags): string | null => {
   const text = flags.text('since')
   if (text === null) return null
   const atMs = parseInstant(text, Date.now())
@@ -75,8 +78,8 @@ const sinceIn = (flags: Flags): string | null => {
   })
 }
 
-/** Null: all lines, as `all` and kubectl's -1 say it. */
-const tailIn = (flags: Flags): number | null =>
+/** Parses `--tail`. Null means all lines, which `all` (docker) and `-1` (kubectl) also select. */
+const parseTail = (flags: Flags): number | null =>
   ['all', '-1'].includes(flags.text('tail') ?? '') ? null : flags.whole('tail')
 
 export const command: Command = {
@@ -87,13 +90,13 @@ export const command: Command = {
     }),
   ],
   options: [
-    option('-f, --follow', 'keep running and add new output'),
-    option('-n, --tail <lines>', 'number of lines from the end of each pod'),
-    option('--since <time>', 'only what is newer: 10m, 1h30m, or 2026-01-31T12:00:00Z'),
-    option('-p, --previous', 'only the last run that has ended: before a crash, or before a deploy'),
-    option('-c, --container <name>', 'only this container'),
-    option('-t, --timestamps', 'the time before each line'),
-    option('--raw', 'print the bytes unchanged, control characters included'),
+    option('-f, --follow', 'stream new output'),
+    option('-n, --tail <lines>', 'number of recent lines per pod'),
+    option('--since <time>', 'show logs since a duration or time: 10m, 1h30m, 2026-01-31T12:00:00Z'),
+    option('-p, --previous', 'show the previous run, from before a crash or a deploy'),
+    option('-c, --container <name>', 'show only this container'),
+    option('-t, --timestamps', 'show timestamps'),
+    option('--raw', 'do not escape control characters'),
   ],
   examples: [
     'tutti logs -f web',
@@ -111,8 +114,8 @@ export const command: Command = {
     const options = {
       isPrevious: flags.is('previous'),
       follow: flags.is('follow'),
-      tail: tailIn(flags),
-      since: sinceIn(flags),
+      tail: parseTail(flags),
+      since: parseSince(flags),
       container,
     }
     const targets = await expandProjects(await resolveTargets(args, session), session)
@@ -122,8 +125,8 @@ export const command: Command = {
       return
     }
     const isQuiet = session.format === 'name'
-    const gutter = isQuiet ? null : await gutterOf(targets, container, session)
-    // As other tools expect it from a pipe.
+    const gutter = isQuiet ? null : await measureGutter(targets, container, session)
+    // // A single container's output has no prefix in a pipe, as other tools expect.
     const isBare = isQuiet || (gutter?.isBare === true && !terminal.isOutputTTY)
     const write = lineWriter({ style, isRaw, hasTime, width: 0, hasContainer: false, ...gutter })
     let isEmpty = true

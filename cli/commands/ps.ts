@@ -1,4 +1,4 @@
-/** `tutti ps`: pods, where they run and how they are. */
+/** `tutti ps`: lists pods with their node, state and health. */
 import type { PodView } from '../../node/dialects/native/schema.ts'
 import { textOf } from '../../node/transport/host-port.ts'
 import type { PodPort } from '../../scheduler/index.ts'
@@ -42,7 +42,7 @@ export const command: Command = {
       takesProject: true,
     }),
   ],
-  options: [option('-a, --all', 'also pods that ended and are still remembered'), WATCH_OPTION],
+  options: [option('-a, --all', 'include terminated pods'), WATCH_OPTION],
   examples: ['tutti ps', 'tutti ps shop', 'tutti ps web@ash -o json', 'tutti ps -w web'],
   isEndless: flags => flags.is('watch'),
   async run(call, session) {
@@ -60,9 +60,9 @@ export const command: Command = {
         check: pods => checkTargets(args, pods, session),
         fetch: async () => {
           const pods = await session.client.pods({ all: flags.is('all') })
-          const asked = args.length === 0 ? pods : pods.filter(podFilter(args, pods))
-          isEmpty = asked.length === 0
-          return asked
+          const matching = args.length === 0 ? pods : pods.filter(podFilter(args, pods))
+          isEmpty = matching.length === 0
+          return matching
         },
       },
       call,

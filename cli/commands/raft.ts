@@ -1,4 +1,4 @@
-/** `tutti raft`: the state of agreement, and on the leader how far each follower trails. */
+/** `tutti raft`: shows a node's Raft state and, on the leader, the replication lag of each follower. */
 import type { RaftView } from '../../node/dialects/native/schema.ts'
 import type { Command } from '../command.ts'
 import { type Column, print } from '../output/list.ts'

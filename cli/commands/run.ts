@@ -1,4 +1,4 @@
-/** `tutti run`: a workload from flags. The node checks it as strictly as a workload file. */
+/** `tutti run`: creates a workload from flags. The node validates it like a workload file. */
 import { readFileSync } from 'node:fs'
 import { omitEmpty } from '../../node/api/manifests/json.ts'
 import { findShellSyntax } from '../../node/api/manifests/shell-words.ts'
@@ -32,56 +32,56 @@ import { SITE_OPTIONS, sitesOfFlags } from '../run/site-flags.ts'
 import { textOf } from '../yaml/encoding.ts'
 
 const options: readonly OptionSpec[] = [
-  option('--name <name>', 'the name of the workload; needed, unless a folder is built'),
-  option('--rm', 'run once with the output here, then remove it; the exit code is the command’s'),
-  option('--like <workload>', 'the same, with the image, variables, volumes and networks of a workload', {
+  option('--name <name>', 'workload name; required unless a directory is built'),
+  option('--rm', 'run once in the foreground, exit with its exit code, and remove it'),
+  option('--like <workload>', 'like --rm, with the image, environment, volumes and networks of a workload', {
     completes: 'workload',
   }),
-  option('--container <name>', 'with --like: the container to copy; default: the first'),
-  option('--count <number>', 'number of pods; default: as many as run, or 1'),
+  option('--container <name>', 'with --like: container to copy; default: the first'),
+  option('--count <number>', 'number of pods; default: the current count, or 1'),
   option('--kind <kind>', 'keep pods running, run one on each node, or run to completion', {
     choices: ['service', 'global', 'batch'],
   }),
-  option('--image <image>', 'the image, as a flag'),
+  option('--image <image>', 'image to run, instead of the argument'),
   ...FOLDER_OPTIONS,
-  option('-p, --publish <port>', '8080:80 opens 8080 on every node; 80 any port of its own node', {
+  option('-p, --publish <port>', 'publish a port: 8080:80 on every node, 80 on a free port of its node', {
     isRepeatable: true,
   }),
   ...SITE_OPTIONS,
-  option('-e, --env <pair>', 'KEY=VALUE, or KEY as it is set here', { isRepeatable: true }),
-  option('--env-file <path>', 'a file of KEY=VALUE lines', { isRepeatable: true, completes: 'file' }),
-  option('-l, --label <pair>', 'KEY=VALUE on its pods', { isRepeatable: true }),
-  option('--health-http <path>', 'healthy when GET PATH answers 2xx or 3xx'),
-  option('--health-tcp', 'healthy when its port takes a connection'),
-  option('--health-cmd <command>', 'healthy when the command ends with 0'),
+  option('-e, --env <pair>', 'set an environment variable: KEY=VALUE, or KEY', { isRepeatable: true }),
+  option('--env-file <path>', 'file of KEY=VALUE lines', { isRepeatable: true, completes: 'file' }),
+  option('-l, --label <pair>', 'set a pod label: KEY=VALUE', { isRepeatable: true }),
+  option('--health-http <path>', 'health check: GET PATH must return 2xx or 3xx'),
+  option('--health-tcp', 'health check: the port must accept a connection'),
+  option('--health-cmd <command>', 'health check: the command must exit with 0'),
   option('--health-interval <duration>', 'time between checks'),
-  option('--health-timeout <duration>', 'time that a check may take'),
-  option('--health-start-period <duration>', 'time in which failures do not count'),
-  option('--health-threshold <number>', 'failures in a row that make it unhealthy'),
-  option('--health-retries <number>', 'the same, as docker run calls it'),
+  option('--health-timeout <duration>', 'timeout of each check'),
+  option('--health-start-period <duration>', 'startup period in which failures are ignored'),
+  option('--health-threshold <number>', 'consecutive failures before a pod is unhealthy'),
+  option('--health-retries <number>', 'alias of --health-threshold'),
   NO_HEALTHCHECK_OPTION,
-  option('--cpu <cores>', 'reserve cores: 0.5, 500m'),
-  option('-m, --memory <bytes>', 'reserve memory: 128M, 1G'),
-  option('--constraint <condition>', "only nodes with 'zone==eu', 'disk in ssd,nvme', …", {
+  option('--cpu <cores>', 'CPU cores to reserve: 0.5, 500m'),
+  option('-m, --memory <bytes>', 'memory to reserve: 128M, 1G'),
+  option('--constraint <condition>', "node constraint: 'zone==eu', 'disk in ssd,nvme'", {
     isRepeatable: true,
   }),
-  option('--spread <label>', 'spread over the values of a label', { isRepeatable: true }),
-  option('--strategy <strategy>', 'how nodes are chosen', { choices: ['spread', 'binpack', 'random'] }),
-  option('--max-per-node <number>', 'most pods on one node'),
-  option('--restart <policy>', 'always, on-failure, on-failure:5 or never'),
+  option('--spread <label>', 'spread pods over the values of a node label', { isRepeatable: true }),
+  option('--strategy <strategy>', 'placement strategy', { choices: ['spread', 'binpack', 'random'] }),
+  option('--max-per-node <number>', 'maximum number of pods per node'),
+  option('--restart <policy>', 'restart policy: always, on-failure, on-failure:5 or never'),
   ...SCHEDULE_OPTIONS,
   ...BATCH_OPTIONS,
   ...DOCKER_OPTIONS,
-  option('--sleep-after <duration>', 'no pods after this time without a connection'),
-  option('--check-index <index>', 'refuse when it changed since (0: when it exists)'),
-  option('--dry-run', 'show what would change, and change nothing'),
+  option('--sleep-after <duration>', 'scale to zero after this time without a connection'),
+  option('--check-index <index>', 'fail if the workload changed after this index (0: if it exists)'),
+  option('--dry-run', 'show the changes without applying them'),
   DETACH_OPTION,
 ]
 
-/** What other tools have in place of `never` and `always`. */
+/** Docker's names for the restart policies `never` and `always`. */
 const RESTARTS: Readonly<Record<string, string>> = { no: 'never', 'unless-stopped': 'always' }
 
-const restartOf = (flags: Flags): unknown => {
+const parseRestart = (flags: Flags): unknown => {
   const [policy = '', attempts] = flags.text('restart')?.split(':') ?? []
   if (policy === '') return null
   const known = RESTARTS[policy] ?? policy
@@ -92,9 +92,12 @@ const restartOf = (flags: Flags): unknown => {
 
 export type Environment = Readonly<Record<string, string | undefined>>
 
-/** A name without a value takes the one that it has here, and is left out without one. */
-const envOf = (flags: Flags, environment: Environment): Readonly<Record<string, string>> => {
-  const fromFiles = flags.list('envFile').map(file => variablesOf(file, environment))
+/**
+ * Reads `--env-file` and `--env`. A name without a value inherits it from the CLI's environment, and is omitted if it
+ * is unset there.
+ */
+const collectEnv = (flags: Flags, environment: Environment): Readonly<Record<string, string>> => {
+  const fromFiles = flags.list('envFile').map(file => loadEnvFile(file, environment))
   const pairs = flags.list('env').flatMap((pair): readonly (readonly [string, string])[] => {
     const at = pair.indexOf('=')
     if (at === 0) throw usage(`--env must be KEY=VALUE, got "${pair}"`)
@@ -105,7 +108,7 @@ const envOf = (flags: Flags, environment: Environment): Readonly<Record<string, 
   return Object.assign({}, ...fromFiles, Object.fromEntries(pairs))
 }
 
-const variablesOf = (file: string, environment: Environment): Readonly<Record<string, string>> => {
+const loadEnvFile = (file: string, environment: Environment): Readonly<Record<string, string>> => {
   try {
     return readEnvFile(textOf(readFileSync(file), file), environment)
   } catch (thrown) {
@@ -113,11 +116,14 @@ const variablesOf = (file: string, environment: Environment): Readonly<Record<st
   }
 }
 
-/** `curl -f localhost || exit 1`, as `docker run --health-cmd` takes it. */
+/**
+ * Wraps a command with shell syntax, such as `curl -f localhost || exit 1`, in `sh -c`, as `docker run --health-cmd`
+ * does.
+ */
 const shellIfNeeded = (command: string | null): string | readonly string[] | null =>
   command !== null && findShellSyntax(command) !== null ? ['sh', '-c', command] : command
 
-const healthOf = (flags: Flags): Record<string, unknown> =>
+const buildHealth = (flags: Flags): Record<string, unknown> =>
   omitEmpty({
     http: flags.text('healthHttp'),
     tcp: flags.is('healthTcp') ? true : null,
@@ -128,7 +134,7 @@ const healthOf = (flags: Flags): Record<string, unknown> =>
     threshold: flags.whole('healthThreshold', 1) ?? flags.whole('healthRetries', 1),
   })
 
-/** The workload as it would stand in a file; defaults stay unsaid. Throws E_USAGE. */
+/** Builds the workload in the format of a workload file, omitting defaults. Throws E_USAGE. */
 export const workloadOf = (
   call: Call,
   environment: Environment = {},
@@ -140,19 +146,19 @@ export const workloadOf = (
     throw usage(`two images are given: "${flags.text('image')}" and "${args[0]}"`)
   if (image === null && (rest === null || rest.length === 0)) {
     throw usage('there is nothing to run', {
-      why: 'run needs an image, or a command after --',
+      why: 'run requires an image, or a command after --',
       try: 'tutti run --name web --count 3 nginx:1.27    or: tutti run --name web -- ./server',
     })
   }
   const name = flags.text('name') ?? built.name ?? null
-  if (name === null) throw usage('run needs a name', { try: `tutti run --name web ${image ?? '-- …'}` })
+  if (name === null) throw usage('run requires a name', { try: `tutti run --name web ${image ?? '-- …'}` })
   const container = omitEmpty({
     image,
     command: rest,
     ports: flags.list('publish'),
-    env: envOf(flags, environment),
+    env: collectEnv(flags, environment),
     resources: omitEmpty({ cpu: flags.text('cpu'), memory: flags.text('memory') }),
-    health: healthOf(flags),
+    health: buildHealth(flags),
     ...containerFieldsOf(flags),
   })
   const place = omitEmpty({
@@ -167,7 +173,7 @@ export const workloadOf = (
       count: flags.whole('count'),
       pod: { ...omitEmpty({ labels: flags.pairs('label') }), ...podFieldsOf(flags), containers: [container] },
       place,
-      restart: restartOf(flags),
+      restart: parseRestart(flags),
       sleepAfter: flags.text('sleepAfter'),
       sites: sitesOfFlags(flags),
       ...scheduleFieldsOf(flags),
@@ -176,8 +182,11 @@ export const workloadOf = (
   }
 }
 
-/** Everything else must be right before an image is built, which may take long. */
-const specOf = async (
+/**
+ * Builds the workload, and its image if the argument is a directory. The flags are validated first, because a build may
+ * take long.
+ */
+const buildSpec = async (
   call: Call,
   session: CommandContext,
   fallback: { readonly name?: string } = {},
@@ -199,8 +208,8 @@ const runOnce = async (call: Call, session: CommandContext): Promise<number> => 
   const { runOneOff } = await import('../run/one-off.ts')
   return runOneOff(call, session, {
     options,
-    readEnv: () => envOf(call.flags, session.settings.environment),
-    readSpec: (own, name) => specOf(own, session, { name }),
+    readEnv: () => collectEnv(call.flags, session.settings.environment),
+    readSpec: (own, name) => buildSpec(own, session, { name }),
   })
 }
 
@@ -208,7 +217,7 @@ export const command: Command = {
   arguments: [
     argument(
       'image',
-      'the image to run, or a folder to build it from; without one, the command after -- runs on the host',
+      'image, or directory to build; if omitted, the command after -- runs on the host',
       'optional',
     ),
     argument('command', 'with --rm, the command may follow the image without --', 'any'),
@@ -231,10 +240,10 @@ export const command: Command = {
   ],
   async run(call, session) {
     if (isOneOff(call.flags)) return runOnce(call, session)
-    if (call.flags.has('container')) throw usage('--container needs --like')
+    if (call.flags.has('container')) throw usage('--container requires --like')
     if (call.args.length > 1)
       throw usage(`tutti run: too many arguments: "${call.args[1]}"`, { why: 'a command comes after --' })
-    const spec = await specOf(call, session)
+    const spec = await buildSpec(call, session)
     const checkIndex = call.flags.whole('checkIndex')
     const isDryRun = call.flags.is('dryRun')
     const request = {

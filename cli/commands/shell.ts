@@ -1,4 +1,4 @@
-/** `tutti shell`: every verb, with completion and history, through one node. */
+/** `tutti shell`: an interactive prompt for all commands, with completion and history. */
 import type { Command } from '../command.ts'
 
 export const command: Command = {

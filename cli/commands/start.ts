@@ -1,4 +1,6 @@
-/** `tutti start`: becomes a node, and stays one until Ctrl-C. Containers run on when it stops. */
+/**
+ * `tutti start`: runs the node daemon in the foreground until Ctrl-C. Containers keep running when the daemon stops.
+ */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { StartOptions } from '../../node/config.ts'
 import { Failure } from '../../node/diagnostics/errors.ts'
@@ -14,17 +16,17 @@ import type { Style } from '../output/style.ts'
 const FIRST_TOKEN_USES = 2
 const ADVICE_MS = 5000
 const SETTLE_POLL_MS = 100
-const LEADERLESS = ' ! no leader answers yet; what runs goes on. Look closer:'
-/** Fewer cannot lose one. */
+const LEADERLESS = ' ! there is no leader yet; running pods keep running. For details:'
+/** The smallest number of voters that tolerates a failure. */
 const VOTERS_MIN = 3
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const
 
-const optionsOf = async (call: Call, session: CommandContext): Promise<StartOptions> => {
+const parseOptions = async (call: Call, session: CommandContext): Promise<StartOptions> => {
   const { flags } = call
   const join = flags.list('join')
   const token = await joinTokenOf(call, session)
   if (flags.text('token') !== null && join.length === 0) {
-    throw usage('--token belongs to --join', { try: 'tutti start --join HOST:PORT --token …' })
+    throw usage('--token requires --join', { try: 'tutti start --join HOST:PORT --token …' })
   }
   const flag = [
     flags.text('podRange') !== null && '--pod-range',
@@ -32,8 +34,8 @@ const optionsOf = async (call: Call, session: CommandContext): Promise<StartOpti
     flags.is('encryptPods') && '--encrypt-pods',
   ].find(name => name !== false)
   if (flag !== undefined && join.length > 0) {
-    throw usage(`${flag} is for a new cluster`, {
-      try: 'leave it out: a node takes these settings from its cluster',
+    throw usage(`${flag} applies only to a new cluster`, {
+      try: 'omit it: a joining node gets these settings from the cluster',
     })
   }
   return {
@@ -59,30 +61,30 @@ const optionsOf = async (call: Call, session: CommandContext): Promise<StartOpti
   }
 }
 
-const WORDS = { created: 'new cluster', joined: 'joined', resumed: 'back in' } as const
+const ORIGINS = { created: 'new cluster', joined: 'joined', resumed: 'back in' } as const
 
-/** Who this node is, as lines for people. */
+/** The banner lines that identify the node. */
 const introduction = (node: RunningNode, style: Style): readonly string[] => {
   const api = node.apiUrl === null ? '' : ` · api ${node.apiUrl}`
   const name = style.paint('bold', escapeLine(node.name))
   return [
-    ` ${style.done} ${WORDS[node.origin]} "${escapeLine(node.clusterName)}" · node ${name}${api} · peer ${node.peerAddress}`,
+    ` ${style.done} ${ORIGINS[node.origin]} "${escapeLine(node.clusterName)}" · node ${name}${api} · peer ${node.peerAddress}`,
     `   identity ${escapeLine(node.id)} · runtime ${node.runtime} · data ${escapeLine(node.dataDirectory)}`,
     ...(node.runtime === 'process'
-      ? ['   the process runtime is no sandbox: commands run on this machine as this user']
+      ? ['   the process runtime is not a sandbox: commands run on this machine as this user']
       : []),
   ]
 }
 
-/** Nothing else tells that `systemctl restart` is an outage for the pods of this node. */
+/** Warns that `systemctl restart` kills this node's pods, which the user would not otherwise learn. */
 const unitWarning = ({ name, isUsers }: { readonly name: string; readonly isUsers: boolean }): string => {
   const unit = escapeLine(name)
-  return ` ! systemd ends this node's pods whenever ${unit} stops or restarts. To keep them, add KillMode=process
+  return ` ! systemd kills this node's pods whenever ${unit} stops or restarts. To keep them, add KillMode=process
    below [Service]: systemctl ${isUsers ? '--user ' : ''}edit ${unit}`
 }
 
-/** The status once this node follows a leader: before that it knows too little to warn of anything. */
-const settled = async (client: Client): ReturnType<Client['status']> => {
+/** Waits until the node has quorum, and returns its status. An earlier status would give false warnings. */
+const waitForQuorum = async (client: Client): ReturnType<Client['status']> => {
   for (;;) {
     const status = await client.status()
     if (status.hasQuorum) return status
@@ -90,8 +92,10 @@ const settled = async (client: Client): ReturnType<Client['status']> => {
   }
 }
 
-/** What to do next: a paste-ready join line for a new cluster, a warning for one that no failure may meet. */
-const advice = async (node: RunningNode, client: Client, name: string): Promise<readonly string[]> => {
+/**
+ * The next steps for the banner: a join command for a new cluster, or a warning if the cluster tolerates no failure.
+ */
+const fetchAdvice = async (node: RunningNode, client: Client, name: string): Promise<readonly string[]> => {
   if (node.origin === 'created') {
     const { clusterKey } = await client.whoami()
     const { joinAddress, token } = await client.createToken({ kind: 'join', uses: FIRST_TOKEN_USES })
@@ -109,7 +113,7 @@ const advice = async (node: RunningNode, client: Client, name: string): Promise<
         : []),
     ]
   }
-  const { voters, toleratesCount, failureTolerance = toleratesCount, nodes } = await settled(client)
+  const { voters, toleratesCount, failureTolerance = toleratesCount, nodes } = await waitForQuorum(client)
   const voting = voters.length === 1 ? '1 voter' : `${voters.length} voters`
   const size = `${nodes.alive} of ${nodes.total} nodes alive, ${voting}`
   if (failureTolerance > 0) return [`   ${size}`]
@@ -120,38 +124,32 @@ const advice = async (node: RunningNode, client: Client, name: string): Promise<
 
 export const command: Command = {
   options: [
-    option('--join <address>', 'HOST:PORT of any member', { isRepeatable: true }),
-    option('--token <token>', 'the join token, file:PATH, or - for standard input (or TUTTI_TOKEN)'),
-    option('--name <name>', 'its name; default: the host name'),
-    option('--data <directory>', 'the folder of its identity, log and socket', { completes: 'file' }),
+    option('--join <address>', 'HOST:PORT of a member of the cluster to join', { isRepeatable: true }),
+    option('--token <token>', 'join token, file:PATH, or - for standard input (or TUTTI_TOKEN)'),
+    option('--name <name>', 'node name; default: the hostname'),
+    option('--data <directory>', 'data directory for the identity, log and socket', { completes: 'file' }),
     option('--listen <address>', 'HOST:PORT for peers; default: 0.0.0.0:7701'),
     option('--api <address>', 'HOST:PORT for the API, or off; default: 127.0.0.1:7700'),
-    option(
-      '--advertise <host>',
-      'an address under which others reach it, best first; default: the machine’s',
-      { isRepeatable: true },
-    ),
-    option('--label <pair>', 'KEY=VALUE for constraints and spreading', { isRepeatable: true }),
-    option('--runtime <runtime>', 'what runs its pods; docker: images only, process: commands only', {
-      choices: ['auto', 'docker', 'process'],
-    }),
-    {
-      flags: '--docker-socket <path>',
-      description: 'its container engine: PATH or tcp://HOST:PORT',
-      completes: 'file',
-    },
-    option('--network <mode>', 'off: pods have only ports of this node', { choices: ['auto', 'off'] }),
-    option('--pod-range <range>', 'addresses for the pods of a new cluster; default: 10.80.0.0/14'),
-    option('--service-range <range>', 'addresses for the services of a new cluster; default: 10.84.0.0/16'),
-    option('--encrypt-pods', 'WireGuard encrypts what the pods of a new cluster send to other nodes'),
-    option('--site-ports <ports>', 'where web sites are answered, or off; default: 80,443'),
-    option('--site-proxy <program>', 'haproxy: answers web sites on busy nodes', {
-      choices: ['own', 'haproxy'],
-    }),
-    option('--trusted-proxies <ranges>', 'CIDR,… of proxies in front of sites, whose headers count', {
+    option('--advertise <host>', 'address advertised to peers, best first; default: the machine’s', {
       isRepeatable: true,
     }),
-    option('--log-level <level>', 'how much it logs', { choices: LOG_LEVELS }),
+    option('--label <pair>', 'node label for constraints and spreading: KEY=VALUE', { isRepeatable: true }),
+    option('--runtime <runtime>', 'pod runtime; docker: images only, process: commands only', {
+      choices: ['auto', 'docker', 'process'],
+    }),
+    option('--docker-socket <path>', 'container engine: PATH or tcp://HOST:PORT', { completes: 'file' }),
+    option('--network <mode>', 'pod network; off: host ports only', { choices: ['auto', 'off'] }),
+    option('--pod-range <range>', 'pod CIDR of a new cluster; default: 10.80.0.0/14'),
+    option('--service-range <range>', 'service CIDR of a new cluster; default: 10.84.0.0/16'),
+    option('--encrypt-pods', 'encrypt pod traffic between nodes with WireGuard (new cluster only)'),
+    option('--site-ports <ports>', 'HTTP and HTTPS ports for sites, or off; default: 80,443'),
+    option('--site-proxy <program>', 'reverse proxy for sites; haproxy suits busy nodes', {
+      choices: ['own', 'haproxy'],
+    }),
+    option('--trusted-proxies <ranges>', 'CIDR,… of proxies whose forwarding headers are trusted', {
+      isRepeatable: true,
+    }),
+    option('--log-level <level>', 'log level', { choices: LOG_LEVELS }),
     option('--log-file <path>', 'log file; default: standard error', { completes: 'file' }),
   ],
   examples: [
@@ -161,14 +159,15 @@ export const command: Command = {
   ],
   isEndless: () => true,
   async run(call, session) {
-    const options = await optionsOf(call, session)
+    const options = await parseOptions(call, session)
     const { keepCompiled, startNode, unitThatEndsPods } = await import('../../node/main.ts')
     const interrupted = new Promise<'interrupted'>(resolve => {
       if (session.signal.aborted) resolve('interrupted')
       session.signal.addEventListener('abort', () => resolve('interrupted'), { once: true })
     })
     const node = await Promise.race([interrupted, startNode(options)])
-    // It waits for others, perhaps for long. The end of the process is as good to it as a crash: it may start again.
+    // // Startup may wait a long time for other nodes. Exiting during startup is as safe as a crash: the node can start
+    // again.
     if (node === 'interrupted') throw session.signal.reason
     const settings = { ...session.settings, connect: [`unix:${node.socketPath}`] }
     const signal = AbortSignal.any([session.signal, AbortSignal.timeout(ADVICE_MS)])
@@ -177,11 +176,11 @@ export const command: Command = {
     const unit = node.runtime === 'process' ? await unitThatEndsPods() : null
     const last = unit === null ? ' Ctrl-C stops the node; its containers run on' : unitWarning(unit)
     await writeBanner(session.terminal, introduction(node, session.style), async () => [
-      // The node runs; a cluster that cannot answer yet (no quorum) is no reason to end it.
-      ...(await advice(node, client, name).catch(() => [`${LEADERLESS} ${name} doctor`])),
+      // // The node is running. A cluster that has no quorum yet is no reason to stop it.
+      ...(await fetchAdvice(node, client, name).catch(() => [`${LEADERLESS} ${name} doctor`])),
       last,
     ])
-    // By now all is loaded that a node needs from day to day.
+    // // Saves the compile cache, now that all modules for normal operation are loaded.
     keepCompiled()
     const end = await Promise.race([interrupted, node.ended])
     await node.stop()

@@ -1,4 +1,4 @@
-/** `tutti stats`: what containers use, once or as it changes. */
+/** `tutti stats`: shows the resource usage of containers, once or live. */
 import type { ContainerStatsView } from '../../node/dialects/native/stats/schema.ts'
 import { argument, type Command, type CommandContext, option } from '../command.ts'
 import { print } from '../output/list.ts'
@@ -14,7 +14,7 @@ const byName = (a: ContainerStatsView, b: ContainerStatsView): number =>
 
 export const command: Command = {
   arguments: [argument('target', 'web, web.2, web@ash or a pod id', 'any', { completes: 'target' })],
-  options: [option('--no-stream', 'once; always so when the output is no terminal')],
+  options: [option('--no-stream', 'print once; default when the output is not a terminal')],
   examples: ['tutti stats', 'tutti stats web --no-stream', 'tutti stats -o json'],
   isEndless: flags => flags.is('stream'),
   async run({ args, flags }, session) {
@@ -22,7 +22,7 @@ export const command: Command = {
     const fetch = async () => [...(await client.stats(args))].sort(byName)
     const show = async (items: readonly ContainerStatsView[]): Promise<number> => {
       const columns = containerColumns(items)
-      await print({ items, columns, name: each => each.pod, empty: 'no containers run' }, session)
+      await print({ items, columns, name: each => each.pod, empty: 'no running containers' }, session)
       return 0
     }
     if (!flags.is('stream') || !isLive(session)) return show(await fetch())
@@ -34,7 +34,7 @@ export const command: Command = {
       lines: () => table(containerColumns(last), last, { style }),
       onKey: () => false,
     })
-    // As with `docker stats`, the last figures stay.
+    // // Leaves the last values on the screen, as `docker stats` does.
     return show(last)
   },
 }

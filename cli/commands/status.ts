@@ -1,4 +1,4 @@
-/** `tutti status`: the cluster at a glance, as the answering node sees it. */
+/** `tutti status`: a summary of the cluster, as the connected node sees it. */
 import type { StatusView, WorkloadView } from '../../node/dialects/native/schema.ts'
 import type { Command } from '../command.ts'
 import { escapeLine } from '../output/escape.ts'
@@ -16,7 +16,7 @@ const UNFIT = {
   loop: 'its process stalled',
 }
 
-/** `a write takes 1.4 ms, at worst 31.5 ms; prefers not to lead: its disk stalled` */
+/** Describes disk latency: `a write takes 1.4 ms, at worst 31.5 ms · prefers not to lead: its disk stalled` */
 const diskText = ({ usualWriteMs, worstWriteMs, unfit }: StatusView, style: Style): string => {
   const takes =
     usualWriteMs === null || worstWriteMs === null
@@ -25,13 +25,13 @@ const diskText = ({ usualWriteMs, worstWriteMs, unfit }: StatusView, style: Styl
   return unfit === null ? takes : `${takes} · ${style.paint('busy', `prefers not to lead: ${UNFIT[unfit]}`)}`
 }
 
-/** A connection wakes them. */
+/** Counts the workloads that are scaled to zero until their next connection. */
 const asleepText = ({ asleep = 0 }: StatusView): string =>
   asleep === 0 ? '' : ` · ${asleep} ${asleep === 1 ? 'workload' : 'workloads'} asleep until used`
 
 const UPDATES_MAX = 5
 
-/** Only what is under way or has failed. */
+/** Lists the updates that are in progress or have failed. */
 const updateLines = (workloads: readonly WorkloadView[]): readonly (readonly [string, string])[] => {
   const texts = workloads.flatMap(workload => {
     const text = updateText(workload)
@@ -45,8 +45,8 @@ const updateLines = (workloads: readonly WorkloadView[]): readonly (readonly [st
 const factsOf = (status: StatusView, style: Style): readonly (readonly [string, string])[] => {
   const quorum = status.hasQuorum
     ? `${style.state('ok')} · tolerates ${failures(status.failureTolerance ?? status.toleratesCount)}`
-    : `${style.state('lost')} · nothing can be decided; running containers keep running`
-  const oldness =
+    : `${style.state('lost')} · writes are unavailable; running containers keep running`
+  const staleness =
     status.ageMs === null ? 'of unknown age' : status.ageMs === 0 ? 'current' : `${status.ageMs} ms old`
   return [
     ['cluster', `${escapeLine(status.cluster)}  (${escapeLine(status.clusterId)})`],
@@ -62,7 +62,7 @@ const factsOf = (status: StatusView, style: Style): readonly (readonly [string, 
     ['quorum', quorum],
     ['nodes', `${status.nodes.alive}/${status.nodes.total} alive`],
     ['pods', `${status.pods.healthy}/${status.pods.wanted} ready${asleepText(status)}`],
-    ['reads', oldness],
+    ['reads', staleness],
     ['disk', diskText(status, style)],
   ]
 }

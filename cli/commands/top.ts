@@ -1,4 +1,4 @@
-/** `tutti top`: nodes and pods by what they use, drawn again each second. */
+/** `tutti top`: shows nodes and pods sorted by resource usage, refreshed every second. */
 import type { WorkloadView } from '../../node/dialects/native/schema.ts'
 import type { ContainerStatsView, NodeStatsView } from '../../node/dialects/native/stats/schema.ts'
 import { type Command, option } from '../command.ts'
@@ -13,14 +13,14 @@ type Order = { readonly key: string; readonly title: string; compare(a: Row, b: 
 
 const nameOf = (row: Row): string => ('pod' in row ? row.pod : row.node)
 const byName = (a: Row, b: Row): number => nameOf(a).localeCompare(nameOf(b), undefined, { numeric: true })
-const most =
+const descending =
   (field: 'cpuMillis' | 'memoryBytes') =>
   (a: Row, b: Row): number =>
     (b[field] ?? -1) - (a[field] ?? -1) || byName(a, b)
 
 const ORDERS: readonly [Order, ...Order[]] = [
-  { key: 'c', title: 'cpu', compare: most('cpuMillis') },
-  { key: 'm', title: 'memory', compare: most('memoryBytes') },
+  { key: 'c', title: 'cpu', compare: descending('cpuMillis') },
+  { key: 'm', title: 'memory', compare: descending('memoryBytes') },
   { key: 'n', title: 'name', compare: byName },
 ]
 
@@ -31,7 +31,7 @@ const updateColumns: readonly Column<WorkloadView>[] = [
 ]
 
 export const command: Command = {
-  options: [option('--sort <order>', 'what comes first', { choices: ORDERS.map(({ title }) => title) })],
+  options: [option('--sort <order>', 'sort order', { choices: ORDERS.map(({ title }) => title) })],
   examples: ['tutti top', 'tutti top --sort memory'],
   isEndless: () => true,
   async run({ flags }, session) {
@@ -41,13 +41,13 @@ export const command: Command = {
     let containers: readonly ContainerStatsView[] = []
     let updated: readonly WorkloadView[] = []
     const fetch = async (): Promise<void> => {
-      const [ofNodes, ofContainers, workloads] = await Promise.all([
+      const [nodeStats, containerStats, workloads] = await Promise.all([
         client.nodeStats(),
         client.stats([]),
         client.workloads(),
       ])
-      nodes = ofNodes
-      containers = ofContainers
+      nodes = nodeStats
+      containers = containerStats
       updated = workloads.filter(workload => progressText(workload) !== null)
     }
     const lines = (): string[] => [
@@ -57,19 +57,15 @@ export const command: Command = {
         ? []
         : [...table(updateColumns, updated, { style, widthMax: terminal.columns() ?? 1000 }), '']),
       ...(containers.length === 0
-        ? ['no containers run']
+        ? ['no running containers']
         : table(containerColumns(containers), containers.toSorted(order.compare), { style })),
     ]
     await fetch()
     if (format !== 'table' && format !== 'wide') {
       const items: readonly Row[] = [...nodes, ...containers].sort(order.compare)
-      await print({ items, columns: [], name: nameOf, empty: '' }, session)
-      return
+      return print({ items, columns: [], name: nameOf, empty: '' }, session)
     }
-    if (!terminal.isInputTTY || !terminal.isOutputTTY) {
-      await terminal.write(`${lines().join('\n')}\n`)
-      return
-    }
+    if (!terminal.isInputTTY || !terminal.isOutputTTY) return terminal.write(`${lines().join('\n')}\n`)
     const help = () =>
       style.paint(
         'dim',

@@ -1,7 +1,10 @@
-/** The table of verbs in help order. Reading it loads none of them. */
+/**
+ * The command table, in help order. Help, completion and typo suggestions are derived from it. Each command's module is
+ * loaded lazily, so that the CLI starts fast.
+ */
 import type { Command, Verb } from '../command.ts'
 
-/** The words after the module are former names. A verb without a module is one of `changes.ts`. */
+/** The strings after `load` are aliases. A row without `load` is defined in `changes.ts`. */
 type Row = readonly [name: string, summary: string, load?: Verb['load'], ...aliases: readonly string[]]
 
 type Kind = 'config' | 'secret'
@@ -10,7 +13,7 @@ const configRows = (kind: Kind): readonly Row[] => {
   const from = (load: () => Promise<{ commandFor(kind: Kind): Command }>) => async () => ({
     command: (await load()).commandFor(kind),
   })
-  const secrecy = kind === 'secret' ? ', which nobody else can read' : ''
+  const secrecy = kind === 'secret' ? ', stored encrypted' : ''
   return [
     [
       `${kind} create`,
@@ -25,7 +28,7 @@ const configRows = (kind: Kind): readonly Row[] => {
     ],
     [
       `${kind} set`,
-      `change the values of a ${kind}, or go back to earlier ones`,
+      `update the values of a ${kind}, or restore an earlier version`,
       from(() => import('./config/set.ts')),
     ],
     [`${kind} history`, `list the versions of a ${kind}`, from(() => import('./config/history.ts'))],
@@ -35,161 +38,117 @@ const configRows = (kind: Kind): readonly Row[] => {
 
 const WORKLOADS: readonly Row[] = [
   ['run', 'run an image or a command as a workload', () => import('./run.ts')],
-  ['apply', 'create or change workloads from a file', () => import('./apply.ts')],
+  ['apply', 'create or update workloads from files', () => import('./apply.ts')],
   ['ps', 'list pods with their node, state and health', () => import('./ps.ts')],
   ['workloads', 'list workloads', () => import('./workloads.ts'), 'jobs'],
-  ['scale', 'change the number of pods', () => import('./scale.ts')],
-  ['autoscale', 'let the cluster change the number of pods with the load', () => import('./autoscale.ts')],
-  ['logs', 'show the output of pods', () => import('./logs.ts')],
-  ['stats', 'show what containers use: processor, memory, network, disk', () => import('./stats.ts')],
-  ['top', 'watch nodes and pods by what they use', () => import('./top.ts')],
+  ['scale', 'set the number of pods', () => import('./scale.ts')],
+  ['autoscale', 'scale a workload automatically with its load', () => import('./autoscale.ts')],
+  ['logs', 'show the logs of pods', () => import('./logs.ts')],
+  ['stats', 'show the CPU, memory, network and disk usage of containers', () => import('./stats.ts')],
+  ['top', 'show live resource usage of nodes and pods', () => import('./top.ts')],
   ['exec', 'run a command in a container on any node', () => import('./session/exec.ts')],
-  ['debug', 'start a container with tools beside a running one', () => import('./session/debug.ts')],
-  ['attach', 'show the raw output of a container until it ends', () => import('./session/attach.ts')],
+  ['debug', 'start a debug container next to a running container', () => import('./session/debug.ts')],
+  ['attach', 'stream the raw output of a container until it exits', () => import('./session/attach.ts')],
   ['cp', 'copy files between this machine and a container', () => import('./session/cp.ts')],
-  [
-    'port-forward',
-    'reach ports of a pod on any node from this machine',
-    () => import('./session/port-forward.ts'),
-  ],
+  ['port-forward', 'forward local ports to a pod', () => import('./session/port-forward.ts')],
   ['stop', 'stop workloads or projects, and keep their definition'],
-  ['restart', 'start stopped workloads, or replace all pods one by one'],
-  [
-    'dispatch',
-    'begin a run of a batch with a schedule or parameters',
-    () => import('./schedules/dispatch.ts'),
-  ],
-  ['runs', 'list the runs of such a batch, and how each went', () => import('./schedules/runs.ts')],
-  ['graph', 'draw which batches follow which', () => import('./schedules/graph.ts')],
-  ['history', 'list the versions of a workload, and how each went', () => import('./updates/history.ts')],
-  ['diff', 'compare versions of a workload, or a file with what runs', () => import('./updates/diff.ts')],
-  ['rollback', 'go back to the version that ran before an update', () => import('./updates/rollback.ts')],
+  ['restart', 'start stopped workloads, or do a rolling restart'],
+  ['dispatch', 'start a run of a scheduled or parameterized batch', () => import('./schedules/dispatch.ts')],
+  ['runs', 'list the runs of a batch, with their results', () => import('./schedules/runs.ts')],
+  ['graph', 'show the dependency graph of batches', () => import('./schedules/graph.ts')],
+  ['history', 'list the versions of a workload', () => import('./updates/history.ts')],
+  ['diff', 'compare workload versions, or a file with the cluster', () => import('./updates/diff.ts')],
+  ['rollback', 'roll back a workload to an earlier version', () => import('./updates/rollback.ts')],
   ['pause', 'pause the update of a workload'],
-  ['resume', 'let a paused update go on'],
-  ['abort', 'end an update and go back to the version before'],
-  ['promote', 'let an update go on after its first pods, or switch over to the new ones'],
+  ['resume', 'resume a paused update'],
+  ['abort', 'abort an update, and roll back to the previous version'],
+  ['promote', 'promote a canary or blue-green update'],
   ['rm', 'remove workloads, projects, or a dead node'],
   ['down', 'remove a Compose project, and keep its volumes and secrets', () => import('./project/down.ts')],
   [
     'services',
-    'list services with their addresses and ports, or what is behind one',
+    'list services, or the endpoints of one service',
     () => import('./services/ls.ts'),
     'service ls',
   ],
-  [
-    'service create',
-    'give what runs outside the cluster a name inside',
-    () => import('./services/create.ts'),
-  ],
-  ['service rm', 'remove such a service'],
-  [
-    'sites',
-    'list the host names that the cluster answers, with their certificates',
-    () => import('./services/sites.ts'),
-  ],
-  ['sites share', 'let further namespaces use a hostname', () => import('./services/share-site.ts')],
-  ['sites unshare', 'leave a hostname to its owner alone'],
-  ['dig', 'show what a name leads to, as pods see it', () => import('./services/dig.ts')],
+  ['service create', 'register an external service in cluster DNS', () => import('./services/create.ts')],
+  ['service rm', 'remove external services'],
+  ['sites', 'list sites with their hostnames and certificates', () => import('./services/sites.ts')],
+  ['sites share', 'allow other namespaces to use a hostname', () => import('./services/share-site.ts')],
+  ['sites unshare', 'restrict a hostname to the namespace that owns it'],
+  ['dig', 'resolve a DNS name as a pod would', () => import('./services/dig.ts')],
   ['images', 'list images with their size, nodes and workloads', () => import('./images.ts')],
   ['volume ls', 'list volumes with their node, size and pods', () => import('./volume/ls.ts')],
   ['volume create', 'create a volume on a node'],
-  ['volume rm', 'remove volumes with their files', () => import('./volume/rm.ts')],
-  ['volume move', 'move a volume with its files and pods to another node', () => import('./volume/move.ts')],
-  ['explain', 'why a pod is where it is, or what an error code means', () => import('./explain.ts')],
+  ['volume rm', 'remove volumes and their data', () => import('./volume/rm.ts')],
+  ['volume move', 'move a volume and its pods to another node', () => import('./volume/move.ts')],
+  ['explain', 'explain the state of a pod, workload or node, or an error code', () => import('./explain.ts')],
   ...configRows('config'),
   ...configRows('secret'),
   [
     'secret recovery-key',
-    'create the key that opens the secrets of backups',
+    'create the key that decrypts secrets in backups',
     () => import('./config/recovery-key.ts'),
   ],
   [
     'secret unlock',
-    'open the secrets of a cluster that was restored on new machines',
+    'decrypt the secrets of a cluster restored on new machines',
     () => import('./config/unlock.ts'),
   ],
 ]
 
 const CLUSTER: readonly Row[] = [
-  ['demo', 'three nodes and a sample workload on this machine', () => import('./demo.ts')],
-  ['start', 'run a node: a new cluster, or one that joins', () => import('./start.ts')],
-  ['status', 'the cluster at a glance', () => import('./status.ts')],
+  ['demo', 'run a three-node demo cluster on this machine', () => import('./demo.ts')],
+  ['start', 'start a node, and create or join a cluster', () => import('./start.ts')],
+  ['status', 'show a summary of the cluster', () => import('./status.ts')],
   ['nodes', 'list nodes', () => import('./nodes/nodes.ts')],
-  ['drain', 'move the work away from nodes', () => import('./nodes/drain.ts')],
-  ['activate', 'let drained nodes take work again'],
-  [
-    'shares',
-    'list who has what share of the cluster, and what each may have',
-    () => import('./shares/ls.ts'),
-  ],
-  ['shares set', 'give a namespace a weight, a guarantee or a limit', () => import('./shares/set.ts')],
-  ['shares remove', 'remove such settings'],
-  [
-    'machines',
-    'show what machines the cluster has asked for, why, and which are idle',
-    () => import('./machines/ls.ts'),
-  ],
-  [
-    'machines set',
-    'let the cluster ask for machines when it needs them, and give them back',
-    () => import('./machines/set.ts'),
-  ],
-  ['machines off', 'let it ask for none', () => import('./machines/off.ts')],
+  ['drain', 'move all pods off nodes, and stop scheduling on them', () => import('./nodes/drain.ts')],
+  ['activate', 'make drained nodes schedulable again'],
+  ['shares', 'list the fair shares and quotas of namespaces', () => import('./shares/ls.ts')],
+  ['shares set', 'set the weight, guarantee or limit of a namespace', () => import('./shares/set.ts')],
+  ['shares remove', 'remove the share settings of a namespace'],
+  ['machines', 'show the state of cluster autoscaling', () => import('./machines/ls.ts')],
+  ['machines set', 'enable cluster autoscaling', () => import('./machines/set.ts')],
+  ['machines off', 'disable cluster autoscaling', () => import('./machines/off.ts')],
   ['voters', 'set the maximum number of voters: 3, 5 or 7', () => import('./policy/voters.ts')],
-  ['zone-loss', 'set how long the pods of a lost zone wait for it', () => import('./policy/zone-loss.ts')],
-  [
-    'region-loss',
-    'set how long the pods of a lost region wait for it',
-    () => import('./policy/region-loss.ts'),
-  ],
-  ['leave', 'move the work away and take this node out of the cluster', () => import('./nodes/leave.ts')],
+  ['zone-loss', 'set the failover delay for a lost zone', () => import('./policy/zone-loss.ts')],
+  ['region-loss', 'set the failover delay for a lost region', () => import('./policy/region-loss.ts')],
+  ['leave', 'drain this node, and remove it from the cluster', () => import('./nodes/leave.ts')],
   ['node rm', 'remove a dead node from the cluster'],
-  ['events', 'list events, or follow them', () => import('./events.ts')],
-  ['raft', 'the state of Raft: term, log, followers', () => import('./raft.ts')],
-  ['members', 'the nodes as gossip sees them, and why they vote', () => import('./nodes/members.ts')],
-  ['actors', 'the live actors of a node', () => import('./actors.ts')],
-  [
-    'monitoring',
-    'write what Prometheus and Grafana need to watch the cluster',
-    () => import('./monitoring.ts'),
-  ],
+  ['events', 'list or stream cluster events', () => import('./events.ts')],
+  ['raft', 'show the Raft state: term, log, followers', () => import('./raft.ts')],
+  ['members', 'show gossip membership and Raft voters', () => import('./nodes/members.ts')],
+  ['actors', 'show the actor tree of a node', () => import('./actors.ts')],
+  ['monitoring', 'write the configuration for Prometheus and Grafana', () => import('./monitoring.ts')],
   ['doctor', 'check the cluster for problems', () => import('./doctor.ts')],
-  ['upgrade', 'install another version on all nodes, one by one', () => import('./upgrade/upgrade.ts')],
+  ['upgrade', 'upgrade all nodes, one at a time', () => import('./upgrade/upgrade.ts')],
   ['recover', 'recover the cluster after a permanent loss of quorum', () => import('./recovery/recover.ts')],
-  [
-    'repair',
-    'repair a stopped node with a damaged log from the others',
-    () => import('./recovery/repair.ts'),
-  ],
-  ['backup', 'write the state of the cluster to a file', () => import('./recovery/backup.ts')],
-  ['restore', 'create a node from a backup, or test the backup', () => import('./recovery/restore.ts')],
-  [
-    'chaos run',
-    'break nodes for a while, and judge how the cluster bears it',
-    () => import('./chaos/run.ts'),
-  ],
-  ['chaos break', 'break one node on purpose', () => import('./chaos/break.ts')],
+  ['repair', 'rebuild the damaged log of a stopped node', () => import('./recovery/repair.ts')],
+  ['backup', 'back up the cluster state to a file', () => import('./recovery/backup.ts')],
+  ['restore', 'restore a node from a backup, or verify the backup', () => import('./recovery/restore.ts')],
+  ['chaos run', 'inject faults and check the cluster’s guarantees', () => import('./chaos/run.ts')],
+  ['chaos break', 'inject one fault into one node', () => import('./chaos/break.ts')],
 ]
 
 const ACCESS: readonly Row[] = [
   ['ui', 'open the dashboard in a browser', () => import('./access/ui.ts')],
   ['login', 'log in to a cluster with a token', () => import('./access/login.ts')],
-  ['kubeconfig', 'let kubectl manage the cluster', () => import('./access/kubeconfig.ts')],
-  ['proxy', 'open the API on this machine for programs without a token', () => import('./access/proxy.ts')],
-  ['context ls', 'list the clusters you are logged in to', () => import('./access/context-ls.ts')],
-  ['context use', 'choose the cluster for the next commands', () => import('./access/context-use.ts')],
-  ['context rm', 'delete saved clusters and their tokens', () => import('./access/context-rm.ts')],
-  ['audit', 'show who changed what, and refused attempts', () => import('./access/audit.ts')],
+  ['kubeconfig', 'write a kubeconfig context for kubectl', () => import('./access/kubeconfig.ts')],
+  ['proxy', 'serve the API locally, for programs without a token', () => import('./access/proxy.ts')],
+  ['context ls', 'list saved contexts', () => import('./access/context-ls.ts')],
+  ['context use', 'set the current context', () => import('./access/context-use.ts')],
+  ['context rm', 'remove saved contexts and their tokens', () => import('./access/context-rm.ts')],
+  ['audit', 'show the audit trail of changes and denied requests', () => import('./access/audit.ts')],
   ['token create', 'create a token for a new node or for the API', () => import('./access/token-create.ts')],
   ['token ls', 'list tokens', () => import('./access/token-ls.ts')],
   ['token revoke', 'revoke tokens'],
-  ['shell', 'an interactive prompt for these commands, with completion', () => import('./shell.ts')],
+  ['shell', 'start an interactive shell with completion', () => import('./shell.ts')],
   [
     'completion',
     'print the completion script for bash, zsh, fish or powershell',
     () => import('./completion.ts'),
   ],
-  ['version', 'the versions of this program and of the node', () => import('./version.ts')],
+  ['version', 'show the client and node versions', () => import('./version.ts')],
 ]
 
 const inGroup = (group: Verb['group'], rows: readonly Row[]): readonly Verb[] =>
@@ -207,7 +166,7 @@ export const VERBS: readonly Verb[] = [
   ...inGroup('access', ACCESS),
 ]
 
-/** First words of verbs of two words. */
+/** The first words of two-word commands, such as `token`. */
 export const NOUNS: ReadonlySet<string> = new Set(
   VERBS.flatMap(verb => (verb.name.includes(' ') ? [verb.name.slice(0, verb.name.indexOf(' '))] : [])),
 )

@@ -1,4 +1,4 @@
-/** `tutti version`: of this program, and of the node when one answers. */
+/** `tutti version`: shows the version of the CLI, and of the node if one is reachable. */
 import type { Command } from '../command.ts'
 import { print } from '../output/list.ts'
 
@@ -8,7 +8,7 @@ export const command: Command = {
   async run(_call, session) {
     const client = session.settings.version
     const node = await session.client.version().then(
-      answer => answer.version,
+      response => response.version,
       () => null,
     )
     const columns = [

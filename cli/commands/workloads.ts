@@ -1,4 +1,4 @@
-/** `tutti workloads`: workloads, what they ask for and what there is. */
+/** `tutti workloads`: lists workloads with their desired and actual state. */
 import type { WorkloadView } from '../../node/dialects/native/schema.ts'
 import { inTime, lastRunText } from '../batch/runs-text.ts'
 import { argument } from '../command.ts'
@@ -6,14 +6,14 @@ import { type Column, listCommand } from '../output/list.ts'
 import { progressText } from '../output/update-text.ts'
 import { onlyNamed } from '../target.ts'
 
-/** One word for how a workload is. */
+/** Summarizes the workload's state in one word. */
 const stateOf = (workload: WorkloadView): string => {
   if (workload.stopped) return 'stopped'
   if (workload.template) return workload.template.state
   if (workload.isAsleep === true) return 'asleep'
   if (workload.batch && workload.batch.state !== 'running') return workload.batch.state
   const { state: update = 'done' } = workload.update ?? {}
-  // These stay until a client does something, or say more than what follows.
+  // // These update states take precedence, because they need user action or are more specific than the states below.
   if (update === 'paused' || update === 'waiting' || update === 'failed' || update === 'rolling back')
     return update
   if (workload.pending.length > 0) return 'pending'
@@ -27,7 +27,7 @@ const stateOf = (workload: WorkloadView): string => {
   return isOver ? 'failed' : update === 'updating' ? update : 'converging'
 }
 
-/** With the next run only when there are schedules. */
+/** Adds the NEXT RUN column only if a workload is a batch template. */
 const columnsOf = (workloads: readonly WorkloadView[]): readonly Column<WorkloadView>[] =>
   workloads.some(({ template }) => template)
     ? columns.toSpliced(5, 0, { title: 'NEXT RUN', cell: ({ template }) => inTime(template?.nextRunAt) })
@@ -57,7 +57,7 @@ const columns: readonly Column<WorkloadView>[] = [
 ]
 
 export const command = listCommand(
-  argument('workload', 'only these', 'any', { completes: 'workload' }),
+  argument('workload', 'show only these workloads', 'any', { completes: 'workload' }),
   ['tutti workloads', 'tutti workloads web -o yaml'],
   (names, { client }) => ({
     ...onlyNamed(names, 'workload', client.workloads),

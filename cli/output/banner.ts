@@ -1,9 +1,9 @@
-/** The first screen of `tutti start`. */
+/** The startup banner of `tutti start`. */
 import type { Terminal } from './terminal.ts'
 
 /**
- * A person sees the introduction at once, because the advice may take seconds. A file or pipe gets both in one write: the node's log often goes
- * to the same place, and would come between the sentences.
+ * On a terminal, prints the introduction immediately, because the advice may take seconds. A file or pipe gets both in
+ * one write, because the node's log often goes to the same destination and would be interleaved.
  */
 export const writeBanner = async (
   terminal: Pick<Terminal, 'isOutputTTY' | 'write'>,

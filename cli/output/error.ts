@@ -1,4 +1,4 @@
-/** An error as a person reads it: what, why, what to try, and its code. */
+/** Formats an error for the terminal: what happened, why, what to try, and the error code. */
 import { ERRORS, type Failure } from '../../node/diagnostics/errors.ts'
 import { asTyped } from '../own-name.ts'
 import { meaningOf } from './codes.ts'
@@ -8,8 +8,8 @@ import type { Style } from './style.ts'
 const indented = (text: string): string => escapeText(text).replaceAll('\n', '\n        ')
 
 /**
- * Four parts, a line each, ending with a newline. What the failure does not say is taken from its code. `name` is what
- * the person types for this program.
+ * Returns up to four lines, ending with a newline. A failure without a hint gets the default hint of its code. `name`
+ * is how the user invokes the CLI.
  */
 export const errorText = (failure: Failure, style: Style, name = 'tutti'): string => {
   const { code } = failure

@@ -1,4 +1,4 @@
-/** One list in any of the formats: tables for people, `{ apiVersion, items }` and its kin for programs. */
+/** Renders a list in each output format: tables for users, and JSON, JSON Lines, YAML or names for programs. */
 import type { API_VERSION } from '../../node/dialects/native/schema.ts'
 import { escapeJson, escapeLine } from './escape.ts'
 import type { Style } from './style.ts'
@@ -14,9 +14,9 @@ const VERSION: typeof API_VERSION = 'tutti/v1'
 export type ListView<Item> = {
   readonly items: readonly Item[]
   readonly columns: readonly Column<Item>[]
-  /** The item's name, as another command takes it. */
+  /** The item's name, in the form that other commands accept. */
   name(item: Item): string
-  /** What a person reads instead of an empty table. */
+  /** The message shown instead of an empty table. */
   readonly empty: string
 }
 
@@ -28,7 +28,7 @@ export type FormatOptions = {
   readonly widths?: number[]
 }
 
-/** Without a final newline; empty for an empty list in `name` and `jsonl`, and in tables (where `empty` goes to stderr). */
+/** Returns the text without a final newline. An empty list gives an empty string, except in JSON and YAML. */
 export const formatList = async <Item>(view: ListView<Item>, options: FormatOptions): Promise<string> => {
   switch (options.format) {
     case 'table':
@@ -47,7 +47,7 @@ export const formatList = async <Item>(view: ListView<Item>, options: FormatOpti
     case 'jsonl':
       return view.items.map(item => escapeJson(JSON.stringify(item))).join('\n')
     case 'yaml':
-      // The package is slow to load.
+      // // Imported lazily, because the yaml package is slow to load.
       return (await import('./yaml.ts')).yamlOf({ apiVersion: VERSION, items: view.items })
     case 'name':
       return view.items.map(item => escapeLine(view.name(item))).join('\n')

@@ -1,10 +1,12 @@
-/** Standard input for one command alone: a shell around it gets nothing meanwhile, and everything afterwards. */
+/**
+ * Gives one command exclusive use of standard input. The interactive shell's listeners are detached until `release`.
+ */
 import { PassThrough, type Readable } from 'node:stream'
 import type { ReadStream } from 'node:tty'
 
 export type BorrowedInput = { readonly source: Readable; release(): void }
 
-/** `isRaw`: each key comes at once, Ctrl-C too. */
+/** With `isRaw`, the terminal is in raw mode: each key arrives immediately, including Ctrl-C. */
 export const borrowInput = (
   stream: NodeJS.ReadableStream,
   { isRaw }: { readonly isRaw: boolean },

@@ -1,25 +1,25 @@
-/** Which batches follow which, for the terminal and the dashboard. Pure. */
+/** The dependency graph of scheduled batches, for the CLI and the dashboard. Pure. */
 import type { WorkloadView } from '../../node/dialects/native/schema.ts'
 import { inNamespace, namespaceOf } from '../../scheduler/names/namespace.ts'
 
 export type Job = {
   readonly workload: WorkloadView
-  /** Those that must succeed before. */
+  /** The batches that must succeed before this one runs. */
   readonly after: readonly string[]
-  /** How many others at most run before it, one after the other. */
+  /** The length of the longest dependency chain before this batch. */
   readonly level: number
 }
 
 export type TreeRow = {
   readonly job: Job
-  /** The lines that lead to it. */
+  /** The tree-drawing prefix of the row. */
   readonly branch: string
 }
 
 const parentsOf = ({ name, spec: { schedule } }: WorkloadView): readonly string[] =>
   schedule && 'after' in schedule ? schedule.after.map(other => inNamespace(namespaceOf(name), other)) : []
 
-/** Batches with a schedule, and those that they follow. The first levels come first. */
+/** Returns the scheduled batches and their dependencies, sorted topologically by level. */
 export const jobsOf = (workloads: readonly WorkloadView[]): readonly Job[] => {
   const parents = new Map(workloads.map(workload => [workload.name, parentsOf(workload)]))
   const followers = new Map<string, string[]>()
@@ -50,7 +50,7 @@ export const jobsOf = (workloads: readonly WorkloadView[]): readonly Job[] => {
   return jobs
 }
 
-/** The named ones, with all that they follow and all that follow them. */
+/** Returns the named batches with all their ancestors and descendants. */
 export const relatedJobs = (jobs: readonly Job[], names: readonly string[]): readonly Job[] => {
   const before = new Set(names)
   for (const { workload, after } of jobs.toReversed())
@@ -59,11 +59,14 @@ export const relatedJobs = (jobs: readonly Job[], names: readonly string[]): rea
   for (const { workload, after } of jobs)
     if (after.some(parent => behind.has(parent))) behind.add(workload.name)
   const related = jobs.filter(({ workload: { name } }) => before.has(name) || behind.has(name))
-  // Without the others, their levels may be lower.
+  // // Recomputes the levels, which may be lower in the subgraph.
   return jobsOf(related.map(({ workload }) => workload))
 }
 
-/** Each once, below the last of those that it follows, so that its distance from the edge tells its level. */
+/**
+ * Lays the graph out as a tree. Each batch appears once, below its deepest dependency, so that its indentation shows
+ * its level.
+ */
 export const treeOf = (jobs: readonly Job[]): readonly TreeRow[] => {
   const levels = new Map(jobs.map(({ workload, level }) => [workload.name, level]))
   const below = Map.groupBy(
@@ -88,7 +91,7 @@ export const treeOf = (jobs: readonly Job[]): readonly TreeRow[] => {
   return rows
 }
 
-/** How its last run went; before the first, whether one will begin. */
+/** The state of the last run. Before the first run, the state of the schedule. */
 export const jobState = ({ template, batch, stopped }: WorkloadView): string =>
   template?.state === 'suspended' || stopped
     ? 'suspended'

@@ -1,4 +1,4 @@
-/** Printing a list once, or again and again as it changes: the changed rows are added, nothing is redrawn. */
+/** Prints lists, once or in watch mode. Watch mode appends changed rows and never redraws, like `kubectl get -w`. */
 import { Failure } from '../../node/diagnostics/errors.ts'
 import {
   type ArgumentSpec,
@@ -14,16 +14,16 @@ import { type Format, formatList, isForPeople, type ListView } from './format.ts
 
 export type { Column } from './table.ts'
 
-export const WATCH_OPTION: OptionSpec = option('-w, --watch', 'keep running and add every change')
+export const WATCH_OPTION: OptionSpec = option('-w, --watch', 'watch for changes')
 
-// Events come in bursts; one look at the list serves a burst.
-const SETTLE_MS = 100
+// // Debounces events, so that one fetch serves a whole burst.
+const DEBOUNCE_MS = 100
 
 type ListSource<Item> = Omit<ListView<Item>, 'items' | 'columns'> & {
-  /** A function chooses them by the first answer. */
+  /** The columns, or a function that chooses them from the first response. */
   readonly columns: ListView<Item>['columns'] | ((items: readonly Item[]) => ListView<Item>['columns'])
   fetch(): Promise<readonly Item[]>
-  /** Throws when what was asked for does not exist; asked once, of the first answer. */
+  /** Throws if a requested item does not exist. Called once, with the first response. */
   check?(items: readonly Item[]): Promise<void> | void
 }
 
@@ -59,7 +59,7 @@ export const showList = async <Item>(
   return 0
 }
 
-/** A command that shows a list, and with `--watch` its changes. */
+/** Defines a list command that supports `--watch`. */
 export const listCommand = <Item>(
   argument: ArgumentSpec | null,
   examples: readonly string[],
@@ -72,7 +72,7 @@ export const listCommand = <Item>(
   run: (call, session) => showList(sourceOf(call.args, session), call, session),
 })
 
-/** Prints what is there already. */
+/** Prints a list that has already been fetched. */
 export const print = async <Item>(
   view: ListView<Item>,
   session: CommandContext,
@@ -88,7 +88,7 @@ export const print = async <Item>(
   else if (isForPeople(session.format)) session.terminal.note(`${asTyped(view.empty, session.ownName)}\n`)
 }
 
-/** One thing with its name: as `lines` for people, whole for programs. */
+/** Prints one object: as `lines` in the table formats, and in full in the machine-readable formats. */
 export const printOne = async (
   item: object,
   name: string,
@@ -99,14 +99,14 @@ export const printOne = async (
   else await print({ items: [item], columns: [], name: () => name, empty: '' }, session)
 }
 
-/** The name, with the node of a pod: a pod's successor has the same name. */
+/** The identity of a row. Includes the node and id, because a replacement pod has the same name. */
 const keyOf = <Item>(source: ListSource<Item>, item: Item): string => {
   const { id, node } = item as { readonly id?: string | null; readonly node?: string | null }
   return `${source.name(item)}${node == null ? '' : ` @${node}`}\0${id ?? ''}`
 }
 
-/** What is different at every look, and no news. */
-const MOVING: ReadonlySet<string> = new Set([
+/** Fields that differ on every fetch, and do not count as a change. */
+const VOLATILE_FIELDS: ReadonlySet<string> = new Set([
   'ageMs',
   'probationMs',
   'podsKeptMs',
@@ -116,9 +116,9 @@ const MOVING: ReadonlySet<string> = new Set([
 ])
 
 const contentOf = (item: unknown): string =>
-  JSON.stringify(item, (key, value) => (MOVING.has(key) ? undefined : value))
+  JSON.stringify(item, (key, value) => (VOLATILE_FIELDS.has(key) ? undefined : value))
 
-/** One value for each burst of cluster events. */
+/** Yields once per burst of cluster events. */
 async function* bursts(session: CommandContext): AsyncGenerator<void> {
   let isDirty = false
   let ended: unknown = null
@@ -128,7 +128,7 @@ async function* bursts(session: CommandContext): AsyncGenerator<void> {
       isDirty = true
       wake()
     }
-    throw new Failure('E_UNREACHABLE', 'the node ended the stream of events')
+    throw new Failure('E_UNREACHABLE', 'the node closed the event stream')
   }
   listen().catch(thrown => {
     ended = thrown
@@ -140,7 +140,7 @@ async function* bursts(session: CommandContext): AsyncGenerator<void> {
         wake = resolve
       })
     if (ended !== null) throw ended
-    await new Promise(resolve => setTimeout(resolve, SETTLE_MS))
+    await new Promise(resolve => setTimeout(resolve, DEBOUNCE_MS))
     isDirty = false
     yield
   }

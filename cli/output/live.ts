@@ -1,4 +1,4 @@
-/** Fetches and draws a view each second until a person presses q. */
+/** A full-screen view that refreshes every second until the user presses q. */
 import { setTimeout as wait } from 'node:timers/promises'
 import type { WriteStream } from 'node:tty'
 import { failureOf } from '../../node/diagnostics/errors.ts'
@@ -7,7 +7,7 @@ import { escapeLine } from './escape.ts'
 import { borrowInput } from './input.ts'
 import type { Streams } from './terminal.ts'
 
-/** The second screen, without a cursor, and lines that are cut at its edge. */
+/** Switches to the alternate screen, hides the cursor and disables line wrapping. */
 const ENTER = '\u001b[?1049h\u001b[?25l\u001b[?7l'
 const LEAVE = '\u001b[?7h\u001b[?25h\u001b[?1049l'
 const HOME = '\u001b[H'
@@ -16,18 +16,18 @@ const END_OF_SCREEN = '\u001b[J'
 const CTRL_C = '\u0003'
 
 type Screen = {
-  /** As many lines as fit. */
+  /** Draws as many lines as fit on the screen. */
   draw(lines: readonly string[]): void
   close(): void
 }
 
 type ScreenEvents = {
-  /** One key, or the code that the terminal sends for it. Ctrl-C is `q`. */
+  /** Receives one key, or its escape sequence. Ctrl-C is reported as `q`. */
   onKey(key: string): void
   onResize(): void
 }
 
-/** Fills the terminal, which is as before when the view ends, however it ends. */
+/** Takes over the terminal. The terminal is restored on `close`, or when the process exits. */
 const openScreen = (streams: Streams, { onKey, onResize }: ScreenEvents): Screen => {
   const output = streams.output as WriteStream
   const onData = (chunk: Buffer | string): void => {
@@ -41,7 +41,7 @@ const openScreen = (streams: Streams, { onKey, onResize }: ScreenEvents): Screen
     input.release()
     output.write(LEAVE)
   }
-  // Also when an error ends the process.
+  // // Restores the terminal even if an error terminates the process.
   process.once('exit', close)
   output.write(ENTER)
   const input = borrowInput(streams.input, { isRaw: true })
@@ -49,8 +49,8 @@ const openScreen = (streams: Streams, { onKey, onResize }: ScreenEvents): Screen
   output.on('resize', onResize)
   return {
     draw(lines) {
-      const shown = lines.slice(0, output.rows ?? lines.length)
-      output.write(`${HOME}${shown.map(line => `${line}${END_OF_LINE}`).join('\r\n')}${END_OF_SCREEN}`)
+      const visible = lines.slice(0, output.rows ?? lines.length)
+      output.write(`${HOME}${visible.map(line => `${line}${END_OF_LINE}`).join('\r\n')}${END_OF_SCREEN}`)
     },
     close,
   }
@@ -59,10 +59,10 @@ const openScreen = (streams: Streams, { onKey, onResize }: ScreenEvents): Screen
 const EVERY_MS = 1_000
 
 export type LiveView = {
-  /** When it fails, the reason is shown above what was there before. */
+  /** Refreshes the data. If it throws, the error is shown above the previous data. */
   fetch(): Promise<void>
   lines(): readonly string[]
-  /** True: draw again. */
+  /** Returns true to request a redraw. */
   onKey(key: string): boolean
 }
 
@@ -71,9 +71,9 @@ export const watchScreen = async (
   view: LiveView,
 ): Promise<void> => {
   const done = new AbortController()
-  let trouble: string | null = null
+  let error: string | null = null
   const draw = (): void => {
-    const first = trouble === null ? [] : [style.paint('bad', escapeLine(trouble))]
+    const first = error === null ? [] : [style.paint('bad', escapeLine(error))]
     screen.draw([...first, ...view.lines()])
   }
   const screen = openScreen(terminal.streams, {
@@ -91,9 +91,9 @@ export const watchScreen = async (
       if (ended.aborted) return
       try {
         await view.fetch()
-        trouble = null
+        error = null
       } catch (thrown) {
-        trouble = failureOf(thrown).message
+        error = failureOf(thrown).message
       }
     }
   } finally {

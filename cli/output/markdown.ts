@@ -1,4 +1,7 @@
-/** A page of the manual for a terminal: headings, tables within the width, and links as the command that shows them. */
+/**
+ * Renders a Markdown page of the manual for a terminal. Text and tables wrap to the width, and links become
+ * `tutti help` commands.
+ */
 import type { Style } from './style.ts'
 
 const INDENT = '  '
@@ -34,11 +37,11 @@ export const renderPage = (text: string, style: Style, width: number): string =>
   return `${out.join('\n')}\n`
 }
 
-/** Whether a line goes on with the paragraph before it. */
+/** Whether the line continues the previous paragraph. */
 const isContinued = (line: string | undefined): boolean =>
   line !== undefined && line.trim() !== '' && !/^(```|\||#|\s*([-*]|\d+\.) )/.test(line)
 
-/** Without marks: `code` and **strong** as they read, a link to another page as the command that shows it. */
+/** Strips inline Markdown, and replaces a link to another page with the command that shows that page. */
 const plain = (text: string): string =>
   text
     .replace(/\[([^\]]+)\]\((?:\.\.\/\.\.\/cli\/docs\/)?([\w-]+)\.md(?:#[\w-]+)?\)/g, '$1 (tutti help $2)')
@@ -60,7 +63,7 @@ const wrap = (text: string, width: number): readonly string[] => {
 }
 
 const tableLines = (rows: readonly string[], style: Style, width: number): readonly string[] => {
-  const cells = rows.filter((_, n) => n !== 1).map(row => cellsOf(row).map(plain))
+  const cells = rows.filter((_, n) => n !== 1).map(row => splitCells(row).map(plain))
   const widths = columnWidths(cells, width - INDENT.length)
   return cells.flatMap((row, n) => {
     if (row.every(cell => cell === '')) return []
@@ -73,21 +76,21 @@ const tableLines = (rows: readonly string[], style: Style, width: number): reado
   })
 }
 
-/** The cells between the bars; a bar after a backslash belongs to its cell. */
-const cellsOf = (row: string): readonly string[] =>
+/** Splits a table row into cells. An escaped bar is part of its cell. */
+const splitCells = (row: string): readonly string[] =>
   row
     .trim()
     .slice(1, -1)
     .split(/(?<!\\)\|/)
     .map(cell => cell.trim().replaceAll('\\|', '|'))
 
-/** As wide as their longest cell; when that is too much together, the widest give way first. */
+/** Each column is as wide as its longest cell. If the table does not fit, the widest columns shrink first. */
 const columnWidths = (cells: readonly (readonly string[])[], width: number): readonly number[] => {
   const widths = (cells[0] ?? []).map((_, column) =>
     Math.max(...cells.map(row => (row[column] ?? '').length), 1),
   )
-  const room = width - COLUMN_GAP.length * (widths.length - 1)
-  while (widths.reduce((sum, each) => sum + each, 0) > room) {
+  const available = width - COLUMN_GAP.length * (widths.length - 1)
+  while (widths.reduce((sum, each) => sum + each, 0) > available) {
     const widest = Math.max(...widths)
     if (widest <= COLUMN_WIDTH_MIN) break
     widths[widths.indexOf(widest)] = widest - 1

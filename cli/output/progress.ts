@@ -1,4 +1,7 @@
-/** One line per pod on stderr: redrawn in place on a terminal, one line per change otherwise. */
+/**
+ * Rollout progress on stderr, one line per pod. A terminal redraws the lines in place; other outputs get a line per
+ * change.
+ */
 import type { PodView, WorkloadView } from '../../node/dialects/native/schema.ts'
 import { escapeLine } from './escape.ts'
 import { ENDED, isAsWanted, podHealth, podState } from './pod-state.ts'
@@ -31,20 +34,20 @@ export class ProgressLines {
   show(workload: WorkloadView, pods: readonly PodView[], nowMs: number): void {
     const rows = rowsOf(workload, pods)
     const isFirst = this.#changedMs.size === 0
-    const changed = rows.filter(row => this.#note(row, nowMs))
+    const changed = rows.filter(row => this.#recordChange(row, nowMs))
     if (this.#terminal.isErrorTTY) return this.#redraw(rows)
-    // What was there before is not news.
-    const news = isFirst ? changed.filter(row => toneOf(row.state) !== 'good') : changed
-    for (const line of this.#lines(news)) this.#terminal.note(`${line}\n`)
+    // // Omits the pods that were already healthy when the wait began.
+    const updates = isFirst ? changed.filter(row => toneOf(row.state) !== 'good') : changed
+    for (const line of this.#lines(updates)) this.#terminal.note(`${line}\n`)
   }
 
-  /** Leaves the last lines standing and adds the summary. */
+  /** Leaves the last lines on the screen, and prints the summary below them. */
   finish(summary: string | null): void {
     this.#drawnCount = 0
     if (summary !== null) this.#terminal.note(`${summary}\n`)
   }
 
-  #note(row: Row, ms: number): boolean {
+  #recordChange(row: Row, ms: number): boolean {
     const content = `${row.node} ${row.state} ${row.text}`
     if (this.#changedMs.get(row.name)?.content === content) return false
     this.#changedMs.set(row.name, { content, ms })
@@ -52,7 +55,7 @@ export class ProgressLines {
   }
 
   #lines(rows: readonly Row[]): string[] {
-    const shown = rows.slice(0, LINES_MAX)
+    const visible = rows.slice(0, LINES_MAX)
     const lines = table(
       [
         { title: '', cell: row => row.state, as: 'state' },
@@ -61,7 +64,7 @@ export class ProgressLines {
         { title: '', cell: row => elapsed(this.#changedMs.get(row.name)?.ms ?? 0) },
         { title: '', cell: row => row.text || ' ', as: 'text' },
       ],
-      shown,
+      visible,
       {
         style: this.#style,
         hasHeader: false,
@@ -69,7 +72,7 @@ export class ProgressLines {
         widthMax: (this.#terminal.columns() ?? 1000) - 2,
       },
     ).map(line => ` ${line}`)
-    return rows.length > shown.length ? [...lines, `   and ${rows.length - shown.length} more`] : lines
+    return rows.length > visible.length ? [...lines, `   and ${rows.length - visible.length} more`] : lines
   }
 
   #redraw(rows: readonly Row[]): void {
@@ -80,7 +83,7 @@ export class ProgressLines {
   }
 }
 
-/** The pods that count now, then the slots that have none. */
+/** One row for the current pod of each slot, followed by the pending slots. */
 const rowsOf = (workload: WorkloadView, pods: readonly PodView[]): Row[] => {
   const live = pods.filter(
     pod => pod.state !== 'pending' && (!ENDED.has(pod.state) || isAsWanted(pod, workload)),

@@ -1,4 +1,4 @@
-/** What a write did, told where it belongs: to people on stderr, to programs on stdout. */
+/** Reports the results of writes: on stderr in the table formats, and on stdout in the machine-readable formats. */
 import type { WriteResult } from '../../node/dialects/native/schema.ts'
 import { FINISH_MS_MAX } from '../../scheduler/index.ts'
 import { type Call, type CommandContext, type OptionSpec, option } from '../command.ts'
@@ -6,22 +6,22 @@ import { waitForRollout } from '../rollout.ts'
 import { escapeText } from './escape.ts'
 import { print } from './list.ts'
 
-export const DETACH_OPTION: OptionSpec = option('-d, --detach', 'do not wait until it is done')
+export const DETACH_OPTION: OptionSpec = option('-d, --detach', 'do not wait for completion')
 
-/** How long a verb that waits for pods waits by default. */
+/** The default timeout of commands that wait for pods. */
 export const DEPLOY_TIMEOUT_MS = 300_000
 
-/** The same for verbs that empty a node, where batches may finish their work first. */
+/** The default timeout of commands that drain a node. It is longer, because batches may finish first. */
 export const DRAIN_TIMEOUT_MS = DEPLOY_TIMEOUT_MS + FINISH_MS_MAX
 
 export type Written = {
   readonly name: string
   readonly result: WriteResult
-  /** Others of the same command start only after its success. */
+  /** Set if other workloads of the same command start only after this one succeeds. */
   readonly mustSucceed?: boolean
 }
 
-/** Tells each result in the session's format. */
+/** Prints the results in the chosen output format. */
 export const report = async (written: readonly Written[], session: CommandContext): Promise<void> => {
   if (session.format === 'table' || session.format === 'wide') {
     for (const { result } of written) {
@@ -40,7 +40,10 @@ export const report = async (written: readonly Written[], session: CommandContex
   await print({ items, columns: [], name: item => item.name, empty: '' }, session)
 }
 
-/** Tells the results, then waits for each workload unless `--detach` was given. `others`: results that are only told. */
+/**
+ * Prints the results, then waits for each workload unless `--detach` was given. `others` are printed but not waited
+ * for.
+ */
 export const reportAndWait = async (
   written: readonly Written[],
   call: Call,

@@ -1,4 +1,4 @@
-/** What kind of state a word names, for the colours and glyphs of the command line and the dashboard. */
+/** Classifies states as good, busy, idle or bad, for the colours and glyphs of the CLI and the dashboard. */
 
 export type StateTone = 'good' | 'busy' | 'idle' | 'bad'
 
@@ -42,5 +42,5 @@ const TONES: Readonly<Record<string, StateTone>> = {
 }
 
 export const GLYPHS = { good: '●', busy: '◐', idle: '○', bad: '✗' } as const
-/** Unknown words are idle (pending, stopped, left, none, …). */
+/** States that are not in the table are idle (pending, stopped, left, none, …). */
 export const toneOf = (word: string): StateTone => TONES[word] ?? 'idle'

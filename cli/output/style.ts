@@ -1,4 +1,7 @@
-/** Colour and glyphs: decided once per run; a state is always a glyph and a word, never a colour alone. */
+/**
+ * Colours and glyphs, chosen once per command. A state always has a glyph and a word, so that it is readable without
+ * colour.
+ */
 import { styleText } from 'node:util'
 import { GLYPHS, type StateTone, toneOf } from './state-tone.ts'
 
@@ -9,11 +12,11 @@ export type Tint = 'cyan' | 'yellow' | 'magenta' | 'green' | 'blue' | 'red'
 export type Style = {
   readonly hasColour: boolean
   readonly isAscii: boolean
-  /** The text in the tone's colour, or unchanged without colour. */
+  /** Colours the text by its meaning. Returns it unchanged if colour is disabled. */
   paint(tone: Tone, text: string): string
-  /** The text in one of the colours that only tell things apart. */
+  /** Colours the text with a colour that has no meaning, such as to tell pods apart in logs. */
   tint(colour: Tint, text: string): string
-  /** `● running`: the glyph of the state's kind and the word. */
+  /** Formats a state with its glyph: `● running`. */
   state(word: string): string
   /** `✔`, or `ok` in ASCII. */
   readonly done: string
@@ -46,8 +49,11 @@ export const makeStyle = (options: { readonly hasColour: boolean; readonly isAsc
   }
 }
 
-/** Whether to colour a stream: the flag, then FORCE_COLOR, then NO_COLOR, TERM=dumb and CI, then whether it is a terminal. */
-export const wantsColour = (asked: {
+/**
+ * Whether to colour a stream. In order of precedence: `--no-color`, FORCE_COLOR, NO_COLOR, TERM=dumb and CI, and
+ * whether the stream is a terminal.
+ */
+export const wantsColour = (options: {
   readonly flag: boolean
   readonly isTTY: boolean
   readonly forceColor: string | undefined
@@ -55,10 +61,10 @@ export const wantsColour = (asked: {
   readonly term: string | undefined
   readonly ci: string | undefined
 }): boolean => {
-  if (!asked.flag) return false
-  if (asked.forceColor !== undefined && asked.forceColor !== '') {
-    return asked.forceColor !== '0' && asked.forceColor !== 'false'
+  if (!options.flag) return false
+  if (options.forceColor !== undefined && options.forceColor !== '') {
+    return options.forceColor !== '0' && options.forceColor !== 'false'
   }
-  if (asked.noColor !== undefined && asked.noColor !== '') return false
-  return asked.isTTY && asked.term !== 'dumb' && !asked.ci
+  if (options.noColor !== undefined && options.noColor !== '') return false
+  return options.isTTY && options.term !== 'dumb' && !options.ci
 }

@@ -1,4 +1,6 @@
-/** Borderless tables: columns as wide as their widest cell, two spaces between, never cut unless a width is given. */
+/**
+ * Borderless tables. Each column is as wide as its widest cell. Cells are truncated only if a maximum width is given.
+ */
 import { createRequire } from 'node:module'
 import { stripVTControlCharacters } from 'node:util'
 import { escapeLine } from './escape.ts'
@@ -6,11 +8,11 @@ import type { Style } from './style.ts'
 
 export type Column<Row> = {
   readonly title: string
-  /** What to show, unescaped and without colour; null shows `-`. */
+  /** The cell's value, unescaped and without colour. Null is shown as `-`. */
   cell(row: Row): string | number | null
-  /** `state`: a glyph and a colour by the word. `text`: may be cut to fit a terminal. */
+  /** A `state` cell gets a glyph and a colour. A `text` cell may be truncated to fit the terminal. */
   readonly as?: 'state' | 'text'
-  /** A text that matters less than the others. */
+  /** Truncates this column before the other `text` columns. */
   readonly isCutFirst?: true
   /** Shown with `-o wide` only. */
   readonly isWide?: boolean
@@ -20,11 +22,11 @@ const GAP = '  '
 const TEXT_WIDTH_MIN = 12
 
 const require = createRequire(import.meta.url)
-// Printable ASCII, Latin and the glyphs of style.ts are one column each; string-width is slow to load and only
-// asked for the rest.
+// // A fast path: printable ASCII, Latin letters and the glyphs of style.ts are one column wide. Only other text needs
+// string-width, which is slow to load.
 const NARROW = /^[\x20-\x7e\u00a1-\u02ff\u2026\u2500-\u25ff\u2714\u2717\u00b7]*$/
 
-/** Columns that the text takes on a terminal, colours not counted. */
+/** The display width of the text in terminal columns, ignoring colour codes. */
 export const widthOf = (text: string): number => {
   const plain = stripVTControlCharacters(text)
   if (NARROW.test(plain)) return plain.length
@@ -35,17 +37,17 @@ export const widthOf = (text: string): number => {
 export const padEnd = (text: string, width: number): string =>
   text + ' '.repeat(Math.max(0, width - widthOf(text)))
 
-const cut = (text: string, width: number): string => {
+const truncate = (text: string, width: number): string => {
   if (widthOf(text) <= width) return text
-  let kept = ''
+  let prefix = ''
   for (const character of text) {
-    if (widthOf(kept + character) > width - 1) break
-    kept += character
+    if (widthOf(prefix + character) > width - 1) break
+    prefix += character
   }
-  return `${kept}…`
+  return `${prefix}…`
 }
 
-/** Takes from the widest of the flexible columns until all fit. */
+/** Shrinks the widest flexible columns until the table fits. */
 const shrink = (widths: number[], flexible: readonly number[], widthMax: number): void => {
   const widthAt = (at: number): number => widths[at] ?? 0
   let excess = widths.reduce((sum, width) => sum + width + GAP.length, -GAP.length) - widthMax
@@ -59,7 +61,7 @@ const shrink = (widths: number[], flexible: readonly number[], widthMax: number)
   }
 }
 
-/** A line for each fact of one thing. */
+/** Formats key-value pairs as aligned lines. */
 export const factLines = (
   facts: readonly (readonly [title: string, text: string])[],
   style: Style,
@@ -70,13 +72,13 @@ export type TableOptions = {
   readonly style: Style
   readonly isWide?: boolean
   readonly hasHeader?: boolean
-  /** Terminal columns; absent (a pipe) means nothing is ever cut. */
+  /** The terminal's width. Absent for a pipe, where nothing is truncated. */
   readonly widthMax?: number | undefined
-  /** Least widths, grown in place: rows that are added later line up with the earlier ones. */
+  /** Minimum column widths. Updated in place, so that rows printed later line up with earlier ones. */
   readonly widths?: number[]
 }
 
-/** The table as lines without a final newline; no rows give no lines at all. */
+/** Renders the table as lines. Without rows, there is no header either. */
 export const table = <Row>(
   columns: readonly Column<Row>[],
   rows: readonly Row[],
@@ -84,24 +86,24 @@ export const table = <Row>(
 ): string[] => {
   if (rows.length === 0) return []
   const { style } = options
-  const shown = columns.filter(column => options.isWide === true || column.isWide !== true)
+  const visible = columns.filter(column => options.isWide === true || column.isWide !== true)
   const cells = rows.map(row =>
-    shown.map(column => {
+    visible.map(column => {
       const text = escapeLine(String(column.cell(row) ?? '-')) || '-'
       return column.as === 'state' && text !== '-' ? style.state(text) : text
     }),
   )
-  const titles = options.hasHeader === false ? [] : [shown.map(column => style.paint('dim', column.title))]
+  const titles = options.hasHeader === false ? [] : [visible.map(column => style.paint('dim', column.title))]
   const lines = [...titles, ...cells]
   const widths = options.widths ?? []
-  for (const at of shown.keys()) {
+  for (const at of visible.keys()) {
     widths[at] = Math.max(widths[at] ?? 0, ...lines.map(line => widthOf(line[at] ?? '')))
   }
   if (options.widthMax !== undefined) {
-    const flexible = [...shown.keys()].filter(at => shown[at]?.as === 'text')
-    const lesser = flexible.filter(at => shown[at]?.isCutFirst)
+    const flexible = [...visible.keys()].filter(at => visible[at]?.as === 'text')
+    const lesser = flexible.filter(at => visible[at]?.isCutFirst)
     for (const cuttable of [lesser, flexible]) shrink(widths, cuttable, options.widthMax)
-    for (const line of cells) for (const at of flexible) line[at] = cut(line[at] ?? '', widths[at] ?? 0)
+    for (const line of cells) for (const at of flexible) line[at] = truncate(line[at] ?? '', widths[at] ?? 0)
   }
   return lines.map(line =>
     line

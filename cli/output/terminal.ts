@@ -1,27 +1,30 @@
-/** The three streams as the commands see them: data out, everything else beside it, and questions only where a person sits. */
+/** The standard streams as commands use them: data on stdout, messages on stderr, and prompts only on a terminal. */
 import { once } from 'node:events'
 import type { ReadStream, WriteStream } from 'node:tty'
 import { Failure } from '../../node/diagnostics/errors.ts'
 import { textOf } from '../yaml/encoding.ts'
 
-/** `isHidden`: what is typed does not show. */
+/** `isHidden` disables echo, for secrets. */
 export type AskOptions = { readonly isHidden: boolean }
 
 export type Terminal = {
   readonly isInputTTY: boolean
   readonly isOutputTTY: boolean
   readonly isErrorTTY: boolean
-  /** Columns of stdout; undefined when it is not a terminal: nothing is cut then. */
+  /** The width of stdout. Undefined if stdout is not a terminal. */
   columns(): number | undefined
-  /** Data, to stdout; resolves when there is room for more. */
+  /** Writes data to stdout, with backpressure: resolves when the stream can accept more. */
   write(text: string): Promise<void>
-  /** Progress, hints, warnings: to stderr. */
+  /** Writes progress, hints and warnings to stderr. */
   note(text: string): void
-  /** All of stdin, whatever Unicode form it has; throws E_TOO_LARGE beyond `bytesMax`, E_INVALID for another encoding. */
+  /**
+   * Reads all of stdin, in any Unicode encoding. Throws E_TOO_LARGE beyond `bytesMax`, and E_INVALID for other
+   * encodings.
+   */
   readAll(bytesMax: number): Promise<string>
-  /** One line typed by a person; null when stdin is not a terminal or it ended. */
+  /** Prompts for one line. Null if stdin is not a terminal or is closed. */
   ask(question: string, signal: AbortSignal, options?: AskOptions): Promise<string | null>
-  /** As they are, for bytes. */
+  /** The raw streams, for binary data. */
   readonly streams: Streams
 }
 
@@ -33,7 +36,7 @@ export type Streams = {
 
 const isTTY = (stream: unknown): boolean => (stream as WriteStream | ReadStream).isTTY === true
 
-/** Binds the streams. Nothing here holds the process open. */
+/** Wraps the streams. Nothing here keeps the process alive. */
 export const makeTerminal = ({ input, output, error }: Streams): Terminal => ({
   streams: { input, output, error },
   isInputTTY: isTTY(input),
@@ -62,7 +65,7 @@ export const makeTerminal = ({ input, output, error }: Streams): Terminal => ({
     const { createInterface } = await import('node:readline/promises')
     if (isHidden) error.write(question)
     const lines = createInterface(
-      isHidden ? { input, output: await nowhere(), terminal: true } : { input, output: error },
+      isHidden ? { input, output: await nullStream(), terminal: true } : { input, output: error },
     )
     try {
       return await lines.question(isHidden ? '' : question, { signal })
@@ -73,8 +76,8 @@ export const makeTerminal = ({ input, output, error }: Streams): Terminal => ({
   },
 })
 
-/** Where the echo of what is typed goes when it must not show. */
-const nowhere = async (): Promise<NodeJS.WritableStream> => {
+/** A stream that discards the echo of hidden input. */
+const nullStream = async (): Promise<NodeJS.WritableStream> => {
   const { Writable } = await import('node:stream')
   return new Writable({ write: (_chunk, _encoding, done) => done() })
 }

@@ -1,7 +1,7 @@
-/** What a batch or an update does, in a short phrase for lists. `explain` has more. */
+/** Short descriptions of the progress of a batch or an update, for lists. `tutti explain` gives the details. */
 import type { WorkloadView } from '../../node/dialects/native/schema.ts'
 
-/** Of a batch or an update that is under way or has failed. Null: there is none. */
+/** Describes a batch or update that is in progress or has failed. Null if there is none. */
 export const progressText = (workload: WorkloadView): string | null => {
   const { batch, spec, stopped, failed } = workload
   if (!batch || stopped || batch.state === 'succeeded') return updateText(workload)
@@ -12,7 +12,7 @@ export const progressText = (workload: WorkloadView): string | null => {
 
 type Updated = Pick<WorkloadView, 'name' | 'update' | 'isPaused'>
 
-/** Null: nothing is to be told of it. */
+/** Describes the workload's update. Null if there is nothing to report. */
 export const updateText = ({ name, update, isPaused }: Updated): string | null => {
   if (!update) return isPaused ? `updates are paused: tutti resume ${name}` : null
   const { state, ready, total, undone, waitsFor } = update
@@ -22,16 +22,16 @@ export const updateText = ({ name, update, isPaused }: Updated): string | null =
     case 'done':
       return isPaused ? `updates are paused: tutti resume ${name}` : null
     case 'updating':
-      return waitsFor === null ? count : `${count}, waits for ${waitsFor}`
+      return waitsFor === null ? count : `${count}, waiting for ${waitsFor}`
     case 'paused':
       return `${count}, then paused: tutti resume ${name}`
     case 'waiting':
-      return `${count}, waits for: tutti promote ${name}`
+      return `${count}, waiting for: tutti promote ${name}`
     case 'failed':
       return `the update failed${reason}`
     case 'rolling back':
-      return `goes back from version ${undone}${reason}`
+      return `rolling back from version ${undone}${reason}`
     case 'rolled back':
-      return `went back from version ${undone}${reason}`
+      return `rolled back from version ${undone}${reason}`
   }
 }

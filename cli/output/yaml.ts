@@ -1,8 +1,8 @@
-/** Values as YAML for a terminal or a file. */
+/** Renders values as YAML that is safe for a terminal. */
 import { stringify } from 'yaml'
 import { escapeJson, isDangerous } from './escape.ts'
 
-/** YAML in which every hostile character is written as an escape inside double quotes. */
+/** If the value contains control characters, all strings are double-quoted and those characters are escaped. */
 export const yamlOf = (value: unknown): string => {
   const plain = stringify(value, { lineWidth: 0 }).trimEnd()
   if (!isDangerous(plain)) return plain

@@ -1,4 +1,4 @@
-/** `tutti audit`: who changed what, and refused attempts; each record is checked against the chain as it is read. */
+/** `tutti audit`: lists changes and denied requests. Each record is verified against the hash chain as it is read. */
 
 import { Failure } from '../../../node/diagnostics/errors.ts'
 import type { AuditLine } from '../../../node/dialects/native/schema-access.ts'
@@ -26,10 +26,10 @@ const columns: readonly Column<AuditItem>[] = [
 const view = {
   columns,
   name: (item: AuditItem): string => `${item.trail}/${item.number}`,
-  empty: 'nothing on record yet',
+  empty: 'no audit records yet',
 }
 
-/** `done:412:9f2c…`: a head that was noted earlier. */
+/** A trail head from an earlier `--verify`, such as `done:412:9f2c…`. */
 const EXPECTED = /^(done|tried):(\d{1,15}):([0-9a-f]{12,64})$/
 
 const readAll = async (lines: AsyncIterable<AuditLine>, follower: Follower): Promise<AuditItem[]> => {
@@ -42,14 +42,11 @@ const readAll = async (lines: AsyncIterable<AuditLine>, follower: Follower): Pro
   }
   for (const [trail, { head, next }] of follower.followed())
     if (heads.get(trail) !== head)
-      throw new Failure(
-        'E_DISK_DAMAGED',
-        `the audit trail "${trail}" ends after record ${next - 1}, and says that it goes on`,
-      )
+      throw new Failure('E_DISK_DAMAGED', `the audit trail "${trail}" is truncated after record ${next - 1}`)
   return items.sort((a, b) => a.atMs - b.atMs || a.index - b.index)
 }
 
-/** The chain of each node that answers, and that they all say the same of every record that they have in common. */
+/** Verifies the hash chain of each reachable node, and that the nodes agree on the records that they have in common. */
 const verify = async (session: CommandContext, expected: string | null): Promise<void> => {
   const own = followTrails()
   await readAll(session.client.audit({ follow: false }), own)
@@ -62,7 +59,7 @@ const verify = async (session: CommandContext, expected: string | null): Promise
       await readAll(session.client.with({ node: name }).audit({ follow: false }), other)
     } catch (thrown) {
       if (!(thrown instanceof Failure) || thrown.code !== 'E_UNREACHABLE') throw thrown
-      session.terminal.note(` ! ${escapeLine(name)} does not answer, and is left out\n`)
+      session.terminal.note(` ! ${escapeLine(name)} is unreachable, and was skipped\n`)
       continue
     }
     for (const [trail, { next }] of other.followed()) checkCommon(trail, next, { own, other, name })
@@ -83,8 +80,8 @@ const checkCommon = (
   const [mine, theirs] = [own.hashOf(trail, last), other.hashOf(trail, last)]
   if (mine === null || theirs === null || mine === theirs) return
   throw new Failure('E_DISK_DAMAGED', {
-    message: `${name} has another record ${last} in the audit trail "${trail}"`,
-    why: 'equal logs give equal trails: on one of the nodes something was changed',
+    message: `${name} has a different record ${last} in the audit trail "${trail}"`,
+    why: 'identical logs give identical trails, so the data of one node was modified',
     try: `tutti audit -o jsonl --connect … on both, and compare; then tutti doctor`,
   })
 }
@@ -92,21 +89,21 @@ const checkCommon = (
 const checkExpected = (own: Follower, text: string): void => {
   const [, trail, number, hash = ''] = EXPECTED.exec(text) ?? []
   if (trail === undefined)
-    throw usage(`"${text}" is no head of a trail`, {
-      why: 'it reads TRAIL:NUMBER:HASH, as --verify prints it',
+    throw usage(`"${text}" is not a valid trail head`, {
+      why: 'the format is TRAIL:NUMBER:HASH, as --verify prints it',
     })
   const known = own.hashOf(trail as TrailName, Number(number))
   if (known?.startsWith(hash) === true) return
   throw new Failure('E_DISK_DAMAGED', {
     message:
       known === null
-        ? `record ${number} of "${trail}" is not kept any more`
-        : `record ${number} of "${trail}" is not the one that was noted`,
+        ? `record ${number} of "${trail}" is no longer retained`
+        : `record ${number} of "${trail}" does not match the expected hash`,
     why:
       known === null
-        ? 'nodes keep the newest ones only'
+        ? 'nodes retain only the newest records'
         : `its hash is ${known.slice(0, 12)}…, and should be ${hash.slice(0, 12)}…`,
-    try: 'tutti audit -o jsonl, and compare with what was kept elsewhere',
+    try: 'tutti audit -o jsonl, and compare with an external copy',
   })
 }
 
@@ -125,24 +122,18 @@ const follow = async (session: CommandContext): Promise<void> => {
 
 export const command: Command = {
   options: [
-    option('-f, --follow', 'keep running and add new records'),
-    option('--verify', 'check the chain on every node that answers, and print its heads'),
-    option('--expect <head>', 'with --verify: a head that was noted earlier'),
+    option('-f, --follow', 'stream new records'),
+    option('--verify', 'verify the hash chain on all reachable nodes, and print its heads'),
+    option('--expect <head>', 'with --verify: require a head from an earlier verification'),
   ],
   examples: ['tutti audit', 'tutti audit -f -o jsonl >> audit.jsonl', 'tutti audit --verify'],
   isEndless: flags => flags.is('follow'),
   async run(call, session) {
     const expected = call.flags.text('expect')
-    if (call.flags.is('verify')) {
-      await verify(session, expected)
-      return
-    }
+    if (call.flags.is('verify')) return verify(session, expected)
     if (expected !== null)
-      throw usage('--expect belongs to --verify', { try: `tutti audit --verify --expect ${expected}` })
-    if (call.flags.is('follow')) {
-      await follow(session)
-      return
-    }
+      throw usage('--expect requires --verify', { try: `tutti audit --verify --expect ${expected}` })
+    if (call.flags.is('follow')) return follow(session)
     const items = await readAll(session.client.audit({ follow: false }), followTrails())
     await print({ ...view, items }, session)
   },

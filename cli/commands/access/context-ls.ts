@@ -1,4 +1,4 @@
-/** `tutti context ls`: the clusters that were logged in to, without their tokens. */
+/** `tutti context ls`: lists the saved contexts. Only the id of each token is shown. */
 import { contextsPath, readContexts } from '../../client/context-file.ts'
 import type { Command } from '../../command.ts'
 import { type Column, print } from '../../output/list.ts'
@@ -31,7 +31,7 @@ export const command: Command = {
       addresses,
       token: token.split('_')[1] ?? '',
     }))
-    const empty = 'no contexts: local sockets are used. Make one: tutti login https://HOST:7700'
+    const empty = 'no contexts: local sockets are used. Create one: tutti login https://HOST:7700'
     await print({ items, columns, name: row => row.name, empty }, session)
   },
 }

@@ -1,11 +1,11 @@
-/** `tutti context rm`: forgets clusters and the tokens for them, which stay valid until they expire or are revoked. */
+/** `tutti context rm`: deletes saved contexts. Their tokens stay valid until they expire or are revoked. */
 import { contextsPath, readContexts, writeContexts } from '../../client/context-file.ts'
 import { argument, type Command } from '../../command.ts'
 import { escapeLine } from '../../output/escape.ts'
 import { contextNamed } from '../../settings.ts'
 
 export const command: Command = {
-  arguments: [argument('name', 'as context ls shows it', 'many')],
+  arguments: [argument('name', 'context name (see context ls)', 'many')],
   examples: ['tutti context rm prod'],
   async run(call, session) {
     const path = contextsPath(session.settings.environment)
@@ -16,7 +16,7 @@ export const command: Command = {
     writeContexts(path, { current: isCurrentGone ? null : known.current, contexts })
     for (const { name, token } of gone)
       session.terminal.note(
-        `${session.errorStyle.done} context ${escapeLine(name)} is forgotten; its token is still valid: ${session.ownName} token revoke ${escapeLine(token.split('_')[1] ?? '')}\n`,
+        `${session.errorStyle.done} context ${escapeLine(name)} removed; its token is still valid: ${session.ownName} token revoke ${escapeLine(token.split('_')[1] ?? '')}\n`,
       )
   },
 }

@@ -1,4 +1,4 @@
-/** `tutti kubeconfig`: gives kubectl, helm and the like a way into the cluster. */
+/** `tutti kubeconfig`: writes a kubeconfig context for kubectl, helm and other Kubernetes clients. */
 import { textOf } from '../../../node/transport/host-port.ts'
 import type { Grant } from '../../../scheduler/index.ts'
 import { apiAddressOf } from '../../client/api-address.ts'
@@ -12,16 +12,16 @@ const TTL_MS_DEFAULT = 90 * 24 * 3_600_000
 const GRANTS = ['exec', 'copy', 'secrets', 'host-mounts'] as const satisfies readonly Grant[]
 type Role = 'viewer' | 'operator' | 'admin'
 
-/** A new one, unless the caller has come with a token and asks for nothing else. */
-const tokenOf = async (
+/**
+ * Reuses the caller's token if there is one and no flag asks for other permissions or a TTL. Otherwise creates a token.
+ */
+const obtainToken = async (
   { flags }: Call,
   { settings, client }: CommandContext,
 ): Promise<{ readonly token: string; readonly leftMs: number | null }> => {
-  const [role, namespace, ttlMs] = [
-    flags.text('role') as Role | null,
-    flags.text('namespace'),
-    flags.duration('ttl'),
-  ]
+  const role = flags.text('role') as Role | null
+  const namespace = flags.text('namespace')
+  const ttlMs = flags.duration('ttl')
   const grants = flags.list('allow') as readonly Grant[]
   const isPlain = role === null && namespace === null && ttlMs === null && grants.length === 0
   if (settings.token !== null && isPlain) return { token: settings.token, leftMs: null }
@@ -38,15 +38,15 @@ const tokenOf = async (
 
 export const command: Command = {
   options: [
-    option('--print', 'print the context instead of writing it to the file'),
-    option('--name <name>', 'of the context; default: tutti, and the cluster’s name'),
-    option('--namespace <name>', 'bind the token to a namespace'),
-    option('--role <role>', 'the role of the token', { choices: ['viewer', 'operator', 'admin'] }),
-    option('--allow <permission>', 'give an operator one more permission', {
+    option('--print', 'print the kubeconfig instead of writing it'),
+    option('--name <name>', 'context name; default: tutti-CLUSTER'),
+    option('--namespace <name>', 'restrict the token to a namespace'),
+    option('--role <role>', 'role of the token', { choices: ['viewer', 'operator', 'admin'] }),
+    option('--allow <permission>', 'grant an operator an extra permission', {
       choices: GRANTS,
       isRepeatable: true,
     }),
-    option('--ttl <duration>', 'how long the token is valid: 8h, 30d; default: 90d'),
+    option('--ttl <duration>', 'token lifetime, such as 8h or 30d; default: 90d'),
   ],
   examples: [
     'tutti kubeconfig && kubectl get nodes',
@@ -55,7 +55,7 @@ export const command: Command = {
   async run(call, session) {
     const { flags } = call
     const server = await apiAddressOf(session, 'kubectl')
-    const { token, leftMs } = await tokenOf(call, session)
+    const { token, leftMs } = await obtainToken(call, session)
     const { cluster, clusterKey } = await session.client.whoami()
     const authority = await fetchAuthority(server, clusterKey, session.signal)
     const name = flags.text('name') ?? `tutti-${cluster}`
@@ -66,10 +66,7 @@ export const command: Command = {
       token,
       namespace: flags.text('namespace'),
     }
-    if (flags.is('print')) {
-      await session.terminal.write(withContext('', '', context))
-      return
-    }
+    if (flags.is('print')) return session.terminal.write(withContext('', '', context))
     const path = kubeconfigPath(session.settings.environment)
     writeKubeconfig(path, withContext(readKubeconfig(path), path, context))
     const valid = leftMs === null ? '' : ` · valid for ${span(leftMs)}`

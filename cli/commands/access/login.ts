@@ -1,4 +1,7 @@
-/** `tutti login`: proves that a node belongs to the token's cluster, then keeps both as a context. */
+/**
+ * `tutti login`: verifies that a node belongs to the token's cluster, then saves the address and the token as a
+ * context.
+ */
 import { Failure } from '../../../node/diagnostics/errors.ts'
 import { parseToken } from '../../../node/membership/token.ts'
 import { textOf } from '../../../node/transport/host-port.ts'
@@ -16,24 +19,26 @@ import { type Call, type Command, type CommandContext, option, usage } from '../
 import { escapeLine } from '../../output/escape.ts'
 import { readSecret } from '../../settings.ts'
 
+type Remote = Exclude<Address, { type: 'unix' }>
+
 const TOKEN_BYTES_MAX = 4096
 
-const tokenOf = async ({ flags }: Call, session: CommandContext): Promise<string> => {
-  const said = flags.text('token') ?? session.settings.token
-  if (said !== null && said !== '-') return readSecret(said)
-  const isAsked = said === null && session.terminal.isInputTTY
-  const text = isAsked
+const readToken = async ({ flags }: Call, session: CommandContext): Promise<string> => {
+  const given = flags.text('token') ?? session.settings.token
+  if (given !== null && given !== '-') return readSecret(given)
+  const isPrompted = given === null && session.terminal.isInputTTY
+  const text = isPrompted
     ? await session.terminal.ask('token (not shown): ', session.signal, { isHidden: true })
     : await session.terminal.readAll(TOKEN_BYTES_MAX)
   if (text !== null && text.trim() !== '') return text.trim()
-  throw usage('there is no token', {
-    why: 'it is read from --token file:PATH, TUTTI_TOKEN, standard input, or asked for on a terminal',
+  throw usage('a token is required', {
+    why: 'it is read from --token file:PATH, TUTTI_TOKEN, standard input, or a prompt',
     try: 'on a node: tutti token create --role operator --name me',
   })
 }
 
-const remoteOf = (text: string): Exclude<Address, { type: 'unix' }> => {
-  // What is typed without a scheme is meant to be safe.
+const parseRemote = (text: string): Remote => {
+  // // An address without a scheme defaults to HTTPS.
   const address = parseAddress(/^[a-z+]+:\/\/|^unix:|^\//.test(text) ? text : `https://${text}`)
   if (address.type === 'unix')
     throw usage('a unix socket needs no login', {
@@ -41,27 +46,31 @@ const remoteOf = (text: string): Exclude<Address, { type: 'unix' }> => {
       try: `tutti status --connect ${text}`,
     })
   if (address.type === 'http' && !isLoopback(address.host))
-    throw usage(`${text} would carry the token in the clear`, {
+    throw usage(`${text} would send the token unencrypted`, {
       why: 'without TLS, only loopback addresses are allowed',
       try: `tutti login https://${textOf(address)}`,
     })
   return address
 }
 
-const shown = (address: Exclude<Address, { type: 'unix' }>): string => `${address.type}://${textOf(address)}`
+const urlOf = (address: Remote): string => `${address.type}://${textOf(address)}`
 
-/** The authority of the cluster that the token pins; the user may insist on a certain one. */
-const authorityOf = async (
-  address: Exclude<Address, { type: 'unix' }>,
+/**
+ * Fetches the CA certificate of the cluster that the token pins, after checking the pin against `--fingerprint`. Null
+ * for plain HTTP.
+ */
+const fetchCa = async (
+  address: Remote,
   token: string,
-  { call, session }: { readonly call: Call; readonly session: CommandContext },
+  call: Call,
+  session: CommandContext,
 ): Promise<string | null> => {
   const { pin } = parseToken(token)
   const expected = call.flags.text('fingerprint')
   if (expected !== null && expected !== pin)
     throw usage(`the token belongs to the cluster ${pin}, not to ${expected}`, {
       why: 'a token pins the key of its cluster, and nothing else is trusted',
-      try: 'take a token of that cluster: tutti token create --role viewer',
+      try: 'use a token of that cluster: tutti token create --role viewer',
     })
   if (address.type === 'http') return null
   const { fetchAuthority } = await import('../../client/trust.ts')
@@ -72,11 +81,11 @@ const authorityOf = async (
   }
 }
 
-/** Nodes of an older version speak only plain HTTP on loopback. */
-const unreachable = (address: Exclude<Address, { type: 'unix' }>, thrown: unknown): Failure =>
+/** The hint suggests `http://` on loopback, where nodes of an older version serve only plain HTTP. */
+const unreachable = (address: Remote, thrown: unknown): Failure =>
   new Failure('E_UNREACHABLE', {
-    message: `no node answers on ${shown(address)}`,
-    why: reasonOf(thrown, shown(address)),
+    message: `no node is reachable at ${urlOf(address)}`,
+    why: reasonOf(thrown, urlOf(address)),
     try:
       isLoopback(address.host) && isNotTls(thrown)
         ? `tutti login http://${textOf(address)}`
@@ -87,7 +96,7 @@ export const command: Command = {
   arguments: [{ name: 'address', description: 'https://HOST:PORT of a node', count: 'one' }],
   options: [
     option('--token <token>', 'file:PATH, or - for standard input (or TUTTI_TOKEN)'),
-    option('--name <name>', 'name of the context; default: the cluster’s name'),
+    option('--name <name>', 'context name; default: the cluster name'),
     option('--fingerprint <key>', 'require this cluster key, as tutti start shows it'),
   ],
   examples: [
@@ -95,20 +104,20 @@ export const command: Command = {
     'tutti login https://10.0.0.11:7700 --token file:/run/token --name prod',
   ],
   async run(call, session) {
-    const address = remoteOf(call.args[0] ?? '')
-    const wanted = call.flags.text('name')
-    if (wanted !== null && !CONTEXT_NAME.test(wanted))
-      throw usage(`${wanted} is not a name for a context`, {
+    const address = parseRemote(call.args[0] ?? '')
+    const contextName = call.flags.text('name')
+    if (contextName !== null && !CONTEXT_NAME.test(contextName))
+      throw usage(`${contextName} is not a valid context name`, {
         why: 'letters, digits, dots, dashes and underscores',
       })
-    const token = await tokenOf(call, session)
-    const authority = await authorityOf(address, token, { call, session })
-    const settings = { ...session.settings, connect: [shown(address)], token, authority }
+    const token = await readToken(call, session)
+    const authority = await fetchCa(address, token, call, session)
+    const settings = { ...session.settings, connect: [urlOf(address)], token, authority }
     const who = await clientFor(settings, { node: null, signal: session.signal }).whoami()
-    const name = wanted ?? who.cluster
+    const name = contextName ?? who.cluster
     const path = contextsPath(session.settings.environment)
     const before = readContexts(path)
-    const context: Context = { name, addresses: [shown(address)], token, authority, cluster: who.cluster }
+    const context: Context = { name, addresses: [urlOf(address)], token, authority, cluster: who.cluster }
     const others = before.contexts.filter(other => other.name !== name)
     writeContexts(path, { current: name, contexts: [...others, context] })
     const where = who.namespace === null ? '' : ` in namespace ${who.namespace}`

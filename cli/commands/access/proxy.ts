@@ -1,4 +1,4 @@
-/** `tutti proxy`: the API on an address of this machine, for programs that know no tokens. */
+/** `tutti proxy`: serves the API on a local address, for programs that cannot send a token. */
 import { once } from 'node:events'
 import { hostPortOf } from '../../../node/transport/host-port.ts'
 import { isLoopback } from '../../../scheduler/rules/network/ranges.ts'
@@ -8,23 +8,20 @@ import { type Command, type CommandContext, option, usage } from '../../command.
 import { escapeLine } from '../../output/escape.ts'
 import { type Listener, listenOn } from '../../session/listen.ts'
 
-/** As `kubectl proxy` has it. */
+/** The same default as `kubectl proxy`. */
 const LISTEN_DEFAULT = '127.0.0.1:8001'
 
 const lineFor = ({ address }: Listener, { format, settings }: CommandContext): string => {
   if (format === 'name') return `${address}\n`
   if (format !== 'table' && format !== 'wide')
     return `${JSON.stringify({ address, url: `http://${address}`, nodes: settings.connect })}\n`
-  return `${escapeLine(`http://${address} leads to ${settings.connect.join(', or ')}`)}\n`
+  return `${escapeLine(`http://${address} forwards to ${settings.connect.join(', or ')}`)}\n`
 }
 
 export const command: Command = {
   options: [
-    option(
-      '--listen <address>',
-      `HOST:PORT on this machine; port 0: any free one; default: ${LISTEN_DEFAULT}`,
-    ),
-    option('--allow-remote', 'listen for other machines, too: whoever reaches the address has your rights'),
+    option('--listen <address>', `local HOST:PORT; port 0 picks a free port; default: ${LISTEN_DEFAULT}`),
+    option('--allow-remote', 'accept connections from other machines, which then have your permissions'),
   ],
   examples: [
     'tutti proxy',
@@ -37,8 +34,8 @@ export const command: Command = {
     const listen = flags.text('listen') ?? LISTEN_DEFAULT
     const { host, port } = hostPortOf(listen)
     if (!isLoopback(host) && !flags.is('allowRemote'))
-      throw usage(`${listen} is open to other machines`, {
-        why: 'whoever reaches it has your rights in the cluster, without a token',
+      throw usage(`${listen} is reachable from other machines`, {
+        why: 'any client that connects has your permissions in the cluster, without a token',
         try: `tutti proxy --listen 127.0.0.1:${port}    or, in a network that you trust, add --allow-remote`,
       })
     const relay = createRelay(targetFor(settings))

@@ -1,4 +1,4 @@
-/** `tutti token create`: a token and the line that uses it. Its secret is shown this one time. */
+/** `tutti token create`: creates a token, and prints the command that uses it. The secret is shown only once. */
 import type { TokenCreated } from '../../../node/dialects/native/schema-access.ts'
 import type { Grant } from '../../../scheduler/index.ts'
 import { type Command, type CommandContext, type Flags, option, usage } from '../../command.ts'
@@ -6,7 +6,7 @@ import { escapeLine } from '../../output/escape.ts'
 import { print } from '../../output/list.ts'
 import { span } from '../../output/time.ts'
 
-const usesOf = (flags: Flags): number | null | undefined => {
+const parseUses = (flags: Flags): number | null | undefined => {
   const text = flags.text('uses')
   if (text === null) return undefined
   return text === 'any' ? null : (flags.whole('uses', 1) ?? undefined)
@@ -14,14 +14,9 @@ const usesOf = (flags: Flags): number | null | undefined => {
 
 const show = async (created: TokenCreated, kind: 'join' | 'api', session: CommandContext): Promise<void> => {
   const token = escapeLine(created.token)
-  if (session.format === 'name') {
-    await session.terminal.write(`${token}\n`)
-    return
-  }
-  if (session.format !== 'table' && session.format !== 'wide') {
-    await print({ items: [created], columns: [], name: each => each.id, empty: '' }, session)
-    return
-  }
+  if (session.format === 'name') return session.terminal.write(`${token}\n`)
+  if (session.format !== 'table' && session.format !== 'wide')
+    return print({ items: [created], columns: [], name: each => each.id, empty: '' }, session)
   const left = Date.parse(created.expiresAt) - Date.now()
   const valid = Number.isNaN(left) ? '' : ` (valid for ${span(left)})`
   if (kind === 'join') {
@@ -42,17 +37,17 @@ const PERMISSIONS = ['exec', 'copy', 'secrets', 'chaos', 'host-mounts'] as const
 
 export const command: Command = {
   options: [
-    option('--kind <kind>', 'join admits a node, api gives access to the API', { choices: ['join', 'api'] }),
-    option('--role <role>', 'the role of an api token', { choices: ['viewer', 'operator', 'admin'] }),
-    option('--name <name>', 'its name in lists and in the audit trail'),
-    option('--namespace <name>', 'bind an api token to a namespace'),
-    option('--allow <permission>', 'give an operator one more permission', {
+    option('--kind <kind>', 'join adds a node, api gives access to the API', { choices: ['join', 'api'] }),
+    option('--role <role>', 'role of an api token', { choices: ['viewer', 'operator', 'admin'] }),
+    option('--name <name>', 'name shown in lists and in the audit trail'),
+    option('--namespace <name>', 'restrict an api token to a namespace'),
+    option('--allow <permission>', 'grant an operator an extra permission', {
       choices: PERMISSIONS,
       isRepeatable: true,
     }),
-    option('--uses <count>', 'how many nodes can join with it, or any'),
-    option('--ttl <duration>', 'how long it is valid: 1h, 7d'),
-    option('--label <pair>', 'KEY=VALUE for nodes that join with it', { isRepeatable: true }),
+    option('--uses <count>', 'number of nodes that can join with it, or any'),
+    option('--ttl <duration>', 'token lifetime, such as 1h or 7d'),
+    option('--label <pair>', 'KEY=VALUE label for nodes that join with it', { isRepeatable: true }),
   ],
   examples: [
     'tutti token create --uses 5 --ttl 24h --label zone=eu',
@@ -66,13 +61,13 @@ export const command: Command = {
     const isApi = flags.text('role') !== null || namespace !== null || grants.length > 0
     const kind = flags.text('kind') ?? (isApi ? 'api' : 'join')
     if (kind === 'join' && isApi)
-      throw usage('--role, --namespace and --allow belong to api tokens', {
-        why: 'a join token admits a node and opens nothing',
+      throw usage('--role, --namespace and --allow apply only to api tokens', {
+        why: 'a join token adds a node, and gives no access to the API',
         try: 'tutti token create --role viewer',
       })
     const name = flags.text('name')
     const role = flags.text('role') as 'viewer' | 'operator' | 'admin' | null
-    const uses = usesOf(flags)
+    const uses = parseUses(flags)
     const ttlMs = flags.duration('ttl')
     const labels = flags.pairs('label')
     const created = await session.client.createToken({

@@ -1,4 +1,4 @@
-/** `tutti token ls`: tokens without their secrets, which no node keeps. */
+/** `tutti token ls`: lists tokens. Their secrets are not shown, because no node stores them. */
 import type { TokenView } from '../../../node/dialects/native/schema-access.ts'
 import type { Command } from '../../command.ts'
 import { type Column, print } from '../../output/list.ts'
@@ -20,7 +20,7 @@ export const command: Command = {
   async run(_call, session) {
     const items = await session.client.tokens()
     await print(
-      { items, columns, name: token => token.id, empty: 'no tokens. Make one: tutti token create' },
+      { items, columns, name: token => token.id, empty: 'no tokens. Create one: tutti token create' },
       session,
     )
   },

@@ -1,4 +1,4 @@
-/** `tutti ui`: opens the dashboard, with a link that lets its reader in. */
+/** `tutti ui`: opens the dashboard with a one-time login link. */
 import { spawn } from 'node:child_process'
 import { textOf } from '../../../node/transport/host-port.ts'
 import { isLoopback } from '../../../scheduler/rules/network/ranges.ts'
@@ -6,12 +6,12 @@ import { apiAddressOf } from '../../client/api-address.ts'
 import { type Command, option } from '../../command.ts'
 import { span } from '../../output/time.ts'
 
-/** Only with a desktop: in a terminal, it would open a browser for text. */
+/** Does nothing without a graphical desktop, where xdg-open would start a text browser. */
 const openBrowser = (url: string): void => {
   const { DISPLAY, WAYLAND_DISPLAY } = process.env
   if (!DISPLAY && !WAYLAND_DISPLAY) return
   const browser = spawn('xdg-open', [url], { stdio: 'ignore', detached: true })
-  // There is none: the link is printed anyway.
+  // // Ignores a missing xdg-open, because the link is printed anyway.
   browser.once('error', () => undefined)
   browser.unref()
 }
@@ -23,7 +23,7 @@ export const command: Command = {
     const { client, terminal, format } = session
     const address = await apiAddressOf(session, 'a browser')
     const { path, validMs } = await client.createLoginLink()
-    // Browsers don't know the cluster's authority. On loopback they need no certificate.
+    // // Uses plain HTTP on loopback, because browsers do not trust the cluster's CA.
     const url = `${isLoopback(address.host) ? 'http' : address.type}://${textOf(address)}${path}`
     await terminal.write(format === 'json' ? `${JSON.stringify({ url, validMs })}\n` : `${url}\n`)
     terminal.note(`the link works once, within ${span(validMs)}\n`)

@@ -1,4 +1,4 @@
-/** `tutti chaos break`: breaks one node, once. */
+/** `tutti chaos break`: injects one fault into one node. */
 import { FAULTS, type FaultName } from '../../../node/dialects/native/chaos/schema.ts'
 import { pick } from '../../chaos/dice.ts'
 import { argument, type Call, type Command, type CommandContext, option, usage } from '../../command.ts'
@@ -7,12 +7,12 @@ import { nodeName } from '../../target.ts'
 const FOR_MS = 10_000
 const SLOW_MS = 200
 
-const nodeOf = async ({ args, flags }: Call, { client }: CommandContext): Promise<string> => {
+const chooseNode = async ({ args, flags }: Call, { client }: CommandContext): Promise<string> => {
   const [, named] = args
   const choices = [named !== undefined, flags.is('leader'), flags.is('random')].filter(Boolean).length
   if (choices !== 1)
-    throw usage('which node?', {
-      why: 'one of NODE, --leader and --random',
+    throw usage('exactly one node is required', {
+      why: 'give NODE, --leader or --random',
       try: 'tutti chaos break kill --leader',
     })
   if (named !== undefined) return nodeName(named)
@@ -25,8 +25,8 @@ const nodeOf = async ({ args, flags }: Call, { client }: CommandContext): Promis
   return pick(alive, Math.random)?.name ?? ''
 }
 
-/** Flags that only some faults have. */
-const OWN_FLAGS: Readonly<Record<string, readonly FaultName[]>> = {
+/** The flags that apply only to certain faults. */
+const FAULT_FLAGS: Readonly<Record<string, readonly FaultName[]>> = {
   by: ['slow', 'clock'],
   back: ['clock'],
   from: ['cut-off'],
@@ -34,32 +34,35 @@ const OWN_FLAGS: Readonly<Record<string, readonly FaultName[]>> = {
 }
 
 const checkFlags = (fault: FaultName, { flags }: Call): void => {
-  for (const [flag, faults] of Object.entries(OWN_FLAGS))
+  for (const [flag, faults] of Object.entries(FAULT_FLAGS))
     if (flags.has(flag) && !faults.includes(fault))
-      throw usage(`${fault} has no --${flag}`, { why: `it is for ${faults.join(' and ')}` })
+      throw usage(`${fault} does not accept --${flag}`, { why: `it is for ${faults.join(' and ')}` })
 }
 
-const amountOf = (fault: string, { flags }: Call): { readonly ms?: number } => {
+const parseAmount = (fault: string, { flags }: Call): { readonly ms?: number } => {
   const ms = flags.duration('by')
   if (fault === 'slow') return { ms: ms ?? SLOW_MS }
   if (fault !== 'clock') return {}
-  if (ms === null) throw usage('by how much?', { try: 'tutti chaos break clock ash --by 1m' })
+  if (ms === null) throw usage('clock requires --by', { try: 'tutti chaos break clock ash --by 1m' })
   return { ms: flags.is('back') ? -ms : ms }
 }
 
 export const command: Command = {
   arguments: [
     argument('fault', FAULTS.join(', '), 'one', { choices: FAULTS }),
-    argument('node', 'such as ash', 'optional', { completes: 'node' }),
+    argument('node', 'node name', 'optional', { completes: 'node' }),
   ],
   options: [
-    option('--leader', 'the node that leads'),
-    option('--random', 'any node'),
-    option('--for <duration>', 'how long; default: 10s'),
-    option('--by <duration>', 'how late messages are, or how wrong the clock'),
-    option('--back', 'the clock is slow, not fast'),
-    option('--from <node>', 'cut-off: only from this node', { isRepeatable: true, completes: 'node' }),
-    option('--pod <pod>', 'kill-container: of this pod', { completes: 'pod' }),
+    option('--leader', 'target the leader'),
+    option('--random', 'target a random node'),
+    option('--for <duration>', 'duration of the fault; default: 10s'),
+    option('--by <duration>', 'slow: message delay; clock: clock offset'),
+    option('--back', 'clock: set the clock back instead of forward'),
+    option('--from <node>', 'cut-off: partition only from this node', {
+      isRepeatable: true,
+      completes: 'node',
+    }),
+    option('--pod <pod>', 'kill-container: target this pod', { completes: 'pod' }),
   ],
   examples: [
     'tutti chaos break kill --leader',
@@ -71,8 +74,8 @@ export const command: Command = {
     const fault = args[0] as FaultName
     checkFlags(fault, call)
     const [from, pod] = [flags.list('from').map(nodeName), flags.text('pod')]
-    const amount = amountOf(fault, call)
-    const node = await nodeOf(call, session)
+    const amount = parseAmount(fault, call)
+    const node = await chooseNode(call, session)
     const { message } = await session.client.with({ node }).breakNode({
       fault,
       forMs: flags.duration('for') ?? FOR_MS,

@@ -1,4 +1,7 @@
-/** `tutti chaos run`: breaks nodes for a while, and judges how the cluster bears it. */
+/**
+ * `tutti chaos run`: injects faults on a schedule, and checks the cluster's guarantees. Test traffic runs throughout.
+ * The run passes if no acknowledged write is lost, all user assertions hold, and all nodes recover.
+ */
 import { writeFileSync } from 'node:fs'
 import { Failure, messageOf } from '../../../node/diagnostics/errors.ts'
 import { FAULTS, type FaultName } from '../../../node/dialects/native/chaos/schema.ts'
@@ -14,11 +17,11 @@ import { elapsed } from '../../output/time.ts'
 
 const FOR_MS = 120_000
 const EVERY_MS = 15_000
-const ANSWER_MS = 3_000
-/** After the last fault, until all is as before. */
+const TIMEOUT_MS = 3_000
+/** How long the cluster may take to recover after the last fault. */
 const RECOVERED_WITHIN_MS = 60_000
-/** Killing containers harms only the workload itself, and a wrong clock only its times. */
-const USUAL: readonly FaultName[] = ['kill', 'pause', 'cut-off', 'slow', 'kill-container']
+/** The default faults. Killing a container harms only its workload. `clock` is omitted: it affects only timestamps. */
+const DEFAULT_FAULTS: readonly FaultName[] = ['kill', 'pause', 'cut-off', 'slow', 'kill-container']
 
 export type ChaosReport = Verdict & {
   readonly seed: number
@@ -30,61 +33,61 @@ export type ChaosReport = Verdict & {
     readonly node: string
     readonly forMs: number
   }[]
-  /** Faults whose turn came, and that no node has made. */
+  /** The number of scheduled faults that could not be injected. */
   readonly missedCount: number
-  /** Whether all nodes were back in time. */
+  /** Whether all nodes recovered in time. */
   readonly isRecovered: boolean
 }
 
-const faultsOf = (names: readonly string[]): readonly FaultName[] => {
+const parseFaults = (names: readonly string[]): readonly FaultName[] => {
   const wrong = names.find(name => !FAULTS.includes(name as FaultName))
   if (wrong !== undefined)
-    throw usage(`there is no fault "${wrong}"`, { why: `there are ${FAULTS.join(', ')}` })
-  return names.length === 0 ? USUAL : (names as readonly FaultName[])
+    throw usage(`there is no fault "${wrong}"`, { why: `the faults are ${FAULTS.join(', ')}` })
+  return names.length === 0 ? DEFAULT_FAULTS : (names as readonly FaultName[])
 }
 
-/** Null: nobody knows a leader now. */
-const targetOf = async (
+/** Chooses the node for a fault. Null if the target is the leader and no leader is known. */
+const chooseTarget = async (
   { target }: Planned,
   nodes: readonly Reached[],
-  dice: Dice,
+  random: Dice,
 ): Promise<string | null> => {
-  if (target === 'random') return pick(nodes, dice)?.name ?? null
-  return (await firstAnswer(nodes, ANSWER_MS, client => client.status()))?.leader ?? null
+  if (target === 'random') return pick(nodes, random)?.name ?? null
+  return (await firstAnswer(nodes, TIMEOUT_MS, client => client.status()))?.leader ?? null
 }
 
-/** Whether all nodes of the run are back. Others may have been dead before. */
-const recovered = async (nodes: readonly Reached[], signal: AbortSignal): Promise<boolean> => {
+/** Waits until all nodes of the run are alive and have quorum. Nodes that were dead before the run are ignored. */
+const waitForRecovery = async (nodes: readonly Reached[], signal: AbortSignal): Promise<boolean> => {
   const untilMs = performance.now() + RECOVERED_WITHIN_MS
-  const isWhole = (status: StatusView | null): boolean =>
+  const isHealthy = (status: StatusView | null): boolean =>
     status?.hasQuorum === true && status.nodes.alive >= nodes.length
   for (;;) {
-    const answers = await Promise.all(
-      nodes.map(node => firstAnswer([node], ANSWER_MS, client => client.status())),
+    const statuses = await Promise.all(
+      nodes.map(node => firstAnswer([node], TIMEOUT_MS, client => client.status())),
     )
-    if (answers.every(isWhole)) return true
+    if (statuses.every(isHealthy)) return true
     if (performance.now() > untilMs || signal.aborted) return false
     await pause(500, signal)
   }
 }
 
-const inflictAll = async (
+const injectAll = async (
   planned: readonly Planned[],
-  { nodes, dice, startedMs, session }: Running,
+  { nodes, dice: random, startedMs, session }: Running,
 ): Promise<Pick<ChaosReport, 'faults' | 'missedCount'>> => {
   const faults: ChaosReport['faults'][number][] = []
   let missedCount = 0
   for (const next of planned) {
     await pause(startedMs + next.atMs - performance.now(), session.signal)
     if (session.signal.aborted) break
-    const node = await targetOf(next, nodes, dice)
+    const node = await chooseTarget(next, nodes, random)
     const { fault, forMs } = next.request
     const atMs = Math.round(performance.now() - startedMs)
-    let why = 'nobody leads now'
-    const told =
+    let why = 'there is no leader'
+    const response =
       node === null
         ? null
-        : await firstAnswer(nodes, ANSWER_MS, client =>
+        : await firstAnswer(nodes, TIMEOUT_MS, client =>
             client
               .with({ node })
               .breakNode(next.request)
@@ -93,10 +96,10 @@ const inflictAll = async (
                 throw thrown
               }),
           )
-    if (node !== null && told !== null) faults.push({ atMs, fault, node, forMs })
+    if (node !== null && response !== null) faults.push({ atMs, fault, node, forMs })
     else missedCount++
     const what = `${fault} ${node ?? 'the leader'}`
-    const how = told === null ? `: not done, ${why}` : ` for ${elapsed(forMs)}`
+    const how = response === null ? `: skipped, ${why}` : ` for ${elapsed(forMs)}`
     session.terminal.note(` ${elapsed(atMs).padStart(6)}  ${what}${how}\n`)
   }
   return { faults, missedCount }
@@ -109,37 +112,37 @@ type Running = {
   readonly session: CommandContext
 }
 
-const share = ({ tries, failures }: Verdict['writes'] | NonNullable<Verdict['requests']>): string =>
+const successRate = ({ tries, failures }: NonNullable<Verdict['requests']>): string =>
   tries === 0 ? 'none' : `${(((tries - failures) / tries) * 100).toFixed(1)} %`
 
 const summary = (report: ChaosReport): string => {
   const { writes, requests, elections, broken, faults, missedCount, seed, isRecovered } = report
   const lines = [
-    `${faults.length} faults${missedCount === 0 ? '' : `, ${missedCount} not done`} · seed ${seed}`,
-    `writes: ${share(writes)} of ${writes.tries} · longest gap ${elapsed(writes.longestGapMs)} · ${writes.lost.length} acknowledged and lost`,
+    `${faults.length} faults${missedCount === 0 ? '' : `, ${missedCount} skipped`} · seed ${seed}`,
+    `writes: ${successRate(writes)} of ${writes.tries} · longest gap ${elapsed(writes.longestGapMs)} · ${writes.lost.length} acknowledged and lost`,
     ...(requests === null
       ? []
       : [
-          `requests: ${share(requests)} of ${requests.tries} · longest gap ${elapsed(requests.longestGapMs)}`,
+          `requests: ${successRate(requests)} of ${requests.tries} · longest gap ${elapsed(requests.longestGapMs)}`,
         ]),
     `elections: ${elections}`,
     ...Object.entries(broken).map(
-      ([text, times]) => `${text}: ${times.length === 0 ? 'held' : `broken ${times.length} times`}`,
+      ([text, times]) => `${text}: ${times.length === 0 ? 'held' : `violated ${times.length} times`}`,
     ),
-    ...(isRecovered ? [] : ['not all nodes are back']),
+    ...(isRecovered ? [] : ['not all nodes have recovered']),
   ]
   return `${lines.join('\n')}\n`
 }
 
 export const command: Command = {
   options: [
-    option('--for <duration>', 'how long; default: 2m'),
-    option('--every <duration>', 'a fault begins each time; default: 15s'),
-    option('--fault <name>', `only these: ${FAULTS.join(', ')}`, { isRepeatable: true }),
-    option('--seed <number>', 'repeats the faults of a run'),
-    option('--assert <text>', "such as 'web.healthy>=2'", { isRepeatable: true }),
-    option('--load <url>', 'an address of the cluster that is asked all the time'),
-    option('--report <file>', 'write the whole report as JSON'),
+    option('--for <duration>', 'duration of the run; default: 2m'),
+    option('--every <duration>', 'interval between faults; default: 15s'),
+    option('--fault <name>', `faults to inject: ${FAULTS.join(', ')}`, { isRepeatable: true }),
+    option('--seed <number>', 'random seed, to reproduce a run'),
+    option('--assert <text>', "invariant to check, such as 'web.healthy>=2'", { isRepeatable: true }),
+    option('--load <url>', 'URL to request continuously during the run'),
+    option('--report <file>', 'write the full report as JSON'),
   ],
   examples: [
     'tutti chaos run --for 2m',
@@ -149,58 +152,54 @@ export const command: Command = {
   async run({ flags }, session) {
     const [forMs, everyMs] = [flags.duration('for') ?? FOR_MS, flags.duration('every') ?? EVERY_MS]
     const assertions = flags.list('assert').map(parseAssertion)
-    const faults = faultsOf(flags.list('fault'))
+    const faults = parseFaults(flags.list('fault'))
     const [load, file] = [flags.text('load'), flags.text('report')]
     if (everyMs < EVERY_MS_MIN) throw usage(`--every must be at least ${elapsed(EVERY_MS_MIN)}`)
     if (load !== null && !/^https?:/.test(URL.parse(load)?.protocol ?? ''))
       throw usage(`--load must be an address such as http://127.0.0.1:30000, got "${load}"`)
-    // Known now, not after the run. An earlier report stays until then.
+    // // Fails early if the file is not writable. Appending nothing preserves an earlier report until the run is over.
     if (file !== null) save(file, '', 'a')
     const seed = flags.whole('seed') ?? Math.floor(Math.random() * 2 ** 31)
-    const dice = diceOf(seed)
+    const random = diceOf(seed)
     await checkAllowed(session)
     const nodes = await reachAll(session, forMs)
-    // One may be left of a run that was ended.
+    // // An interrupted run may have left its config behind.
     await session.client.removeConfig('config', CONFIG).catch(() => undefined)
     await session.client.putConfig('config', { name: CONFIG, create: true })
     const [startedMs, startedAt] = [performance.now(), new Date().toISOString()]
-    const judge = new Judge(startedMs)
+    const checker = new Judge(startedMs)
     const over = new AbortController()
-    const watching = watchAll({ nodes, judge, assertions, load, signal: over.signal })
-    const inflicted = await inflictAll(scheduleOf({ forMs, everyMs, faults }, dice), {
-      nodes,
-      dice,
-      startedMs,
-      session,
-    })
+    const watching = watchAll({ nodes, judge: checker, assertions, load, signal: over.signal })
+    const planned = scheduleOf({ forMs, everyMs, faults }, random)
+    const injected = await injectAll(planned, { nodes, dice: random, startedMs, session })
     await pause(startedMs + forMs - performance.now(), session.signal)
-    const isRecovered = await recovered(nodes, session.signal)
+    const isRecovered = await waitForRecovery(nodes, session.signal)
     over.abort()
     await watching
     const recorded = await recordedWrites(nodes)
-    if (recorded === null) throw new Failure('E_UNREACHABLE', 'no node tells which writes it has')
+    if (recorded === null) throw new Failure('E_UNREACHABLE', 'no node returned its audit trail')
     const ranMs = Math.round(performance.now() - startedMs)
-    const verdict = judge.verdict(recorded, performance.now())
-    const report: ChaosReport = { seed, startedAt, ranMs, ...inflicted, isRecovered, ...verdict }
-    await firstAnswer(nodes, ANSWER_MS, client => client.removeConfig('config', CONFIG))
+    const verdict = checker.verdict(recorded, performance.now())
+    const report: ChaosReport = { seed, startedAt, ranMs, ...injected, isRecovered, ...verdict }
+    await firstAnswer(nodes, TIMEOUT_MS, client => client.removeConfig('config', CONFIG))
     await session.terminal.write(session.format === 'json' ? `${JSON.stringify(report)}\n` : summary(report))
     if (file !== null) save(file, `${JSON.stringify(report, null, 2)}\n`, 'w')
     session.signal.throwIfAborted()
-    // A cluster that nothing has broken is not proven.
+    // // A run without any injected fault proves nothing, so it fails.
     return report.isGood && isRecovered && report.faults.length > 0 ? 0 : 8
   },
 }
 
-/** Before a token is made and anything else happens. */
+/** Requires the label `chaos=allowed` on all live nodes. Runs before anything is created. */
 const checkAllowed = async ({ client }: CommandContext): Promise<void> => {
   const other = (await client.nodes()).find(
     ({ state, labels }) => state === 'alive' && labels.chaos !== 'allowed',
   )
   if (other === undefined) return
   throw new Failure('E_FORBIDDEN', {
-    message: `nothing may be broken on ${other.name}`,
+    message: `fault injection is not allowed on ${other.name}`,
     why: 'its label chaos is not "allowed"',
-    try: 'on a cluster that nobody needs: tutti start --label chaos=allowed',
+    try: 'on a test cluster: tutti start --label chaos=allowed',
   })
 }
 

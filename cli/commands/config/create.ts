@@ -1,4 +1,7 @@
-/** `tutti config create` and `tutti secret create`: values for containers, from files, standard input or the environment. */
+/**
+ * `tutti config create` and `tutti secret create`: store values for containers, from files, standard input or
+ * environment variables.
+ */
 import { argument, type Command, option, usage } from '../../command.ts'
 import { report } from '../../output/report.ts'
 import { type Kind, VALUE_OPTIONS, valuesOf } from './values.ts'
@@ -18,21 +21,22 @@ const EXAMPLES = {
 
 export const commandFor = (kind: Kind): Command => ({
   arguments: [
-    argument('name', `of the new ${kind}`, 'one'),
-    argument('file', 'its only value, or - for standard input; the key is "content"', 'optional', {
+    argument('name', `${kind} name`, 'one'),
+    argument('file', 'value of the key "content": a file, or - for standard input', 'optional', {
       completes: 'file',
     }),
   ],
   options: [
     ...VALUE_OPTIONS,
     option('--label <pair>', 'KEY=VALUE', { isRepeatable: true }),
-    option('--immutable', 'its values can never be changed'),
+    option('--immutable', 'prevent later changes to the values'),
   ],
   examples: EXAMPLES[kind],
   async run(call, session) {
     const [name = ''] = call.args
     const data = await valuesOf(call, kind, session)
-    if (Object.keys(data).length === 0) throw usage(`${name} would have no value`, { try: EXAMPLES[kind][0] })
+    if (Object.keys(data).length === 0)
+      throw usage(`${name} requires at least one value`, { try: EXAMPLES[kind][0] })
     const labels = call.flags.pairs('label')
     const result = await session.client.putConfig(kind, {
       name,

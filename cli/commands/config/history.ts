@@ -1,4 +1,4 @@
-/** `tutti config history` and `tutti secret history`: the versions that `set --from-version` goes back to. */
+/** `tutti config history` and `tutti secret history`: list the versions that `set --from-version` can restore. */
 import type { ConfigVersionView } from '../../../node/dialects/native/schema-configs.ts'
 import { argument, type Command } from '../../command.ts'
 import { type Column, print } from '../../output/list.ts'
@@ -13,7 +13,7 @@ const columns: readonly Column<Row>[] = [
 ]
 
 export const commandFor = (kind: Kind): Command => ({
-  arguments: [argument('name', `of a ${kind}`, 'one', { completes: kind })],
+  arguments: [argument('name', `${kind} name`, 'one', { completes: kind })],
   examples: [`tutti ${kind} history app`, `tutti ${kind} set app --from-version 2`],
   async run({ args: [name = ''] }, session) {
     const { version, keys, versions } = await session.client.config(kind, name)

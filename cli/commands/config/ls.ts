@@ -1,4 +1,4 @@
-/** `tutti config ls` and `tutti secret ls`: what there is and who uses it, without the values. */
+/** `tutti config ls` and `tutti secret ls`: list configs or secrets with their keys and the workloads that use them. */
 import type { ConfigView } from '../../../node/dialects/native/schema-configs.ts'
 import type { Command } from '../../command.ts'
 import { type Column, listCommand } from '../../output/list.ts'
@@ -16,6 +16,6 @@ export const commandFor = (kind: Kind): Command =>
   listCommand(null, [`tutti ${kind} ls`], (_args, { client }) => ({
     columns,
     name: (config: ConfigView) => config.name,
-    empty: `no ${kind}s. Make one: tutti ${kind} create NAME FILE`,
+    empty: `no ${kind}s. Create one: tutti ${kind} create NAME FILE`,
     fetch: () => client.configsOf(kind),
   }))

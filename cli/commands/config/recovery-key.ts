@@ -1,4 +1,4 @@
-/** `tutti secret recovery-key`: a key for the secrets of backups. It is shown this one time. */
+/** `tutti secret recovery-key`: creates the key that decrypts the secrets in backups. The key is shown only once. */
 import type { Command } from '../../command.ts'
 import { escapeLine } from '../../output/escape.ts'
 
@@ -7,8 +7,8 @@ export const command: Command = {
   async run(_call, { client, terminal }) {
     const { key } = await client.createRecoveryKey()
     terminal.note(
-      'This key opens the secrets of backups from now on, on any machine: tutti secret unlock. Keep it apart from them.\n' +
-        'It replaces the one before.\n',
+      'This key decrypts the secrets of future backups, on any machine: tutti secret unlock. Store it apart from them.\n' +
+        'It replaces the previous key.\n',
     )
     await terminal.write(`${escapeLine(key)}\n`)
   },

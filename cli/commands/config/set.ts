@@ -1,18 +1,18 @@
-/** `tutti config set` and `tutti secret set`: changes values. The workloads that use them get new pods, one by one. */
+/** `tutti config set` and `tutti secret set`: update values. The workloads that use them get a rolling update. */
 import { argument, type Command, option, usage } from '../../command.ts'
 import { report } from '../../output/report.ts'
 import { type Kind, VALUE_OPTIONS, valuesOf } from './values.ts'
 
 export const commandFor = (kind: Kind): Command => ({
   arguments: [
-    argument('name', `of the ${kind}`, 'one', { completes: kind }),
-    argument('file', 'the new value of the key "content", or - for standard input', 'optional', {
+    argument('name', `${kind} name`, 'one', { completes: kind }),
+    argument('file', 'value of the key "content": a file, or - for standard input', 'optional', {
       completes: 'file',
     }),
   ],
   options: [
     ...VALUE_OPTIONS,
-    option('--from-version <number>', 'go back to the values of an earlier version'),
+    option('--from-version <number>', 'restore the values of an earlier version'),
     option('--remove <key>', 'remove this key', { isRepeatable: true }),
     option('--replace', 'remove all keys that are not given'),
   ],

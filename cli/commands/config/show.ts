@@ -1,4 +1,7 @@
-/** `tutti config show` prints values. `tutti secret show` has none to print: no node gives them out. */
+/**
+ * `tutti config show` prints a config with its values. `tutti secret show` prints only metadata, because nodes never
+ * return secret values.
+ */
 import { isUtf8 } from 'node:buffer'
 import { Failure } from '../../../node/diagnostics/errors.ts'
 import type { ConfigView } from '../../../node/dialects/native/schema-configs.ts'
@@ -10,12 +13,12 @@ import { factLines } from '../../output/table.ts'
 import type { Kind } from './values.ts'
 
 const KEY_OPTIONS = [
-  option('--key <key>', 'print only this value, as it is'),
-  option('--from-version <number>', 'the values of an earlier version'),
+  option('--key <key>', 'print only the raw value of this key'),
+  option('--from-version <number>', 'show an earlier version'),
 ]
 
 export const commandFor = (kind: Kind): Command => ({
-  arguments: [argument('name', `of a ${kind}`, 'one', { completes: kind })],
+  arguments: [argument('name', `${kind} name`, 'one', { completes: kind })],
   options: kind === 'config' ? KEY_OPTIONS : [],
   examples:
     kind === 'config'
@@ -25,7 +28,7 @@ export const commandFor = (kind: Kind): Command => ({
     const view = await session.client.config(kind, name, flags.whole('fromVersion', 1))
     const key = flags.text('key')
     if (key !== null) await printValue(view, key, session)
-    else await printOne(view, view.name, () => linesOf(view, session.style), session)
+    else await printOne(view, view.name, () => formatConfig(view, session.style), session)
   },
 })
 
@@ -42,12 +45,12 @@ const printValue = async (
     })
   const bytes = Buffer.from(value, 'base64')
   const { terminal } = session
-  // Only a terminal would take control characters as commands.
+  // // Escapes only for a terminal, which would interpret control characters. Pipes get the exact bytes.
   if (terminal.isOutputTTY) await terminal.write(escapeText(String(bytes)))
   else terminal.streams.output.write(bytes)
 }
 
-const linesOf = (view: ConfigView, style: Style): readonly string[] => {
+const formatConfig = (view: ConfigView, style: Style): readonly string[] => {
   const { kind, name, version, usedBy, immutable, keys, data } = view
   const facts = [
     [kind, escapeLine(name)],
@@ -58,9 +61,7 @@ const linesOf = (view: ConfigView, style: Style): readonly string[] => {
   const lines = [...factLines(facts, style)]
   for (const [key, value] of Object.entries(data ?? {})) {
     const bytes = Buffer.from(value, 'base64')
-    const text = isUtf8(bytes)
-      ? escapeText(String(bytes)).trimEnd()
-      : `${bytes.length} bytes that are no text`
+    const text = isUtf8(bytes) ? escapeText(String(bytes)).trimEnd() : `${bytes.length} bytes of binary data`
     lines.push('', style.paint('dim', `── ${escapeLine(key)}`), text)
   }
   return lines

@@ -1,4 +1,6 @@
-/** `tutti secret unlock`: gives a cluster that was restored on new machines the keys of its secrets. */
+/**
+ * `tutti secret unlock`: decrypts the secrets of a cluster that was restored on new machines, with the recovery key.
+ */
 import { argument, type Command, usage } from '../../command.ts'
 import { report } from '../../output/report.ts'
 import { readSecret } from '../../settings.ts'
@@ -6,17 +8,18 @@ import { readSecret } from '../../settings.ts'
 const KEY_BYTES_MAX = 4_096
 
 export const command: Command = {
-  arguments: [argument('key', 'file:PATH or - for standard input; without it, you are asked', 'optional')],
+  arguments: [argument('key', 'file:PATH, or - for standard input; default: prompt', 'optional')],
   examples: ['tutti secret unlock file:secrets.key', 'tutti secret unlock'],
-  async run({ args: [said] }, session) {
+  async run({ args: [source] }, session) {
     const { terminal, client, signal } = session
     const key =
-      said === '-'
+      source === '-'
         ? await terminal.readAll(KEY_BYTES_MAX)
-        : said === undefined
+        : source === undefined
           ? await terminal.ask('recovery key: ', signal, { isHidden: true })
-          : readSecret(said)
-    if (key === null) throw usage('there is no recovery key', { try: 'tutti secret unlock file:secrets.key' })
+          : readSecret(source)
+    if (key === null)
+      throw usage('a recovery key is required', { try: 'tutti secret unlock file:secrets.key' })
     await report([{ name: 'secrets', result: await client.unlock(key.trim()) }], session)
   },
 }

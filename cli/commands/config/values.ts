@@ -1,4 +1,4 @@
-/** Where the values of a config or secret come from: files, standard input, the environment, or the command line. */
+/** Reads the values of a config or secret from files, standard input, environment variables or the command line. */
 import { readFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { CONTENT_KEY } from '../../../node/api/manifests/docker-flags.ts'
@@ -9,16 +9,16 @@ import { textOf } from '../../yaml/encoding.ts'
 
 export type Kind = 'config' | 'secret'
 
-/** A request to the node has at most one MiB. */
+/** The API limits a request to 1 MiB. */
 const VALUE_BYTES_MAX = 1024 * 1024
 
 export const VALUE_OPTIONS: readonly OptionSpec[] = [
-  option('--from-file <file>', '[KEY=]FILE, or KEY=- for standard input; the key is the name of the file', {
+  option('--from-file <file>', '[KEY=]FILE, or KEY=- for standard input; default key: the file name', {
     isRepeatable: true,
     completes: 'file',
   }),
-  option('--from-env <variable>', '[KEY=]VARIABLE of this environment', { isRepeatable: true }),
-  option('--from-env-file <file>', 'a file with lines of KEY=VALUE', {
+  option('--from-env <variable>', '[KEY=]VARIABLE from the environment', { isRepeatable: true }),
+  option('--from-env-file <file>', 'file of KEY=VALUE lines', {
     isRepeatable: true,
     completes: 'file',
   }),
@@ -27,7 +27,7 @@ export const VALUE_OPTIONS: readonly OptionSpec[] = [
 
 export type Values = Readonly<Record<string, string>>
 
-/** In base64, by key. Throws E_USAGE. */
+/** Returns the base64-encoded values by key. Throws E_USAGE. */
 export const valuesOf = async (call: Call, kind: Kind, session: CommandContext): Promise<Values> => {
   const { flags, args } = call
   const values = new Map<string, Buffer>()
@@ -36,33 +36,34 @@ export const valuesOf = async (call: Call, kind: Kind, session: CommandContext):
     values.set(key, value)
   }
   const [name = '', file] = args
-  if (file !== undefined) add(CONTENT_KEY, await bytesOf(file, session))
-  for (const said of flags.list('fromFile')) {
-    const [key, path] = keyAndRest(said)
-    if (path === '-' && key === null) throw usage('standard input needs a key', { try: '--from-file KEY=-' })
-    add(key ?? basename(path), await bytesOf(path, session))
+  if (file !== undefined) add(CONTENT_KEY, await readBytes(file, session))
+  for (const entry of flags.list('fromFile')) {
+    const [key, path] = splitKey(entry)
+    if (path === '-' && key === null)
+      throw usage('standard input requires a key', { try: '--from-file KEY=-' })
+    add(key ?? basename(path), await readBytes(path, session))
   }
   for (const [key, value] of fromEnvironment(flags, session)) add(key, Buffer.from(value))
   const literals = Object.entries(flags.pairs('fromLiteral'))
   if (kind === 'secret' && literals.length > 0)
     session.terminal.note(
-      `a value on the command line stays in the shell's history; next time: tutti secret set ${name} --from-file KEY=-\n`,
+      `a value on the command line is saved in the shell's history; next time: tutti secret set ${name} --from-file KEY=-\n`,
     )
   for (const [key, value] of literals) add(key, Buffer.from(value))
   return Object.fromEntries([...values].map(([key, value]) => [key, value.toString('base64')]))
 }
 
-/** `KEY=REST`, or only the rest. */
-const keyAndRest = (said: string): readonly [key: string | null, rest: string] => {
-  const at = said.indexOf('=')
-  return at < 1 ? [null, said] : [said.slice(0, at), said.slice(at + 1)]
+/** Splits `[KEY=]REST`. The key is null if it is omitted. */
+const splitKey = (entry: string): readonly [key: string | null, rest: string] => {
+  const at = entry.indexOf('=')
+  return at < 1 ? [null, entry] : [entry.slice(0, at), entry.slice(at + 1)]
 }
 
 function* fromEnvironment(flags: Flags, { settings }: CommandContext): Generator<readonly [string, string]> {
-  for (const said of flags.list('fromEnv')) {
-    const [key, variable] = keyAndRest(said)
+  for (const entry of flags.list('fromEnv')) {
+    const [key, variable] = splitKey(entry)
     const value = settings.environment[variable]
-    if (value === undefined) throw usage(`the variable ${variable} is not set`)
+    if (value === undefined) throw usage(`the environment variable ${variable} is not set`)
     yield [key ?? variable, value]
   }
   for (const file of flags.list('fromEnvFile'))
@@ -73,15 +74,15 @@ function* fromEnvironment(flags: Flags, { settings }: CommandContext): Generator
     }
 }
 
-/** As they are, for certificates and other bytes. */
-const bytesOf = async (path: string, { terminal }: CommandContext): Promise<Buffer> => {
+/** Reads a file or standard input as raw bytes, so that binary values are preserved. */
+const readBytes = async (path: string, { terminal }: CommandContext): Promise<Buffer> => {
   if (path !== '-')
     try {
       return readFileSync(path)
     } catch (thrown) {
       throw unreadable(path, thrown)
     }
-  if (terminal.isInputTTY) terminal.note('the value, then Ctrl-D:\n')
+  if (terminal.isInputTTY) terminal.note('enter the value, then press Ctrl-D:\n')
   const chunks: Buffer[] = []
   let size = 0
   for await (const chunk of terminal.streams.input) {
@@ -95,5 +96,5 @@ const bytesOf = async (path: string, { terminal }: CommandContext): Promise<Buff
 
 const unreadable = (path: string, thrown: unknown): Error => {
   const isMissing = (thrown as NodeJS.ErrnoException).code === 'ENOENT'
-  return usage(`${path} cannot be read`, { why: isMissing ? 'there is no such file' : messageOf(thrown) })
+  return usage(`${path} cannot be read`, { why: isMissing ? 'no such file' : messageOf(thrown) })
 }

@@ -1,4 +1,4 @@
-/** `tutti machines off`: the cluster asks for no machines, and gives none back. */
+/** `tutti machines off`: disables cluster autoscaling. */
 import type { Command } from '../../command.ts'
 import { report } from '../../output/report.ts'
 

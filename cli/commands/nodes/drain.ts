@@ -1,4 +1,4 @@
-/** `tutti drain`: nodes take nothing new and what they run moves away. */
+/** `tutti drain`: marks nodes as unschedulable, and moves their pods to other nodes. */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { NodeView, PodView } from '../../../node/dialects/native/schema.ts'
 import { argument, type Command, type CommandContext, option } from '../../command.ts'
@@ -9,30 +9,30 @@ import { nodeName } from '../../target.ts'
 
 const POLL_MS = 250
 
-const untilEmpty = async (names: readonly string[], session: CommandContext): Promise<void> => {
-  let shown = ''
+const waitUntilEmpty = async (names: readonly string[], session: CommandContext): Promise<void> => {
+  let printed = ''
   for (;;) {
     const nodes = (await session.client.nodes()).filter(node => names.includes(node.name))
     const left = nodes.filter(node => node.pods > 0)
     if (left.length === 0) return
     const pods = await session.client.pods()
-    const text = left.map(node => holdingText(node, pods)).join(', ')
-    if (text !== shown) session.terminal.note(`${session.errorStyle.state('draining')} ${text}\n`)
-    shown = text
+    const text = left.map(node => describeRemaining(node, pods)).join(', ')
+    if (text !== printed) session.terminal.note(`${session.errorStyle.state('draining')} ${text}\n`)
+    printed = text
     await pause(POLL_MS, undefined, { signal: session.signal })
   }
 }
 
 export const command: Command = {
-  arguments: [argument('node', 'which', 'many', { completes: 'node' })],
+  arguments: [argument('node', 'node name', 'many', { completes: 'node' })],
   options: [
-    option('--within <duration>', 'its machine vanishes then: what still runs there counts as lost at once'),
+    option('--within <duration>', 'time until the machine terminates; pods still on it then count as lost'),
     DETACH_OPTION,
   ],
   examples: [
     'tutti drain ash',
-    'tutti drain ash --within 2m     (a spot machine that its cloud takes back)',
-    'tutti activate ash     (gives it work again)',
+    'tutti drain ash --within 2m     (on a spot interruption notice)',
+    'tutti activate ash     (makes it schedulable again)',
   ],
   timeoutMs: DRAIN_TIMEOUT_MS,
   async run(call, session) {
@@ -43,20 +43,22 @@ export const command: Command = {
     for (const name of names) written.push({ name, result: await session.client.drain(name, request) })
     await report(written, session)
     if (call.flags.is('detach')) return
-    await untilEmpty(names, session)
+    await waitUntilEmpty(names, session)
     session.terminal.note(`${session.errorStyle.done} ${names.join(', ')} empty\n`)
   },
 }
 
-/** Pods told of one by one; the others wait for much the same. */
-const TOLD_MAX = 3
+/** The number of pods that are described individually. The others usually wait for the same reason. */
+const LISTED_MAX = 3
 
-/** `ash: 2 pods left (web.2: its successor on birch is starting; db.1 is stopping)`. */
-const holdingText = (node: Pick<NodeView, 'name' | 'pods'>, pods: readonly PodView[]): string => {
+/**
+ * Describes what blocks a drain: `ash: 2 pods left (web.2: its replacement on birch is starting; db.1 is stopping)`.
+ */
+const describeRemaining = (node: Pick<NodeView, 'name' | 'pods'>, pods: readonly PodView[]): string => {
   const own = pods.filter(pod => pod.node === node.name && !ENDED.has(pod.state))
-  const told = own.slice(0, TOLD_MAX).map(pod => reasonOf(pod, pods))
-  const more = own.length > told.length ? [`and ${own.length - told.length} more`] : []
-  const reasons = told.length === 0 ? '' : ` (${[...told, ...more].join('; ')})`
+  const listed = own.slice(0, LISTED_MAX).map(pod => reasonOf(pod, pods))
+  const more = own.length > listed.length ? [`and ${own.length - listed.length} more`] : []
+  const reasons = listed.length === 0 ? '' : ` (${[...listed, ...more].join('; ')})`
   return `${escapeLine(node.name)}: ${node.pods} ${node.pods === 1 ? 'pod' : 'pods'} left${reasons}`
 }
 
@@ -67,9 +69,9 @@ const reasonOf = (pod: PodView, pods: readonly PodView[]): string => {
     other => other.name === pod.name && other.id !== pod.id && !ENDED.has(other.state),
   )
   const pending = others.find(({ state }) => state === 'pending')
-  if (pending !== undefined) return `${name}: ${escapeLine(pending.reason ?? 'it has no other place')}`
-  const [successor] = others
-  if (successor === undefined) return `${name} is about to move`
-  const state = successor.state === 'running' ? (podHealth(successor) ?? 'running') : successor.state
-  return `${name}: its successor on ${escapeLine(successor.node ?? 'another node')} is ${state}`
+  if (pending !== undefined) return `${name}: ${escapeLine(pending.reason ?? 'no other node fits')}`
+  const [replacement] = others
+  if (replacement === undefined) return `${name} is about to move`
+  const state = replacement.state === 'running' ? (podHealth(replacement) ?? 'running') : replacement.state
+  return `${name}: its replacement on ${escapeLine(replacement.node ?? 'another node')} is ${state}`
 }

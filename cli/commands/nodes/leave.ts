@@ -1,4 +1,4 @@
-/** `tutti leave`: the node that answers moves its work away, says farewell and ends. */
+/** `tutti leave`: drains the connected node, removes it from the cluster, and stops its daemon. */
 import type { Command } from '../../command.ts'
 import { confirm, YES_OPTION } from '../../confirm.ts'
 import { DRAIN_TIMEOUT_MS, report } from '../../output/report.ts'

@@ -1,13 +1,13 @@
-/** `tutti members`: the nodes as gossip sees them, which of them vote and why, and how many may be lost. */
+/** `tutti members`: shows gossip membership, which nodes are Raft voters and why, and how many voters may fail. */
 import type { MemberView, StatusView } from '../../../node/dialects/native/schema.ts'
 import type { Command, CommandContext } from '../../command.ts'
 import { escapeLine } from '../../output/escape.ts'
 import { type Column, print } from '../../output/list.ts'
 
-/** In a large cluster most pairs have none until they need one. */
+/** In a large cluster, most pairs of nodes connect only on demand. */
 const connection = ({ isConnected, isMissing }: MemberView): string => {
   if (isConnected) return 'yes'
-  return isMissing === false ? 'when needed' : 'no'
+  return isMissing === false ? 'on demand' : 'no'
 }
 
 const columns: readonly Column<MemberView>[] = [
@@ -22,35 +22,41 @@ const columns: readonly Column<MemberView>[] = [
   { title: 'ADDRESSES', cell: member => member.addresses.join(', '), as: 'text' },
 ]
 
-/** The leader alone knows why; where it cannot be asked, the list is as good without. */
+/**
+ * Adds the reason for each node's voter status, which only the leader knows. If the leader is unreachable, the reasons
+ * are left empty.
+ */
 const withReasons = async (
   items: readonly MemberView[],
   { leader, node }: StatusView,
   { client }: CommandContext,
 ): Promise<readonly MemberView[]> => {
   if (leader === null || leader === node) return items
-  const told = await client
+  const leaderView = await client
     .with({ node: leader })
     .members()
     .catch(() => [])
-  const reasons = new Map(told.map(member => [member.id, member.voteReason ?? member.seat]))
+  const reasons = new Map(leaderView.map(member => [member.id, member.voteReason ?? member.seat]))
   return items.map(member => {
     const voteReason = reasons.get(member.id) ?? null
     return { ...member, voteReason, seat: voteReason }
   })
 }
 
-const outlook = ({ voters, hasQuorum, toleratesCount, failureTolerance }: StatusView): string => {
+const describeQuorum = ({ voters, hasQuorum, toleratesCount, failureTolerance }: StatusView): string => {
   const tolerated = failureTolerance ?? toleratesCount
   const majority = Math.floor(voters.length / 2) + 1
-  const count = `${voters.length} ${voters.length === 1 ? 'node votes' : 'nodes vote'}, ${majority} must agree`
+  const count = `${voters.length} ${voters.length === 1 ? 'voter' : 'voters'}, quorum is ${majority}`
   if (!hasQuorum)
-    return `${count}: they do not. Nothing can be decided until they do, or until you run on a surviving node: tutti recover`
+    return `${count}: quorum is lost. Writes fail until it returns, or until you run on a surviving node: tutti recover`
   return `${count}: you can lose ${tolerated === 0 ? 'none of them' : `${tolerated} more at once`}`
 }
 
-/** What isn't automatic if a region fails. With three regions this is over as soon as the voters are spread. */
-const regionOutlook = ({ criticalRegion, hasQuorum }: StatusView): readonly string[] => {
+/**
+ * Warns if the loss of one of two regions requires manual recovery. With three regions there is no warning, because the
+ * voters are about to be spread.
+ */
+const regionWarning = ({ criticalRegion, hasQuorum }: StatusView): readonly string[] => {
   const [other, ...more] = criticalRegion?.others ?? []
   if (!hasQuorum || criticalRegion == null || other === undefined || more.length > 0) return []
   return [
@@ -66,6 +72,6 @@ export const command: Command = {
     const items = await withReasons(await session.client.members(), status, session)
     await print({ items, columns, name: member => member.name, empty: 'no members' }, session)
     if (session.format === 'table' || session.format === 'wide')
-      session.terminal.note(`${[outlook(status), ...regionOutlook(status)].join('\n')}\n`)
+      session.terminal.note(`${[describeQuorum(status), ...regionWarning(status)].join('\n')}\n`)
   },
 }

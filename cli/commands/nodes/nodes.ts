@@ -1,4 +1,4 @@
-/** `tutti nodes`: the machines of the cluster. */
+/** `tutti nodes`: lists the nodes of the cluster. */
 import type { NodeView } from '../../../node/dialects/native/schema.ts'
 import { argument } from '../../command.ts'
 import { type Column, listCommand } from '../../output/list.ts'
@@ -12,7 +12,7 @@ const labelsText = (labels: Readonly<Record<string, string>>): string =>
 
 const DISK_STATES = { full: 'disk full', failed: 'disk failed', images: 'image disk full' } as const
 
-/** What a node is to the scheduler: alive is only the best that it can be. */
+/** The state to display. For a live node, any condition that restricts scheduling takes precedence over `alive`. */
 const stateOf = ({ state, schedulable, pods, probationMs, podsKeptMs, diskProblem }: NodeView): string => {
   if (typeof podsKeptMs === 'number') return 'stopped'
   if (state !== 'alive') return state
@@ -26,7 +26,7 @@ const clockText = (skewMs: number | undefined): string | null => {
   return skewMs === 0 ? 'agrees' : `${elapsed(Math.abs(skewMs))} ${skewMs > 0 ? 'ahead' : 'behind'}`
 }
 
-/** Why the cluster keeps work from it, or would. */
+/** The conditions that keep pods off the node, or soon may. */
 const conditionText = ({
   ailing,
   probationMs,
@@ -49,7 +49,7 @@ const conditionText = ({
   return parts.length === 0 ? null : parts.join('; ')
 }
 
-/** Whether its pods have addresses of their own, and who forwards connections to services. */
+/** Whether pods have their own IP addresses, and which proxy forwards connections to services. */
 const networkText = ({ network }: NodeView): string | null => {
   if (!network) return null
   return network.pods === 'host-ports' ? 'host ports' : `addresses, ${network.services}`
@@ -57,11 +57,7 @@ const networkText = ({ network }: NodeView): string | null => {
 
 const columns: readonly Column<NodeView>[] = [
   { title: 'NODE', cell: node => node.name },
-  {
-    title: 'STATE',
-    cell: stateOf,
-    as: 'state',
-  },
+  { title: 'STATE', cell: stateOf, as: 'state' },
   { title: 'ROLE', cell: node => (node.state === 'left' ? null : node.role) },
   { title: 'ADDRESS', cell: node => node.address },
   { title: 'CPU', cell: node => `${cores(node.reserved.cpuMillis)}/${cores(node.capacity.cpuMillis)}` },
@@ -85,7 +81,7 @@ const columns: readonly Column<NodeView>[] = [
 ]
 
 export const command = listCommand(
-  argument('node', 'only these', 'any', { completes: 'node' }),
+  argument('node', 'show only these nodes', 'any', { completes: 'node' }),
   ['tutti nodes', 'tutti nodes -o wide', 'tutti nodes -q'],
   (names, { client }) => ({
     ...onlyNamed(names.map(nodeName), 'node', client.nodes),

@@ -1,4 +1,4 @@
-/** `tutti stop`, `tutti restart` and `tutti rm`, which take workloads and whole projects. */
+/** `tutti stop`, `tutti restart` and `tutti rm`, which accept workloads and whole projects. */
 
 import { Failure, hasCode } from '../../../node/diagnostics/errors.ts'
 import type { WorkloadView } from '../../../node/dialects/native/schema.ts'
@@ -11,7 +11,10 @@ import type { ProjectAction } from './project-changes.ts'
 
 type Resolved = { readonly written: Written } | { readonly project: readonly WorkloadView[] }
 
-/** The node decides first whether a bare name is a workload. Only a name that it does not know can be a project. */
+/**
+ * Applies the action to a workload, or resolves the name to a project. A bare name is a project only if the node knows
+ * no workload of that name.
+ */
 const changeOrResolve = async (
   action: ProjectAction,
   name: string,
@@ -38,7 +41,10 @@ const changeOrResolve = async (
   }
 }
 
-/** A script that removes a workload "if it exists" must not remove a project of that name. It gets the error that it always got. */
+/**
+ * A script that removes a workload "if it exists" must not remove a project of the same name. Without a terminal or
+ * `--yes`, it gets E_NOT_FOUND.
+ */
 const confirmRemoval = async (
   name: string,
   project: readonly WorkloadView[],
@@ -59,7 +65,7 @@ const changeTargets = (action: ProjectAction, examples: readonly string[]): Comm
   arguments: [
     {
       name: action === 'remove' ? 'target' : 'workload',
-      description: `a workload, or PROJECT/ for all of a project${action === 'remove' ? ', or node/NAME' : ''}`,
+      description: `workload name, or PROJECT/ for a whole project${action === 'remove' ? ', or node/NAME' : ''}`,
       count: 'many',
       completes: 'workload',
       takesProject: true,
@@ -67,7 +73,7 @@ const changeTargets = (action: ProjectAction, examples: readonly string[]): Comm
   ],
   options: [
     DETACH_OPTION,
-    ...(action === 'remove' ? [option('-y, --yes', 'do not ask when a bare name is a project')] : []),
+    ...(action === 'remove' ? [option('-y, --yes', 'skip confirmation if the name is a project')] : []),
   ],
   examples,
   timeoutMs: DEPLOY_TIMEOUT_MS,

@@ -1,4 +1,4 @@
-/** `tutti down`: removes what `tutti apply` made of a Compose project, apart from its data. */
+/** `tutti down`: removes the workloads and configs of a Compose project. Volumes and secrets are retained. */
 
 import { hasCode } from '../../../node/diagnostics/errors.ts'
 import type { WorkloadView } from '../../../node/dialects/native/schema.ts'
@@ -35,7 +35,7 @@ const readProjectName = async ({ args, flags }: Call, { settings }: CommandConte
   throw usage('there is no Compose file in this folder or above it', { try: 'tutti down PROJECT' })
 }
 
-/** Those that another workload still uses stay. */
+/** Removes the project's configs, except those that another workload still uses. */
 const removeConfigs = async (project: string, { client }: CommandContext): Promise<readonly Written[]> => {
   const written: Written[] = []
   for (const { name, labels, usedBy } of await client.configsOf('config')) {
@@ -49,36 +49,36 @@ const removeConfigs = async (project: string, { client }: CommandContext): Promi
   return written
 }
 
-const tellWhatStays = async (
+const reportRetained = async (
   project: string,
   workloads: readonly WorkloadView[],
   { client, terminal, ownName }: CommandContext,
 ): Promise<void> => {
   const [volumes, secrets] = await Promise.all([client.volumes(), client.configsOf('secret')])
   for (const [what, verb, items] of [
-    ['workloads that no Compose file made', 'rm', workloads],
+    ['workloads not created by Compose', 'rm', workloads],
     ['volumes', 'volume rm', volumes],
     ['secrets', 'secret rm', secrets],
   ] as const) {
     const names = items.map(({ name }) => name).filter(name => namespaceOf(name) === project)
     if (names.length > 0)
-      terminal.note(`${what} stay; to remove them: ${ownName} ${verb} ${escapeLine(names.join(' '))}\n`)
+      terminal.note(`${what} were kept; to remove them: ${ownName} ${verb} ${escapeLine(names.join(' '))}\n`)
   }
 }
 
 export const command: Command = {
   arguments: [
-    argument('project', 'default: that of the Compose file in this folder', 'optional', {
+    argument('project', 'project name; default: from the Compose file in this directory', 'optional', {
       completes: 'project',
     }),
   ],
   options: [
-    option('-f, --file <path>', 'the Compose file that names the project', {
+    option('-f, --file <path>', 'Compose file that names the project', {
       isRepeatable: true,
       completes: 'file',
     }),
-    option('-p, --project-name <name>', 'the project, as for tutti apply', { completes: 'project' }),
-    option('--env-file <path>', 'variables for the Compose file, in place of .env', {
+    option('-p, --project-name <name>', 'project name, as for tutti apply', { completes: 'project' }),
+    option('--env-file <path>', 'environment file to use instead of .env', {
       isRepeatable: true,
       completes: 'file',
     }),
@@ -90,14 +90,15 @@ export const command: Command = {
     const project = await readProjectName(call, session)
     const { client, terminal } = session
     const { namespace } = await client.whoami()
-    // Such a token sees nothing there, which must not pass for success.
+    // // A token for another namespace would see an empty project, which looks like success. This request fails
+    // instead.
     if (namespace !== null && namespace !== project) await client.workload(`${project}/`)
     const all = workloadsOfProject(project, await client.with({ consistency: 'linear' }).workloads())
     const own = all.filter(({ spec }) => spec.labels?.[PROJECT_LABEL] === project || isOneOff(spec.pod))
     const { written } = await changeProject('remove', own, call, session)
     await report([...written, ...(await removeConfigs(project, session))], session)
     if (own.length === 0) terminal.note(`the project ${project} has no services to remove\n`)
-    await tellWhatStays(
+    await reportRetained(
       project,
       all.filter(workload => !own.includes(workload)),
       session,

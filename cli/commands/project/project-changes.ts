@@ -10,11 +10,14 @@ import { report, type Written, waitForAll } from '../../output/report.ts'
 
 export type ProjectAction = 'stop' | 'restart' | 'remove'
 
-/** `written`: what is still to be reported. People are told step by step, and programs get one document. */
+/**
+ * `written` holds the results that are not reported yet. Table formats report each stage immediately; machine-readable
+ * formats get one document at the end.
+ */
 export type ProjectOutcome = { readonly code: number; readonly written: readonly Written[] }
 
 const POLL_MS = 200
-/** Beyond the grace period of a pod: for its last connections, and for the report of its end. */
+/** Extra time beyond a pod's grace period, for draining its connections and reporting its exit. */
 const STOP_SLACK_MS = 20_000
 
 /** Each stage depends only on earlier ones. Workloads that depend on each other share the last stage. */
@@ -32,7 +35,10 @@ const groupIntoStages = (workloads: readonly WorkloadView[]): readonly (readonly
   return stages
 }
 
-/** A batch that has run is not run again, unless `stop` has interrupted it. */
+/**
+ * Whether the action applies to the workload. A completed batch is not run again, but a batch that `stop` interrupted
+ * is.
+ */
 const isAffected = ({ spec, stopped, batch, template }: WorkloadView, action: ProjectAction): boolean => {
   if (action === 'remove' || spec.kind !== 'batch') return true
   if (action === 'restart') return stopped && !isOneOff(spec.pod)
@@ -61,7 +67,8 @@ export const changeProject = async (
       try {
         written.push({ name, result: await session.client[action](name), mustSucceed: mustSucceed.has(name) })
       } catch (thrown) {
-        // A run goes with its schedule, and a one-off command with its client.
+        // // The workload may be gone already: a run is removed with its schedule, and a one-off command when its
+        // client exits.
         if (!hasCode(thrown, 'E_NOT_FOUND')) throw thrown
       }
     }
@@ -75,7 +82,10 @@ export const changeProject = async (
   return { code: 0, written: unreported }
 }
 
-/** A pod that does not stop must not keep the rest of the project running. */
+/**
+ * Waits for the stage's pods to stop, with a timeout, so that one stuck pod does not keep the rest of the project
+ * running.
+ */
 const waitForStop = async (stage: readonly WorkloadView[], session: CommandContext): Promise<void> => {
   const names = new Set(stage.map(({ name }) => name))
   const graceMs = Math.max(0, ...stage.map(({ spec }) => spec.pod.stopGraceMs ?? STOP_GRACE_MS))

@@ -1,4 +1,4 @@
-/** `tutti backup`: the whole state of the cluster in one file that only its owner can read. */
+/** `tutti backup`: writes the whole cluster state to one file, readable only by its owner. */
 import { dirname, resolve } from 'node:path'
 import { Failure } from '../../../node/diagnostics/errors.ts'
 import type { BackupHead, BackupLine } from '../../../node/dialects/native/schema.ts'
@@ -6,27 +6,29 @@ import { argument, type Command, option } from '../../command.ts'
 import { escapeLine } from '../../output/escape.ts'
 import { bytes } from '../../output/time.ts'
 
-/** All that comes, or E_UNREACHABLE: a backup that was cut short is none. */
+/** Collects the streamed backup. Throws E_UNREACHABLE if the stream is truncated. */
 const collect = async (
   lines: AsyncIterable<BackupLine>,
 ): Promise<{ readonly head: BackupHead; readonly state: Buffer }> => {
   let head: BackupHead | null = null
-  const pieces: Buffer[] = []
+  const chunks: Buffer[] = []
   for await (const line of lines) {
     if (line.type === 'head') head = line
-    else pieces.push(Buffer.from(line.base64, 'base64'))
+    else chunks.push(Buffer.from(line.base64, 'base64'))
   }
-  const state = Buffer.concat(pieces)
+  const state = Buffer.concat(chunks)
   if (head !== null && state.byteLength === head.bytes) return { head, state }
   throw new Failure('E_UNREACHABLE', {
-    message: 'the node ended its answer before the backup was complete; no file was written',
-    try: 'the same command again',
+    message: 'the node closed the connection before the backup was complete; no file was written',
+    try: 'retry the command',
   })
 }
 
 export const command: Command = {
-  arguments: [argument('file', 'the file; default: CLUSTER-INDEX.tutti', 'optional', { completes: 'file' })],
-  options: [option('--stale', 'what this node has, without asking the others: works without a quorum')],
+  arguments: [
+    argument('file', 'output file; default: CLUSTER-INDEX.tutti', 'optional', { completes: 'file' }),
+  ],
+  options: [option('--stale', 'back up the local state of the node; works without a quorum')],
   examples: ['tutti backup', 'tutti backup /var/backups/tutti.backup', 'tutti backup --stale before.tutti'],
   timeoutMs: 120_000,
   async run(call, session) {
@@ -42,15 +44,15 @@ export const command: Command = {
       throw new Failure('E_DISK_FAILED', {
         message: `${path} cannot be written`,
         why: thrown instanceof Error ? thrown.message : String(thrown),
-        try: `check ${dirname(path)}: it must exist, and be yours`,
+        try: `check that ${dirname(path)} exists and is writable`,
       })
     })
     const { done } = session.errorStyle
     const size = bytes(file.byteLength)
     session.terminal.note(
       `${done} ${escapeLine(head.clusterName)} as of entry ${head.index} → ${escapeLine(path)}  (${size})\n` +
-        '   it holds the key of the cluster, which can admit nodes. Keep it secret\n' +
-        `   prove it: ${session.ownName} restore --verify ${escapeLine(path)}\n`,
+        '   it contains the cluster key, which can admit nodes. Keep it secret\n' +
+        `   verify it: ${session.ownName} restore --verify ${escapeLine(path)}\n`,
     )
     if (session.format === 'name') await session.terminal.write(`${path}\n`)
   },

@@ -1,4 +1,7 @@
-/** `tutti repair`: a stopped node with a damaged log gets the state from the others, and keeps its name and its work. */
+/**
+ * `tutti repair`: replaces the damaged log of a stopped node with the state of the other nodes. The node keeps its
+ * identity and its pods.
+ */
 import { resolve } from 'node:path'
 import { defaultDataDirectory } from '../../../node/files/paths.ts'
 import { type Command, option, usage } from '../../command.ts'
@@ -7,13 +10,10 @@ import { escapeLine } from '../../output/escape.ts'
 
 export const command: Command = {
   options: [
-    option('--data <directory>', 'the data directory of the stopped node', { completes: 'file' }),
-    option('--join <address>', 'HOST:PORT of a member that this node may not know'),
-    option(
-      '--token <token>',
-      'a join token of that cluster, file:PATH, or - for standard input (or TUTTI_TOKEN)',
-    ),
-    option('--force', 'replace the log even if it shows no damage'),
+    option('--data <directory>', 'data directory of the stopped node', { completes: 'file' }),
+    option('--join <address>', 'HOST:PORT of a member, if this node knows none that is reachable'),
+    option('--token <token>', 'join token, file:PATH, or - for standard input (or TUTTI_TOKEN)'),
+    option('--force', 'replace the log even if no damage is found'),
   ],
   examples: [
     'tutti repair',
@@ -27,7 +27,7 @@ export const command: Command = {
     const address = flags.text('join')
     const token = address === null ? null : await joinTokenOf(call, session)
     if (address !== null && token === null)
-      throw usage('--join needs a token, which identifies the cluster', {
+      throw usage('--join requires a token, which identifies the cluster', {
         try: 'on that member: tutti token create',
       })
     const [{ repairNode }, { systemClock }, { silentLog }] = await Promise.all([
@@ -45,7 +45,7 @@ export const command: Command = {
     session.terminal.note(
       `${session.errorStyle.done} ${escapeLine(repaired.name)} has the state as of entry ${repaired.index}; the cluster has admitted it again\n` +
         `   found: ${escapeLine(repaired.damage)}\n` +
-        `   what was there: ${escapeLine(repaired.keptIn)}\n` +
+        `   previous data: ${escapeLine(repaired.keptIn)}\n` +
         `   start it: ${session.ownName} start --data ${escapeLine(directory)}\n`,
     )
   },

@@ -1,4 +1,4 @@
-/** `tutti restore`: makes a data directory of a backup, or proves that it could. */
+/** `tutti restore`: creates a data directory from a backup, or verifies the backup with a trial restore. */
 import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { Failure } from '../../../node/diagnostics/errors.ts'
@@ -13,7 +13,7 @@ const read = (path: string): Promise<Buffer> =>
     throw new Failure('E_NOT_FOUND', {
       message: `the backup ${path} cannot be read`,
       why: thrown.message,
-      try: 'tutti backup FILE makes one',
+      try: 'create one with tutti backup FILE',
     })
   })
 
@@ -24,8 +24,12 @@ const verify = async (path: string, file: Buffer, session: CommandContext): Prom
     import('../../../node/diagnostics/log.ts'),
   ])
   const startedMs = performance.now()
-  const drilled = await testRestore(path, file, { clock: systemClock(), random: Math.random, log: silentLog })
-  const { header, nodes, workloads, podCount, tokenCount } = drilled
+  const verified = await testRestore(path, file, {
+    clock: systemClock(),
+    random: Math.random,
+    log: silentLog,
+  })
+  const { header, nodes, workloads, podCount, tokenCount } = verified
   const list = (names: readonly string[]): string =>
     names.length === 0 ? 'none' : `${names.length}  (${names.map(escapeLine).join(', ')})`
   const rows: readonly (readonly [string, string])[] = [
@@ -38,12 +42,12 @@ const verify = async (path: string, file: Buffer, session: CommandContext): Prom
     ['nodes', list(nodes)],
     ['workloads', list(workloads)],
     ['pods', String(podCount)],
-    ['tokens', `${tokenCount}, and the key of the cluster`],
+    ['tokens', `${tokenCount}, and the cluster key`],
     ['state', `${bytes(header.bytes)}, digest ${header.digest}`],
   ]
   await session.terminal.write(`${factLines(rows, session.style, 10).join('\n')}\n`)
   session.terminal.note(
-    `${session.errorStyle.done} it restores: a node started from it and answered with the same state  ${elapsed(performance.now() - startedMs)}\n`,
+    `${session.errorStyle.done} backup verified: a node started from it and returned the same state  ${elapsed(performance.now() - startedMs)}\n`,
   )
   return 0
 }
@@ -70,29 +74,27 @@ const restore = async (path: string, file: Buffer, call: Call, session: CommandC
   const lines = [
     `${session.errorStyle.done} ${escapeLine(clusterName)} as of entry ${index} is in ${escapeLine(directory)}, with node ${escapeLine(restored.name)} as its only voter`,
     `   start it: ${self} start --data ${escapeLine(directory)}`,
-    '   workloads are placed again once it leads; nodes that do not come back are declared dead after some seconds',
+    '   workloads are rescheduled once it is the leader; nodes that do not come back are declared dead after some seconds',
     restored.isKnown
-      ? '   the other nodes know this one: they rejoin by themselves, and drop what they have beyond the backup'
+      ? '   the other nodes know this one: they rejoin automatically, and discard changes made after the backup'
       : `   the other nodes do not know this one: on each, ${self} repair --force --join HOST:PORT --token TOKEN`,
   ]
   if (!restored.readsSecrets)
     lines.push(
-      `   its secrets wait for another old node, or for the recovery key: ${self} secret unlock file:secrets.key`,
+      `   its secrets stay locked until another old node joins, or you use the recovery key: ${self} secret unlock file:secrets.key`,
     )
   session.terminal.note(`${lines.join('\n')}\n`)
   return 0
 }
 
 export const command: Command = {
-  arguments: [argument('file', 'made by tutti backup', 'one', { completes: 'file' })],
+  arguments: [argument('file', 'file written by tutti backup', 'one', { completes: 'file' })],
   options: [
     option('--verify', 'test the backup in a temporary directory, and change nothing'),
-    option(
-      '--data <directory>',
-      'an unused directory; it may hold the identity.key of a node that the backup knows',
-      { completes: 'file' },
-    ),
-    option('--name <name>', 'the name of a node that the backup does not know'),
+    option('--data <directory>', 'new data directory; may contain the identity.key of a node in the backup', {
+      completes: 'file',
+    }),
+    option('--name <name>', 'node name, if this node is not in the backup'),
   ],
   examples: [
     'tutti restore --verify tutti.backup',

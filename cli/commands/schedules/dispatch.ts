@@ -1,9 +1,9 @@
-/** `tutti dispatch`: begins a run of a batch with a schedule or parameters. */
+/** `tutti dispatch`: starts a run of a scheduled or parameterized batch. */
 import { waitForBatch } from '../../batch/wait.ts'
 import { argument, type Command, usage } from '../../command.ts'
 import { DETACH_OPTION, report } from '../../output/report.ts'
 
-/** Throws E_USAGE. */
+/** Parses `KEY=VALUE` arguments. Throws E_USAGE. */
 export const parametersOf = (pairs: readonly string[]): Readonly<Record<string, string>> =>
   Object.fromEntries(
     pairs.map(pair => {
@@ -15,8 +15,8 @@ export const parametersOf = (pairs: readonly string[]): Readonly<Record<string, 
 
 export const command: Command = {
   arguments: [
-    argument('workload', 'which', 'one', { completes: 'workload' }),
-    argument('key=value', 'its parameters', 'any'),
+    argument('workload', 'batch name', 'one', { completes: 'workload' }),
+    argument('key=value', 'parameters of the run', 'any'),
   ],
   options: [DETACH_OPTION],
   examples: ['tutti dispatch backup', 'tutti dispatch report DATE=2026-12-24 FORMAT=pdf'],

@@ -1,4 +1,4 @@
-/** `tutti graph`: which batches follow which. */
+/** `tutti graph`: shows the dependency graph of scheduled batches. */
 import { bareName } from '../../../scheduler/names/namespace.ts'
 import { inTime } from '../../batch/runs-text.ts'
 import { argument } from '../../command.ts'
@@ -10,12 +10,12 @@ type Row = {
   readonly name: string
   readonly state: string
   readonly after: readonly string[]
-  /** How many others at most run before it, one after the other. */
+  /** The length of the longest dependency chain before this batch. */
   readonly level: number
   readonly nextRunAt: string | null
 }
 
-/** The lines that lead to each row. Programs need none. */
+/** The tree-drawing prefix of each row. It is not part of the row, so that it stays out of JSON output. */
 const branches = new WeakMap<Row, string>()
 
 const columns: readonly Column<Row>[] = [
@@ -30,14 +30,14 @@ const columns: readonly Column<Row>[] = [
 ]
 
 export const command = listCommand(
-  argument('workload', 'only these, with all that they follow and that follow them', 'any', {
+  argument('workload', 'show only these, with their dependencies and dependents', 'any', {
     completes: 'workload',
   }),
   ['tutti graph', 'tutti graph report'],
   (names, { client }) => ({
     columns,
     name: ({ name }: Row) => name,
-    empty: 'no batch has a schedule. Make one: tutti run --name backup --schedule "0 3 * * *" IMAGE',
+    empty: 'no batch has a schedule. Create one: tutti run --name backup --schedule "0 3 * * *" IMAGE',
     async fetch(): Promise<readonly Row[]> {
       const workloads = await client.workloads()
       checkNames(names, workloads, 'workload')

@@ -1,4 +1,4 @@
-/** `tutti runs`: when a batch with a schedule or parameters ran, and how it went. */
+/** `tutti runs`: lists the runs of a scheduled or parameterized batch, with their results. */
 
 import { Failure } from '../../../node/diagnostics/errors.ts'
 import type { RunView } from '../../../node/dialects/native/schedules/schema.ts'
@@ -32,7 +32,7 @@ const columnsOf = (runs: readonly RunView[]): readonly Column<RunView>[] => {
   ]
 }
 
-/** Throws E_INVALID for a workload that never has runs. */
+/** Throws E_INVALID if the workload has neither a schedule nor parameters. */
 const fetchRuns = async (name: string, { client }: CommandContext): Promise<readonly RunView[]> => {
   const runs = await client.runs(name)
   if (runs.length > 0 || (await client.workload(name)).template) return runs
@@ -43,12 +43,12 @@ const fetchRuns = async (name: string, { client }: CommandContext): Promise<read
 }
 
 export const command = listCommand(
-  argument('workload', 'which', 'one', { completes: 'workload' }),
+  argument('workload', 'batch name', 'one', { completes: 'workload' }),
   ['tutti runs backup', 'tutti logs backup-7'],
   ([name = ''], session) => ({
     columns: columnsOf,
     name: (run: RunView) => run.name ?? run.at,
-    empty: `no runs yet. Begin one: tutti dispatch ${name}`,
+    empty: `no runs yet. Start one: tutti dispatch ${name}`,
     fetch: () => fetchRuns(name, session),
   }),
 )

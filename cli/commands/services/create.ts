@@ -1,15 +1,15 @@
-/** `tutti service create`: a name in the cluster for what runs outside of it. */
+/** `tutti service create`: registers an external service in cluster DNS. */
 import { argument, type Command, option, usage } from '../../command.ts'
 import { report } from '../../output/report.ts'
 
 export const command: Command = {
-  arguments: [argument('service', 'its name', 'one')],
+  arguments: [argument('service', 'service name', 'one')],
   options: [
-    option('--to <address>', 'ADDRESS:PORT outside the cluster', { isRepeatable: true }),
-    option('--alias <host>', 'another name for this host'),
+    option('--to <address>', 'external endpoint: ADDRESS:PORT', { isRepeatable: true }),
+    option('--alias <host>', 'make the service a DNS alias (CNAME) of this host'),
     option(
       '--port <port>',
-      'its own port; 15432:5432 opens 15432 on every node. Default: that of the first address',
+      'service port; 15432:5432 also opens 15432 on every node; default: the port of --to',
     ),
   ],
   examples: [
@@ -20,7 +20,7 @@ export const command: Command = {
     const [name = ''] = args
     const [to, alias, port] = [flags.list('to'), flags.text('alias'), flags.text('port')]
     if ((alias === null) === (to.length === 0))
-      throw usage('a service leads either to addresses or to an alias', {
+      throw usage('a service requires either --to or --alias', {
         try: `tutti service create ${name} --to 10.0.0.5:5432    or: --alias db.example.com`,
       })
     const result = await session.client.createService({

@@ -1,4 +1,4 @@
-/** `tutti dig`: what a name leads to, as pods see it. */
+/** `tutti dig`: resolves a DNS name as a pod would. */
 import type { NameView } from '../../../node/dialects/native/names/schema.ts'
 import { argument, type Command, option } from '../../command.ts'
 import { escapeLine } from '../../output/escape.ts'
@@ -13,10 +13,10 @@ const columns: readonly Column<NameView>[] = [
 ]
 
 export const command: Command = {
-  arguments: [argument('name', 'web, web.shop, 2.web', 'one', { completes: 'service' })],
+  arguments: [argument('name', 'DNS name: web, web.shop, 2.web', 'one', { completes: 'service' })],
   options: [
-    option('--from <workload>', 'as its pods see it. Default: as pods of the default namespace'),
-    option('--type <type>', 'A, AAAA, CNAME, PTR, SRV or ANY. Default: A'),
+    option('--from <workload>', 'resolve as a pod of this workload; default: in the default namespace'),
+    option('--type <type>', 'record type: A, AAAA, CNAME, PTR, SRV or ANY; default: A'),
   ],
   examples: ['tutti dig web', 'tutti dig db --from shop/web', 'tutti dig _http._tcp.web --type SRV'],
   run(call, session) {
@@ -27,7 +27,7 @@ export const command: Command = {
         columns,
         name: record => `${record.name} ${record.value}`,
         empty: `${escapeLine(name)} exists, but has no record of type ${escapeLine(type)}`,
-        fetch: () => session.client.answerTo({ name, from, type }),
+        fetch: () => session.client.resolveName({ name, from, type }),
       },
       call,
       session,

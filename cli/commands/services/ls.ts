@@ -1,4 +1,4 @@
-/** `tutti services`: names and addresses of services, and with a name what is behind one. */
+/** `tutti services`: lists services with their addresses, or the endpoints of one service. */
 import type { ServiceTargetView, ServiceView } from '../../../node/dialects/native/services/schema.ts'
 import { argument, type Command } from '../../command.ts'
 import { escapeLine } from '../../output/escape.ts'
@@ -39,7 +39,9 @@ const targetColumns: readonly Column<ServiceTargetView>[] = [
 ]
 
 export const command: Command = {
-  arguments: [argument('service', 'what is behind this one', 'optional', { completes: 'service' })],
+  arguments: [
+    argument('service', 'show the endpoints of this service', 'optional', { completes: 'service' }),
+  ],
   options: [WATCH_OPTION],
   examples: ['tutti services', 'tutti services web', 'tutti services -o json'],
   isEndless: flags => flags.is('watch'),
@@ -61,7 +63,7 @@ export const command: Command = {
       {
         columns: targetColumns,
         name: target => target.name,
-        empty: `nothing is behind ${escapeLine(name)} now. To see why: tutti explain ${escapeLine(name)}`,
+        empty: `${escapeLine(name)} has no endpoints. To see why: tutti explain ${escapeLine(name)}`,
         fetch: () => client.serviceTargets(name),
       },
       call,

@@ -1,4 +1,4 @@
-/** `tutti sites`: host names that the cluster answers, with their certificates. */
+/** `tutti sites`: lists the hostnames that the cluster serves, with their certificates. */
 import type { SiteView } from '../../../node/dialects/native/sites/schema.ts'
 import type { Command } from '../../command.ts'
 import { type Column, showList, WATCH_OPTION } from '../../output/list.ts'
@@ -34,7 +34,7 @@ export const command: Command = {
       {
         columns,
         name: site => site.url,
-        empty: 'no sites. Every node answers one: tutti run --name shop --site shop.example.com IMAGE',
+        empty: 'no sites. Create one: tutti run --name shop --site shop.example.com IMAGE',
         fetch: session.client.sites,
       },
       call,

@@ -1,11 +1,11 @@
-/** `tutti attach`: what a container's own program prints, byte for byte, and its exit code in the end. */
+/** `tutti attach`: streams the raw output of a container's main process, and exits with its exit code. */
 import { argument, type Command, option } from '../../command.ts'
 
 export const command: Command = {
   arguments: [argument('target', 'web.2 or a pod id', 'one', { completes: 'target' })],
   options: [
-    option('-c, --container <name>', 'the container; default: the first'),
-    option('--from-start', 'begin with its earlier output'),
+    option('-c, --container <name>', 'container name; default: the first'),
+    option('--from-start', 'include earlier output'),
   ],
   examples: ['tutti attach once.1 --from-start > result'],
   isEndless: () => true,

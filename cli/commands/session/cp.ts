@@ -1,12 +1,12 @@
-/** `tutti cp`: files between this machine and a container, on whichever node it is. */
+/** `tutti cp`: copies files between this machine and a container on any node. */
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { argument, type Command, type CommandContext, option, usage } from '../../command.ts'
 
 type CopyPath = { readonly target: string | null; readonly path: string }
 
-/** `web.2:/tmp` is in a container. A path with a colon of its own begins with `./` or `/`. */
-const copyPathOf = (text: string): CopyPath => {
+/** `web.2:/tmp` is a path in a container. A local path that contains a colon must begin with `./` or `/`. */
+const parseCopyPath = (text: string): CopyPath => {
   const at = text.indexOf(':')
   return at < 1 || /^[./]/.test(text)
     ? { target: null, path: text }
@@ -16,9 +16,11 @@ const copyPathOf = (text: string): CopyPath => {
 export const command: Command = {
   arguments: [
     argument('source', 'PATH, TARGET:PATH, or - for a tar on standard input', 'one', { completes: 'file' }),
-    argument('destination', 'likewise; - writes a tar to standard output', 'one', { completes: 'file' }),
+    argument('destination', 'PATH, TARGET:PATH, or - for a tar on standard output', 'one', {
+      completes: 'file',
+    }),
   ],
-  options: [option('-c, --container <name>', 'the container; default: the first')],
+  options: [option('-c, --container <name>', 'container name; default: the first')],
   examples: [
     'tutti cp site.conf web.2:/etc/nginx/conf.d/',
     'tutti cp web.2:/var/log ./logs',
@@ -26,11 +28,11 @@ export const command: Command = {
   ],
   isEndless: () => true,
   async run(call, session) {
-    const [from, to] = call.args.map(copyPathOf) as [CopyPath, CopyPath]
-    const inside = [from, to].find(place => place.target !== null)
+    const [from, to] = call.args.map(parseCopyPath) as [CopyPath, CopyPath]
+    const inside = [from, to].find(side => side.target !== null)
     if (inside === undefined || (from.target !== null && to.target !== null))
       throw usage('one of the two paths must be in a container', {
-        why: 'it is written TARGET:PATH',
+        why: 'the format is TARGET:PATH',
         try: 'tutti cp web.2:/etc/hosts .',
       })
     const container = containerOf(session, inside.target as string, call.flags.text('container'))
@@ -38,7 +40,9 @@ export const command: Command = {
     if (from.target === null && from.path === '-')
       await container.copyIn(to.path, Readable.from(streams.input))
     else if (to.target === null && to.path === '-' && session.terminal.isOutputTTY)
-      throw usage('a tar is not for a terminal', { try: `tutti cp ${call.args[0]} - > copy.tar` })
+      throw usage('cannot write a tar archive to a terminal', {
+        try: `tutti cp ${call.args[0]} - > copy.tar`,
+      })
     else if (to.target === null && to.path === '-')
       await pipeline(await container.copyOut(from.path), streams.output, { end: false })
     else {

@@ -1,20 +1,20 @@
-/** `tutti debug`: a container with tools beside a running one, which may have no shell of its own. */
+/** `tutti debug`: starts a container with debugging tools next to a running container, which may have no shell. */
 import { DEBUG_IMAGE } from '../../../node/dialects/native/sessions/schema.ts'
 import { type Command, option, usage } from '../../command.ts'
 import { runSession } from '../../session/run-session.ts'
 import { ONE_POD } from '../../target.ts'
 
-/** As it takes an image that must be pulled. */
+/** After this delay, the user is told that the image is probably being pulled. */
 const SLOW_MS = 2_000
 
 export const command: Command = {
   arguments: [ONE_POD],
   options: [
-    option('--image <image>', `the image with the tools; default: ${DEBUG_IMAGE}`),
-    option('-i, --interactive', 'connect standard input; always so in a terminal'),
-    option('-t, --tty', 'run it in a terminal; always so in a terminal'),
-    option('-c, --container <name>', 'the container to look at; default: the first'),
-    option('-e, --env <pair>', 'KEY=VALUE, a further variable', { isRepeatable: true }),
+    option('--image <image>', `debug image; default: ${DEBUG_IMAGE}`),
+    option('-i, --interactive', 'attach standard input; default in a terminal'),
+    option('-t, --tty', 'allocate a TTY; default in a terminal'),
+    option('-c, --container <name>', 'container to debug; default: the first'),
+    option('-e, --env <pair>', 'set an environment variable: KEY=VALUE', { isRepeatable: true }),
   ],
   examples: [
     'tutti debug web.2',
@@ -29,7 +29,7 @@ export const command: Command = {
     const isTerminal = flags.is('tty') || isAtTerminal
     const hasInput = flags.is('interactive') || isAtTerminal
     if (flags.is('tty') && hasInput && !terminal.isInputTTY)
-      throw usage('-t needs a terminal, and standard input is none', { try: `tutti debug -i ${target}` })
+      throw usage('-t requires standard input to be a terminal', { try: `tutti debug -i ${target}` })
     const image = flags.text('image') ?? DEBUG_IMAGE
     const note = setTimeout(() => terminal.note(`pulling ${image}, if it is not on the node …\n`), SLOW_MS)
     const connection = await client

@@ -1,16 +1,16 @@
-/** `tutti exec`: runs a command in a container, on whichever node it is. */
+/** `tutti exec`: runs a command in a container on any node. */
 import { argument, type Command, option, usage } from '../../command.ts'
 import { ONE_POD } from '../../target.ts'
 
 export const command: Command = {
-  arguments: [ONE_POD, argument('command', 'the command and its arguments', 'any')],
+  arguments: [ONE_POD, argument('command', 'command and its arguments', 'any')],
   options: [
-    option('-i, --interactive', 'connect standard input to the command'),
-    option('-t, --tty', 'run the command in a terminal'),
-    option('-c, --container <name>', 'the container; default: the first'),
-    option('-e, --env <pair>', 'KEY=VALUE, a further variable', { isRepeatable: true }),
-    option('-u, --user <user>', 'as this user: NAME, or UID:GID'),
-    option('-w, --workdir <path>', 'in this folder'),
+    option('-i, --interactive', 'attach standard input'),
+    option('-t, --tty', 'allocate a TTY'),
+    option('-c, --container <name>', 'container name; default: the first'),
+    option('-e, --env <pair>', 'set an environment variable: KEY=VALUE', { isRepeatable: true }),
+    option('-u, --user <user>', 'run as this user: NAME or UID:GID'),
+    option('-w, --workdir <path>', 'working directory in the container'),
   ],
   examples: ['tutti exec -it web.2 sh', 'tutti exec web.2 ls -l /tmp', 'tutti exec -i db.1 psql < dump.sql'],
   takesCommand: true,
@@ -21,14 +21,14 @@ export const command: Command = {
     const [target = '', ...words] = call.args
     const argv = [...words, ...(words.length > 0 && rest !== null ? ['--'] : []), ...(rest ?? [])]
     if (argv.length === 0)
-      throw usage('tutti exec needs a command', {
+      throw usage('tutti exec requires a command', {
         why: 'it runs in the container',
         try: `tutti exec -it ${target} sh`,
       })
     const { terminal } = session
     const isTerminal = flags.is('tty')
     if (isTerminal && flags.is('interactive') && !terminal.isInputTTY)
-      throw usage('-t needs a terminal, and standard input is none', { try: `tutti exec -i ${target} …` })
+      throw usage('-t requires standard input to be a terminal', { try: `tutti exec -i ${target} …` })
     const connection = await session.client.exec(target, {
       container: flags.text('container'),
       command: argv,

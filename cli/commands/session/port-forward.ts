@@ -1,4 +1,4 @@
-/** `tutti port-forward`: ports of this machine that lead to ports of a pod, on whichever node it is. */
+/** `tutti port-forward`: forwards local ports to a pod on any node. */
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { setTimeout as wait } from 'node:timers/promises'
@@ -11,29 +11,29 @@ import { type Listener, listenOn } from '../../session/listen.ts'
 import { ONE_POD } from '../../target.ts'
 
 const PORT_MAX = 65_535
-/** How soon a person learns that a pod was replaced, or has ended. */
-const LOOK_EVERY_MS = 2_000
-/** A connection waits so long for the next pod while one is replaced. */
+/** How often to check whether the pod was replaced or has terminated. */
+const POLL_MS = 2_000
+/** How long a new connection waits for a replacement pod. */
 const REPLACED_WITHIN_MS = 15_000
 const RETRY_MS = 250
-/** The next pod may take the connection, or the same one after a restart. */
-const PASSING: ReadonlySet<ErrorCode> = new Set<ErrorCode>(['E_CONFLICT', 'E_UNREACHABLE'])
+/** Transient errors: a replacement pod, or the same pod after a restart, may accept the connection. */
+const TRANSIENT: ReadonlySet<ErrorCode> = new Set<ErrorCode>(['E_CONFLICT', 'E_UNREACHABLE'])
 
 type Ports = {
-  /** 0: any free one. Null: the same number as in the pod. */
+  /** The local port. 0 picks a free port, and null uses the pod's port number. */
   readonly local: number | null
   readonly remote: string
 }
 
-/** `80`, `8080:80`, `:80` or `8080:http`. Throws E_USAGE. */
+/** Parses `80`, `8080:80`, `:80` or `8080:http`. Throws E_USAGE. */
 export const portsOf = (text: string): Ports => {
   const [, first, remote = ''] = /^(?:(\d*):)?([^:]+)$/.exec(text) ?? []
   const isPort = (port: string): boolean =>
     !/^\d+$/.test(port) || (Number(port) >= 1 && Number(port) <= PORT_MAX)
   const local = first === undefined ? null : Number(first)
   if (remote !== '' && isPort(remote) && (local ?? 0) <= PORT_MAX) return { local, remote }
-  throw usage(`"${text}" names no ports`, {
-    why: 'they are written [LOCAL:]REMOTE, and REMOTE is a number or the name of a port',
+  throw usage(`"${text}" is not a valid port mapping`, {
+    why: 'the format is [LOCAL:]REMOTE, where REMOTE is a port number or name',
     try: 'tutti port-forward web 8080:80',
   })
 }
@@ -41,9 +41,7 @@ export const portsOf = (text: string): Ports => {
 export const command: Command = {
   arguments: [ONE_POD, argument('ports', '80, 8080:80, 8080:http, or :80 for any free local port', 'many')],
   options: [
-    option('--address <address>', 'listen on this address of this machine; default: localhost', {
-      isRepeatable: true,
-    }),
+    option('--address <address>', 'local address to listen on; default: localhost', { isRepeatable: true }),
   ],
   examples: [
     'tutti port-forward web 8080:80',
@@ -53,12 +51,12 @@ export const command: Command = {
   isEndless: () => true,
   async run(call, session) {
     const [target = '', ...words] = call.args
-    const asked = words.map(portsOf)
+    const mappings = words.map(portsOf)
     const hosts = call.flags.list('address').flatMap(text => text.split(','))
-    const views = await Promise.all(asked.map(({ remote }) => session.client.forwardView(target, remote)))
+    const views = await Promise.all(mappings.map(({ remote }) => session.client.forwardView(target, remote)))
     const listeners: Listener[] = []
     try {
-      for (const [at, { local, remote }] of asked.entries())
+      for (const [at, { local, remote }] of mappings.entries())
         for (const host of hosts.length === 0 ? ['localhost'] : hosts) {
           const view = views[at] as ForwardView
           const listener = await listenOn(host, local ?? view.port, socket => {
@@ -67,7 +65,7 @@ export const command: Command = {
           listeners.push(listener)
           await session.terminal.write(lineFor(listener, view, session))
         }
-      return await watch(target, asked[0]?.remote ?? '', views[0] as ForwardView, session)
+      return await watch(target, mappings[0]?.remote ?? '', views[0] as ForwardView, session)
     } finally {
       for (const { close } of listeners) close()
     }
@@ -88,7 +86,7 @@ const lineFor = (
 
 type Destination = { readonly target: string; readonly port: string; readonly isOnePod: boolean }
 
-/** Never throws: a connection that fails ends alone, and is told. */
+/** Forwards one connection. Never throws: an error is printed, and closes only this connection. */
 const serve = async (socket: Socket, to: Destination, session: CommandContext): Promise<void> => {
   const { signal, terminal } = session
   const close = (): void => void socket.destroy()
@@ -106,7 +104,7 @@ const serve = async (socket: Socket, to: Destination, session: CommandContext): 
   }
 }
 
-/** Where several pods may answer, a connection outlasts the time between one and the next. */
+/** Opens the tunnel. If the target is a workload, retries while a pod is being replaced. */
 const open = async (socket: Socket, to: Destination, { client, signal }: CommandContext): Promise<Duplex> => {
   const untilMs = performance.now() + REPLACED_WITHIN_MS
   for (;;) {
@@ -114,14 +112,14 @@ const open = async (socket: Socket, to: Destination, { client, signal }: Command
       return await client.forward(to.target, { port: to.port })
     } catch (thrown) {
       const { code } = failureOf(thrown)
-      const isPassing = !to.isOnePod && PASSING.has(code) && performance.now() < untilMs
-      if (!isPassing || socket.destroyed || signal.aborted) throw thrown
+      const canRetry = !to.isOnePod && TRANSIENT.has(code) && performance.now() < untilMs
+      if (!canRetry || socket.destroyed || signal.aborted) throw thrown
     }
     await wait(RETRY_MS, undefined, { signal })
   }
 }
 
-/** Tells of each new pod. Throws when no connection can go there any more: the one pod has ended, or the target is gone. */
+/** Reports each change of the target pod. Throws if the named pod has terminated, or the target no longer exists. */
 const watch = async (
   target: string,
   port: string,
@@ -129,7 +127,7 @@ const watch = async (
   { client, signal, terminal }: CommandContext,
 ): Promise<never> => {
   for (let last = first; ; ) {
-    await wait(LOOK_EVERY_MS, undefined, { signal })
+    await wait(POLL_MS, undefined, { signal })
     try {
       const now = await client.forwardView(target, port)
       if (now.pod !== last.pod)
@@ -137,10 +135,10 @@ const watch = async (
       last = now
     } catch (thrown) {
       const failure = failureOf(thrown)
-      if (signal.aborted || !PASSING.has(failure.code)) throw failure
+      if (signal.aborted || !TRANSIENT.has(failure.code)) throw failure
       if (failure.code === 'E_CONFLICT' && first.isOnePod)
         throw new Failure('E_CONFLICT', {
-          message: `${first.name} on ${first.node} has ended`,
+          message: `${first.name} on ${first.node} has terminated`,
           why: `${target} names this one pod`,
           try: `tutti port-forward ${first.name.replace(/\.\d+$/, '')} …    follows the workload from pod to pod`,
         })

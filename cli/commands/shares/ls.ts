@@ -1,4 +1,4 @@
-/** `tutti shares`: who has what share of the cluster, what each may have, and why. */
+/** `tutti shares`: lists each namespace's usage, fair share, guarantee and limit. */
 import type { ShareView } from '../../../node/dialects/native/shares/schema.ts'
 import type { Resources } from '../../../scheduler/index.ts'
 import { type Column, listCommand } from '../../output/list.ts'

@@ -1,4 +1,4 @@
-/** `tutti shares set`: what a namespace or a role of Mesos may have of the cluster. */
+/** `tutti shares set`: sets the fair-share weight, guarantee or limit of a namespace or Mesos role. */
 import { parseCpu, parseMemory } from '../../../node/api/manifests/quantities.ts'
 import type { Resources } from '../../../scheduler/index.ts'
 import { argument, type Command, type Flags, option, usage } from '../../command.ts'
@@ -9,8 +9,8 @@ const READERS = {
   memory: { field: 'memoryBytes', parse: parseMemory },
 } as const
 
-/** `cpu=4,memory=8GiB`; empty for `none`. */
-const amountsOf = (flags: Flags, flag: 'guarantee' | 'limit'): Partial<Resources> | null => {
+/** Parses amounts such as `cpu=4,memory=8GiB`. Empty for `none`, and null if the flag is absent. */
+const parseAmounts = (flags: Flags, flag: 'guarantee' | 'limit'): Partial<Resources> | null => {
   const text = flags.text(flag)
   if (text === null) return null
   if (text === 'none') return {}
@@ -29,7 +29,7 @@ const amountsOf = (flags: Flags, flag: 'guarantee' | 'limit'): Partial<Resources
   return amounts
 }
 
-const weightOf = (flags: Flags): number | null => {
+const parseWeight = (flags: Flags): number | null => {
   const text = flags.text('weight')
   const weight = Number(text)
   if (text === null || weight > 0) return text === null ? null : weight
@@ -37,12 +37,12 @@ const weightOf = (flags: Flags): number | null => {
 }
 
 export const command: Command = {
-  arguments: [argument('namespace', 'or a role of Mesos; default: all namespaces without settings', 'one')],
+  arguments: [argument('namespace', 'namespace or Mesos role; "default" covers all without settings', 'one')],
   options: [
-    option('--weight <number>', 'with 2, it may have twice as much as others with 1'),
-    option('--guarantee <amounts>', 'what it gets before others: cpu=4,memory=8GiB, or none'),
-    option('--limit <amounts>', 'what it never exceeds: cpu=8, or none'),
-    option('--force', 'guarantee more than the nodes have now'),
+    option('--weight <number>', 'relative weight: 2 gives twice the share of 1'),
+    option('--guarantee <amounts>', 'guaranteed resources: cpu=4,memory=8GiB, or none'),
+    option('--limit <amounts>', 'maximum resources: cpu=8, or none'),
+    option('--force', 'allow guarantees beyond the current capacity'),
   ],
   examples: [
     'tutti shares set prod --weight 2',
@@ -51,9 +51,9 @@ export const command: Command = {
   ],
   async run({ args, flags }, session) {
     const [tenant = ''] = args
-    const weight = weightOf(flags)
-    const guarantee = amountsOf(flags, 'guarantee')
-    const limit = amountsOf(flags, 'limit')
+    const weight = parseWeight(flags)
+    const guarantee = parseAmounts(flags, 'guarantee')
+    const limit = parseAmounts(flags, 'limit')
     if (weight === null && guarantee === null && limit === null)
       throw usage('there is nothing to change', { try: `tutti shares set ${tenant} --weight 2` })
     const result = await session.client.setShare({

@@ -1,4 +1,4 @@
-/** `tutti diff`: what differs between two versions of a workload, or between a file and what runs. */
+/** `tutti diff`: compares two versions of a workload, or a file with the running version. */
 
 import { Failure } from '../../../node/diagnostics/errors.ts'
 import type { HistoryView } from '../../../node/dialects/native/updates/schema.ts'
@@ -12,25 +12,28 @@ import { readVersionName, type VersionName } from './version-name.ts'
 type Difference = {
   readonly from: string
   readonly to: string
-  /** A line for each field. */
+  /** One line per changed field. */
   readonly differences: readonly string[]
 }
 
 const named = ({ workload, version }: HistoryView): string => `${workload}@${version}`
 
-/** The present version when none is named. Throws E_NOT_FOUND. */
-const versionOf = ({ name, version }: VersionName, history: readonly HistoryView[]): HistoryView => {
+/** Finds the named version, or the current one if no version is named. Throws E_NOT_FOUND. */
+const findVersion = ({ name, version }: VersionName, history: readonly HistoryView[]): HistoryView => {
   const found = version === null ? history[0] : history.find(each => each.version === version)
   if (found !== undefined) return found
   throw new Failure('E_NOT_FOUND', {
     message: `${name} has no version ${version}`,
-    why: `it knows ${history.map(each => each.version).join(', ')}`,
+    why: `the known versions are ${history.map(each => each.version).join(', ')}`,
     try: `tutti history ${name}`,
   })
 }
 
-/** One name alone: from that version to the present one, or from the one before. */
-const betweenVersions = async (
+/**
+ * With one argument, `web@3` compares that version with the current one, and `web` compares the previous version with
+ * the current one.
+ */
+const diffVersions = async (
   [first = '', second]: readonly string[],
   session: CommandContext,
 ): Promise<Difference> => {
@@ -45,20 +48,20 @@ const betweenVersions = async (
   if (second !== undefined) {
     const to = await readVersionName(second, session)
     const others = to.name === from.name ? history : await session.client.history(to.name)
-    return compare(versionOf(from, history), versionOf(to, others))
+    return compare(findVersion(from, history), findVersion(to, others))
   }
-  const present = versionOf({ ...from, version: null }, history)
-  if (from.version !== null) return compare(versionOf(from, history), present)
+  const current = findVersion({ ...from, version: null }, history)
+  if (from.version !== null) return compare(findVersion(from, history), current)
   const before = history[1]
-  if (before !== undefined) return compare(before, present)
+  if (before !== undefined) return compare(before, current)
   throw new Failure('E_NOT_FOUND', {
     message: `${from.name} has no earlier version`,
-    try: `a file with what runs: tutti diff -f ${from.name}.yaml`,
+    try: `to compare with a file: tutti diff -f ${from.name}.yaml`,
   })
 }
 
-/** As the cluster would apply them. */
-const withFiles = async (call: Call, session: CommandContext): Promise<readonly Difference[]> => {
+/** Compares files with the cluster through a server-side dry run. */
+const diffFiles = async (call: Call, session: CommandContext): Promise<readonly Difference[]> => {
   const { workloads } = await readFiles(call, session, 'diff')
   const found: Difference[] = []
   for (const { name, value, at, opensEverywhere } of workloads) {
@@ -76,9 +79,11 @@ const withFiles = async (call: Call, session: CommandContext): Promise<readonly 
 }
 
 export const command: Command = {
-  arguments: [argument('version', 'such as web@3; web: the present one', 'any', { completes: 'workload' })],
+  arguments: [
+    argument('version', 'such as web@3, or web for the current version', 'any', { completes: 'workload' }),
+  ],
   options: [
-    { ...FILE_OPTION, description: 'compare a file, or - for standard input, with what runs' },
+    { ...FILE_OPTION, description: 'file to compare with the cluster, or - for standard input' },
     ...COMPOSE_OPTIONS.filter(({ flags }) => !/orphans|push/.test(flags)),
   ],
   examples: ['tutti diff web', 'tutti diff web@3 web@5', 'tutti diff web@3', 'tutti diff -f web.yaml'],
@@ -86,10 +91,10 @@ export const command: Command = {
     const { args, flags } = call
     const isFile = flags.list('file').length > 0
     if (args.length > 2 || isFile === args.length > 0)
-      throw usage('diff needs one or two versions, or files', {
+      throw usage('diff requires one or two versions, or files', {
         try: 'tutti diff web@3 web@5    or: tutti diff -f web.yaml',
       })
-    const all = isFile ? await withFiles(call, session) : [await betweenVersions(args, session)]
+    const all = isFile ? await diffFiles(call, session) : [await diffVersions(args, session)]
     const items = all.filter(({ differences }) => differences.length > 0)
     if (session.format === 'table' || session.format === 'wide') {
       const lines = items.flatMap(({ from, to, differences }) => [

@@ -1,4 +1,4 @@
-/** `tutti history`: the versions of a workload, what changed and how it went. */
+/** `tutti history`: lists the versions of a workload, with their changes and outcomes. */
 import type { HistoryView } from '../../../node/dialects/native/updates/schema.ts'
 import { pointToRuns } from '../../batch/runs-text.ts'
 import { argument, type Command } from '../../command.ts'
@@ -22,7 +22,7 @@ const columnsOf = (items: readonly HistoryView[]): readonly Column<HistoryView>[
 ]
 
 export const command: Command = {
-  arguments: [argument('workload', 'which', 'one', { completes: 'workload' })],
+  arguments: [argument('workload', 'workload name', 'one', { completes: 'workload' })],
   examples: ['tutti history web', 'tutti diff web@3 web@5', 'tutti rollback web 3'],
   async run({ args: [name = ''] }, session) {
     const items = await session.client.history(name)

@@ -1,4 +1,4 @@
-/** Runs shell scripts as root on the machine of a node: this one, or another one over ssh. */
+/** Runs shell scripts as root on a node's machine, locally or over ssh. */
 import { spawn } from 'node:child_process'
 import { createReadStream } from 'node:fs'
 import { pipeline } from 'node:stream/promises'
@@ -8,27 +8,29 @@ import { quoted } from './package-file.ts'
 
 export type Machine = {
   readonly node: string
-  /** What opens a shell there. Empty: this machine. */
+  /** The command that opens a shell on the machine. Empty for the local machine. */
   readonly shell: readonly string[]
 }
 
 const OUTPUT_CHARACTERS_MAX = 16_384
 const LINES_MAX = 8
 
-/** `address`: where other nodes reach it, `HOST:PORT`. */
+/** The ssh host is taken from `peerAddress` (`HOST:PORT`). */
 export const machineOf = (
   node: { readonly name: string; readonly peerAddress: string },
   { isHere, ssh }: { readonly isHere: boolean; readonly ssh: string },
 ): Machine => {
   if (isHere) return { node: node.name, shell: [] }
   const host = node.peerAddress.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1')
-  // It comes from the cluster, and ssh would take it for an option.
-  if (!/^[\w.:%][\w.:%-]*$/.test(host))
-    throw new Error(`${node.name} has an address that is no host: ${host}`)
+  // // The host comes from the cluster and is untrusted: ssh would parse a leading dash as an option.
+  if (!/^[\w.:%][\w.:%-]*$/.test(host)) throw new Error(`${node.name} has an invalid host address: ${host}`)
   return { node: node.name, shell: [...ssh.split(/\s+/).filter(word => word !== ''), host] }
 }
 
-/** Throws E_DEPLOY_FAILED with the last lines that the script has printed. `input`: the path of a file. */
+/**
+ * Runs the script. `input` is the path of a file for its stdin. Throws E_DEPLOY_FAILED with the script's last lines of
+ * output.
+ */
 export const runOn = async (
   machine: Machine,
   script: string,
@@ -43,19 +45,19 @@ export const runOn = async (
     stream.on('data', (chunk: Buffer) => {
       output = (output + chunk.toString()).slice(-OUTPUT_CHARACTERS_MAX)
     })
-  const ended = new Promise<string | null>(resolve => {
+  const exited = new Promise<string | null>(resolve => {
     child.on('error', ({ message }) => resolve(message))
-    child.on('close', (code, killedBy) => resolve(code === 0 ? null : `it ended with ${code ?? killedBy}`))
+    child.on('close', (code, killedBy) => resolve(code === 0 ? null : `it exited with ${code ?? killedBy}`))
   })
-  // A script that fails early doesn't read all of it, and says why itself.
+  // // Ignores write errors: a script that fails early does not read all of its input, and prints its own error.
   if (input === null) child.stdin.on('error', () => {}).end()
   else await pipeline(createReadStream(input), child.stdin).catch(() => {})
-  const problem = await ended
+  const problem = await exited
   signal.throwIfAborted()
   if (problem === null) return
-  const said = output.trim().split('\n').slice(-LINES_MAX).join('\n')
+  const tail = output.trim().split('\n').slice(-LINES_MAX).join('\n')
   throw new Failure('E_DEPLOY_FAILED', {
     message: `the machine of ${machine.node} cannot be upgraded`,
-    why: said === '' ? `${program}: ${problem}` : escapeText(said),
+    why: tail === '' ? `${program}: ${problem}` : escapeText(tail),
   })
 }

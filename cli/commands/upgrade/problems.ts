@@ -1,14 +1,14 @@
-/** What is wrong with a cluster, as one of its nodes sees it, so that two moments can be compared. */
+/** Collects the problems of a cluster as one node sees them, to compare its health before and after an upgrade step. */
 import type { PodView } from '../../../node/dialects/native/schema.ts'
 import type { Client } from '../../client/client.ts'
 
-/** Sentences by what they are about. */
+/** Problem descriptions by subject, such as `node ash` or `pod web.2`. */
 export type Problems = ReadonlyMap<string, string>
 
-const isWell = ({ state, health }: PodView): boolean =>
+const isHealthy = ({ state, health }: PodView): boolean =>
   state === 'succeeded' || (state === 'running' && (health === 'healthy' || health === 'none'))
 
-/** Of the nodes and their machines. */
+/** Returns the failed doctor checks, and the nodes that are not alive. */
 export const clusterProblems = async (client: Client): Promise<Problems> => {
   const [checks, nodes] = await Promise.all([client.doctor(), client.nodes()])
   return new Map([
@@ -25,13 +25,13 @@ export const clusterProblems = async (client: Client): Promise<Problems> => {
   ])
 }
 
-/** A pod that is being replaced is well while one of the two is. */
+/** Returns the unhealthy pods. A pod that is being replaced counts as healthy if either instance is healthy. */
 export const podProblems = async (client: Client): Promise<Problems> => {
   const pods = await client.pods()
-  const well = new Set(pods.filter(isWell).map(({ name }) => name))
+  const healthy = new Set(pods.filter(isHealthy).map(({ name }) => name))
   return new Map(
     pods
-      .filter(({ name }) => !well.has(name))
+      .filter(({ name }) => !healthy.has(name))
       .map(({ name, state, health, reason }) => [
         `pod ${name}`,
         `${name} is ${health === 'unhealthy' ? health : state}${reason === null ? '' : `: ${reason}`}`,
@@ -39,6 +39,6 @@ export const podProblems = async (client: Client): Promise<Problems> => {
   )
 }
 
-/** The sentences about what was well before. */
+/** Returns the problems that are new in `after`. */
 export const worsened = (before: Problems, after: Problems): readonly string[] =>
   [...after].filter(([subject]) => !before.has(subject)).map(([, text]) => text)

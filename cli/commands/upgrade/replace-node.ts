@@ -10,7 +10,7 @@ import { clusterProblems, type Problems, podProblems, worsened } from './problem
 export type Replacement = {
   readonly machine: Machine
   readonly script: string
-  /** Of the package. */
+  /** The local path of the package. */
   readonly path: string
   readonly client: Client
   readonly signal: AbortSignal
@@ -18,34 +18,37 @@ export type Replacement = {
 }
 
 const POLL_MS = 500
-/** A node that restarts may accept a request and never answer it. */
-const ANSWER_WITHIN_MS = 10_000
-/** A new version may start and crash soon afterwards. */
+/** A restarting node may accept a request and never respond. */
+const REQUEST_TIMEOUT_MS = 10_000
+/** How long the cluster must stay healthy, because a new version may crash soon after it starts. */
 const STEADY_MS = 3_000
 
-/** Throws E_DEPLOY_FAILED when the package can't be installed, or with what is worse at the end of the time. */
+/**
+ * Throws E_DEPLOY_FAILED if the installation fails, or if the cluster is still less healthy than before at the
+ * deadline.
+ */
 export const replaceNode = async (replacement: Replacement): Promise<void> => {
   const { machine, client, signal } = replacement
-  // A node that is down gets another version too. The others tell how things are then.
-  const before = await look(replacement).catch(() => lookFrom(client))
+  // // A node that is down is upgraded too. The baseline then comes from the connected node.
+  const before = await fetchNodeHealth(replacement).catch(() => fetchHealth(client))
   const startedMs = performance.now()
   await runOn(machine, replacement.script, { input: replacement.path, signal })
   await untilRestarted(replacement, startedMs)
-  await untilAsBefore(replacement, before)
+  await untilRecovered(replacement, before)
 }
 
-type Look = { readonly status: StatusView; readonly problems: Problems }
+type Health = { readonly status: StatusView; readonly problems: Problems }
 
-/** As the node itself sees it. */
-const look = ({ client, machine, signal }: Replacement): Promise<Look> =>
-  lookFrom(
+/** Fetches the cluster's health from the node that is being upgraded. */
+const fetchNodeHealth = ({ client, machine, signal }: Replacement): Promise<Health> =>
+  fetchHealth(
     client.with({
       node: machine.node,
-      signal: AbortSignal.any([signal, AbortSignal.timeout(ANSWER_WITHIN_MS)]),
+      signal: AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)]),
     }),
   )
 
-const lookFrom = async (client: Client): Promise<Look> => {
+const fetchHealth = async (client: Client): Promise<Health> => {
   const [status, cluster, pods] = await Promise.all([
     client.status(),
     clusterProblems(client),
@@ -54,15 +57,18 @@ const lookFrom = async (client: Client): Promise<Look> => {
   return { status, problems: new Map([...cluster, ...pods]) }
 }
 
-/** Asks until the answer is null, which is the end, or until the time is over: then the last answer is the reason of E_DEPLOY_FAILED. */
+/**
+ * Polls until `check` returns null. At the deadline, throws E_DEPLOY_FAILED with the last problem that `check`
+ * returned.
+ */
 const until = async (
   { signal, withinMs }: Replacement,
   what: string,
-  ask: () => Promise<string | null>,
+  check: () => Promise<string | null>,
 ): Promise<void> => {
   const deadlineMs = performance.now() + withinMs
   for (;;) {
-    const problem = await ask().catch(messageOf)
+    const problem = await check().catch(messageOf)
     signal.throwIfAborted()
     if (problem === null) return
     if (performance.now() > deadlineMs)
@@ -72,27 +78,27 @@ const until = async (
 }
 
 const untilRestarted = (replacement: Replacement, startedMs: number): Promise<void> =>
-  until(replacement, `${replacement.machine.node} does not come back`, async () => {
-    const { status } = await look(replacement)
-    return status.uptimeMs < performance.now() - startedMs ? null : 'its program was not restarted'
+  until(replacement, `${replacement.machine.node} did not come back`, async () => {
+    const { status } = await fetchNodeHealth(replacement)
+    return status.uptimeMs < performance.now() - startedMs ? null : 'its daemon was not restarted'
   })
 
-const untilAsBefore = async (replacement: Replacement, before: Look): Promise<void> => {
-  let wellSinceMs: number | null = null
-  await until(replacement, 'the cluster is worse than before', async () => {
-    const now = await look(replacement).catch(thrown => {
-      wellSinceMs = null
+const untilRecovered = async (replacement: Replacement, before: Health): Promise<void> => {
+  let healthySinceMs: number | null = null
+  await until(replacement, 'the cluster is less healthy than before', async () => {
+    const now = await fetchNodeHealth(replacement).catch(thrown => {
+      healthySinceMs = null
       throw thrown
     })
     const worse = [...worsened(before.problems, now.problems)]
     if (!now.status.hasQuorum) worse.push('it has no quorum')
-    if (now.status.index < before.status.index) worse.push(`${replacement.machine.node} lacks entries`)
+    if (now.status.index < before.status.index) worse.push(`${replacement.machine.node} is behind on the log`)
     if (now.status.voters.length < before.status.voters.length) worse.push('it has fewer voters')
     if (worse.length > 0) {
-      wellSinceMs = null
+      healthySinceMs = null
       return worse.join('\n')
     }
-    wellSinceMs ??= performance.now()
-    return performance.now() - wellSinceMs >= STEADY_MS ? null : 'it has been well for a moment only'
+    healthySinceMs ??= performance.now()
+    return performance.now() - healthySinceMs >= STEADY_MS ? null : 'it has not been healthy for long enough'
   })
 }

@@ -1,4 +1,7 @@
-/** `tutti upgrade`: another version on all machines, node by node, for as long as the cluster stays as healthy as it was. */
+/**
+ * `tutti upgrade`: a rolling upgrade. Checks the cluster and all machines first, then installs the package on one node
+ * at a time over ssh. Stops as soon as a node does not come back, or the cluster is less healthy than before.
+ */
 import { basename } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { Failure } from '../../../node/diagnostics/errors.ts'
@@ -15,12 +18,16 @@ import { replaceNode } from './replace-node.ts'
 
 const ALL_WITHIN_MS = 4 * 60 * 60_000
 const NODE_WITHIN_MS = 180_000
-/** A node that was busy may be suspect for some seconds. */
+/** How long to wait for a healthy cluster before starting. A busy node may be suspect for some seconds. */
 const READY_WITHIN_MS = 20_000
-const LOOK_AGAIN_MS = 1_000
+const POLL_MS = 1_000
 
-/** All nodes, or those that were named. Throws E_NOT_FOUND. */
-const chosen = (nodes: readonly NodeView[], names: readonly string[], own: string): readonly NodeView[] => {
+/** Returns the named nodes, or all nodes, in upgrade order. Throws E_NOT_FOUND. */
+const selectNodes = (
+  nodes: readonly NodeView[],
+  names: readonly string[],
+  own: string,
+): readonly NodeView[] => {
   const members = nodes.filter(({ state }) => state !== 'left')
   const unknown = names.find(name => !members.some(node => node.name === name))
   if (unknown !== undefined)
@@ -28,7 +35,7 @@ const chosen = (nodes: readonly NodeView[], names: readonly string[], own: strin
   return inOrder(names.length === 0 ? members : members.filter(({ name }) => names.includes(name)), own)
 }
 
-const problemsOf = async (client: Client): Promise<readonly string[]> => {
+const fetchProblems = async (client: Client): Promise<readonly string[]> => {
   const [found, workloads, { hasQuorum }] = await Promise.all([
     clusterProblems(client),
     client.workloads(),
@@ -43,19 +50,22 @@ const problemsOf = async (client: Client): Promise<readonly string[]> => {
   ]
 }
 
-/** A cluster that already has a problem may not survive the restart of a node. Some pass in a moment. Throws E_CONFLICT. */
+/**
+ * Throws E_CONFLICT if the cluster has problems, because it may then not survive a node restart. Waits briefly, because
+ * some problems are transient.
+ */
 const checkCluster = async (client: Client, signal: AbortSignal): Promise<void> => {
   const untilMs = performance.now() + READY_WITHIN_MS
-  let problems = await problemsOf(client)
+  let problems = await fetchProblems(client)
   while (problems.length > 0 && performance.now() < untilMs) {
-    await pause(LOOK_AGAIN_MS, undefined, { signal })
-    problems = await problemsOf(client)
+    await pause(POLL_MS, undefined, { signal })
+    problems = await fetchProblems(client)
   }
   if (problems.length === 0) return
   throw new Failure('E_CONFLICT', {
     message: 'the cluster is not ready for an upgrade; nothing was done',
     why: escapeText(problems.join('\n')),
-    try: 'tutti doctor, or --force to upgrade nevertheless',
+    try: 'tutti doctor, or --force to upgrade anyway',
   })
 }
 
@@ -74,7 +84,7 @@ const checkMachines = async (
   throw new Failure('E_CONFLICT', {
     message: `${reasons.length === 1 ? 'a machine' : `${reasons.length} machines`} cannot be upgraded from here; nothing was done`,
     why: reasons.join('\n'),
-    try: '--node NAME for the others, or the steps by hand: tutti help upgrading',
+    try: '--node NAME for the others, or upgrade manually: tutti help upgrading',
   })
 }
 
@@ -83,42 +93,42 @@ const whyOf = (thrown: unknown): string =>
 
 const namesOf = (machines: readonly Machine[]): string => machines.map(({ node }) => node).join(', ')
 
-/** The node on this machine, if the connection is a socket here. */
+/** Whether the CLI is connected through a unix socket, so that the connected node is on this machine. */
 const isLocal = (session: CommandContext): boolean =>
   session.settings.connect.every(address => address.startsWith('unix:') || address.startsWith('/'))
 
 export const command: Command = {
   arguments: [
-    argument('package', 'the new version: a .deb, the .tgz of npm, or tutti-linux-x64', 'one', {
+    argument('package', 'new version: a .deb, an npm .tgz, or tutti-linux-x64', 'one', {
       completes: 'file',
     }),
   ],
   options: [
-    option('--node <name>', 'only this node (repeatable); default: all', {
+    option('--node <name>', 'upgrade only this node (repeatable); default: all', {
       isRepeatable: true,
       completes: 'node',
     }),
-    option('--ssh <command>', 'how to reach other machines; default: ssh'),
-    option('--restart <command>', 'restarts a node that is not the service tutti of systemd'),
-    option('--wait <duration>', 'how long a node may take to be as healthy as before; default: 3m'),
-    option('--force', 'begin although the cluster has problems'),
+    option('--ssh <command>', 'ssh command for other machines; default: ssh'),
+    option('--restart <command>', 'command that restarts a node; default: the systemd service tutti'),
+    option('--wait <duration>', 'time limit for each node to recover; default: 3m'),
+    option('--force', 'upgrade even if the cluster has problems'),
     option('--dry-run', 'check the cluster and the machines, and change nothing'),
   ],
   examples: [
     'tutti upgrade tutti_0.2.0_amd64.deb',
     "tutti upgrade tutti_0.2.0_amd64.deb --ssh 'ssh -l admin'",
-    'tutti upgrade tutti_0.1.0_amd64.deb --node ash --force     (the way back)',
+    'tutti upgrade tutti_0.1.0_amd64.deb --node ash --force     (downgrades a node)',
   ],
   timeoutMs: ALL_WITHIN_MS,
   async run(call, session) {
     const { flags } = call
     const { signal, terminal, errorStyle } = session
-    // A node that has just started tells old data, which is no news here.
+    // // Suppresses the staleness warning, because stale data is expected from a node that has just restarted.
     const client = session.client.with({ onMeta: () => {} })
     const path = call.args[0] as string
     const scripts = scriptsFor(await readPackage(path), flags.text('restart'))
     const status = await client.status()
-    const nodes = chosen(await client.nodes(), flags.list('node').map(nodeName), status.node)
+    const nodes = selectNodes(await client.nodes(), flags.list('node').map(nodeName), status.node)
     const ssh = flags.text('ssh') ?? 'ssh'
     const machines = nodes.map(node =>
       machineOf(node, { isHere: isLocal(session) && node.name === status.node, ssh }),
@@ -132,12 +142,12 @@ export const command: Command = {
     const withinMs = flags.duration('wait') ?? NODE_WITHIN_MS
     let left = machines
     while (left.length > 0) {
-      // Another node may lead by this time.
+      // // Recomputes the order, because leadership may have moved.
       const [next] = inOrder(await client.nodes(), status.node).filter(({ name }) =>
         left.some(({ node }) => node === name),
       )
       const machine = left.find(({ node }) => node === next?.name)
-      // The others have left the cluster meanwhile.
+      // // The remaining nodes have left the cluster in the meantime.
       if (machine === undefined) break
       left = left.filter(other => other !== machine)
       const startedMs = performance.now()
@@ -160,17 +170,20 @@ const stopped = (thrown: unknown, { node, shell }: Machine, others: readonly Mac
   return new Failure('E_DEPLOY_FAILED', {
     message: `the upgrade has stopped at ${node}${left === '' ? '' : `; ${left} not touched`}`,
     why: whyOf(thrown),
-    // This command can't do it through a node that is down.
+    // // This command cannot downgrade the node that it is connected to while that node is down.
     try:
       shell.length === 0
-        ? 'install the package of the version before on this machine: tutti help upgrading'
-        : `tutti upgrade PACKAGE --node ${node} --force, with the package of the version before`,
+        ? 'install the previous version on this machine: tutti help upgrading'
+        : `tutti upgrade PACKAGE --node ${node} --force, with the previous version`,
   })
 }
 
 const ROLES: readonly NodeView['role'][] = ['learner', 'voter', 'leader']
 
-/** Learners first and the leader last, so that leadership moves once. Of equals, the node that the command talks to (`own`) is the last. */
+/**
+ * Sorts learners first and the leader last, so that leadership moves only once. Within a role, the connected node
+ * (`own`) comes last.
+ */
 export const inOrder = <Node extends Pick<NodeView, 'name' | 'role'>>(
   nodes: readonly Node[],
   own: string,

@@ -1,4 +1,7 @@
-/** `tutti volume move`: copies the files of a volume to another node. Its pods wait meanwhile, and run there afterwards. */
+/**
+ * `tutti volume move`: copies a volume's data to another node. Its pods are stopped during the copy, and then run on
+ * that node.
+ */
 import { setTimeout as pause } from 'node:timers/promises'
 import { Failure } from '../../../node/diagnostics/errors.ts'
 import { argument, type Command, type CommandContext, option } from '../../command.ts'
@@ -7,7 +10,7 @@ import { nodeName } from '../../target.ts'
 
 const POLL_MS = 250
 
-/** Resolves when the files are there. */
+/** Resolves when the volume is on the target node. Throws E_CONFLICT if the move is cancelled. */
 const untilMoved = async (
   name: string,
   target: string,
@@ -18,8 +21,8 @@ const untilMoved = async (
     if (volume?.node === target && volume.movingTo === null) return
     if (volume?.movingTo !== target)
       throw new Failure('E_CONFLICT', {
-        message: `volume ${name} does not move to ${target} any more`,
-        why: volume === undefined ? 'it was removed' : 'another command has changed that',
+        message: `volume ${name} is no longer moving to ${target}`,
+        why: volume === undefined ? 'it was removed' : 'another command changed the move',
         try: 'tutti volume ls',
       })
     await pause(POLL_MS, undefined, { signal })
@@ -27,8 +30,11 @@ const untilMoved = async (
 }
 
 export const command: Command = {
-  arguments: [argument('volume', 'which', 'one'), argument('node', 'where to', 'one', { completes: 'node' })],
-  options: [DETACH_OPTION, option('--force', 'without its files, when their node has left the cluster')],
+  arguments: [
+    argument('volume', 'volume name', 'one'),
+    argument('node', 'target node', 'one', { completes: 'node' }),
+  ],
+  options: [DETACH_OPTION, option('--force', 'move without the data, if its node has left the cluster')],
   examples: ['tutti volume move data birch', 'tutti volume move -d data birch'],
   timeoutMs: DEPLOY_TIMEOUT_MS,
   async run({ args, flags }, session) {

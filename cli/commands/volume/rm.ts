@@ -1,11 +1,11 @@
-/** `tutti volume rm`: removes volumes with their files. */
+/** `tutti volume rm`: removes volumes and their data. */
 import { argument, type Command, option } from '../../command.ts'
 import { confirm, YES_OPTION } from '../../confirm.ts'
 import { report, type Written } from '../../output/report.ts'
 
 export const command: Command = {
-  arguments: [argument('volume', 'which', 'many')],
-  options: [YES_OPTION, option('--force', 'also when its node is away: the files stay there')],
+  arguments: [argument('volume', 'volume name', 'many')],
+  options: [YES_OPTION, option('--force', 'remove even if its node is down; the data stays on that node')],
   examples: ['tutti volume rm data', 'tutti volume rm --yes data'],
   async run(call, session) {
     const volumes = await session.client.volumes()
