@@ -156,10 +156,10 @@ story('login proves the server by the token, and keeps both for its owner alone'
   const plain = await afar(['login', `127.0.0.1:${port}`], { TUTTI_TOKEN: token })
   old.close()
   assert.is(plain.code, 6, plain.stderr)
-  assert.match(plain.stderr, /why: it does not speak TLS/)
+  assert.match(plain.stderr, /why: it does not use TLS/)
   assert.match(plain.stderr, new RegExp(`try: \\S+/bin\\.mjs login http://127.0.0.1:${port}\\n`))
   const unsafe = await afar(['login', `http://10.0.0.9:${PLAIN_PORT}`], { TUTTI_TOKEN: token })
-  assert.match(unsafe.stderr, /would carry the token in the clear/)
+  assert.match(unsafe.stderr, /would send the token unencrypted/)
 })
 
 story('a server of another cluster, or of none, is not shown the token', async () => {
@@ -190,7 +190,7 @@ story('a server of another cluster, or of none, is not shown the token', async (
   const context = await afar(['status'], { XDG_CONFIG_HOME: elsewhere })
   rmSync(elsewhere, { recursive: true })
   assert.is(context.code, 6)
-  assert.match(context.stderr, /its certificate is not of the cluster that was logged in to/)
+  assert.match(context.stderr, /its certificate does not belong to the cluster that you logged in to/)
   assert.equal(heard, [])
   await new Promise(resolve => liar.close(resolve))
 })
@@ -304,7 +304,7 @@ story('S14: every write has its author, on every node alike, and the chain holds
     `${head.slice(0, -20)}${'0'.repeat(20)}`,
   ])
   assert.is(wrong.code, 1)
-  assert.match(wrong.stderr, /is not the one that was noted/)
+  assert.match(wrong.stderr, /does not match the expected hash/)
 })
 
 story('a connection that says nothing holds nothing up', async () => {

@@ -56,7 +56,7 @@ test('a secret comes from standard input, and no command prints it', async () =>
   world.apply(spec('web', { pod: { labels: {}, containers: [{ ...container!, envFrom }] } }))
   const changed = await done(['secret', 'set', 'db', '--from-literal', `content=${VALUE}!`])
   assert.match(changed.err, 'new pods for web')
-  assert.match(changed.err, 'stays in the shell')
+  assert.match(changed.err, 'is saved in the shell')
   const told: Told[] = []
   for (const verb of [
     'secret ls',

@@ -130,10 +130,10 @@ test('data that may be old is shown, with its age beside it on stderr', async ({
   const { code, out, err } = await tutti(api.socket, ['ps', 'web', '-o', 'json'])
   assert.is(code, 0)
   assert.is(JSON.parse(out).items.length, 3)
-  assert.match(err, /^old: data as of \d\d:\d\d:\d\d\.\d, 14s ago: birch knows no leader\./)
-  assert.is(err.match(/old:/g)?.length, 1, 'once, however many lists were read')
+  assert.match(err, /^stale: data as of \d\d:\d\d:\d\d\.\d, 14s ago: birch has no leader\./)
+  assert.is(err.match(/stale:/g)?.length, 1, 'once, however many lists were read')
   api.ageMs = null
-  assert.match((await tutti(api.socket, ['ps'])).err, 'data of unknown age: birch has known no leader')
+  assert.match((await tutti(api.socket, ['ps'])).err, 'data of unknown age: birch has had no leader')
   api.ageMs = 900
   assert.is((await tutti(api.socket, ['ps'])).err, '', 'an election is no news')
 })
@@ -316,7 +316,7 @@ test('members tells what each counts for, why as the leader knows it, and how ma
   }
   const { out, err } = await tutti(api.socket, ['members'])
   assert.match(out, /cedar +\S+ alive +yes +missing +silent for 3 s: replaced after 5 s +4ms/)
-  assert.match(err, /3 nodes vote, 2 must agree: you can lose none of them/)
+  assert.match(err, /3 voters, quorum is 2: you can lose none of them/)
   assert.ok(
     api.asked.some(({ path, query }) => path === 'members' && query.get('node') === 'birch'),
     'the leader is asked why',

@@ -122,7 +122,7 @@ test('writes are understood, and what is refused says why', async () => {
   assert.match(await ok('zone-loss', '90s'), /moves after 90 s/)
   assert.match(await ok('zone-loss', '90s'), /as before/)
   assert.match(await ok('zone-loss', 'never'), /waits until it is back/)
-  assert.match((await ask('zone-loss', 'soon')).err, /"soon" is no duration/)
+  assert.match((await ask('zone-loss', 'soon')).err, /"soon" is not a valid duration/)
   assert.match((await ask('zone-loss', '2d')).err, /up to a day/)
   assert.match(await ok('region-loss', '1m'), /work of a region that is lost as a whole moves after 60 s/)
   assert.match((await ask('region-loss', '2d')).err, /up to a day/)
@@ -178,7 +178,7 @@ test('what a cluster wrote of a stopped workload does not start it, and a refusa
   await ask(['apply', '-f', '-', '-d'], file('web', 'service'))
   await ask(['stop', 'web'])
   const { err } = await ask(['apply', '-f', '-', '-d'], (await ask(['jobs', '-o', 'yaml'])).out)
-  assert.match(err, /web is left out: the file has "stopped: true"/)
+  assert.match(err, /web is skipped: the file has "stopped: true"/)
   assert.is(world.log.state.workloads.get('web')?.stopped, true)
   const refused = await ask(
     ['apply', '-f', '-', '-d'],

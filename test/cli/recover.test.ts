@@ -74,7 +74,7 @@ test('the survivor re-forms the cluster: same state, same processes, and writes 
   const dry = await cluster.tutti(cedar, ['recover', '--dry-run'])
   assert.is(dry.code, 0, dry.stderr)
   assert.match(dry.stdout, /cedar +● most advanced +voter/)
-  assert.match(dry.stdout, /ash +○ no answer/)
+  assert.match(dry.stdout, /ash +○ unreachable/)
   assert.match(dry.stderr, /may be lost +changes that ash and birch acknowledged and cedar never received/)
   assert.is((await clientOf(cedar).raft())[0]?.epoch, 0, 'nothing was changed')
   const unasked = await cluster.tutti(cedar, ['recover'])

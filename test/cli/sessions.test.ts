@@ -55,7 +55,7 @@ test('a missing command, pod or container is named, and exec without a command s
   assert.is((await ask('web.1', 'no-such-program')).code, 127)
   assert.match((await ask('web.7', 'ls')).stderr, /there is no "web.7"/)
   assert.match((await ask('-c', 'side', 'web.1', 'ls')).stderr, /side/)
-  assert.match((await ask('web.1')).stderr, /needs a command/)
+  assert.match((await ask('web.1')).stderr, /requires a command/)
 })
 
 test('a client that leaves a container leaves no process, connection or file on any node', async () => {

@@ -69,7 +69,7 @@ test('when nothing fits, run ends with 7 and the reason', async ({ api }) => {
   assert.match(err, /○ pending\s+web\.1/)
   assert.match(
     err,
-    /error: no node can take web\.1\n {3}why: no node fits: 3 nodes lack zone==moon\n {3}try: tutti explain web\.1/,
+    /error: cannot schedule web\.1\n {3}why: no node fits: 3 nodes lack zone==moon\n {3}try: tutti explain web\.1/,
   )
 })
 
@@ -87,7 +87,7 @@ test('after a failed update the way back is suggested, not the end of what still
   api.workloads = [workload('web', 3, { generation: 2, isConverged: false, previous: 1 })]
   const { code, err } = await tutti(api.socket, ['restart', 'web'])
   assert.is(code, 8)
-  assert.match(err, /web\.1 failed on ash; the update has stopped, and 2 pods run on as before/)
+  assert.match(err, /web\.1 failed on ash; the update has stopped, and 2 old pods keep running/)
   assert.match(err, /try: tutti logs web\.1 · tutti explain web\.1 · tutti rollback web\n/)
 })
 
@@ -155,7 +155,7 @@ test('--timeout ends with 124 and tells how far it came', async ({ api }) => {
   api.workloads = [workload('web', 3, { isConverged: false, healthy: 0 })]
   const { code, err } = await tutti(api.socket, ['run', '--name', 'web', '--timeout', '400ms', 'nginx'])
   assert.is(code, 124)
-  assert.match(err, /web is not there yet: 0 of 3 ready/)
+  assert.match(err, /web is not ready yet: 0 of 3 ready/)
 })
 
 test('Ctrl-C detaches and tells how to look again', async ({ api }) => {
@@ -171,7 +171,7 @@ test('Ctrl-C detaches and tells how to look again', async ({ api }) => {
   controller.abort()
   const { code, err } = await running
   assert.is(code, 130)
-  assert.match(err, /detached: web goes on by itself\. Look again: tutti ps -w web/)
+  assert.match(err, /detached: web continues in the background\. To watch it: tutti ps -w web/)
   assert.is(api.writes.length, 1, 'nothing was cancelled')
 })
 
@@ -204,7 +204,7 @@ test('apply refuses two workloads of one name, in one file or in two, with both 
   const input = `${FILE}---\n${FILE}`
   const { code, err } = await tutti(api.socket, ['apply', '-f', '-'], { input })
   assert.is(code, 2)
-  assert.match(err, /web is described twice, at stdin:1 and stdin:\d+; nothing was changed/)
+  assert.match(err, /web is defined twice, at stdin:1 and stdin:\d+; nothing was changed/)
   assert.is(api.asked.length, 0)
 })
 
@@ -358,7 +358,7 @@ test('without a node the addresses that were tried are named, exit 6', async ({ 
   assert.is(code, 6)
   assert.match(
     err,
-    /why: tried unix:\/no\/such\.sock: no such socket, then http:\/\/127\.0\.0\.1:1: no program listens there/,
+    /why: tried unix:\/no\/such\.sock: no such socket, then http:\/\/127\.0\.0\.1:1: connection refused/,
   )
   const second = await tutti(api.socket, ['ps'], {
     environment: { TUTTI_CONNECT: `unix:/no/such.sock,unix:${api.socket}` },

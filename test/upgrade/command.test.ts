@@ -117,7 +117,7 @@ test('all nodes are upgraded, and no acknowledged write is lost', async ({ clust
   const leader = await cluster.leader()
   const { code, stderr } = await machines.upgrade(leader, PRESENT)
   assert.is(code, 0, stderr)
-  assert.not.match(stderr, /old: data/)
+  assert.not.match(stderr, /stale: data/)
   assert.is(machines.with(PRESENT).length, 3)
   assert.match(
     stderr.trim().split('\n').at(-1) ?? '',

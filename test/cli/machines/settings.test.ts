@@ -16,7 +16,7 @@ const open = async (): Promise<(...argv: string[]) => Promise<Told>> => {
 
 test('settings are changed one by one, and shown without the secret part of the URL', async () => {
   const ask = await open()
-  assert.match((await ask('machines')).out, /asks for none/)
+  assert.match((await ask('machines')).out, /cluster autoscaling is off/)
   const url = 'https://machines.example.org/secret'
   const set = await ask('machines', 'set', '--min', '3', '--max', '20', '--webhook', url)
   assert.is(set.code, 0, set.err)
@@ -27,7 +27,7 @@ test('settings are changed one by one, and shown without the secret part of the 
   assert.match((await ask('machines')).out, /limits +3 to 20/)
   assert.match((await ask('machines', 'set', '--idle', '5m')).err, /nothing has changed/)
   assert.is((await ask('machines', 'off')).code, 0)
-  assert.match((await ask('machines')).out, /asks for none/)
+  assert.match((await ask('machines')).out, /cluster autoscaling is off/)
 })
 
 test('bad settings are refused with what, why and what to try', async () => {

@@ -59,9 +59,9 @@ test('after an update that went back by itself, the command ends with 8, the rea
     }, 1_500)
   })
   assert.is(code, 8)
-  assert.match(err, /web goes back to the version before: web\.1 has failed 3 times/)
-  assert.match(err, /error: the update of web to version 5 failed; the version before runs again\n/)
-  assert.match(err, /why: web\.1 has failed 3 times in a row: exited with code 1\n +it printed:\n +no such/)
+  assert.match(err, /web is rolling back to the previous version: web\.1 has failed 3 times/)
+  assert.match(err, /error: the update of web to version 5 failed; rolled back to the previous version\n/)
+  assert.match(err, /why: web\.1 has failed 3 times in a row: exited with code 1\n +last output:\n +no such/)
   assert.match(err, /try: tutti diff web@5 · tutti history web\n/)
 })
 
@@ -71,7 +71,7 @@ test('an update that stops at a failure ends with 8 as soon as the cluster says 
     api.workloads = [updating({ state: 'failed', reason: 'web.1 is not ready' })]
   })
   assert.is(code, 8)
-  assert.match(err, /version 5 failed; its pods stay as they are\n {3}why: web\.1 is not ready/)
+  assert.match(err, /version 5 failed; its pods are left unchanged\n {3}why: web\.1 is not ready/)
   assert.match(err, /try: tutti explain web · tutti rollback web\n/)
 })
 
@@ -87,17 +87,26 @@ test('with a canary the command returns when the update waits, and says how it g
     api.workloads = [updating({ state: 'waiting', ready: 1 })]
   })
   assert.is(code, 0)
-  assert.match(err, /web waits: 1 of 3 pods have the new version\n {2}go on: tutti promote web\n/)
+  assert.match(
+    err,
+    /web awaits promotion: 1 of 3 pods have the new version\n {2}continue: {2}tutti promote web\n/,
+  )
 })
 
 test('lists say in a phrase what an update does', async ({ api }) => {
   const reason = 'web.1 has failed'
   const cases: readonly (readonly [Partial<UpdateView>, RegExp])[] = [
-    [{ ready: 1, waitsFor: 'web.2 to be ready' }, /◐ updating .* 1 of 3 updated, waits for web\.2 to be rea/],
-    [{ state: 'waiting', ready: 1 }, /○ waiting .* 1 of 3 updated, waits for: tutti promote web\n/],
+    [
+      { ready: 1, waitsFor: 'web.2 to be ready' },
+      /◐ updating .* 1 of 3 updated, waiting for web\.2 to be rea/,
+    ],
+    [{ state: 'waiting', ready: 1 }, /○ waiting .* 1 of 3 updated, waiting for: tutti promote web\n/],
     [{ state: 'paused', ready: 1 }, /◐ paused .* 1 of 3 updated, then paused: tutti resume web\n/],
     [{ state: 'failed', reason }, /✗ failed .* the update failed: web\.1 has failed\n/],
-    [{ state: 'rolling back', undone: 4, reason }, /◐ rolling back .* goes back from version 4: web\.1 has/],
+    [
+      { state: 'rolling back', undone: 4, reason },
+      /◐ rolling back .* rolling back from version 4: web\.1 has/,
+    ],
     [{ state: 'done' }, /◐ converging .* -\n/],
   ]
   for (const [update, expected] of cases) {

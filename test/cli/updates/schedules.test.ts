@@ -18,7 +18,7 @@ const on = (cluster: LocalCluster, line: string, ...script: readonly string[]): 
 
 test('dispatch waits for the end of the run, and has the exit code of its only pod', async ({ cluster }) => {
   const made = await on(cluster, 'run --name report --param CODE --retries 0 -- sh -c', 'exit $CODE')
-  assert.match(made.stderr, /report runs when asked: .*dispatch report/)
+  assert.match(made.stderr, /report runs on demand: .*dispatch report/)
   const incomplete = await on(cluster, 'dispatch report')
   assert.is(incomplete.code, 2)
   assert.match(incomplete.stderr, /report needs CODE=…/)
@@ -33,9 +33,9 @@ test('commands about pods of a schedule point to its runs', async ({ cluster }) 
   const made = await on(cluster, 'run --name backup --schedule PT30S -- true')
   assert.match(made.stderr, /backup runs next at \d{4}-\d\d-\d\d \d\d:\d\d(:30)? /)
   for (const line of ['ps backup', 'logs backup', 'history backup'])
-    assert.match((await on(cluster, line)).stderr, /backup has runs in place of pods: .*runs backup/, line)
+    assert.match((await on(cluster, line)).stderr, /backup has runs instead of pods: .*runs backup/, line)
   const stopped = await on(cluster, 'stop backup')
-  assert.match(stopped.stderr, /no run begins by itself/)
+  assert.match(stopped.stderr, /no runs are scheduled/)
   assert.match((await on(cluster, 'workloads backup')).stdout, /○ stopped/)
 })
 
@@ -51,7 +51,7 @@ test('a batch without a schedule has no runs, and its restart tells how to follo
   const { code, stderr } = await on(cluster, 'restart long')
   assert.is(code, 0, stderr)
   assert.match(stderr, /long runs again/)
-  assert.match(stderr, /its end: .*workloads -w long/)
+  assert.match(stderr, /to watch it: .*workloads -w long/)
   assert.match((await on(cluster, 'workloads long')).stdout, /● running .* 0 of 1 succeeded/)
 })
 

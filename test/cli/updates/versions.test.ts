@@ -64,7 +64,7 @@ test('diff compares versions, hides values of variables and ends with 1 when the
   assert.equal([same.code, same.out], [0, ''])
   const unknown = await tutti(api.socket, ['diff', 'web@1', 'web@5'])
   assert.is(unknown.code, 3)
-  assert.match(unknown.err, /web has no version 1\n.*it knows 5, 4, 3/)
+  assert.match(unknown.err, /web has no version 1\n.*the known versions are 5, 4, 3/)
   assert.is((await tutti(api.socket, ['diff', 'a', 'b', 'c'])).code, 2)
 })
 

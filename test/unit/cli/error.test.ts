@@ -38,9 +38,9 @@ test('every code has a meaning that is a sentence', () => {
 
 test('no quorum means no majority, and a node whose disk was full needs no start', () => {
   const quorum = meaningOf('E_NO_QUORUM').means
-  assert.match(quorum, 'exactly half of them is no majority')
+  assert.match(quorum, 'more than half of the voters')
   const full = meaningOf('E_DISK_FULL')
-  assert.match(full.try ?? '', 'goes on by itself')
+  assert.match(full.try ?? '', 'resumes automatically')
   assert.not.match(full.try ?? '', 'start')
 })
 

@@ -28,7 +28,7 @@ const repair = async (token: readonly string[], options: Parameters<typeof tutti
 
 test('a token on the command line is taken, with a warning that names the better ways', async () => {
   const told = await repair(['--token', text])
-  assert.match(told, 'careful: a token on the command line')
+  assert.match(told, 'warning: a token on the command line')
   for (const better of ['TUTTI_TOKEN=', 'file:PATH', '--token -']) assert.match(told, better)
 })
 

@@ -46,8 +46,8 @@ test('no words, help and --version are understood', () => {
 
 test('a mistyped verb, subcommand or flag is guessed', async () => {
   assert.match((await refusalOf(['scael', 'web=5'])).why ?? '', /did you mean "scale"/)
-  assert.match((await refusalOf(['token'])).message, /needs one of: create, ls, revoke/)
-  assert.match((await refusalOf(['token', 'creat'])).message, /needs one of/)
+  assert.match((await refusalOf(['token'])).message, /requires a subcommand: create, ls, revoke/)
+  assert.match((await refusalOf(['token', 'creat'])).message, /requires a subcommand/)
   const flag = await refusalOf(['ps', '--wach'])
   assert.match(flag.message, /unknown option '--wach'/)
   assert.match(flag.why ?? '', /--watch/)
@@ -115,7 +115,7 @@ test('repeatable flags add up, and pairs and numbers are checked', async () => {
   assert.equal(flags.pairs('env'), { A: '1', B: 'x=y' })
   assert.throws(
     () => flags.whole('count'),
-    (thrown: Failure) => /--count must be a whole number/.test(thrown.message),
+    (thrown: Failure) => /--count must be an integer/.test(thrown.message),
   )
   const wrong = (await callOf(['run', '-e', 'A', 'img'])).flags
   assert.throws(

@@ -200,7 +200,7 @@ test('nothing to run, no name and two images are refused', () => {
   )
   assert.throws(
     () => fileOf(['nginx']),
-    (thrown: Error) => /needs a name/.test(thrown.message),
+    (thrown: Error) => /requires a name/.test(thrown.message),
   )
   assert.throws(
     () => fileOf(['--name', 'web', '--image', 'a', 'b']),

@@ -44,7 +44,7 @@ test('a cut connection hints at TLS only where plain HTTP was spoken', () => {
   assert.match(reasonOf(cut, 'http://127.0.0.1:7700'), /write https/)
   assert.match(reasonOf(cut, '127.0.0.1:7700'), /write https/)
   for (const address of ['unix:/run/tutti.sock', '/run/tutti.sock', 'https://ash:7700'])
-    assert.is(reasonOf(cut, address), 'the connection was cut', address)
+    assert.is(reasonOf(cut, address), 'connection reset', address)
 })
 
 test.run()

@@ -27,10 +27,10 @@ test('a secret that is typed does not show, and is read whole', async () => {
 
 test('any other answer is asked for in the open', async () => {
   const { terminal, input, shown } = person()
-  const asked = terminal.ask('type web to go on: ', never)
+  const asked = terminal.ask('type web to continue: ', never)
   setImmediate(() => input.write('web\n'))
   assert.is(await asked, 'web')
-  assert.match(shown(), 'type web to go on: ')
+  assert.match(shown(), 'type web to continue: ')
 })
 
 test('nobody is asked where nobody sits', async () => {

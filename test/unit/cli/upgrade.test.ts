@@ -28,7 +28,7 @@ test('other machines are reached by the address of their node', () => {
     machineOf({ name: 'ash', peerAddress }, { isHere: false, ssh }).shell
   assert.equal(shellOf('10.0.0.11:7701'), ['ssh', '10.0.0.11'])
   assert.equal(shellOf('[fd00::1]:7701', 'ssh -l admin'), ['ssh', '-l', 'admin', 'fd00::1'])
-  assert.throws(() => shellOf('-oProxyCommand=x:7701'), /no host/)
+  assert.throws(() => shellOf('-oProxyCommand=x:7701'), /invalid host/)
 })
 
 test('a shell reads a quoted text as it is', () => {
@@ -74,7 +74,7 @@ test('a package that arrives in part is not installed', () =>
     const { install } = scriptsFor(await readPackage(join(folder, 'package')), 'true')
     const cut = run(install, text.slice(0, -3))
     assert.is(cut.code, 1)
-    assert.match(cut.said, /arrived in part/)
+    assert.match(cut.said, /is truncated/)
     assert.match(readFileSync(join(folder, 'tutti'), 'utf8'), /old/)
     assert.is(run(install, text).code, 0)
     assert.is(readFileSync(join(folder, 'tutti'), 'utf8'), text)

@@ -214,7 +214,7 @@ test('files of other tools and characters that hardly show are told first', () =
 })
 
 test('an empty file and one that is too large are refused', () => {
-  assert.match(refusalOf('# nothing\n'), /holds no workload/)
+  assert.match(refusalOf('# nothing\n'), /contains no workload/)
   assert.match(refusalOf(`# ${'x'.repeat(1024 * 1024)}`), /larger than/)
 })
 

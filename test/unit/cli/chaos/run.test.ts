@@ -69,7 +69,7 @@ test('a run that is interrupted reports at once what it has seen', async () => {
     assert.is(code, 130)
     assert.ok(performance.now() - startedMs < 20_000, 'it does not wait for the end of the minute')
     assert.match(out, /^1 faults/)
-    assert.not.match(out, /not all nodes are back/, 'a node that was dead before is no part of the run')
+    assert.not.match(out, /not all nodes have recovered/, 'a node that was dead before is no part of the run')
   } finally {
     server.closeAllConnections()
     server.close()
@@ -83,8 +83,8 @@ test('a run without a fault proves nothing', async () => {
     const args = ['chaos', 'run', '--for', '1s', '--connect', `http://127.0.0.1:${port}`]
     const { code, out, err } = await tutti('', args)
     assert.is(code, 8, err)
-    assert.match(out, /^0 faults, 1 not done/)
-    assert.match(err, /not done, ash is broken already/)
+    assert.match(out, /^0 faults, 1 skipped/)
+    assert.match(err, /skipped, ash is broken already/)
   } finally {
     server.closeAllConnections()
     server.close()
@@ -103,7 +103,7 @@ test('nodes whose API is open on their own loopback are not taken for the one on
   try {
     const { code, err } = await tutti('', ['chaos', 'run', '--connect', `http://127.0.0.1:${port}`])
     assert.is(code, 2, err)
-    assert.match(err, /the API of ash, cedar is open on the node's own machine only/)
+    assert.match(err, /the API of ash, cedar is not reachable from other machines/)
   } finally {
     server.closeAllConnections()
     server.close()

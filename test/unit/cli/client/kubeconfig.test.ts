@@ -57,7 +57,7 @@ current-context: other
 
 test('a file that is no kubeconfig is refused', () => {
   for (const text of ['- a\n', 'a: [\n', 'clusters: 3\n'])
-    assert.throws(() => withContext(text, '/home/me/.kube/config', CONTEXT), /is no kubeconfig/)
+    assert.throws(() => withContext(text, '/home/me/.kube/config', CONTEXT), /is not a valid kubeconfig/)
 })
 
 test('it is the first file of KUBECONFIG, or the one below the home directory', () => {

@@ -111,7 +111,7 @@ test('web pages are refused, by their origin and by a name that leads here', asy
 test('a request that a node has got goes to no other one', async () => {
   const { status, text } = await ask('/cut', { method: 'POST' }, 'once')
   assert.is(status, 503)
-  assert.match(text, 'without an answer')
+  assert.match(text, 'without a response')
   assert.is(seen.length, 1)
 })
 
