@@ -17,7 +17,7 @@ import { makeStyle, wantsColour } from './output/style.ts'
 import type { Terminal } from './output/terminal.ts'
 import { elapsed } from './output/time.ts'
 import { asTyped, ownName } from './own-name.ts'
-import { HelpAsked, helpText, overviewText, type Request, readCall, readRequest } from './program.ts'
+import { HelpRequested, helpText, overviewText, type Request, readCall, readRequest } from './program.ts'
 import { type Environment, readSettings } from './settings.ts'
 
 export type Host = {
@@ -83,7 +83,7 @@ const invokeRequest = async (
   try {
     call = readCall(verb, command, request.words)
   } catch (thrown) {
-    if (thrown instanceof HelpAsked) return help()
+    if (thrown instanceof HelpRequested) return help()
     throw thrown
   }
   const session = createContext(call.flags, host, signal)

@@ -5,7 +5,7 @@ import { readSecret } from './settings.ts'
 const BYTES_MAX = 4096
 
 /** Null if no token was given. A literal token on the command line is accepted with a warning. Throws E_USAGE. */
-export const joinTokenOf = async (call: Call, session: CommandContext): Promise<string | null> => {
+export const readJoinToken = async (call: Call, session: CommandContext): Promise<string | null> => {
   const flag = call.flags.text('token')
   if (flag === '-') return (await session.terminal.readAll(BYTES_MAX)).trim()
   if (flag !== null && !flag.startsWith('file:')) session.terminal.note(warning(session))

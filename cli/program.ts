@@ -95,7 +95,7 @@ export const readCall = (verb: Verb, command: Command, words: readonly string[])
   // // In `exec web.2 ls --help`, the flag belongs to the container command.
   const { passesFlags = false } = command
   const isPassing = typeof passesFlags === 'boolean' ? passesFlags : passesFlags(words)
-  if (isPassing ? isHelp(own[0]) : own.some(isHelp)) throw new HelpAsked()
+  if (isPassing ? isHelp(own[0]) : own.some(isHelp)) throw new HelpRequested()
   const parser = buildParser(verb, command).passThroughOptions(isPassing)
   try {
     parser.parse(rest !== null && command.takesCommand !== true ? [...own, '--', ...rest] : [...own], {
@@ -103,7 +103,7 @@ export const readCall = (verb: Verb, command: Command, words: readonly string[])
     })
   } catch (thrown) {
     if (!(thrown instanceof CommanderError)) throw thrown
-    throw thrown.code === 'commander.helpDisplayed' ? new HelpAsked() : toUsageError(thrown, verb, parser)
+    throw thrown.code === 'commander.helpDisplayed' ? new HelpRequested() : toUsageError(thrown, verb, parser)
   }
   return {
     args: parser.args,
@@ -113,7 +113,7 @@ export const readCall = (verb: Verb, command: Command, words: readonly string[])
 }
 
 /** Thrown when the arguments contain `--help`. */
-export class HelpAsked extends Error {}
+export class HelpRequested extends Error {}
 
 const buildParser = (verb: Verb, command: Command): Parser => {
   const parser = new Parser(`tutti ${verb.name}`)

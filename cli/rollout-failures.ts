@@ -4,10 +4,10 @@ import { Failure } from '../node/diagnostics/errors.ts'
 import type { PodView, WorkloadView } from '../node/dialects/native/schema.ts'
 import type { UpdateView } from '../node/dialects/native/updates/schema.ts'
 import type { CommandContext } from './command.ts'
-import { ENDED, isAsWanted } from './output/pod-state.ts'
+import { ENDED, isUpToDate } from './output/pod-state.ts'
 
 /** A workload and its pods at the time of one poll. */
-export type Look = { readonly workload: WorkloadView; readonly pods: readonly PodView[] }
+export type Snapshot = { readonly workload: WorkloadView; readonly pods: readonly PodView[] }
 
 const TAIL_LINES = 5
 const LOGS_TIMEOUT_MS = 2_000
@@ -59,12 +59,12 @@ export const lastLines = async (
   return []
 }
 
-export const deployFailed = ({ workload, pods }: Look, pod: PodView): Failure => {
+export const deployFailed = ({ workload, pods }: Snapshot, pod: PodView): Failure => {
   const { name, previous = null } = workload
   const where = pod.node === null ? '' : ` on ${pod.node}`
   const reason = pod.reason ?? `it was restarted ${pod.restarts} times and is ${pod.state}`
   const olderCount = pods.filter(
-    each => each.id !== null && !isAsWanted(each, workload) && !ENDED.has(each.state),
+    each => each.id !== null && !isUpToDate(each, workload) && !ENDED.has(each.state),
   ).length
   const older = olderCount === 1 ? '1 old pod keeps' : `${olderCount} old pods keep`
   return new Failure('E_DEPLOY_FAILED', {
@@ -89,7 +89,7 @@ export const doesNotFit = (workload: WorkloadView): Failure => {
  * Adds a hint to a placement error if the workload needs an image and no node has a container engine. Returns other
  * errors unchanged.
  */
-export const withEngineCure = async (
+export const withEngineHint = async (
   thrown: unknown,
   name: string,
   session: CommandContext,

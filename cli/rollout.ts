@@ -9,17 +9,17 @@ import { findDeployWarnings } from './apply/deploy-warnings.ts'
 import { nextRunText } from './batch/runs-text.ts'
 import type { CommandContext } from './command.ts'
 import { escapeLine, escapeText } from './output/escape.ts'
-import { ENDED, isAsWanted } from './output/pod-state.ts'
+import { ENDED, isUpToDate } from './output/pod-state.ts'
 import { ProgressLines } from './output/progress.ts'
 import { elapsed } from './output/time.ts'
 import { asTyped } from './own-name.ts'
 import {
   deployFailed,
   doesNotFit,
-  type Look,
   lastLines,
+  type Snapshot,
   updateFailed,
-  withEngineCure,
+  withEngineHint,
 } from './rollout-failures.ts'
 
 const POLL_MS = 200
@@ -90,7 +90,7 @@ export const waitForRollout = async (goal: Goal, session: CommandContext): Promi
     }
   } catch (thrown) {
     progress.finish(null)
-    if (!session.signal.aborted) throw await withEngineCure(thrown, goal.workload, session)
+    if (!session.signal.aborted) throw await withEngineHint(thrown, goal.workload, session)
     if (session.signal.reason instanceof Failure) throw watch.timedOut(session.signal.reason)
     session.terminal.note(
       `detached: ${goal.workload} continues in the background. To watch it: ${session.ownName} ps -w ${goal.workload}\n`,
@@ -105,7 +105,7 @@ const isUpdating = ({ update }: WorkloadView): boolean =>
 
 class Watch {
   readonly #goal: Goal
-  #last: Look | null = null
+  #last: Snapshot | null = null
   /** The pods that had already failed when the wait began. They count as a failure only if nothing replaces them. */
   #failedBefore: ReadonlySet<string | null> | null = null
   #stuckSinceMs: number | null = null
@@ -128,7 +128,7 @@ class Watch {
   /**
    * Fetches the workload and its pods. Null if the node has not applied the write yet, or is temporarily unavailable.
    */
-  async poll(session: CommandContext): Promise<Look | null> {
+  async poll(session: CommandContext): Promise<Snapshot | null> {
     try {
       const [workload, pods] = await Promise.all([
         session.client.workload(this.#goal.workload),
@@ -159,7 +159,7 @@ class Watch {
     if (printed.length > 0) this.#printed = printed
   }
 
-  isDone(snapshot: Look, nowMs: number): boolean {
+  isDone(snapshot: Snapshot, nowMs: number): boolean {
     if (this.#goal.mustSucceed) return hasSucceeded(snapshot)
     const { workload, pods } = snapshot
     if (!workload.isConverged || isUpdating(workload)) {
@@ -175,7 +175,7 @@ class Watch {
   }
 
   /** Returns a message the first time that a rollback is seen, and null otherwise. */
-  rollbackNotice({ workload: { name, update } }: Look): string | null {
+  rollbackNotice({ workload: { name, update } }: Snapshot): string | null {
     if (
       this.#isRollbackReported ||
       !update ||
@@ -188,7 +188,7 @@ class Watch {
   }
 
   /** Returns instructions if the update is paused or awaits promotion. Null if the update continues automatically. */
-  haltNotice({ workload: { name, update } }: Look): string | null {
+  haltNotice({ workload: { name, update } }: Snapshot): string | null {
     if (!update || update.version !== this.#version) return null
     const count = `${update.ready} of ${update.total} pods have the new version`
     if (update.state === 'waiting')
@@ -197,7 +197,7 @@ class Watch {
   }
 
   /** Throws if the update has failed, but only after its rollback has finished. */
-  checkUpdate({ workload }: Look): void {
+  checkUpdate({ workload }: Snapshot): void {
     const { update } = workload
     if (!update) return
     const isOwn = update.version === this.#version && update.state === 'failed'
@@ -206,10 +206,10 @@ class Watch {
   }
 
   /** Throws if pods have failed or cannot be placed, so that waiting longer is pointless. */
-  checkPods({ workload, pods }: Look, nowMs: number): void {
+  checkPods({ workload, pods }: Snapshot, nowMs: number): void {
     // // During an update, the cluster decides whether the new pods have failed.
     const isDecided = isUpdating(workload)
-    const current = pods.filter(pod => isAsWanted(pod, workload))
+    const current = pods.filter(pod => isUpToDate(pod, workload))
     const unready = current.filter(pod => !current.some(other => other.slot === pod.slot && isReady(other)))
     const failed =
       current.find(pod => !ENDED.has(pod.state) && (pod.isGivenUp ?? (pod.failures ?? 0) >= ATTEMPTS_MAX)) ??
@@ -238,9 +238,9 @@ class Watch {
 }
 
 /** Whether a pod has succeeded in every desired slot. */
-const hasSucceeded = ({ workload, pods }: Look): boolean => {
+const hasSucceeded = ({ workload, pods }: Snapshot): boolean => {
   if (workload.batch) return workload.batch.state === 'succeeded'
-  const ended = pods.filter(pod => pod.state === 'succeeded' && isAsWanted(pod, workload))
+  const ended = pods.filter(pod => pod.state === 'succeeded' && isUpToDate(pod, workload))
   return workload.wanted > 0 && new Set(ended.map(({ slot }) => slot)).size >= workload.wanted
 }
 
@@ -248,7 +248,7 @@ const hasSucceeded = ({ workload, pods }: Look): boolean => {
  * The state for the summary line. A batch is `started` or `succeeded`, and a service that exited is `succeeded` too.
  * `healthy` requires a health check.
  */
-const successState = ({ workload: { kind, running, wanted }, pods }: Look): string => {
+const successState = ({ workload: { kind, running, wanted }, pods }: Snapshot): string => {
   if (running === 0 && wanted > 0) return 'succeeded'
   if (kind === 'batch') return 'started'
   return pods.some(pod => pod.health === 'healthy') ? 'healthy' : 'running'
@@ -265,11 +265,11 @@ const describeIdle = (workload: WorkloadView): string | null => {
 }
 
 /** Formats the final line: `web 6/6 healthy  (ash ×2, birch ×2, cedar ×2)  4.2s · index 236` */
-const formatSummary = (snapshot: Look, session: CommandContext, tookMs: number): string => {
+const formatSummary = (snapshot: Snapshot, session: CommandContext, tookMs: number): string => {
   const { workload, pods } = snapshot
   const counts = new Map<string, number>()
   for (const pod of pods) {
-    if (pod.node === null || !isAsWanted(pod, workload) || !isReady(pod)) continue
+    if (pod.node === null || !isUpToDate(pod, workload) || !isReady(pod)) continue
     counts.set(pod.node, (counts.get(pod.node) ?? 0) + 1)
   }
   const nodes = [...counts].sort().map(([node, count]) => (count === 1 ? node : `${node} ×${count}`))

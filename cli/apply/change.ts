@@ -11,39 +11,39 @@ import { escapeLine } from '../output/escape.ts'
 import { isForPeople } from '../output/format.ts'
 import { report, type Written, waitForAll } from '../output/report.ts'
 import type { FileWorkload } from '../workload-yaml.ts'
-import { inTheWay, reserves, stopAll } from './leaving.ts'
-import type { Steps, Wanted } from './passing-ports.ts'
+import { findBlockers, reserves, stopAll } from './orphans.ts'
+import type { Desired, Steps } from './port-handover.ts'
 
 const ROLLBACK_TIMEOUT_MS = 30_000
 
 export type Change = {
   readonly workloads: readonly FileWorkload[]
-  readonly wanted: ReadonlyMap<string, Wanted>
+  readonly desired: ReadonlyMap<string, Desired>
   readonly steps: ReadonlyMap<string, Steps>
-  readonly present: readonly WorkloadView[]
+  readonly existing: readonly WorkloadView[]
   /** The existing workloads that this apply removes. */
   readonly leaving: readonly WorkloadView[]
   /**
    * Earlier results, such as written configs, to report together with the workloads. Each is removed from the array
    * once it is reported.
    */
-  readonly untold: Written[]
+  readonly unreported: Written[]
   /** Applies the workloads one by one, in order. */
   write(workloads: readonly FileWorkload[], session: CommandContext): Promise<readonly Written[]>
 }
 
 export const applyChange = async (change: Change, call: Call, session: CommandContext): Promise<number> => {
-  const { workloads, wanted, steps, present, leaving, untold, write } = change
+  const { workloads, desired, steps, existing, leaving, unreported, write } = change
   const at = (step: 'before' | 'between' | 'after', matches: (steps: Steps) => boolean) =>
     workloads.flatMap(workload => {
       const own = steps.get(workload.name)
       return own !== undefined && matches(own) ? [{ ...workload, value: own[step] }] : []
     })
-  const known = new Set(present.map(({ name }) => name))
+  const known = new Set(existing.map(({ name }) => name))
   const created = workloads.filter(({ name }) => !known.has(name))
-  let stopped = inTheWay(
+  let stopped = findBlockers(
     leaving,
-    created.flatMap(({ name }) => wanted.get(name)?.spec.pod ?? []),
+    created.flatMap(({ name }) => desired.get(name)?.spec.pod ?? []),
   )
   // // Machine-readable formats get a single document, at the end.
   let isHandingOver = false
@@ -55,8 +55,8 @@ export const applyChange = async (change: Change, call: Call, session: CommandCo
       value: steps.get(workload.name)?.before ?? workload.value,
     }))
     const written = await write(first, session)
-    untold.push(...written)
-    if (isForPeople(session.format)) await report(untold.splice(0), session)
+    unreported.push(...written)
+    if (isForPeople(session.format)) await report(unreported.splice(0), session)
     if (!call.flags.is('detach')) {
       const code = await waitForAll(written, session).catch(async thrown => {
         const rest = leaving.filter(each => !stopped.includes(each))
@@ -67,7 +67,7 @@ export const applyChange = async (change: Change, call: Call, session: CommandCo
         return waitForAll(written, session)
       })
       if (code !== 0) {
-        await report(untold.splice(0), session)
+        await report(unreported.splice(0), session)
         return code
       }
     }
@@ -85,10 +85,10 @@ export const applyChange = async (change: Change, call: Call, session: CommandCo
       at('after', ({ takes }) => takes),
       session,
     )
-    await report([...untold.splice(0), ...taken, ...removals], session)
+    await report([...unreported.splice(0), ...taken, ...removals], session)
     return 0
   } catch (thrown) {
-    if (untold.length > 0) await report(untold, session)
+    if (unreported.length > 0) await report(unreported, session)
     // // The rollback gets its own deadline, because the command's timeout may have expired.
     const client = session.client.with({ signal: AbortSignal.timeout(ROLLBACK_TIMEOUT_MS) })
     const rollback = { ...session, client }

@@ -5,8 +5,8 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { isHealthRequired, SITE_PORT_DEFAULT, sitesOfSpec } from '../../scheduler/index.ts'
 import type { CommandContext } from '../command.ts'
-import { isAsWanted } from '../output/pod-state.ts'
-import type { Look } from '../rollout-failures.ts'
+import { isUpToDate } from '../output/pod-state.ts'
+import type { Snapshot } from '../rollout-failures.ts'
 
 /** How long to wait for a site to respond. A pod without a health check is ready before its process listens. */
 const LISTEN_WAIT_MS = 5_000
@@ -14,11 +14,11 @@ const POLL_MS = 250
 
 /** Returns one sentence per warning. */
 export const findDeployWarnings = async (
-  snapshot: Look,
+  snapshot: Snapshot,
   session: CommandContext,
 ): Promise<readonly string[]> => {
   const { name, spec } = snapshot.workload
-  const pod = snapshot.pods.find(each => each.state === 'running' && isAsWanted(each, snapshot.workload))
+  const pod = snapshot.pods.find(each => each.state === 'running' && isUpToDate(each, snapshot.workload))
   if (pod === undefined) return []
   const warnings: string[] = []
   if (isHealthRequired(spec.labels) && pod.health === 'none')

@@ -9,7 +9,7 @@ import type { Style } from '../output/style.ts'
 import type { Terminal } from '../output/terminal.ts'
 import { elapsed } from '../output/time.ts'
 import { type Goal, waitForRollout } from '../rollout.ts'
-import { doesNotFit, withEngineCure } from '../rollout-failures.ts'
+import { doesNotFit, withEngineHint } from '../rollout-failures.ts'
 
 const POLL_MS = 250
 /** The poll interval grows up to this limit while a batch runs. */
@@ -67,7 +67,7 @@ export const waitForBatch = async (goal: Goal, session: CommandContext): Promise
     }
   } catch (thrown) {
     line.end()
-    if (!signal.aborted) throw await withEngineCure(thrown, goal.workload, session)
+    if (!signal.aborted) throw await withEngineHint(thrown, goal.workload, session)
     if (signal.reason instanceof Failure) throw timedOut(goal.workload, last, signal.reason)
     terminal.note(
       `detached: ${goal.workload} continues in the background. To watch it: ${ownName} workloads -w ${goal.workload}\n`,

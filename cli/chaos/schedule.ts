@@ -1,6 +1,6 @@
 /** The fault schedule of a chaos run. The same seed gives the same schedule. */
 import type { FaultName, FaultRequest } from '../../node/dialects/native/chaos/schema.ts'
-import { type Dice, pick } from './dice.ts'
+import { pick, type Random } from './random.ts'
 
 export type Planned = {
   readonly atMs: number
@@ -9,7 +9,7 @@ export type Planned = {
   readonly request: FaultRequest
 }
 
-export type Wanted = {
+export type ScheduleOptions = {
   readonly forMs: number
   readonly everyMs: number
   readonly faults: readonly FaultName[]
@@ -28,7 +28,10 @@ export const EVERY_MS_MIN = SHORTEST_MS / FAULT_SHARE
 const SLOW_MS = 150
 const CLOCK_MS = 60_000
 
-export const scheduleOf = ({ forMs, everyMs, faults }: Wanted, random: Dice): readonly Planned[] => {
+export const buildSchedule = (
+  { forMs, everyMs, faults }: ScheduleOptions,
+  random: Random,
+): readonly Planned[] => {
   const count = Math.max(1, Math.floor(forMs / everyMs))
   return Array.from({ length: count }, (_, at) => {
     const fault = pick(faults, random) ?? 'kill'
@@ -45,7 +48,7 @@ export const scheduleOf = ({ forMs, everyMs, faults }: Wanted, random: Dice): re
   })
 }
 
-const detailsOf = (fault: FaultName, random: Dice): Partial<FaultRequest> => {
+const detailsOf = (fault: FaultName, random: Random): Partial<FaultRequest> => {
   if (fault === 'slow') return { ms: SLOW_MS }
   return fault === 'clock' ? { ms: random() < 0.5 ? CLOCK_MS : -CLOCK_MS } : {}
 }

@@ -9,7 +9,7 @@ type ApiAddress = Extract<Address, { readonly host: string }>
  * Returns the TCP address that this command uses, or else the API address of the node behind the unix socket. `program`
  * names the program that needs the address, for the error message.
  */
-export const apiAddressOf = async (
+export const findApiAddress = async (
   { settings, client }: CommandContext,
   program: string,
 ): Promise<ApiAddress> => {
@@ -28,7 +28,7 @@ export const apiAddressOf = async (
  * Returns the names of the nodes whose API other machines cannot reach. Such an API listens only on the unix socket, or
  * on loopback (the default). Loopback is detected by several nodes having the same address.
  */
-export const namesOfClosed = (nodes: readonly NodeView[]): readonly string[] =>
+export const unexposedNodes = (nodes: readonly NodeView[]): readonly string[] =>
   nodes
     .filter(
       node =>

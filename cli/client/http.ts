@@ -83,7 +83,7 @@ export const connect = async (
 }
 
 const open = (target: Target, request: HttpRequest): Promise<Opened> =>
-  ask(target, request, async ({ response }) => {
+  tryNodes(target, request, async ({ response }) => {
     if ((response.statusCode ?? 500) >= 400) throw await readFailure(response)
   })
 
@@ -91,7 +91,7 @@ const open = (target: Target, request: HttpRequest): Promise<Opened> =>
  * Returns the response of the first node that accepts the connection, even an error response, unless `check` throws.
  * Throws E_UNREACHABLE.
  */
-export const ask = async (
+export const tryNodes = async (
   target: Target,
   request: HttpRequest,
   check: (opened: Opened) => Promise<void> = async () => undefined,
@@ -204,10 +204,10 @@ const resolveTls = async (
       try: `tutti login https://${textOf({ host, port })}`,
     })
   const { parseToken } = await import('../../node/membership/token.ts')
-  const { fetchAuthority } = await import('./trust.ts')
+  const { fetchPinnedCa } = await import('./trust.ts')
   const { pin } = parseToken(token)
   const key = `${host} ${port} ${pin}`
-  const known = caCache.get(key) ?? fetchAuthority({ host, port }, pin, signal)
+  const known = caCache.get(key) ?? fetchPinnedCa({ host, port }, pin, signal)
   caCache.set(key, known)
   known.catch(() => caCache.delete(key))
   return { ca: await known, checkServerIdentity }

@@ -9,7 +9,7 @@ import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { ERRORS, Failure, failureOf } from '../../node/diagnostics/errors.ts'
 import { isLoopback } from '../../scheduler/rules/network/ranges.ts'
-import { ask, type HttpRequest, type Opened, type Target } from './http.ts'
+import { type HttpRequest, type Opened, type Target, tryNodes } from './http.ts'
 
 /** The maximum body size of an upgrade request. */
 const UPGRADE_BYTES_MAX = 1024 * 1024
@@ -92,11 +92,11 @@ export const createRelay = (target: Target): Relay => {
   const sockets = new Set<Socket>()
 
   const send = async (request: HttpRequest & { readonly bytes: Readable }): Promise<Opened> => {
-    if (request.path !== REPEATABLE) return ask(target, request)
+    if (request.path !== REPEATABLE) return tryNodes(target, request)
     const body = await readBody(request.bytes)
     for (let left = target.addresses.length; ; left--)
       try {
-        return await ask(target, { ...request, bytes: Readable.from([body]) })
+        return await tryNodes(target, { ...request, bytes: Readable.from([body]) })
       } catch (thrown) {
         if (left <= 1 || request.signal.aborted) throw thrown
       }

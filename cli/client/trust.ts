@@ -19,7 +19,7 @@ const CHAIN_MAX = 8
  * Returns the server's CA certificate (PEM) if it matches the pin. Later connections are verified against that CA.
  * Throws E_JOIN_WRONG_CLUSTER, or a network error.
  */
-export const fetchAuthority = async (server: Server, pin: string, signal: AbortSignal): Promise<string> => {
+export const fetchPinnedCa = async (server: Server, pin: string, signal: AbortSignal): Promise<string> => {
   const socket = await handshake(server, signal)
   try {
     const authority = chainOf(socket.getPeerCertificate(true)).find(certificate =>

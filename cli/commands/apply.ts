@@ -64,11 +64,11 @@ export const command: Command = {
       return written
     }
     // // A single workload outside a Compose project has no ports to take over and no orphans.
-    const present = compose !== null || ordered.length > 1 ? await session.client.workloads() : []
-    const leaving = compose?.findOrphans(present) ?? []
-    const { passingPorts, wantedOf } = await import('../apply/passing-ports.ts')
-    const wanted = wantedOf(present.length === 0 ? [] : ordered)
-    const steps = passingPorts(wanted, present, new Set(leaving.map(({ name }) => name)))
+    const existing = compose !== null || ordered.length > 1 ? await session.client.workloads() : []
+    const leaving = compose?.findOrphans(existing) ?? []
+    const { planHandover, parseDesired } = await import('../apply/port-handover.ts')
+    const desired = parseDesired(existing.length === 0 ? [] : ordered)
+    const steps = planHandover(desired, existing, new Set(leaving.map(({ name }) => name)))
     const first = ordered.map(each => ({ ...each, value: steps.get(each.name)?.before ?? each.value }))
     if (compose !== null && !isDryRun) await precheck(first, checkIndex, session)
     others.push(...((await compose?.putConfigs()) ?? []))
@@ -80,7 +80,7 @@ export const command: Command = {
       return reportAndWait(await write(ordered, session), call, session, others)
     const { applyChange } = await import('../apply/change.ts')
     return applyChange(
-      { workloads: ordered, wanted, steps, present, leaving, untold: others, write },
+      { workloads: ordered, desired, steps, existing, leaving, unreported: others, write },
       call,
       session,
     )

@@ -4,8 +4,8 @@ import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { messageOf } from '../../node/diagnostics/errors.ts'
 import { textOf } from '../../node/transport/host-port.ts'
-import { apiAddressOf, namesOfClosed } from '../client/api-address.ts'
-import { fetchAuthority } from '../client/trust.ts'
+import { findApiAddress, unexposedNodes } from '../client/api-address.ts'
+import { fetchPinnedCa } from '../client/trust.ts'
 import { argument, type Command, option, usage } from '../command.ts'
 import { escapeLine } from '../output/escape.ts'
 import { span } from '../output/time.ts'
@@ -69,9 +69,9 @@ export const command: Command = {
     const write = writerIn(folder)
     // // Written first, so that no token is created if the directory is not writable.
     for (const name of STATIC_FILES) write(name, readFileSync(join(FOLDER, name), 'utf8'))
-    const server = await apiAddressOf(session, 'Prometheus')
+    const server = await findApiAddress(session, 'Prometheus')
     const { clusterKey } = await client.whoami()
-    const authority = session.settings.authority ?? (await fetchAuthority(server, clusterKey, signal))
+    const authority = session.settings.authority ?? (await fetchPinnedCa(server, clusterKey, signal))
     const { token } = await client.createToken({ kind: 'api', role: 'viewer', name: 'prometheus', ttlMs })
     const nodes = (await client.nodes()).filter(({ state }) => state === 'alive')
     // // The node that this command is connected to comes first.
@@ -80,7 +80,7 @@ export const command: Command = {
     write('token', token)
     write('authority.crt', authority)
     await terminal.write(`${escapeLine(join(folder, 'prometheus.yml'))}\n`)
-    const closed = namesOfClosed(nodes).map(escapeLine).join(', ')
+    const closed = unexposedNodes(nodes).map(escapeLine).join(', ')
     if (closed !== '')
       terminal.note(
         `Prometheus cannot scrape ${closed}: their API is not reachable from other machines. Start them with --api HOST:7700.\n`,

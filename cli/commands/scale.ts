@@ -3,7 +3,7 @@ import { argument, type Command, usage } from '../command.ts'
 import { DEPLOY_TIMEOUT_MS, DETACH_OPTION, reportAndWait, type Written } from '../output/report.ts'
 
 /** Parses `web=5 db=2` or `web 5`. Throws E_USAGE. */
-export const countsOf = (args: readonly string[]): readonly (readonly [name: string, count: number])[] => {
+export const parseCounts = (args: readonly string[]): readonly (readonly [name: string, count: number])[] => {
   const [first, second] = args
   if (args.length === 2 && /^\d{1,6}$/.test(second ?? '') && first?.includes('=') === false)
     return [[first, Number(second)]]
@@ -24,7 +24,7 @@ export const command: Command = {
   timeoutMs: DEPLOY_TIMEOUT_MS,
   async run(call, session) {
     const written: Written[] = []
-    for (const [name, count] of countsOf(call.args)) {
+    for (const [name, count] of parseCounts(call.args)) {
       written.push({ name, result: await session.client.scale(name, count) })
     }
     return reportAndWait(written, call, session)

@@ -8,7 +8,7 @@ import type { RunningNode } from '../../node/main.ts'
 import type { Client } from '../client/client.ts'
 import { clientFor } from '../client/client-for.ts'
 import { type Call, type Command, type CommandContext, option, usage } from '../command.ts'
-import { joinTokenOf } from '../join-token.ts'
+import { readJoinToken } from '../join-token.ts'
 import { writeBanner } from '../output/banner.ts'
 import { escapeLine } from '../output/escape.ts'
 import type { Style } from '../output/style.ts'
@@ -24,7 +24,7 @@ const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const
 const parseOptions = async (call: Call, session: CommandContext): Promise<StartOptions> => {
   const { flags } = call
   const join = flags.list('join')
-  const token = await joinTokenOf(call, session)
+  const token = await readJoinToken(call, session)
   if (flags.text('token') !== null && join.length === 0) {
     throw usage('--token requires --join', { try: 'tutti start --join HOST:PORT --token …' })
   }

@@ -3,8 +3,8 @@ import type { ContainerStatsView } from '../../node/dialects/native/stats/schema
 import { argument, type Command, type CommandContext, option } from '../command.ts'
 import { print } from '../output/list.ts'
 import { watchScreen } from '../output/live.ts'
+import { containerColumns } from '../output/resource-usage.ts'
 import { table } from '../output/table.ts'
-import { containerColumns } from '../output/use.ts'
 
 const isLive = ({ terminal, format }: CommandContext): boolean =>
   terminal.isInputTTY && terminal.isOutputTTY && (format === 'table' || format === 'wide')

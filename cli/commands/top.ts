@@ -4,9 +4,9 @@ import type { ContainerStatsView, NodeStatsView } from '../../node/dialects/nati
 import { type Command, option } from '../command.ts'
 import { type Column, print } from '../output/list.ts'
 import { watchScreen } from '../output/live.ts'
+import { containerColumns, nodeColumns } from '../output/resource-usage.ts'
 import { table } from '../output/table.ts'
 import { progressText } from '../output/update-text.ts'
-import { containerColumns, nodeColumns } from '../output/use.ts'
 
 type Row = ContainerStatsView | NodeStatsView
 type Order = { readonly key: string; readonly title: string; compare(a: Row, b: Row): number }

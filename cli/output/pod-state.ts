@@ -5,9 +5,9 @@ export const ENDED: ReadonlySet<string> = new Set(['stopped', 'lost', 'succeeded
 
 /**
  * Whether the pod matches the desired spec and will not be replaced. Nodes of the previous version do not send
- * `isAsWanted`, so the generations are compared instead.
+ * `isUpToDate`, so the generations are compared instead.
  */
-export const isAsWanted = (pod: PodView, { generation }: Pick<WorkloadView, 'generation'>): boolean =>
+export const isUpToDate = (pod: PodView, { generation }: Pick<WorkloadView, 'generation'>): boolean =>
   pod.isAsWanted ?? pod.generation === generation
 
 /** The number of failures from which a pod is shown as `restarting`. A single failure may be transient. */

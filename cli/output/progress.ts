@@ -4,7 +4,7 @@
  */
 import type { PodView, WorkloadView } from '../../node/dialects/native/schema.ts'
 import { escapeLine } from './escape.ts'
-import { ENDED, isAsWanted, podHealth, podState } from './pod-state.ts'
+import { ENDED, isUpToDate, podHealth, podState } from './pod-state.ts'
 import { toneOf } from './state-tone.ts'
 import type { Style } from './style.ts'
 import { table } from './table.ts'
@@ -86,7 +86,7 @@ export class ProgressLines {
 /** One row for the current pod of each slot, followed by the pending slots. */
 const rowsOf = (workload: WorkloadView, pods: readonly PodView[]): Row[] => {
   const live = pods.filter(
-    pod => pod.state !== 'pending' && (!ENDED.has(pod.state) || isAsWanted(pod, workload)),
+    pod => pod.state !== 'pending' && (!ENDED.has(pod.state) || isUpToDate(pod, workload)),
   )
   const newest = new Map<string, PodView>()
   for (const pod of live) {

@@ -1,9 +1,9 @@
 /** `tutti kubeconfig`: writes a kubeconfig context for kubectl, helm and other Kubernetes clients. */
 import { textOf } from '../../../node/transport/host-port.ts'
 import type { Grant } from '../../../scheduler/index.ts'
-import { apiAddressOf } from '../../client/api-address.ts'
+import { findApiAddress } from '../../client/api-address.ts'
 import { kubeconfigPath, readKubeconfig, withContext, writeKubeconfig } from '../../client/kubeconfig.ts'
-import { fetchAuthority } from '../../client/trust.ts'
+import { fetchPinnedCa } from '../../client/trust.ts'
 import { type Call, type Command, type CommandContext, option } from '../../command.ts'
 import { escapeLine } from '../../output/escape.ts'
 import { span } from '../../output/time.ts'
@@ -54,10 +54,10 @@ export const command: Command = {
   ],
   async run(call, session) {
     const { flags } = call
-    const server = await apiAddressOf(session, 'kubectl')
+    const server = await findApiAddress(session, 'kubectl')
     const { token, leftMs } = await obtainToken(call, session)
     const { cluster, clusterKey } = await session.client.whoami()
-    const authority = await fetchAuthority(server, clusterKey, session.signal)
+    const authority = await fetchPinnedCa(server, clusterKey, session.signal)
     const name = flags.text('name') ?? `tutti-${cluster}`
     const context = {
       name,

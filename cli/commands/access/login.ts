@@ -73,9 +73,9 @@ const fetchCa = async (
       try: 'use a token of that cluster: tutti token create --role viewer',
     })
   if (address.type === 'http') return null
-  const { fetchAuthority } = await import('../../client/trust.ts')
+  const { fetchPinnedCa } = await import('../../client/trust.ts')
   try {
-    return await fetchAuthority(address, pin, session.signal)
+    return await fetchPinnedCa(address, pin, session.signal)
   } catch (thrown) {
     throw thrown instanceof Failure || session.signal.aborted ? thrown : unreachable(address, thrown)
   }

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process'
 import { textOf } from '../../../node/transport/host-port.ts'
 import { isLoopback } from '../../../scheduler/rules/network/ranges.ts'
-import { apiAddressOf } from '../../client/api-address.ts'
+import { findApiAddress } from '../../client/api-address.ts'
 import { type Command, option } from '../../command.ts'
 import { span } from '../../output/time.ts'
 
@@ -21,7 +21,7 @@ export const command: Command = {
   examples: ['tutti ui', 'tutti ui --no-open'],
   async run({ flags }, session) {
     const { client, terminal, format } = session
-    const address = await apiAddressOf(session, 'a browser')
+    const address = await findApiAddress(session, 'a browser')
     const { path, validMs } = await client.createLoginLink()
     // // Uses plain HTTP on loopback, because browsers do not trust the cluster's CA.
     const url = `${isLoopback(address.host) ? 'http' : address.type}://${textOf(address)}${path}`

@@ -1,6 +1,6 @@
 /** `tutti chaos break`: injects one fault into one node. */
 import { FAULTS, type FaultName } from '../../../node/dialects/native/chaos/schema.ts'
-import { pick } from '../../chaos/dice.ts'
+import { pick } from '../../chaos/random.ts'
 import { argument, type Call, type Command, type CommandContext, option, usage } from '../../command.ts'
 import { nodeName } from '../../target.ts'
 

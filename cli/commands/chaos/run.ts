@@ -7,11 +7,11 @@ import { Failure, messageOf } from '../../../node/diagnostics/errors.ts'
 import { FAULTS, type FaultName } from '../../../node/dialects/native/chaos/schema.ts'
 import type { StatusView } from '../../../node/dialects/native/schema.ts'
 import { parseAssertion } from '../../chaos/assertion.ts'
-import { type Dice, diceOf, pick } from '../../chaos/dice.ts'
-import { Judge, type Verdict } from '../../chaos/judge.ts'
-import { firstAnswer, type Reached, reachAll } from '../../chaos/reach.ts'
-import { EVERY_MS_MIN, type Planned, scheduleOf } from '../../chaos/schedule.ts'
-import { CONFIG, pause, recordedWrites, watchAll } from '../../chaos/watch.ts'
+import { Checker, type Verdict } from '../../chaos/checker.ts'
+import { connectAll, firstResponse, type NodeClient } from '../../chaos/node-clients.ts'
+import { pick, type Random, seededRandom } from '../../chaos/random.ts'
+import { buildSchedule, EVERY_MS_MIN, type Planned } from '../../chaos/schedule.ts'
+import { CONFIG, pause, recordedWrites, watchAll } from '../../chaos/traffic.ts'
 import { type Command, type CommandContext, option, usage } from '../../command.ts'
 import { elapsed } from '../../output/time.ts'
 
@@ -49,21 +49,21 @@ const parseFaults = (names: readonly string[]): readonly FaultName[] => {
 /** Chooses the node for a fault. Null if the target is the leader and no leader is known. */
 const chooseTarget = async (
   { target }: Planned,
-  nodes: readonly Reached[],
-  random: Dice,
+  nodes: readonly NodeClient[],
+  random: Random,
 ): Promise<string | null> => {
   if (target === 'random') return pick(nodes, random)?.name ?? null
-  return (await firstAnswer(nodes, TIMEOUT_MS, client => client.status()))?.leader ?? null
+  return (await firstResponse(nodes, TIMEOUT_MS, client => client.status()))?.leader ?? null
 }
 
 /** Waits until all nodes of the run are alive and have quorum. Nodes that were dead before the run are ignored. */
-const waitForRecovery = async (nodes: readonly Reached[], signal: AbortSignal): Promise<boolean> => {
+const waitForRecovery = async (nodes: readonly NodeClient[], signal: AbortSignal): Promise<boolean> => {
   const untilMs = performance.now() + RECOVERED_WITHIN_MS
   const isHealthy = (status: StatusView | null): boolean =>
     status?.hasQuorum === true && status.nodes.alive >= nodes.length
   for (;;) {
     const statuses = await Promise.all(
-      nodes.map(node => firstAnswer([node], TIMEOUT_MS, client => client.status())),
+      nodes.map(node => firstResponse([node], TIMEOUT_MS, client => client.status())),
     )
     if (statuses.every(isHealthy)) return true
     if (performance.now() > untilMs || signal.aborted) return false
@@ -73,7 +73,7 @@ const waitForRecovery = async (nodes: readonly Reached[], signal: AbortSignal): 
 
 const injectAll = async (
   planned: readonly Planned[],
-  { nodes, dice: random, startedMs, session }: Running,
+  { nodes, random: random, startedMs, session }: Running,
 ): Promise<Pick<ChaosReport, 'faults' | 'missedCount'>> => {
   const faults: ChaosReport['faults'][number][] = []
   let missedCount = 0
@@ -87,7 +87,7 @@ const injectAll = async (
     const response =
       node === null
         ? null
-        : await firstAnswer(nodes, TIMEOUT_MS, client =>
+        : await firstResponse(nodes, TIMEOUT_MS, client =>
             client
               .with({ node })
               .breakNode(next.request)
@@ -106,8 +106,8 @@ const injectAll = async (
 }
 
 type Running = {
-  readonly nodes: readonly Reached[]
-  readonly dice: Dice
+  readonly nodes: readonly NodeClient[]
+  readonly random: Random
   readonly startedMs: number
   readonly session: CommandContext
 }
@@ -160,18 +160,18 @@ export const command: Command = {
     // // Fails early if the file is not writable. Appending nothing preserves an earlier report until the run is over.
     if (file !== null) save(file, '', 'a')
     const seed = flags.whole('seed') ?? Math.floor(Math.random() * 2 ** 31)
-    const random = diceOf(seed)
+    const random = seededRandom(seed)
     await checkAllowed(session)
-    const nodes = await reachAll(session, forMs)
+    const nodes = await connectAll(session, forMs)
     // // An interrupted run may have left its config behind.
     await session.client.removeConfig('config', CONFIG).catch(() => undefined)
     await session.client.putConfig('config', { name: CONFIG, create: true })
     const [startedMs, startedAt] = [performance.now(), new Date().toISOString()]
-    const checker = new Judge(startedMs)
+    const checker = new Checker(startedMs)
     const over = new AbortController()
-    const watching = watchAll({ nodes, judge: checker, assertions, load, signal: over.signal })
-    const planned = scheduleOf({ forMs, everyMs, faults }, random)
-    const injected = await injectAll(planned, { nodes, dice: random, startedMs, session })
+    const watching = watchAll({ nodes, checker: checker, assertions, load, signal: over.signal })
+    const planned = buildSchedule({ forMs, everyMs, faults }, random)
+    const injected = await injectAll(planned, { nodes, random: random, startedMs, session })
     await pause(startedMs + forMs - performance.now(), session.signal)
     const isRecovered = await waitForRecovery(nodes, session.signal)
     over.abort()
@@ -181,7 +181,7 @@ export const command: Command = {
     const ranMs = Math.round(performance.now() - startedMs)
     const verdict = checker.verdict(recorded, performance.now())
     const report: ChaosReport = { seed, startedAt, ranMs, ...injected, isRecovered, ...verdict }
-    await firstAnswer(nodes, TIMEOUT_MS, client => client.removeConfig('config', CONFIG))
+    await firstResponse(nodes, TIMEOUT_MS, client => client.removeConfig('config', CONFIG))
     await session.terminal.write(session.format === 'json' ? `${JSON.stringify(report)}\n` : summary(report))
     if (file !== null) save(file, `${JSON.stringify(report, null, 2)}\n`, 'w')
     session.signal.throwIfAborted()

@@ -4,7 +4,7 @@
  */
 import { argument, type Command, option, usage } from '../../command.ts'
 import { report } from '../../output/report.ts'
-import { type Kind, VALUE_OPTIONS, valuesOf } from './values.ts'
+import { type Kind, readValues, VALUE_OPTIONS } from './values.ts'
 
 const EXAMPLES = {
   config: [
@@ -34,7 +34,7 @@ export const commandFor = (kind: Kind): Command => ({
   examples: EXAMPLES[kind],
   async run(call, session) {
     const [name = ''] = call.args
-    const data = await valuesOf(call, kind, session)
+    const data = await readValues(call, kind, session)
     if (Object.keys(data).length === 0)
       throw usage(`${name} requires at least one value`, { try: EXAMPLES[kind][0] })
     const labels = call.flags.pairs('label')

@@ -1,7 +1,7 @@
 /** `tutti config set` and `tutti secret set`: update values. The workloads that use them get a rolling update. */
 import { argument, type Command, option, usage } from '../../command.ts'
 import { report } from '../../output/report.ts'
-import { type Kind, VALUE_OPTIONS, valuesOf } from './values.ts'
+import { type Kind, readValues, VALUE_OPTIONS } from './values.ts'
 
 export const commandFor = (kind: Kind): Command => ({
   arguments: [
@@ -25,7 +25,7 @@ export const commandFor = (kind: Kind): Command => ({
   ],
   async run(call, session) {
     const [name = ''] = call.args
-    const data = await valuesOf(call, kind, session)
+    const data = await readValues(call, kind, session)
     const version = call.flags.whole('fromVersion', 1)
     const removeKeys = call.flags.list('remove')
     if (Object.keys(data).length === 0 && version === null && removeKeys.length === 0)

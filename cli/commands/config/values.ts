@@ -28,7 +28,7 @@ export const VALUE_OPTIONS: readonly OptionSpec[] = [
 export type Values = Readonly<Record<string, string>>
 
 /** Returns the base64-encoded values by key. Throws E_USAGE. */
-export const valuesOf = async (call: Call, kind: Kind, session: CommandContext): Promise<Values> => {
+export const readValues = async (call: Call, kind: Kind, session: CommandContext): Promise<Values> => {
   const { flags, args } = call
   const values = new Map<string, Buffer>()
   const add = (key: string, value: Buffer): void => {

@@ -5,7 +5,7 @@
 import { resolve } from 'node:path'
 import { defaultDataDirectory } from '../../../node/files/paths.ts'
 import { type Command, option, usage } from '../../command.ts'
-import { joinTokenOf } from '../../join-token.ts'
+import { readJoinToken } from '../../join-token.ts'
 import { escapeLine } from '../../output/escape.ts'
 
 export const command: Command = {
@@ -25,7 +25,7 @@ export const command: Command = {
     const { flags } = call
     const directory = resolve(flags.text('data') ?? defaultDataDirectory())
     const address = flags.text('join')
-    const token = address === null ? null : await joinTokenOf(call, session)
+    const token = address === null ? null : await readJoinToken(call, session)
     if (address !== null && token === null)
       throw usage('--join requires a token, which identifies the cluster', {
         try: 'on that member: tutti token create',

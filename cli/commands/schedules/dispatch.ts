@@ -4,7 +4,7 @@ import { argument, type Command, usage } from '../../command.ts'
 import { DETACH_OPTION, report } from '../../output/report.ts'
 
 /** Parses `KEY=VALUE` arguments. Throws E_USAGE. */
-export const parametersOf = (pairs: readonly string[]): Readonly<Record<string, string>> =>
+export const parseParameters = (pairs: readonly string[]): Readonly<Record<string, string>> =>
   Object.fromEntries(
     pairs.map(pair => {
       const at = pair.indexOf('=')
@@ -23,7 +23,7 @@ export const command: Command = {
   isEndless: flags => !flags.is('detach'),
   async run(call, session) {
     const [name = '', ...pairs] = call.args
-    const result = await session.client.dispatch(name, { parameters: parametersOf(pairs) })
+    const result = await session.client.dispatch(name, { parameters: parseParameters(pairs) })
     await report([{ name: result.run, result }], session)
     return call.flags.is('detach') ? 0 : waitForBatch({ workload: result.run, index: result.index }, session)
   },

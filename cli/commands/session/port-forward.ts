@@ -26,7 +26,7 @@ type Ports = {
 }
 
 /** Parses `80`, `8080:80`, `:80` or `8080:http`. Throws E_USAGE. */
-export const portsOf = (text: string): Ports => {
+export const parsePorts = (text: string): Ports => {
   const [, first, remote = ''] = /^(?:(\d*):)?([^:]+)$/.exec(text) ?? []
   const isPort = (port: string): boolean =>
     !/^\d+$/.test(port) || (Number(port) >= 1 && Number(port) <= PORT_MAX)
@@ -51,7 +51,7 @@ export const command: Command = {
   isEndless: () => true,
   async run(call, session) {
     const [target = '', ...words] = call.args
-    const mappings = words.map(portsOf)
+    const mappings = words.map(parsePorts)
     const hosts = call.flags.list('address').flatMap(text => text.split(','))
     const views = await Promise.all(mappings.map(({ remote }) => session.client.forwardView(target, remote)))
     const listeners: Listener[] = []

@@ -5,8 +5,8 @@ import { createServer, request as httpRequest, type Server } from 'node:http'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { Judge } from '../../../cli/chaos/judge.ts'
-import { CONFIG, recordedWrites, watchAll } from '../../../cli/chaos/watch.ts'
+import { Checker } from '../../../cli/chaos/checker.ts'
+import { CONFIG, recordedWrites, watchAll } from '../../../cli/chaos/traffic.ts'
 import { Client } from '../../../cli/client/client.ts'
 import type { ChaosReport } from '../../../cli/commands/chaos/run.ts'
 import type { AuditRecord } from '../../../scheduler/index.ts'
@@ -117,7 +117,7 @@ story('an acknowledged write that no node has is told', async () => {
   const server = await lyingNode()
   const nodes = [{ name: 'liar', client: clientOf('http://127.0.0.1:7799', 30_000) }]
   await nodes[0]!.client.putConfig('config', { name: CONFIG, create: true })
-  const judge = new Judge(performance.now())
+  const judge = new Checker(performance.now())
   const over = new AbortController()
   const watching = watchAll({ nodes, judge, assertions: [], load: null, signal: over.signal })
   while (judge.verdict(new Set(), performance.now()).writes.tries < 6)

@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert'
 import { VERBS, verbNamed } from '../../../cli/commands/verbs.ts'
 import { COMMANDS } from '../../../cli/foreign-commands.ts'
 import { GLOBAL_OPTIONS } from '../../../cli/global-options.ts'
-import { HelpAsked, helpText, overviewText, readCall, readRequest } from '../../../cli/program.ts'
+import { HelpRequested, helpText, overviewText, readCall, readRequest } from '../../../cli/program.ts'
 import type { Failure } from '../../../node/diagnostics/errors.ts'
 
 const wordsOf = (argv: readonly string[]): readonly [string | undefined, readonly string[]] => {
@@ -136,7 +136,7 @@ test('every verb loads, has help with its examples, and clashes with no global f
     assert.is(new Set(names).size, names.length, `${verb.name}: ${names.join(' ')}`)
     assert.throws(
       () => readCall(verb, command, ['--help']),
-      (thrown: Error) => thrown instanceof HelpAsked,
+      (thrown: Error) => thrown instanceof HelpRequested,
     )
     assert.match(overviewText(), new RegExp(`^ {2}${verb.name} +${verb.summary.slice(0, 10)}`, 'm'))
     assert.ok(

@@ -1,7 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { command, workloadOf } from '../../../cli/commands/run.ts'
-import { countsOf } from '../../../cli/commands/scale.ts'
+import { parseCounts } from '../../../cli/commands/scale.ts'
 import { verbNamed } from '../../../cli/commands/verbs.ts'
 import { readCall } from '../../../cli/program.ts'
 import { openOnEveryNode } from '../../../cli/run/publish.ts'
@@ -209,13 +209,13 @@ test('nothing to run, no name and two images are refused', () => {
 })
 
 test('scale understands web=5 and web 5', () => {
-  assert.equal(countsOf(['web=5', 'api=0']), [
+  assert.equal(parseCounts(['web=5', 'api=0']), [
     ['web', 5],
     ['api', 0],
   ])
-  assert.equal(countsOf(['web', '5']), [['web', 5]])
+  assert.equal(parseCounts(['web', '5']), [['web', 5]])
   for (const wrong of ['web', 'web=', '=5', 'web=-1', 'web=x'])
-    assert.throws(() => countsOf([wrong]), undefined, wrong)
+    assert.throws(() => parseCounts([wrong]), undefined, wrong)
 })
 
 test('one port of a pod may be open as several ports of the nodes', () => {

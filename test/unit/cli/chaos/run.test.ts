@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { diceOf } from '../../../../cli/chaos/dice.ts'
-import { Judge } from '../../../../cli/chaos/judge.ts'
-import { scheduleOf } from '../../../../cli/chaos/schedule.ts'
+import { Checker } from '../../../../cli/chaos/checker.ts'
+import { seededRandom } from '../../../../cli/chaos/random.ts'
+import { buildSchedule } from '../../../../cli/chaos/schedule.ts'
 import { tutti } from '../../../harness/fake-terminal.ts'
 
 /** As nodes do. Beside it, the cluster has one that died long ago. */
@@ -128,7 +128,7 @@ test('what cannot work is refused before anything is broken', async () => {
 })
 
 test('no fault is longer than nodes allow', () => {
-  const planned = scheduleOf({ forMs: 36_000_000, everyMs: 7_200_000, faults: ['pause'] }, diceOf(1))
+  const planned = buildSchedule({ forMs: 36_000_000, everyMs: 7_200_000, faults: ['pause'] }, seededRandom(1))
   assert.equal(
     planned.map(({ request }) => request.forMs),
     Array(5).fill(600_000),
@@ -136,7 +136,7 @@ test('no fault is longer than nodes allow', () => {
 })
 
 test('the first writes of a long run count although newer ones have displaced them from the audit trail', () => {
-  const judge = new Judge(0)
+  const judge = new Checker(0)
   for (const id of ['displaced', 'never there', 'kept', 'gone again', 'newest']) judge.write(id, true, 1)
   judge.recorded(new Set(['displaced', 'gone again']))
   assert.equal(judge.verdict(new Set(['kept', 'newest']), 2).writes.lost, ['never there', 'gone again'])

@@ -14,7 +14,7 @@ type Value = Readonly<Record<string, unknown>>
 /**
  * The desired state of a workload. For a Compose file, `value` already has its published ports converted to node ports.
  */
-export type Wanted = { readonly value: Value; readonly spec: Spec }
+export type Desired = { readonly value: Value; readonly spec: Spec }
 
 /** The three successive versions of a workload that releases node ports (`gives`), acquires some (`takes`), or both. */
 export type Steps = {
@@ -27,7 +27,7 @@ export type Steps = {
   readonly takes: boolean
 }
 
-export const wantedOf = (workloads: readonly FileWorkload[]): ReadonlyMap<string, Wanted> =>
+export const parseDesired = (workloads: readonly FileWorkload[]): ReadonlyMap<string, Desired> =>
   new Map(
     workloads.flatMap(workload => {
       const written = workload.value as Value
@@ -47,8 +47,8 @@ const keysOf = ({ service }: Spec): readonly string[] =>
  * Returns the handover steps by workload name. `existing` is all workloads of the cluster, and `leaving` names those to
  * be removed. A port that its owner still uses is not handed over: the cluster rejects the conflicting write.
  */
-export const passingPorts = (
-  desired: ReadonlyMap<string, Wanted>,
+export const planHandover = (
+  desired: ReadonlyMap<string, Desired>,
   existing: readonly Pick<WorkloadView, 'name' | 'spec'>[],
   leaving: ReadonlySet<string>,
 ): ReadonlyMap<string, Steps> => {

@@ -1,22 +1,22 @@
 /** A direct client for each node, because the node that the CLI is connected to may be the one with the fault. */
 import { isLoopback } from '../../scheduler/index.ts'
-import { namesOfClosed } from '../client/api-address.ts'
+import { unexposedNodes } from '../client/api-address.ts'
 import { Client } from '../client/client.ts'
 import { parseAddress } from '../client/http.ts'
 import { type CommandContext, usage } from '../command.ts'
 
-export type Reached = { readonly name: string; readonly client: Client }
+export type NodeClient = { readonly name: string; readonly client: Client }
 
 /** Extra token lifetime for the final checks after the run. */
 const TOKEN_MARGIN_MS = 600_000
 
 /** Creates a client for each live node, with a temporary admin token that outlasts the run. */
-export const reachAll = async (
+export const connectAll = async (
   { client, signal }: CommandContext,
   forMs: number,
-): Promise<readonly Reached[]> => {
+): Promise<readonly NodeClient[]> => {
   const nodes = (await client.nodes()).filter(({ state }) => state === 'alive')
-  const closed = namesOfClosed(nodes)
+  const closed = unexposedNodes(nodes)
   if (closed.length > 0)
     throw usage(`the API of ${closed.join(', ')} is not reachable from other machines`, {
       why: 'the checker needs all nodes, because any of them may fail',
@@ -40,8 +40,8 @@ export const reachAll = async (
  * Tries the nodes in order and returns the first response, or null. Each attempt times out after `withinMs`, because a
  * faulty node may hang.
  */
-export const firstAnswer = async <Result>(
-  nodes: readonly Reached[],
+export const firstResponse = async <Result>(
+  nodes: readonly NodeClient[],
   withinMs: number,
   request: (client: Client) => Promise<Result>,
 ): Promise<Result | null> => {

@@ -1,9 +1,9 @@
 /** A seeded random number generator, so that a chaos run can be reproduced. */
 
-export type Dice = () => number
+export type Random = () => number
 
 /** Mulberry32: small, and good enough to choose nodes and faults. */
-export const diceOf = (seed: number): Dice => {
+export const seededRandom = (seed: number): Random => {
   let state = seed >>> 0
   return () => {
     state = (state + 0x6d2b79f5) >>> 0
@@ -13,5 +13,5 @@ export const diceOf = (seed: number): Dice => {
   }
 }
 
-export const pick = <Item>(items: readonly Item[], random: Dice): Item | undefined =>
+export const pick = <Item>(items: readonly Item[], random: Random): Item | undefined =>
   items[Math.floor(random() * items.length)]

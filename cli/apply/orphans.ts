@@ -20,7 +20,7 @@ const exclusiveResources = ({ containers }: Pod): readonly string[] =>
  * Returns the orphans that must stop before the new pods start, because they hold a volume or host port that those pods
  * need.
  */
-export const inTheWay = <Each extends Leaving>(
+export const findBlockers = <Each extends Leaving>(
   leaving: readonly Each[],
   created: readonly Pod[],
 ): readonly Each[] => {

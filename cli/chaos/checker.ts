@@ -44,7 +44,7 @@ class Attempts {
   }
 }
 
-export class Judge {
+export class Checker {
   readonly #writes: Attempts
   readonly #requests: Attempts
   readonly #acknowledged = new Set<string>()

@@ -2,12 +2,12 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as wait } from 'node:timers/promises'
 import type { Assertion } from './assertion.ts'
-import type { Judge } from './judge.ts'
-import { firstAnswer, type Reached } from './reach.ts'
+import type { Checker } from './checker.ts'
+import { firstResponse, type NodeClient } from './node-clients.ts'
 
 export type Watched = {
-  readonly nodes: readonly Reached[]
-  readonly checker: Judge
+  readonly nodes: readonly NodeClient[]
+  readonly checker: Checker
   readonly assertions: readonly Assertion[]
   /** The URL that receives the HTTP load. Null if there is no load. */
   readonly load: string | null
@@ -39,14 +39,14 @@ const repeat = async (signal: AbortSignal, everyMs: number, act: () => Promise<v
 export const watchAll = async ({ nodes, checker, assertions, load, signal }: Watched): Promise<void> => {
   let offset = 0
   /** Round robin over the nodes, because real clients may connect to any node. */
-  const rotated = (): readonly Reached[] => {
+  const rotated = (): readonly NodeClient[] => {
     const first = offset++ % nodes.length
     return [...nodes.slice(first), ...nodes.slice(0, first)]
   }
   const write = async (): Promise<void> => {
     const id = `chaos-${randomUUID()}`
     const data = { value: Buffer.from(id).toString('base64') }
-    const done = await firstAnswer(rotated(), TIMEOUT_MS, client =>
+    const done = await firstResponse(rotated(), TIMEOUT_MS, client =>
       client.with({ requestId: id }).putConfig('config', { name: CONFIG, data }),
     )
     checker.write(id, done !== null, performance.now())
@@ -57,7 +57,7 @@ export const watchAll = async ({ nodes, checker, assertions, load, signal }: Wat
     checker.request(response !== null && response.status < 500, performance.now())
   }
   const poll = async (): Promise<void> => {
-    const found = await firstAnswer(rotated(), TIMEOUT_MS, async client => ({
+    const found = await firstResponse(rotated(), TIMEOUT_MS, async client => ({
       status: await client.status(),
       workloads: await client.workloads(),
     }))
@@ -79,8 +79,8 @@ export const watchAll = async ({ nodes, checker, assertions, load, signal }: Wat
 }
 
 /** Returns the request ids of the successful writes that are still in the audit trail. Null if no node responds. */
-export const recordedWrites = async (nodes: readonly Reached[]): Promise<ReadonlySet<string> | null> =>
-  firstAnswer(nodes, 30_000, async client => {
+export const recordedWrites = async (nodes: readonly NodeClient[]): Promise<ReadonlySet<string> | null> =>
+  firstResponse(nodes, 30_000, async client => {
     const ids = new Set<string>()
     for await (const line of client.with({ consistency: 'linear' }).audit({ follow: false }))
       if (line.type === 'record') {

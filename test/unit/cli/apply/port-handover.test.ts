@@ -1,14 +1,14 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { inTheWay } from '../../../../cli/apply/leaving.ts'
-import { passingPorts, type Steps, wantedOf } from '../../../../cli/apply/passing-ports.ts'
+import { findBlockers } from '../../../../cli/apply/orphans.ts'
+import { parseDesired, planHandover, type Steps } from '../../../../cli/apply/port-handover.ts'
 import { parseWorkload } from '../../../../node/dialects/native/workload-file.ts'
 
 type Files = Readonly<Record<string, readonly string[]>>
 
 /** Workloads by name, with ports such as `8601:80`, as a compose file has them. */
 const wantedFrom = (files: Files) =>
-  wantedOf(
+  parseDesired(
     Object.entries(files).map(([name, ports]) => ({
       name,
       value: { name, pod: { containers: [{ name: 'main', image: 'x', ports }] } },
@@ -20,7 +20,7 @@ const wantedFrom = (files: Files) =>
 
 const stepsOf = (before: Files, after: Files, leaving: readonly string[] = []) => {
   const present = [...wantedFrom(before)].map(([name, { spec }]) => ({ name, spec }))
-  return passingPorts(wantedFrom(after), present, new Set(leaving))
+  return planHandover(wantedFrom(after), present, new Set(leaving))
 }
 
 /** The ports of the nodes that a step has. */
@@ -72,7 +72,7 @@ test('a service that leaves ends first when the new one needs its volume, or a p
     { name: 'job', spec: podOf({}) },
   ]
   const namesFor = (...pods: readonly (typeof data)[]) =>
-    inTheWay(
+    findBlockers(
       leaving,
       pods.map(({ pod }) => pod),
     ).map(({ name }) => name)
