@@ -1,7 +1,10 @@
-/** A runtime on a machine that others reach under an address that is not its own. */
+/** Adapts a runtime to a machine whose advertised address is not on any local interface, as behind NAT. */
 import type { Runtime } from './runtime.ts'
 
-/** `bindAddressFor` says where to listen for callers of an address. Pods still learn the address itself. */
+/**
+ * `bindAddressFor` maps the advertised address to the local address to bind. Pods still see the advertised address in
+ * TUTTI_ADDRESS.
+ */
 export const publishingOn = (runtime: Runtime, bindAddressFor: (address: string) => string): Runtime => ({
   ...runtime,
   start: run =>

@@ -1,4 +1,4 @@
-/** Which runtime this machine offers: an engine where one answers, else processes; and what it can carry. */
+/** Detects this machine's runtime and its capacity: a container engine if one responds, otherwise host processes. */
 import { readFileSync } from 'node:fs'
 import { machine, platform, release } from 'node:os'
 import { join } from 'node:path'
@@ -29,9 +29,9 @@ import type { Runtime } from './runtime.ts'
 
 export type DetectOptions = {
   readonly wanted: 'auto' | 'docker' | 'process'
-  /** Whether a node with an engine also runs commands of the host. */
+  /** Whether a node with an engine also runs host commands (containers without an image) as processes. */
   readonly wantsCommands: boolean
-  /** A path, `unix://PATH` or `tcp://HOST:PORT`. Null: the usual places are tried, best first. */
+  /** A path, `unix://PATH` or `tcp://HOST:PORT`. If null, the default sockets are tried in order of preference. */
   readonly dockerSocket: string | null
   readonly environment: HostEnvironment & EngineEnvironment
   /** The node's data directory. */
@@ -40,83 +40,89 @@ export type DetectOptions = {
   readonly log: Log
 }
 
-/** A runtime that was found but not opened: what a node says about itself before it knows its cluster. */
+/**
+ * A runtime that is detected but not yet opened. It provides what a node reports about itself before it joins a
+ * cluster.
+ */
 export type DetectedRuntime = {
   readonly kind: RuntimeKind
-  /** As in the row of the node. */
+  /** Whether the node can run host commands. Reported in the node's record. */
   readonly runsCommands: boolean
-  /** For people: `docker at /var/run/docker.sock`. */
+  /** Human-readable, such as `docker at /var/run/docker.sock`. */
   readonly description: string
   readonly capacity: Capacity
-  /** As in the row of the node. */
+  /** Facts for placement constraints, such as `node.os`. Reported in the node's record. */
   readonly attributes: Labels
-  /** Whether pods run on this very machine, and use its addresses. */
+  /** Whether pods run on this machine and use its addresses. False for a remote engine. */
   readonly isLocal: boolean
-  /** Where the engine keeps its images on this machine; null: nowhere here. */
+  /** The engine's image directory. Null if it is unknown or not on this machine. */
   readonly imageDirectory: string | null
-  /** How the guard of pods reaches their containers. */
+  /** Tells the pod guard (the watchdog that kills pods with expired leases) how to reach the containers. */
   readonly guard: GuardOptions
   open(owner: { readonly cluster: string; readonly node: string }, network?: PodNetwork): Promise<Runtime>
 }
 
 const PING_DEADLINE_MS = 2_000
 
-/** Throws E_RUNTIME_UNAVAILABLE when docker is demanded, or its socket named, and no engine answers there. */
+/** Throws E_RUNTIME_UNAVAILABLE if the docker runtime or a socket was requested explicitly and no engine responds. */
 export const detectRuntime = async (options: DetectOptions): Promise<DetectedRuntime> => {
   if (options.wanted === 'process') return processRuntime(options)
   const engines = candidates(options)
-  const answers = await Promise.all(engines.map(ping))
-  const found = engines.find((_, position) => answers[position] === null)
+  const errors = await Promise.all(engines.map(ping))
+  const found = engines.find((_, position) => errors[position] === null)
   if (found !== undefined) {
     const detected = await dockerRuntime(found, options)
-    if (formerEngine(options.directory) !== found.text)
+    if (readLastEngine(options.directory) !== found.text)
       await writeDurably(options.directory, ENGINE_FILE, `${found.text}\n`)
     return detected
   }
   if (options.wanted === 'auto' && options.dockerSocket === null) return processRuntime(options)
   const host = options.environment.DOCKER_HOST
-  const isElsewhere = options.dockerSocket === null && /^(tcp|ssh):/.test(host ?? '')
-  if (host !== undefined && isElsewhere && formerEngine(options.directory) === null)
+  const isRemote = options.dockerSocket === null && /^(tcp|ssh):/.test(host ?? '')
+  if (host !== undefined && isRemote && readLastEngine(options.directory) === null)
     throw engineElsewhere(host)
-  throw unavailable(engines[0]?.text ?? '', answers[0] ?? 'no socket was named')
+  throw unavailable(engines[0]?.text ?? '', errors[0] ?? 'no socket was specified')
 }
 
-/** In the data directory: the engine that has this node's containers. */
+/** The file in the data directory that records which engine holds this node's containers. */
 const ENGINE_FILE = 'engine'
 
 /**
- * A node that had an engine waits for that one: another that happens to answer first, as at the start of the machine, knows
- * none of its containers.
+ * The engine addresses to try. A node that has used an engine waits for the same one. Another engine that happens to
+ * respond first, for example during boot, has none of the node's containers.
  */
 const candidates = (options: DetectOptions): readonly EngineAddress[] => {
   const { wanted, dockerSocket, environment, directory } = options
   if (dockerSocket !== null) return [engineAddressOf(dockerSocket, environment)]
-  const former = wanted === 'docker' ? formerEngine(directory) : null
+  const last = wanted === 'docker' ? readLastEngine(directory) : null
   const chosen = chosenSocket(environment)
-  const places = former === null ? usualSockets(environment) : [...chosen, former]
-  return [...new Set(places)].map(place => engineAddressOf(place, environment))
+  const sockets = last === null ? usualSockets(environment) : [...chosen, last]
+  return [...new Set(sockets)].map(socket => engineAddressOf(socket, environment))
 }
 
-const formerEngine = (directory: string): string | null => {
+const readLastEngine = (directory: string): string | null => {
   try {
     return readFileSync(join(directory, ENGINE_FILE), 'utf8').trim() || null
   } catch {
-    // The first start with an engine, or since a version that did not write it down.
+    // This is the first start with an engine, or the previous version did not write the file.
     return null
   }
 }
 
-/** Null when an engine answers there, else why not. Needs no library, so that a machine without an engine loads none. */
+/**
+ * Returns null if the engine responds, otherwise the error. Uses plain HTTP, so that a machine without an engine never
+ * loads dockerode.
+ */
 const ping = (engine: EngineAddress): Promise<string | null> =>
   new Promise(resolve => {
     const signal = AbortSignal.timeout(PING_DEADLINE_MS)
     const outgoing = openRequest(engine, { path: '/_ping', agent: false, signal })
     outgoing.on('response', response => {
       response.resume()
-      resolve(response.statusCode === 200 ? null : `it answered a ping with status ${response.statusCode}`)
+      resolve(response.statusCode === 200 ? null : `its ping returned status ${response.statusCode}`)
     })
     outgoing.on('error', error =>
-      resolve(signal.aborted ? `no answer within ${PING_DEADLINE_MS} ms` : messageOf(error)),
+      resolve(signal.aborted ? `no response within ${PING_DEADLINE_MS} ms` : messageOf(error)),
     )
     outgoing.end()
   })
@@ -153,7 +159,8 @@ const dockerRuntime = async (address: EngineAddress, options: DetectOptions): Pr
           images,
         })
       if (!hasProcesses) return engineWith(kept)
-      // Also on a node that takes no commands any longer: those of its former run must end.
+      // This applies even if host commands are now disabled, because those from the previous daemon must still be
+      // stopped.
       return withHostCommands({
         engine: await engineWith(shared),
         kept,
@@ -169,7 +176,6 @@ const dockerRuntime = async (address: EngineAddress, options: DetectOptions): Pr
 
 const processRuntime = async (options: DetectOptions): Promise<DetectedRuntime> => {
   const { createProcessRuntime, machineCapacity } = await import('./process/process.ts')
-  const { directory, environment, clock, log } = options
   return {
     kind: 'process',
     runsCommands: true,
@@ -177,16 +183,9 @@ const processRuntime = async (options: DetectOptions): Promise<DetectedRuntime> 
     capacity: machineCapacity(),
     attributes: { 'node.os': platform(), 'node.arch': machine(), 'node.kernel': release() },
     isLocal: true,
-    guard: { directory },
+    guard: { directory: options.directory },
     imageDirectory: null,
     open: async (owner, network) =>
-      createProcessRuntime({
-        owner,
-        directory,
-        environment,
-        clock,
-        log,
-        ...(network === undefined ? {} : { network }),
-      }),
+      createProcessRuntime({ ...options, owner, ...(network === undefined ? {} : { network }) }),
   }
 }

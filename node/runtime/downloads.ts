@@ -1,6 +1,6 @@
 /**
- * Fetches what a container asks for, before each start. What has the ending of an archive is unpacked by the machine's own programs, which
- * let nothing out of the folder.
+ * Fetches a container's downloads before each start. Files with an archive extension are extracted with the host's
+ * `tar` or `unzip`, which do not write outside the target directory.
  */
 import { execFile } from 'node:child_process'
 import { createReadStream, createWriteStream } from 'node:fs'
@@ -21,7 +21,7 @@ const UNPACK_MS_MAX = 300_000
 const ZIP = /\.zip$/i
 const TAR = /\.(?:tar|tgz|tar\.gz|tbz2|tar\.bz2|txz|tar\.xz)$/i
 
-/** Throws E_COMMAND_INVALID with the address of what cannot be had. */
+/** Throws E_COMMAND_INVALID with the URL that failed. */
 export const downloadAll = async (
   folder: string,
   downloads: readonly Download[] = [],
@@ -30,10 +30,10 @@ export const downloadAll = async (
   const guard = confinement === undefined ? denyLinkLocal : denyNodeLocal(confinement.clusterRanges)
   for (const [at, download] of downloads.entries())
     try {
-      // The node itself writes the files, with rights that the container may lack.
-      if (at > 0) await assertNoWayOut(folder)
+      // The daemon writes the files itself, with privileges that the container may lack.
+      if (at > 0) await assertNoEscape(folder)
       if (confinement !== undefined && download.url.startsWith('file:'))
-        throw new Error('a file of the node takes the permission host-mounts')
+        throw new Error('a file on the node requires the permission host-mounts')
       await downloadOne(folder, download, guard)
     } catch (thrown) {
       throw new Failure(
@@ -41,7 +41,7 @@ export const downloadAll = async (
         {
           message: `${download.url} cannot be fetched.`,
           why: messageOf((thrown as Error).cause ?? thrown),
-          try: 'open the address on this node: curl -I URL',
+          try: 'test the URL on this node: curl -I URL',
         },
         { cause: thrown },
       )
@@ -77,7 +77,7 @@ const openSource = async (url: URL, guard: AddressGuard): Promise<Readable> => {
   const response = await guardedFetch(url, { guard, signal: AbortSignal.timeout(DOWNLOAD_MS_MAX) })
   if (isSuccess(response)) return response
   response.destroy()
-  throw new Error(`the server answers with ${response.statusCode}`)
+  throw new Error(`the server responded with ${response.statusCode}`)
 }
 
 const fileNameOf = (url: string): string => {
@@ -85,8 +85,11 @@ const fileNameOf = (url: string): string => {
   return /^\.*$/.test(name) ? 'download' : name
 }
 
-/** An archive may have links, and a file behind one would be written elsewhere. */
-const assertNoWayOut = async (folder: string): Promise<void> => {
+/**
+ * Rejects symlinks that point out of the directory. An earlier archive may contain one, and the next download would be
+ * written through it.
+ */
+const assertNoEscape = async (folder: string): Promise<void> => {
   const inside = `${await realpath(folder)}/`
   for (const entry of await readdir(folder, { recursive: true, withFileTypes: true })) {
     if (!entry.isSymbolicLink()) continue
@@ -94,6 +97,6 @@ const assertNoWayOut = async (folder: string): Promise<void> => {
     const target = resolve(await realpath(entry.parentPath), await readlink(path))
     const real = await realpath(path).catch(() => target)
     if (!`${real}/`.startsWith(inside) || !`${target}/`.startsWith(inside))
-      throw new Error(`an archive before it has the link ${entry.name}, which leads out of the folder`)
+      throw new Error(`an earlier archive has the symlink ${entry.name}, which points outside the directory`)
   }
 }

@@ -1,30 +1,37 @@
-/** The way to the engine of a node, for what clients ask of an engine itself: to build an image, or to compare files. */
+/**
+ * The interface for passing client requests directly to a node's engine, for example to build an image or to diff a
+ * container's files.
+ */
 
 export type EngineRequest = {
   readonly method: string
-  /** Without a version, and with its query: `/images/json?all=1`. */
+  /** The path with its query but without the API version, such as `/images/json?all=1`. */
   readonly path: string
-  /** The version of Docker's API that the client speaks: `1.41`. Absent: the newest that this program knows. */
+  /** The client's Docker API version, such as `1.41`. Defaults to the newest that the engine supports. */
   readonly version?: string
   readonly headers?: Readonly<Record<string, string>>
-  /** Read as fast as the engine takes it. Absent: none. */
+  /** Streamed with backpressure from the engine. */
   readonly body?: Uint8Array | AsyncIterable<Uint8Array>
-  /** Ends the request, and the answer. */
+  /** Aborts both the request and the response. */
   readonly signal: AbortSignal
 }
 
 export type EngineAnswer = {
   readonly status: number
-  /** Lower-case names, without those about the connection. */
+  /** The names are lower-case. Hop-by-hop headers are removed. */
   readonly headers: Readonly<Record<string, string>>
-  /** Read once. A slow reader slows the engine. */
+  /** Can be read once. A slow reader applies backpressure to the engine. */
   readonly body: AsyncIterable<Uint8Array>
 }
 
-/** Answers what BuildKit asks for while it builds. The engine finds it by `id`. */
+/**
+ * Serves BuildKit's requests for files, secrets and credentials during a build. The engine finds the session by `id`.
+ */
 export type BuildSession = {
   readonly id: string
-  /** For a build with the parameter `remote=client-session`, before it starts. */
+  /**
+   * Provides the files of a build with the parameter `remote=client-session`. Must be called before the build starts.
+   */
   serve(files: BuildFiles): void
   close(): void
 }
@@ -35,7 +42,7 @@ export type BuildFile = {
   readonly type: 'file' | 'directory' | 'symlink'
   readonly mode: number
   readonly modifiedMs: number
-  /** Of a symbolic link; else empty. */
+  /** The target of a symlink. Empty for other types. */
   readonly target: string
   /** Where `BuildFiles.read` finds the content. */
   readonly offset: number
@@ -50,8 +57,11 @@ export type BuildFiles = {
 }
 
 export type EngineProxy = {
-  /** What the engine refuses is an answer, too. Throws E_RUNTIME_UNAVAILABLE when it gives none. */
+  /** Returns error statuses as responses too. Throws E_RUNTIME_UNAVAILABLE if the engine does not respond. */
   ask(request: EngineRequest): Promise<EngineAnswer>
-  /** `secrets`: by the names that a Dockerfile has for them. Null: the engine has no BuildKit. Throws E_RUNTIME_UNAVAILABLE. */
+  /**
+   * `secrets` is keyed by the secret IDs in the Dockerfile. Returns null if the engine has no BuildKit. Throws
+   * E_RUNTIME_UNAVAILABLE.
+   */
   openBuildSession(secrets: ReadonlyMap<string, Buffer>, signal: AbortSignal): Promise<BuildSession | null>
 }

@@ -10,7 +10,7 @@ import { BlockList, isIP, type LookupFunction } from 'node:net'
 import { isLoopback } from '../../scheduler/index.ts'
 import { isLinkLocal } from './link-local.ts'
 
-/** Why no connection may go to an IP address, as a sentence. Null: it is allowed. */
+/** Returns the reason why connections to an IP address are denied, or null if they are allowed. */
 export type AddressGuard = (address: string) => string | null
 
 const familyOf = (address: string): 'ipv4' | 'ipv6' => (isIP(address) === 6 ? 'ipv6' : 'ipv4')
@@ -37,11 +37,14 @@ const isMetadata = matcherFor([
   '64:ff9b::a9fe:0/112',
 ])
 
-/** For users who may reach the node. */
+/** The guard for users who may access the node itself. */
 export const denyLinkLocal: AddressGuard = address =>
   isLinkLocal(address) ? 'it has a link-local address' : null
 
-/** For users who may not. Network policies admit the nodes, so a request to `clusterRanges` would bypass them. */
+/**
+ * The guard for all other users. Network policies admit traffic from nodes, so a request to `clusterRanges` would
+ * bypass them.
+ */
 export const denyNodeLocal = (clusterRanges: readonly string[] = []): AddressGuard => {
   const isInCluster = matcherFor(clusterRanges)
   return address => {
@@ -53,18 +56,21 @@ export const denyNodeLocal = (clusterRanges: readonly string[] = []): AddressGua
   }
 }
 
-/** Loopback only for a URL that spells it out, where the API can see it. A DNS name cannot lead there. */
+/**
+ * Allows loopback only if the URL names it literally, where the API can check it. A DNS name may not resolve to
+ * loopback.
+ */
 export const guardBySpelling = ({ hostname }: URL): AddressGuard =>
   isLoopback(hostname) ? denyLinkLocal : denyNodeLocal()
 
 export type GuardedOptions = {
   readonly guard: AddressGuard
-  /** Also ends the body. */
+  /** Also aborts the response body. */
   readonly signal: AbortSignal
   readonly headers?: Readonly<Record<string, string>>
-  /** Accepts any TLS certificate. Absent: it is verified. */
+  /** Accepts any TLS certificate. By default, certificates are verified. */
   readonly skipsTlsVerification?: true
-  /** Absent: the system's resolver. */
+  /** Defaults to the system's resolver. */
   readonly resolve?: (host: string) => Promise<readonly LookupAddress[]>
 }
 
@@ -106,11 +112,11 @@ export const guardedGet = async (url: URL, options: GuardedOptions): Promise<Inc
   })
 }
 
-/** A status of 2xx. */
+/** Whether the status is 2xx. */
 export const isSuccess = ({ statusCode = 0 }: IncomingMessage): boolean =>
   statusCode >= 200 && statusCode < 300
 
-/** The body as text. Null: it has more than `bytesMax`, and the rest is not read. */
+/** Reads the body as a string. Returns null, without reading the rest, if the body exceeds `bytesMax`. */
 export const readText = async (response: IncomingMessage, bytesMax: number): Promise<string | null> => {
   const chunks: Buffer[] = []
   let length = 0

@@ -1,9 +1,9 @@
 /**
- * Runs commands without an image as processes beside the containers of an engine. Nothing for them is loaded before the first one, or before
- * what an earlier run of the program has left.
+ * Combines an engine with the process runtime, so that containers without an image run as host processes. The process
+ * runtime is loaded lazily: for the first such command, or if an earlier daemon left some behind.
  */
 import { existsSync, realpathSync } from 'node:fs'
-import { access, readdir } from 'node:fs/promises'
+import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Failure } from '../diagnostics/errors.ts'
 import { podFolderOf } from './host/container-folders.ts'
@@ -11,25 +11,31 @@ import { createPodDirectories } from './host/pod-directories.ts'
 import type { KeptLogs } from './logs/retained-logs.ts'
 import type { ContainerRun, PodKey, Runtime, RuntimeEvent } from './runtime.ts'
 
-type Parts = {
+type Deps = {
   readonly engine: Runtime
-  /** Shared by both runtimes. They leave it to this one to forget strays. */
+  /**
+   * The logs of earlier runs, shared by both runtimes. Only this wrapper garbage-collects them, because only it sees
+   * all containers.
+   */
   readonly kept: KeptLogs
   /** The node's data directory. */
   readonly directory: string
-  /** `findVolume`: the directory of a volume of the cluster. */
+  /** `findVolume` returns the directory of a cluster volume. */
   openProcesses(findVolume: (name: string) => Promise<string>): Promise<Runtime>
 }
 
-/** All containers of a pod run in the same place. */
+/** All containers of a pod run in the same runtime. */
 export const withHostCommands = async ({
   engine,
   kept,
   directory,
   openProcesses,
-}: Parts): Promise<Runtime> => {
+}: Deps): Promise<Runtime> => {
   const listeners = new Set<(event: RuntimeEvent) => void>()
-  /** Ids of the pods of processes that may have something to close. The others have a folder until they are removed. */
+  /**
+   * The IDs of process pods that may have resources to release. Closed process pods are recognised by their directory
+   * until they are removed.
+   */
   const open = new Set<string>()
   let opening: Promise<Runtime> | null = null
 
@@ -59,8 +65,8 @@ export const withHostCommands = async ({
     return processes()
   }
 
-  const fromBoth = async <Item>(ask: (runtime: Runtime) => Promise<readonly Item[]>): Promise<Item[]> =>
-    (await Promise.all([ask(engine), opening?.then(ask) ?? []])).flat()
+  const fromBoth = async <Item>(query: (runtime: Runtime) => Promise<readonly Item[]>): Promise<Item[]> =>
+    (await Promise.all([query(engine), opening?.then(query) ?? []])).flat()
 
   if (await hasLeftovers(directory)) await processes()
 
@@ -106,22 +112,18 @@ export const withHostCommands = async ({
   }
 }
 
-/** Of pods that an earlier run of the program has started. */
+/** Whether an earlier daemon left pods of the process runtime behind. */
 const hasLeftovers = async (directory: string): Promise<boolean> => {
   const folders = await readdir(join(directory, 'pods')).catch(() => [])
   return folders.length > 0 || (await createPodDirectories(realpathSync(directory)).pods()).length > 0
 }
 
-/** A volume has the same files for commands and for containers: those that the engine keeps. */
+/** Host commands and containers share a volume's files, which live in the engine's storage. */
 const volumeFolderIn = async ({ volumes }: Runtime, name: string): Promise<string> => {
   await volumes?.create(name)
   const found = (await volumes?.list({ isQuick: true }))?.find(volume => volume.name === name)
   const path = found?.path ?? ''
-  const isReachable = await access(path).then(
-    () => true,
-    () => false,
-  )
-  if (isReachable) return path
+  if (existsSync(path)) return path
   throw new Failure('E_COMMAND_INVALID', {
     message: `A command cannot have the volume ${name} here.`,
     why: `its files belong to the container engine, and this node may not read ${path}`,

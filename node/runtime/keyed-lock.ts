@@ -1,15 +1,17 @@
-/** Calls about one container wait for each other; costly ones also for a free place among all. */
+/**
+ * A mutex per key, such as a container ID, combined with a semaphore that limits expensive operations across all keys.
+ */
 
 export type Turns = {
   withLock<T>(key: string, act: () => Promise<T>): Promise<T>
-  /** In turn for its key, and with at most `concurrencyMax` such acts at the same time. */
+  /** Like `withLock`, but at most `concurrencyMax` of these calls run at a time. */
   limited<T>(key: string, act: () => Promise<T>): Promise<T>
 }
 
 export const createKeyedLock = ({ concurrencyMax }: { readonly concurrencyMax: number }): Turns => {
   const queues = new Map<string, Promise<void>>()
   const waiting: (() => void)[] = []
-  let places = concurrencyMax
+  let permits = concurrencyMax
 
   const withLock = <T>(key: string, act: () => Promise<T>): Promise<T> => {
     const result = (queues.get(key) ?? Promise.resolve()).then(act)
@@ -22,25 +24,25 @@ export const createKeyedLock = ({ concurrencyMax }: { readonly concurrencyMax: n
     return result
   }
 
-  const take = (): Promise<void> => {
-    if (places === 0) return new Promise(done => waiting.push(done))
-    places--
+  const acquire = (): Promise<void> => {
+    if (permits === 0) return new Promise(done => waiting.push(done))
+    permits--
     return Promise.resolve()
   }
 
-  const give = (): void => {
+  const release = (): void => {
     const next = waiting.shift()
-    if (next === undefined) places++
+    if (next === undefined) permits++
     else next()
   }
 
   const limited = <T>(key: string, act: () => Promise<T>): Promise<T> =>
     withLock(key, async () => {
-      await take()
+      await acquire()
       try {
         return await act()
       } finally {
-        give()
+        release()
       }
     })
 

@@ -1,21 +1,24 @@
-/** Stands in commands and variables for the pod's IP address, which an engine's runtime learns only when it starts the pod. Pure. */
+/**
+ * A placeholder for the pod's IP address in commands and environment variables. The docker runtime learns the address
+ * only when it starts the pod. Pure.
+ */
 import type { ContainerRun } from './runtime.ts'
 
 export const POD_ADDRESS = '{{tutti.pod-address}}'
 
-/** `ask` is called only when the run names it. */
+/** Substitutes the placeholder. `findAddress` is called only if the run contains it. */
 export const withPodAddress = async (
   run: ContainerRun,
-  ask: () => Promise<string>,
+  findAddress: () => Promise<string>,
 ): Promise<ContainerRun> => {
   const { spec, env, secretEnv = {} } = run
   const { command, entrypoint = [], env: own } = spec
-  const texts = [...command, ...entrypoint, ...[own, env, secretEnv].flatMap(Object.values<string>)]
-  if (!texts.some(text => text.includes(POD_ADDRESS))) return run
-  const address = await ask()
-  const told = (text: string): string => text.replaceAll(POD_ADDRESS, address)
+  const values = [...command, ...entrypoint, ...[own, env, secretEnv].flatMap(Object.values<string>)]
+  if (!values.some(text => text.includes(POD_ADDRESS))) return run
+  const address = await findAddress()
+  const substitute = (text: string): string => text.replaceAll(POD_ADDRESS, address)
   const all = (variables: Readonly<Record<string, string>>): Readonly<Record<string, string>> =>
-    Object.fromEntries(Object.entries(variables).map(([name, value]) => [name, told(value)]))
+    Object.fromEntries(Object.entries(variables).map(([name, value]) => [name, substitute(value)]))
   return {
     ...run,
     env: all(env),
@@ -23,8 +26,8 @@ export const withPodAddress = async (
     spec: {
       ...spec,
       env: all(own),
-      command: command.map(told),
-      ...(spec.entrypoint === undefined ? {} : { entrypoint: entrypoint.map(told) }),
+      command: command.map(substitute),
+      ...(spec.entrypoint === undefined ? {} : { entrypoint: entrypoint.map(substitute) }),
     },
   }
 }

@@ -1,30 +1,36 @@
-/** What ends pods with a lease while the node program cannot, because it was killed or is frozen. Two implementations: a process, and a fake. */
+/**
+ * The interface of the pod guard, a watchdog for fencing. It stops pods with an expired lease when the daemon cannot,
+ * because it was killed or is frozen. There are two implementations: a separate process, and a fake.
+ */
 import type { PodKey } from './runtime.ts'
 
 export type GuardedPod = {
   readonly key: PodKey
-  /** By the guard's clock: its containers get their stop signal. The program does it, if it can. */
+  /**
+   * When the pod's containers get their stop signal, by the guard's clock. The daemon sends the signal itself if it
+   * can.
+   */
   readonly stopAtMs: number
-  /** After this time more, they are killed. */
+  /** The containers are killed this long after `stopAtMs`. */
   readonly graceMs: number
-  /** The program is ending the pod, so that the guard only kills what is left after the grace. */
+  /** Set if the daemon is already stopping the pod. The guard then only kills what remains after the grace period. */
   readonly isEnding?: true
 }
 
 export type PodGuard = {
-  /** Elapsed time including suspend, in milliseconds. The same clock as in earlier runs of the program since the machine started. */
+  /** Milliseconds since boot, including suspend. The clock continues across daemon restarts. */
   nowMs(): number
   /**
-   * From now on these pods are guarded, and no others. Resolves when the guard knows. Rejects when it does not answer: then its former
-   * times count, and the next call starts another one.
+   * Replaces the set of guarded pods, and resolves when the guard has acknowledged. Rejects if the guard does not
+   * respond. The previous deadlines then still apply, and the next call starts a new guard.
    */
   hold(pods: readonly GuardedPod[]): Promise<void>
 }
 
-/** The containers of a pod that run now. */
+/** Finds a pod's running containers. */
 export type FindRunning = (pod: PodKey) => Promise<readonly RunningContainer[]>
 
 export type RunningContainer = {
-  /** Resolves when it has ended. 0: it is killed at once. May be repeated. */
+  /** Stops the container, and resolves when it has exited. A grace period of 0 kills it at once. Idempotent. */
   end(graceMs: number): Promise<void>
 }

@@ -1,36 +1,36 @@
 /**
- * Gives pods addresses of their own. Runtimes call it; `node/network/` implements it. A node that has no such network publishes the
- * ports of its pods itself.
+ * The interface through which runtimes give pods their own IP addresses, much like CNI. `node/network/` implements it.
+ * A node without a pod network publishes its pods' ports on the host instead.
  */
 import type { PodPort } from '../../scheduler/index.ts'
 
 export type PodPlace = {
   /** The pod's own IP address. */
   readonly address: string
-  /** The node, as the pod sees it. */
+  /** The node's address, as seen from the pod. */
   readonly gateway: string
-  /** Name servers, best first. */
+  /** DNS servers, in order of preference. */
   readonly dns: readonly string[]
-  /** Set by the runtime before `attach`: the cluster's DNS also answers at 127.0.0.11, as in a network of Docker. */
+  /** Set by the runtime before `attach`. The cluster's DNS then also listens on 127.0.0.11, as in a Docker network. */
   readonly hasEmbeddedDns?: true
 }
 
-/** The network namespace of a process, or one by its path. */
+/** A network namespace, identified by a process in it or by its path. */
 export type Namespace = { readonly pid: number } | { readonly path: string }
 
-/** `hostAddress`: where it differs from that of the pod's other ports. */
+/** `hostAddress` is set only if it differs from that of the pod's other ports. */
 export type HostPort = PodPort & { readonly hostAddress?: string }
 
 export type PodNetwork = {
   /**
-   * Chooses a free address, and takes the pod's host ports on `hostAddress`. The same answer for the same pod until it is closed.
-   * Null: pods of this node have only ports of the node. Throws E_PORT_IN_USE.
+   * Allocates an IP address, and reserves the pod's host ports on `hostAddress`. Idempotent until the pod is closed.
+   * Returns null if this node's pods have only host ports. Throws E_PORT_IN_USE.
    */
   open(pod: string, ports: readonly HostPort[], hostAddress: string): Promise<PodPlace | null>
-  /** Puts the pod's interface into a namespace that has only loopback. Fine when it is there already. */
-  attach(pod: string, place: PodPlace, namespace: Namespace): Promise<void>
-  /** For a pod that ran before this program: it keeps its address, and its ports if they are still free. */
+  /** Adds the pod's interface to a namespace that has only loopback. Idempotent. */
+  attach(pod: string, ip: PodPlace, namespace: Namespace): Promise<void>
+  /** Adopts a pod from an earlier daemon. The pod keeps its address, and its host ports if they are still free. */
   resume(pod: string, address: string, ports: readonly HostPort[], hostAddress: string): void
-  /** Gives address, interface and ports back. Fine when there is nothing. */
+  /** Releases the address, the interface and the ports. Idempotent. */
   close(pod: string): Promise<void>
 }

@@ -1,16 +1,22 @@
-/** What a pod brings to its node beside containers: a network, names, and directories. Configs and pod info are resolved already. */
+/**
+ * The types for a pod's shared resources on a node: network, DNS settings, mounts and volumes. Configs and pod metadata
+ * are already resolved to files.
+ */
 import type { Dns, PodNetwork, PodTemplate } from '../../scheduler/index.ts'
 
-/** Shared by the containers of a pod. The docker runtime keeps it in a container of its own, so that no restart of another ends it. */
+/**
+ * The settings that a pod's containers share. The docker runtime holds them in a pause container, so that they survive
+ * container restarts.
+ */
 export type PodSandbox = Pick<
   PodTemplate,
   'hostAliases' | 'hostNamespaces' | 'sharedPidNamespace' | 'sysctls'
 > & {
   readonly hostname: string
-  /** With its domain. `hostname` may be the same. Absent: it has none. */
+  /** The FQDN, which may equal `hostname`. Absent if the pod has no domain. */
   readonly fullHostname?: string
   readonly dns?: Dns
-  /** By their names in the cluster. `aliases`: with the name of the workload. */
+  /** Identified by their names in the cluster. `aliases` includes the workload's name. */
   readonly networks?: readonly PodNetwork[]
 }
 
@@ -20,7 +26,7 @@ export type MountedFile = {
   readonly mode: number
 }
 
-/** As those of the driver `local` of Docker: `type`, `device` and `o`, for the kernel's mount. */
+/** The options of Docker's `local` volume driver: `type`, `device` and `o`, which are passed to mount(2). */
 export type VolumeOptions = Readonly<Record<string, string>>
 
 export type RunMount = {
@@ -28,9 +34,9 @@ export type RunMount = {
   readonly subPath?: string
   readonly readOnly?: true
   readonly propagation?: 'host-to-container' | 'bidirectional'
-  readonly source: /** By its name in the cluster. Made when missing, then with the files that the image has at `path`. */
+  readonly source: /** A cluster volume. If missing, it is created with the image's files at `path`. */
     | { readonly type: 'volume'; readonly name: string; readonly options?: VolumeOptions }
-    /** Of this pod only. `memoryBytes`: in memory; absent: on disk. */
+    /** An empty directory for this pod only. It is in memory if `memoryBytes` is set, and otherwise on disk. */
     | {
         readonly type: 'empty'
         readonly name: string
@@ -41,32 +47,35 @@ export type RunMount = {
     | MountedFiles
 }
 
-/** In memory, never on disk. */
+/** Files that are mounted from memory and never written to disk. */
 export type MountedFiles = {
   readonly type: 'files'
   readonly files: readonly MountedFile[]
-  /** `1000:1000`. Absent: the container's. */
+  /** The owner, such as `1000:1000`. Defaults to the container's user. */
   readonly user?: string
-  /** They may be updated while the container runs, so they have the layout of atomic-files.ts. Absent: they are plain files. */
+  /**
+   * Set if the files may be updated while the container runs. They then use the symlink layout of atomic-files.ts
+   * instead of plain files.
+   */
   readonly isLive?: true
 }
 
 export type VolumeHere = {
   readonly name: string
   readonly bytes: number | null
-  /** The directory on its machine. Absent: it has none there. */
+  /** The volume's directory on the host. Absent if it has none. */
   readonly path?: string
 }
 
 /** The volumes on this node, by their names in the cluster. */
 export type VolumeStore = {
-  /** `isQuick`: without the sizes, which take long. */
+  /** `isQuick` skips the sizes, which are slow to measure. */
   list(how?: { readonly isQuick: boolean }): Promise<readonly VolumeHere[]>
-  /** Fine when it is there, or gone, already. */
+  /** `create` and `remove` are idempotent. */
   create(name: string): Promise<void>
   remove(name: string): Promise<void>
-  /** The files as a tar. */
+  /** Streams the volume's files as a tar archive. */
   read(name: string): AsyncIterable<Uint8Array>
-  /** Replaces the files by those of a tar; on failure the volume is as before. */
+  /** Replaces the volume's files with those of a tar archive. On failure the volume is unchanged. */
   write(name: string, tar: AsyncIterable<Uint8Array>): Promise<void>
 }

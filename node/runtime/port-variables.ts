@@ -1,7 +1,7 @@
-/** How a container learns its ports: PORT is the first one, PORT_<NAME> each. Pure. */
+/** The environment variables that give a container its ports: PORT for the first, and PORT_<NAME> for each. Pure. */
 import type { PodPort } from '../../scheduler/index.ts'
 
-/** `portOf` says which of its numbers the container itself must listen on. */
+/** `portOf` selects the number that the container must listen on: the container port or the host port. */
 export const portVariables = (
   ports: readonly PodPort[],
   portOf: (port: PodPort) => number,

@@ -1,6 +1,6 @@
 /**
- * A start that meets a port in use also tells which other ports of the node's range are taken. So the leader gives the pod a free one next,
- * however many ports other programs have.
+ * When a start fails on a port conflict, also reports the other ports in the node's range that are in use. The leader
+ * can then assign a free port on its next attempt, however many ports other programs hold.
  */
 import { createReadStream } from 'node:fs'
 import { createInterface } from 'node:readline'
@@ -8,15 +8,15 @@ import { type NodeId, podsOfNode, type State } from '../../scheduler/index.ts'
 import { Failure } from '../diagnostics/errors.ts'
 import type { Runtime } from './runtime.ts'
 
-/** `20017/tcp`, at any address of this machine. */
+/** Returns the ports in use on any address of this machine, such as `20017/tcp`. */
 export type ReadListening = () => Promise<readonly string[]>
 
-/** All are part of the pod's row. More are found with the next port. */
-const TOLD_MAX = 500
+/** Capped because the list is stored in the pod's record. The next conflict reports more ports. */
+const REPORTED_MAX = 500
 
 export const namingTakenPorts = (
   runtime: Runtime,
-  parts: { readonly self: NodeId; readonly state: () => State; readonly readListening: ReadListening },
+  deps: { readonly self: NodeId; readonly state: () => State; readonly readListening: ReadListening },
 ): Runtime => ({
   ...runtime,
   async start(run) {
@@ -25,8 +25,8 @@ export const namingTakenPorts = (
     } catch (thrown) {
       if (!(thrown instanceof Failure) || thrown.code !== 'E_PORT_IN_USE') throw thrown
       const { message, why, hint, facts } = thrown
-      const listening = await parts.readListening().catch(() => [])
-      const taken = foreignPorts(parts.state(), parts.self, { listening, after: Number(facts.port) || 0 })
+      const listening = await deps.readListening().catch(() => [])
+      const taken = foreignPorts(deps.state(), deps.self, { listening, after: Number(facts.port) || 0 })
       throw new Failure(
         thrown.code,
         { message, ...(why === undefined ? {} : { why }), ...(hint === undefined ? {} : { try: hint }) },
@@ -36,7 +36,7 @@ export const namingTakenPorts = (
   },
 })
 
-/** Those of the node's range that no pod has, in the order in which the leader would try them. */
+/** The listening ports in the node's range that belong to no pod, in the order in which the leader would try them. */
 export const foreignPorts = (
   state: State,
   self: NodeId,
@@ -53,13 +53,13 @@ export const foreignPorts = (
   return [...new Set(listening)]
     .filter(key => Number.parseInt(key, 10) >= first && Number.parseInt(key, 10) <= last && !own.has(key))
     .sort((a, b) => distance(a) - distance(b))
-    .slice(0, TOLD_MAX)
+    .slice(0, REPORTED_MAX)
 }
 
-/** TCP_LISTEN in hexadecimal digits. */
+/** TCP_LISTEN in hexadecimal. */
 const LISTENS = '0A'
 
-/** From proc_net(5). A system without these files has no answer. */
+/** Reads the tables of proc_net(5). Returns nothing on a system without them. */
 export const readListening: ReadListening = async () => {
   const tables = ['tcp', 'tcp6', 'udp', 'udp6'] as const
   return (await Promise.all(tables.map(name => portsIn(name).catch(() => [])))).flat()
@@ -74,7 +74,7 @@ const portsIn = async (table: 'tcp' | 'tcp6' | 'udp' | 'udp6'): Promise<readonly
       const [, port, state] =
         /^ *\d+: [0-9A-F]+:([0-9A-F]{4}) [0-9A-F]+:[0-9A-F]{4} ([0-9A-F]{2})/.exec(line) ?? []
       if (port === undefined) continue
-      // The connections follow the sockets that listen, and there may be many.
+      // The kernel lists listening sockets first. The connections after them may be many, so reading stops here.
       if (protocol === 'tcp' && state !== LISTENS) break
       ports.push(`${Number.parseInt(port, 16)}/${protocol}`)
     }

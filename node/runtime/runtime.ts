@@ -1,8 +1,15 @@
 /**
- * What runs containers. Three implementations with one contract suite: docker, process, fake. All methods may be
- * retried: each is idempotent for the same pod and container. Failures: E_RUNTIME_UNAVAILABLE (the engine does not
- * answer; try again later), E_IMAGE_MISSING, E_COMMAND_INVALID, E_PORT_IN_USE (a better try needs another spec). A kept container stays
- * when it cannot be started: the facts then name the `container` and its `exitCode`, and `why` has the engine's words.
+ * The container runtime interface, comparable to Kubernetes' CRI. The node's agent decides what runs, and a runtime
+ * carries that out. There are three implementations with one contract test suite: docker, process and fake. Containers
+ * outlive the daemon, and `list` finds them again after a restart. Every method is idempotent for the same pod and
+ * container, so it may be retried.
+ *
+ * A run is one execution of a container. Normally each run gets a new container. A kept container is instead restarted
+ * in place with its files, as with `docker start`, and outlives its pod.
+ *
+ * E_RUNTIME_UNAVAILABLE means that the engine does not respond, and a later retry may succeed. E_IMAGE_MISSING,
+ * E_COMMAND_INVALID and E_PORT_IN_USE need a different spec. A kept container remains after a failed start: the error's
+ * facts then include the `container` and its `exitCode`, and `why` has the engine's message.
  */
 import type { ContainerSpec, HealthTimes, PodNetwork, PodPort } from '../../scheduler/index.ts'
 import type { EngineProxy } from './engine-proxy.ts'
@@ -10,7 +17,10 @@ import type { ImageStore, RegistryConfig } from './image-store.ts'
 import type { MountedFiles, PodSandbox, RunMount, VolumeStore } from './pod-sandbox.ts'
 import type { Session, SessionRequest } from './session.ts'
 
-/** Which container of which pod. Written on the container as labels (or beside the process), so that a restarted node finds it. */
+/**
+ * Identifies a container of a pod. It is stored in the container's labels, or on disk for a process, so that a
+ * restarted daemon finds the container.
+ */
 export type ContainerKey = {
   readonly cluster: string
   readonly node: string
@@ -26,46 +36,60 @@ export type ContainerRun = {
   readonly key: ContainerKey
   readonly spec: ContainerSpec
   /**
-   * The host ports that placement reserved for this container, on `address`. A dynamic one that any program of the machine has is refused:
-   * the leader gives the container another one.
+   * The host ports that the scheduler reserved for this container, on `address`. If another program holds a dynamic
+   * port, the start fails, and the leader assigns a different one.
    */
   readonly ports: readonly PodPort[]
   /** The address that ports are published on. */
   readonly address: string
-  /** The pod's first container, whose network the others share where the runtime can; it publishes all ports of the pod. */
+  /**
+   * Pod-wide settings. `firstContainer` publishes all of the pod's ports, and the other containers share its network if
+   * the runtime supports that.
+   */
   readonly pod: {
     readonly firstContainer: string
     readonly ports: readonly PodPort[]
-    /** By name of a port that is published on another address than `address`. */
+    /** The host address, by port name, of each port that is not published on `address`. */
     readonly addresses?: Readonly<Record<string, string>>
-    /** Commands of the machine get a network of their own for it, where the node has one for pods. Absent: the machine's. */
+    /**
+     * Gives host commands their own network namespace, if the node has a pod network. By default they use the host's
+     * network.
+     */
     readonly hasOwnNetwork?: true
-    /** What all containers of the pod share. The first start makes it. */
+    /** The settings that all containers of the pod share. The first start creates the sandbox. */
     readonly sandbox?: PodSandbox
     /**
-     * Each start goes on with the container of the one before, with its files. It stays when the pod is closed, until it is removed. Absent:
-     * each start makes a new one.
+     * Makes the containers kept: each start reuses the previous container and its files. They remain after the pod is
+     * closed, until they are removed. By default, each start creates a new container.
      */
     readonly keepsContainers?: true
-    /** The only TCP port that the image exposes replaces port 80. Absent: the ports are as declared. */
+    /** If the image exposes exactly one TCP port, that port replaces port 80. By default, the ports are as declared. */
     readonly takesImagePort?: true
   }
-  /** With all that the node had to look up. Absent: none. */
+  /** The container's mounts, with configs and secrets already resolved. */
   readonly mounts?: readonly RunMount[]
   /**
-   * The author of the downloads lacks the permission `host-mounts`, so they reach neither this node's loopback nor the CIDR ranges of pods and
-   * services. Absent: the author has it, or there are no downloads.
+   * Set if the author of the downloads lacks the permission `host-mounts`. The downloads may then reach neither this
+   * node's loopback nor the CIDR ranges of pods and services.
    */
   readonly confinement?: { readonly clusterRanges: readonly string[] }
-  /** Names what the pod is made from. The first time that it runs here, its image is asked for again. Absent: only a missing one. */
+  /**
+   * Identifies the pod's template. The first time that a revision runs on this node, its image tag is pulled again. If
+   * absent, only a missing image is pulled.
+   */
   readonly revision?: string
-  /** Credentials of the workload for the registry of its image. Absent: none. */
+  /** The workload's registry credentials. */
   readonly registryConfigs?: readonly RegistryConfig[]
-  /** A one-off command: the first attach with `fromStart` must get all of its output, also after its end. */
+  /**
+   * Marks a one-off command. The first attach with `fromStart` must get all of its output, even after it has exited.
+   */
   readonly awaitsClient?: true
-  /** Extra variables (PORT, TUTTI_POD, TUTTI_NODE, …) below those of the spec. */
+  /** Extra environment variables (PORT, TUTTI_POD, TUTTI_NODE, …). Those of the spec take precedence. */
   readonly env: Readonly<Record<string, string>>
-  /** Variables that nobody may see outside the container: not in the engine's description, not in a list of processes. */
+  /**
+   * Environment variables that must not be visible outside the container, either in `docker inspect` or in a process
+   * list.
+   */
   readonly secretEnv?: Readonly<Record<string, string>>
 }
 
@@ -73,44 +97,56 @@ export type ContainerRun = {
 export type ImageHealth = HealthTimes & { readonly command: readonly string[] }
 
 export type ImageFacts = {
-  /** Absent: the image has none. */
+  /** Absent if the image has no health check. */
   readonly health?: ImageHealth
-  /** TCP only, in ascending order. Only with `takesImagePort`. */
+  /** TCP only, in ascending order. Set only with `takesImagePort`. */
   readonly exposedPorts?: readonly number[]
 }
 
 export type ContainerState = {
   readonly key: ContainerKey
-  /** Container id, or pid with start time; names this very run. That of a kept container begins with the engine's id of it. */
+  /**
+   * Identifies this run: the container ID, or a PID with its start time. For a kept container, it is the container ID
+   * followed by the start time.
+   */
   readonly runtimeId: string
   readonly state: 'running' | 'exited'
   readonly exitCode: number | null
-  /** Killed for using too much memory. */
+  /** Whether the container was OOM-killed. */
   readonly outOfMemory: boolean
   readonly startedAtMs: number
-  /** The other containers of the pod use its network, so its end is theirs: the pod is from before pods had a sandbox. */
+  /**
+   * Set if the pod's other containers use this container's network, and so must stop with it. Such a pod predates
+   * sandboxes.
+   */
   readonly ownsNetwork?: true
-  /** It outlives its pod. */
+  /** Set for a kept container, which outlives its pod. */
   readonly isKept?: true
-  /** A client has frozen its processes. */
+  /** Set if a client has paused the container. */
   readonly isPaused?: true
-  /** The pod's own IP address. Absent: it has only ports of this node. */
+  /** The pod's own IP address. Absent if the pod has only host ports. */
   readonly address?: string
-  /** Only while it runs. Absent: there are none, or an earlier version has made the container. */
+  /**
+   * Set only while the container runs. Absent if the image has no such facts, or an earlier version created the
+   * container.
+   */
   readonly image?: ImageFacts
-  /** Where the container's own ports answer for probes: its address and, by port name, the port there. */
+  /** Where probes reach the container: an address, and the port number for each port name. */
   readonly probe: {
     readonly address: string
     readonly ports: Readonly<Record<string, number>>
-    /** Connections are taken there even while the container does not listen, and then closed. */
+    /** Set if a proxy accepts connections even while the container is not listening, and then closes them. */
     readonly isProxied?: true
   }
 }
 
-/** `exitCode` null: it is not known. */
+/** `exitCode` is null if it is unknown. */
 export type RunEnd = Pick<ContainerState, 'exitCode' | 'outOfMemory'>
 
-/** Sums since the start of the container, but for `memoryBytes` and `processes`. Null: this machine does not tell. */
+/**
+ * Cumulative since the container's start, except for the memory fields and `processes`. A field is null if this machine
+ * does not report it.
+ */
 export type ContainerStats = {
   readonly key: ContainerKey
   readonly cpuMs: number | null
@@ -121,7 +157,7 @@ export type ContainerStats = {
   readonly readBytes: number | null
   readonly writtenBytes: number | null
   readonly processes: number | null
-  /** By a pod with an address of its own. Absent: unknown. */
+  /** Reported only for a pod with its own IP address. */
   readonly acceptedConnections?: number | null
 }
 
@@ -133,15 +169,15 @@ export type RuntimeEvent =
       readonly exitCode: number | null
       readonly outOfMemory: boolean
     }
-  /** A client has frozen the processes of a running container, or lets them go on. */
+  /** A client has paused or unpaused a running container. */
   | { readonly type: 'paused'; readonly key: ContainerKey; readonly isPaused: boolean }
-  /** The engine stopped answering, or answers again. List all containers then. */
+  /** The engine has stopped responding, or has recovered. The subscriber should then list all containers. */
   | { readonly type: 'unavailable'; readonly reason: string }
   | { readonly type: 'available' }
 
 /**
- * `gap`: lines are missing here, `lostCount` of them if that is known. `line` is a sentence about it. A line has the same time at
- * each reading.
+ * A log line, whose timestamp is the same on every read. The stream `gap` marks missing lines: `line` then explains the
+ * gap, and `lostCount` is their number, if known.
  */
 export type LogLine = {
   readonly atMs: number
@@ -151,83 +187,107 @@ export type LogLine = {
 }
 
 export type Runtime = {
-  /** Cores in thousandths and bytes that this machine offers. */
+  /** This machine's CPU in millicores, and its memory in bytes. */
   capacity(): Promise<{ readonly cpuMillis: number; readonly memoryBytes: number }>
-  /** Provides what `start` needs (image, directories). May take minutes; `signal` cancels it. Reports progress in sentences. Returns a remark about the run, if there is one. */
+  /**
+   * Prepares what `start` needs, such as the image and directories. May take minutes, and `signal` cancels it. Reports
+   * progress as messages. Returns a warning about the run, if there is one.
+   */
   prepare(
     run: ContainerRun,
     options: { readonly signal: AbortSignal; progress(text: string): void },
   ): Promise<string | undefined>
   /**
-   * Starts a new run; a former run of the same key that has exited is removed first, but for its output and for kept containers; one that
-   * still runs is returned as it is.
+   * Starts a new run. If a run with the same key is still running, returns its state instead. An exited run is removed
+   * first, except for its logs. A kept container is reused.
    */
   start(run: ContainerRun): Promise<ContainerState>
-  /** Asks it to end, and kills it after `graceMs`. Done when it has ended. Null: it never existed. */
+  /**
+   * Sends the stop signal, and kills the container after `graceMs`. Resolves when it has exited. Returns null if it
+   * does not exist.
+   */
   stop(key: ContainerKey, graceMs: number): Promise<RunEnd | null>
-  /** Stops it hard if needed and forgets it with its logs; fine when it never existed. */
+  /** Kills the container if necessary, and deletes it with its logs. Succeeds if it does not exist. */
   remove(key: ContainerKey): Promise<void>
   /**
-   * Removes what the containers of a pod shared, such as its ports, after the last of them has ended. Their logs stay. While there are kept
-   * containers, only what other pods could use goes. Fine when there is nothing.
+   * Releases a pod's shared resources, such as its ports, after its last container has exited. Logs remain. If the pod
+   * has kept containers, releases only what other pods could use. Succeeds if there is nothing to release.
    */
   closePod(key: PodKey): Promise<void>
-  /** The pods of this cluster and node that have something to close, with containers or without. */
+  /**
+   * The pods of this cluster and node that still hold resources for `closePod` to release, with or without containers.
+   */
   openPods(): Promise<readonly PodKey[]>
-  /** How many connections the running pod serves now, on these ports of it. Kept ones without a question don't count. Null: this machine cannot tell. */
+  /**
+   * Counts the running pod's active connections on these ports. Idle keep-alive connections are excluded. Returns null
+   * if this machine cannot determine the count.
+   */
   connections?(key: PodKey, ports: readonly PodPort[]): Promise<number | null>
-  /** Changes what a container may use to what the spec says now. Fine when there is none. Absent: this runtime limits nothing. */
+  /**
+   * Updates a container's resource limits in place. Succeeds if the container does not exist. Absent if the runtime
+   * enforces no limits.
+   */
   adjust?(key: ContainerKey, spec: ContainerSpec): Promise<void>
   /**
-   * Replaces the files of the mount at `position` atomically, also in a container that an earlier version has started. Fine when the container
-   * does not run. Absent: this runtime has no real files.
+   * Replaces the files of the mount at `position` atomically, even in a container that an earlier version started. Does
+   * nothing if the container is not running. Absent if the runtime has no real files.
    */
   updateFiles?(key: ContainerKey, position: number, source: MountedFiles): Promise<void>
-  /** Brings a running pod without an address of its own into these networks, and out of all others. Absent: this runtime has none. */
+  /**
+   * Connects a running pod that has no pod IP to these engine networks, and disconnects it from all others. Absent if
+   * the runtime has no such networks.
+   */
   joinNetworks?(key: PodKey, networks: readonly PodNetwork[]): Promise<void>
   readonly volumes?: VolumeStore
-  /** Absent: this runtime runs no images. */
+  /** Absent if the runtime runs no images. */
   readonly images?: ImageStore
-  /** Absent: it is no engine. */
+  /** Absent if the runtime has no container engine. */
   readonly engineProxy?: EngineProxy
-  /** What the running containers of this cluster and node use now. */
+  /** The current resource usage of the running containers of this cluster and node. */
   stats?(): Promise<readonly ContainerStats[]>
   /** All containers of this cluster and node that the runtime still knows, running or exited. */
   list(): Promise<readonly ContainerState[]>
-  /** Runs a command inside a running container for a health check; output is cut at 4 KiB. */
+  /** Runs a command inside a running container for a health check. The output is truncated at 4 KiB. */
   exec(
     key: ContainerKey,
     command: readonly string[],
     options: { readonly timeoutMs: number },
   ): Promise<{ readonly exitCode: number; readonly output: string }>
   /**
-   * Opens a session with a container. The key names the container, not the request. The signal closes the session; a command
-   * then goes on without input. A first frame that ends `stdin` means that the container takes no input. Output and files can be
-   * read after the end of a container, until it is removed. Throws E_NOT_FOUND for a container that does not run, a missing path
-   * or a closed port, and E_INVALID for what this runtime cannot do.
+   * Opens a session with the container that `key` identifies. The pod and container in the request are ignored. The
+   * signal closes the session, after which an exec'd command continues without input. If the first frame ends `stdin`,
+   * the container accepts no input. Output and files stay readable after a container exits, until it is removed. Throws
+   * E_NOT_FOUND for a container that is not running, a missing path or a closed port, and E_INVALID for an unsupported
+   * request.
    */
   open(
     key: ContainerKey,
     request: SessionRequest,
     options: { readonly signal: AbortSignal },
   ): Promise<Session>
-  /** The runs whose output is kept, oldest first. The last one may still run; of the earlier ones some may be gone. */
+  /**
+   * The IDs of the runs whose logs are retained, oldest first. The last may still be running. Some earlier runs may
+   * have been dropped.
+   */
   runs(key: ContainerKey): Promise<readonly string[]>
-  /** `follow` ends when the container does or `signal` aborts. `tail` lines from the end first; null: all. */
+  /**
+   * Starts with the last `tail` lines, or all lines if `tail` is null. With `follow`, continues until the container
+   * exits or `signal` aborts.
+   */
   logs(
     key: ContainerKey,
     options: {
-      /** One of `runs`; absent: the latest. */
+      /** An ID from `runs`. Defaults to the latest run. */
       readonly run?: string
       readonly follow: boolean
       readonly tail: number | null
-      /** Older lines are not wanted. A runtime may still give some. */
+      /** A hint to skip older lines. A runtime may still return some. */
       readonly sinceMs?: number
       readonly signal: AbortSignal
     },
   ): AsyncIterable<LogLine>
-  /** Called for every later event until the returned function is called. */
+  /** Calls `listener` for each event, until the returned function is called. */
   subscribe(listener: (event: RuntimeEvent) => void): () => void
-  /** Releases sockets and watchers; containers run on. */
+  /** Releases sockets and watchers. The containers keep running. */
   close(): Promise<void>
 }

@@ -1,10 +1,13 @@
-/** A two-way conversation with one container, whichever node runs it: what runtimes offer, nodes pass on and APIs speak. */
+/**
+ * A session is a bidirectional stream with one container, as for exec, attach, port-forward or copy. Runtimes implement
+ * sessions, nodes relay them, and the APIs expose them.
+ */
 import type { PodId } from '../../scheduler/index.ts'
 
 export type StreamName = 'stdin' | 'stdout' | 'stderr'
 
 export type Frame =
-  /** At most FRAME_BYTES_MAX. */
+  /** `bytes` holds at most FRAME_BYTES_MAX. */
   | { readonly type: 'data'; readonly stream: StreamName; readonly bytes: Uint8Array }
   /** Half-close: the other streams continue. */
   | { readonly type: 'end'; readonly stream: StreamName }
@@ -15,15 +18,18 @@ export type Frame =
 export const FRAME_BYTES_MAX = 64 * 1024
 
 export type Session = {
-  /** Read one by one: a slow reader slows the container. Throws Failure when the session breaks; then there is no exit code. */
+  /**
+   * A slow reader applies backpressure to the container. If the session breaks, the iterator throws a Failure and there
+   * is no exit frame.
+   */
   readonly frames: AsyncIterable<Frame>
   /** Resolves when the buffer has space. */
   write(frame: Frame): Promise<void>
-  /** Ends the session at once; idempotent. */
+  /** Closes the session immediately. Idempotent. */
   close(): void
 }
 
-/** As `ps` prints it. A row has as many cells as there are titles. */
+/** The output of `ps` as a table. Each row has one cell per title. */
 export type ProcessList = {
   readonly titles: readonly string[]
   readonly rows: readonly (readonly string[])[]
@@ -31,7 +37,7 @@ export type ProcessList = {
 
 export type SessionRequest = {
   readonly pod: PodId
-  /** Null: the first container. */
+  /** Null selects the pod's first container. */
   readonly container: string | null
 } & (
   | {
@@ -41,29 +47,38 @@ export type SessionRequest = {
       readonly user?: string
       readonly workingDir?: string
       readonly tty: boolean
-      /** It may do to the node what its administrator may. */
+      /** Runs the command with root-equivalent privileges on the node. */
       readonly privileged?: true
     }
-  /** In a new container of an image, beside the pod's container: it shares its network and sees its processes. Removed with the session. */
+  /**
+   * Runs an ephemeral debug container that shares the target's network and PID namespaces. It is removed when the
+   * session closes.
+   */
   | {
       readonly type: 'debug'
       readonly image: string
-      /** Empty: that of the image. */
+      /** If empty, the image's command is used. */
       readonly command: readonly string[]
       readonly env: Readonly<Record<string, string>>
       readonly tty: boolean
     }
-  /** `fromStart`: with the earlier output. */
+  /** `fromStart` includes the earlier output. */
   | { readonly type: 'attach'; readonly fromStart: boolean }
   | { readonly type: 'port-forward'; readonly port: number }
-  /** What runs in the container, by `ps` with these arguments: a ProcessList as JSON on `stdout`. */
+  /**
+   * Lists the container's processes by running `ps` with these arguments. The result is a ProcessList as JSON on
+   * `stdout`.
+   */
   | { readonly type: 'processes'; readonly psArgs: string }
-  /** To the container's main process: a name, such as `HUP` or `SIGHUP`, or a number. The session ends once it is sent. */
+  /**
+   * Signals the container's main process. `signal` is a name, such as `HUP` or `SIGHUP`, or a number. The session
+   * closes once it is sent.
+   */
   | { readonly type: 'signal'; readonly signal: string }
-  /** Freezes all processes of the container, or lets them go on. The session ends once that is done. */
+  /** Freezes or resumes all processes of the container. The session closes once that is done. */
   | { readonly type: 'pause' | 'unpause' }
-  /** Copies out, as a tar on `stdout`. */
+  /** Copies files out of the container, as a tar archive on `stdout`. */
   | { readonly type: 'archive'; readonly path: string }
-  /** Copies in, from a tar on `stdin`. */
+  /** Copies files into the container, from a tar archive on `stdin`. */
   | { readonly type: 'extract'; readonly path: string }
 )

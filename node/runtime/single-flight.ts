@@ -1,38 +1,41 @@
-/** Callers that ask the same thing at the same time share an answer. It is never older than their query. */
+/**
+ * Single-flight without stale results. Concurrent callers with the same key share one query, but never one that began
+ * before their call.
+ */
 
 type Query<T> = {
   hasBegun: boolean
-  readonly answer: Promise<T>
-  /** For those who ask after it has begun. */
+  readonly result: Promise<T>
+  /** The follow-up query, shared by the callers that arrive after this one has begun. */
   next: Promise<T> | null
 }
 
-/** `ask` is called with what a query is about, and never twice at a time for the same. */
-export const shareQueries = <T>(ask: (about: string) => Promise<T>): ((about: string) => Promise<T>) => {
-  const underWay = new Map<string, Query<T>>()
+/** `load` receives the key, and never runs twice concurrently for the same key. */
+export const shareQueries = <T>(load: (key: string) => Promise<T>): ((key: string) => Promise<T>) => {
+  const inFlight = new Map<string, Query<T>>()
 
-  const begin = (about: string): Promise<T> => {
+  const begin = (key: string): Promise<T> => {
     const query: Query<T> = {
       hasBegun: false,
       next: null,
-      answer: Promise.resolve().then(() => {
+      result: Promise.resolve().then(() => {
         query.hasBegun = true
-        return ask(about)
+        return load(key)
       }),
     }
-    underWay.set(about, query)
-    const forget = () => void (query.next === null && underWay.delete(about))
-    query.answer.then(forget, forget)
-    return query.answer
+    inFlight.set(key, query)
+    const forget = () => void (query.next === null && inFlight.delete(key))
+    query.result.then(forget, forget)
+    return query.result
   }
 
-  return about => {
-    const query = underWay.get(about)
-    if (query === undefined) return begin(about)
-    if (!query.hasBegun) return query.answer
-    // What has begun may have missed what the caller knows of.
-    const again = () => begin(about)
-    query.next ??= query.answer.then(again, again)
+  return key => {
+    const query = inFlight.get(key)
+    if (query === undefined) return begin(key)
+    if (!query.hasBegun) return query.result
+    // A query that is already running may have missed a change that the caller knows about.
+    const again = () => begin(key)
+    query.next ??= query.result.then(again, again)
     return query.next
   }
 }

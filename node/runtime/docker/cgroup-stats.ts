@@ -1,4 +1,7 @@
-/** What the control group of a container uses, as the kernel tells it (cgroups(7)): version 2, or version 1 with its tree for each controller. */
+/**
+ * Reads a container's resource usage from its cgroup (cgroups(7)). Supports cgroup v2, and cgroup v1 with one hierarchy
+ * per controller.
+ */
 import { readFile } from 'node:fs/promises'
 import { totalmem } from 'node:os'
 import type { ContainerStats } from '../runtime.ts'
@@ -10,13 +13,13 @@ export type GroupUse = Pick<
 
 const GROUPS = '/sys/fs/cgroup'
 
-/** The text of a file below `/sys/fs/cgroup` or of `/proc`; empty: there is none. */
+/** Reads a file below `/sys/fs/cgroup` or `/proc`. Returns an empty string if the file is missing. */
 export type ReadText = (path: string) => Promise<string>
 const readText: ReadText = path => readFile(path, 'utf8').catch(() => '')
 
 const numberIn = (text: string): number | null => (/^\d+\s*$/.test(text) ? Number(text) : null)
 
-/** Of a file with a name and a value in each line. */
+/** Parses one value from a file of `name value` lines. */
 const numberAfter = (text: string, name: string): number | null => {
   const found = new RegExp(`^${name} (\\d+)$`, 'm').exec(text)?.[1]
   return found === undefined ? null : Number(found)
@@ -25,7 +28,7 @@ const numberAfter = (text: string, name: string): number | null => {
 const sumOf = (text: string, pattern: RegExp): number =>
   [...text.matchAll(pattern)].reduce((sum, [, bytes]) => sum + Number(bytes), 0)
 
-/** Without the pages of files that the kernel gives back when memory is short, as the engine's clients count it. */
+/** Memory usage without the reclaimable page cache, as `docker stats` counts it. */
 const memoryOf = (
   used: string,
   stat: string,
@@ -40,7 +43,7 @@ const memoryOf = (
   }
 }
 
-const useOfOne = async (path: string, read: ReadText): Promise<GroupUse> => {
+const readV2 = async (path: string, read: ReadText): Promise<GroupUse> => {
   const files = ['cpu.stat', 'memory.current', 'memory.stat', 'memory.max', 'io.stat', 'pids.current']
   const [cpu = '', used = '', stat = '', limit = '', io = '', pids = ''] = await Promise.all(
     files.map(name => read(`${GROUPS}${path}/${name}`)),
@@ -55,7 +58,7 @@ const useOfOne = async (path: string, read: ReadText): Promise<GroupUse> => {
   }
 }
 
-const useOfSeveral = async (paths: ReadonlyMap<string, string>, read: ReadText): Promise<GroupUse> => {
+const readV1 = async (paths: ReadonlyMap<string, string>, read: ReadText): Promise<GroupUse> => {
   const files = [
     ['cpuacct', 'cpuacct.usage'],
     ['memory', 'memory.usage_in_bytes'],
@@ -81,8 +84,9 @@ const useOfSeveral = async (paths: ReadonlyMap<string, string>, read: ReadText):
 }
 
 /**
- * Of the container that the process is in. Its programs may have groups of their own below that of the container, whose name has its id.
- * Null: the process is on another machine, or has ended.
+ * Reads the usage of container `id`, which contains the process `pid`. The process may be in a child cgroup, so the
+ * path is cut after the component that contains the container ID. Returns null if the process is on another machine or
+ * has exited.
  */
 export const groupUseOf = async (pid: number, id: string, read = readText): Promise<GroupUse | null> => {
   const paths = new Map<string, string>()
@@ -91,7 +95,7 @@ export const groupUseOf = async (pid: number, id: string, read = readText): Prom
     const [path] = new RegExp(`^.*${id}[^/]*`).exec(rest.join(':')) ?? []
     if (path !== undefined) for (const controller of controllers.split(',')) paths.set(controller, path)
   }
-  if (paths.has('memory') || paths.has('cpuacct')) return useOfSeveral(paths, read)
+  if (paths.has('memory') || paths.has('cpuacct')) return readV1(paths, read)
   const path = paths.get('')
-  return path === undefined ? null : useOfOne(path, read)
+  return path === undefined ? null : readV2(path, read)
 }

@@ -1,6 +1,6 @@
 /**
- * Whether an image holds the command that a container is to run. The engine itself would tell at the start, but not
- * when its own init runs first: then a missing command is an exit code like any other.
+ * Checks that a container's command exists in its image. The engine normally reports a missing command at start. With
+ * the engine's init as PID 1, however, a missing command looks like any other exit code.
  */
 import type { Readable } from 'node:stream'
 import type { ContainerInspectInfo } from 'dockerode'
@@ -10,25 +10,28 @@ import { type Engine, isStatus } from '../engine/client.ts'
 import { withoutPrefix } from './pod/secret-variables.ts'
 
 const DEFAULT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
-/** Remembered answers; a node runs few different commands. */
+/** The size of the cache of successful checks. A node runs few distinct commands. */
 const KNOWN_MAX = 1_000
 const EXECUTE_BITS = 0o111
-/** Bits that Go's file mode puts above the permissions. */
+/** The type bits of Go's `os.FileMode`. */
 const MODE_SYMLINK = 2 ** 27
 const MODE_FOLDER = 2 ** 31
 
 export type CommandCheck = { assertRunnable(containerId: string): Promise<void> }
 
-/** Asks once per image and command. `assertRunnable` throws E_COMMAND_INVALID; it takes a container not yet started. */
+/**
+ * Checks once per image and command. `assertRunnable` takes a container that is created but not started, and throws
+ * E_COMMAND_INVALID.
+ */
 export const createCommandCheck = (engine: Engine): CommandCheck => {
   const known = new Set<string>()
-  /** Pods of one workload start at the same time: the first one asks, and each look is costly for the engine. */
-  const underWay = new Map<string, Promise<unknown>>()
+  /** Single-flight. Pods of one workload start together, and each file lookup is expensive for the engine. */
+  const inFlight = new Map<string, Promise<unknown>>()
 
   const find = async (containerId: string, program: string, candidates: readonly string[]): Promise<void> => {
     const kinds: Kind[] = []
     for (const path of candidates) {
-      const kind = await kindOf(engine, containerId, path)
+      const kind = await statFile(engine, containerId, path)
       kinds.push(kind)
       if (kind === 'executable') return
     }
@@ -39,31 +42,31 @@ export const createCommandCheck = (engine: Engine): CommandCheck => {
     async assertRunnable(containerId) {
       const seen = await inspectContainer(engine, containerId)
       const program = programOf(seen)
-      // Nothing to look for: the start will tell.
+      // There is no command to check. The start will report that.
       if (program === undefined) return
       const variable = seen.Config.Env?.find(entry => entry.startsWith('PATH='))
       const searchPath = variable?.slice('PATH='.length) ?? DEFAULT_PATH
-      const answer = JSON.stringify([seen.Image, program, searchPath, seen.Config.WorkingDir])
-      // What another container was refused, this one finds out by itself: that one may have been removed meanwhile.
-      await underWay.get(answer)?.catch(() => {})
-      if (known.has(answer)) return
+      const cacheKey = JSON.stringify([seen.Image, program, searchPath, seen.Config.WorkingDir])
+      // A failed check is not shared, because the other container may have been removed during it.
+      await inFlight.get(cacheKey)?.catch(() => {})
+      if (known.has(cacheKey)) return
       const candidates = candidatesFor(program, searchPath, seen.Config.WorkingDir)
       const finding = find(containerId, program, candidates).then(() => {
         if (known.size >= KNOWN_MAX) known.clear()
-        known.add(answer)
+        known.add(cacheKey)
       })
-      underWay.set(answer, finding)
-      await finding.finally(() => underWay.get(answer) === finding && underWay.delete(answer))
+      inFlight.set(cacheKey, finding)
+      await finding.finally(() => inFlight.get(cacheKey) === finding && inFlight.delete(cacheKey))
     },
   }
 }
 
-/** Not `Path`: where Podman starts its own init, that names the init. */
+/** Does not use the `Path` field, because Podman sets it to its own init. */
 const programOf = ({ Config }: ContainerInspectInfo): string | undefined =>
   withoutPrefix([...asList(Config.Entrypoint), ...asList(Config.Cmd)])[0]
 
-const asList = (words: string | string[] | null | undefined): readonly string[] =>
-  typeof words === 'string' ? [words].filter(word => word !== '') : (words ?? [])
+const asList = (args: string | string[] | null | undefined): readonly string[] =>
+  typeof args === 'string' ? [args].filter(arg => arg !== '') : (args ?? [])
 
 type Kind = 'executable' | 'other' | 'absent'
 
@@ -73,24 +76,24 @@ const candidatesFor = (program: string, searchPath: string, workingFolder: strin
   return searchPath.split(':').flatMap(folder => (folder === '' ? [] : [`${folder}/${program}`]))
 }
 
-const kindOf = async (engine: Engine, containerId: string, path: string): Promise<Kind> => {
+const statFile = async (engine: Engine, containerId: string, path: string): Promise<Kind> => {
   try {
-    const answer = await engine.call('look for a file', async abortSignal => {
+    const response = await engine.call('stat a file', async abortSignal => {
       const stream = await engine.docker
         .getContainer(containerId)
         .infoArchive({ path, abortSignal } as { path: string })
       return stream as Readable & { headers: Record<string, string | undefined> }
     })
-    answer.destroy()
-    return kindOfMode(answer.headers['x-docker-container-path-stat'])
+    response.destroy()
+    return kindOfMode(response.headers['x-docker-container-path-stat'])
   } catch (thrown) {
-    // 400: a part of the path is no folder.
+    // Status 400 means that a path component is not a directory.
     if (isStatus(thrown, 400, 404)) return 'absent'
     throw thrown
   }
 }
 
-/** What the answer does not tell is left for the start to find out. */
+/** Assumes an executable if the response is inconclusive. The start then finds out. */
 const kindOfMode = (header: string | undefined): Kind => {
   if (header === undefined) return 'executable'
   const { mode } = JSON.parse(Buffer.from(header, 'base64').toString('utf8')) as { mode?: number }
@@ -103,10 +106,7 @@ const invalid = (program: string, candidates: readonly string[], kinds: readonly
   const other = candidates[kinds.indexOf('other')]
   return new Failure('E_COMMAND_INVALID', {
     message: `The command ${program} is not in the image.`,
-    why:
-      other === undefined
-        ? `it was looked for as ${candidates.join(', ')}`
-        : `${other} is not an executable file`,
+    why: other === undefined ? `searched: ${candidates.join(', ')}` : `${other} is not an executable file`,
     try: 'check the command, or the image’s ENTRYPOINT and CMD',
   })
 }

@@ -1,35 +1,46 @@
-/** How containers are found again: by names and labels, and from what the engine says of them back to the contract's words. Pure. */
+/**
+ * The names and labels by which a node finds its containers, and the conversion of the engine's container data to
+ * `ContainerState`. Pure.
+ */
 import type { ContainerInfo, ContainerInspectInfo } from 'dockerode'
 import type { PodPort } from '../../../scheduler/index.ts'
 import type { HostPort } from '../pod-network.ts'
 import type { ContainerKey, ContainerRun, ContainerState, PodKey } from '../runtime.ts'
 
-/** An image that was made of a container has some of them empty, and so have its containers. Empty ones count as absent. */
+/**
+ * An empty label counts as absent. An image that was committed from a container has some of these labels empty, and its
+ * containers inherit them.
+ */
 export const LABEL = {
   cluster: 'tutti.cluster',
   node: 'tutti.node',
   pod: 'tutti.pod',
   podName: 'tutti.pod-name',
   container: 'tutti.container',
-  /** Id of the container whose network this one uses. Podman tells it nowhere else in a listing. */
+  /**
+   * The ID of the container whose network namespace this container joins. Podman's listings do not report it otherwise.
+   */
   network: 'tutti.network',
-  /** Id of the pod's sandbox. Absent: the pod has none. */
+  /** The ID of the pod's sandbox (pause container). Absent if the pod has none. */
   sandbox: 'tutti.sandbox',
-  /** On what outlives the pod, to go on with the next one. */
+  /**
+   * Marks a kept container or sandbox. It outlives its pod, and the next pod restarts it with its files, as
+   * `docker start` does.
+   */
   kept: 'tutti.kept',
-  /** The pod's own IP address. Absent: the engine publishes its ports. */
+  /** The pod's IP address. Absent if the pod has none and the engine publishes its ports. */
   address: 'tutti.address',
-  /** JSON, on a sandbox with an address: the host ports that lead to it. */
+  /** JSON, on a sandbox with a pod IP: the host ports that are forwarded to the pod. */
   hostPorts: 'tutti.host-ports',
-  /** On a container of the node's own program: the volume that it is there for. */
+  /** On a helper container: the volume that it gives access to. */
   serves: 'tutti.serves',
   /** On a volume: its name in the cluster, or in the pod. */
   volume: 'tutti.volume',
-  /** On a volume: grows each time that its files are replaced. */
+  /** On a volume: a counter that increases each time its files are replaced. */
   version: 'tutti.volume-version',
-  /** JSON: where the container listens, by port name. */
+  /** JSON: the ports that the container listens on, by port name. */
   ports: 'tutti.ports',
-  /** JSON: under which address and ports that is published. Podman lists adjacent ports as one. */
+  /** JSON: the host address and ports that are published. Needed because Podman lists adjacent ports as one range. */
   published: 'tutti.published',
   /** JSON: the `ImageFacts` of a container. */
   image: 'tutti.image-facts',
@@ -37,12 +48,12 @@ export const LABEL = {
 
 const POD_ID_CHARACTERS = 8
 
-/** What this engine can enforce; a kernel without a cgroup controller makes it refuse limits. */
+/** What this engine can enforce. It rejects a limit if the kernel lacks the cgroup controller for it. */
 export type EngineAbilities = {
   readonly limitsCpu: boolean
   readonly limitsMemory: boolean
   readonly limitsPids: boolean
-  /** It has an init to run as the first process, which passes signals on. */
+  /** Whether the engine has an init that runs as PID 1 and forwards signals. */
   readonly hasInit: boolean
   readonly isPodman?: boolean
 }
@@ -62,7 +73,7 @@ export const keyFilter = (key: ContainerKey): string[] => [
 /** Identifies a container among those of one node, for maps and locks. */
 export const idOf = ({ pod, container }: ContainerKey): string => `${pod}/${container}`
 
-/** Of a container with `podLabels`. */
+/** The container must have the labels of `podLabels`. */
 export const podOf = ({ Labels }: ContainerInfo): PodKey => ({
   cluster: Labels[LABEL.cluster] ?? '',
   node: Labels[LABEL.node] ?? '',
@@ -70,22 +81,24 @@ export const podOf = ({ Labels }: ContainerInfo): PodKey => ({
   podName: Labels[LABEL.podName] ?? '',
 })
 
-/** Null for a container that is not ours. */
+/** Returns null for a container that is not part of a Tutti pod. */
 export const keyOfLabels = (labels: Readonly<Record<string, string>>): ContainerKey | null => {
   const { [LABEL.cluster]: cluster, [LABEL.node]: node, [LABEL.pod]: pod } = labels
   const { [LABEL.podName]: podName, [LABEL.container]: container } = labels
-  const isWhole = cluster && node && pod && podName && container
-  return isWhole ? { cluster, node, pod, podName, container } : null
+  const isComplete = cluster && node && pod && podName && container
+  return isComplete ? { cluster, node, pod, podName, container } : null
 }
 
-/** `tutti-web.2-3f9a01bc`, and the container's own name behind it for all but the pod's first. */
+/**
+ * The container name, such as `tutti-web.2-3f9a01bc`. All but the pod's first container get their own name as a suffix.
+ */
 export const nameOf = ({ key, pod }: ContainerRun): string =>
   podNameIn(key, key.container === pod.firstContainer ? '' : `-${key.container}`)
 
-/** The point tells it from a container. */
+/** The dot in the suffix distinguishes a sandbox from a container named `pod`. */
 export const sandboxNameOf = ({ key }: ContainerRun): string => podNameIn(key, '.pod')
 
-/** Of what belongs to a pod on the engine. */
+/** The engine-side name of an object that belongs to a pod. */
 export const podNameIn = (key: PodKey, suffix: string): string =>
   `tutti-${key.podName}-${key.pod.slice(0, POD_ID_CHARACTERS)}${suffix}`.replace(/[^a-zA-Z0-9_.-]/g, '-')
 
@@ -96,30 +109,33 @@ export const podLabels = (key: PodKey): Record<string, string> => ({
   [LABEL.podName]: key.podName,
 })
 
-/** Where the container listens: a port declared as 0 is told by PORT, and is the same inside and outside. */
+/**
+ * The port that the container listens on. A port declared as 0 equals the host port, which the container learns from
+ * PORT.
+ */
 export const innerPort = (port: PodPort): number => (port.container === 0 ? port.host : port.container)
 
-/** Podman says `stopping` until the container has ended. */
+/** Podman reports `stopping` until the container has exited. */
 const LIVE_STATES: ReadonlySet<string> = new Set(['running', 'paused', 'restarting', 'stopping'])
 
 export const isLive = (info: ContainerInfo): boolean => LIVE_STATES.has(info.State)
 
-/** A container that holds what those of its pod share. */
+/** Whether this is a sandbox: the pause container that holds a pod's shared namespaces. */
 export const isSandbox = ({ Labels }: ContainerInfo): boolean =>
   [LABEL.container, LABEL.serves].every(label => Labels[label] === undefined) &&
   Labels[LABEL.pod] !== undefined
 
-/** It goes on with each start, and stays until it is removed. */
+/** Whether the container is kept: each start reuses it, and it stays until it is explicitly removed. */
 export const isKept = (labels: Labels): boolean => Boolean(labels[LABEL.kept])
 
-/** One that was made and never started has no output, and no run. */
+/** False for a container that was created but never started. Such a container has no logs. */
 export const isPrinted = ({ State }: ContainerInfo): boolean => State !== 'created'
 
-/** Among those of one node. */
+/** Compares only the pod and container name, so both must be from the same node. */
 export const isOf = ({ Labels }: ContainerInfo, { pod, container }: ContainerKey): boolean =>
   Labels[LABEL.pod] === pod && Labels[LABEL.container] === container
 
-/** Whether this is the container of that name, and others of its pod use its network. */
+/** Whether this is the named container and it owns the pod's network namespace. */
 export const ownsNetwork = ({ Labels }: ContainerInfo, container: string): boolean =>
   Labels[LABEL.container] === container && !Labels[LABEL.network]
 
@@ -143,7 +159,7 @@ export const runningState = (
 })
 
 const imageFactsOf = (labels: Labels): Pick<ContainerState, 'image'> => {
-  const image = parsed(labels[LABEL.image])
+  const image = parseLabel(labels[LABEL.image])
   return Object.keys(image).length === 0 ? {} : { image }
 }
 
@@ -152,54 +168,57 @@ const ownership = (labels: Labels): Pick<ContainerState, 'ownsNetwork' | 'isKept
   ...(isKept(labels) ? { isKept: true } : {}),
 })
 
-/** A kept container has several runs. */
+/** A kept container has several runs, so its run ID includes the start time. */
 const runIdOf = (labels: Labels, id: string, startedAtMs: number): string =>
   isKept(labels) ? `${id}-${startedAtMs}` : id
 
-/** 0 when it has never started. */
+/** Returns 0 if the container has never started. */
 export const startedAtMsOf = ({ State }: Pick<ContainerInspectInfo, 'State'>): number =>
   Math.max(0, Date.parse(State.StartedAt) || 0)
 
 const KILLED = 128 + 9
 
-/** The engine says 0 of a container that it has never started, nor tried to. */
+/** The engine reports exit code 0 for a container that it never tried to start. This returns null instead. */
 const exitCodeOf = (inspected: ContainerInspectInfo): number | null =>
   startedAtMsOf(inspected) === 0 && inspected.State.ExitCode === 0 ? null : inspected.State.ExitCode
 
-/** `isStarved`: the engine told of a lack of memory beside what it says of the container. */
+/** `hadOom` means that the engine sent an OOM event, which its inspect data may not reflect. */
 export const exitedState = (
   key: ContainerKey,
   inspected: ContainerInspectInfo,
-  isStarved: boolean,
+  hadOom: boolean,
 ): ContainerState => ({
   key,
   runtimeId: runIdOf(inspected.Config.Labels, inspected.Id, startedAtMsOf(inspected)),
   state: 'exited',
   exitCode: exitCodeOf(inspected),
-  outOfMemory: inspected.State.OOMKilled || (isStarved && inspected.State.ExitCode === KILLED),
+  outOfMemory: inspected.State.OOMKilled || (hadOom && inspected.State.ExitCode === KILLED),
   startedAtMs: startedAtMsOf(inspected),
   ...ownership(inspected.Config.Labels),
   probe: { address: '', ports: portsOf(inspected.Config.Labels) },
 })
 
-/** Killed, with a limit to its memory, and the engine does not know (yet) that memory was why. */
+/**
+ * Whether the container may have been OOM-killed: it has a memory limit and died of SIGKILL, but `OOMKilled` is not
+ * (yet) set.
+ */
 export const mayBeStarved = ({ State, HostConfig }: ContainerInspectInfo): boolean =>
   !State.Running && State.ExitCode === KILLED && !State.OOMKilled && (HostConfig.Memory ?? 0) > 0
 
 type Labels = Readonly<Record<string, string>>
 
-/** Where the container listens, by port name. */
-export const portsOf = (labels: Labels): Record<string, number> => numbersIn(parsed(labels[LABEL.ports]))
+/** The ports that the container listens on, by port name. */
+export const portsOf = (labels: Labels): Record<string, number> => numbersIn(parseLabel(labels[LABEL.ports]))
 
-/** Null for a container without ports, and for one that an older version started. */
+/** Returns null for a container without ports, or one that an older version started. */
 export const publishedOf = (labels: Labels): { address: string; ports: Record<string, number> } | null => {
-  const { address, ports } = parsed(labels[LABEL.published])
+  const { address, ports } = parseLabel(labels[LABEL.published])
   return typeof address === 'string' ? { address, ports: numbersIn(ports) } : null
 }
 
-/** What a sandbox with an address of its own was made with. */
+/** The host ports that a sandbox with a pod IP was created with. */
 export const hostPortsOf = (labels: Labels): HostPorts => {
-  const { hostAddress = '', ports = [] } = parsed(labels[LABEL.hostPorts]) as Partial<HostPorts>
+  const { hostAddress = '', ports = [] } = parseLabel(labels[LABEL.hostPorts]) as Partial<HostPorts>
   return { hostAddress, ports }
 }
 
@@ -210,8 +229,8 @@ const numbersIn = (value: unknown): Record<string, number> =>
     Object.entries(value ?? {}).filter((entry): entry is [string, number] => typeof entry[1] === 'number'),
   )
 
-/** Labels can be changed by hand. */
-const parsed = (text: string | undefined): Readonly<Record<string, unknown>> => {
+/** Tolerates invalid JSON, because users can set labels by hand. */
+const parseLabel = (text: string | undefined): Readonly<Record<string, unknown>> => {
   try {
     return JSON.parse(text ?? '{}') ?? {}
   } catch {

@@ -1,4 +1,4 @@
-/** From a container of the model to what the engine is asked to make. Pure. */
+/** Translates a container spec into the engine's create options. Pure. */
 import type { ContainerCreateOptions } from 'dockerode'
 import type { ContainerSpec, PodPort } from '../../../scheduler/index.ts'
 import type { PodSandbox } from '../pod-sandbox.ts'
@@ -9,22 +9,25 @@ import { type EngineAbilities, innerPort, LABEL, podLabels } from './containers.
 const PIDS_MAX = 4_096
 const LOG_OPTIONS = { 'max-size': '10m', 'max-file': '2' }
 const NANOCPUS_PER_MILLI = 1_000_000
-/** A hundredth of a core: the kernel deals out processor time in portions of 1 ms at least, and engines ask for one every 100 ms. */
+/** The smallest CPU limit, 0.01 cores. The kernel's minimum CFS quota is 1 ms, and engines use a period of 100 ms. */
 const CPU_MILLIS_MIN = 10
-/** The engine refuses less memory than this. */
+/** The engine rejects smaller memory limits. */
 const MEMORY_BYTES_MIN = 6 * 1_024 * 1_024
-/** Engines give these rights to all containers, and hardly any program needs them. */
+/** Engines grant these capabilities by default, but few programs need them. */
 const CAPABILITIES_DROPPED = ['NET_RAW', 'MKNOD']
 
-/** The container whose network another one uses: the pod's sandbox where it has one, else its first container. */
+/**
+ * The container that owns the pod's network namespace: the sandbox (pause container) if there is one, otherwise the
+ * pod's first container.
+ */
 export type Host = {
   readonly id: string
   readonly sandbox?: PodSandbox
-  /** The pod's own. */
+  /** The pod's IP address. */
   readonly address?: string | null
 }
 
-/** `host`: null for the first container of a pod without a sandbox. */
+/** `host` is null for the first container of a pod without a sandbox. */
 export const createOptions = (
   run: ContainerRun,
   abilities: EngineAbilities,
@@ -32,7 +35,8 @@ export const createOptions = (
 ): ContainerCreateOptions => {
   const { key, spec } = run
   const given = { ...portVariables(run.ports, innerPort), TUTTI_ADDRESS: run.address }
-  // The next pod may have other ports, and an engine changes no variables.
+  // A kept (reused) container gets no port variables: the next pod may have other ports, and an engine cannot change a
+  // container's environment.
   const variables = { ...(run.pod.keepsContainers ? {} : given), ...run.env, ...spec.env }
   const { dockerOptions = {} } = spec
   return {
@@ -47,7 +51,7 @@ export const createOptions = (
       ...(host?.sandbox === undefined ? {} : { [LABEL.sandbox]: host.id }),
       // A container inherits the labels of its image. These two direct probes and hooks, so they are always set.
       [LABEL.address]: host?.address ?? '',
-      [LABEL.published]: run.ports.length === 0 ? '' : publishedText(run),
+      [LABEL.published]: run.ports.length === 0 ? '' : publishedJson(run),
       ...(run.pod.keepsContainers ? { [LABEL.kept]: 'yes' } : {}),
       [LABEL.ports]: JSON.stringify({ ...internalPorts(spec), ...byName(run.ports, innerPort) }),
     },
@@ -57,10 +61,10 @@ export const createOptions = (
       ...(host === null
         ? { PortBindings: publishing(run).bindings }
         : { NetworkMode: `container:${host.id}`, ...namespaces(host, 'ShmSize' in dockerOptions) }),
-      ...(host?.address ? { VolumesFrom: [namesOf(host, spec)] } : {}),
+      ...(host?.address ? { VolumesFrom: [dnsFilesFrom(host, spec)] } : {}),
       ...limitsOf(spec, abilities),
       Init: abilities.hasInit,
-      ...rights(spec),
+      ...privileges(spec),
       ...(spec.groups ? { GroupAdd: [...spec.groups] } : {}),
       ...(spec.ulimits
         ? { Ulimits: Object.entries(spec.ulimits).map(([Name, [Soft, Hard]]) => ({ Name, Soft, Hard })) }
@@ -72,11 +76,11 @@ export const createOptions = (
   }
 }
 
-/** Docker takes that of the sandbox, and Podman only its network. */
+/** Docker inherits the sandbox's hostname. Podman shares only the sandbox's network, so each container must set it. */
 const hostname = (sandbox: PodSandbox | undefined) =>
   sandbox === undefined || sandbox.hostNamespaces?.includes('uts') ? {} : { Hostname: sandbox.hostname }
 
-/** An entrypoint of its own sets the image's command aside, too. `['']` is how engines are told of none. */
+/** Overriding the entrypoint also discards the image's command. `['']` tells the engine to use no entrypoint. */
 const program = ({ entrypoint, command, workingDir, user, stopSignal }: ContainerSpec) => ({
   ...(entrypoint === undefined ? {} : { Entrypoint: entrypoint.length === 0 ? [''] : [...entrypoint] }),
   ...(command.length > 0 ? { Cmd: [...command] } : {}),
@@ -90,17 +94,17 @@ const terminal = ({ tty, stdin }: ContainerSpec) => ({
   ...(stdin === undefined ? {} : { OpenStdin: true, StdinOnce: stdin === 'once' }),
 })
 
-/** `CAP_NET_RAW` and `net_raw` name the same right. */
+/** Normalizes a capability name: `CAP_NET_RAW` and `net_raw` are the same. */
 const capability = (name: string): string => name.toUpperCase().replace(/^CAP_/, '')
 
-const rights = ({ security = {} }: ContainerSpec) => {
+const privileges = ({ security = {} }: ContainerSpec) => {
   const { capAdd = [], capDrop = [], devices = [], profiles = [], privileged } = security
   const added = capAdd.map(capability)
-  const isKept = (name: string) => privileged || added.includes(name) || added.includes('ALL')
-  const dropped = [...capDrop.map(capability), ...CAPABILITIES_DROPPED.filter(name => !isKept(name))]
-  const mayGain = privileged || security.allowPrivilegeEscalation
+  const isGranted = (name: string) => privileged || added.includes(name) || added.includes('ALL')
+  const dropped = [...capDrop.map(capability), ...CAPABILITIES_DROPPED.filter(name => !isGranted(name))]
+  const mayEscalate = privileged || security.allowPrivilegeEscalation
   return {
-    SecurityOpt: [...(mayGain ? [] : ['no-new-privileges']), ...profiles],
+    SecurityOpt: [...(mayEscalate ? [] : ['no-new-privileges']), ...profiles],
     ...(privileged ? { Privileged: true } : {}),
     ...(security.readOnlyRootFilesystem ? { ReadonlyRootfs: true } : {}),
     ...(added.length === 0 ? {} : { CapAdd: added }),
@@ -117,9 +121,9 @@ const rights = ({ security = {} }: ContainerSpec) => {
   }
 }
 
-/** For the creation of a container, and for later changes. */
-export const limitsOf = ({ resources, limits: most = {} }: ContainerSpec, abilities: EngineAbilities) => {
-  const { cpuMillis, memoryBytes } = { ...resources, ...most }
+/** The resource limits, for both the creation of a container and later updates. */
+export const limitsOf = ({ resources, limits: max = {} }: ContainerSpec, abilities: EngineAbilities) => {
+  const { cpuMillis, memoryBytes } = { ...resources, ...max }
   const memory = Math.max(MEMORY_BYTES_MIN, memoryBytes)
   return {
     ...(abilities.limitsPids ? { PidsLimit: PIDS_MAX } : {}),
@@ -127,23 +131,24 @@ export const limitsOf = ({ resources, limits: most = {} }: ContainerSpec, abilit
       ? { NanoCpus: Math.max(CPU_MILLIS_MIN, cpuMillis) * NANOCPUS_PER_MILLI }
       : {}),
     ...(abilities.limitsMemory && memoryBytes > 0 ? { Memory: memory, MemorySwap: memory } : {}),
-    ...(abilities.limitsCpu && most.cpuMillis !== undefined && resources.cpuMillis > 0
+    ...(abilities.limitsCpu && max.cpuMillis !== undefined && resources.cpuMillis > 0
       ? { CpuShares: sharesOf(resources.cpuMillis) }
       : {}),
-    ...(abilities.limitsMemory && most.memoryBytes !== undefined && resources.memoryBytes > MEMORY_BYTES_MIN
+    ...(abilities.limitsMemory && max.memoryBytes !== undefined && resources.memoryBytes > MEMORY_BYTES_MIN
       ? { MemoryReservation: resources.memoryBytes }
       : {}),
   }
 }
 
-/** What a container gets of a busy machine, in proportion to others: a whole core is 1,024, and the kernel takes no less than 2. */
+/** The relative CPU weight under contention. One core is 1,024 shares, and the kernel's minimum is 2. */
 const sharesOf = (cpuMillis: number): number => Math.max(2, Math.round((cpuMillis * 1_024) / 1_000))
 
 /**
- * The files that name hosts, unless the container mounts others there. An engine does the same by itself, until it restarts. They can be
- * written to where the image can be.
+ * The `VolumesFrom` entry that inherits /etc/hosts, /etc/hostname and /etc/resolv.conf from the sandbox, unless the
+ * container mounts its own. An engine shares these files automatically, but only until it restarts. They are writable
+ * if the root filesystem is.
  */
-const namesOf = ({ id }: Host, { security }: ContainerSpec): string =>
+const dnsFilesFrom = ({ id }: Host, { security }: ContainerSpec): string =>
   security?.readOnlyRootFilesystem ? `${id}:ro` : id
 
 const namespaces = ({ id, sandbox }: Host, hasOwnMemory: boolean) => {
@@ -151,7 +156,7 @@ const namespaces = ({ id, sandbox }: Host, hasOwnMemory: boolean) => {
   const { hostNamespaces = [], sharedPidNamespace } = sandbox
   const isOnHost = (name: (typeof hostNamespaces)[number]) => hostNamespaces.includes(name)
   return {
-    // A size of /dev/shm is one for the container alone.
+    // A container that sets ShmSize gets its own /dev/shm, so it does not join the pod's IPC namespace.
     ...(isOnHost('ipc') ? { IpcMode: 'host' } : hasOwnMemory ? {} : { IpcMode: `container:${id}` }),
     ...(isOnHost('pid') ? { PidMode: 'host' } : sharedPidNamespace ? { PidMode: `container:${id}` } : {}),
     ...(isOnHost('uts') ? { UTSMode: 'host' } : {}),
@@ -159,7 +164,7 @@ const namespaces = ({ id, sandbox }: Host, hasOwnMemory: boolean) => {
   }
 }
 
-/** All ports of the pod, on the address of its node. */
+/** Publishes all ports of the pod on the node's address. */
 export const publishing = ({ pod, address }: ContainerRun) => ({
   exposed: exposedPorts(pod.ports),
   bindings: portBindings(pod.ports, port => pod.addresses?.[port.name] ?? address),
@@ -179,15 +184,15 @@ const portBindings = (ports: readonly PodPort[], addressOf: (port: PodPort) => s
   return bindings
 }
 
-/** Health checks and sessions reach them where the pod's own address answers. */
+/** Unpublished ports. Health checks and sessions reach them only if the pod's own address is reachable. */
 const internalPorts = ({ ports }: ContainerSpec): Record<string, number> =>
   Object.fromEntries(ports.flatMap(({ name, container, internal }) => (internal ? [[name, container]] : [])))
 
 const byName = (ports: readonly PodPort[], numberOf: (port: PodPort) => number): Record<string, number> =>
   Object.fromEntries(ports.map(port => [port.name, numberOf(port)]))
 
-/** On the host's own network, a container listens where the others' ports are published. */
-const publishedText = ({ address, ports, pod }: ContainerRun): string => {
+/** With host networking, the published port is the port that the container listens on. */
+const publishedJson = ({ address, ports, pod }: ContainerRun): string => {
   const isOnHost = pod.sandbox?.hostNamespaces?.includes('network') === true
   return JSON.stringify({ address, ports: byName(ports, port => (isOnHost ? innerPort(port) : port.host)) })
 }

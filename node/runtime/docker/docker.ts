@@ -1,9 +1,10 @@
 /**
- * The docker runtime: containers on any engine that speaks Docker's API over a unix socket. It creates a container for each run,
- * never lets the engine restart one, and finds its own again by labels, so several nodes may share an engine.
+ * The docker runtime. It runs containers on any engine with Docker's API. It creates a container for each run and never
+ * lets the engine restart one. It finds its containers by label, so several nodes can share an engine.
  *
- * This file composes the parts, and serializes the calls for each container with a lock. `start.ts` starts a run, `events.ts` watches the
- * engine, `states.ts` derives container states, and `pod/` provides what the containers of a pod share.
+ * This file composes the parts, and serializes the calls for each container with a lock. `start.ts` starts a run,
+ * `events.ts` watches the engine, `states.ts` derives container states, and `pod/` provides what the containers of a
+ * pod share.
  */
 import type { ContainerInfo } from 'dockerode'
 import type { Clock } from '../../async/clock.ts'
@@ -51,20 +52,20 @@ import { createEndings } from './teardown.ts'
 
 export type DockerRuntimeOptions = {
   readonly owner: { readonly cluster: string; readonly node: string }
-  /** Path of the engine's unix socket, or where else it listens. */
+  /** The path of the engine's unix socket, or its parsed address. */
   readonly socket: string | EngineAddress
   readonly clock: Clock
-  /** That of the API, for containers that mount it. Absent: where people look for it. */
+  /** The path of the node's API socket, for containers that mount it. Defaults to the standard path. */
   readonly socketPath?: string
-  /** Where the output of a container goes before the next run takes its place; absent: it is not kept. */
+  /** Stores a container's logs before the next run replaces the container. If absent, those logs are lost. */
   readonly kept?: KeptLogs
-  /** What the node remembers of its images; absent: nothing from earlier runs. */
+  /** The node's records of pulled images. If absent, the records start empty and stay in memory. */
   readonly images?: ImageRecords
-  /** Gives pods addresses of their own; absent: the engine publishes their ports. */
+  /** Assigns pod IPs. If absent, the engine publishes the pods' ports on the host. */
   readonly network?: PodNetwork
 }
 
-/** An engine gets slower, not faster, when more containers are started at the same time. */
+/** Starting more containers concurrently makes an engine slower, not faster. */
 const STARTS_MAX = 8
 
 export const createDockerRuntime = async (options: DockerRuntimeOptions): Promise<Runtime> => {
@@ -73,7 +74,7 @@ export const createDockerRuntime = async (options: DockerRuntimeOptions): Promis
   const engine = await connectEngine(address)
   const engineProxy = createEngineProxy(address)
   const listeners = new Set<(event: RuntimeEvent) => void>()
-  const turns = createKeyedLock({ concurrencyMax: STARTS_MAX })
+  const locks = createKeyedLock({ concurrencyMax: STARTS_MAX })
   const starting = new Set<string>()
   const images = createImages(engine, {
     records: options.images ?? openImageRecords(null),
@@ -94,7 +95,7 @@ export const createDockerRuntime = async (options: DockerRuntimeOptions): Promis
   const deps: StartDeps = { ...base, query, logs, images, commands, pods, states, early, held, starting }
   /** Single-flight, for pods that start together. */
   const listAll = shareQueries(() => query(ownerFilter(owner), true))
-  let endWatch: (() => void) | null = null
+  let stopWatch: (() => void) | null = null
 
   const list = async (): Promise<readonly ContainerState[]> => {
     const listed = await query(ownerFilter(owner), true)
@@ -106,16 +107,19 @@ export const createDockerRuntime = async (options: DockerRuntimeOptions): Promis
     return found
   }
 
-  /** Null when this very container has run before: after a crash it gets the same image again. */
-  const begins = async ({ revision, key }: ContainerRun): Promise<string | null> => {
+  /**
+   * Returns the revision to check the registry for. Returns null if this container has run before, so that it restarts
+   * with the same image after a crash.
+   */
+  const newRevision = async ({ revision, key }: ContainerRun): Promise<string | null> => {
     if (revision === undefined) return null
     return (await listAll('')).some(info => isOf(info, key)) ? null : revision
   }
 
   const stop = async (key: ContainerKey, graceMs: number): Promise<RunEnd | null> => {
-    const present = (await query(keyFilter(key), true)).filter(isPrinted)
-    for (const { Id } of present.filter(isLive)) await endings.stop(Id, graceMs)
-    return present[0] === undefined ? null : states.ended(key, present[0].Id)
+    const found = (await query(keyFilter(key), true)).filter(isPrinted)
+    for (const { Id } of found.filter(isLive)) await endings.stop(Id, graceMs)
+    return found[0] === undefined ? null : states.ended(key, found[0].Id)
   }
 
   const removeAll = async (key: ContainerKey): Promise<void> => {
@@ -130,52 +134,52 @@ export const createDockerRuntime = async (options: DockerRuntimeOptions): Promis
     const [target] = await query(keyFilter(key), false)
     if (target === undefined) throw notRunning(key)
     try {
-      const wanted = await pods.share(key, target.Id, { command, env: {} })
-      return await execIn(engine, target.Id, wanted.command, { timeoutMs, clock })
+      const full = await pods.share(key, target.Id, { command, env: {} })
+      return await execIn(engine, target.Id, full.command, { timeoutMs, clock })
     } catch (thrown) {
       if (failureOf(thrown).code !== 'E_RUNTIME_UNAVAILABLE') throw thrown
-      // An engine that answers this is there: then it is the container that hangs.
+      // If the engine responds to this query, then the engine is up and the container is what hangs.
       await query(keyFilter(key), false)
-      throw new Failure('E_TIMEOUT', 'The command got no answer.', { cause: thrown })
+      throw new Failure('E_TIMEOUT', 'The command did not respond.', { cause: thrown })
     }
   }
 
-  /** Output and files are there after the end, too. */
+  /** Logs and files remain accessible after the container has exited. */
   const openNew = async (
     key: ContainerKey,
     request: SessionRequest,
     signal: AbortSignal,
   ): Promise<Session> => {
-    const mayHaveEnded = worksAfterEnd(request)
-    const target = (await query(keyFilter(key), mayHaveEnded)).find(isPrinted)
+    const allowsExited = worksAfterEnd(request)
+    const target = (await query(keyFilter(key), allowsExited)).find(isPrinted)
     if (target === undefined) throw notRunning(key)
-    const places = async () => ({
+    const fetchPorts = async () => ({
       probe: (await fetchState(deps, key, target.Id)).probe,
       own: portsOf(target.Labels),
     })
     const isCommand = request.type === 'exec'
-    const asked = isCommand ? pods.share(key, target.Id, request) : Promise.resolve(request)
-    return asked
-      .then(wanted => openSession(engine, target.Id, wanted, { key, places, images, early, clock, signal }))
+    const pending = isCommand ? pods.share(key, target.Id, request) : Promise.resolve(request)
+    return pending
+      .then(full => openSession(engine, target.Id, full, { key, fetchPorts, images, early, clock, signal }))
       .catch(thrown => {
         throw failureOfRefusal(thrown, `open a session with ${key.podName}`)
       })
   }
 
   /** The containers of this key that have run, oldest first. */
-  const printed = async (key: ContainerKey): Promise<ContainerInfo[]> =>
+  const listRuns = async (key: ContainerKey): Promise<ContainerInfo[]> =>
     (await query(keyFilter(key), true)).filter(isPrinted).reverse()
 
   async function* readLogs(
     key: ContainerKey,
     { run, ...how }: Parameters<Runtime['logs']>[1],
   ): AsyncIterable<LogLine> {
-    const id = run ?? (await printed(key)).at(-1)?.Id
+    const id = run ?? (await listRuns(key)).at(-1)?.Id
     if (id === undefined) return
     try {
       yield* linesOfRun(engine, id, how)
     } catch (thrown) {
-      if (!isStatus(thrown, 404)) throw failureOfRefusal(thrown, 'show output')
+      if (!isStatus(thrown, 404)) throw failureOfRefusal(thrown, 'read logs')
       if (logs) yield* logs.read(key, id, how.tail)
     }
   }
@@ -183,17 +187,17 @@ export const createDockerRuntime = async (options: DockerRuntimeOptions): Promis
   const subscribe = (listener: (event: RuntimeEvent) => void): (() => void) => {
     listeners.add(listener)
     states.listen()
-    endWatch ??= watchEngine(engine, { owner, clock, tell: news => void pass(news) })
+    stopWatch ??= watchEngine(engine, { owner, clock, emit: event => void handle(event) })
     return () => listeners.delete(listener)
   }
 
-  const pass = async (news: EngineNews): Promise<void> => {
-    if (news.type === 'starved') return states.starved(news.id)
-    // When the engine does not answer now, the listing at its return finds them.
-    if (news.type === 'sandbox-died') return pods.sandboxes.endUsers(news.id).catch(() => {})
-    if (news.type !== 'died') return emit(news)
-    const end = await states.endOf(news)
-    if (end !== null) emit({ type: 'exited', key: news.key, ...end })
+  const handle = async (event: EngineNews): Promise<void> => {
+    if (event.type === 'oom') return states.recordOom(event.id)
+    // If the engine is unavailable now, the listing after it recovers stops these containers.
+    if (event.type === 'sandbox-died') return pods.sandboxes.endUsers(event.id).catch(() => {})
+    if (event.type !== 'died') return emit(event)
+    const end = await states.endOf(event)
+    if (end !== null) emit({ type: 'exited', key: event.key, ...end })
   }
 
   const emit = (event: RuntimeEvent): void => {
@@ -204,19 +208,19 @@ export const createDockerRuntime = async (options: DockerRuntimeOptions): Promis
     capacity: async () => (await describeEngine(engine)).capacity,
     prepare: async (run, how) => {
       how.signal.throwIfAborted()
-      return images.ensure(wantedImage(run), { ...how, revision: await begins(run) })
+      return images.ensure(wantedImage(run), { ...how, revision: await newRevision(run) })
     },
-    start: run => turns.limited(idOf(run.key), () => startContainer(deps, run)),
-    stop: (key, graceMs) => turns.withLock(idOf(key), () => stop(key, graceMs)),
+    start: run => locks.limited(idOf(run.key), () => startContainer(deps, run)),
+    stop: (key, graceMs) => locks.withLock(idOf(key), () => stop(key, graceMs)),
     remove: async key => {
       await readers.settled(idOf(key))
-      return turns.withLock(idOf(key), () => removeAll(key))
+      return locks.withLock(idOf(key), () => removeAll(key))
     },
-    adjust: (key, spec) => turns.withLock(idOf(key), () => updateLimits(deps, key, spec)),
-    updateFiles: (key, ...change) => turns.withLock(idOf(key), () => pods.updateFiles(key, ...change)),
+    adjust: (key, spec) => locks.withLock(idOf(key), () => updateLimits(deps, key, spec)),
+    updateFiles: (key, ...change) => locks.withLock(idOf(key), () => pods.updateFiles(key, ...change)),
     images,
     engineProxy,
-    closePod: key => turns.withLock(key.pod, () => pods.close(key)),
+    closePod: key => locks.withLock(key.pod, () => pods.close(key)),
     openPods: async () => openPodsIn(await query(ownerFilter(owner), true)),
     ...pods.offers,
     connections: async (key, ports) => podConnections(engine, await query(podFilter(key), false), ports),
@@ -228,13 +232,13 @@ export const createDockerRuntime = async (options: DockerRuntimeOptions): Promis
       return request.type === 'attach' ? readers.add(idOf(key), open) : open()
     },
     runs: async key => {
-      const present = await Promise.all((await printed(key)).map(info => runsOf(engine, info)))
-      return withEarlier(logs, key, present.flat())
+      const found = await Promise.all((await listRuns(key)).map(info => runsOf(engine, info)))
+      return withEarlier(logs, key, found.flat())
     },
     logs: readLogs,
     subscribe,
     close: async () => {
-      endWatch?.()
+      stopWatch?.()
       listeners.clear()
       engine.close()
       engineProxy.close()

@@ -1,4 +1,7 @@
-/** What an engine says of itself: its size, the limits that it can hold, and whether its containers can be reached. */
+/**
+ * Reads the engine's `/info`: its capacity, the limits that it can enforce, and whether its containers' addresses are
+ * reachable.
+ */
 import type { Engine } from '../engine/client.ts'
 import { findImageDirectory, type StoreInfo } from '../engine/store-directory.ts'
 import type { EngineAbilities } from './containers.ts'
@@ -14,31 +17,34 @@ type EngineInfo = EnginePlace &
     readonly Architecture?: string
     readonly OSType?: string
     readonly KernelVersion?: string
-    /** Of its storage. */
+    /** The storage driver. */
     readonly Driver?: string
     readonly ServerVersion?: string
-    /** Only Podman tells it. */
+    /** Only Podman reports this field. */
     readonly BuildahVersion?: string
   }
 
-/** `hasInit` is taken for true until a start fails without one. */
+/** `hasInit` is assumed true until a start fails because the init is missing. */
 export type KnownEngine = EngineAbilities & {
   hasInit: boolean
   readonly canReach: CanReach
-  /** Of the processor, as the engine calls it. */
+  /** The CPU architecture, as the engine names it. */
   readonly architecture: string
   readonly isPodman: boolean
-  /** The users of its containers have the same numbers on this machine. */
+  /** Whether user IDs in containers equal those on the host, which means that there is no user namespace remapping. */
   readonly sharesUsers: boolean
-  /** SELinux: its containers read only the files that it has marked for them. */
+  /** Whether SELinux is on. Containers can then read only the files that the engine has labelled for them. */
   readonly marksFiles: boolean
 }
 
-/** `imageDirectory`: where it keeps images and containers, on its own machine; null: it does not say. */
+/**
+ * `imageDirectory` is where the engine stores images and containers on its own machine, or null if it does not report
+ * that.
+ */
 export const describeEngine = async (engine: Engine) => {
   const info = await engineInfo(engine)
   const { NCPU, MemTotal } = info
-  const told = {
+  const reported = {
     'node.os': info.OSType,
     'node.arch': info.Architecture && machineOf(info.Architecture),
     'node.kernel': info.KernelVersion,
@@ -48,19 +54,19 @@ export const describeEngine = async (engine: Engine) => {
   }
   return {
     attributes: Object.fromEntries(
-      Object.entries(told).flatMap(([name, text]) => (text ? [[name, text]] : [])),
+      Object.entries(reported).flatMap(([name, text]) => (text ? [[name, text]] : [])),
     ),
     capacity: { cpuMillis: NCPU * 1_000, memoryBytes: MemTotal },
     imageDirectory: findImageDirectory(info),
   }
 }
 
-/** Podman tells Go's name of the processor instead of the machine's. */
+/** Podman reports Go's architecture names instead of those of `uname -m`. */
 const MACHINES: Readonly<Record<string, string>> = { amd64: 'x86_64', arm64: 'aarch64' }
 
 const machineOf = (architecture: string): string => MACHINES[architecture] ?? architecture
 
-/** Asks once. */
+/** Memoized: queries the engine until one query succeeds. */
 export const rememberAbilities = (engine: Engine): (() => Promise<KnownEngine>) => {
   let known: KnownEngine | null = null
   return async () => {
@@ -83,6 +89,6 @@ export const rememberAbilities = (engine: Engine): (() => Promise<KnownEngine>) 
 }
 
 const engineInfo = (engine: Engine): Promise<EngineInfo> =>
-  engine.call('describe itself', abortSignal =>
+  engine.call('get system info', abortSignal =>
     (engine.docker.info as (options: object) => Promise<EngineInfo>).call(engine.docker, { abortSignal }),
   )

@@ -1,6 +1,6 @@
 /**
- * Watches the engine: containers that end, and whether it answers at all. One stream of events, opened again with
- * back-off when it breaks.
+ * Watches the engine for container exits and for its own availability. Uses one event stream, which reconnects with
+ * backoff.
  */
 
 import type { Readable } from 'node:stream'
@@ -14,27 +14,29 @@ import { type Engine, unavailable } from '../engine/client.ts'
 import type { ContainerKey } from '../runtime.ts'
 import { isKept, keyOfLabels, LABEL, ownerFilter } from './containers.ts'
 
-/** `starved`: the container wanted more memory than it may have; the engine says so before or after its end. */
+/**
+ * An `oom` event means that the container exceeded its memory limit. It may arrive before or after the `died` event.
+ */
 export type EngineNews =
   | {
       readonly type: 'died'
       readonly key: ContainerKey
       readonly id: string
       readonly isKept: boolean
-      /** By the clock of the engine. */
+      /** By the engine's clock. */
       readonly atMs: number
       readonly exitCode: number | null
     }
-  | { readonly type: 'starved'; readonly id: string }
+  | { readonly type: 'oom'; readonly id: string }
   | { readonly type: 'paused'; readonly key: ContainerKey; readonly isPaused: boolean }
-  /** What the containers of a pod share has ended, and their network with it. */
+  /** The pod's sandbox (pause container) has exited, so the pod has lost its network. */
   | { readonly type: 'sandbox-died'; readonly id: string }
-  /** Events may have been missed before this. */
+  /** The engine is reachable. Earlier events may have been missed. */
   | { readonly type: 'available' }
   | { readonly type: 'unavailable'; readonly reason: string }
 
 const CONNECT_DEADLINE_MS = 5_000
-/** It ends by itself when the present second does. */
+/** The timeout for reading past events. That stream normally closes at the end of the current second. */
 const PAST_DEADLINE_MS = 3_000
 const RETRY_MS = 100
 const RETRY_MS_MAX = 3_000
@@ -45,34 +47,39 @@ type EngineEvent = {
   readonly Actor?: { readonly ID?: string; readonly Attributes?: Readonly<Record<string, string>> }
 }
 
-/** Tells `available` at each (re)connection and `unavailable` once per outage. Returns what ends the watch. */
+/**
+ * Emits `available` on each (re)connection and `unavailable` once per outage. Returns a function that stops the watch.
+ */
 export const watchEngine = (
   engine: Engine,
   options: {
     readonly owner: { readonly cluster: string; readonly node: string }
     readonly clock: Clock
-    readonly tell: (news: EngineNews) => void
+    readonly emit: (parsed: EngineNews) => void
   },
 ): (() => void) => {
-  const { owner, clock, tell } = options
+  const { owner, clock, emit } = options
   const end = new AbortController()
   let isDown = false
-  /** The engine tells again what it told since then: it answers before it listens, and connections break. */
+  /**
+   * Each connection replays the events since this time, because the engine responds before it subscribes, and because
+   * connections break.
+   */
   let sinceMs = clock.wallMs()
-  const ends = createOnceOnly()
+  const exits = createDedupe()
 
   const open = (): Promise<Readable> =>
-    engine.stream({ what: 'tell its events', withinMs: CONNECT_DEADLINE_MS }, abortSignal => {
-      // Podman tells of `die`, and wants to be asked for `died`.
+    engine.stream({ what: 'stream events', withinMs: CONNECT_DEADLINE_MS }, abortSignal => {
+      // Podman emits `die`, but its filter for that event is `died`.
       const filters = {
         type: ['container'],
         event: ['die', 'died', 'oom', 'pause', 'unpause'],
         label: ownerFilter(owner),
       }
-      // The library takes a signal here and below; its types do not say so.
+      // dockerode accepts an abort signal here and below, although its types omit it.
       const since = Math.min(sinceMs, clock.wallMs()) / 1_000
-      const wanted = { since, filters, abortSignal } as Dockerode.GetEventsOptions
-      return engine.docker.getEvents(wanted)
+      const query = { since, filters, abortSignal } as Dockerode.GetEventsOptions
+      return engine.docker.getEvents(query)
     })
 
   const watchOnce = async (): Promise<void> => {
@@ -81,15 +88,18 @@ export const watchEngine = (
     end.signal.addEventListener('abort', close, { once: true })
     try {
       isDown = false
-      tell({ type: 'available' })
+      emit({ type: 'available' })
       for await (const event of jsonLines<EngineEvent>(stream)) {
         sinceMs = Math.max(sinceMs, Math.floor((event.timeNano ?? 0) / 1_000_000))
-        const news = newsOf(event)
-        if (news === null || end.signal.aborted) continue
-        if (news.type !== 'died' || ends.isFirst(news.isKept ? `${news.id} ${news.atMs}` : news.id))
-          tell(news)
+        const parsed = parseEvent(event)
+        if (parsed === null || end.signal.aborted) continue
+        if (
+          parsed.type !== 'died' ||
+          exits.isFirst(parsed.isKept ? `${parsed.id} ${parsed.atMs}` : parsed.id)
+        )
+          emit(parsed)
       }
-      throw unavailable(engine.socket, 'it closed its stream of events')
+      throw unavailable(engine.socket, 'it closed its event stream')
     } finally {
       end.signal.removeEventListener('abort', close)
       stream.destroy()
@@ -106,7 +116,7 @@ export const watchEngine = (
         const wasUp = !isDown
         isDown = true
         const failure = failureOf(thrown, 'E_RUNTIME_UNAVAILABLE')
-        if (wasUp) tell({ type: 'unavailable', reason: failure.why ?? failure.message })
+        if (wasUp) emit({ type: 'unavailable', reason: failure.why ?? failure.message })
         failures = wasUp ? 0 : failures + 1
       }
       await pause(clock, backoffMs(RETRY_MS, RETRY_MS_MAX, failures), end.signal)
@@ -117,10 +127,10 @@ export const watchEngine = (
   return () => end.abort()
 }
 
-/** As many as the engine remembers, and more. */
+/** The size of the deduplication set. It exceeds the number of events that the engine can replay. */
 const REMEMBERED_MAX = 1_000
 
-const createOnceOnly = (): { isFirst(id: string): boolean } => {
+const createDedupe = (): { isFirst(id: string): boolean } => {
   const seen = new Set<string>()
   return {
     isFirst(id) {
@@ -133,7 +143,7 @@ const createOnceOnly = (): { isFirst(id: string): boolean } => {
   }
 }
 
-/** Whether the engine has told of a lack of memory in this container before anybody listened. */
+/** Searches the engine's past events for an OOM in this container, from before the watch began. */
 export const wasStarved = async (
   engine: Engine,
   id: string,
@@ -141,10 +151,10 @@ export const wasStarved = async (
   nowMs: number,
 ): Promise<boolean> => {
   const stream = await engine.stream(
-    { what: 'tell past events', withinMs: CONNECT_DEADLINE_MS },
+    { what: 'list past events', withinMs: CONNECT_DEADLINE_MS },
     abortSignal => {
       const filters = { type: ['container'], event: ['oom'], container: [id] }
-      // Podman finds nothing between parts of seconds.
+      // Podman returns no events for a range with fractional seconds.
       const period = { since: Math.floor(fromMs / 1_000), until: Math.ceil(nowMs / 1_000) }
       return engine.docker.getEvents({ ...period, filters, abortSignal } as Dockerode.GetEventsOptions)
     },
@@ -152,17 +162,17 @@ export const wasStarved = async (
   const deadline = setTimeout(() => stream.destroy(), PAST_DEADLINE_MS)
   try {
     for await (const event of jsonLines<EngineEvent>(stream))
-      if (newsOf(event)?.type === 'starved') return true
+      if (parseEvent(event)?.type === 'oom') return true
     return false
   } catch {
-    // What the engine doesn't tell about the past is not worth a failure.
+    // Past events are best effort, so a read error is ignored.
     return false
   } finally {
     clearTimeout(deadline)
   }
 }
 
-const newsOf = (event: EngineEvent): EngineNews | null => {
+const parseEvent = (event: EngineEvent): EngineNews | null => {
   const attributes = event.Actor?.Attributes ?? {}
   const key = keyOfLabels(attributes)
   const id = event.Actor?.ID
@@ -171,7 +181,7 @@ const newsOf = (event: EngineEvent): EngineNews | null => {
     return event.Action === 'die' && attributes[LABEL.serves] === undefined
       ? { type: 'sandbox-died', id }
       : null
-  if (event.Action === 'oom') return { type: 'starved', id }
+  if (event.Action === 'oom') return { type: 'oom', id }
   if (event.Action === 'pause' || event.Action === 'unpause')
     return { type: 'paused', key, isPaused: event.Action === 'pause' }
   if (event.Action !== 'die') return null

@@ -1,4 +1,4 @@
-/** What the node takes from the configuration of an image: its HEALTHCHECK, and the ports of its EXPOSE. */
+/** Reads an image's HEALTHCHECK and EXPOSE settings, and applies them to a container. */
 import type { ContainerCreateOptions } from 'dockerode'
 import { withImagePort } from '../../../scheduler/index.ts'
 import { inspectImage, request } from '../engine/calls.ts'
@@ -24,11 +24,11 @@ type ImageConfig = {
 
 const NANOS_PER_MS = 1_000_000
 const SHELL_DEFAULT = ['/bin/sh', '-c']
-/** The ports go to the log, and `EXPOSE 1-65535` is valid. */
+/** Capped because the ports are written to the Raft log, and `EXPOSE 1-65535` is valid. */
 const EXPOSED_PORTS_MAX = 16
 const PORT_MAX = 65_535
 
-/** Empty for a missing image: the creation of the container reports that. */
+/** Returns no facts for a missing image. Creating the container reports that error. */
 export const fetchImageFacts = async (
   engine: Engine,
   image: string,
@@ -44,17 +44,17 @@ export const fetchImageFacts = async (
     }
   } catch (thrown) {
     if (isStatus(thrown, 404)) return {}
-    throw failureOfRefusal(thrown, `describe the image ${image}`)
+    throw failureOfRefusal(thrown, `inspect the image ${image}`)
   }
 }
 
 const fetchDockerConfig = async (engine: Engine, image: string): Promise<ImageConfig> =>
   ((await inspectImage(engine, image)).Config as ImageConfig | null) ?? {}
 
-/** Podman tells the health check only in its own API. */
+/** Podman reports the health check only in its own libpod API. */
 const fetchPodmanConfig = async (engine: Engine, image: string): Promise<ImageConfig> => {
   type Inspected = { readonly Config?: ImageConfig | null; readonly Healthcheck?: Healthcheck }
-  const { Config, Healthcheck } = await engine.call('describe an image', abortSignal =>
+  const { Config, Healthcheck } = await engine.call('inspect an image', abortSignal =>
     request<Inspected>(engine, {
       path: `/libpod/images/${image}/json`,
       statusCodes: { 200: true, 404: 'no such image' },
@@ -66,11 +66,11 @@ const fetchPodmanConfig = async (engine: Engine, image: string): Promise<ImageCo
 
 /** Null for `NONE`, and for an image without a check. */
 const readHealth = ({ Healthcheck: check, Shell }: ImageConfig): ImageHealth | null => {
-  const [type, ...words] = check?.Test ?? []
-  if (!check || words.length === 0 || (type !== 'CMD' && type !== 'CMD-SHELL')) return null
+  const [type, ...args] = check?.Test ?? []
+  if (!check || args.length === 0 || (type !== 'CMD' && type !== 'CMD-SHELL')) return null
   const ms = (nanos = 0): number => Math.max(0, Math.ceil(nanos / NANOS_PER_MS))
   return {
-    command: type === 'CMD' ? words : [...(Shell?.length ? Shell : SHELL_DEFAULT), ...words],
+    command: type === 'CMD' ? args : [...(Shell?.length ? Shell : SHELL_DEFAULT), ...args],
     intervalMs: ms(check.Interval),
     timeoutMs: ms(check.Timeout),
     startPeriodMs: ms(check.StartPeriod),
@@ -86,19 +86,23 @@ const readTcpPorts = ({ ExposedPorts }: ImageConfig): readonly number[] => {
     .slice(0, EXPOSED_PORTS_MAX)
 }
 
-/** The run with the image's only port in place of the default, for its variables, its probes and the ports of its node. */
+/**
+ * If the image exposes exactly one port, replaces the default port with it in the run's environment variables, probes
+ * and host port mappings.
+ */
 export const withExposedPort = (run: ContainerRun, { exposedPorts }: ImageFacts): ContainerRun => ({
   ...run,
   ports: withImagePort(run.ports, exposedPorts),
   pod: { ...run.pod, ports: withImagePort(run.pod.ports, exposedPorts) },
 })
 
-/** Podman validates the times of a disabled check, too. */
+/** A disabled health check. It has durations because Podman validates them anyway. */
 const DISABLED = { Test: ['NONE'], Interval: 30e9, Timeout: 30e9, Retries: 3 }
 
 /**
- * Keeps the facts on the container, where a restarted node finds them. The agent decides whether the check runs, so the engine must not run
- * it. A kept container retains the check, because `docker commit` would copy `NONE` into the new image.
+ * Stores the facts in a label, where a restarted daemon finds them. Disables the engine's health check, because the
+ * node's agent decides whether it runs. A kept (reused) container retains the check, because `docker commit` would copy
+ * `NONE` into the new image.
  */
 export const withImageFacts = (
   options: ContainerCreateOptions,

@@ -1,4 +1,4 @@
-/** Makes containers and starts them. What the engine refuses to start leaves nothing behind. */
+/** Creates and starts containers. A container that the engine fails to start is removed. */
 import type { ContainerCreateOptions } from 'dockerode'
 import { Failure, failureOf } from '../../diagnostics/errors.ts'
 import { inspectContainer } from '../engine/calls.ts'
@@ -9,9 +9,12 @@ import type { Endings } from './teardown.ts'
 const START_DEADLINE_MS = 60_000
 
 export type Launcher = {
-  /** Returns the id. Throws E_NAME_IN_USE when another container has the name. */
+  /** Returns the container ID. Throws E_NAME_IN_USE if another container has the name. */
   create(name: string, wanted: ContainerCreateOptions): Promise<string>
-  /** `ready` must hold before the start. `isKept`: it stays after a refusal. `subject`: for messages, `web.2`. */
+  /**
+   * Awaits `ready` before the start. With `isKept`, the container stays after a failed start. `subject` names it in
+   * messages, such as `web.2`.
+   */
   start(
     id: string,
     subject: string,
@@ -20,13 +23,14 @@ export type Launcher = {
 }
 
 export const createLauncher = (engine: Engine, endings: Endings): Launcher => ({
-  async create(name, wanted) {
+  async create(name, options) {
     try {
       const container = await engine.call(
         { what: 'create a container', withinMs: START_DEADLINE_MS },
         abortSignal => {
-          // Name and body apart: the library would put the whole body into the address as well.
-          const parts = { _query: { name }, _body: wanted, abortSignal }
+          // The name and body are passed separately. Otherwise dockerode would also put the whole body into the query
+          // string.
+          const parts = { _query: { name }, _body: options, abortSignal }
           return engine.docker.createContainer(parts as unknown as ContainerCreateOptions)
         },
       )
@@ -51,7 +55,7 @@ export const createLauncher = (engine: Engine, endings: Endings): Launcher => ({
       const failure = failureOfRefusal(thrown, `start ${subject}`)
       if (isKept && thrown instanceof EngineRefusal && !isInitMissing(thrown))
         throw await withExitCode(engine, id, failure)
-      // An engine that did not answer may have started it.
+      // If the engine did not respond, it may have started the container, so the container is not removed.
       if (!(isKept && !isInitMissing(thrown)) && failureOf(failure).code !== 'E_RUNTIME_UNAVAILABLE')
         await endings.remove(id, { force: true, users: 'end' })
       throw failure
@@ -59,7 +63,7 @@ export const createLauncher = (engine: Engine, endings: Endings): Launcher => ({
   },
 })
 
-/** As the engine keeps it: 127 for a command that is missing, 126 for one that cannot be executed. */
+/** Adds the exit code that the engine recorded: 127 for a missing command, 126 for one that is not executable. */
 const withExitCode = async (engine: Engine, id: string, refusal: Error): Promise<Failure> => {
   const { State } = await inspectContainer(engine, id)
   const { code, message, why, facts, cause } = failureOf(refusal)
@@ -67,7 +71,10 @@ const withExitCode = async (engine: Engine, id: string, refusal: Error): Promise
   return new Failure(code, text, { facts: { ...facts, container: id, exitCode: State.ExitCode }, cause })
 }
 
-/** Some engines lack the init that passes signals on. They tell at the creation or at the start, and only once asked for it. */
+/**
+ * Retries without an init if the engine has none. An engine reports that only when a container requests an init, at
+ * creation or at start.
+ */
 export const withInitIfThere = async <T>(abilities: KnownEngine, act: () => Promise<T>): Promise<T> => {
   try {
     return await act()

@@ -1,4 +1,4 @@
-/** What comes out of a container: a command run inside it, and its output so far or as it comes. */
+/** Reads output from a container: that of a command executed in it, and its logs. */
 import type { Readable } from 'node:stream'
 import type { Clock } from '../../async/clock.ts'
 import { Failure } from '../../diagnostics/errors.ts'
@@ -21,7 +21,7 @@ import {
 const OUTPUT_BYTES_MAX = 4_096
 const ALL_DEADLINE_MS = 30_000
 
-/** After the deadline the command may go on inside the container: the engine has no way to end it. */
+/** After the timeout the command may keep running in the container, because the engine has no API to stop it. */
 export const execIn = async (
   engine: Engine,
   containerId: string,
@@ -39,14 +39,14 @@ export const execIn = async (
   )
   const leftMs = Math.max(1, untilMs - clock.monotonicMs())
   const output = await collect(stream, leftMs, clock)
-  if (output === null) throw new Failure('E_TIMEOUT', `The command did not end within ${timeoutMs} ms.`)
-  const { ExitCode } = await engine.call('tell an exit code', abortSignal =>
+  if (output === null) throw new Failure('E_TIMEOUT', `The command timed out after ${timeoutMs} ms.`)
+  const { ExitCode } = await engine.call('get an exit code', abortSignal =>
     execution.inspect({ abortSignal }),
   )
   return { exitCode: ExitCode ?? 1, output }
 }
 
-/** Null when it did not end in time. */
+/** Returns null on timeout. */
 const collect = async (stream: Readable, withinMs: number, clock: Clock): Promise<string | null> => {
   let isLate = false
   const cancel = clock.after(withinMs, () => {
@@ -57,9 +57,9 @@ const collect = async (stream: Readable, withinMs: number, clock: Clock): Promis
   let bytes = 0
   try {
     for await (const { payload } of framesOf(stream)) {
-      const kept = payload.subarray(0, Math.max(0, OUTPUT_BYTES_MAX - bytes))
-      bytes += kept.length
-      if (kept.length > 0) chunks.push(Buffer.from(kept))
+      const part = payload.subarray(0, Math.max(0, OUTPUT_BYTES_MAX - bytes))
+      bytes += part.length
+      if (part.length > 0) chunks.push(Buffer.from(part))
     }
   } catch (thrown) {
     if (!isLate) throw thrown
@@ -94,11 +94,11 @@ export async function* logsFrom(
     surplus,
     untilAborted(stream, signal, opened => linesOf(opened, from)),
   )
-  // Some may have come since the look for the tail.
+  // More lines may have been written since `findTail`.
   yield* follow || tail === null ? lines : lastOf(lines, tail)
 }
 
-/** All that an ended run has printed. The next one waits for that, but not for ever: then it throws. */
+/** All logs of an exited run. The next run waits for this read, so it throws after a timeout. */
 export async function* allFrom(engine: Engine, containerId: string): AsyncIterable<LogLine> {
   const signal = AbortSignal.timeout(ALL_DEADLINE_MS)
   yield* logsFrom(engine, containerId, { follow: false, tail: null, signal })
@@ -113,30 +113,30 @@ async function* linesAfter(skipped: number, lines: AsyncIterable<LogLine>): Asyn
 type Open = (options: { readonly follow: boolean; readonly records: number | null }) => Promise<Readable>
 
 type Tail = {
-  /** How many records to ask for; null: all. */
+  /** The number of log records to request, or null for all. */
   readonly count: number | null
-  /** The stamp of the first record that is meant. */
+  /** The timestamp of the first relevant record. */
   readonly from?: string | undefined
-  /** How many lines from there on come before the wanted ones. */
+  /** The number of lines to skip, counted from that record. */
   readonly surplus: number
 }
 
-/** So many records may come between the look for the tail and its reading. */
+/** The allowance for records that are written between `findTail` and the actual read. */
 const NEW_RECORDS_MAX = 1_000
 
 const findTail = async (engine: Engine, open: Open, tail: number, signal: AbortSignal): Promise<Tail> => {
   if (await isPodman(engine)) {
-    // Asked for the last lines, it joins long ones with what was before them.
+    // With `tail`, Podman merges long lines with earlier output. So all lines are counted instead.
     let total = 0
     for await (const _ of untilAborted(await open({ follow: false, records: null }), signal, linesOf)) total++
     return { count: null, surplus: Math.max(0, total - tail) }
   }
-  // Looks back until the beginnings of all these lines are found.
-  for (let asked = firstLook(tail); ; asked *= 4) {
+  // Requests more and more records, until the start of each requested line is among them.
+  for (let count = firstLook(tail); ; count *= 4) {
     const records: (RecordEnd & { readonly stamp: string })[] = []
-    const stream = await open({ follow: false, records: asked })
+    const stream = await open({ follow: false, records: count })
     for await (const record of untilAborted(stream, signal, recordEndsOf)) records.push(record)
-    const found = recordsOfTail(records, tail, records.length < asked || signal.aborted)
+    const found = recordsOfTail(records, tail, records.length < count || signal.aborted)
     if (found === null) continue
     if (found.count === null) return found
     return { ...found, count: found.count + NEW_RECORDS_MAX, from: records.at(-found.count)?.stamp }
@@ -160,17 +160,17 @@ async function* untilAborted<T>(
   }
 }
 
-/** The library's own `logs` would hold everything in memory unless it follows. */
+/** Uses a raw request, because dockerode's `logs` buffers everything in memory unless it follows. */
 const openLogs = (
   engine: Engine,
   id: string,
   how: { readonly follow: boolean; readonly records: number | null; readonly sinceMs?: number },
 ): Promise<Readable> => {
   const { follow, records, sinceMs = 0 } = how
-  // In whole seconds, and one earlier: a long line comes in several records, whose first must be there.
+  // Rounds down to seconds and goes back one more, so that the first record of a long, split line is included.
   const since = Math.max(0, Math.floor(sinceMs / 1_000) - 1)
   const options = { follow, stdout: true, stderr: true, timestamps: true, tail: records ?? 'all', since }
-  return engine.stream('show output', abortSignal =>
+  return engine.stream('read logs', abortSignal =>
     request(engine, { path: `/containers/${id}/logs?`, isStream: true, options, abortSignal }),
   )
 }

@@ -1,6 +1,7 @@
 /**
- * Where health checks reach a container: at its own address or, where this machine has no way there, at its published
- * ports. Engines without root and those in a virtual machine keep their containers' network to themselves.
+ * Chooses where health checks reach a container: at its own address or, if this machine has no route to that, at its
+ * published ports. The container networks of rootless engines and of engines in a virtual machine are unreachable from
+ * the host.
  */
 import { BlockList, isIP } from 'node:net'
 import { networkInterfaces } from 'node:os'
@@ -8,17 +9,17 @@ import type { ContainerInfo } from 'dockerode'
 import type { ContainerState } from '../runtime.ts'
 import { LABEL, portsOf, publishedOf } from './containers.ts'
 
-/** Whether connections to a container's own address arrive. */
+/** Whether this machine can connect to a container's own address. */
 export type CanReach = (address: string) => boolean
 
-/** What an engine says of itself. Podman 4 tells `Rootless` and leaves it out of its security options. */
+/** Fields of the engine's `/info`. Podman 4 reports `Rootless`, but omits it from its security options. */
 export type EnginePlace = {
   readonly SecurityOptions?: readonly string[] | null
   readonly Rootless?: boolean
   readonly OperatingSystem?: string
 }
 
-/** An engine's network is this machine's own where one of its interfaces is in it. */
+/** A container's address is reachable if one of this machine's interfaces is in the same subnet. */
 export const reachFrom =
   (
     engine: EnginePlace,
@@ -53,7 +54,7 @@ export const probeOf = (
 
 const SHARED_PREFIX = 'container:'
 
-/** The container whose network this one uses: its own, or that of its pod's first. */
+/** The container that owns this container's network namespace: itself, or another container of its pod. */
 const networkHolderOf = (
   listed: readonly ContainerInfo[],
   info: ContainerInfo,

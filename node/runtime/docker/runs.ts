@@ -1,4 +1,7 @@
-/** The runs of a kept container. The engine has one output for all of them: here each gets its part. */
+/**
+ * Splits the log of a kept container into runs. A kept container is restarted in place, as with `docker start`, and the
+ * engine has one log for all its runs.
+ */
 import type { ContainerInfo, ContainerInspectInfo } from 'dockerode'
 import { inspectContainer } from '../engine/calls.ts'
 import type { Engine } from '../engine/client.ts'
@@ -8,29 +11,31 @@ import { isKept, startedAtMsOf } from './containers.ts'
 import { logsFrom } from './output.ts'
 
 const QUERY_DEADLINE_MS = 10_000
-/** A program may print before the engine takes down the time of its start. On a busy machine this can take longer. */
+/**
+ * A process may print before the engine records its start time. On a busy machine the gap can exceed this allowance.
+ */
 const START_SLACK_MS = 100
-/** All runs but the present one. */
+/** The suffix of the run ID that stands for all earlier runs. */
 const EARLIER = '0'
 const RUN = /^([0-9a-f]{64})-(\d+)$/
 
 type LogOptions = Omit<Parameters<Runtime['logs']>[1], 'run'>
 
 /**
- * When the run before the present one ended, its last output included; 0: there was none. An engine forgets it with the end of the present
- * one.
+ * When each container's previous run ended, including its last output, or 0 if there was none. Stored because the
+ * engine overwrites that time when the current run exits.
  */
-const formerEnds = new WeakMap<Engine, Map<string, number>>()
+const previousExits = new WeakMap<Engine, Map<string, number>>()
 
-/** Before each start of a kept container. `isNew`: it has never run. */
+/** Must be called before each start of a kept container. `isNew` means that it has never run. */
 export const rememberFormerEnd = async (engine: Engine, id: string, isNew: boolean): Promise<void> => {
-  const ends = formerEnds.get(engine) ?? new Map<string, number>()
-  formerEnds.set(engine, ends)
-  ends.set(id, isNew ? 0 : await lastSignOf(engine, id))
+  const ends = previousExits.get(engine) ?? new Map<string, number>()
+  previousExits.set(engine, ends)
+  ends.set(id, isNew ? 0 : await fetchLastActivity(engine, id))
 }
 
-/** A busy engine stamps the last output of a command later than its end. */
-const lastSignOf = async (engine: Engine, id: string): Promise<number> => {
+/** The later of the exit time and the last log timestamp. A busy engine may stamp the last output after the exit. */
+const fetchLastActivity = async (engine: Engine, id: string): Promise<number> => {
   const finishedAtMs = finishedAtMsOf(await inspectContainer(engine, id))
   const signal = AbortSignal.timeout(QUERY_DEADLINE_MS)
   let lastMs = finishedAtMs
@@ -43,55 +48,56 @@ const lastSignOf = async (engine: Engine, id: string): Promise<number> => {
     }))
       lastMs = Math.max(lastMs, atMs)
   } catch {
-    // Some log drivers give nothing back.
+    // Some log drivers do not support reading.
   }
   return lastMs
 }
 
-export const forgetFormerEnd = (engine: Engine, id: string): void => void formerEnds.get(engine)?.delete(id)
+export const forgetFormerEnd = (engine: Engine, id: string): void =>
+  void previousExits.get(engine)?.delete(id)
 
 const finishedAtMsOf = ({ State }: ContainerInspectInfo): number =>
   Math.max(0, Date.parse(State.FinishedAt) || 0)
 
-/** When the present run began, and from when on the output is its own. */
+/** Returns the current run's start time, and the time from which log lines belong to that run. */
 export const presentRunOf = async (
   engine: Engine,
   id: string,
 ): Promise<{ readonly startedAtMs: number; readonly fromMs: number }> => {
   const inspected = await inspectContainer(engine, id)
   const startedAtMs = startedAtMsOf(inspected)
-  const rememberedMs = formerEnds.get(engine)?.get(id)
-  // While it runs, the engine tells the end of the run before.
-  const formerEndMs = inspected.State.Running
+  const rememberedMs = previousExits.get(engine)?.get(id)
+  // While a container runs, `FinishedAt` is the end of its previous run.
+  const lastExitMs = inspected.State.Running
     ? Math.max(finishedAtMsOf(inspected), rememberedMs ?? 0)
     : rememberedMs
-  if (formerEndMs === undefined) return { startedAtMs, fromMs: startedAtMs - START_SLACK_MS }
-  return { startedAtMs, fromMs: formerEndMs === 0 ? 0 : formerEndMs + 1 }
+  if (lastExitMs === undefined) return { startedAtMs, fromMs: startedAtMs - START_SLACK_MS }
+  return { startedAtMs, fromMs: lastExitMs === 0 ? 0 : lastExitMs + 1 }
 }
 
-/** Those that have output, oldest first. */
+/** The IDs of the container's runs that have logs, oldest first. */
 export const runsOf = async (engine: Engine, { Id, Labels }: ContainerInfo): Promise<readonly string[]> => {
   if (!isKept(Labels)) return [Id]
   const { startedAtMs, fromMs } = await presentRunOf(engine, Id)
-  const present = `${Id}-${startedAtMs}`
+  const current = `${Id}-${startedAtMs}`
   const signal = new AbortController().signal
   for await (const { atMs } of logsFrom(engine, Id, { follow: false, tail: null, signal }))
-    return atMs < fromMs ? [`${Id}-${EARLIER}`, present] : [present]
-  return [present]
+    return atMs < fromMs ? [`${Id}-${EARLIER}`, current] : [current]
+  return [current]
 }
 
-/** `run`: one of `runsOf`, now or before. */
+/** `run` is an ID that `runsOf` has returned, now or earlier. */
 export async function* linesOfRun(engine: Engine, run: string, how: LogOptions): AsyncIterable<LogLine> {
   const [, id, started] = RUN.exec(run) ?? []
   if (id === undefined) return yield* logsFrom(engine, run, how)
-  const present = await presentRunOf(engine, id)
+  const current = await presentRunOf(engine, id)
   const { sinceMs = 0, tail, signal } = how
-  if (Number(started) >= present.startedAtMs) {
-    const options = { ...how, sinceMs: Math.max(0, sinceMs, present.fromMs) }
-    return yield* between(logsFrom(engine, id, options), present.fromMs, Number.POSITIVE_INFINITY)
+  if (Number(started) >= current.startedAtMs) {
+    const options = { ...how, sinceMs: Math.max(0, sinceMs, current.fromMs) }
+    return yield* between(logsFrom(engine, id, options), current.fromMs, Number.POSITIVE_INFINITY)
   }
   const all = logsFrom(engine, id, { follow: false, tail: null, sinceMs, signal })
-  const lines = between(all, Number(started) - START_SLACK_MS, present.fromMs)
+  const lines = between(all, Number(started) - START_SLACK_MS, current.fromMs)
   yield* tail === null ? lines : lastOf(lines, tail)
 }
 

@@ -1,4 +1,7 @@
-/** Starts a run of a container: removes or reuses the previous one, joins the pod's network, then creates and starts the container. */
+/**
+ * Starts a run of a container: removes the previous container, joins the pod's network, then creates and starts a new
+ * one. A kept container is restarted in place instead, as with `docker start`.
+ */
 import type { ContainerInfo } from 'dockerode'
 import type { ContainerSpec } from '../../../scheduler/index.ts'
 import { Failure } from '../../diagnostics/errors.ts'
@@ -34,7 +37,7 @@ export type StartDeps = Pick<PodDeps, 'engine' | 'abilities' | 'endings' | 'laun
   readonly states: ContainerStates
   readonly early: EarlyOutput
   readonly held: HeldSessions
-  /** `idOf` each container that this daemon is starting. A listing must not remove these as abandoned. */
+  /** The `idOf` of each container that this daemon is starting. A listing must not remove these as abandoned. */
   readonly starting: Set<string>
 }
 
@@ -44,16 +47,16 @@ export const startContainer = async (deps: StartDeps, requested: ContainerRun): 
     deps
   let run = requested
   const listed = await query(podFilter(run.key), true)
-  const former = listed.filter(({ Labels }) => Labels[LABEL.container] === run.key.container)
-  const running = former.find(info => isLive(info) && !hasLostSandbox(info, listed))
+  const previous = listed.filter(({ Labels }) => Labels[LABEL.container] === run.key.container)
+  const running = previous.find(info => isLive(info) && !hasLostSandbox(info, listed))
   if (running !== undefined) return fetchState(deps, run.key, running.Id)
-  const kept = run.pod.keepsContainers ? former.find(info => canGoOn(info, listed)) : undefined
-  for (const info of former) {
+  const kept = run.pod.keepsContainers ? previous.find(info => canGoOn(info, listed)) : undefined
+  for (const info of previous) {
     if (info === kept) continue
     if (isPrinted(info)) await logs?.keep(run.key, info.Id, allFrom(engine, info.Id))
     await endings.remove(info.Id, { force: true, users: 'end' })
   }
-  // A client may have changed them since it was made.
+  // A client may have changed the limits since the container was created.
   if (kept !== undefined) await updateLimits(deps, run.key, run.spec)
   const Image = await images.referenceOf(wantedImage(run))
   starting.add(idOf(run.key))
@@ -65,22 +68,23 @@ export const startContainer = async (deps: StartDeps, requested: ContainerRun): 
     run = await withPodAddress(run, () => addressIn(engine, host, run.address))
     const id = await withInitIfThere(abilities, async () => {
       const options = withImageFacts(createOptions(run, abilities, host), run, facts)
-      const wanted = await pods.complete(run, { ...options, Image })
-      const made = kept?.Id ?? (await launcher.create(nameOf(run), wanted))
+      const complete = await pods.complete(run, { ...options, Image })
+      const created = kept?.Id ?? (await launcher.create(nameOf(run), complete))
       const isKept = run.pod.keepsContainers === true
-      // One after the other: the engine mounts all files of the pod to look for a command.
-      if (isKept) await rememberFormerEnd(engine, made, kept === undefined)
-      const checked = isKept ? Promise.resolve() : commands.assertRunnable(made)
+      // The command check and `handOver` run in sequence, because the engine mounts all of the pod's files to look up a
+      // command.
+      if (isKept) await rememberFormerEnd(engine, created, kept === undefined)
+      const checked = isKept ? Promise.resolve() : commands.assertRunnable(created)
       const isInteractive = isKept && (run.spec.tty === true || run.spec.stdin !== undefined)
       const ready = Promise.all([
         host?.started,
-        checked.then(() => pods.handOver(run, made)),
-        isInteractive ? early.hold(made) : undefined,
-        run.awaitsClient ? held.hold(run, made) : undefined,
+        checked.then(() => pods.handOver(run, created)),
+        isInteractive ? early.hold(created) : undefined,
+        run.awaitsClient ? held.hold(run, created) : undefined,
       ])
-      await launcher.start(made, run.key.podName, { ready, isKept })
-      states.forget(made)
-      return made
+      await launcher.start(created, run.key.podName, { ready, isKept })
+      states.forget(created)
+      return created
     })
     return await fetchState(deps, run.key, id)
   } finally {

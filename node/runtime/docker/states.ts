@@ -1,4 +1,7 @@
-/** What the engine says of containers, as states of the contract. */
+/**
+ * Derives each container's `ContainerState` from the engine's listings, inspect data and events. A kept container is
+ * one that is restarted in place, so it has several runs under one ID.
+ */
 import type { ContainerInfo, ContainerInspectInfo } from 'dockerode'
 import type { Clock } from '../../async/clock.ts'
 import { inspectContainer } from '../engine/calls.ts'
@@ -20,60 +23,60 @@ import { hasLostSandbox } from './pod/sandbox.ts'
 import { probeOf } from './probe.ts'
 import type { Endings } from './teardown.ts'
 
-type StatesParts = {
+type StatesDeps = {
   readonly engine: Engine
   readonly endings: Endings
   readonly clock: Clock
   readonly abilities: () => Promise<KnownEngine>
-  /** Its container exists but is not started yet, by this very program. */
+  /** Whether this daemon has created the container and is about to start it. */
   isBeingStarted(key: ContainerKey): boolean
 }
 
 export class ContainerStates {
-  readonly #parts: StatesParts
-  readonly #memory: ReturnType<typeof createOomTracker>
-  /** How runs ended, by container. A kept one is forgotten when it starts again. */
+  readonly #deps: StatesDeps
+  readonly #ooms: ReturnType<typeof createOomTracker>
+  /** The states of exited runs, by container ID. A kept container's entry is cleared when it restarts. */
   readonly #ended = new Map<string, ContainerState>()
-  /** When the present runs of kept containers started. A listing does not tell. */
+  /** The start time of each kept container's current run. Listings do not include it. */
   readonly #startedAtMs = new Map<string, number>()
   #listensSinceMs = Number.POSITIVE_INFINITY
 
-  constructor(parts: StatesParts) {
-    this.#parts = parts
-    this.#memory = createOomTracker(parts.clock)
+  constructor(deps: StatesDeps) {
+    this.#deps = deps
+    this.#ooms = createOomTracker(deps.clock)
   }
 
-  /** Events of the engine are passed on from now on. */
+  /** Records that engine events are being watched from now on. */
   listen(): void {
-    this.#listensSinceMs = Math.min(this.#listensSinceMs, this.#parts.clock.wallMs())
+    this.#listensSinceMs = Math.min(this.#listensSinceMs, this.#deps.clock.wallMs())
   }
 
-  /** The engine tells of a lack of memory. */
-  starved(id: string): void {
-    this.#memory.told(id)
+  /** Records an OOM event from the engine. */
+  recordOom(id: string): void {
+    this.#ooms.add(id)
   }
 
-  /** Before and after each start, and at each end: what is known is of another run. */
+  /** Clears the cache, which describes another run. Called around each start and at each exit. */
   forget(id: string): void {
     this.#ended.delete(id)
     this.#startedAtMs.delete(id)
   }
 
-  /** Forgets all but these. */
+  /** Evicts the cached data of all other containers. */
   keep(ids: ReadonlySet<string>): void {
     for (const known of [this.#ended, this.#startedAtMs])
       for (const id of known.keys()) if (!ids.has(id)) known.delete(id)
-    this.#memory.keep(ids)
+    this.#ooms.keep(ids)
   }
 
-  /** Null for a container of others, and for one that is being created or removed. */
+  /** Returns null for a container that is not Tutti's, or that is being created or removed. */
   async of(info: ContainerInfo, listed: readonly ContainerInfo[]): Promise<ContainerState | null> {
     const key = keyOfLabels(info.Labels)
     if (key === null || info.State === 'removing') return null
-    if (isLive(info) && hasLostSandbox(info, listed)) await this.#parts.endings.stop(info.Id, 0)
+    if (isLive(info) && hasLostSandbox(info, listed)) await this.#deps.endings.stop(info.Id, 0)
     else if (isLive(info)) return this.running(key, info, listed)
-    if (info.State === 'created' && this.#parts.isBeingStarted(key)) return null
-    if (info.State === 'created' && !isKept(info.Labels)) return this.#dropHalfMade(info.Id)
+    if (info.State === 'created' && this.#deps.isBeingStarted(key)) return null
+    if (info.State === 'created' && !isKept(info.Labels)) return this.#removeUnstarted(info.Id)
     return this.ended(key, info.Id)
   }
 
@@ -83,7 +86,7 @@ export class ContainerStates {
     listed: readonly ContainerInfo[],
   ): Promise<ContainerState> {
     const isProbed = Object.keys(portsOf(info.Labels)).length > 0
-    const canReach = isProbed ? (await this.#parts.abilities()).canReach : () => true
+    const canReach = isProbed ? (await this.#deps.abilities()).canReach : () => true
     const startedAtMs = isKept(info.Labels) ? await this.#startOf(info.Id) : undefined
     return runningState(key, info, probeOf(listed, info, canReach), startedAtMs)
   }
@@ -91,43 +94,46 @@ export class ContainerStates {
   async #startOf(id: string): Promise<number> {
     const known = this.#startedAtMs.get(id)
     if (known !== undefined) return known
-    const startedAtMs = startedAtMsOf(await inspectContainer(this.#parts.engine, id))
+    const startedAtMs = startedAtMsOf(await inspectContainer(this.#deps.engine, id))
     this.#startedAtMs.set(id, startedAtMs)
     return startedAtMs
   }
 
   /**
-   * Left by a program that died between making and starting it: it has never run. Without force, for
-   * it may have been started since the engine looked; the engine then refuses.
+   * Removes a container that a crashed daemon created but never started. Does not force: if the container has started
+   * since the listing, the engine rejects the removal.
    */
-  async #dropHalfMade(id: string): Promise<null> {
-    await this.#parts.endings.remove(id, { force: false, users: 'wait' })
+  async #removeUnstarted(id: string): Promise<null> {
+    await this.#deps.endings.remove(id, { force: false, users: 'wait' })
     return null
   }
 
-  /** Null: it is gone. */
+  /** Returns the state of an exited container, or null if it was removed. */
   async ended(key: ContainerKey, id: string): Promise<ContainerState | null> {
     const known = this.#ended.get(id)
     if (known !== undefined) return known
     try {
-      const inspected = await inspectContainer(this.#parts.engine, id)
-      if (mayBeStarved(inspected)) await this.#learnWhy(inspected)
-      const state = exitedState(key, inspected, this.#memory.isTold(id))
+      const inspected = await inspectContainer(this.#deps.engine, id)
+      if (mayBeStarved(inspected)) await this.#detectOom(inspected)
+      const state = exitedState(key, inspected, this.#ooms.has(id))
       if (!inspected.State.Running) this.#ended.set(id, state)
       return state
     } catch (thrown) {
       if (isStatus(thrown, 404)) return null
-      throw failureOfRefusal(thrown, 'describe a container')
+      throw failureOfRefusal(thrown, 'inspect a container')
     }
   }
 
-  /** How a run ended that the engine has told of. Null: the next one has begun, so nobody waits for it. */
+  /**
+   * Returns the exit status for a `died` event. Returns null if the next run has already begun, which makes the event
+   * stale.
+   */
   async endOf({ key, id, isKept, atMs, exitCode }: EngineNews & { readonly type: 'died' }) {
     const startedAtMs = this.#startedAtMs.get(id) ?? this.#ended.get(id)?.startedAtMs ?? 0
     if (isKept && startedAtMs > atMs) return null
-    // Somebody else may have started it again.
+    // Another client of the engine may have restarted the container.
     if (isKept) this.forget(id)
-    // Only the container has the reason. Without it, the event's exit code is used.
+    // Only the inspect data has the OOM flag. If it is unavailable, the event's exit code is used.
     const state = await this.ended(key, id).catch(() => null)
     if (state === null) {
       const runtimeId = isKept && startedAtMs > 0 ? `${id}-${startedAtMs}` : id
@@ -138,35 +144,38 @@ export class ContainerStates {
     return { runtimeId, exitCode: state.exitCode ?? exitCode, outOfMemory }
   }
 
-  /** Events report a lack of memory. For a container that ended before this program listened, the past events are read. */
-  async #learnWhy({ Id, State }: ContainerInspectInfo): Promise<void> {
+  /**
+   * Waits for a late OOM event. If the container exited before this daemon began to watch, reads the past events
+   * instead.
+   */
+  async #detectOom({ Id, State }: ContainerInspectInfo): Promise<void> {
     const endedMs = Date.parse(State.FinishedAt)
-    if (!(endedMs < this.#listensSinceMs)) return this.#memory.settled(Id)
+    if (!(endedMs < this.#listensSinceMs)) return this.#ooms.settled(Id)
     const startedMs = Date.parse(State.StartedAt)
-    const nowMs = this.#parts.clock.wallMs()
-    if (await wasStarved(this.#parts.engine, Id, startedMs, nowMs)) this.#memory.told(Id)
+    const nowMs = this.#deps.clock.wallMs()
+    if (await wasStarved(this.#deps.engine, Id, startedMs, nowMs)) this.#ooms.add(Id)
   }
 }
 
-/** How long the word of a lack of memory may come after the word of the end. */
+/** How long after the exit event an OOM event may still arrive. */
 const LATE_MS_MAX = 500
 
 /**
- * Which containers ran out of memory. The engine reports that apart from their end. When the end comes first, it never corrects what it says of
- * the container, and only the later event tells.
+ * Tracks which containers ran out of memory. The engine reports an OOM separately from the exit. If the exit comes
+ * first, the engine never updates `OOMKilled`, and only the later event reveals it.
  */
-type MemoryWords = {
-  /** The engine says that this container wants more memory than it may have. */
-  told(id: string): void
-  isTold(id: string): boolean
-  /** Resolves once it was told, at the latest when the word would have come. */
+type OomTracker = {
+  /** Records an OOM event for this container. */
+  add(id: string): void
+  has(id: string): boolean
+  /** Resolves when an OOM event has arrived, or after LATE_MS_MAX. */
   settled(id: string): Promise<void>
-  /** Forgets all but these. */
+  /** Evicts all other containers. */
   keep(ids: ReadonlySet<string>): void
 }
 
-const createOomTracker = (clock: Clock): MemoryWords => {
-  const starved = new Set<string>()
+const createOomTracker = (clock: Clock): OomTracker => {
+  const oomIds = new Set<string>()
   const waiting = new Map<string, { readonly over: Promise<void>; readonly end: () => void }>()
   const wait = (id: string): Promise<void> => {
     const { promise, resolve } = Promise.withResolvers<void>()
@@ -180,16 +189,16 @@ const createOomTracker = (clock: Clock): MemoryWords => {
     return promise
   }
   return {
-    told(id) {
-      starved.add(id)
+    add(id) {
+      oomIds.add(id)
       waiting.get(id)?.end()
     },
-    isTold: id => starved.has(id),
+    has: id => oomIds.has(id),
     async settled(id) {
-      if (!starved.has(id)) await (waiting.get(id)?.over ?? wait(id))
+      if (!oomIds.has(id)) await (waiting.get(id)?.over ?? wait(id))
     },
     keep(ids) {
-      for (const id of starved) if (!ids.has(id)) starved.delete(id)
+      for (const id of oomIds) if (!ids.has(id)) oomIds.delete(id)
     },
   }
 }

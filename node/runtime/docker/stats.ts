@@ -1,4 +1,7 @@
-/** What containers use now, in one look at each: the engine would otherwise wait a second for a second look. */
+/**
+ * Collects the resource usage of containers with one-shot stats requests. Otherwise the engine would wait a second to
+ * take a second sample.
+ */
 import type { ContainerInfo, ContainerStats as EngineStats } from 'dockerode'
 import { type Engine, onStatus } from '../engine/client.ts'
 import { type Transferred, transferredBy } from '../host/connections.ts'
@@ -9,44 +12,47 @@ import { pidOf, processOf } from './pod/connections.ts'
 
 const NANOS_PER_MILLI = 1_000_000
 
-/** Of the containers in `listed`. What a pod sends and receives is told of the first of its containers. */
+/** Returns the stats of the containers in `listed`. A pod's network traffic is attributed to its first container. */
 export const statsOf = async (
   engine: Engine,
   listed: readonly ContainerInfo[],
 ): Promise<readonly ContainerStats[]> => {
   /** Null if the container has exited meanwhile. */
-  const look = ({ Id }: ContainerInfo): Promise<EngineStats | null> =>
+  const sample = ({ Id }: ContainerInfo): Promise<EngineStats | null> =>
     engine
-      .call('tell what a container uses', abortSignal => {
+      .call('get container stats', abortSignal => {
         const options = { stream: false, 'one-shot': true, abortSignal } as const
         return engine.docker.getContainer(Id).stats(options)
       })
       .catch(onStatus([404, 409], null))
-  const told = new Set<string | undefined>()
+  const counted = new Set<string | undefined>()
   const running = listed.filter(isLive).reverse()
   const found = running.map(async info => {
     const key = keyOfLabels(info.Labels)
     if (key === null) return null
     const networkId = info.Labels[LABEL.network] ?? info.Id
-    const isTold = told.has(networkId)
-    told.add(networkId)
+    const isCounted = counted.has(networkId)
+    counted.add(networkId)
     const holder = running.find(({ Id }) => Id === networkId)
-    const sharing = isTold || holder === info ? undefined : holder
+    const sharing = isCounted || holder === info ? undefined : holder
     if (info.Labels[LABEL.address]) {
-      const [use, transferred] = await Promise.all([
-        groupOf(engine, info.Id),
+      const [usage, transferred] = await Promise.all([
+        readCgroup(engine, info.Id),
         sharing === undefined ? null : transferredIn(engine, sharing.Id),
       ])
-      return use && { key, receivedBytes: null, sentBytes: null, ...use, ...transferred }
+      return usage && { key, receivedBytes: null, sentBytes: null, ...usage, ...transferred }
     }
-    const [own, shared] = await Promise.all([look(info), sharing === undefined ? null : look(sharing)])
-    return own === null ? null : { key, ...useOf(own, isTold ? null : (shared ?? own)) }
+    const [own, shared] = await Promise.all([sample(info), sharing === undefined ? null : sample(sharing)])
+    return own === null ? null : { key, ...toUsage(own, isCounted ? null : (shared ?? own)) }
   })
   return (await Promise.all(found)).filter(stats => stats !== null)
 }
 
-/** Of a pod with an address of its own. The engine tells nothing of its containers, because it has no network for them. */
-const groupOf = async (engine: Engine, id: string): Promise<GroupUse | null> => {
+/**
+ * Reads the cgroup directly, for a pod with its own IP. The engine reports no stats for containers whose network it
+ * does not manage.
+ */
+const readCgroup = async (engine: Engine, id: string): Promise<GroupUse | null> => {
   const pid = await pidOf(engine, id).catch(() => 0)
   return pid === 0 ? null : groupUseOf(pid, id)
 }
@@ -56,12 +62,12 @@ const transferredIn = async (engine: Engine, sandbox: string): Promise<Transferr
   return pid === null ? null : transferredBy(pid)
 }
 
-const useOf = (
+const toUsage = (
   { cpu_stats, memory_stats, blkio_stats, pids_stats }: EngineStats,
   network: EngineStats | null,
 ): Omit<ContainerStats, 'key'> => {
   const { usage, limit, stats } = memory_stats ?? {}
-  // The kernel gives these pages back when memory is short. The older name is that of cgroup 1.
+  // The page cache is reclaimable, so it is subtracted. `total_inactive_file` is the name in cgroup v1.
   const cache = stats?.total_inactive_file ?? stats?.inactive_file ?? 0
   const bytes = (operation: string): number | null => {
     const entries = blkio_stats?.io_service_bytes_recursive as

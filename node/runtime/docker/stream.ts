@@ -1,6 +1,6 @@
 /**
- * The engine's framed output: eight bytes of header before each record. A record holds one line, or a part of one that was
- * too long for the engine (Docker cuts at 16 KiB, Podman at 8); only the last part ends with a line feed.
+ * Parses the engine's multiplexed log stream, in which each record has an 8-byte header. A record holds one line, or a
+ * part of a long line (Docker splits at 16 KiB, Podman at 8 KiB). Only the last part ends with a line feed.
  */
 import { pipeline, type Readable, Transform } from 'node:stream'
 import type { StampedRecord } from '../logs/rotation-loss.ts'
@@ -13,7 +13,7 @@ const CARRIAGE_RETURN = 13
 
 export type Frame = { readonly stream: 'stdout' | 'stderr'; readonly payload: Buffer }
 
-/** Frames of a stream as they come; destroys the stream when nobody reads on. */
+/** Yields frames as they arrive. Destroys the stream when the consumer stops. */
 export async function* framesOf(stream: Readable): AsyncIterable<Frame> {
   let rest: Buffer = Buffer.alloc(0)
   try {
@@ -31,7 +31,7 @@ export async function* framesOf(stream: Readable): AsyncIterable<Frame> {
   }
 }
 
-/** The engine frames no output of a terminal: here each line becomes a record, without the carriage return before its end. */
+/** Converts TTY output, which the engine does not frame, into one record per line, and turns CRLF into LF. */
 export const framedLines = (stream: Readable): Readable => {
   const framed = (line: Buffer): Buffer => {
     const header = Buffer.alloc(HEADER_BYTES)
@@ -53,19 +53,19 @@ export const framedLines = (stream: Readable): Readable => {
     },
     flush: done => done(null, rest.length > 0 ? framed(rest) : undefined),
   })
-  // Errors come out of what is returned, and its end is that of the stream.
+  // Errors surface on the returned stream. Destroying that stream also destroys the source.
   return pipeline(stream, lines, () => {})
 }
 
 /**
- * Lines with the engine's own time, which `timestamps` puts before each record: a line of several has that of its first.
- * `from`: the stamp of the first record that counts.
+ * Yields lines with the engine's timestamps, which the `timestamps` option puts before each record. A split line gets
+ * the time of its first record. Records before the timestamp `from` are skipped.
  */
 export async function* linesOf(stream: Readable, from = ''): AsyncIterable<LogLine> {
   const streams = { stdout: new StampedLines('stdout'), stderr: new StampedLines('stderr') }
   let hasBegun = from === ''
   for await (const { stream: name, payload } of framesOf(stream)) {
-    hasBegun ||= textOfStamp(payload) >= from
+    hasBegun ||= rawStampOf(payload) >= from
     if (hasBegun) yield* streams[name].feed(payload)
   }
   for (const lines of Object.values(streams)) yield* lines.end()
@@ -86,30 +86,30 @@ class StampedLines {
       const end = lineFeed < 0 ? payload.length : lineFeed + 1
       const stamp = stampOf(payload.subarray(start, end))
       if (!this.#cutter.isOpen) this.#atMs = stamp?.atMs ?? 0
-      yield* this.#told(this.#cutter.feed(payload.subarray(start + (stamp?.bytes ?? 0), end)))
+      yield* this.#stamped(this.#cutter.feed(payload.subarray(start + (stamp?.bytes ?? 0), end)))
       start = end
     }
   }
 
   *end(): Generator<LogLine> {
-    yield* this.#told(this.#cutter.end())
+    yield* this.#stamped(this.#cutter.end())
   }
 
-  *#told(lines: Iterable<string>): Generator<LogLine> {
+  *#stamped(lines: Iterable<string>): Generator<LogLine> {
     for (const line of lines) yield { atMs: this.#atMs, stream: this.#stream, line }
   }
 }
 
-/** `2026-01-01T00:00:00.123456789Z` with any offset, and a space. */
+/** Matches `2026-01-01T00:00:00.123456789Z`, with any UTC offset, and a trailing space. */
 const STAMP = /^\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d) /
 const STAMP_BYTES_MAX = 40
 
-/** All of one length, so that they compare as text. */
-const textOfStamp = (record: Buffer): string =>
+/** Timestamps have a fixed width, so they can be compared as strings. */
+const rawStampOf = (record: Buffer): string =>
   STAMP.exec(record.toString('latin1', 0, STAMP_BYTES_MAX))?.[0] ?? ''
 
 const stampOf = (record: Buffer): { readonly atMs: number; readonly bytes: number } | null => {
-  const stamp = textOfStamp(record)
+  const stamp = rawStampOf(record)
   return stamp === '' ? null : { atMs: Date.parse(stamp.trimEnd()), bytes: stamp.length }
 }
 
@@ -117,23 +117,27 @@ export async function* stampedRecordsOf(stream: Readable): AsyncIterable<Stamped
   for await (const { payload } of framesOf(stream)) yield { atMs: stampOf(payload)?.atMs ?? 0, payload }
 }
 
-/** Of each record, in the engine's order: its stream, and whether a line ends with it. */
+/** Describes one record: its stream, and whether it completes a line. */
 export type RecordEnd = { readonly stream: Frame['stream']; readonly isEnd: boolean }
 
 export async function* recordEndsOf(stream: Readable): AsyncIterable<RecordEnd & { readonly stamp: string }> {
   for await (const { stream: name, payload } of framesOf(stream))
-    yield { stream: name, isEnd: payload.at(-1) === LINE_FEED, stamp: textOfStamp(payload) }
+    yield { stream: name, isEnd: payload.at(-1) === LINE_FEED, stamp: rawStampOf(payload) }
 }
 
-/** Parts of one line come at once: with so many records before a line's first known part, none of it is further back. */
+/**
+ * The parts of a line are written close together. If this many records precede a line's first known part, the line has
+ * no earlier part.
+ */
 const NEARBY_RECORDS = 50
 
-/** How many records to ask for at first, to find out which hold the last `tail` lines. */
+/** The number of records to request first when searching for the last `tail` lines. */
 export const firstLook = (tail: number): number => tail + 2 * NEARBY_RECORDS
 
 /**
- * The engine counts records from the end, people lines: `count` records hold the last `tail` lines (null: all records do),
- * with the ends of `surplus` earlier lines among them. Null: more records must be looked at. `isAll`: the engine has no more.
+ * Converts a tail in lines to a tail in records, which is what the engine counts. The last `count` records (all, if
+ * null) contain the last `tail` lines, plus the ends of `surplus` earlier lines. Returns null if more records are
+ * needed to decide. `isAll` means that the engine has no more records.
  */
 export const recordsOfTail = (
   records: readonly RecordEnd[],
@@ -154,11 +158,11 @@ export const recordsOfTail = (
     const begin = begins[stream]
     if (begin !== null) lines.push({ begin, isKnown: hasEnded[stream] || begin >= NEARBY_RECORDS })
   }
-  const wanted = lines.slice(-tail)
-  const isKnown = isAll || (wanted.length === tail && wanted.every(line => line.isKnown))
+  const last = lines.slice(-tail)
+  const isKnown = isAll || (last.length === tail && last.every(line => line.isKnown))
   if (!isKnown) return null
-  const start = wanted.reduce((least, { begin }) => Math.min(least, begin), records.length)
-  const ended = lines.length - wanted.length
+  const start = last.reduce((least, { begin }) => Math.min(least, begin), records.length)
+  const ended = lines.length - last.length
   const before = records.slice(0, start).filter(({ isEnd }) => isEnd).length
   return { count: isAll && start === 0 ? null : records.length - start, surplus: ended - before }
 }

@@ -1,20 +1,20 @@
-/** Stops and removals. What is gone already, or on its way out, is as it was wanted. */
+/** Stops and removes containers. Idempotent: a container that is already gone, or being removed, counts as success. */
 import type { Clock } from '../../async/clock.ts'
 import { listContainers } from '../engine/calls.ts'
 import { type Engine, EngineRefusal, failureOfRefusal, isStatus } from '../engine/client.ts'
 import { isLive, LABEL } from './containers.ts'
 
 const REMOVE_DEADLINE_MS = 60_000
-/** Beyond the grace that a container is given to end. */
+/** Added to the container's grace period to form the request timeout. */
 const STOP_SLACK_MS = 20_000
 const POLL_MS = 250
 
 export type Endings = {
-  /** Without a grace it is killed. */
+  /** With a grace period of 0, kills the container. */
   stop(id: string, graceMs: number): Promise<void>
   /**
-   * `users`: Podman removes no container whose network others use. `wait`: they are about to end by themselves; `end`: they
-   * are removed as well. Without `force` the engine refuses when the container runs.
+   * Podman does not remove a container whose network other containers use. `users` says how to handle those: `wait`
+   * until they exit, or `end` to remove them at once. Without `force`, the engine does not remove a running container.
    */
   remove(id: string, how: { readonly force: boolean; readonly users: 'wait' | 'end' }): Promise<void>
 }
@@ -36,7 +36,7 @@ export const createEndings = (engine: Engine, clock: Clock): Endings => {
 
   return {
     async stop(id, graceMs) {
-      // The engine would send the stop signal first, and some programs are fast enough to end by it.
+      // Kills first. A plain stop would send the stop signal, and some programs are fast enough to exit on it.
       if (graceMs === 0)
         await quietly(engine, 'kill a container', STOP_SLACK_MS, abortSignal =>
           engine.docker.getContainer(id).kill({ abortSignal } as object),
@@ -62,7 +62,7 @@ const isNetworkInUse = (thrown: unknown): boolean => {
   return cause instanceof EngineRefusal && /has dependent containers/.test(cause.message)
 }
 
-/** Gone already (404), ended already (304), being removed (409). */
+/** Ignores the statuses for already removed (404), already stopped (304) and being removed (409). */
 const quietly = async (
   engine: Engine,
   what: string,

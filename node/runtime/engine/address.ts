@@ -1,9 +1,9 @@
-/** Where an engine listens: a unix socket, or TCP with the keys that Docker's own command line uses. */
+/** Parses an engine's address: a unix socket, or TCP with the same TLS files that the Docker CLI uses. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Failure, messageOf } from '../../diagnostics/errors.ts'
 
-/** What docs.docker.com/reference/cli/docker names under "Environment variables", as far as it is used here. */
+/** The subset of the Docker CLI's environment variables that Tutti reads (docs.docker.com/reference/cli/docker). */
 export type EngineEnvironment = {
   readonly HOME?: string | undefined
   readonly XDG_RUNTIME_DIR?: string | undefined
@@ -17,7 +17,7 @@ export type EngineEnvironment = {
 export type EngineTls = { readonly ca: Buffer; readonly cert: Buffer; readonly key: Buffer }
 
 export type EngineAddress = {
-  /** For people: the path of a socket, or `tcp://HOST:PORT`. */
+  /** The display form: a socket path, or `tcp://HOST:PORT`. */
   readonly text: string
   readonly place: { readonly socketPath: string } | { readonly host: string; readonly port: number }
   readonly tls: EngineTls | null
@@ -26,7 +26,9 @@ export type EngineAddress = {
 const PORT_PLAIN = 2_375
 const PORT_TLS = 2_376
 
-/** Takes a path, `unix://PATH` or `tcp://HOST:PORT`. Throws E_INVALID for anything else, and for keys that are missing. */
+/**
+ * Accepts a path, `unix://PATH` or `tcp://HOST:PORT`. Throws E_INVALID for any other form, and for missing TLS files.
+ */
 export const engineAddressOf = (text: string, environment: EngineEnvironment = {}): EngineAddress => {
   const scheme = /^([a-z]+):\/\//.exec(text)?.[1]
   if (scheme === undefined) return { text, place: { socketPath: text }, tls: null }
@@ -41,16 +43,16 @@ export const engineAddressOf = (text: string, environment: EngineEnvironment = {
       why: 'it must be the path of a socket, unix://PATH or tcp://HOST:PORT',
       try: '--docker-socket /var/run/docker.sock',
     })
-  const tls = environment.DOCKER_TLS_VERIFY ? keysOf(environment) : null
+  const tls = environment.DOCKER_TLS_VERIFY ? readTlsFiles(environment) : null
   const port = Number(match?.[3] ?? (tls === null ? PORT_PLAIN : PORT_TLS))
   return { text, place: { host, port }, tls }
 }
 
-/** False when the engine is on another machine: this one's addresses mean nothing there. */
+/** False if the engine is on another machine, where this machine's addresses do not apply. */
 export const isLocalEngine = ({ place }: EngineAddress): boolean =>
   'socketPath' in place || /^(127\.|::1$|localhost$)/.test(place.host)
 
-const keysOf = ({ HOME, DOCKER_CERT_PATH }: EngineEnvironment): EngineTls => {
+const readTlsFiles = ({ HOME, DOCKER_CERT_PATH }: EngineEnvironment): EngineTls => {
   const folder = DOCKER_CERT_PATH || join(HOME ?? '/', '.docker')
   const read = (file: string): Buffer => {
     try {
@@ -61,7 +63,7 @@ const keysOf = ({ HOME, DOCKER_CERT_PATH }: EngineEnvironment): EngineTls => {
         {
           message: `the key file ${join(folder, file)} for the container engine cannot be read`,
           why: messageOf(cause),
-          try: 'name the folder with ca.pem, cert.pem and key.pem: DOCKER_CERT_PATH=PATH',
+          try: 'set the directory with ca.pem, cert.pem and key.pem: DOCKER_CERT_PATH=PATH',
         },
         { cause },
       )
@@ -70,13 +72,13 @@ const keysOf = ({ HOME, DOCKER_CERT_PATH }: EngineEnvironment): EngineTls => {
   return { ca: read('ca.pem'), cert: read('cert.pem'), key: read('key.pem') }
 }
 
-/** What to do when `DOCKER_HOST` names an engine on another machine, and there is none here. */
+/** The error for when `DOCKER_HOST` names a remote engine and there is no local one. */
 export const engineElsewhere = (host: string): Failure =>
   host.startsWith('ssh://')
     ? overSsh(host, host.slice('ssh://'.length))
     : new Failure('E_RUNTIME_UNAVAILABLE', {
-        message: 'No container engine answers on this machine.',
-        why: `DOCKER_HOST names ${host}, and a node uses an engine elsewhere only when told to`,
+        message: 'No container engine responds on this machine.',
+        why: `DOCKER_HOST names ${host}, but a node uses a remote engine only with --docker-socket`,
         try: `--docker-socket ${host}`,
       })
 

@@ -1,4 +1,4 @@
-/** Calls that several parts of the node have for an engine. */
+/** Engine API calls that several parts of the runtime share. */
 import type { Readable } from 'node:stream'
 import type Dockerode from 'dockerode'
 import type { ContainerInfo, ContainerInspectInfo, ImageInspectInfo, VolumeCreateOptions } from 'dockerode'
@@ -23,14 +23,14 @@ const readContainers = async <Result>(read: () => Promise<Result>): Promise<Resu
 
 export const inspectContainer = (engine: Engine, id: string): Promise<ContainerInspectInfo> =>
   readContainers(() =>
-    engine.call('describe a container', abortSignal =>
+    engine.call('inspect a container', abortSignal =>
       engine.docker.getContainer(id).inspect({ abortSignal }),
     ),
   )
 
 type Filters = Readonly<Record<string, readonly string[]>>
 
-/** `all`: also those that do not run. */
+/** `all` includes containers that are not running. */
 export const listContainers = (engine: Engine, filters: Filters, all = true): Promise<ContainerInfo[]> =>
   readContainers(() =>
     engine.call('list containers', abortSignal =>
@@ -41,7 +41,7 @@ export const listContainers = (engine: Engine, filters: Filters, all = true): Pr
 export const inspectImage = (
   engine: Engine,
   reference: string,
-  task: Task = 'describe an image',
+  task: Task = 'inspect an image',
 ): Promise<ImageInspectInfo> =>
   engine.call(task, abortSignal => engine.docker.getImage(reference).inspect({ abortSignal } as object))
 
@@ -59,7 +59,7 @@ export const resizeTerminal = (
   )
 
 export const engineVersion = (engine: Engine): Promise<Dockerode.DockerVersion> =>
-  engine.call('tell its version', abortSignal => {
+  engine.call('get its version', abortSignal => {
     const version = engine.docker.version as (options: object) => Promise<Dockerode.DockerVersion>
     return version.call(engine.docker, { abortSignal })
   })
@@ -67,11 +67,11 @@ export const engineVersion = (engine: Engine): Promise<Dockerode.DockerVersion> 
 export const isPodman = async (engine: Engine): Promise<boolean> =>
   ((await engineVersion(engine)).Components ?? []).some(({ Name }) => Name === 'Podman Engine')
 
-/** One that has the name already is fine. */
-export const createVolume = async (engine: Engine, wanted: VolumeCreateOptions): Promise<void> => {
+/** Succeeds if a volume with this name already exists. */
+export const createVolume = async (engine: Engine, options: VolumeCreateOptions): Promise<void> => {
   try {
     await engine.call('create a volume', abortSignal =>
-      engine.docker.createVolume({ ...wanted, abortSignal } as VolumeCreateOptions),
+      engine.docker.createVolume({ ...options, abortSignal } as VolumeCreateOptions),
     )
   } catch (thrown) {
     throw failureOfRefusal(thrown, 'create a volume')
@@ -80,22 +80,22 @@ export const createVolume = async (engine: Engine, wanted: VolumeCreateOptions):
 
 type DialOptions = Parameters<Dockerode['modem']['dial']>[0]
 
-/** Straight through the library's own transport, for what its calls cannot do. */
-export const request = <Answer>(engine: Engine, options: Partial<DialOptions>): Promise<Answer> =>
+/** Sends a raw request through dockerode's transport, for what its methods do not support. */
+export const request = <Result>(engine: Engine, options: Partial<DialOptions>): Promise<Result> =>
   new Promise((done, failed) =>
     engine.docker.modem.dial(
       { method: 'GET', statusCodes: { 200: true }, ...options } as DialOptions,
-      (error, answer) => (error ? failed(error) : done(answer as Answer)),
+      (error, result) => (error ? failed(error) : done(result as Result)),
     ),
   )
 
-/** The values of an answer that has one in each line. */
+/** Parses a newline-delimited JSON stream. */
 export async function* jsonLines<Value>(stream: Readable): AsyncIterable<Value> {
-  let open = ''
+  let pending = ''
   for await (const chunk of stream) {
-    const parts = (open + String(chunk)).split('\n')
-    open = parts.pop() ?? ''
+    const parts = (pending + String(chunk)).split('\n')
+    pending = parts.pop() ?? ''
     for (const part of parts) if (part.trim() !== '') yield JSON.parse(part) as Value
   }
-  if (open.trim() !== '') yield JSON.parse(open) as Value
+  if (pending.trim() !== '') yield JSON.parse(pending) as Value
 }

@@ -1,14 +1,19 @@
-/** What a program that runs in a container itself has in common with its engine. */
+/** Detects what a daemon that itself runs in a container shares with its engine. */
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 
 const ENGINES = /^(dockerd|podman|containerd)$/
 
 export const isInContainer = (): boolean => existsSync('/.dockerenv') || existsSync('/run/.containerenv')
 
-/** An engine outside of this container has its pods there, too. */
+/**
+ * Whether an engine process is visible in this PID namespace. If the engine is outside this container, so are its pods.
+ */
 export const seesEngine = (): boolean => findEngine(() => true)
 
-/** In a container of its own, a command would find the files of that container only, and end with it. */
+/**
+ * Whether the daemon and the engine have the same root filesystem. If not, a host command would see only the daemon's
+ * container, and die with it.
+ */
 export const sharesFilesWithEngine = (): boolean => {
   if (!isInContainer()) return true
   const own = statSync('/')
@@ -18,13 +23,13 @@ export const sharesFilesWithEngine = (): boolean => {
   })
 }
 
-const findEngine = (fits: (pid: string) => boolean): boolean =>
+const findEngine = (matches: (pid: string) => boolean): boolean =>
   readdirSync('/proc').some(pid => {
     if (!/^\d+$/.test(pid)) return false
     try {
-      return ENGINES.test(readFileSync(`/proc/${pid}/comm`, 'utf8').trim()) && fits(pid)
+      return ENGINES.test(readFileSync(`/proc/${pid}/comm`, 'utf8').trim()) && matches(pid)
     } catch {
-      // It has just ended, or is another user's.
+      // The process has just exited, or belongs to another user.
       return false
     }
   })

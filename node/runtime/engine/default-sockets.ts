@@ -1,4 +1,4 @@
-/** The unix sockets where container engines usually listen, best first. */
+/** The default unix sockets of container engines, in order of preference. */
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -6,7 +6,9 @@ import type { EngineEnvironment } from './address.ts'
 
 const UNIX = 'unix://'
 
-/** New places go to the end: a node of an older version must find its engine again. `userId`: of this process. */
+/**
+ * Add new paths at the end, so that an upgraded node finds the same engine as before. `userId` is this process's user.
+ */
 export const usualSockets = (
   environment: EngineEnvironment,
   userId: number | undefined = process.getuid?.(),
@@ -21,7 +23,7 @@ export const usualSockets = (
     ...below(HOME, '.docker/run/docker.sock'),
     '/run/podman/podman.sock',
     ...below(XDG_RUNTIME_DIR, 'docker.sock', 'podman/podman.sock'),
-    // A service has no XDG_RUNTIME_DIR.
+    // A system service has no XDG_RUNTIME_DIR.
     ...below(userId ? `/run/user/${userId}` : undefined, 'docker.sock', 'podman/podman.sock'),
     ...contextSocket(environment),
     // Docker Desktop on Linux, Colima, Rancher Desktop.
@@ -30,11 +32,14 @@ export const usualSockets = (
   return [...new Set(sockets)].filter(path => path !== '')
 }
 
-/** The one that `DOCKER_HOST` names. An engine on another machine is used only when asked for: pods run where the node is. */
+/**
+ * The unix socket in `DOCKER_HOST`, if any. A remote engine is used only on explicit request, because pods should run
+ * on the node's machine.
+ */
 export const chosenSocket = ({ DOCKER_HOST }: EngineEnvironment): readonly string[] =>
   DOCKER_HOST?.startsWith(UNIX) ? [DOCKER_HOST.slice(UNIX.length)] : []
 
-/** That of the context chosen with `docker context use`, if it is a local one. */
+/** The socket of the context selected with `docker context use`, if it is local. */
 const contextSocket = ({ HOME, DOCKER_CONFIG, DOCKER_CONTEXT }: EngineEnvironment): readonly string[] => {
   const folder = DOCKER_CONFIG || (HOME === undefined ? null : join(HOME, '.docker'))
   if (folder === null) return []
@@ -49,7 +54,7 @@ const contextSocket = ({ HOME, DOCKER_CONFIG, DOCKER_CONTEXT }: EngineEnvironmen
     const host = meta.Endpoints?.docker?.Host
     return typeof host === 'string' && host.startsWith(UNIX) ? [host.slice(UNIX.length)] : []
   } catch {
-    // No such file, or none of Docker's: nobody chose a context.
+    // The file is missing or not in Docker's format, so no context is selected.
     return []
   }
 }

@@ -14,8 +14,8 @@ const SYSTEM_SOCKET = /^(\/var)?\/run\/containerd\//
 const SYSTEM_ROOT = '/var/lib/containerd'
 
 /**
- * With containerd's image store, `data-root` counts only for a containerd that the engine has started itself. The system's containerd has a
- * root of its own (docs.docker.com/engine/daemon). Null: the engine does not say.
+ * With containerd's image store, `data-root` applies only to a containerd that the engine started itself. The system's
+ * containerd has its own root (docs.docker.com/engine/daemon). Returns null if the engine reports no directory.
  */
 export const findImageDirectory = (
   { DockerRootDir, DriverStatus, Containerd }: StoreInfo,
@@ -23,15 +23,15 @@ export const findImageDirectory = (
 ): string | null => {
   if (!DockerRootDir) return null
   if (!DriverStatus?.some(([, value]) => value === SNAPSHOTTER)) return DockerRootDir
-  const isOfSystem = Containerd?.Address
+  const isSystem = Containerd?.Address
     ? SYSTEM_SOCKET.test(Containerd.Address)
     : !existsSync(join(DockerRootDir, 'containerd', 'daemon'))
-  return isOfSystem ? (readRoot(containerdConfig) ?? SYSTEM_ROOT) : DockerRootDir
+  return isSystem ? (readRoot(containerdConfig) ?? SYSTEM_ROOT) : DockerRootDir
 }
 
 const readRoot = (config: string): string | null => {
   try {
-    // Tables of plugins have keys of the same name.
+    // Reads only the top level, because the plugins' TOML tables also have `root` keys.
     const [topLevel = ''] = readFileSync(config, 'utf8').split(/^[ \t]*\[/m)
     return /^[ \t]*root[ \t]*=[ \t]*["']([^"']+)["']/m.exec(topLevel)?.[1] ?? null
   } catch {

@@ -1,14 +1,17 @@
-/** Answers that go on: each ends with a failure when its engine dies, or hangs and keeps the connection open. */
+/**
+ * A liveness check for streaming responses. It fails each stream if the engine dies, or hangs with the connection still
+ * open.
+ */
 import { finished, PassThrough, type Readable } from 'node:stream'
 
 const PING_INTERVAL_MS = 3_000
 
 export type StreamGuard = {
-  /** The same bytes. An error of the stream comes out as `explain` says it. */
+  /** Returns a pass-through of `stream`, whose errors are mapped by `explain`. */
   watched(stream: Readable, explain: (thrown: unknown) => Error): Readable
 }
 
-/** `ping` rejects when the engine does not answer in time. It is asked only while there are streams. */
+/** `ping` must reject if the engine does not respond in time. It is called only while streams are open. */
 export const createStreamGuard = (
   ping: () => Promise<unknown>,
   intervalMs: number = PING_INTERVAL_MS,
@@ -16,29 +19,29 @@ export const createStreamGuard = (
   const open = new Set<Readable>()
   let isWaiting = false
 
-  const look = async (): Promise<void> => {
-    // Not those that begin while the ping is under way.
-    const asked = [...open]
+  const check = async (): Promise<void> => {
+    // Streams that open during the ping are not affected by its result.
+    const streams = [...open]
     try {
       await ping()
     } catch (thrown) {
-      for (const stream of asked) stream.destroy(thrown as Error)
+      for (const stream of streams) stream.destroy(thrown as Error)
     }
     isWaiting = false
-    lookLater()
+    scheduleCheck()
   }
 
-  const lookLater = (): void => {
+  const scheduleCheck = (): void => {
     if (isWaiting || open.size === 0) return
     isWaiting = true
-    // The streams keep the program alive, not this.
-    setTimeout(() => void look(), intervalMs).unref()
+    // Only the streams should keep the process alive, not this timer.
+    setTimeout(() => void check(), intervalMs).unref()
   }
 
   return {
     watched(stream, explain) {
       const outer = new PassThrough()
-      // Who reads it hears of the error all the same; nobody may be reading any more.
+      // Prevents an unhandled error if no reader is left. A reader still gets the error.
       outer.on('error', () => {})
       outer.once('close', () => {
         open.delete(outer)
@@ -47,7 +50,7 @@ export const createStreamGuard = (
       finished(stream, { writable: false }, thrown => void (thrown && outer.destroy(explain(thrown))))
       stream.pipe(outer)
       open.add(outer)
-      lookLater()
+      scheduleCheck()
       return outer
     },
   }

@@ -9,7 +9,7 @@ import { playRequest } from './session.ts'
 
 const OUTPUT_BYTES_MAX = 4_096
 
-/** The runtime of one node on the host. The containers stay when the node dies, and a new runtime finds them. */
+/** Creates one node's runtime on the host. The containers survive a daemon crash, and the next runtime finds them. */
 export const createFakeRuntime = (
   host: FakeHost,
   owner: { readonly cluster: string; readonly node: string },
@@ -19,23 +19,23 @@ export const createFakeRuntime = (
 
   const start = async (run: ContainerRun): Promise<ContainerState> => {
     host.assertAvailable()
-    const former = host.find(run.key)
-    if (former?.state.state === 'running') return former.state
+    const previous = host.find(run.key)
+    if (previous?.state.state === 'running') return previous.state
     const behavior = host.nextBehavior(run)
     await host.wait(behavior.startMs)
     host.assertAvailable()
     failWhenPlanned(behavior, 'start')
     if (host.images?.has(run.spec) === false)
       throw new Failure('E_IMAGE_MISSING', `there is no image ${run.spec.image}`)
-    // An earlier process of this node may have started it meanwhile.
+    // An earlier daemon of this node may have started the container in the meantime.
     const other = host.find(run.key)
     return other?.state.state === 'running' ? other.state : host.launch(run, behavior)
   }
 
   const startOnce = (run: ContainerRun): Promise<ContainerState> => {
     const id = idOf(run.key)
-    const underWay = starting.get(id)
-    if (underWay !== undefined) return underWay
+    const pending = starting.get(id)
+    if (pending !== undefined) return pending
     const started = start(run).finally(() => starting.delete(id))
     starting.set(id, started)
     return started
@@ -92,8 +92,7 @@ export const createFakeRuntime = (
       const elapsedMs = host.clock.monotonicMs() - container.startedAtMonotonicMs
       const { exitCode, output, tookMs } = container.behavior.exec(command, elapsedMs)
       await host.wait(Math.min(tookMs, timeoutMs))
-      if (tookMs > timeoutMs)
-        throw new Failure('E_TIMEOUT', `The command did not end within ${timeoutMs} ms.`)
+      if (tookMs > timeoutMs) throw new Failure('E_TIMEOUT', `The command timed out after ${timeoutMs} ms.`)
       return { exitCode, output: output.slice(0, OUTPUT_BYTES_MAX) }
     },
     async open(key, request, { signal }) {

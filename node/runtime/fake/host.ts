@@ -1,4 +1,4 @@
-/** A virtual machine's containers for simulation: they live on an injected clock and outlive the node program. */
+/** A simulated machine and its containers. The containers run on an injected clock and outlive the daemon. */
 import type { Clock } from '../../async/clock.ts'
 import { type ErrorCode, Failure } from '../../diagnostics/errors.ts'
 import type { PodSandbox } from '../pod-sandbox.ts'
@@ -13,23 +13,23 @@ import type {
 } from '../runtime.ts'
 import { FakeImages, imageOf } from './images.ts'
 
-/** Sees what happens to containers, for the checkers of simulations. */
+/** Observes container lifecycle events, for the simulation's invariant checkers. */
 export type HostWatcher = {
   launching?(run: ContainerRun): void
-  /** A running container is told to end. */
+  /** Called when a running container is asked to stop. */
   halting?(container: FakeContainer): void
-  /** It has ended, by itself or not. */
+  /** Called when a container has exited, for any reason. */
   ended?(container: FakeContainer): void
-  /** The machine has lost power, and with it all containers. */
+  /** Called when the machine loses power, which destroys all containers. */
   crashed?(): void
 }
 
 /** How one run of one container behaves. All times are milliseconds on the injected clock. */
 export type FakeBehavior = {
   readonly prepareMs: number
-  /** What preparing it has to tell of the coming run. */
+  /** The warning that `prepare` returns. */
   readonly remark?: string
-  /** Absent: its image has no health check and exposes no port. */
+  /** Absent if the image has no health check and exposes no port. */
   readonly image?: ImageFacts
   readonly startMs: number
   readonly failure: {
@@ -37,28 +37,28 @@ export type FakeBehavior = {
     readonly code: ErrorCode
     readonly message: string
   } | null
-  /** Null: it runs until it is stopped. */
+  /** Null if the container runs until it is stopped. */
   readonly exit: {
     readonly afterMs: number
     readonly code: number
     readonly outOfMemory: boolean
   } | null
-  /** How long it needs to end when asked; more than the grace, and it is killed. */
+  /** How long a graceful stop takes. If this exceeds the grace period, the container is killed. */
   readonly stopMs: number
-  /** What a health check finds `elapsedMs` after the start. */
+  /** The result of a health check `elapsedMs` after the start. */
   isHealthy(elapsedMs: number): boolean
   exec(
     command: readonly string[],
     elapsedMs: number,
   ): { readonly exitCode: number; readonly output: string; readonly tookMs: number }
-  /** Written when it starts. */
+  /** The log lines that the container prints at start. */
   readonly lines: readonly { readonly stream: 'stdout' | 'stderr'; readonly line: string }[]
 }
 
-/** Chooses a behaviour from the run and from how often this host has started this very container before. */
+/** Chooses a behaviour from the run and from the number of earlier starts of this container on this host. */
 export type BehaviorOf = (run: ContainerRun, startCount: number) => FakeBehavior
 
-/** Starts in 50 ms, is healthy after 100 ms and never ends by itself. */
+/** Starts in 50 ms, is healthy after 100 ms, and runs until it is stopped. */
 export const steadyBehavior: FakeBehavior = {
   prepareMs: 10,
   startMs: 50,
@@ -84,11 +84,11 @@ export type FakeHostOptions = {
   readonly clock: Clock
   readonly behaviorOf: BehaviorOf
   readonly capacity: { readonly cpuMillis: number; readonly memoryBytes: number }
-  /** How many images its disk holds. Absent: it needs none. */
+  /** The number of images that fit on the disk. If absent, images are not simulated. */
   readonly imagesMax?: number
 }
 
-/** Two blocks of zeros. */
+/** An empty tar archive is two blocks of zeros. */
 const EMPTY_TAR = new Uint8Array(1024)
 const RUNS_KEPT_MAX = 5
 const SIGTERM_CODE = 143
@@ -98,18 +98,18 @@ const SIGKILL_CODE = 137
 export const idOf = (key: ContainerKey): string => `${key.pod}/${key.container}`
 
 /**
- * The machine below the fake runtime. It keeps containers while the node program is down; `crash` is the death of
- * the machine: everything on it is gone, without events, and what was under way never answers.
+ * The machine under the fake runtime. It keeps its containers while the daemon is down. `crash` simulates a power loss:
+ * all containers disappear without events, and pending calls never resolve.
  */
 export class FakeHost {
   readonly clock: Clock
   readonly capacity: FakeHostOptions['capacity']
   readonly #behaviorOf: BehaviorOf
   readonly #containers = new Map<string, FakeContainer>()
-  /** What the earlier runs of each container printed, by container and run. */
+  /** The logs of earlier runs, by container and run. */
   readonly #earlier = new Map<string, Map<string, readonly LogLine[]>>()
   readonly #startCounts = new Map<string, number>()
-  /** What the containers of a pod share, by pod. */
+  /** The sandboxes (shared namespaces), by pod ID. */
   readonly #sandboxes = new Map<string, FakeSandbox>()
   /** The tar of each volume, by its name in the cluster. */
   readonly volumes = new Map<string, Uint8Array>()
@@ -118,8 +118,8 @@ export class FakeHost {
   readonly #listeners = new Set<(event: RuntimeEvent) => void>()
   #isAvailable = true
   #runCount = 0
-  /** Grows with each crash, so that what an earlier life began is recognised and dropped. */
-  #life = 0
+  /** A generation counter that increases with each crash, so that timers from before the crash are ignored. */
+  #generation = 0
 
   constructor(options: FakeHostOptions) {
     this.clock = options.clock
@@ -130,7 +130,7 @@ export class FakeHost {
     this.images = imagesMax === undefined ? null : new FakeImages(imagesMax, isUsed)
   }
 
-  /** Everything the host knows, running or exited, in the order of the last start. */
+  /** All containers, running or exited, ordered by their last start. */
   containers(): readonly FakeContainer[] {
     return [...this.#containers.values()]
   }
@@ -143,14 +143,14 @@ export class FakeHost {
     return this.#containers.get(idOf(key)) ?? null
   }
 
-  /** What a health check would find now; a container that does not run is not healthy. */
+  /** The current result of a health check. A container that is not running is unhealthy. */
   isHealthy(key: ContainerKey): boolean {
     const container = this.find(key)
     if (!this.#isAvailable || container?.state.state !== 'running') return false
     return container.behavior.isHealthy(this.clock.monotonicMs() - container.startedAtMonotonicMs)
   }
 
-  /** Commands end as `exec` of the behaviour says; a request is answered while the container runs. */
+  /** A command hook gets its result from the behaviour's `exec`. An HTTP hook succeeds while the container runs. */
   async runHook(
     hook: { readonly command: readonly string[] } | { readonly port: string; readonly path: string },
     key: ContainerKey,
@@ -170,21 +170,21 @@ export class FakeHost {
     return () => this.#listeners.delete(listener)
   }
 
-  /** The engine stops or resumes answering; containers run on meanwhile. */
+  /** Simulates an engine outage or recovery. Containers keep running during an outage. */
   setAvailable(isAvailable: boolean): void {
     if (this.#isAvailable === isAvailable) return
     this.#isAvailable = isAvailable
     this.#emit(isAvailable ? { type: 'available' } : { type: 'unavailable', reason: 'the engine is off' })
   }
 
-  /** Ends a running container from outside, as a crash or the kernel would. */
+  /** Kills a running container, as a crash or the OOM killer would. */
   kill(key: ContainerKey, exitCode: number, outOfMemory = false): void {
     this.#end(key, this.find(key)?.state.runtimeId ?? '', exitCode, outOfMemory)
   }
 
-  /** The machine dies. */
+  /** Simulates a power loss. */
   crash(): void {
-    this.#life++
+    this.#generation++
     for (const watcher of this.watchers) watcher.crashed?.()
     this.#containers.clear()
     this.#earlier.clear()
@@ -196,7 +196,7 @@ export class FakeHost {
   assertAvailable(): void {
     if (this.#isAvailable) return
     throw new Failure('E_RUNTIME_UNAVAILABLE', {
-      message: 'The container engine does not answer.',
+      message: 'The container engine does not respond.',
       why: 'it is switched off',
     })
   }
@@ -206,12 +206,12 @@ export class FakeHost {
     return this.#behaviorOf(run, this.#startCounts.get(idOf(run.key)) ?? 0)
   }
 
-  /** Resolves after `delayMs`, unless the machine has died since. */
+  /** Resolves after `delayMs`. Never resolves if the machine crashes first. */
   wait(delayMs: number): Promise<void> {
-    const life = this.#life
+    const generation = this.#generation
     return new Promise(resolve => {
       this.clock.after(delayMs, () => {
-        if (this.#life === life) resolve()
+        if (this.#generation === generation) resolve()
       })
     })
   }
@@ -243,8 +243,8 @@ export class FakeHost {
       ...(behavior.image === undefined ? {} : { image: behavior.image }),
       probe: { address: run.address, ports },
     }
-    const former = this.#containers.get(id)
-    if (former !== undefined) this.#keep(id, former)
+    const previous = this.#containers.get(id)
+    if (previous !== undefined) this.#keep(id, previous)
     const lines = behavior.lines.map(line => ({ atMs: startedAtMs, ...line }))
     this.#containers.delete(id)
     this.#containers.set(id, {
@@ -262,9 +262,9 @@ export class FakeHost {
     const container = this.find(key)
     if (container?.state.state !== 'running') return
     for (const watcher of this.watchers) watcher.halting?.(container)
-    const isObedient = container.behavior.stopMs <= graceMs
-    await this.wait(isObedient ? container.behavior.stopMs : graceMs)
-    this.#end(key, container.state.runtimeId, isObedient ? SIGTERM_CODE : SIGKILL_CODE, false)
+    const isGraceful = container.behavior.stopMs <= graceMs
+    await this.wait(isGraceful ? container.behavior.stopMs : graceMs)
+    this.#end(key, container.state.runtimeId, isGraceful ? SIGTERM_CODE : SIGKILL_CODE, false)
   }
 
   forget(key: ContainerKey): void {
@@ -276,13 +276,13 @@ export class FakeHost {
     this.#sandboxes.delete(pod)
   }
 
-  /** Its output by run, oldest first. */
+  /** The container's logs by run, oldest first. */
   outputs(key: ContainerKey): ReadonlyMap<string, readonly LogLine[]> {
-    const present = this.find(key)
+    const current = this.find(key)
     const earlier = this.#earlier.get(idOf(key)) ?? []
     return new Map([
       ...earlier,
-      ...(present === null ? [] : [[present.state.runtimeId, present.lines] as const]),
+      ...(current === null ? [] : [[current.state.runtimeId, current.lines] as const]),
     ])
   }
 
@@ -292,9 +292,9 @@ export class FakeHost {
   }
 
   #scheduleExit(key: ContainerKey, runtimeId: string, exit: NonNullable<FakeBehavior['exit']>): void {
-    const life = this.#life
+    const generation = this.#generation
     this.clock.after(exit.afterMs, () => {
-      if (this.#life === life) this.#end(key, runtimeId, exit.code, exit.outOfMemory)
+      if (this.#generation === generation) this.#end(key, runtimeId, exit.code, exit.outOfMemory)
     })
   }
 
@@ -310,7 +310,7 @@ export class FakeHost {
   }
 
   #emit(event: RuntimeEvent): void {
-    // An engine that does not answer sends no events either; its return makes everybody list anew.
+    // An unavailable engine sends no events. Its `available` event later makes subscribers list the containers again.
     if (!this.#isAvailable && event.type === 'exited') return
     for (const listener of [...this.#listeners]) listener(event)
   }

@@ -1,4 +1,4 @@
-/** The images of a virtual host. Each takes a gigabyte of its disk. */
+/** The images of a simulated host. Each uses one gigabyte of its disk. */
 import type { ContainerSpec } from '../../../scheduler/index.ts'
 import type { ImageNeighbours, ImageStore } from '../image-store.ts'
 import { exactName } from '../images/name.ts'
@@ -12,18 +12,18 @@ export const imageOf = ({ image, imageDigest }: Named): string => exactName(imag
 export class FakeImages implements Pick<ImageStore, 'removeUnused'> {
   readonly #countMax: number
   readonly #isUsed: (name: string) => boolean
-  /** The least recently used first. */
+  /** In LRU order, least recently used first. */
   readonly #names = new Set<string>()
   makeRoom: ImageNeighbours['makeRoom'] = async () => false
   onRemoved: (name: string) => void = () => undefined
 
-  /** `isUsed`: a container has the image, so an engine would not remove it. */
+  /** `isUsed` returns whether a container uses the image, in which case an engine would not remove it. */
   constructor(countMax: number, isUsed: (name: string) => boolean) {
     this.#countMax = countMax
     this.#isUsed = isUsed
   }
 
-  /** As `measure` of `node/images/room.ts` wants it. */
+  /** The disk usage, in the form that the node's image garbage collector measures it. */
   room() {
     const freeBytes = Math.max(0, this.#countMax - this.#names.size) * IMAGE_BYTES
     return { freeBytes, totalBytes: this.#countMax * IMAGE_BYTES, freeFiles: 1, totalFiles: 0 }

@@ -1,17 +1,17 @@
-/** What a container of the fake runtime answers in a session. */
+/** Scripts the sessions (exec, attach and copy) of the fake runtime's containers. */
 import { Failure } from '../../diagnostics/errors.ts'
 import type { Frame, SessionRequest } from '../session.ts'
 import { dataFrames } from '../sessions/frames.ts'
 import type { Play } from '../sessions/scripted-session.ts'
 import type { FakeContainer, FakeHost } from './host.ts'
 
-type Played = Pick<FakeContainer, 'behavior' | 'startedAtMonotonicMs'> & {
-  /** Resolves with its exit code, or when the signal aborts. Absent: it runs on. */
+type Target = Pick<FakeContainer, 'behavior' | 'startedAtMonotonicMs'> & {
+  /** Resolves with the container's exit code, or when the signal aborts. If absent, the container never exits. */
   readonly exited?: (signal: AbortSignal) => Promise<number | null>
 }
 
-/** `cat` returns its input, as everywhere. What other commands print is the container's behaviour. */
-export const playRequest = (host: FakeHost, container: Played, request: SessionRequest): Play => {
+/** `cat` echoes its input. The output of other commands comes from the container's behaviour. */
+export const playRequest = (host: FakeHost, container: Target, request: SessionRequest): Play => {
   if (request.type === 'exec')
     return request.command[0] === 'cat' ? echo : () => execute(host, container, request.command)
   if (request.type === 'attach') return (_, signal) => attach(container, request.fromStart, signal)
@@ -28,7 +28,7 @@ async function* echo(input: AsyncIterable<Frame>): AsyncGenerator<Frame> {
   yield* ending(0)
 }
 
-/** Its containers keep no files: two blocks of zeros are the end of a tar. */
+/** Fake containers have no files. Two blocks of zeros form an empty tar archive. */
 async function* emptyArchive(): AsyncGenerator<Frame> {
   yield* dataFrames('stdout', new Uint8Array(1024))
   yield* ending(0)
@@ -41,7 +41,7 @@ async function* discard(input: AsyncIterable<Frame>): AsyncGenerator<Frame> {
 
 async function* execute(
   host: FakeHost,
-  { behavior, startedAtMonotonicMs }: Played,
+  { behavior, startedAtMonotonicMs }: Target,
   command: readonly string[],
 ): AsyncGenerator<Frame> {
   const elapsedMs = host.clock.monotonicMs() - startedAtMonotonicMs
@@ -52,7 +52,7 @@ async function* execute(
 }
 
 async function* attach(
-  { behavior, exited = untilAborted }: Played,
+  { behavior, exited = untilAborted }: Target,
   fromStart: boolean,
   signal: AbortSignal,
 ): AsyncGenerator<Frame> {

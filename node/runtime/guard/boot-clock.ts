@@ -1,6 +1,6 @@
-/** Elapsed time since the machine started, including suspend. All processes share it, and nothing sets it. */
+/** The time since boot, including suspend. All processes share this clock, and it cannot be set. */
 import { readFileSync } from 'node:fs'
 
-/** Milliseconds, in steps of 10. */
+/** Milliseconds, with a resolution of 10 ms. */
 export const bootMs = (): number =>
   Math.round(Number.parseFloat(readFileSync('/proc/uptime', 'utf8')) * 1_000)

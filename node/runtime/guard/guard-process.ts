@@ -1,6 +1,6 @@
 /**
- * A process beside the node program. It outlives the program, and ends pods whose leases the program has not renewed in time. Each line of
- * its input is a `GuardOrder`, which it confirms with the order's number.
+ * The pod guard: a watchdog process for fencing. It outlives the daemon, and stops pods whose leases the daemon has not
+ * renewed in time. Each line on its stdin is a `GuardOrder`, which it acknowledges by printing the order's number.
  */
 import { existsSync } from 'node:fs'
 import { createInterface } from 'node:readline'
@@ -11,22 +11,28 @@ import { bootMs } from './boot-clock.ts'
 import { LeaseWatch } from './lease-watch.ts'
 
 export type GuardOptions = {
-  /** The address of the engine. Absent: the node has none. */
+  /** The engine's address. Absent if the node has no engine. */
   readonly engine?: string
-  /** The node's data directory, where it runs commands of the host. */
+  /** The node's data directory. Set if the node runs host commands. */
   readonly directory?: string
 }
 
 export type GuardOrder = { readonly number: number; readonly pods: readonly GuardedPod[] }
 
-/** A machine that wakes up runs its pods for this time, and that of a kill. */
+/** After a resume from suspend, expired pods run for at most this long, plus the time that a kill takes. */
 const CHECK_MS = 250
 
-/** Without the program it ends when nothing has run for this time: the engine may still have the order to start a container. */
+/**
+ * Once the daemon is gone, the guard exits after no pod has run for this long. The engine may still be processing a
+ * start request.
+ */
 const LINGER_MS = 30_000
 const SURVEY_MS = 5_000
-/** An engine that has not answered for this time was removed. */
-const ALONE_MS_MAX = 3_600_000
+/**
+ * Without a daemon, the guard exits this long after the last lease, assuming that an engine which never responded was
+ * uninstalled.
+ */
+const ORPHANED_MS_MAX = 3_600_000
 
 const { engine, directory } = JSON.parse(process.argv[2] ?? '') as GuardOptions
 
@@ -38,7 +44,7 @@ const findContainers =
 const loadProcesses = async (): Promise<FindRunning> =>
   (await import('./in-processes.ts')).findInProcesses(directory ?? '')
 
-/** This part of the program is large, and seldom needed where an engine runs images. */
+/** Loaded lazily, because the process runtime is large and rarely needed on a node with an engine. */
 let findProcesses = findContainers === null ? await loadProcesses() : null
 
 const findRunning: FindRunning = async pod => {
@@ -49,29 +55,29 @@ const findRunning: FindRunning = async pod => {
 }
 
 const watch = new LeaseWatch(findRunning)
-let isAlone = false
+let isOrphaned = false
 let overSinceMs: number | null = null
 
-// The program may have ended before it has read an answer.
+// The daemon may exit before it reads an acknowledgement.
 process.stdout.on('error', () => undefined)
 const input = createInterface({ input: process.stdin })
 input.on('line', line => {
   const { number, pods } = JSON.parse(line) as GuardOrder
   watch.hold(pods)
-  // The engine may not answer when it matters.
+  // Lists the containers now, because the engine may be unresponsive when a lease expires.
   void watch.survey().then(() => process.stdout.write(`${number}\n`))
 })
 input.on('close', () => {
-  isAlone = true
+  isOrphaned = true
   setInterval(() => void watch.survey(), SURVEY_MS)
 })
 
 const check = (): void => {
   const nowMs = bootMs()
   watch.check(nowMs)
-  overSinceMs = isAlone && watch.isOver() ? (overSinceMs ?? nowMs) : null
+  overSinceMs = isOrphaned && watch.isOver() ? (overSinceMs ?? nowMs) : null
   if (overSinceMs !== null && nowMs - overSinceMs >= LINGER_MS) process.exit()
-  if (isAlone && nowMs - watch.lastEndMs() >= ALONE_MS_MAX) process.exit()
+  if (isOrphaned && nowMs - watch.lastEndMs() >= ORPHANED_MS_MAX) process.exit()
   setTimeout(check, CHECK_MS)
 }
 check()

@@ -1,4 +1,7 @@
-/** Ends containers of the process runtime. They are known by pid and start time, so no other process is meant. */
+/**
+ * Lets the pod guard (a fencing watchdog) stop the process runtime's containers. They are identified by PID and start
+ * time, so a reused PID is never signalled.
+ */
 import { realpathSync } from 'node:fs'
 import { systemClock } from '../../async/clock.ts'
 import { silentLog } from '../../diagnostics/log.ts'
@@ -8,19 +11,19 @@ import { readBootId } from '../process/identity.ts'
 import { createProcessRuntime } from '../process/process.ts'
 import { readFound } from '../process/record.ts'
 
-/** `directory`: the node's data directory. */
+/** `directory` is the node's data directory. */
 export const findInProcesses = (directory: string): FindRunning => {
-  const place = realpathSync(directory)
+  const realPath = realpathSync(directory)
   const bootId = readBootId()
   const runtime = createProcessRuntime({
     owner: { cluster: '', node: '' },
-    directory: place,
+    directory: realPath,
     environment: process.env,
     clock: systemClock(),
     log: silentLog,
   })
   return async pod => {
-    const found = await Promise.all((await listFolders(place)).map(folder => readFound(folder, bootId)))
+    const found = await Promise.all((await listFolders(realPath)).map(folder => readFound(folder, bootId)))
     return found
       .filter(container => container !== null)
       .filter(({ record, state }) => record.key.pod === pod.pod && state.state === 'running')

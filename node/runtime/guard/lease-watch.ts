@@ -1,15 +1,18 @@
-/** Decides when guarded pods are stopped and killed. The guard's process calls it regularly, and the simulator too. */
+/**
+ * Decides when pods with an expired lease are stopped and killed. The guard process calls it periodically, as does the
+ * simulator.
+ */
 import type { FindRunning, GuardedPod } from '../pod-guard.ts'
 
-/** The program has this long to begin with the end of a pod, because it knows hooks and connections. */
+/** The daemon gets this long to begin stopping a pod itself, because only it can run hooks and drain connections. */
 const HANDOVER_MS = 500
 
 type Entry = {
   pod: GuardedPod
-  /** Its containers were asked to end. */
-  isAsked: boolean
+  /** Whether the pod's containers were sent their stop signal. */
+  isStopping: boolean
   isKilling: boolean
-  /** None of its containers ran when they were last looked for. */
+  /** Whether none of the pod's containers was running at the last check. */
   isGone: boolean
 }
 
@@ -22,54 +25,57 @@ export class LeaseWatch {
   }
 
   hold(pods: readonly GuardedPod[]): void {
-    const former = this.#entries
+    const previous = this.#entries
     this.#entries = new Map(
       pods.map(pod => {
-        const known = former.get(pod.key.pod)
+        const known = previous.get(pod.key.pod)
         const isSame = known !== undefined && known.pod.stopAtMs === pod.stopAtMs
         return [pod.key.pod, isSame ? Object.assign(known, { pod }) : newEntry(pod)]
       }),
     )
   }
 
-  /** All of them have ended, or there are none. A program that still runs may start one again, if it was frozen at the wrong moment. */
+  /**
+   * Whether all guarded pods have exited. A daemon that is still alive may yet start one again, if it was frozen at the
+   * wrong moment.
+   */
   isOver(): boolean {
     return [...this.#entries.values()].every(({ isGone }) => isGone)
   }
 
-  /** Looks for containers of all pods, also of those that may still run. */
+  /** Checks the containers of all pods, including those whose lease is still valid. */
   async survey(): Promise<void> {
-    const look = async (entry: Entry): Promise<void> => {
+    const refresh = async (entry: Entry): Promise<void> => {
       const running = await this.#findRunning(entry.pod.key).catch(() => null)
       entry.isGone = running?.length === 0
     }
-    await Promise.all([...this.#entries.values()].map(look))
+    await Promise.all([...this.#entries.values()].map(refresh))
   }
 
-  /** When the last of them is to be killed. */
+  /** The latest kill deadline of all pods. */
   lastEndMs(): number {
     return Math.max(0, ...[...this.#entries.values()].map(({ pod }) => pod.stopAtMs + pod.graceMs))
   }
 
-  /** Never waits for a container to end. */
+  /** Never waits for a container to exit. */
   check(nowMs: number): void {
     for (const entry of this.#entries.values()) {
       const { stopAtMs, graceMs, isEnding } = entry.pod
       const killAtMs = stopAtMs + graceMs
       if (nowMs >= killAtMs) void this.#kill(entry)
-      else if (!isEnding && !entry.isAsked && nowMs >= stopAtMs + HANDOVER_MS)
-        void this.#ask(entry, killAtMs - nowMs)
+      else if (!isEnding && !entry.isStopping && nowMs >= stopAtMs + HANDOVER_MS)
+        void this.#stop(entry, killAtMs - nowMs)
     }
   }
 
-  async #ask(entry: Entry, graceMs: number): Promise<void> {
-    entry.isAsked = true
+  async #stop(entry: Entry, graceMs: number): Promise<void> {
+    entry.isStopping = true
     try {
       const running = await this.#findRunning(entry.pod.key)
       await Promise.all(running.map(container => container.end(graceMs)))
     } catch {
-      // The next check asks again, until the time for killing has come.
-      entry.isAsked = false
+      // The next check retries the stop, until the kill deadline.
+      entry.isStopping = false
     }
   }
 
@@ -87,4 +93,4 @@ export class LeaseWatch {
   }
 }
 
-const newEntry = (pod: GuardedPod): Entry => ({ pod, isAsked: false, isKilling: false, isGone: false })
+const newEntry = (pod: GuardedPod): Entry => ({ pod, isStopping: false, isKilling: false, isGone: false })

@@ -1,4 +1,7 @@
-/** Starts the guard's process when there is a pod to guard, and sends it the leases. */
+/**
+ * Starts the pod guard on demand and sends it the leases. The guard is a watchdog process that stops pods whose leases
+ * expire while the daemon is dead or frozen.
+ */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import type { Socket } from 'node:net'
@@ -19,8 +22,8 @@ type ProcessGuardOptions = {
   readonly log: Log
 }
 
-/** It starts within a second, on a busy machine within a few. */
-const ANSWER_MS = 10_000
+/** The guard starts within a second, or a few seconds on a busy machine. */
+const TIMEOUT_MS = 10_000
 
 type Waiter = { readonly resolve: () => void; readonly reject: (failure: Failure) => void }
 type Guard = { readonly child: ChildProcess; readonly waiters: Map<number, Waiter>; hasTakenOver: boolean }
@@ -44,15 +47,15 @@ export const createProcessGuard = ({ directory, runtime, log }: ProcessGuardOpti
     }
     child.once('error', error => ended(messageOf(error)))
     child.once('exit', (code, signal) => {
-      if (current === guard) log.warn('the guard of pods has ended', { code, signal })
-      ended('its guard has ended')
+      if (current === guard) log.warn('the pod guard has exited', { code, signal })
+      ended('the pod guard has exited')
     })
     child.stdin!.on('error', () => undefined)
     createInterface({ input: child.stdout! }).on('line', line => {
       guard.waiters.get(Number(line))?.resolve()
       guard.waiters.delete(Number(line))
     })
-    // It does not keep the program alive.
+    // The guard must not keep the daemon alive.
     child.unref()
     for (const stream of [child.stdin, child.stdout]) (stream as Socket).unref()
     return guard
@@ -63,9 +66,9 @@ export const createProcessGuard = ({ directory, runtime, log }: ProcessGuardOpti
     const { promise, resolve, reject } = Promise.withResolvers<void>()
     const timer = setTimeout(() => {
       guard.waiters.delete(number)
-      reject(unguarded(`its guard did not answer within ${ANSWER_MS} ms`))
+      reject(unguarded(`the pod guard did not respond within ${TIMEOUT_MS} ms`))
       guard.child.kill('SIGKILL')
-    }, ANSWER_MS)
+    }, TIMEOUT_MS)
     guard.waiters.set(number, { resolve, reject })
     guard.child.stdin!.write(`${JSON.stringify({ number, pods } satisfies GuardOrder)}\n`)
     await promise.finally(() => clearTimeout(timer))
@@ -75,7 +78,7 @@ export const createProcessGuard = ({ directory, runtime, log }: ProcessGuardOpti
     nowMs: bootMs,
     async hold(pods) {
       if (pods.length === 0) {
-        // Nothing of its pods runs any more.
+        // No guarded pod is running, so the guard can exit.
         const last = current
         current = null
         if (last === null) return
@@ -95,34 +98,34 @@ export const createProcessGuard = ({ directory, runtime, log }: ProcessGuardOpti
 
 const unguarded = (why: string): Failure =>
   new Failure('E_RUNTIME_UNAVAILABLE', {
-    message: 'Pods with unreachable.stopAfter cannot start: nothing would end them without this program.',
+    message: 'Pods with unreachable.stopAfter cannot start: nothing would stop them if the daemon failed.',
     why,
   })
 
-/** In the data directory. */
+/** The file in the data directory that lists the running guard processes. */
 const FILE = 'pod-guards'
 
 type Guards = { readonly bootId: string; readonly guards: readonly ProcessIdentity[] }
 
-/** Ends the guards of earlier runs of the program, which know only the leases of their time. Throws when the new one has ended already. */
+/** Terminates the guards of earlier daemons, whose leases are stale. Throws if the new guard has already exited. */
 const takeOver = (directory: string, pid: number, log: Log): void => {
   const own = identify(pid)
-  if (own === null) throw new Error('the guard of pods has ended at once')
+  if (own === null) throw new Error('the pod guard exited immediately')
   const { startTicks } = own
-  const former = read(directory).filter(guard => guard.pid !== pid && isAlive(guard))
-  // A crash in between must leave none that is not known.
-  if (former.length > 0) write(directory, [...former, { pid, startTicks }], log)
-  for (const guard of former) if (isAlive(guard)) process.kill(guard.pid, 'SIGTERM')
+  const stale = read(directory).filter(guard => guard.pid !== pid && isAlive(guard))
+  // Records all guards first, so that a crash here leaves none unrecorded.
+  if (stale.length > 0) write(directory, [...stale, { pid, startTicks }], log)
+  for (const guard of stale) if (isAlive(guard)) process.kill(guard.pid, 'SIGTERM')
   write(directory, [{ pid, startTicks }], log)
 }
 
-/** Without it, this guard ends the pods of a later run of the program, unless it ends before. */
+/** If this write fails, the next daemon cannot terminate this guard, which may then stop that daemon's pods. */
 const write = (directory: string, guards: readonly ProcessIdentity[], log: Log): void => {
   const text = JSON.stringify({ bootId: readBootId(), guards } satisfies Guards)
   try {
     writeFileSync(join(directory, FILE), text, { mode: 0o600 })
   } catch (thrown) {
-    log.warn('the guard of pods could not be noted', { error: messageOf(thrown) })
+    log.warn('the pod guard could not be recorded', { error: messageOf(thrown) })
   }
 }
 
@@ -131,7 +134,7 @@ const read = (directory: string): readonly ProcessIdentity[] => {
     const { bootId, guards } = JSON.parse(readFileSync(join(directory, FILE), 'utf8')) as Guards
     return bootId === readBootId() ? guards : []
   } catch {
-    // There was none yet.
+    // No guard has been recorded yet.
     return []
   }
 }

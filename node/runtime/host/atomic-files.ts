@@ -8,12 +8,12 @@ import { Failure } from '../../diagnostics/errors.ts'
 import type { MountedFile } from '../pod-sandbox.ts'
 
 const DATA = '..data'
-/** Names that begin with it belong to the layout. */
+/** Names with this prefix are reserved for the layout. */
 const RESERVED = '..'
 
 /**
- * `write` puts the files into a new directory. Equal files change nothing. Also converts a directory of plain files, as earlier versions wrote
- * it, and completes a swap that a crash has interrupted.
+ * `write` puts the files into a new directory. Does nothing if the files are unchanged. Also converts a directory of
+ * plain files, as earlier versions wrote it, and completes a swap that a crash has interrupted.
  */
 export const swapFiles = async (
   folder: string,
@@ -41,16 +41,16 @@ export const swapFiles = async (
 
 const hasFiles = async (folder: string, files: readonly MountedFile[]): Promise<boolean> => {
   const entries = await readdir(folder, { recursive: true, withFileTypes: true })
-  const present = new Set(
+  const existing = new Set(
     entries
       .filter(entry => entry.isFile())
       .map(entry => relative(folder, join(entry.parentPath, entry.name))),
   )
-  if (present.size !== files.length) return false
+  if (existing.size !== files.length) return false
   for (const { name, bytes } of files) {
-    // Its mode may forbid a node without root to read it.
-    const held = present.has(name) ? await readFile(join(folder, name)).catch(() => null) : null
-    if (!held?.equals(bytes)) return false
+    // The file's mode may forbid a non-root daemon to read it.
+    const content = existing.has(name) ? await readFile(join(folder, name)).catch(() => null) : null
+    if (!content?.equals(bytes)) return false
   }
   return true
 }
@@ -62,7 +62,7 @@ const replaceByLink = async (folder: string, name: string, target: string): Prom
   await rename(temporary, join(folder, name))
 }
 
-/** Leaves a link for each of `names`, `..data` and its `version`, and nothing else. */
+/** Leaves only a symlink for each of `names`, `..data`, and the `version` directory. */
 const linkNames = async (folder: string, version: string, names: ReadonlySet<string>): Promise<void> => {
   const entries = new Map((await readdir(folder, { withFileTypes: true })).map(entry => [entry.name, entry]))
   for (const name of names) {

@@ -1,11 +1,17 @@
-/** What the kernel shows of the network of a pod on this machine (proc_net(5)): its connections, and the bytes that it has moved. */
+/**
+ * Reads a local pod's network statistics from the kernel (proc_net(5)): its connections, and the bytes that it has
+ * transferred.
+ */
 import { execFile } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
 import { isLoopback } from '../../../scheduler/index.ts'
 
 const ESTABLISHED = '01'
 const LISTENING = '0A'
-/** 127.0.0.0/8, ::1 and ::ffff:127.0.0.0/104 as this kernel prints them: each 4 bytes as a number, here of a little-endian machine. */
+/**
+ * Matches 127.0.0.0/8, ::1 and ::ffff:127.0.0.0/104 as /proc prints them on a little-endian machine: in hex, one 32-bit
+ * word at a time.
+ */
 const LOOPBACK = /^(?:[0-9A-F]{6}7F|0{24}01000000|0{16}FFFF0000[0-9A-F]{6}7F)$/
 
 type Row = {
@@ -14,30 +20,28 @@ type Row = {
   readonly state: string
 }
 
-/** Of /proc/net/tcp or tcp6. */
-const rowsOf = (table: string): readonly Row[] =>
+/** Parses /proc/net/tcp or tcp6. */
+const parseRows = (table: string): readonly Row[] =>
   table
     .split('\n')
     .slice(1)
     .flatMap(line => {
       const [, local = '', remote = '', state = ''] = line.trim().split(/\s+/)
       if (state !== ESTABLISHED && state !== LISTENING) return []
-      return [
-        {
-          localPort: Number.parseInt(local.split(':')[1] ?? '', 16),
-          remote: remote.split(':')[0] ?? '',
-          state,
-        },
-      ]
+      const localPort = Number.parseInt(local.split(':')[1] ?? '', 16)
+      return [{ localPort, remote: remote.split(':')[0] ?? '', state }]
     })
 
-/** Of the server's ends. `ports`: of a pod in the host's own network. Null: all that something listens on there. */
+/**
+ * The server-side ports. `ports` is given for a pod in the host's network. If it is null, all listening ports of the
+ * namespace count.
+ */
 const servedPorts = (rows: readonly Row[], ports: readonly number[] | null): ReadonlySet<number> =>
   new Set(ports ?? rows.filter(({ state }) => state === LISTENING).map(({ localPort }) => localPort))
 
-/** In its own network, what a pod says to itself doesn't count. */
+/** Counts established inbound connections. In a pod's own network namespace, loopback connections are excluded. */
 export const countIn = (tables: readonly string[], ports: readonly number[] | null): number => {
-  const rows = tables.flatMap(rowsOf)
+  const rows = tables.flatMap(parseRows)
   const served = servedPorts(rows, ports)
   return rows.filter(
     ({ state, localPort, remote }) =>
@@ -46,23 +50,23 @@ export const countIn = (tables: readonly string[], ports: readonly number[] | nu
 }
 
 /**
- * Those that wait for an answer or get one, of what `ss -tinH` prints. Clients keep connections for minutes after an answer: then the server
- * has sent last.
+ * Counts the connections with a request in flight, from the output of `ss -tinH`. Clients keep idle connections open
+ * for minutes. A connection is idle if the server was the last to send and both queues are empty.
  */
 export const countServing = (
   output: string,
   tables: readonly string[],
   ports: readonly number[] | null,
 ): number => {
-  const served = servedPorts(tables.flatMap(rowsOf), ports)
+  const served = servedPorts(tables.flatMap(parseRows), ports)
   return output.split(/\n(?=\S)/).filter(text => {
     const [received = '', sent = '', local = '', remote = ''] = text.trim().split(/\s+/)
     if (!served.has(Number(local.split(':').at(-1)))) return false
     if (ports === null && isLoopback(remote.replace(/:\d+$/, ''))) return false
-    // Left out when it is 0.
+    // `ss` omits a field whose value is 0.
     const of = (name: string): number => Number(new RegExp(`\\b${name}:(\\d+)`).exec(text)?.[1] ?? 0)
-    const isAsked = of('lastrcv') < of('lastsnd') || (of('bytes_received') > 0 && of('bytes_sent') === 0)
-    return isAsked || received !== '0' || sent !== '0'
+    const hasRequest = of('lastrcv') < of('lastsnd') || (of('bytes_received') > 0 && of('bytes_sent') === 0)
+    return hasRequest || received !== '0' || sent !== '0'
   }).length
 }
 
@@ -70,8 +74,8 @@ const SS = ['ss', '-tinH', 'state', 'established']
 const SS_DEADLINE_MS = 2_000
 const PATH = `${process.env.PATH ?? ''}:/usr/sbin:/sbin:/usr/bin:/bin`
 
-/** Null: this machine has no such program, or does not let the node use it. */
-const askSs = (pid: number | 'self'): Promise<string | null> =>
+/** Returns null if `ss` is missing or the daemon may not run it. */
+const runSs = (pid: number | 'self'): Promise<string | null> =>
   new Promise(resolve => {
     const [program = '', ...args] = pid === 'self' ? SS : ['nsenter', `--net=/proc/${pid}/ns/net`, ...SS]
     const options = { timeout: SS_DEADLINE_MS, env: { PATH, LC_ALL: 'C' } }
@@ -79,8 +83,8 @@ const askSs = (pid: number | 'self'): Promise<string | null> =>
   })
 
 /**
- * How many connections are served in the network of that process; without `ss`, how many are open. Null: there is no such process any
- * more.
+ * Counts the active connections in the process's network namespace, or all established ones if `ss` is unavailable.
+ * Returns null if the process is gone.
  */
 export const connectionsOf = async (
   pid: number | 'self',
@@ -92,20 +96,20 @@ export const connectionsOf = async (
   const found = tables.filter(table => table !== null)
   if (found.length === 0) return null
   const count = countIn(found, ports)
-  const output = count === 0 ? null : await askSs(pid)
+  const output = count === 0 ? null : await runSs(pid)
   return output === null ? count : countServing(output, found, ports)
 }
 
 export type Transferred = {
   readonly receivedBytes: number
   readonly sentBytes: number
-  /** Since the start of the network. Null: this kernel does not tell. */
+  /** Counted since the network namespace was created. Null if the kernel does not report it. */
   readonly acceptedConnections: number | null
 }
 
 const SENT_COLUMN = 8
 
-/** Through all interfaces but loopback. Null: there is no such process any more. */
+/** Sums the traffic of all interfaces except loopback. Returns null if the process is gone. */
 export const transferredBy = async (pid: number): Promise<Transferred | null> => {
   const [table, counters] = await Promise.all(
     ['dev', 'snmp'].map(name => readFile(`/proc/${pid}/net/${name}`, 'utf8').catch(() => null)),
@@ -122,7 +126,7 @@ export const transferredBy = async (pid: number): Promise<Transferred | null> =>
   }
 }
 
-/** Of a row with names and a row with values. */
+/** Parses /proc/net/snmp, which has one row of names and one row of values for TCP. */
 const acceptedIn = (snmp: string): number | null => {
   const [names = [], values = []] = [...snmp.matchAll(/^Tcp: (.*)$/gm)].map(([, row = '']) => row.split(' '))
   const value = values[names.indexOf('PassiveOpens')]

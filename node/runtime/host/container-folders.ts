@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { Failure, messageOf } from '../../diagnostics/errors.ts'
 import type { ContainerKey, PodKey } from '../runtime.ts'
 
-/** Ids come from the log, yet a name must never climb out of its folder. */
+/** Escapes a name to prevent path traversal, even though IDs come from the trusted Raft log. */
 export const safeName = (name: string): string =>
   encodeURIComponent(name).replace(/^\.+/, dots => '%2E'.repeat(dots.length))
 
@@ -14,7 +14,7 @@ export const podFolderOf = (directory: string, { pod }: Pick<PodKey, 'pod'>): st
 export const folderOf = (directory: string, key: ContainerKey): string =>
   join(podFolderOf(directory, key), safeName(key.container))
 
-/** All folders that hold, or held, a process. */
+/** Lists the directories of all containers, running or exited. */
 export const listFolders = async (directory: string): Promise<string[]> => {
   const pods = join(directory, 'pods')
   const folders: string[] = []
@@ -23,13 +23,16 @@ export const listFolders = async (directory: string): Promise<string[]> => {
   return folders
 }
 
-/** The pod's own folder goes with the last container's. */
+/** Also removes the pod's directory, if this was its last container. */
 export const removeFolder = async (folder: string): Promise<void> => {
   await rm(folder, { recursive: true, force: true, maxRetries: 3 })
   await rmdir(dirname(folder)).catch(() => undefined)
 }
 
-/** What is not there is empty. What cannot be read says nothing: its process may run, and must not be started twice. */
+/**
+ * Treats a missing path as empty. Any other error throws, because the container's process may be running and must not
+ * be started twice.
+ */
 const unlessAbsent =
   <T>(path: string, empty: T) =>
   (thrown: NodeJS.ErrnoException): T => {

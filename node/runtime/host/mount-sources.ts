@@ -10,35 +10,41 @@ export const isBelow = (path: string, folder: string): boolean =>
 export const idsOf = (user: string) => {
   const [uid = Number.NaN, gid = uid] = user.split(':').map(Number)
   if (Number.isInteger(uid) && Number.isInteger(gid)) return { uid, gid }
-  throw new Failure('E_COMMAND_INVALID', `${user} is no owner for files: give numbers, as 1000:1000.`)
+  throw new Failure(
+    'E_COMMAND_INVALID',
+    `${user} is not a valid file owner: use numeric IDs, such as 1000:1000.`,
+  )
 }
 
-/** Only when it is missing: `/etc/nginx.conf:/etc/nginx.conf` is a file, whatever would have been made. */
+/**
+ * Creates the path only if it is missing. An existing path keeps its type, so `/etc/nginx.conf` stays a file even if
+ * `type` is `directory`.
+ */
 export const make = async (path: string, type: 'file' | 'directory'): Promise<void> => {
   if ((await stat(path).catch(() => null)) !== null) return
   await mkdir(type === 'file' ? dirname(path) : path, { recursive: true })
   if (type === 'file') await writeFile(path, '', { flag: 'a' })
 }
 
-/** The path inside the source; a missing one becomes a directory. */
+/** Resolves a mount's subpath inside `root`. A missing subpath is created as a directory. */
 export const within = async (root: string, { subPath = '', path, source }: RunMount): Promise<string> => {
-  const wanted = join(root, normalize(`/${subPath}`))
-  const leaves = new Failure('E_COMMAND_INVALID', {
+  const full = join(root, normalize(`/${subPath}`))
+  const escapes = new Failure('E_COMMAND_INVALID', {
     message: `The mount at ${path} cannot show ${subPath}.`,
-    why: 'a link leads out of the volume',
+    why: 'a symlink points outside the volume',
   })
-  for (let known = wanted; ; known = dirname(known)) {
+  for (let known = full; ; known = dirname(known)) {
     const real = await realpath(known).catch(() => null)
     if (real === null) {
-      // A link to nowhere would be followed by whoever makes its target.
-      if ((await lstat(known).catch(() => null)) !== null) throw leaves
+      // Rejects a dangling symlink, because creating the missing path would follow it.
+      if ((await lstat(known).catch(() => null)) !== null) throw escapes
       continue
     }
-    if (real !== root && !isBelow(real, root)) throw leaves
-    if (known === wanted) return real
+    if (real !== root && !isBelow(real, root)) throw escapes
+    if (known === full) return real
     if (source.type === 'files')
       throw new Failure('E_COMMAND_INVALID', `There is no file ${subPath} for the mount at ${path}.`)
-    const missing = join(real, wanted.slice(known.length))
+    const missing = join(real, full.slice(known.length))
     await mkdir(missing, { recursive: true })
     return missing
   }

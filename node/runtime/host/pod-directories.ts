@@ -1,58 +1,63 @@
 /**
- * The directories behind mounts: of volumes, which outlive the pods, and of one pod, on disk or in memory. In memory means on a
- * tmpfs of the machine, which the node's user alone can read.
+ * The host directories behind mounts: volumes, which outlive pods, and per-pod directories on disk or in memory.
+ * In-memory directories are on a host tmpfs, and only the daemon's user can read them.
  */
 import { createHash } from 'node:crypto'
 import { chmod, chown, lstat, mkdir, readdir, readFile, rm, rmdir, statfs, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { Failure } from '../../diagnostics/errors.ts'
 import type { MountedFile } from '../pod-sandbox.ts'
-import type { ContainerKey } from '../runtime.ts'
+import type { ContainerKey, PodKey } from '../runtime.ts'
 import { swapFiles } from './atomic-files.ts'
 import { safeName } from './container-folders.ts'
 
 type Owner = { readonly uid: number; readonly gid: number }
-type PodKey = Omit<ContainerKey, 'container'>
 
 type Content = { readonly files: readonly MountedFile[]; readonly owner: Owner | null }
 
 const TMPFS_MAGIC = 0x01_02_19_94
-/** Every container of the pod may write there, whoever it runs as. The directories above let no other user in. */
+/** Every container of the pod can write here, whatever its user. The parent directories keep other host users out. */
 const SHARED_MODE = 0o777
 
 export const volumeFolder = (directory: string, name: string): string =>
   join(directory, 'volumes', safeName(name))
 
 export type PodDirectories = {
-  /** Made when missing. An empty one belongs to `owner` from then on. */
+  /** Returns a volume's directory, and creates it if it is missing. An empty volume is chowned to `owner`. */
   volume(name: string, owner: Owner | null): Promise<string>
-  /** Shared by the containers of the pod. */
+  /** Returns an empty directory (Kubernetes' emptyDir) that the containers of the pod share. */
   empty(key: PodKey, name: string, isInMemory: boolean): Promise<string>
-  /** The files of one mount of a container, in memory. Those of an earlier run are replaced. `isLive`: as in `MountedFiles`. */
+  /**
+   * Writes the files of one mount to memory, replacing those of an earlier run. `isLive` selects the layout for atomic
+   * updates.
+   */
   files(
     key: ContainerKey,
     position: number,
     content: Content & { readonly isLive?: true | undefined },
   ): Promise<string>
-  /** Replaces them atomically, inside the directory that the running container has mounted. */
+  /** Replaces a mount's files atomically, inside the directory that the running container has mounted. */
   update(key: ContainerKey, position: number, content: Content): Promise<void>
-  /** The text of one of them. Throws when it is not there. */
+  /** Reads one file of a mount. Throws if it is missing. */
   read(key: ContainerKey, position: number, name: string): Promise<string>
   /** Removes the files of a container. */
   forget(key: ContainerKey): Promise<void>
   close(key: PodKey): Promise<void>
-  /** Ids of the pods that have something to close. */
+  /** The IDs of the pods that still have directories. */
   pods(): Promise<readonly string[]>
 }
 
-/** Names the place in memory, for those who remove the whole data directory. No link: a copy of the directory would follow it. */
+/**
+ * Records the tmpfs path, so that wiping the data directory can remove it too. It is not a symlink, which a copy of the
+ * directory would follow.
+ */
 const MEMORY_FILE = '.memory'
 
-/** `memoryBases`: where a tmpfs may be, best first. `findVolume`: the directory of a volume. */
+/** `memoryBases` lists the candidate tmpfs paths in order of preference. `findVolume` returns a volume's directory. */
 export const createPodDirectories = (
   directory: string,
   {
-    memoryBases = usualMemoryBases,
+    memoryBases = defaultMemoryBases,
     findVolume = async (name: string) => volumeFolder(directory, name),
   }: { memoryBases?: () => readonly string[]; findVolume?: (name: string) => Promise<string> } = {},
 ): PodDirectories => {
@@ -60,7 +65,7 @@ export const createPodDirectories = (
   const ownName = `tutti-${createHash('sha256').update(directory).digest('hex').slice(0, 16)}`
   const inMemory = (base: string, key: PodKey): string => join(base, ownName, safeName(key.pod))
 
-  const noteMemory = async (path: string): Promise<void> => {
+  const recordTmpfs = async (path: string): Promise<void> => {
     const file = join(directory, 'shared', MEMORY_FILE)
     if ((await readFile(file, 'utf8').catch(() => null)) === path) return
     await mkdir(join(directory, 'shared'), { recursive: true, mode: 0o700 })
@@ -71,18 +76,18 @@ export const createPodDirectories = (
     for (const base of memoryBases()) {
       if (!(await isTmpfs(base))) continue
       const top = join(base, ownName)
-      const isMade = await mkdir(top, { recursive: true, mode: 0o700 }).then(
+      const isCreated = await mkdir(top, { recursive: true, mode: 0o700 }).then(
         () => true,
         () => false,
       )
-      // In a directory that all users share, another one may have been faster.
-      if (!isMade || !(await isPrivate(top))) continue
-      // What is in memory itself has nobody who would remove the note.
-      if (!directory.startsWith(`${base}/`)) await noteMemory(top)
+      // In a world-writable directory, another user may have created the path first.
+      if (!isCreated || !(await isPrivate(top))) continue
+      // If `directory` is itself on the tmpfs, nothing would ever remove the marker file.
+      if (!directory.startsWith(`${base}/`)) await recordTmpfs(top)
       return inMemory(base, key)
     }
     throw new Failure('E_COMMAND_INVALID', {
-      message: 'This node has no place for files in memory.',
+      message: 'This node has no tmpfs for in-memory files.',
       why: `none of ${memoryBases().join(', ')} is a tmpfs that the node may write to`,
       try: 'mount a tmpfs on /dev/shm',
     })
@@ -100,8 +105,8 @@ export const createPodDirectories = (
     },
     async empty(key, name, isInMemory) {
       const folder = join(isInMemory ? await memoryOf(key) : onDisk(key), `empty-${safeName(name)}`)
-      const made = await mkdir(folder, { recursive: true, mode: 0o700 })
-      if (made !== undefined) await chmod(folder, SHARED_MODE)
+      const created = await mkdir(folder, { recursive: true, mode: 0o700 })
+      if (created !== undefined) await chmod(folder, SHARED_MODE)
       return folder
     },
     async files(key, position, content) {
@@ -114,7 +119,7 @@ export const createPodDirectories = (
     },
     async update(key, position, content) {
       const folder = await filesOf(key, position)
-      // Only root writes to a directory without the permission.
+      // Only root can write to a read-only directory.
       if (process.getuid?.() === 0) return swapIn(folder, content)
       await chmod(folder, 0o755)
       await swapIn(folder, content).finally(() => chmod(folder, 0o555))
@@ -128,13 +133,13 @@ export const createPodDirectories = (
       await removeAll(onDisk(key))
       for (const base of memoryBases()) {
         await removeAll(inMemory(base, key))
-        // Only when no other pod has something there.
+        // Succeeds only if no other pod has files in the directory.
         await rmdir(join(base, ownName)).catch(() => undefined)
       }
     },
     async pods() {
-      const places = [join(directory, 'shared'), ...memoryBases().map(base => join(base, ownName))]
-      const names = await Promise.all(places.map(place => readdir(place).catch(() => [])))
+      const roots = [join(directory, 'shared'), ...memoryBases().map(base => join(base, ownName))]
+      const names = await Promise.all(roots.map(root => readdir(root).catch(() => [])))
       return [...new Set(names.flat())].filter(name => name !== MEMORY_FILE).map(decodeURIComponent)
     },
   }
@@ -153,8 +158,8 @@ const writeFiles = async (folder: string, { files, owner }: Content): Promise<vo
 const swapIn = (folder: string, content: Content): Promise<void> =>
   swapFiles(folder, content.files, version => writeFiles(version, content))
 
-/** Best first. Another one may be chosen after a new login, so all are looked at when a pod is closed. */
-const usualMemoryBases = (): readonly string[] => {
+/** In order of preference. The choice can change after a new login, so closing a pod cleans all of them. */
+const defaultMemoryBases = (): readonly string[] => {
   const uid = process.getuid?.() ?? 0
   return uid === 0 ? ['/run', '/dev/shm'] : [`/run/user/${uid}`, '/dev/shm']
 }
@@ -167,14 +172,14 @@ const isPrivate = async (path: string): Promise<boolean> => {
   return found.isDirectory() && found.uid === process.getuid?.() && (found.mode & 0o077) === 0
 }
 
-/** It may be in a directory of its own. */
+/** Validates a relative file name, which may include subdirectories. */
 const safeFile = (name: string): string => {
   const parts = name.split('/')
   if (parts.every(part => !['', '.', '..'].includes(part)) && !name.includes('\0')) return name
-  throw new Failure('E_COMMAND_INVALID', `${JSON.stringify(name)} is no name for a file.`)
+  throw new Failure('E_COMMAND_INVALID', `${JSON.stringify(name)} is not a valid file name.`)
 }
 
-/** A directory that may not be written to keeps all users but root from removing what is in it. */
+/** Only root can delete from a read-only directory, so on failure this makes the directories writable and retries. */
 const removeAll = async (folder: string): Promise<void> => {
   const remove = () => rm(folder, { recursive: true, force: true, maxRetries: 3 })
   try {

@@ -1,6 +1,7 @@
 /**
- * Who a registry takes this node for: the credentials of the workload, else those that `docker login` has left for the user that the node
- * runs as, found as Docker's command line finds them (docs.docker.com/reference/cli/docker/login, "Credential stores").
+ * Finds the registry credentials for an image. The workload's credentials come first. Next come those that
+ * `docker login` stored for the daemon's user, found as the Docker CLI finds them
+ * (docs.docker.com/reference/cli/docker/login, "Credential stores").
  */
 import { type ExecFileException, execFile } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
@@ -11,7 +12,7 @@ import type { RegistryConfig } from '../image-store.ts'
 import { credentialsFor } from './keyring.ts'
 import { isKeyOf, registryOf } from './name.ts'
 
-/** What the engine takes as `X-Registry-Auth`. */
+/** The content of the engine's `X-Registry-Auth` header. */
 export type RegistryAuth = {
   readonly serveraddress: string
   readonly username?: string
@@ -21,8 +22,8 @@ export type RegistryAuth = {
 }
 
 /**
- * `others`: tried in their order when the registry refuses `auth`. `trouble`: why credentials that may be there could not be had. The pull goes
- * on without, as many images are public.
+ * `others` are tried in order if the registry rejects `auth`. `lookupError` says why credentials could not be read. The
+ * pull then continues anonymously, because many images are public.
  */
 export type FoundAuth = {
   readonly auth: RegistryAuth | null
@@ -34,10 +35,10 @@ type Environment = Readonly<Record<string, string | undefined>>
 type Fields = Readonly<Record<string, unknown>>
 
 const HELPER_DEADLINE_MS = 10_000
-/** The user name under which a helper gives a token instead of a password. */
+/** The user name with which a credential helper marks its secret as an identity token. */
 const TOKEN_USER = '<token>'
 
-/** `given`: those of the workload, which come first. */
+/** `given` holds the workload's credentials, which take precedence. */
 export const findAuth = async (
   image: string,
   environment: Environment = process.env,
@@ -55,12 +56,12 @@ const findAnyAuth = async (
   given: readonly RegistryConfig[],
 ): Promise<FoundAuth> => {
   const folder = environment.DOCKER_CONFIG || join(environment.HOME || homedir(), '.docker')
-  const troubles: string[] = []
+  const errors: string[] = []
   const read = (text: string, name: string): Fields => {
     try {
       return parse(text, name)
     } catch (thrown) {
-      troubles.push(messageOf(thrown))
+      errors.push(messageOf(thrown))
       return {}
     }
   }
@@ -74,16 +75,16 @@ const findAnyAuth = async (
     const config = read(await readFile(path, 'utf8').catch(unlessAbsent), path)
     const helper = helperFor(config, registryOf(image))
     if (helper === null) found.push(...ownAuthsOf(config, image))
-    else if (found.length === 0) found.push(...(await askHelper(helper, registryOf(image), environment)))
+    else if (found.length === 0) found.push(...(await runHelper(helper, registryOf(image), environment)))
   } catch (thrown) {
-    troubles.push(messageOf(thrown))
+    errors.push(messageOf(thrown))
   }
   const [auth = null, ...others] = found
-  if (auth === null) return { auth, trouble: troubles[0] ?? null }
+  if (auth === null) return { auth, trouble: errors[0] ?? null }
   return { auth, ...(others.length === 0 ? {} : { others }), trouble: null }
 }
 
-/** What `attempt` returns with the first credentials that the registry accepts. Throws its last refusal. */
+/** Returns the result of `attempt` with the first credentials that the registry accepts. Throws the last rejection. */
 export const withEachAuth = async <Result>(
   { auth, others = [] }: FoundAuth,
   attempt: (auth: RegistryAuth | null) => Promise<Result>,
@@ -111,19 +112,19 @@ const parse = (text: string, name: string): Fields => {
   try {
     return fieldsOf(JSON.parse(text))
   } catch {
-    // The reason would quote the text, secrets and all.
-    throw new Error(`${name} is no JSON`)
+    // The parser's error would quote the input, including secrets.
+    throw new Error(`${name} is not valid JSON`)
   }
 }
 
-/** A file of the oldest form has no `auths` around its keys. */
+/** The legacy format has no `auths` object around its entries. */
 const entriesOf = (config: Fields): readonly (readonly [key: string, value: unknown])[] =>
   Object.entries(fieldsOf(config.auths ?? config))
 
 const authsOf = (configs: readonly Fields[], image: string): readonly RegistryAuth[] =>
   credentialsFor(configs.flatMap(entriesOf), image).flatMap(entry => authOf(entry, registryOf(image)))
 
-/** Docker's command line takes any key with the host of the registry. */
+/** Falls back to any key with the registry's host, as the Docker CLI does. */
 const ownAuthsOf = (config: Fields, image: string): readonly RegistryAuth[] => {
   const found = authsOf([config], image)
   if (found.length > 0) return found
@@ -145,17 +146,20 @@ const authOf = (entry: unknown, registry: string): readonly RegistryAuth[] => {
     typeof auth === 'string' ? (/^([^:]+):([\s\S]*)$/.exec(Buffer.from(auth, 'base64').toString()) ?? []) : []
   const found = {
     username: user ?? username,
-    // Some versions padded it.
+    // Some Docker versions padded the password with NUL bytes.
     password: secret?.replace(/^\0+|(?<!\0)\0+$/g, '') ?? password,
     identitytoken,
     registrytoken,
   }
-  const texts = Object.entries(found).filter(([, value]) => typeof value === 'string' && value !== '')
-  return texts.length === 0 ? [] : [{ ...Object.fromEntries(texts), serveraddress: registry }]
+  const fields = Object.entries(found).filter(([, value]) => typeof value === 'string' && value !== '')
+  return fields.length === 0 ? [] : [{ ...Object.fromEntries(fields), serveraddress: registry }]
 }
 
-/** The protocol of docker/docker-credential-helpers: the address on its input, JSON or a sentence on its output. */
-const askHelper = (
+/**
+ * Runs a credential helper (docker/docker-credential-helpers). It reads the registry address on stdin, and prints JSON
+ * or an error message.
+ */
+const runHelper = (
   name: string,
   registry: string,
   environment: Environment,
@@ -177,13 +181,13 @@ const askHelper = (
         failed(new Error(`${program} gave no JSON`))
       }
     })
-    // One that ends without reading is judged by its answer.
+    // Ignores a broken pipe. If the helper exits without reading, its output still decides the result.
     child.stdin?.on('error', () => undefined)
     child.stdin?.end(registry)
   })
 
 const reasonOf = (error: ExecFileException, stdout: string): string => {
   if (error.code === 'ENOENT') return 'it is not on the PATH of the node'
-  if (error.killed === true) return `it did not answer within ${HELPER_DEADLINE_MS / 1_000} s`
+  if (error.killed === true) return `it did not respond within ${HELPER_DEADLINE_MS / 1_000} s`
   return stdout.trim().slice(0, 200) || 'it failed'
 }

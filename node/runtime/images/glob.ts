@@ -1,8 +1,8 @@
 /** Wildcard matching for users' patterns. A regular expression with `.*` for each star would take exponential time. Pure. */
 
 /**
- * Whether the tokens match the whole text: `*` any characters, every other token one character. Only the last star is ever retried
- * (R. Cox, "Glob Matching Can Be Simple And Fast Too").
+ * Whether the tokens match the whole string. `*` matches any run of characters, and every other token matches one
+ * character. Only the last star is ever backtracked to (R. Cox, "Glob Matching Can Be Simple And Fast Too").
  */
 export const matchesGlob = (
   tokens: ArrayLike<string>,

@@ -1,13 +1,14 @@
 /**
- * Remembers the images that this node has pulled, or taken from another one: what they are called, and when they were last used. Images of
- * people are not among them. An engine that took a copy knows its content, but not the digest that registries know it by.
+ * Records the images that this node has pulled or copied from another node, with their names and last use. Images that
+ * users added are not recorded. The name is needed because an engine does not know the registry digest of a copied
+ * image.
  */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { writeDurably } from '../../files/atomic-write.ts'
 
 export type ImageRecord = {
-  /** With its digest, if it has one: `nginx:1@sha256:…`. */
+  /** Includes the digest, if there is one: `nginx:1@sha256:…`. */
   readonly name: string
   readonly id: string
   readonly usedAtMs: number
@@ -16,23 +17,26 @@ export type ImageRecord = {
 export type ImageRecords = {
   get(name: string): ImageRecord | undefined
   add(record: ImageRecord): Promise<void>
-  /** Does nothing for other images. */
+  /** Updates the time of last use. Does nothing for an unrecorded image. */
   used(name: string, atMs: number): Promise<void>
   remove(name: string): Promise<void>
-  /** The least recently used first. */
+  /** In LRU order, least recently used first. */
   all(): readonly ImageRecord[]
 }
 
 const FILE = 'images.json'
-/** Uses are written down this exactly, so that starts cause few writes. */
+/** The resolution of the last-use time. It is coarse so that container starts cause few writes. */
 const USE_STEP_MS = 600_000
 
-/** `directory`: the node's data directory; null: nothing is kept. */
+/** `directory` is the node's data directory. If it is null, the records stay in memory. */
 export const openImageRecords = (directory: string | null): ImageRecords => {
   const records = new Map(read(directory).map(record => [record.name, record]))
   let writing = Promise.resolve()
 
-  /** One after the other. A lost file costs little: images are pulled again, and stay. */
+  /**
+   * Writes are serialized. Errors are ignored, because losing the file costs little: images are pulled again, and old
+   * ones are not garbage-collected.
+   */
   const write = (): Promise<void> => {
     if (directory === null) return Promise.resolve()
     writing = writing

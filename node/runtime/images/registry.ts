@@ -1,11 +1,11 @@
-/** What engines have no call for, asked of a registry itself by the OCI Distribution Specification. */
+/** A minimal registry client (OCI Distribution Specification), for operations that engines have no API for. */
 import { hash } from 'node:crypto'
 import { isLoopback } from '../../../scheduler/index.ts'
 import { type AddressGuard, guardBySpelling, guardedFetch, isSuccess, readText } from '../guarded-get.ts'
 import type { RegistryAuth } from './credentials.ts'
 import { repositoryOf, tagOf } from './name.ts'
 
-/** An index of several platforms comes first, so that one digest serves all of them. */
+/** Multi-platform indexes come first, so that one digest serves all platforms. */
 const MANIFEST_TYPES = [
   'application/vnd.oci.image.index.v1+json',
   'application/vnd.docker.distribution.manifest.list.v2+json',
@@ -13,26 +13,26 @@ const MANIFEST_TYPES = [
   'application/vnd.docker.distribution.manifest.v2+json',
 ].join(', ')
 
-/** Podman cannot say it. Throws an error with the registry's reason. */
+/** Resolves a tag to its digest, which Podman's API cannot do. Throws an error with the registry's reason. */
 export const digestFromRegistry = async (
   image: string,
   auth: RegistryAuth | null,
   signal: AbortSignal,
 ): Promise<string> => {
-  const answer = await askFor(
+  const response = await callRegistry(
     image,
     { method: 'HEAD', headers: { accept: MANIFEST_TYPES } },
     { auth, signal },
   )
-  const digest = answer.headers.get('docker-content-digest')
-  if (answer.ok && digest !== null) return digest
-  if (answer.status === 404) throw new Error('manifest unknown')
-  throw new Error(`the registry answers with status ${answer.status}`)
+  const digest = response.headers.get('docker-content-digest')
+  if (response.ok && digest !== null) return digest
+  if (response.status === 404) throw new Error('manifest unknown')
+  throw new Error(`the registry responded with status ${response.status}`)
 }
 
 type Platform = { readonly os: string; readonly architecture: string; readonly variant?: string }
 
-/** An image for one kind of processor, by the name under which it was pushed. */
+/** A single-platform image, and the name under which it was pushed. */
 export type PushedImage = { readonly name: string; readonly platform: Platform }
 
 type Descriptor = {
@@ -46,7 +46,10 @@ type Access = { readonly auth: RegistryAuth | null; readonly signal: AbortSignal
 const DOCKER_LIST = 'application/vnd.docker.distribution.manifest.list.v2+json'
 const OCI_INDEX = 'application/vnd.oci.image.index.v1+json'
 
-/** The name means all of them from now on: each engine takes the one for its processor. They must be in the same repository. */
+/**
+ * Pushes a manifest list under the name `image`, from which each engine picks its own platform. All images must be in
+ * the same repository.
+ */
 export const putList = async (
   image: string,
   images: readonly PushedImage[],
@@ -56,16 +59,23 @@ export const putList = async (
   for (const each of images) manifests.push(await fetchDescriptor(each, access))
   const mediaType = manifests.every(each => each.mediaType.includes('.docker.')) ? DOCKER_LIST : OCI_INDEX
   const body = JSON.stringify({ schemaVersion: 2, mediaType, manifests })
-  const answer = await askFor(image, { method: 'PUT', headers: { 'content-type': mediaType }, body }, access)
-  if (!answer.ok) throw new Error(`the registry answers with status ${answer.status}`)
+  const response = await callRegistry(
+    image,
+    { method: 'PUT', headers: { 'content-type': mediaType }, body },
+    access,
+  )
+  if (!response.ok) throw new Error(`the registry responded with status ${response.status}`)
 }
 
-/** Only the registry knows it for certain. Docker's two image stores report a push differently, and containerd's may push an OCI manifest or index. */
+/**
+ * Fetches the descriptor from the registry, the only reliable source. Docker's two image stores report a push
+ * differently, and containerd's may push an OCI manifest or index.
+ */
 const fetchDescriptor = async ({ name, platform }: PushedImage, access: Access): Promise<Descriptor> => {
-  const answer = await askFor(name, { method: 'GET', headers: { accept: MANIFEST_TYPES } }, access)
-  if (!answer.ok) throw new Error(`the registry answers with status ${answer.status} for ${name}`)
-  const bytes = Buffer.from(await answer.arrayBuffer())
-  const { mediaType = answer.headers.get('content-type') ?? '', manifests } = JSON.parse(
+  const response = await callRegistry(name, { method: 'GET', headers: { accept: MANIFEST_TYPES } }, access)
+  if (!response.ok) throw new Error(`the registry responded with status ${response.status} for ${name}`)
+  const bytes = Buffer.from(await response.arrayBuffer())
+  const { mediaType = response.headers.get('content-type') ?? '', manifests } = JSON.parse(
     bytes.toString(),
   ) as {
     readonly mediaType?: string
@@ -78,35 +88,42 @@ const fetchDescriptor = async ({ name, platform }: PushedImage, access: Access):
   return { ...own, platform }
 }
 
-type Question = {
+type ManifestRequest = {
   readonly method: string
   readonly headers: Readonly<Record<string, string>>
   readonly body?: string
 }
 
-/** About the manifest of the name. */
-const askFor = async (image: string, question: Question, { auth, signal }: Access): Promise<Response> => {
+/** Sends a request for the image's manifest, and authenticates if the registry demands it. */
+const callRegistry = async (
+  image: string,
+  request: ManifestRequest,
+  { auth, signal }: Access,
+): Promise<Response> => {
   const repository = repositoryOf(image)
   const host = repository.slice(0, repository.indexOf('/'))
   const path = repository.slice(host.length + 1)
-  // Engines take plain HTTP from their own machine too.
+  // Engines also use plain HTTP for a registry on loopback.
   const origin = `${isLoopback(host.replace(/:\d+$/, '')) ? 'http' : 'https'}://${host === 'docker.io' ? 'registry-1.docker.io' : host}`
-  const ask = (authorization: string | null): Promise<Response> =>
+  const send = (authorization: string | null): Promise<Response> =>
     fetch(`${origin}/v2/${path}/manifests/${tagOf(image)}`, {
-      ...question,
-      headers: { ...question.headers, ...(authorization === null ? {} : { authorization }) },
+      ...request,
+      headers: { ...request.headers, ...(authorization === null ? {} : { authorization }) },
       signal,
     })
-  const first = await ask(null)
+  const first = await send(null)
   const challenge = first.status === 401 ? first.headers.get('www-authenticate') : null
   return challenge === null
     ? first
-    : ask(await authorizationFor(challenge, auth, { guard: guardBySpelling(new URL(origin)), signal }))
+    : send(await authorizationFor(challenge, auth, { guard: guardBySpelling(new URL(origin)), signal }))
 }
 
 const TOKEN_BYTES_MAX = 1024 * 1024
 
-/** The registry chooses the URL of the token, and gets what it answers. So a remote registry cannot name this machine. */
+/**
+ * The registry chooses the token URL and receives its response. So an SSRF guard stops a remote registry from pointing
+ * it at this machine.
+ */
 const authorizationFor = async (
   challenge: string,
   auth: RegistryAuth | null,
@@ -123,13 +140,13 @@ const authorizationFor = async (
   const url = new URL(realm)
   url.searchParams.set('service', service)
   url.searchParams.set('scope', scope)
-  const answer = await guardedFetch(url, {
+  const response = await guardedFetch(url, {
     ...options,
     headers: basic === null ? {} : { authorization: basic },
   })
-  const text = await readText(answer, TOKEN_BYTES_MAX)
-  if (!isSuccess(answer) || text === null)
-    throw new Error(`the registry gives no token: status ${answer.statusCode}`)
+  const text = await readText(response, TOKEN_BYTES_MAX)
+  if (!isSuccess(response) || text === null)
+    throw new Error(`the registry gives no token: status ${response.statusCode}`)
   const { token, access_token } = JSON.parse(text) as { token?: string; access_token?: string }
   return `Bearer ${token ?? access_token}`
 }

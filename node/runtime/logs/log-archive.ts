@@ -1,6 +1,7 @@
 /**
- * The last output of containers that were removed, such as those that a deploy has replaced. A container pins its image and its files, so
- * only the end of its log stays: one file below `archive/` in the data directory, for as long as the cluster remembers the pod.
+ * Archives the last logs of removed containers, such as those that a deploy has replaced. Keeping the container would
+ * pin its image and files. So only the tail of its log stays, as one file below `archive/` in the data directory, for
+ * as long as the cluster remembers the pod.
  */
 import { mkdir, readdir, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -13,7 +14,7 @@ import { lastOf } from './text-lines.ts'
 export type ArchiveLimits = {
   readonly linesMax: number
   readonly fileBytesMax: number
-  /** Of the whole node. The oldest files go first. */
+  /** The limit for the whole node. The oldest files are deleted first. */
   readonly totalBytesMax: number
 }
 
@@ -22,16 +23,18 @@ const LIMITS: ArchiveLimits = {
   fileBytesMax: 2 * 1024 * 1024,
   totalBytesMax: 128 * 1024 * 1024,
 }
-/** What a file costs at least, so that many small ones are limited, too. */
+/** Sizes are rounded up to this, so that the limit also bounds the number of small files. */
 const BLOCK_BYTES = 4_096
-/** The successor of a pod may be waiting. */
+/** The timeout for reading the logs. It is short because the pod's replacement may be waiting. */
 const READ_MS_MAX = 5_000
 
 export type ArchiveOptions = {
   /** The node's data directory. */
   readonly directory: string
   readonly log: Log
-  /** Whether somebody may read the output of a pod. Null: not known yet, so nothing is deleted. */
+  /**
+   * Whether clients can still request a pod's logs. Null if that is not known yet, in which case nothing is deleted.
+   */
   isReadable(pod: string): boolean | null
   readonly limits?: ArchiveLimits
 }
@@ -43,13 +46,13 @@ type Entry = {
   readonly bytes: number
 }
 
-/** No part has a comma once it is encoded. */
+/** The comma is a safe separator, because the parts are URL-encoded. */
 const fileNameOf = ({ pod, container, run }: Omit<Entry, 'bytes'>): string =>
   [pod, container, run].map(encodeURIComponent).join(',')
 
 const idOf = ({ pod, container }: Pick<Entry, 'pod' | 'container'>): string => `${pod}/${container}`
 
-/** The same runtime, whose `runs` and `logs` also know the last run of removed containers. */
+/** Wraps a runtime so that `runs` and `logs` also cover the last run of removed containers. */
 export const withLogArchive = (runtime: Runtime, options: ArchiveOptions): Runtime => {
   const { log, isReadable, limits = LIMITS } = options
   const folder = join(options.directory, 'archive')
@@ -66,15 +69,15 @@ export const withLogArchive = (runtime: Runtime, options: ArchiveOptions): Runti
 
   const prune = async (): Promise<void> => {
     const all = await entries()
-    const doomed: Entry[] = []
+    const evicted: Entry[] = []
     let bytes = 0
     for (const entry of [...all.values()].reverse()) {
       const isWanted = isReadable(entry.pod) !== false
       if (isWanted) bytes += Math.ceil(Math.max(1, entry.bytes) / BLOCK_BYTES) * BLOCK_BYTES
-      if (!isWanted || bytes > limits.totalBytesMax) doomed.push(entry)
+      if (!isWanted || bytes > limits.totalBytesMax) evicted.push(entry)
     }
-    for (const entry of doomed) all.delete(idOf(entry))
-    for (const entry of doomed) await rm(pathOf(entry), { force: true }).catch(() => undefined)
+    for (const entry of evicted) all.delete(idOf(entry))
+    for (const entry of evicted) await rm(pathOf(entry), { force: true }).catch(() => undefined)
   }
 
   const archive = async (key: ContainerKey): Promise<void> => {
@@ -87,7 +90,7 @@ export const withLogArchive = (runtime: Runtime, options: ArchiveOptions): Runti
     const content = await encodeEnd(lines, limits, signal)
     const entry = { pod: key.pod, container: key.container, run, bytes: content.length }
     await mkdir(folder, { recursive: true, mode: 0o700 })
-    // Atomic write. The name of a leftover has too many parts, and it is deleted at the next start.
+    // Atomic write. A leftover draft has too many name parts, so the next daemon start deletes it.
     const draft = `${pathOf(entry)},draft`
     try {
       await writeFile(draft, content, { mode: 0o600 })
@@ -102,9 +105,9 @@ export const withLogArchive = (runtime: Runtime, options: ArchiveOptions): Runti
   return {
     ...runtime,
     async remove(key) {
-      // A full disk costs the output, and does not hold up a deploy.
+      // A full disk loses the logs, but does not block a deploy.
       await archive(key).catch(thrown =>
-        log.warn('the output of a removed container could not be kept', {
+        log.warn('the logs of a removed container could not be archived', {
           pod: key.podName,
           error: messageOf(thrown),
         }),
@@ -117,9 +120,9 @@ export const withLogArchive = (runtime: Runtime, options: ArchiveOptions): Runti
       return found
     },
     async runs(key) {
-      const present = await runtime.runs(key)
-      const entry = present.length > 0 ? undefined : await find(key)
-      return entry === undefined ? present : [entry.run]
+      const current = await runtime.runs(key)
+      const entry = current.length > 0 ? undefined : await find(key)
+      return entry === undefined ? current : [entry.run]
     },
     async *logs(key, how) {
       const entry = await find(key)
@@ -146,23 +149,23 @@ const loadEntries = async (folder: string): Promise<Map<string, Entry>> => {
   return new Map(found.sort((a, b) => a.atMs - b.atMs).map(entry => [idOf(entry), entry]))
 }
 
-/** The last lines within the limits, with a line for each gap. Holds no more than the limits in memory. */
+/** Encodes the last lines that fit the limits, with a marker line for each gap. Memory use stays within the limits. */
 const encodeEnd = async (
   lines: AsyncIterable<LogLine>,
   { linesMax, fileBytesMax }: ArchiveLimits,
   signal: AbortSignal,
 ): Promise<Buffer> => {
-  const kept: Buffer[] = []
+  const tail: Buffer[] = []
   let bytes = 0
   let cutAtMs: number | null = null
   let lastAtMs = 0
   for await (const line of lines) {
     const encoded = encodeLine(line)
-    kept.push(encoded)
+    tail.push(encoded)
     bytes += encoded.length
     lastAtMs = line.atMs
-    while (kept.length > linesMax || bytes > fileBytesMax) {
-      const dropped = kept.shift() as Buffer
+    while (tail.length > linesMax || bytes > fileBytesMax) {
+      const dropped = tail.shift() as Buffer
       bytes -= dropped.length
       cutAtMs = Number.parseFloat(dropped.toString('latin1', 0, 32))
     }
@@ -172,7 +175,7 @@ const encodeEnd = async (
     ...(cutAtMs === null
       ? []
       : [gap(cutAtMs, 'earlier lines are missing: a replaced pod keeps the end of its output')]),
-    ...kept,
+    ...tail,
     ...(signal.aborted ? [gap(lastAtMs, 'the rest is missing: the engine took too long to return it')] : []),
   ])
 }

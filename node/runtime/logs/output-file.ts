@@ -1,64 +1,67 @@
 /**
- * The file that a process itself appends its output to. It cannot be made to write elsewhere, so the oldest lines are
- * taken away under its hands: they become a hole in the file, and no line is lost on the way. Positions count all bytes
- * that the run has written.
+ * Log rotation for a file that a process appends to directly. The process cannot be made to reopen the file, so the
+ * oldest lines are dropped by punching a hole, which loses no concurrent write. Where that is unsupported, it falls
+ * back to copy and truncate.
+ *
+ * Positions are offsets into all bytes that the run has ever written. A sidecar file, `PATH.kept`, records the retained
+ * range.
  */
 import { execFile } from 'node:child_process'
 import { closeSync, ftruncateSync, openSync, readSync, renameSync, writeFileSync, writeSync } from 'node:fs'
 import { open, readFile, rm, stat, writeFile } from 'node:fs/promises'
 
-/** What there is of the output: everything from `from` on. */
+/** The retained range of the output: everything from position `from` on. */
 export type KeptOutput = {
   readonly from: number
-  /** How many lines came before that. */
+  /** The number of lines that were dropped before `from`. */
   readonly lostCount: number
-  /** Where the file begins; what is kept of before stands in the one beside it. */
+  /** The position of the main file's first byte. Retained output before it is in the rotated file, `PATH.1`. */
   readonly origin: number
 }
 
 const CHUNK_BYTES = 64 * 1_024
 /**
- * Of more than this, the number of lines is estimated: a program can print faster than its lines are counted, and a file may
- * have grown without bound while no node ran.
+ * Above this size, the number of dropped lines is estimated. A program can print faster than its lines can be counted,
+ * and a file may have grown without limit while the daemon was down.
  */
 const COUNTED_BYTES_MAX = 32 * 1_024 * 1_024
 const SAMPLE_BYTES = 1_024 * 1_024
-/** File systems limit the length of a file, holes included. The file is emptied before that. */
+/** File systems limit a file's length, including holes. The file is truncated before it reaches that limit. */
 const LENGTH_MAX = 2 ** 40
 const PUNCH_DEADLINE_MS = 10_000
-const NOTE_CHARACTERS = 64
+const SIDECAR_LENGTH = 64
 const LINE_FEED = 10
 
-const besideOf = (path: string): string => `${path}.1`
-const noteOf = (path: string): string => `${path}.kept`
+const rotatedOf = (path: string): string => `${path}.1`
+const sidecarOf = (path: string): string => `${path}.kept`
 
 const sizeOf = async (path: string): Promise<number> => (await stat(path).catch(() => null))?.size ?? 0
 
 export const keptOutputOf = async (path: string): Promise<KeptOutput> => {
-  const note = await readFile(noteOf(path), 'utf8').catch(() => '')
-  const [, from, lostCount, origin] = /^(\d+) (\d+) (\d+) *\n$/.exec(note) ?? []
-  // No note: nothing was taken away yet, or by a version that wrote none.
-  if (origin === undefined) return { from: 0, lostCount: 0, origin: await sizeOf(besideOf(path)) }
+  const sidecar = await readFile(sidecarOf(path), 'utf8').catch(() => '')
+  const [, from, lostCount, origin] = /^(\d+) (\d+) (\d+) *\n$/.exec(sidecar) ?? []
+  // Without a sidecar, nothing was dropped yet, or an older version rotated the file.
+  if (origin === undefined) return { from: 0, lostCount: 0, origin: await sizeOf(rotatedOf(path)) }
   return { from: Number(from), lostCount: Number(lostCount), origin: Number(origin) }
 }
 
-/** Always of the same length: a full disk has room for it where the last one stood. */
-const noteText = ({ from, lostCount, origin }: KeptOutput): string =>
-  `${`${from} ${lostCount} ${origin}`.padEnd(NOTE_CHARACTERS)}\n`
+/** The sidecar has a fixed length, so that it can be overwritten in place on a full disk. */
+const formatSidecar = ({ from, lostCount, origin }: KeptOutput): string =>
+  `${`${from} ${lostCount} ${origin}`.padEnd(SIDECAR_LENGTH)}\n`
 
-const writeNote = (path: string, kept: KeptOutput): Promise<void> =>
-  writeFile(noteOf(path), noteText(kept), { flag: 'r+' }).catch((thrown: NodeJS.ErrnoException) => {
+const writeSidecar = (path: string, range: KeptOutput): Promise<void> =>
+  writeFile(sidecarOf(path), formatSidecar(range), { flag: 'r+' }).catch((thrown: NodeJS.ErrnoException) => {
     if (thrown.code !== 'ENOENT') throw thrown
-    return writeFile(noteOf(path), noteText(kept), { mode: 0o600 })
+    return writeFile(sidecarOf(path), formatSidecar(range), { mode: 0o600 })
   })
 
-/** Where the output ends now, and when it was last written to. */
+/** Returns the current end position and the time of the last write. */
 export const endOf = async (path: string, { origin }: KeptOutput) => {
   const found = await stat(path).catch(() => null)
   return { end: origin + (found?.size ?? 0), atMs: found?.mtimeMs ?? 0 }
 }
 
-/** The bytes from there on, as many as come at once; none at the end. */
+/** Reads one chunk from `position`. Returns an empty buffer at the end. */
 export const readFrom = async (
   path: string,
   { origin }: KeptOutput,
@@ -66,8 +69,8 @@ export const readFrom = async (
   bytesMax = CHUNK_BYTES,
 ): Promise<Buffer> => {
   if (position >= origin) return readPart(path, position - origin, bytesMax)
-  const start = origin - (await sizeOf(besideOf(path)))
-  return readPart(besideOf(path), position - start, Math.min(bytesMax, origin - position))
+  const start = origin - (await sizeOf(rotatedOf(path)))
+  return readPart(rotatedOf(path), position - start, Math.min(bytesMax, origin - position))
 }
 
 const readPart = async (path: string, at: number, bytesMax: number): Promise<Buffer> => {
@@ -81,9 +84,9 @@ const readPart = async (path: string, at: number, bytesMax: number): Promise<Buf
   }
 }
 
-async function* chunksOf(path: string, kept: KeptOutput, from: number, end: number): AsyncGenerator<Buffer> {
+async function* chunksOf(path: string, range: KeptOutput, from: number, end: number): AsyncGenerator<Buffer> {
   for (let at = from; at < end; ) {
-    const chunk = await readFrom(path, kept, at, Math.min(CHUNK_BYTES, end - at))
+    const chunk = await readFrom(path, range, at, Math.min(CHUNK_BYTES, end - at))
     if (chunk.length === 0) return
     at += chunk.length
     yield chunk
@@ -92,12 +95,12 @@ async function* chunksOf(path: string, kept: KeptOutput, from: number, end: numb
 
 export const countLines = async (
   path: string,
-  kept: KeptOutput,
+  range: KeptOutput,
   from: number,
   end: number,
 ): Promise<number> => {
   let count = 0
-  for await (const chunk of chunksOf(path, kept, from, end)) count += lineFeedsIn(chunk)
+  for await (const chunk of chunksOf(path, range, from, end)) count += lineFeedsIn(chunk)
   return count
 }
 
@@ -107,17 +110,17 @@ export const lineFeedsIn = (bytes: Buffer): number => {
   return count
 }
 
-/** Where the last `tail` lines before `end` begin, found from the end in chunks. */
+/** Finds the start of the last `tail` lines before `end`, by scanning backwards in chunks. */
 export const startOfTail = async (
   path: string,
-  kept: KeptOutput,
+  range: KeptOutput,
   end: number,
   tail: number,
 ): Promise<number> => {
   let count = 0
-  for (let stop = end; stop > kept.from; ) {
-    const start = Math.max(kept.from, stop - CHUNK_BYTES, stop > kept.origin ? kept.origin : 0)
-    const chunk = await readFrom(path, kept, start, stop - start)
+  for (let stop = end; stop > range.from; ) {
+    const start = Math.max(range.from, stop - CHUNK_BYTES, stop > range.origin ? range.origin : 0)
+    const chunk = await readFrom(path, range, start, stop - start)
     for (
       let at = chunk.lastIndexOf(LINE_FEED);
       at >= 0;
@@ -126,10 +129,13 @@ export const startOfTail = async (
       if (start + at !== end - 1 && ++count >= tail) return start + at + 1
     stop = start
   }
-  return kept.from
+  return range.from
 }
 
-/** Takes the oldest lines away when there is more than twice `bytesMax`, until about that much is left. False: there is not. */
+/**
+ * If more than twice `bytesMax` is retained, drops the oldest lines until about `bytesMax` remains. Returns whether it
+ * dropped any.
+ */
 export const trim = async (path: string, bytesMax: number): Promise<boolean> => {
   const before = await keptOutputOf(path)
   const { end } = await endOf(path, before)
@@ -137,27 +143,27 @@ export const trim = async (path: string, bytesMax: number): Promise<boolean> => 
   const from = await lineAfter(path, before, end - bytesMax, end)
   const measure = from - before.from > COUNTED_BYTES_MAX ? estimateLines : countLines
   const lostCount = before.lostCount + (await measure(path, before, before.from, from))
-  const kept = { ...before, from, lostCount }
+  const range = { ...before, from, lostCount }
   // Written first, so that readers can distinguish the hole from output.
-  await writeNote(path, kept)
-  if (from < kept.origin) return true
-  const isShort = end - kept.origin < LENGTH_MAX
-  const isPunched = from === kept.origin || (isShort && (await punch(path, from - kept.origin)))
-  if (isPunched) await rm(besideOf(path), { force: true })
-  else await restartFile(path, kept, end)
+  await writeSidecar(path, range)
+  if (from < range.origin) return true
+  const isShort = end - range.origin < LENGTH_MAX
+  const isPunched = from === range.origin || (isShort && (await punch(path, from - range.origin)))
+  if (isPunched) await rm(rotatedOf(path), { force: true })
+  else await copyTruncate(path, range, end)
   return true
 }
 
-/** From how many there are at the beginning and at the end. */
-const estimateLines: typeof countLines = async (path, kept, from, end) => {
-  const first = await countLines(path, kept, from, from + SAMPLE_BYTES)
-  const last = await countLines(path, kept, end - SAMPLE_BYTES, end)
+/** Extrapolates from samples at the start and the end of the range. */
+const estimateLines: typeof countLines = async (path, range, from, end) => {
+  const first = await countLines(path, range, from, from + SAMPLE_BYTES)
+  const last = await countLines(path, range, end - SAMPLE_BYTES, end)
   return Math.round(((first + last) / (2 * SAMPLE_BYTES)) * (end - from))
 }
 
-const lineAfter = async (path: string, kept: KeptOutput, position: number, end: number): Promise<number> => {
+const lineAfter = async (path: string, range: KeptOutput, position: number, end: number): Promise<number> => {
   let at = position
-  for await (const chunk of chunksOf(path, kept, position, end - 1)) {
+  for await (const chunk of chunksOf(path, range, position, end - 1)) {
     const lineFeed = chunk.indexOf(LINE_FEED)
     if (lineFeed >= 0) return at + lineFeed + 1
     at += chunk.length
@@ -165,7 +171,7 @@ const lineAfter = async (path: string, kept: KeptOutput, position: number, end: 
   return position
 }
 
-/** False where the disk or the machine cannot: busybox has a `fallocate` without it. */
+/** Returns false if hole punching is unsupported by the file system, or by `fallocate` as in busybox. */
 const punch = (path: string, bytes: number): Promise<boolean> =>
   new Promise(done => {
     const args = ['--punch-hole', '--offset', '0', '--length', String(bytes), path]
@@ -173,19 +179,19 @@ const punch = (path: string, bytes: number): Promise<boolean> =>
   })
 
 /**
- * Moves what is kept to the file beside and empties this one. What the process writes between the last look and the cut
- * is lost, so nothing is awaited there.
+ * Copies the retained output to the rotated file and truncates the main file. Anything written between the last read
+ * and the truncation is lost, so that part is synchronous.
  */
-const restartFile = async (path: string, kept: KeptOutput, end: number): Promise<void> => {
-  const copy = `${besideOf(path)}.new`
-  await writeFile(copy, chunksOf(path, kept, kept.from, end), { mode: 0o600 })
-  let origin = kept.from + (await sizeOf(copy))
+const copyTruncate = async (path: string, range: KeptOutput, end: number): Promise<void> => {
+  const copy = `${rotatedOf(path)}.new`
+  await writeFile(copy, chunksOf(path, range, range.from, end), { mode: 0o600 })
+  let origin = range.from + (await sizeOf(copy))
   const source = openSync(path, 'r+')
   const target = openSync(copy, 'a')
   try {
     const chunk = Buffer.allocUnsafe(CHUNK_BYTES)
     for (let bytes = -1; bytes !== 0; origin += bytes) {
-      bytes = readSync(source, chunk, 0, chunk.length, origin - kept.origin)
+      bytes = readSync(source, chunk, 0, chunk.length, origin - range.origin)
       writeSync(target, chunk, 0, bytes)
     }
     ftruncateSync(source)
@@ -193,11 +199,11 @@ const restartFile = async (path: string, kept: KeptOutput, end: number): Promise
     closeSync(source)
     closeSync(target)
   }
-  renameSync(copy, besideOf(path))
-  writeFileSync(noteOf(path), noteText({ ...kept, origin }))
+  renameSync(copy, rotatedOf(path))
+  writeFileSync(sidecarOf(path), formatSidecar({ ...range, origin }))
 }
 
-/** The output of a process from a position on. */
+/** Reads a process's output incrementally, from a given position. */
 export class OutputReader {
   readonly #path: string
   #position: number
@@ -207,22 +213,22 @@ export class OutputReader {
     this.#position = position
   }
 
-  /** All that has come until now: bytes, and after a loss where the output goes on. */
+  /** Yields all bytes written so far. If unread output was dropped, yields the new retained range before continuing. */
   async *read(): AsyncGenerator<Buffer | KeptOutput> {
     const { end } = await endOf(this.#path, await keptOutputOf(this.#path))
     while (this.#position < end) {
       const before = await keptOutputOf(this.#path)
       const bytes = await readFrom(this.#path, before, Math.max(this.#position, before.from))
-      const kept = await keptOutputOf(this.#path)
-      if (this.#position < kept.from) {
-        this.#position = kept.from
-        yield kept
-      } else if (kept.origin === before.origin) {
+      const range = await keptOutputOf(this.#path)
+      if (this.#position < range.from) {
+        this.#position = range.from
+        yield range
+      } else if (range.origin === before.origin) {
         if (bytes.length === 0) return
         this.#position += bytes.length
         yield bytes
       }
-      // Else the file was emptied during the read, and the bytes may belong to another position.
+      // Otherwise the file was truncated during the read, and the bytes may be from another position. The loop retries.
     }
   }
 }

@@ -1,43 +1,44 @@
 /**
- * When the output of a process was written. The file itself has no times, so notes beside it say up to where it reached at which
- * time. A line has the time of the first note that reaches its end: the same at every reading.
+ * Timestamps for a process's output. The log file has none, so an index file beside it holds marks: the end position of
+ * the output at a given time. A line gets the time of the first mark that covers its end, so its timestamp is the same
+ * on every read.
  */
-import { appendFile, open, rename, stat, writeFile } from 'node:fs/promises'
+import { appendFile, open, readFile, rename, stat, writeFile } from 'node:fs/promises'
 import { endOf, keptOutputOf } from './output-file.ts'
 
 type Mark = { readonly end: number; readonly atMs: number }
 
-/** Beyond that, every second one of the older half goes. */
-const NOTES_BYTES_MAX = 128 * 1_024
+/** Above this size, every second mark in the older half of the index is dropped. */
+const INDEX_BYTES_MAX = 128 * 1_024
 const START: Mark = { end: 0, atMs: 0 }
 
-const notesOf = (path: string): string => `${path}.times`
+const indexOf = (path: string): string => `${path}.times`
 
 export class OutputTimes {
   readonly #path: string
   #marks: Mark[] = []
-  /** How much of the notes was read. */
+  /** The number of bytes of the index that have been loaded. */
   #readBytes = 0
 
   constructor(path: string) {
     this.#path = path
   }
 
-  /** Call it for what was read, before asking for times there. */
+  /** Ensures that a mark covers `position`. Call it after reading output, before looking up its times. */
   async cover(position: number): Promise<void> {
     if (this.#last.end >= position) return
     await this.#load()
     if (this.#last.end >= position) return
     const { end, atMs } = await endOf(this.#path, await keptOutputOf(this.#path))
     const mark = { end: Math.max(end, position), atMs: Math.max(Math.floor(atMs), this.#last.atMs) }
-    // On a full disk the times hold for this reader alone.
-    await appendFile(notesOf(this.#path), textOf(mark), { mode: 0o600 }).catch(() => undefined)
-    // Another reader may have been faster: its note counts.
+    // On a full disk, the mark stays in this reader's memory only.
+    await appendFile(indexOf(this.#path), formatMark(mark), { mode: 0o600 }).catch(() => undefined)
+    // Another reader may have appended a mark first, and that mark takes precedence.
     await this.#load()
     if (this.#last.end < position) this.#marks.push(mark)
   }
 
-  /** Cuts bytes that begin at a position into parts of one time each. */
+  /** Splits bytes that start at `position` into parts with one timestamp each. */
   *split(bytes: Buffer, position: number): Generator<{ readonly bytes: Buffer; readonly atMs: number }> {
     const end = position + bytes.length
     let at = position
@@ -49,12 +50,12 @@ export class OutputTimes {
     }
   }
 
-  /** The time of what ends there. */
+  /** The timestamp of the output that ends at `position`. */
   at(position: number): number {
     return (this.#marks[this.#after(position - 1)] ?? this.#last).atMs
   }
 
-  /** Everything before this position is older. */
+  /** Returns a position before which all output is older than `sinceMs`. */
   async startOf(sinceMs: number): Promise<number> {
     await this.#load()
     return this.#marks.findLast(({ atMs }) => atMs < sinceMs)?.end ?? 0
@@ -64,7 +65,7 @@ export class OutputTimes {
     return this.#marks.at(-1) ?? START
   }
 
-  /** The first mark that reaches beyond a position. */
+  /** Binary search for the index of the first mark that ends after `position`. */
   #after(position: number): number {
     let [low, high] = [0, this.#marks.length]
     while (low < high) {
@@ -76,7 +77,7 @@ export class OutputTimes {
   }
 
   async #load(): Promise<void> {
-    const file = await open(notesOf(this.#path), 'r').catch(() => null)
+    const file = await open(indexOf(this.#path), 'r').catch(() => null)
     if (file === null) return
     try {
       const { size } = await file.stat()
@@ -84,47 +85,42 @@ export class OutputTimes {
         this.#marks = []
         this.#readBytes = 0
       }
-      const { buffer, bytesRead } = await file.read(
-        Buffer.alloc(size - this.#readBytes),
-        0,
-        size - this.#readBytes,
-        this.#readBytes,
-      )
+      const buffer = Buffer.alloc(size - this.#readBytes)
+      const { bytesRead } = await file.read(buffer, 0, buffer.length, this.#readBytes)
       const text = buffer.toString('latin1', 0, bytesRead)
       const whole = text.slice(0, text.lastIndexOf('\n') + 1)
       this.#readBytes += whole.length
-      for (const mark of marksIn(whole)) if (mark.end > this.#last.end) this.#marks.push(mark)
+      for (const mark of parseMarks(whole)) if (mark.end > this.#last.end) this.#marks.push(mark)
     } finally {
       await file.close()
     }
   }
 }
 
-const textOf = ({ end, atMs }: Mark): string => `${end} ${atMs}\n`
+const formatMark = ({ end, atMs }: Mark): string => `${end} ${atMs}\n`
 
-const marksIn = (text: string): Mark[] =>
+const parseMarks = (text: string): Mark[] =>
   text.split('\n').flatMap(line => {
     const [, end, atMs] = /^(\d+) (\d+)$/.exec(line) ?? []
     return end === undefined ? [] : [{ end: Number(end), atMs: Number(atMs) }]
   })
 
-/** Notes how far the output has come, if it has. Called every few seconds: that is how exact the times are. */
+/** Adds a mark if the output has grown. It is called every few seconds, which sets the resolution of the timestamps. */
 export const noteTime = async (path: string): Promise<void> => {
-  const [output, notes] = await Promise.all([path, notesOf(path)].map(each => stat(each).catch(() => null)))
+  const [output, index] = await Promise.all([path, indexOf(path)].map(each => stat(each).catch(() => null)))
   if (output == null || output.size === 0) return
-  if (notes != null && notes.mtimeMs >= output.mtimeMs) return
-  if (notes != null && notes.size > NOTES_BYTES_MAX) await thin(path)
+  if (index != null && index.mtimeMs >= output.mtimeMs) return
+  if (index != null && index.size > INDEX_BYTES_MAX) await thin(path)
   const { end } = await endOf(path, await keptOutputOf(path))
   await new OutputTimes(path).cover(end)
 }
 
 const thin = async (path: string): Promise<void> => {
-  const file = await open(notesOf(path), 'r')
-  const text = await file.readFile('latin1').finally(() => file.close())
+  const text = await readFile(indexOf(path), 'latin1')
   const { from } = await keptOutputOf(path)
-  const marks = marksIn(text).filter(({ end }) => end > from)
+  const marks = parseMarks(text).filter(({ end }) => end > from)
   const half = marks.length / 2
   const kept = marks.filter((_, at) => at >= half || at % 2 === 1)
-  await writeFile(`${notesOf(path)}.new`, kept.map(textOf).join(''), { mode: 0o600 })
-  await rename(`${notesOf(path)}.new`, notesOf(path))
+  await writeFile(`${indexOf(path)}.new`, kept.map(formatMark).join(''), { mode: 0o600 })
+  await rename(`${indexOf(path)}.new`, indexOf(path))
 }

@@ -1,6 +1,7 @@
 /**
- * What the earlier runs of a container printed. Runtimes hand it over before they forget a run. It is a ring of small
- * files below `earlier/` in the data directory: the oldest go first, whichever run they are of.
+ * Retains the logs of a container's earlier runs. A runtime hands a run's log over before it deletes the run. Each
+ * container has a ring of small files below `earlier/` in the data directory, and the oldest file is dropped first,
+ * whichever run it belongs to.
  */
 import { type FileHandle, mkdir, open, readdir, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -13,34 +14,39 @@ import { LINE_BYTES_MAX, LineCutter, lastOf } from './text-lines.ts'
 
 export type KeptLogs = {
   /**
-   * Adds the output of a run that has ended; the same run again takes the place of what there was of it. Never throws: a
-   * full disk costs output, and does not hold up the next run.
+   * Stores the log of an exited run, replacing any earlier copy of the same run. Never throws: a full disk loses logs,
+   * but does not block the next run.
    */
   keep(key: ContainerKey, run: string, lines: AsyncIterable<LogLine>): Promise<void>
   /** Oldest first. */
   runs(key: ContainerKey): Promise<readonly string[]>
-  /** Nothing when that run is not kept (any more). `tail`: so many lines from its end. */
+  /** Yields nothing if the run is not retained. `tail` limits the result to the last lines. */
   read(key: ContainerKey, run: string, tail: number | null): AsyncIterable<LogLine>
   forget(key: ContainerKey): Promise<void>
   /**
-   * Forgets all containers but these, unless they have printed of late: those whose next run never came, and those that a
-   * program was removing when it died. Called at each listing, it looks once a day.
+   * Garbage-collects the logs of all other containers, unless they were written recently. Such logs remain if the next
+   * run never came, or if the daemon crashed during a removal. Called on each listing, but scans only once a day.
    */
   forgetStrays(keys: readonly ContainerKey[]): Promise<void>
 }
 
-/** The earlier runs of one container take up at most 20 files of 1 MiB, the last line of each aside. Each run has one at least. */
+/**
+ * A container's earlier runs use at most 20 files of 1 MiB, plus the last line of each. Each run has at least one file.
+ */
 export const PARTS_MAX = 20
 export const PART_BYTES = 1024 * 1024
 const CHUNK_BYTES = 64 * 1024
 const DAY_MS = 86_400_000
-/** A container that waits for its next run is in no listing, and a person may want to read why. */
+/** A container that is waiting to restart appears in no listing, and a user may need its logs to see why. */
 const STRAY_AGE_MS = 7 * DAY_MS
 
 const CODES = { stdout: 'o', stderr: 'e', gap: 'g' } as const
 const STREAMS: Readonly<Record<string, LogLine['stream']>> = { o: 'stdout', e: 'stderr', g: 'gap' }
 
-/** `SERIAL.LINES_BEFORE.RUN`: its place in the ring, how many lines the container printed before it, and in which run. */
+/**
+ * One file of the ring, named `SERIAL.LINES_BEFORE.RUN`: its sequence number, the number of lines that the container
+ * printed before it, and its run ID.
+ */
 type Part = { readonly serial: number; readonly linesBefore: number; readonly run: string }
 
 const nameOf = ({ serial, linesBefore, run }: Part): string =>
@@ -61,7 +67,7 @@ export const createKeptLogs = (options: {
   const directory = join(options.directory, 'earlier')
   let sweepDueMs = 0
 
-  const partsOf = async (folder: string): Promise<Part[]> => {
+  const listParts = async (folder: string): Promise<Part[]> => {
     const names = await readdir(folder).catch(() => [])
     const parts = names.map(partOf).filter(part => part !== null)
     return parts.sort((a, b) => a.serial - b.serial)
@@ -71,16 +77,16 @@ export const createKeptLogs = (options: {
 
   const write = async (folder: string, run: string, lines: AsyncIterable<LogLine>): Promise<void> => {
     await mkdir(folder, { recursive: true, mode: 0o700 })
-    const ring = await partsOf(folder)
+    const ring = await listParts(folder)
     for (const part of ring.filter(other => other.run === run)) await removePart(folder, part)
-    const kept = ring.filter(other => other.run !== run)
-    const last = kept.at(-1)
+    const retained = ring.filter(other => other.run !== run)
+    const last = retained.at(-1)
     let lineCount = last === undefined ? 0 : last.linesBefore + (await countLines(join(folder, nameOf(last))))
     const next = async (): Promise<PartWriter> => {
-      const part = { serial: (kept.at(-1)?.serial ?? 0) + 1, linesBefore: lineCount, run }
-      kept.push(part)
-      while (kept.length > PARTS_MAX) {
-        const oldest = kept.shift()
+      const part = { serial: (retained.at(-1)?.serial ?? 0) + 1, linesBefore: lineCount, run }
+      retained.push(part)
+      while (retained.length > PARTS_MAX) {
+        const oldest = retained.shift()
         if (oldest !== undefined) await removePart(folder, oldest)
       }
       return PartWriter.open(join(folder, nameOf(part)))
@@ -106,7 +112,7 @@ export const createKeptLogs = (options: {
 
   async function* read(key: ContainerKey, run: string): AsyncGenerator<LogLine> {
     const folder = folderOf(directory, key)
-    const ring = await partsOf(folder)
+    const ring = await listParts(folder)
     // Only the oldest run can have lost its beginning, together with the runs before it.
     let lostCount = ring[0]?.run === run ? ring[0].linesBefore : 0
     for (const part of ring.filter(other => other.run === run))
@@ -123,21 +129,21 @@ export const createKeptLogs = (options: {
         await write(folderOf(directory, key), run, lines)
       } catch (thrown) {
         const { podName, container } = key
-        options.log.warn('the output of an earlier run could not be kept', {
+        options.log.warn('the logs of an earlier run could not be retained', {
           podName,
           container,
           error: messageOf(thrown),
         })
       }
     },
-    runs: async key => [...new Set((await partsOf(folderOf(directory, key))).map(({ run }) => run))],
+    runs: async key => [...new Set((await listParts(folderOf(directory, key))).map(({ run }) => run))],
     read: (key, run, tail) => (tail === null ? read(key, run) : lastOf(read(key, run), tail)),
     forget: key => removeFolder(folderOf(directory, key)),
     async forgetStrays(keys) {
       if (options.clock.monotonicMs() < sweepDueMs) return
       sweepDueMs = options.clock.monotonicMs() + DAY_MS
-      const wanted = new Set(keys.map(key => folderOf(directory, key)))
-      const strays = (await listFolders(directory)).filter(folder => !wanted.has(folder))
+      const live = new Set(keys.map(key => folderOf(directory, key)))
+      const strays = (await listFolders(directory)).filter(folder => !live.has(folder))
       for (const folder of strays) {
         const writtenAtMs = (await stat(folder).catch(() => null))?.mtimeMs ?? 0
         if (options.clock.wallMs() - writtenAtMs > STRAY_AGE_MS) await removeFolder(folder)
@@ -146,17 +152,17 @@ export const createKeptLogs = (options: {
   }
 }
 
-/** All runs of a container: those that are kept, and those that the runtime itself still has. */
+/** All runs of a container: the retained ones, followed by those that the runtime still has. */
 export const withEarlier = async (
-  kept: KeptLogs | null,
+  retained: KeptLogs | null,
   key: ContainerKey,
-  present: readonly string[],
+  current: readonly string[],
 ): Promise<readonly string[]> => {
-  const earlier = (await kept?.runs(key)) ?? []
-  return [...earlier.filter(run => !present.includes(run)), ...present]
+  const earlier = (await retained?.runs(key)) ?? []
+  return [...earlier.filter(run => !current.includes(run)), ...current]
 }
 
-/** What is said where lines are missing. Of a long line only a part may be. */
+/** The marker line for a gap in the log. It counts at least one line, even if only part of a long line is missing. */
 export const lostLines = (count: number, atMs: number): LogLine => ({
   atMs,
   stream: 'gap',
@@ -164,7 +170,7 @@ export const lostLines = (count: number, atMs: number): LogLine => ({
   lostCount: Math.max(1, count),
 })
 
-/** A line of text, behind its time and stream. */
+/** Encodes a line as `TIME STREAM TEXT`. */
 export const encodeLine = ({ atMs, stream, line, lostCount }: LogLine): Buffer =>
   Buffer.from(`${atMs} ${CODES[stream]} ${lostCount ?? line}\n`)
 
@@ -207,20 +213,23 @@ class PartWriter {
   }
 }
 
-/** As text a line may be longer than its bytes were: what is no UTF-8 takes three bytes each. */
+/**
+ * A stored line can be longer than the original, because each invalid UTF-8 byte becomes a three-byte replacement
+ * character.
+ */
 const STORED_LINE_BYTES_MAX = 4 * LINE_BYTES_MAX
 
 /** Reads a file that was written with `encodeLine`. */
 export async function* linesIn(path: string): AsyncGenerator<LogLine> {
   const file = await open(path, 'r').catch(() => null)
-  // The ring has moved on meanwhile.
+  // The file was dropped from the ring in the meantime.
   if (file === null) return
   const cutter = new LineCutter(STORED_LINE_BYTES_MAX)
   for await (const chunk of file.createReadStream({ highWaterMark: CHUNK_BYTES }))
-    for (const text of cutter.feed(chunk as Buffer)) yield* parsed(text)
+    for (const text of cutter.feed(chunk as Buffer)) yield* parseLine(text)
 }
 
-function* parsed(text: string): Generator<LogLine> {
+function* parseLine(text: string): Generator<LogLine> {
   const [, atMs, code = '', line = ''] = /^(\d+(?:\.\d+)?) ([oeg]) (.*)$/s.exec(text) ?? []
   const stream = STREAMS[code]
   if (stream === 'gap' && /^\d+$/.test(line)) yield lostLines(Number(line), Number(atMs))

@@ -1,19 +1,26 @@
 /**
- * Docker keeps the last two files of 10 MB of what a container prints (`json-file`), and tells neither that it dropped one nor how
- * many lines were in it. What is left shows it: it is at least one file long, and begins too late.
+ * Detects log lines that were lost to Docker's rotation. The `json-file` driver keeps two files of 10 MB, and does not
+ * report that it dropped one, or how many lines it held. The heuristic: the remaining log is at least one file long,
+ * and starts too long after the container did.
  */
 import type { LogLine } from '../runtime.ts'
 
-/** A file is closed before the record that would not fit. */
+/** Slightly under 10 MB, because a file is rotated before the record that would not fit. */
 const FILE_BYTES = 0.95 * 10_000_000
-/** What `{"log":"…","stream":"stdout","time":"…"}` adds to a record, whose payload has the time in it. */
+/**
+ * The JSON overhead of a record, `{"log":"…","stream":"stdout","time":"…"}`. The payload already includes the
+ * timestamp.
+ */
 const RECORD_BYTES = 40
-/** A whole file was printed before, so it took about as long as the first that is left. */
+/**
+ * A dropped file would have taken about as long to fill as the first remaining one. The initial gap must exceed this
+ * share of that time.
+ */
 const SHARE_OF_FILE_TIME = 0.5
 
 export type StampedRecord = { readonly atMs: number; readonly payload: Buffer }
 
-/** Reads no more than one file. `startedAtMs`: of the container. */
+/** Reads at most one file's worth of records. `startedAtMs` is the container's start time. */
 export const lacksBeginning = async (
   records: AsyncIterable<StampedRecord>,
   startedAtMs: number,
@@ -28,7 +35,10 @@ export const lacksBeginning = async (
   return false
 }
 
-/** What each byte grows by in JSON, in which the engine writes `<`, `>` and `&` like control characters. */
+/**
+ * The extra bytes that JSON escaping adds for each byte value. The engine escapes `<`, `>` and `&` like control
+ * characters.
+ */
 const GROWTH = Uint8Array.from({ length: 256 }, (_, byte) => {
   const character = String.fromCharCode(byte)
   if ('"\\\n\r'.includes(character)) return 1

@@ -1,8 +1,8 @@
-/** Lines of text: cut out of bytes, and the last ones of many. */
+/** Splits a byte stream into lines, and takes the tail of a sequence. */
 
 /**
- * The longest line that is kept whole; a longer one comes as several. As JSON, where a control character takes six, it has to be
- * shorter than what command lines take (4 Mi characters), and than a frame between two nodes.
+ * Longer lines are split. In JSON a control character takes six bytes, and the encoded line must still fit the CLI's
+ * line limit (4 Mi characters) and a frame between two nodes.
  */
 export const LINE_BYTES_MAX = 512 * 1024
 
@@ -10,7 +10,7 @@ const LINE_FEED = 10
 
 export class LineCutter {
   readonly #bytesMax: number
-  /** The beginning of a line whose end has not come yet. */
+  /** The start of an incomplete line. */
   #open: Buffer[] = []
   #openBytes = 0
 
@@ -18,14 +18,14 @@ export class LineCutter {
     this.#bytesMax = bytesMax
   }
 
-  /** The lines that these bytes end. They are copied: the caller may use the buffer again. */
+  /** Yields the lines that these bytes complete. The bytes are copied, so the caller may reuse the buffer. */
   *feed(bytes: Buffer): Generator<string> {
     let at = 0
     while (at < bytes.length) {
-      const room = this.#bytesMax - this.#openBytes
+      const free = this.#bytesMax - this.#openBytes
       const end = bytes.indexOf(LINE_FEED, at)
-      const isWhole = end >= 0 && end - at <= room
-      const stop = isWhole ? end : Math.min(bytes.length, at + room)
+      const isWhole = end >= 0 && end - at <= free
+      const stop = isWhole ? end : Math.min(bytes.length, at + free)
       this.#open.push(Buffer.from(bytes.subarray(at, stop)))
       this.#openBytes += stop - at
       at = isWhole ? stop + 1 : stop
@@ -33,7 +33,7 @@ export class LineCutter {
     }
   }
 
-  /** What came without an end, if anything. */
+  /** Yields the final unterminated line, if there is one. */
   *end(): Generator<string> {
     if (this.#openBytes > 0) yield this.#take()
   }

@@ -1,4 +1,4 @@
-/** A command beside a running process, for health checks: same user, environment and working folder. */
+/** Runs a health check command with the same user, environment and working directory as a running process. */
 import { spawn } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
 import type { Socket } from 'node:net'
@@ -8,7 +8,7 @@ import type { ProcessIdentity } from './identity.ts'
 const OUTPUT_BYTES_MAX = 4_096
 const SIGKILL_CODE = 137
 
-/** What the run was started with; the supervisor still has it, also after a restart of the node. */
+/** Reads the run's environment from its supervisor process, which still has it after a daemon restart. */
 export const variablesOf = async ({ pid }: ProcessIdentity): Promise<Record<string, string>> => {
   const text = await readFile(`/proc/${pid}/environ`, 'utf8').catch(() => '')
   const pairs = text.split('\0').filter(pair => pair.includes('='))
@@ -17,10 +17,16 @@ export const variablesOf = async ({ pid }: ProcessIdentity): Promise<Record<stri
   )
 }
 
-/** Once the event loop has been round, all that was in a pipe before has been read. The first turn may have begun already. */
+/**
+ * Calls `act` after a full event loop iteration, by which time all data already in a pipe has been read. It waits
+ * twice, because the current iteration may be past its poll phase.
+ */
 export const afterReading = (act: () => void): void => void setImmediate(() => setImmediate(act))
 
-/** Runs one command in a group of its own. Throws E_TIMEOUT (it is killed then) and E_COMMAND_INVALID. */
+/**
+ * Runs one command in its own process group. Kills the group and throws E_TIMEOUT on timeout. Also throws
+ * E_COMMAND_INVALID.
+ */
 export const execute = (
   command: readonly string[],
   options: { readonly cwd: string; readonly env: Record<string, string>; readonly timeoutMs: number },
@@ -36,28 +42,29 @@ export const execute = (
     const chunks: Buffer[] = []
     let bytes = 0
     const collect = (chunk: Buffer) => {
-      const kept = chunk.subarray(0, Math.max(0, OUTPUT_BYTES_MAX - bytes))
-      bytes += kept.length
-      if (kept.length > 0) chunks.push(kept)
+      const part = chunk.subarray(0, Math.max(0, OUTPUT_BYTES_MAX - bytes))
+      bytes += part.length
+      if (part.length > 0) chunks.push(part)
     }
     child.stdout.on('data', collect)
     child.stderr.on('data', collect)
-    const endGroup = () => {
+    const killGroup = () => {
       try {
         if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL')
       } catch {
-        // It ended in the same moment, which is what was wanted.
+        // The group has just exited.
       }
     }
     const deadline = setTimeout(() => {
-      endGroup()
-      failed(new Failure('E_TIMEOUT', `The command did not end within ${options.timeoutMs} ms.`))
+      killGroup()
+      failed(new Failure('E_TIMEOUT', `The command timed out after ${options.timeoutMs} ms.`))
     }, options.timeoutMs)
     child.once('error', error => {
       clearTimeout(deadline)
       failed(new Failure('E_COMMAND_INVALID', `The command ${program} cannot be run: ${error.message}`))
     })
-    // Not `close`: what the command leaves in the background holds its output open, and is read on so that it can write.
+    // Waits for `exit`, not `close`, because background children may hold the pipes open. The pipes are still drained,
+    // so that those children can write.
     child.once('exit', (code, signal) => {
       clearTimeout(deadline)
       for (const stream of [child.stdout, child.stderr]) (stream as Socket).unref()

@@ -1,22 +1,25 @@
-/** What this machine lets the node do for its commands: whether it is root, and which programs of util-linux are there. */
+/**
+ * Detects what this machine lets the daemon do for host commands: whether it is root, and which util-linux programs are
+ * installed.
+ */
 import { execFile } from 'node:child_process'
 import { accessSync, constants } from 'node:fs'
 import { delimiter, join } from 'node:path'
 
 export type HostAbilities = {
   readonly isRoot: boolean
-  /** Where programs of the machine are looked for. */
+  /** The PATH in which system tools are searched. */
   readonly toolPath: string
   /** The full path of a program, or null. */
   find(program: string): string | null
-  /** Whether a command can have mounts that no other program sees. */
+  /** Whether a command can get a private mount namespace. */
   canMount(): Promise<boolean>
 }
 
 export const DEFAULT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 
 const TRIAL_DEADLINE_MS = 10_000
-/** `--no-canonicalize` is of util-linux; the mount of busybox lacks it. */
+/** `--no-canonicalize` requires util-linux. Busybox's `mount` lacks it. */
 const MOUNT_TRIAL = 'exec mount --no-canonicalize --bind /proc/self/cwd /'
 
 export const hostAbilities = (hostPath: string | undefined): HostAbilities => {
@@ -52,7 +55,7 @@ const isExecutable = (path: string): boolean => {
   }
 }
 
-/** Runs a harmless command. Null when it succeeds, else what it printed. */
+/** Runs a harmless command as a test. Returns null on success, otherwise its error output. */
 export const trial = ([program = '', ...args]: readonly string[], path: string): Promise<string | null> =>
   new Promise(done => {
     const options = { timeout: TRIAL_DEADLINE_MS, env: { PATH: path, LC_ALL: 'C' }, cwd: '/' }

@@ -1,4 +1,6 @@
-/** Which process is meant: a pid alone is reused, a pid with its start time in one boot of the machine is not. */
+/**
+ * Identifies a process reliably. A PID can be reused, but a PID together with its start time is unique within one boot.
+ */
 import { readFileSync } from 'node:fs'
 
 export type ProcessIdentity = {
@@ -7,7 +9,10 @@ export type ProcessIdentity = {
   readonly startTicks: number
 }
 
-/** Parses a line of /proc/PID/stat. The name in brackets may itself hold brackets and spaces. Null when malformed. */
+/**
+ * Parses /proc/PID/stat. The parenthesised name may itself contain parentheses and spaces. Returns null if the line is
+ * malformed.
+ */
 export const parseStat = (line: string): (ProcessIdentity & { readonly state: string }) | null => {
   const fields = line
     .slice(line.lastIndexOf(')') + 1)
@@ -21,26 +26,21 @@ export const parseStat = (line: string): (ProcessIdentity & { readonly state: st
   return { pid, startTicks, state }
 }
 
-/** Who has this pid now; null when nobody does. */
-export const identify = (pid: number): (ProcessIdentity & { readonly state: string }) | null => {
-  try {
-    return parseStat(readFileSync(`/proc/${pid}/stat`, 'utf8'))
-  } catch {
-    return null
-  }
-}
+/** Identifies the process that has this PID now. Returns null if there is none. */
+export const identify = (pid: number): (ProcessIdentity & { readonly state: string }) | null =>
+  parseStat(readProc(pid, 'stat') ?? '')
 
-/** True while this very process runs; one that waits to be reaped does not. */
+/** Whether this exact process is still running. A zombie is not. */
 export const isAlive = ({ pid, startTicks }: ProcessIdentity): boolean => {
   const now = identify(pid)
   return now !== null && now.startTicks === startTicks && now.state !== 'Z' && now.state !== 'X'
 }
 
-/** Whether a shell's child has become the command: a fresh fork still has the shell's own command line. */
+/** Whether a shell's child has called exec. A fresh fork still has the shell's command line. */
 export const hasExecuted = ({ pid }: ProcessIdentity): boolean => {
   const own = readProc(pid, 'cmdline')
   const children = readProc(pid, `task/${pid}/children`)
-  // Not every kernel tells of children; what cannot be seen cannot be waited for.
+  // Some kernels do not list children. There is then nothing to wait for.
   if (children === null) return true
   const child = Number.parseInt(children, 10)
   return Number.isInteger(child) && readProc(child, 'cmdline') !== own
@@ -54,5 +54,5 @@ const readProc = (pid: number, name: string): string | null => {
   }
 }
 
-/** Changes with each boot of the machine, which makes all earlier identities void. */
+/** The boot ID changes with each boot, which invalidates all earlier process identities. */
 export const readBootId = (): string => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()

@@ -1,4 +1,7 @@
-/** The line of programs that becomes a command: each does one thing to itself and executes the next, so the process id stays. */
+/**
+ * Builds the chain of wrappers that launches a command. Each wrapper changes one attribute (mounts, limits or user) and
+ * execs the next, so the PID stays the same.
+ */
 import { constants } from 'node:os'
 import { Failure } from '../../diagnostics/errors.ts'
 import type { ContainerRun } from '../runtime.ts'
@@ -7,7 +10,10 @@ import type { ProcessIdentity } from './identity.ts'
 import type { MountPoint, ProcessRecord } from './record.ts'
 import { asUser, type RunUser } from './user.ts'
 
-/** Further arguments: where programs are looked for, four for each mount, `--`, the data directory and the working folder or two empty ones, the command. */
+/**
+ * A shell script that sets up the bind mounts. Its arguments are: the PATH for tools, four values per mount (source,
+ * root, target, mode), `--`, the data directory and the working directory (or two empty strings), and the command.
+ */
 const MOUNT_ALL = `
 exec 2>&3
 tutti__path=$PATH
@@ -38,11 +44,12 @@ exec "$@" 2>/dev/null
 `
 
 /**
- * Gives the command mounts of its own. With `hidden`, it sees nothing of that directory but its working folder: another user than
- * the node's may not go through there, and many programs look at each part of their path.
+ * Wraps the command in a private mount namespace. With `hidden`, the data directory is masked except for the working
+ * directory. This is needed because other users cannot traverse the data directory, and many programs stat each
+ * component of their path.
  */
 export const withMounts = (
-  places: readonly MountPoint[],
+  mounts: readonly MountPoint[],
   command: readonly string[],
   {
     abilities,
@@ -51,7 +58,7 @@ export const withMounts = (
 ): readonly string[] => [
   abilities.find('unshare') ?? 'unshare',
   ...['--mount', '--propagation', 'slave', '--', '/bin/sh', '-c', MOUNT_ALL, 'tutti', abilities.toolPath],
-  ...places.flatMap(({ source, root, target, readOnly = false }) => [
+  ...mounts.flatMap(({ source, root, target, readOnly = false }) => [
     source,
     root,
     target,
@@ -62,14 +69,14 @@ export const withMounts = (
   ...command,
 ]
 
-/** As setrlimit names them; `prlimit` has an option for each. */
+/** The resource names of setrlimit. `prlimit` has an option for each. */
 const ULIMITS: ReadonlySet<string> = new Set(
   'core cpu data fsize locks memlock msgqueue nice nofile nproc rss rtprio rttime sigpending stack'.split(
     ' ',
   ),
 )
 
-/** What comes directly before the command. */
+/** The wrappers that directly precede the command: `prlimit` for ulimits, and `setpriv` for the user. */
 export const wrappersOf = (
   { spec: { ulimits = {} } }: Pick<ContainerRun, 'spec'>,
   user: RunUser | null,
@@ -84,27 +91,27 @@ export const wrappersOf = (
   ]
 }
 
-/** Throws E_COMMAND_INVALID when this machine refuses the limits or the user. */
+/** Tests the wrappers. Throws E_COMMAND_INVALID if this machine rejects the limits or the user. */
 export const checkWrappers = async (
   run: ContainerRun,
   user: RunUser | null,
   abilities: HostAbilities,
 ): Promise<void> => {
   const { name, ulimits = {} } = run.spec
-  const refuse = (why: string, hint: string): Failure =>
+  const reject = (why: string, hint: string): Failure =>
     new Failure('E_COMMAND_INVALID', { message: `The container ${name} cannot start here.`, why, try: hint })
   const unknown = Object.keys(ulimits).find(limit => !ULIMITS.has(limit))
   if (unknown !== undefined)
-    throw refuse(`there is no ulimit ${unknown}`, `one of ${[...ULIMITS].join(', ')}`)
+    throw reject(`there is no ulimit ${unknown}`, `one of ${[...ULIMITS].join(', ')}`)
   const wrappers = wrappersOf(run, user, abilities)
   if (wrappers.length === 0) return
   if (Object.keys(ulimits).length > 0 && abilities.find('prlimit') === null)
-    throw refuse('ulimits need the program prlimit', 'install util-linux on the node')
+    throw reject('ulimits need the program prlimit', 'install util-linux on the node')
   const error = await trial([...wrappers, '/bin/sh', '-c', ':'], abilities.toolPath)
-  if (error !== null) throw refuse(error, 'start the node as root, or leave ulimits, user and groups out')
+  if (error !== null) throw reject(error, 'start the node as root, or remove ulimits, user and groups')
 }
 
-/** `SIGTERM`, `TERM`, `15` or `SIGRTMIN+3`. Null: there is no such signal. */
+/** Parses `SIGTERM`, `TERM`, `15` or `SIGRTMIN+3`. Returns null for an unknown signal. */
 export const findSignal = (text: string): number | null => {
   const name = text.toUpperCase().replace(/^(?!SIG)/, 'SIG')
   const known = (constants.signals as Readonly<Record<string, number>>)[name]
@@ -120,24 +127,27 @@ export const signalNumberOf = (text: string): number => {
   const number = findSignal(text)
   if (number !== null) return number
   throw new Failure('E_COMMAND_INVALID', {
-    message: `${JSON.stringify(text)} is no signal.`,
+    message: `${JSON.stringify(text)} is not a valid signal.`,
     try: 'a name like SIGTERM, SIGINT or SIGQUIT',
   })
 }
 
-/** Goes to a folder by its path as the container has it. */
+/** Changes the directory inside the container's mount namespace, and then execs the command. */
 const IN_FOLDER = 'cd "$0" && exec "$@"'
 
-/** A command beside a running one, with its mounts and as its user. Null: it needs none of this. */
+/**
+ * Returns a function that wraps a command to run with a running container's namespaces and user. Returns null if no
+ * wrapping is needed.
+ */
 export const joining = (
   { user, isApart, hostPorts }: Pick<ProcessRecord, 'user' | 'isApart' | 'hostPorts'>,
   { pid }: ProcessIdentity,
   abilities: HostAbilities,
 ): ((command: readonly string[], cwd: string) => readonly string[]) | null => {
   if (user === undefined && isApart === undefined) return null
-  const spaces = ['--mount', ...(hostPorts === undefined ? [] : ['--net'])]
+  const namespaces = ['--mount', ...(hostPorts === undefined ? [] : ['--net'])]
   const enter =
-    isApart === true ? [abilities.find('nsenter') ?? 'nsenter', `--target=${pid}`, ...spaces, '--'] : []
+    isApart === true ? [abilities.find('nsenter') ?? 'nsenter', `--target=${pid}`, ...namespaces, '--'] : []
   const become = user === undefined ? [] : asUser(user, abilities)
   return (command, cwd) => [...enter, '/bin/sh', '-c', IN_FOLDER, cwd, ...become, ...command]
 }

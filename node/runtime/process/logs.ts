@@ -1,6 +1,6 @@
 /**
- * Output of supervised processes: a file for each stream, written by the process itself, kept below a cap by the node.
- * While the node is down the cap is not held.
+ * Reads and rotates the logs of supervised processes. A process writes one file per stream itself, and the daemon caps
+ * their size. The cap is not enforced while the daemon is down.
  */
 import { join } from 'node:path'
 import type { Clock } from '../../async/clock.ts'
@@ -19,7 +19,7 @@ import { lostLines } from '../logs/retained-logs.ts'
 import { LineCutter, lastOf } from '../logs/text-lines.ts'
 import type { LogLine } from '../runtime.ts'
 
-/** This much of each stream stays; above twice of it the oldest lines go. */
+/** The bytes retained per stream. The oldest lines are dropped once a file exceeds twice this size. */
 export const LOG_BYTES_MAX = 10 * 1_024 * 1_024
 export const FOLLOW_INTERVAL_MS = 100
 
@@ -28,7 +28,7 @@ type Stream = (typeof STREAMS)[number]
 
 export const fileOf = (folder: string, stream: Stream): string => join(folder, `${stream}.log`)
 
-/** Takes the oldest lines of what is over the cap, and notes when the others came. False when there was nothing to take. */
+/** Records a timestamp for new output, and drops the oldest lines above the cap. Returns whether any were dropped. */
 export const rotate = async (folder: string, bytesMax = LOG_BYTES_MAX): Promise<boolean> => {
   const wereOver = []
   for (const stream of STREAMS) {
@@ -41,11 +41,11 @@ export const rotate = async (folder: string, bytesMax = LOG_BYTES_MAX): Promise<
 export type ReadOptions = {
   readonly follow: boolean
   readonly tail: number | null
-  /** Absent: from the beginning. */
+  /** Defaults to the beginning of the log. */
   readonly sinceMs?: number
   readonly signal: AbortSignal
   readonly clock: Clock
-  /** Asked between reads while following. */
+  /** Polled between reads while following. */
   readonly isRunning: () => boolean
 }
 
@@ -60,7 +60,7 @@ export async function* readLogs(folder: string, options: ReadOptions): AsyncIter
   const past = fresh(!follow)
   yield* tail === null ? past : lastOf(past, tail)
   while (follow) {
-    // Asked before reading: what was written before the end is still read after it.
+    // Checked before reading, so that output written just before the exit is still read.
     const isLast = !options.isRunning() || signal.aborted
     yield* fresh(isLast)
     if (isLast) return
@@ -68,7 +68,7 @@ export async function* readLogs(folder: string, options: ReadOptions): AsyncIter
   }
 }
 
-/** All that a process which has ended printed. */
+/** The complete log of an exited process. */
 export const pastOutput = (folder: string, clock: Clock): AsyncIterable<LogLine> =>
   readLogs(folder, {
     follow: false,
@@ -84,7 +84,7 @@ class StreamReader {
   readonly #times: OutputTimes
   #cutter = new LineCutter()
   #position: number
-  /** How many lines came before the present position, those included that are lost. */
+  /** The number of lines before the current position, including dropped lines. */
   #lineCount: number
 
   static async open(
@@ -94,13 +94,13 @@ class StreamReader {
   ): Promise<StreamReader> {
     const path = fileOf(folder, stream)
     const times = new OutputTimes(path)
-    const kept = await keptOutputOf(path)
-    const { end } = await endOf(path, kept)
+    const range = await keptOutputOf(path)
+    const { end } = await endOf(path, range)
     const startOfLast =
-      tail === null ? kept.from : tail === 0 ? end : await startOfTail(path, kept, end, tail)
+      tail === null ? range.from : tail === 0 ? end : await startOfTail(path, range, end, tail)
     const position = Math.max(startOfLast, sinceMs === 0 ? 0 : await times.startOf(sinceMs))
-    if (position <= kept.from) return new StreamReader(stream, path, times, { position: 0, lineCount: 0 })
-    const lineCount = kept.lostCount + (await countLines(path, kept, kept.from, position))
+    if (position <= range.from) return new StreamReader(stream, path, times, { position: 0, lineCount: 0 })
+    const lineCount = range.lostCount + (await countLines(path, range, range.from, position))
     return new StreamReader(stream, path, times, { position, lineCount })
   }
 
@@ -117,12 +117,12 @@ class StreamReader {
     this.#lineCount = lineCount
   }
 
-  /** What has come since the last look. `isLast`: a line without an end is one, too. */
+  /** Yields the lines written since the last call. With `isLast`, also yields a final unterminated line. */
   async *fresh({ isLast }: { readonly isLast: boolean }): AsyncGenerator<LogLine> {
     const line = (text: string, atMs: number): LogLine => ({ atMs, stream: this.#stream, line: text })
     for await (const next of this.#output.read()) {
       if ('lostCount' in next) {
-        // A line of which only the beginning was read is one of them.
+        // A partly read line counts as lost.
         this.#cutter = new LineCutter()
         await this.#times.cover(next.from)
         yield lostLines(next.lostCount - this.#lineCount, this.#times.at(next.from))

@@ -88,7 +88,7 @@ export const createMonitor = ({ bootId, families, clock, log, emit }: MonitorDep
     const { key, folder, identity, lineage } = entry
     // As in a container, no process outlives the command, even one in a session of its own.
     await killAll(lineage, key).catch(thrown =>
-      log.warn('a process that a command left behind does not end', { error: messageOf(thrown) }),
+      log.warn('an orphaned child process does not exit', { error: messageOf(thrown) }),
     )
     const exitCode = await readExitCode(folder)
     if (watched.get(folder) === entry) watched.delete(folder)
@@ -99,8 +99,8 @@ export const createMonitor = ({ bootId, families, clock, log, emit }: MonitorDep
   const killAll = async (lineage: Lineage, key: ContainerKey): Promise<void> => {
     if (await families.kill(lineage, KILL_DEADLINE_MS)) return
     throw new Failure('E_TIMEOUT', {
-      message: `The process of ${key.podName} does not end.`,
-      why: 'it was killed, but the kernel still holds it, as with a device that does not answer',
+      message: `The process of ${key.podName} does not exit.`,
+      why: 'it was killed, but is blocked in the kernel, for example on an unresponsive device',
     })
   }
 
@@ -109,11 +109,11 @@ export const createMonitor = ({ bootId, families, clock, log, emit }: MonitorDep
     // A recorded exit may be old, and its pid and session may have been reused.
     const lineage = lineageOf(record, folder, state.exitCode === null ? identity : null)
     if (state.isPaused) await resume(folder, families, lineage)
-    if (graceMs > 0 && (await families.ask(lineage, graceMs, record.stopSignal))) return
-    // The exit code first: the supervisor is killed, too. On a full disk the code stays unknown.
+    if (graceMs > 0 && (await families.terminate(lineage, graceMs, record.stopSignal))) return
+    // Writes the exit code first, because the supervisor is killed too. On a full disk the code stays unknown.
     if (identity !== null && isAlive(identity))
       await writeFile(join(folder, EXIT_FILE), `${SIGKILL_CODE}\n`).catch(thrown =>
-        log.warn('an exit code could not be written down', { error: messageOf(thrown) }),
+        log.warn('an exit code could not be recorded', { error: messageOf(thrown) }),
       )
     await killAll(lineage, record.key)
   }

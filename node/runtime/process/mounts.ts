@@ -1,6 +1,7 @@
 /**
- * Where a command finds the volumes and files of its pod. As root the node mounts them at the paths that were asked for, where only
- * the command sees them. Without these rights only relative paths are possible: they become links in the pod's working folder.
+ * Provides a host command's volumes and files. As root, the daemon bind-mounts them at the requested paths in a private
+ * mount namespace. Without root, only relative paths are supported, and they become symlinks in the pod's working
+ * directory.
  */
 import { lstat, mkdir, readFile, realpath, rm, stat, symlink } from 'node:fs/promises'
 import { dirname, isAbsolute, join, normalize, resolve, sep } from 'node:path'
@@ -12,7 +13,7 @@ import type { ContainerRun } from '../runtime.ts'
 import type { FoundProcess, MountPoint } from './record.ts'
 import type { RunUser } from './user.ts'
 
-/** Absolute paths are those of the machine, relative ones begin in the pod's working folder. */
+/** Absolute paths are host paths. Relative paths start at the pod's working directory. */
 export const targetOf = ({ path }: Pick<RunMount, 'path'>, work: string): string =>
   resolve(work, normalize(path)).replace(/(?<=.)\/$/, '')
 
@@ -21,17 +22,17 @@ export const mountVariables = (mounts: readonly RunMount[], work: string): Reado
   Object.fromEntries(mounts.map(mount => [variableOf(mount.path), targetOf(mount, work)]))
 
 const variableOf = (path: string): string => {
-  const words = path.split(/[^A-Za-z0-9]+/).filter(word => word !== '')
-  return ['TUTTI_MOUNT', ...words].join('_').toUpperCase()
+  const parts = path.split(/[^A-Za-z0-9]+/).filter(part => part !== '')
+  return ['TUTTI_MOUNT', ...parts].join('_').toUpperCase()
 }
 
-/** Throws E_COMMAND_INVALID for a mount that this machine cannot give. */
+/** Throws E_COMMAND_INVALID for a mount that this machine cannot provide. */
 export const checkMounts = async (
   { spec: { name }, mounts = [] }: ContainerRun,
   work: string,
   canMount: boolean,
 ): Promise<void> => {
-  const refuse = (mount: RunMount, why: string, hint: string): Failure =>
+  const reject = (mount: RunMount, why: string, hint: string): Failure =>
     new Failure(
       'E_COMMAND_INVALID',
       { message: `The container ${name} cannot have a mount at ${mount.path}.`, why, try: hint },
@@ -41,37 +42,37 @@ export const checkMounts = async (
   for (const [position, mount] of mounts.entries()) {
     const target = targets[position] ?? ''
     const { source, path, readOnly = false } = mount
-    const isInOther = targets.some((other, place) => place !== position && isBelow(target, other))
+    const isInOther = targets.some((other, index) => index !== position && isBelow(target, other))
     if (targets.indexOf(target) !== position)
-      throw refuse(mount, 'another mount has the same path', 'give each mount a path of its own')
+      throw reject(mount, 'another mount has the same path', 'give each mount a path of its own')
     if (!isAbsolute(path) && !isBelow(target, work))
-      throw refuse(
+      throw reject(
         mount,
         'the path leaves the working folder of the pod',
         `use a path like ${path.split('/').at(-1)}`,
       )
     if (source.type === 'host' && source.create === undefined && (await found(source.path)) === null)
-      throw refuse(mount, `there is no ${source.path} on this node`, 'create it there, or correct the path')
+      throw reject(mount, `there is no ${source.path} on this node`, 'create it there, or correct the path')
     if (canMount) {
       if (isAbsolute(path) && !isInOther && (await found(target)) === null)
-        throw refuse(
+        throw reject(
           mount,
           `there is no ${target} on this node, and a command of the host sees the host’s own directories`,
           `create it there (mkdir -p ${target}), or use a relative path: it is in the pod’s working folder`,
         )
       continue
     }
-    const needsRoot = 'this node runs commands on the host, and only as root it can mount for them'
+    const needsRoot = 'this node runs commands on the host, and mounting for them requires root'
     if (isAbsolute(path) && !(source.type === 'host' && source.path === path))
-      throw refuse(mount, needsRoot, 'use a relative path: it is in the pod’s working folder')
-    if (isInOther) throw refuse(mount, needsRoot, 'use a path that is not below another mount')
-    if (readOnly && source.type !== 'files') throw refuse(mount, needsRoot, 'let it be written to')
+      throw reject(mount, needsRoot, 'use a relative path: it is in the pod’s working folder')
+    if (isInOther) throw reject(mount, needsRoot, 'use a path that is not below another mount')
+    if (readOnly && source.type !== 'files') throw reject(mount, needsRoot, 'make the mount writable')
   }
 }
 
 const found = (path: string) => stat(path).catch(() => null)
 
-/** Provides what the mounts show, outer ones first. */
+/** Prepares the source of each mount. Returns the mounts with parents before children. */
 export const findPlaces = async (
   { key, mounts = [] }: ContainerRun,
   work: string,
@@ -83,7 +84,7 @@ export const findPlaces = async (
         if (source.options !== undefined)
           throw new Failure('E_COMMAND_INVALID', {
             message: `volume ${source.name} cannot be mounted on this node`,
-            why: 'it has options, which only container engines know',
+            why: 'it has driver options, which require a container engine',
             try: 'give the container an image',
           })
         return directories.volume(source.name, user)
@@ -96,15 +97,15 @@ export const findPlaces = async (
         return source.path
     }
   }
-  const places: MountPoint[] = []
+  const points: MountPoint[] = []
   for (const [position, mount] of mounts.entries()) {
     const root = await realpath(await rootOf(mount, position))
     const source = mount.subPath === undefined ? root : await within(root, mount)
     const readOnly = mount.readOnly === true || mount.source.type === 'files'
-    places.push({ target: targetOf(mount, work), source, root, ...(readOnly ? { readOnly } : {}) })
+    points.push({ target: targetOf(mount, work), source, root, ...(readOnly ? { readOnly } : {}) })
   }
   const depth = ({ target }: MountPoint): number => target.split(sep).length
-  return places.sort((a, b) => depth(a) - depth(b))
+  return points.sort((a, b) => depth(a) - depth(b))
 }
 
 const ownerOf = (source: MountedFiles, user: RunUser | null) =>
@@ -122,18 +123,18 @@ export const updatePlace = async (
   await directories.update(key, position, { files: source.files, owner: ownerOf(source, user) })
 }
 
-/** The command never came to life, because its mounts could not be made. */
+/** Builds the error for a command that never started because its mounts failed. */
 export const readMountFailure = async (folder: string, { spec }: ContainerRun): Promise<Failure> => {
   const why = (await readFile(join(folder, 'stderr.log'), 'utf8')).trim()
-  return new Failure('E_COMMAND_INVALID', { message: `The mounts of ${spec.name} cannot be made.`, why })
+  return new Failure('E_COMMAND_INVALID', { message: `The mounts of ${spec.name} cannot be set up.`, why })
 }
 
-/** Without rights to mount. */
-export const linkPlaces = async (places: readonly MountPoint[]): Promise<void> => {
-  for (const { target, source } of places) {
+/** The fallback without mount privileges: symlinks instead of bind mounts. */
+export const linkPlaces = async (points: readonly MountPoint[]): Promise<void> => {
+  for (const { target, source } of points) {
     if (target === source) continue
     await mkdir(dirname(target), { recursive: true })
-    // From the run before, of a container that is kept.
+    // A kept container reuses its working directory, which may have the previous run's symlink.
     if ((await lstat(target).catch(() => null))?.isSymbolicLink()) await rm(target)
     await symlink(source, target)
   }

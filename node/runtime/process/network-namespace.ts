@@ -1,4 +1,7 @@
-/** Gives the commands of a pod a network of their own, where its workload asks for one and this node has a network for pods. */
+/**
+ * Gives a pod's host commands their own network namespace, if the workload requests one and this node has a pod
+ * network.
+ */
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
@@ -12,22 +15,25 @@ import type { MountPoint, ProcessRecord } from './record.ts'
 
 export type OwnNetwork = {
   readonly address: string
-  /** Of the network namespace. */
+  /** The path of the network namespace. */
   readonly path: string
-  /** Its name servers, as the command finds them. */
+  /** The mount of the pod's /etc/resolv.conf. */
   readonly resolver: MountPoint
 }
 
 export type OwnNetworks = {
-  /** Null: the pod uses the network of the machine. The same answer for all containers of a pod. Throws E_PORT_IN_USE. */
+  /**
+   * Returns the same network for all containers of a pod, or null if the pod uses the host's network. Throws
+   * E_PORT_IN_USE.
+   */
   open(run: ContainerRun): Promise<OwnNetwork | null>
-  /** For a command that runs since before this program. */
+  /** Adopts the address of a command that an earlier daemon started. */
   resume(record: ProcessRecord): void
   has(pod: string): boolean
   close(key: PodKey): Promise<void>
 }
 
-/** Where `ip netns` has them. */
+/** The directory in which `ip netns` keeps named namespaces. */
 const NAMESPACES = '/run/netns'
 
 const namespaceOf = (pod: string): string =>
@@ -35,18 +41,18 @@ const namespaceOf = (pod: string): string =>
 
 const pathOf = (pod: string): string => join(NAMESPACES, namespaceOf(pod))
 
-export const createOwnNetworks = (parts: {
+export const createOwnNetworks = (deps: {
   readonly network: PodNetwork | null
   readonly abilities: HostAbilities
   /** The node's data directory. */
   readonly directory: string
 }): OwnNetworks => {
-  const { network, abilities, directory } = parts
+  const { network, abilities, directory } = deps
 
   const ip = (...args: readonly string[]): Promise<string | null> =>
     trial([abilities.find('ip') ?? 'ip', ...args], abilities.toolPath)
 
-  /** Below what the containers of the pod share, so that it goes with that. */
+  /** The file is in the pod's shared directory, so that it is removed with that directory. */
   const writeResolver = async (pod: string, { dns }: PodPlace): Promise<MountPoint> => {
     const folder = join(directory, 'shared', safeName(pod))
     const source = join(folder, 'resolv.conf')
@@ -59,16 +65,16 @@ export const createOwnNetworks = (parts: {
   return {
     async open({ key: { pod, podName }, pod: { hasOwnNetwork, ports }, address }) {
       if (hasOwnNetwork !== true || network === null || !(await abilities.canMount())) return null
-      const place = await network.open(pod, ports, address)
-      if (place === null) return null
-      const resolver = await writeResolver(pod, place)
+      const config = await network.open(pod, ports, address)
+      if (config === null) return null
+      const resolver = await writeResolver(pod, config)
       const path = pathOf(pod)
       const error = existsSync(path) ? null : await ip('netns', 'add', namespaceOf(pod))
-      // Another container of the pod may have been faster.
+      // Another container of the pod may have created the namespace first.
       if (error !== null && !existsSync(path))
         throw new Failure('E_RUNTIME_UNAVAILABLE', { message: `${podName} gets no network.`, why: error })
-      await network.attach(pod, place, { path })
-      return { address: place.address, path, resolver }
+      await network.attach(pod, config, { path })
+      return { address: config.address, path, resolver }
     },
     resume({ key: { pod }, address, hostPorts }) {
       if (hostPorts !== undefined) network?.resume(pod, address, hostPorts.ports, hostPorts.hostAddress)
@@ -81,7 +87,10 @@ export const createOwnNetworks = (parts: {
   }
 }
 
-/** The run as the command sees it there: it has its ports for itself, so each has the number that its workload declares. */
+/**
+ * Adapts a run to its own network namespace. No ports can conflict there, so each port has the number that the workload
+ * declares.
+ */
 export const within = (run: ContainerRun, own: OwnNetwork | null): ContainerRun => {
   if (own === null) return run
   const declared = run.spec.ports.flatMap(({ name, container, protocol, internal }) =>

@@ -1,11 +1,14 @@
-/** Whether the ports of a new process are free. An engine finds out by itself; a process could only stumble over them. */
+/**
+ * Checks that a new process's ports are free. An engine reports a conflict itself, but a process would only fail when
+ * it binds.
+ */
 import { createSocket } from 'node:dgram'
 import { createServer } from 'node:net'
 import type { ContainerSpec, PodPort } from '../../../scheduler/index.ts'
 import { Failure } from '../../diagnostics/errors.ts'
 import type { ContainerRun } from '../runtime.ts'
 
-/** Whether the node listens on a port, for the command. */
+/** Whether the port is socket-activated: the daemon listens on it, and passes the socket to the command. */
 export const isHandedOver = (
   { socketActivation }: Pick<ContainerSpec, 'socketActivation'>,
   { protocol }: Pick<PodPort, 'protocol'>,
@@ -36,10 +39,16 @@ export const portInUse = (
   return new Failure('E_PORT_IN_USE', text, { facts: { port, host }, cause })
 }
 
-/** All addresses of IPv4, then of both. A machine without IPv6 refuses the second for another reason. */
+/**
+ * The IPv4 wildcard, then the dual-stack one. Without IPv6, the second fails with an error other than EADDRINUSE, which
+ * is ignored.
+ */
 const EVERY_ADDRESS = ['0.0.0.0', '::']
 
-/** Most programs listen on all addresses, whatever HOST says. With a fixed port that is their user's choice. */
+/**
+ * A dynamic port is checked on all addresses, because most programs ignore HOST and bind the wildcard. With a fixed
+ * port, that is the user's responsibility.
+ */
 const addressesOf = ({ address, spec }: ContainerRun, { name }: PodPort): readonly string[] => {
   const isDynamic = spec.ports.some(port => port.name === name && port.host === null)
   return isDynamic ? EVERY_ADDRESS : [address]

@@ -1,7 +1,7 @@
 /**
- * Which processes of this machine belong to a container, and how all of them end. They are found by their session, by a
- * mark in their environment and by who started them, so a restarted node program finds them too. Some lose their environment:
- * servers write their title over it. Of those the working folder tells.
+ * Finds and signals the host processes that belong to a container. They are identified by their session, by a marker
+ * environment variable and by their parent, so a restarted daemon finds them too. Some servers overwrite their
+ * environment with a process title. Those are identified by their working directory.
  */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import type { Clock } from '../../async/clock.ts'
@@ -15,32 +15,32 @@ export type ProcessRow = ProcessIdentity & {
   readonly session: number
   /** The value of MARK in its environment, or null. */
   readonly mark: string | null
-  /** Its working folder when its environment is lost, else null. */
+  /** The working directory if the environment was overwritten, otherwise null. */
   readonly folder: string | null
 }
 
-/** Whose processes are meant. `leader` is null when it is not known or never came to life. */
+/** Identifies the processes of one run. `leader` is the supervisor, or null if it is unknown or never started. */
 export type Lineage = {
   readonly leader: ProcessIdentity | null
   readonly mark: string
-  /** Its commands begin to work below this one. */
+  /** The container's directory. Its commands start in a directory below it. */
   readonly folder: string
-  /** The command takes connections, and other processes serve them. */
+  /** Set if the command is an inetd-style acceptor, whose child processes serve the connections. */
   readonly hasConnections?: true
 }
 
-/** Every process of a run inherits it. */
+/** The marker environment variable, which every process of a run inherits. */
 export const MARK = 'TUTTI_RUN'
 
-/** Rows read without a pause: a busy machine has thousands, and the event loop must not wait for all. */
+/** The number of processes to read before yielding to the event loop. A busy machine has thousands. */
 const SLICE_ROWS = 32
 const POLL_INTERVAL_MS = 25
 /** Stopped by a signal, or by a debugger. */
 const STOPPED_STATES = ['T', 't']
 
 /**
- * Parses a line of /proc/PID/stat, and what stands in /proc/PID/environ. Every run has a PATH, and so has every person's
- * shell: without one, `readFolder` is asked.
+ * Parses /proc/PID/stat and /proc/PID/environ. Every run and every login shell has a PATH. If it is missing, the
+ * environment was overwritten, and `readFolder` is called.
  */
 export const parseRow = (
   stat: string,
@@ -68,7 +68,7 @@ const read = (pid: string, name: string): string => {
   try {
     return readFileSync(`/proc/${pid}/${name}`, 'latin1')
   } catch {
-    // It has ended, or belongs to another user.
+    // The process has exited, or belongs to another user.
     return ''
   }
 }
@@ -93,9 +93,9 @@ const readRows = async (): Promise<readonly ProcessRow[]> => {
 }
 
 /**
- * The living members. A session counts as a whole when a member leads it, or nobody does any more. One that a stranger
- * leads does not: a person may have a shell with the container's environment in his terminal. `known`: members of before,
- * some of which only a parent told that has ended since.
+ * Returns the run's live processes. A whole session is included if a member leads it, or if its leader has exited. A
+ * session that a non-member leads is not, because a user may have a shell with the container's environment in a
+ * terminal. `known` holds earlier members, some of which were identifiable only through a parent that has since exited.
  */
 export const membersOf = (
   rows: readonly ProcessRow[],
@@ -126,25 +126,28 @@ export const membersOf = (
   return rows.filter(row => members.has(row.pid) && row.state !== 'Z' && row.state !== 'X')
 }
 
-/** A number where a name may be missing. */
+/** Numbers are allowed, because some signals have no name in Node. */
 type Signal = 'SIGTERM' | 'SIGKILL' | 'SIGSTOP' | 'SIGCONT' | number
 
-/** Signals what a scan has found, and says whom that can reach. Whole groups at once, so that no fresh fork is missed. */
+/**
+ * Signals the members, and returns those that the daemon may signal. Signals a whole process group where it has only
+ * members, so that no fresh fork is missed.
+ */
 const signal = (
   rows: readonly ProcessRow[],
   members: readonly ProcessRow[],
   name: Signal,
 ): readonly ProcessRow[] => {
   const own = new Set(members)
-  const strangers = new Set(rows.filter(row => !own.has(row) && row.state !== 'Z').map(({ group }) => group))
+  const foreign = new Set(rows.filter(row => !own.has(row) && row.state !== 'Z').map(({ group }) => group))
   const reached = members.filter(member => isAlive(member) && send(member.pid, 0))
   for (const group of new Set(reached.map(member => member.group)))
-    if (!strangers.has(group) && group > 1) send(-group, name)
-  for (const { pid, group } of reached) if (strangers.has(group) || group <= 1) send(pid, name)
+    if (!foreign.has(group) && group > 1) send(-group, name)
+  for (const { pid, group } of reached) if (foreign.has(group) || group <= 1) send(pid, name)
   return reached
 }
 
-/** False when it has ended, or this user may not signal it. */
+/** Returns false if the process has exited, or this user may not signal it. */
 const send = (pid: number, name: Signal): boolean => {
   try {
     return process.kill(pid, name)
@@ -154,20 +157,23 @@ const send = (pid: number, name: Signal): boolean => {
 }
 
 export type Families = {
-  // These two remember whom they found for a `lineage`, the very same object.
-  /** Asks all of them to end, or the command only if it `hasConnections`, and waits. False when some are left after `graceMs`. */
-  ask(lineage: Lineage, graceMs: number, signal?: Signal): Promise<boolean>
-  /** Ends all of them. False when the kernel still holds one after `withinMs`. */
+  // `terminate` and `kill` remember the processes that they found, keyed by the identity of the `lineage` object.
+  /**
+   * Sends the stop signal to all processes, or only to the command if it `hasConnections`, and waits. Returns false if
+   * some remain after `graceMs`.
+   */
+  terminate(lineage: Lineage, graceMs: number, signal?: Signal): Promise<boolean>
+  /** Kills all processes. Returns false if one is still blocked in the kernel after `withinMs`. */
   kill(lineage: Lineage, withinMs: number): Promise<boolean>
   /**
-   * Stops all but the supervisor where they are, until `resume`. One that waits in the kernel after `withinMs` stops as soon as it
-   * comes back.
+   * Sends SIGSTOP to all processes except the supervisor. A process that is still in a system call after `withinMs`
+   * stops as soon as the call returns.
    */
   pause(lineage: Lineage, withinMs: number): Promise<void>
   resume(lineage: Lineage): Promise<void>
-  /** Signals the command itself, not what it has started. False when it has ended. */
+  /** Signals only the command, not its children. Returns false if it has exited. */
   signalCommand(lineage: Lineage, signal: number): Promise<boolean>
-  /** The living members of each, by one look at all processes. */
+  /** Returns the live processes of each run, from a single scan of /proc. */
   members(lineages: readonly Lineage[]): Promise<readonly (readonly ProcessRow[])[]>
 }
 
@@ -178,11 +184,11 @@ export const createFamilies = (clock: Clock): Families => {
   const known = new WeakMap<Lineage, readonly ProcessRow[]>()
 
   /**
-   * In rounds: what is left when all that got the signal have ended gets it as well. What one of them starts while it says
-   * goodbye is part of that goodbye.
+   * Signals in rounds: once all signalled processes have exited, any new ones are signalled too. So a child that a
+   * process starts during its shutdown is not interrupted while that process lives.
    */
   const end = async (lineage: Lineage, name: Signal, withinMs: number): Promise<boolean> => {
-    // Their time begins with the signal. On a busy machine, the search for them may take seconds.
+    // The timeout starts with the first signal, because the scan can take seconds on a busy machine.
     let untilMs = Number.POSITIVE_INFINITY
     const isOver = () => clock.monotonicMs() >= untilMs
     for (let isFirst = true; ; isFirst = false) {
@@ -197,7 +203,7 @@ export const createFamilies = (clock: Clock): Families => {
     }
   }
 
-  /** Nothing else gets the signal, but all have their time. */
+  /** Signals only the supervisor and the command, but waits for all processes. */
   const endCommand = async (lineage: Lineage, name: Signal, withinMs: number): Promise<boolean> => {
     const leader = lineage.leader?.pid
     let untilMs = Number.POSITIVE_INFINITY
@@ -208,7 +214,8 @@ export const createFamilies = (clock: Clock): Families => {
       if (clock.monotonicMs() >= untilMs) return false
       if (isFirst) {
         untilMs = clock.monotonicMs() + withinMs
-        // The supervisor first: it kills what is left when the command ends without a request.
+        // The supervisor is signalled first. Otherwise it would treat the command's exit as unrequested, and kill the
+        // remaining processes.
         if (leader !== undefined) send(leader, name)
         for (const { pid, parent } of members) if (parent === leader) send(pid, name)
       }
@@ -216,14 +223,14 @@ export const createFamilies = (clock: Clock): Families => {
     }
   }
 
-  /** Without the supervisor, which is the node's. */
+  /** The run's processes without the supervisor, which belongs to Tutti. */
   const commands = async (lineage: Lineage): Promise<readonly ProcessRow[]> =>
     membersOf(await scan(), lineage, known.get(lineage)).filter(({ pid }) => pid !== lineage.leader?.pid)
 
   return {
     async pause(lineage, withinMs) {
       const untilMs = clock.monotonicMs() + withinMs
-      // In rounds: one may have started another before it stopped.
+      // Repeats, because a process may have forked before it stopped.
       for (;;) {
         const running = (await commands(lineage)).filter(({ state }) => !STOPPED_STATES.includes(state))
         const reached = running.filter(({ pid }) => send(pid, 'SIGSTOP'))
@@ -238,7 +245,7 @@ export const createFamilies = (clock: Clock): Families => {
       const command = (await commands(lineage)).find(({ parent }) => parent === lineage.leader?.pid)
       return command !== undefined && send(command.pid, name)
     },
-    ask: (lineage, graceMs, name = 'SIGTERM') =>
+    terminate: (lineage, graceMs, name = 'SIGTERM') =>
       lineage.hasConnections ? endCommand(lineage, name, graceMs) : end(lineage, name, graceMs),
     kill: (lineage, withinMs) => end(lineage, 'SIGKILL', withinMs),
     async members(lineages) {

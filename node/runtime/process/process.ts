@@ -1,10 +1,10 @@
 /**
- * The process runtime: a container is a command on the host with all that it starts. NOT A SANDBOX: it sees the machine as
- * the node's user does, shares the host's network and disk, and no memory or cpu limit is enforced. What it keeps apart is
- * its session, its environment, its working folder and its output.
+ * The process runtime, in which a container is a host command and all its descendants. NOT A SANDBOX: the command has
+ * the same view of the machine as the daemon's user, shares the host's network and disk, and has no memory or CPU
+ * limit. Only its session, environment, working directory and output are separate.
  *
- * Each command runs below a supervisor that outlives the daemon. `start.ts` records it on disk and spawns it, `monitor.ts` reports its
- * exit, and a restarted daemon adopts it from the record at the first `list`.
+ * Each command runs below a supervisor that outlives the daemon. `start.ts` records it on disk and spawns it,
+ * `monitor.ts` reports its exit, and a restarted daemon adopts it from the record at the first `list`.
  */
 import { existsSync, realpathSync } from 'node:fs'
 import { availableParallelism, totalmem } from 'node:os'
@@ -45,17 +45,17 @@ export type ProcessRuntimeOptions = {
   readonly environment: HostEnvironment
   readonly clock: Clock
   readonly log: Log
-  /** Absent: found out. */
+  /** Detected by default. */
   readonly abilities?: HostAbilities
-  /** For pods that ask for a network of their own. Absent: they are refused. */
+  /** The pod network, for pods that request their own IP. If absent, such pods are rejected. */
   readonly network?: PodNetwork
-  /** Where the output of a run goes before the next one takes its place. Absent: below the data directory. */
+  /** Stores a run's logs before the next run replaces it. Defaults to a store in the data directory. */
   readonly kept?: KeptLogs
-  /** The directory of a volume. Absent: below the data directory. */
+  /** Returns a volume's directory. Defaults to one in the data directory. */
   readonly findVolume?: (name: string) => Promise<string>
 }
 
-/** What a command left behind while no node was there has this long to end. */
+/** The grace period for the orphaned children of a command that exited while the daemon was down. */
 const LEFTOVER_GRACE_MS = 10_000
 const STARTS_MAX = 8
 
@@ -66,7 +66,7 @@ export const machineCapacity = () => ({
 
 export const createProcessRuntime = (options: ProcessRuntimeOptions): Runtime => {
   const { owner, environment, clock, log } = options
-  // As the kernel names the folders that processes work in.
+  // Resolves symlinks, so that the path matches the working directories that /proc reports.
   const directory = existsSync(options.directory) ? realpathSync(options.directory) : options.directory
   const bootId = readBootId()
   const listeners = new Set<(event: RuntimeEvent) => void>()
@@ -76,32 +76,32 @@ export const createProcessRuntime = (options: ProcessRuntimeOptions): Runtime =>
   const host: Host = { abilities, environment, directories, directory }
   const networks = createOwnNetworks({ network: options.network ?? null, abilities, directory })
   const sockets = createSockets(clock, abilities)
-  const turns = createKeyedLock({ concurrencyMax: STARTS_MAX })
+  const locks = createKeyedLock({ concurrencyMax: STARTS_MAX })
   const families = createFamilies(clock)
   const kept = options.kept ?? createKeptLogs({ directory, clock, log })
   let hasSwept = false
 
-  const tell = (event: RuntimeEvent): void => {
+  const emit = (event: RuntimeEvent): void => {
     for (const listener of listeners) listener(event)
   }
 
-  const monitor = createMonitor({ bootId, families, clock, log, emit: tell })
+  const monitor = createMonitor({ bootId, families, clock, log, emit })
   const { watched } = monitor
   const startDeps: StartDeps = { bootId, host, monitor, networks, sockets, kept, clock }
 
-  const inTurn = <T>(key: ContainerKey, act: (folder: string) => Promise<T>): Promise<T> => {
+  const locked = <T>(key: ContainerKey, act: (folder: string) => Promise<T>): Promise<T> => {
     const folder = folderOf(directory, key)
-    return turns.withLock(folder, () => act(folder))
+    return locks.withLock(folder, () => act(folder))
   }
 
-  /** What commands left behind that ended while no node was there. */
+  /** Stops the orphaned children of commands that exited while the daemon was down. */
   const sweep = (found: readonly FoundProcess[]): void => {
     if (hasSwept) return
     hasSwept = true
     for (const { record, state } of found)
       if (state.state === 'exited')
-        void inTurn(record.key, folder => monitor.stop(folder, LEFTOVER_GRACE_MS)).catch(thrown =>
-          log.warn('a process that a command left behind does not end', { error: messageOf(thrown) }),
+        void locked(record.key, folder => monitor.stop(folder, LEFTOVER_GRACE_MS)).catch(thrown =>
+          log.warn('an orphaned child process does not exit', { error: messageOf(thrown) }),
         )
   }
 
@@ -117,15 +117,15 @@ export const createProcessRuntime = (options: ProcessRuntimeOptions): Runtime =>
     },
     start(run) {
       const folder = folderOf(directory, run.key)
-      return turns.limited(folder, () => startRun(startDeps, run, folder))
+      return locks.limited(folder, () => startRun(startDeps, run, folder))
     },
     stop: (key, graceMs) =>
-      inTurn(key, async folder => {
+      locked(key, async folder => {
         await monitor.stop(folder, graceMs)
         return (await readFound(folder, bootId))?.state ?? null
       }),
     remove: key =>
-      inTurn(key, async folder => {
+      locked(key, async folder => {
         await discardRun(monitor, folder)
         await kept.forget(key)
         await directories.forget(key)
@@ -145,7 +145,7 @@ export const createProcessRuntime = (options: ProcessRuntimeOptions): Runtime =>
       )
     },
     updateFiles: (key, ...change) =>
-      inTurn(key, async folder => updatePlace(await readFound(folder, bootId), directories, ...change)),
+      locked(key, async folder => updatePlace(await readFound(folder, bootId), directories, ...change)),
     volumes: createVolumeStore(directory),
     async list() {
       const folders = await listFolders(directory)
@@ -180,21 +180,21 @@ export const createProcessRuntime = (options: ProcessRuntimeOptions): Runtime =>
         const found = await readFound(folder, bootId)
         if (found === null) throw notRunning(key)
         const lineage = watched.get(folder)?.lineage ?? lineageOf(found.record, folder, found.identity)
-        return openSession(found, request, { clock, signal, abilities, families, lineage, tell })
+        return openSession(found, request, { clock, signal, abilities, families, lineage, emit })
       }
-      // A pause must not come between the signals of a stop.
+      // Takes the lock, so that a pause cannot fall between the signals of a stop.
       const isPause = request.type === 'pause' || request.type === 'unpause'
-      return isPause ? inTurn(key, open) : open(folderOf(directory, key))
+      return isPause ? locked(key, open) : open(folderOf(directory, key))
     },
     async runs(key) {
-      const present = await readFound(folderOf(directory, key), bootId)
-      return withEarlier(kept, key, present === null ? [] : [present.state.runtimeId])
+      const current = await readFound(folderOf(directory, key), bootId)
+      return withEarlier(kept, key, current === null ? [] : [current.state.runtimeId])
     },
     async *logs(key, { run, follow, tail, sinceMs = 0, signal }) {
       const folder = folderOf(directory, key)
-      const present = await readFound(folder, bootId)
-      if (run !== undefined && run !== present?.state.runtimeId) return yield* kept.read(key, run, tail)
-      const identity = present?.identity ?? null
+      const current = await readFound(folder, bootId)
+      if (run !== undefined && run !== current?.state.runtimeId) return yield* kept.read(key, run, tail)
+      const identity = current?.identity ?? null
       const isRunning = () => identity !== null && isAlive(identity)
       yield* readLogs(folder, { follow, tail, sinceMs, signal, clock, isRunning })
     },

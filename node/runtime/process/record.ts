@@ -1,6 +1,7 @@
 /**
- * What is written beside a process so that a restarted node finds it: `run.json` (before the start, by the node),
- * `started` (by the supervisor: its own line of /proc) and `exit` (by the supervisor: the exit code).
+ * The files that let a restarted daemon find a process. The daemon writes `run.json` before the start. The supervisor,
+ * a small shell script that is the command's parent, writes `started` (its own /proc/PID/stat) and `exit` (the exit
+ * code).
  */
 import { mkdir, open, rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -14,41 +15,45 @@ import type { RunUser } from './user.ts'
 
 /** A mount of a command. */
 export type MountPoint = {
-  /** Where the command finds it. */
+  /** The path at which the command sees the mount. */
   readonly target: string
-  /** A directory or file of the machine. */
+  /** A directory or file on the host. */
   readonly source: string
-  /** No link may lead the source out of here. */
+  /** No symlink in `source` may resolve to a path outside this directory. */
   readonly root: string
   readonly readOnly?: true
 }
 
 export type ProcessRecord = {
   readonly key: ContainerKey
-  /** Where it answers. */
+  /** The address at which the process is reachable. */
   readonly address: string
-  /** Of a pod with a network of its own, whose address this is: its ports of the machine. Absent: it is in the machine's network. */
+  /**
+   * The host ports of a pod with its own network namespace, in which case `address` is the pod's IP. Absent with host
+   * networking.
+   */
   readonly hostPorts?: { readonly hostAddress: string; readonly ports: readonly HostPort[] }
-  /** By port name, where the process listens. */
+  /** The ports that the process listens on, by name. */
   readonly ports: Readonly<Record<string, number>>
   readonly startedAtMs: number
   readonly bootId: string
-  /** Absent: as the node. */
+  /** Defaults to the daemon's user. */
   readonly user?: RunUser
-  /** Where the command begins. Absent: in the pod's working folder. */
+  /** Defaults to the pod's working directory. */
   readonly workingFolder?: string
-  /** Absent: SIGTERM. */
+  /** Defaults to SIGTERM. */
   readonly stopSignal?: number
+  /** The mounts. */
   readonly places?: readonly MountPoint[]
-  /** It has mounts that nothing else sees. */
+  /** Set if the process has a private mount namespace. */
   readonly isApart?: true
-  /** The command takes connections, and other processes serve them. */
+  /** Set if the command is an inetd-style acceptor, whose child processes serve the connections. */
   readonly hasConnections?: true
-  /** Its files stay for its next run, and for that of the next pod. */
+  /** Set for a kept container, whose working directory is reused by its next run and by the next pod. */
   readonly isKept?: true
 }
 
-/** A record with what became of it. `identity` is null when its supervisor never came to life. */
+/** A record with the process's current state. `identity` is null if the supervisor never started. */
 export type FoundProcess = {
   readonly record: ProcessRecord
   readonly folder: string
@@ -57,15 +62,18 @@ export type FoundProcess = {
 }
 
 const RECORD_FILE = 'run.json'
-/** The first one said neither its number nor a checksum; it is still read. */
+/** Format 1 had neither a format number nor a checksum. It is still read. */
 const FORMAT = 2
 const STARTED_FILE = 'started'
 const WORK_FOLDER = 'work'
 export const EXIT_FILE = 'exit'
-/** There while the processes are paused. */
+/** This file exists while the processes are paused. */
 export const PAUSED_FILE = 'paused'
 
-/** Of one run: the next one of the same container must not be taken for a remnant of it. */
+/**
+ * The marker for one run's processes. It includes the start time, so that the next run is not mistaken for a leftover
+ * of this one.
+ */
 export const markOf = ({ key, startedAtMs }: ProcessRecord): string =>
   `${key.pod}/${key.container}/${startedAtMs}`
 
@@ -80,7 +88,10 @@ export const lineageOf = (
   ...(record.hasConnections ? { hasConnections: true } : {}),
 })
 
-/** Durable before the process exists: a crash in between leaves a record without a process, never the reverse. */
+/**
+ * The record is durable before the process exists. A crash in between leaves a record without a process, never the
+ * reverse.
+ */
 export const writeRecord = async (folder: string, record: ProcessRecord): Promise<void> => {
   await mkdir(join(folder, WORK_FOLDER), { recursive: true, mode: 0o700 })
   const file = await open(join(folder, RECORD_FILE), 'w', 0o600)
@@ -92,7 +103,7 @@ export const writeRecord = async (folder: string, record: ProcessRecord): Promis
   }
 }
 
-/** Null when nothing, or nothing that makes sense, is there. Throws E_RUNTIME_UNAVAILABLE when that cannot be found out. */
+/** Returns null if the record is missing or invalid. Throws E_RUNTIME_UNAVAILABLE if it cannot be read. */
 export const readFound = async (folder: string, bootId: string): Promise<FoundProcess | null> => {
   const record = parseRecord(await readText(join(folder, RECORD_FILE)))
   if (record === null) return null
@@ -119,26 +130,26 @@ export const runningStateOf = (record: ProcessRecord, runtimeId: string): Contai
   probe: { address: record.address, ports: record.ports },
 })
 
-/** Whether the supervisor has said who it is. */
+/** Whether the supervisor has written its `started` file. */
 export const hasStarted = async (folder: string): Promise<boolean> =>
   parseStat(await readText(join(folder, STARTED_FILE))) !== null
 
 export const runtimeIdOf = ({ pid, startTicks }: ProcessIdentity): string => `${pid}-${startTicks}`
 
-/** Null when it is not known: the supervisor itself was killed. */
+/** Returns null if the exit code is unknown, because the supervisor itself was killed. */
 export const readExitCode = async (folder: string): Promise<number | null> => {
   const text = (await readText(join(folder, EXIT_FILE)).catch(() => '')).trim()
   return /^\d{1,3}$/.test(text) ? Number(text) : null
 }
 
-/** Whether containers of the pod wait for the next one. */
+/** Whether the pod has kept containers, which the next pod will reuse. */
 export const hasKept = async (directory: string, key: PodKey): Promise<boolean> => {
   const folder = podFolderOf(directory, key)
   const texts = (await readFolder(folder)).map(name => readText(join(folder, name, RECORD_FILE)))
   return (await Promise.all(texts)).some(text => parseRecord(text)?.isKept === true)
 }
 
-/** Removes what is of one run, but not the files of the command. */
+/** Removes a run's records and logs, but keeps the working directory. */
 export const clearFolder = async (folder: string): Promise<void> => {
   for (const name of await readFolder(folder))
     if (name !== WORK_FOLDER) await rm(join(folder, name), { recursive: true, force: true })

@@ -1,4 +1,7 @@
-/** What a command is started with: its program, variables, user and mounts. `checkRun` refuses what this machine cannot give. */
+/**
+ * Plans the start of a host command: its program, environment, user and mounts. `checkRun` rejects what this machine
+ * cannot provide.
+ */
 import { chown, stat } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { Failure } from '../../diagnostics/errors.ts'
@@ -27,13 +30,16 @@ export type Host = {
 const variablesOf = (run: ContainerRun, work: string, user: FoundUser | null, host: Host) => {
   // Tasks of Marathon and Chronos expect the path of their working folder, which only the runtime knows.
   const sandbox = 'MESOS_TASK_ID' in run.env ? { MESOS_SANDBOX: work } : {}
-  const further = { ...user?.variables, ...sandbox, ...mountVariables(run.mounts ?? [], work) }
-  return environmentOf(run, host.environment, further)
+  const extra = { ...user?.variables, ...sandbox, ...mountVariables(run.mounts ?? [], work) }
+  return environmentOf(run, host.environment, extra)
 }
 
 const workOf = (folder: string): string => join(folder, 'work')
 
-/** Throws E_COMMAND_INVALID, E_IMAGE_MISSING or E_RUNTIME_UNAVAILABLE. Returns a remark about what has no effect here. */
+/**
+ * Throws E_COMMAND_INVALID, E_IMAGE_MISSING or E_RUNTIME_UNAVAILABLE. Returns a warning about settings that have no
+ * effect here.
+ */
 export const checkRun = async (
   run: ContainerRun,
   folder: string,
@@ -61,13 +67,16 @@ const checkWorkingDir = async ({ spec, mounts = [] }: ContainerRun, work: string
   const path = resolve(work, spec.workingDir)
   if (path === work || (await stat(path).catch(() => null))?.isDirectory() === true) return
   throw new Failure('E_COMMAND_INVALID', {
-    message: `The container ${spec.name} cannot begin in ${spec.workingDir}.`,
+    message: `The container ${spec.name} cannot start in ${spec.workingDir}.`,
     why: `there is no directory ${path} on this node`,
-    try: 'create it there, or leave the working directory out',
+    try: 'create it on the node, or remove the working directory setting',
   })
 }
 
-/** Makes what the mounts show. `furnish` comes between: the working folder is made with the record, and before the start. */
+/**
+ * Prepares the mount sources and returns the plan. The caller writes `record`, which creates the working directory,
+ * then calls `populate`, and then spawns `start`.
+ */
 export const planRun = async (run: ContainerRun, folder: string, host: Host, own: OwnNetwork | null) => {
   const { abilities, directories } = host
   const work = workOf(folder)

@@ -1,4 +1,4 @@
-/** Starts one command in a session of its own, below a supervisor of a few shell lines that outlives the node. */
+/** Spawns a command in its own session, under a supervisor: a few lines of shell that outlive the daemon. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { accessSync, closeSync, constants, fchownSync, openSync, statSync } from 'node:fs'
 import { delimiter, join, resolve } from 'node:path'
@@ -11,7 +11,7 @@ import { redirections, withSockets } from './sockets/listen-fds.ts'
 import type { ListeningSocket } from './sockets/sockets.ts'
 import { openForCommand, releaseInput } from './stdin-pipe.ts'
 
-/** The only variables of the node's own environment that a process may see. */
+/** The only environment variables that a process inherits from the daemon. */
 export type HostEnvironment = {
   readonly PATH?: string | undefined
   readonly HOME?: string | undefined
@@ -20,11 +20,13 @@ export type HostEnvironment = {
 }
 
 /**
- * It says who it is before anything runs, so that no crash of the node leaves a process that nobody knows. Its
- * handlers keep it alive while the group is asked to end, and are not inherited by the command. Last it writes the
- * exit code and takes along whatever the command left behind in the group; but after a request to end all of them have
- * their time, and the node looks after them. The names of its variables are not a workload's: it would change those.
- * Its first argument is the folder that the command begins in.
+ * The supervisor script, whose first argument is the command's working directory. It records its identity before
+ * anything runs, so that a daemon crash never leaves an untracked process. Its traps keep it alive while the process
+ * group is being stopped, and the command does not inherit them.
+ *
+ * After the command exits, it writes the exit code and kills what remains of the group. After a stop request it kills
+ * nothing: the processes get their grace period, which the daemon enforces. Its variables are prefixed, so that they
+ * cannot overwrite the workload's.
  */
 const supervisor = (stopSignal: number | undefined, socketCount: number): string => `
 read -r tutti__line < /proc/$$/stat && printf '%s\\n' "$tutti__line" > started || exit 125
@@ -36,11 +38,14 @@ printf '%s\\n' "$tutti__code" > exit
 [ "$tutti__asked" = yes ] || kill -KILL 0
 `
 
-/** From the least to the most specific: the host, the user (`further`), the ports, the node's own words, the workload's. */
+/**
+ * Merges the environment in rising precedence: the host, the user (`extra`), the ports, Tutti's own variables, and the
+ * workload's.
+ */
 export const environmentOf = (
   run: ContainerRun,
   host: HostEnvironment,
-  further: Readonly<Record<string, string>> = {},
+  extra: Readonly<Record<string, string>> = {},
 ): Record<string, string> => {
   const inherited: Record<string, string> = { PATH: host.PATH ?? DEFAULT_PATH }
   if (host.HOME !== undefined) inherited.HOME = host.HOME
@@ -48,7 +53,7 @@ export const environmentOf = (
   if (host.TZ !== undefined) inherited.TZ = host.TZ
   return {
     ...inherited,
-    ...further,
+    ...extra,
     ...portVariables(run.ports, port => port.host),
     HOST: run.address,
     TUTTI_ADDRESS: run.address,
@@ -63,7 +68,7 @@ export const commandOf = ({ spec: { entrypoint = [], command } }: ContainerRun):
   ...command,
 ]
 
-/** The file that will be executed. Throws E_COMMAND_INVALID or, for an image, E_IMAGE_MISSING. */
+/** Returns the path of the executable. Throws E_COMMAND_INVALID, or E_IMAGE_MISSING if the container has an image. */
 export const resolveCommand = (run: ContainerRun, environment: Readonly<Record<string, string>>): string => {
   const { image } = run.spec
   if (image !== null)
@@ -93,12 +98,12 @@ export const resolveCommand = (run: ContainerRun, environment: Readonly<Record<s
   })
 }
 
-const asExecutable = (path: string, asked: string): string => {
+const asExecutable = (path: string, program: string): string => {
   if (isExecutable(path)) return path
-  const isThere = statSync(path, { throwIfNoEntry: false }) !== undefined
+  const exists = statSync(path, { throwIfNoEntry: false }) !== undefined
   throw new Failure('E_COMMAND_INVALID', {
-    message: `The command ${asked} cannot be run.`,
-    why: isThere ? `${path} is not an executable file` : `${path} does not exist`,
+    message: `The command ${program} cannot be run.`,
+    why: exists ? `${path} is not an executable file` : `${path} does not exist`,
   })
 }
 
@@ -112,22 +117,25 @@ const isExecutable = (path: string): boolean => {
 }
 
 export type Start = {
-  /** The program by its full path. */
+  /** The first element is the executable's full path. */
   readonly command: readonly string[]
   readonly environment: Readonly<Record<string, string>>
-  /** The command begins here. */
+  /** The command's working directory. */
   readonly workingFolder: string
   readonly stopSignal?: number | undefined
   readonly sockets: readonly ListeningSocket[]
-  /** Puts programs before the supervisor. */
+  /** Wraps the supervisor's command line, for example to enter namespaces. */
   enclose(supervisor: readonly string[]): readonly string[]
-  /** Who may open the output again, as by /dev/stdout. */
+  /** The owner of the log files, so that the command can reopen them through /dev/stdout. */
   readonly user: { readonly uid: number; readonly gid: number } | null
-  /** Present: `makeInput` was called for it. */
+  /** If set, `createStdinPipe` must have been called. */
   readonly stdin: ContainerRun['spec']['stdin']
 }
 
-/** The supervisor of a new run, in `folder`, where the record is already. It never keeps the node alive. */
+/**
+ * Spawns the supervisor of a new run in `folder`, which must already hold the record. The child never keeps the daemon
+ * alive.
+ */
 export const spawnSupervised = (
   folder: string,
   { command, environment, workingFolder, stopSignal, sockets, enclose, user, stdin }: Start,
@@ -138,7 +146,7 @@ export const spawnSupervised = (
   const files = [out, err, ...(input === null ? [] : [input])]
   try {
     if (user !== null) for (const file of files) fchownSync(file, user.uid, user.gid)
-    const whole = enclose([
+    const argv = enclose([
       '/bin/sh',
       '-c',
       supervisor(stopSignal, sockets.length),
@@ -146,10 +154,10 @@ export const spawnSupervised = (
       workingFolder,
       ...withSockets(sockets, command),
     ])
-    const child = spawn(whole[0] ?? '', whole.slice(1), {
+    const child = spawn(argv[0] ?? '', argv.slice(1), {
       cwd: folder,
       env: environment,
-      // A session of its own: the terminal's Ctrl-C reaches the node and not this.
+      // A separate session, so that Ctrl-C in a terminal reaches only the daemon.
       detached: true,
       stdio: [input ?? 'ignore', out, 'ignore', err, ...sockets.map(({ fd }) => fd)],
     })

@@ -81,7 +81,7 @@ export const startRun = async (
   return runningStateOf(record, runtimeIdOf(identity))
 }
 
-/** Kills the run and deletes its files. With `isKept`, the working directory stays. */
+/** Kills the run and deletes its files. With `isKept`, the working directory stays for the next run. */
 export const discardRun = async (
   monitor: Monitor,
   folder: string,

@@ -1,20 +1,23 @@
-/** What the processes of a container use, from /proc. They share the machine's network and limits, so those are not told. */
+/**
+ * Reads the resource usage of a container's processes from /proc. They share the host's network and limits, so those
+ * are not reported.
+ */
 import { readFile } from 'node:fs/promises'
 import type { ContainerKey, ContainerStats } from '../runtime.ts'
 import type { ProcessRow } from './process-tree.ts'
 
-/** The kernel reports times in this unit on all machines, whatever its own clock. */
+/** The kernel reports CPU times in this unit (USER_HZ) on all machines, whatever its internal tick rate. */
 const TICK_MS = 10
 
-type Use = {
+type Usage = {
   readonly cpuMs: number
   readonly memoryBytes: number
   readonly readBytes: number | null
   readonly writtenBytes: number | null
 }
 
-/** With that of children which have ended: their parent was told. Null when the process has ended. */
-const useOf = async ({ pid }: ProcessRow): Promise<Use | null> => {
+/** Includes the usage of children that the process has reaped. Returns null if the process has exited. */
+const readUsage = async ({ pid }: ProcessRow): Promise<Usage | null> => {
   const read = (name: string) => readFile(`/proc/${pid}/${name}`, 'utf8').catch(() => '')
   const [stat, status, io] = await Promise.all([read('stat'), read('status'), read('io')])
   if (stat === '') return null
@@ -22,7 +25,8 @@ const useOf = async ({ pid }: ProcessRow): Promise<Use | null> => {
   const ticks = [11, 12, 13, 14].reduce((sum, position) => sum + Number(fields[position]), 0)
   return {
     cpuMs: ticks * TICK_MS,
-    // Pages of files are the machine's, and shared ones would count for each process.
+    // Counts only anonymous memory. File-backed pages belong to the host's cache, and shared ones would count once per
+    // process.
     memoryBytes: (numberIn(status, 'RssAnon') ?? 0) * 1_024,
     readBytes: numberIn(io, 'read_bytes'),
     writtenBytes: numberIn(io, 'write_bytes'),
@@ -35,9 +39,9 @@ const numberIn = (text: string, name: string): number | null => {
 }
 
 export const statsOf = async (key: ContainerKey, members: readonly ProcessRow[]): Promise<ContainerStats> => {
-  const uses = (await Promise.all(members.map(useOf))).filter(use => use !== null)
-  const sum = (field: keyof Use): number | null =>
-    uses.some(use => use[field] === null) ? null : uses.reduce((total, use) => total + (use[field] ?? 0), 0)
+  const all = (await Promise.all(members.map(readUsage))).filter(use => use !== null)
+  const sum = (field: keyof Usage): number | null =>
+    all.some(use => use[field] === null) ? null : all.reduce((total, use) => total + (use[field] ?? 0), 0)
   return {
     key,
     cpuMs: sum('cpuMs'),
@@ -47,6 +51,6 @@ export const statsOf = async (key: ContainerKey, members: readonly ProcessRow[])
     sentBytes: null,
     readBytes: sum('readBytes'),
     writtenBytes: sum('writtenBytes'),
-    processes: uses.length,
+    processes: all.length,
   }
 }

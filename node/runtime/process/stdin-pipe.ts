@@ -1,7 +1,7 @@
 /**
- * The input of a command, for those who attach: a named pipe. The command itself holds it open at both ends, so that its input never
- * ends, whoever detaches and whatever becomes of the node program. With `stdin: once` it has only the reading end, and the node holds
- * the other for the first caller.
+ * A command's stdin, as a named pipe that attached clients write to. The command holds both ends open, so it never sees
+ * end-of-file when a client detaches or the daemon exits. With `stdin: once`, the command has only the read end, and
+ * the daemon holds the write end for the first client.
  */
 import { execFile } from 'node:child_process'
 import { closeSync, constants, openSync } from 'node:fs'
@@ -23,15 +23,15 @@ export const makeInput = (
     const args = ['-m', '600', pipeIn(folder)]
     execFile(find('mkfifo') ?? 'mkfifo', args, { env: { PATH: toolPath } }, error => {
       if (error === null) return done()
-      const text = { message: 'The input of the command cannot be made.', why: messageOf(error) }
+      const text = { message: 'The command’s stdin cannot be created.', why: messageOf(error) }
       failed(new Failure('E_COMMAND_INVALID', text, { cause: error }))
     })
   })
 
-/** Writing ends that wait for their caller, by folder. */
+/** The write ends that are held for a first client, by container directory. */
 const held = new Map<string, number>()
 
-/** For the command. */
+/** Opens the descriptor that becomes the command's stdin. */
 export const openForCommand = (folder: string, stdin: 'open' | 'once'): number => {
   const both = openSync(pipeIn(folder), constants.O_RDWR)
   if (stdin === 'open') return both
@@ -40,14 +40,16 @@ export const openForCommand = (folder: string, stdin: 'open' | 'once'): number =
   return openSync(pipeIn(folder), constants.O_RDONLY)
 }
 
-/** From now on, the input of a command with `stdin: once` ends with that of its caller. */
+/**
+ * Closes the daemon's write end. A command with `stdin: once` then sees end-of-file when its client closes the pipe.
+ */
 export const releaseInput = (folder: string): void => {
   const fd = held.get(folder)
   held.delete(folder)
   if (fd !== undefined) closeSync(fd)
 }
 
-/** For one who attaches. Null: the command takes no input, or has ended. */
+/** Opens the write end for a client that attaches. Returns null if the command has no stdin, or has exited. */
 export const openForCaller = (folder: string): Writable | null => {
   try {
     const fd = openSync(pipeIn(folder), constants.O_WRONLY | constants.O_NONBLOCK)
@@ -60,7 +62,7 @@ export const openForCaller = (folder: string): Writable | null => {
   }
 }
 
-/** Until the caller ends or detaches. The command may take its time. */
+/** Forwards input, with backpressure, until the client ends it or detaches. */
 export const passInput = async (
   input: AsyncIterable<Frame>,
   pipe: Writable,

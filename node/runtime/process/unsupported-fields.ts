@@ -1,16 +1,19 @@
-/** The fields of a pod that only a container engine can carry out. A command of the host is refused for them, never run without. */
+/**
+ * The pod fields that require a container engine. A host command that sets one is rejected, never run with the field
+ * ignored.
+ */
 import { Failure } from '../../diagnostics/errors.ts'
 import type { ContainerRun } from '../runtime.ts'
 import type { OwnNetwork } from './network-namespace.ts'
 
 const HOSTNAME_LENGTH_MAX = 63
 
-/** What a network of its own gives a pod. */
+/** The fields that are supported if the pod has its own network namespace. */
 const NETWORK_FIELDS: ReadonlySet<string> = new Set(['networks', 'ports.internal', 'ports.hostAddress'])
 
-/** Throws E_COMMAND_INVALID and names the fields. */
+/** Throws E_COMMAND_INVALID with the names of the unsupported fields. */
 export const assertPossible = (run: ContainerRun, own: OwnNetwork | null): void => {
-  const fields = fieldsBeyond(run).filter(field => own === null || !NETWORK_FIELDS.has(field))
+  const fields = listUnsupported(run).filter(field => own === null || !NETWORK_FIELDS.has(field))
   if (fields.length === 0) return
   const isOne = fields.length === 1
   throw new Failure(
@@ -18,16 +21,16 @@ export const assertPossible = (run: ContainerRun, own: OwnNetwork | null): void 
     {
       message: `The container ${run.spec.name} needs a container engine for ${fields.join(', ')}.`,
       why: 'it has no image, so it runs on the host with no container around it',
-      try: `give it an image, or leave ${isOne ? 'the field' : 'these fields'} out`,
+      try: `give it an image, or remove ${isOne ? 'the field' : 'these fields'}`,
     },
     { facts: { fields: fields.join(' ') } },
   )
 }
 
-const fieldsBeyond = ({ spec, key, pod, address, mounts = [] }: ContainerRun): readonly string[] => {
+const listUnsupported = ({ spec, key, pod, address, mounts = [] }: ContainerRun): readonly string[] => {
   const { security = {}, dockerOptions = {} } = spec
   const { sandbox } = pod
-  const asked: Readonly<Record<string, boolean>> = {
+  const isSet: Readonly<Record<string, boolean>> = {
     tty: spec.tty === true,
     'security.privileged': security.privileged === true,
     'security.readOnlyRootFilesystem': security.readOnlyRootFilesystem === true,
@@ -35,7 +38,7 @@ const fieldsBeyond = ({ spec, key, pod, address, mounts = [] }: ContainerRun): r
     'security.capDrop': isFilled(security.capDrop),
     'security.devices': isFilled(security.devices),
     'security.profiles': isFilled(security.profiles),
-    hostname: sandbox !== undefined && !isUsualHostname(sandbox.hostname, key.podName, pod.keepsContainers),
+    hostname: sandbox !== undefined && !isDefaultHostname(sandbox.hostname, key.podName, pod.keepsContainers),
     hostAliases: isFilled(sandbox?.hostAliases),
     networks: (sandbox?.networks?.length ?? 0) > 0,
     dns: isFilled(sandbox?.dns),
@@ -46,19 +49,22 @@ const fieldsBeyond = ({ spec, key, pod, address, mounts = [] }: ContainerRun): r
     'mounts.propagation': mounts.some(mount => mount.propagation === 'bidirectional'),
   }
   return [
-    ...Object.keys(asked).filter(field => asked[field] === true),
+    ...Object.keys(isSet).filter(field => isSet[field] === true),
     ...Object.entries(dockerOptions).flatMap(([option, value]) =>
-      // No init stands between the node and a command.
+      // `Init: false` is supported, because host commands run without an init anyway.
       option === 'Init' && value === false ? [] : [`dockerOptions.${option}`],
     ),
   ]
 }
 
-const ID_BEGINNING = /^[0-9a-f]{12}$/
+const SHORT_ID = /^[0-9a-f]{12}$/
 
-/** What a pod is called that asks for no name: as the pod, as far as host names allow, or as its container. */
-const isUsualHostname = (hostname: string, podName: string, keepsContainers = false): boolean =>
-  (keepsContainers && ID_BEGINNING.test(hostname)) ||
+/**
+ * Whether the hostname is a default: the pod's name, sanitized as a hostname, or the short ID of a kept (Docker-style)
+ * container.
+ */
+const isDefaultHostname = (hostname: string, podName: string, keepsContainers = false): boolean =>
+  (keepsContainers && SHORT_ID.test(hostname)) ||
   hostname ===
     podName
       .replace(/^.*\//, '')

@@ -1,4 +1,4 @@
-/** The user and groups that a command runs as, by the names that the machine knows. */
+/** Resolves the user and groups that a host command runs as, with the host's user database. */
 import { execFile } from 'node:child_process'
 import { Failure, messageOf } from '../../diagnostics/errors.ts'
 import type { ContainerRun } from '../runtime.ts'
@@ -7,23 +7,23 @@ import type { HostAbilities } from './host-features.ts'
 export type RunUser = {
   readonly uid: number
   readonly gid: number
-  /** Without `gid`. */
+  /** The supplementary groups, excluding `gid`. */
   readonly groups: readonly number[]
-  /** Its programs may gain rights, as by sudo. */
+  /** Allows privilege escalation, for example through sudo. This name is stored in `run.json`. */
   readonly mayGainRights?: true
 }
 
-/** With what its environment says about it. */
+/** A user with its environment variables: HOME, USER and LOGNAME. */
 export type FoundUser = RunUser & { readonly variables: Readonly<Record<string, string>> }
 
 const LOOK_UP_DEADLINE_MS = 10_000
-/** The exit code of `getent` for a name that no database has. */
+/** The exit code of `getent` for an unknown name. */
 const UNKNOWN_NAME_CODE = 2
 const ID_MAX = 2 ** 32 - 2
 
 /**
- * Null: the node's own user. Throws E_COMMAND_INVALID for an unknown user, for root despite `runAsNonRoot`, and for another user than the node's
- * unless that is root.
+ * Returns null if the command runs as the daemon's user. Throws E_COMMAND_INVALID for an unknown user, for root despite
+ * `runAsNonRoot`, and for a different user if the daemon is not root.
  */
 export const findUser = async (
   run: Pick<ContainerRun, 'spec'>,
@@ -45,15 +45,15 @@ const resolveUser = async (
   if (user === undefined && groups.length === 0) return null
   const found =
     user === undefined ? ownUser() : await lookUpUser(user.replace(/^:/, `${ownUser().uid}:`), abilities)
-  const further = await Promise.all(groups.map(group => lookUpGroup(group, abilities)))
+  const extra = await Promise.all(groups.map(group => lookUpGroup(group, abilities)))
   if (!abilities.isRoot) {
     const own = ownUser()
-    if (found.uid === own.uid && found.gid === own.gid && further.every(gid => own.groups.includes(gid)))
+    if (found.uid === own.uid && found.gid === own.gid && extra.every(gid => own.groups.includes(gid)))
       return null
     throw new Failure('E_COMMAND_INVALID', {
       message: `The container ${name} cannot run as ${[user ?? 'the node’s user', ...groups].join(', ')}.`,
       why: 'this node runs commands on the host, and only root may run them as another user or group',
-      try: 'start the node as root, or leave user and groups out',
+      try: 'start the node as root, or remove user and groups',
     })
   }
   if (abilities.find('setpriv') === null)
@@ -62,7 +62,7 @@ const resolveUser = async (
       why: 'the program setpriv is not on this machine',
       try: 'install util-linux on the node',
     })
-  const all = [...new Set([...found.groups, ...further])].filter(gid => gid !== found.gid)
+  const all = [...new Set([...found.groups, ...extra])].filter(gid => gid !== found.gid)
   return {
     ...found,
     groups: all,
@@ -70,7 +70,7 @@ const resolveUser = async (
   }
 }
 
-/** The words before a command that make it run as that user. */
+/** The `setpriv` arguments that run a command as this user. */
 export const asUser = (
   { uid, gid, groups, mayGainRights }: RunUser,
   abilities: HostAbilities,
@@ -90,7 +90,9 @@ const ownUser = (): FoundUser => ({
   variables: {},
 })
 
-/** `app`, `1000`, `app:staff` or `1000:1000`. As in Docker, a named group takes the place of all that the user is in. */
+/**
+ * Accepts `app`, `1000`, `app:staff` or `1000:1000`. As in Docker, an explicit group replaces all of the user's groups.
+ */
 export const lookUpUser = async (text: string, abilities: HostAbilities): Promise<FoundUser> => {
   const [user = '', group] = text.split(':')
   const row = await lookUp('passwd', user, abilities)
@@ -104,7 +106,7 @@ export const lookUpUser = async (text: string, abilities: HostAbilities): Promis
     })
   const variables = row === null || home === undefined ? {} : { HOME: home, USER: name, LOGNAME: name }
   const gid = group === undefined ? Number(ownGroup) : await lookUpGroup(group, abilities)
-  const groups = group === undefined && name !== '' ? await groupsOf(name, abilities) : []
+  const groups = group === undefined && name !== '' ? await listGroups(name, abilities) : []
   return { uid: Number(uid), gid, groups: groups.filter(other => other !== gid), variables }
 }
 
@@ -115,8 +117,8 @@ const lookUpGroup = async (group: string, abilities: HostAbilities): Promise<num
   return Number(row[2])
 }
 
-const groupsOf = async (name: string, abilities: HostAbilities): Promise<readonly number[]> => {
-  const text = await ask(abilities, 'id', ['-G', '--', name])
+const listGroups = async (name: string, abilities: HostAbilities): Promise<readonly number[]> => {
+  const text = await runTool(abilities, 'id', ['-G', '--', name])
   return text.trim().split(/\s+/).filter(isId).map(Number)
 }
 
@@ -128,19 +130,19 @@ const unknown = (kind: 'user' | 'group', name: string): Failure =>
     try: `create it there, or give its number`,
   })
 
-/** Also finds names that a directory service has. Null: there is none. */
+/** Uses `getent`, which also covers directory services such as LDAP. Returns null if there is no entry. */
 const lookUp = async (
   database: 'passwd' | 'group',
   key: string,
   abilities: HostAbilities,
 ): Promise<readonly string[] | null> => {
   if (key === '' || key.startsWith('-')) return null
-  const text = await ask(abilities, 'getent', [database, key], UNKNOWN_NAME_CODE)
+  const text = await runTool(abilities, 'getent', [database, key], UNKNOWN_NAME_CODE)
   return text === '' ? null : (text.split('\n')[0] ?? '').split(':')
 }
 
-/** What the program prints; nothing when it ends with `emptyCode`. */
-const ask = (
+/** Returns the program's output, or an empty string if it exits with `emptyCode`. */
+const runTool = (
   abilities: HostAbilities,
   program: string,
   args: readonly string[],

@@ -1,4 +1,6 @@
-/** Volumes as directories below `volumes/` in the node's data directory. They come and go as a tar. */
+/**
+ * Volumes as directories below `volumes/` in the node's data directory. They are imported and exported as tar archives.
+ */
 import { execFile } from 'node:child_process'
 import { chmod, chown, mkdir, readdir, rename, rm, stat } from 'node:fs/promises'
 import { join, normalize } from 'node:path'
@@ -10,7 +12,7 @@ import { volumeFolder } from '../host/pod-directories.ts'
 import type { VolumeStore } from '../pod-sandbox.ts'
 
 const MEASURE_DEADLINE_MS = 10_000
-/** Names of volumes have their first dots written otherwise, so none begins like these. */
+/** Leading dots in volume names are escaped, so these prefixes cannot collide with a volume. */
 const NEW = '.new-'
 const OLD = '.old-'
 
@@ -19,17 +21,17 @@ export const createVolumeStore = (directory: string): VolumeStore => {
   const folderOf = (name: string): string => volumeFolder(directory, name)
   const beside = (prefix: string, name: string): string => join(top, `${prefix}${encodeURIComponent(name)}`)
 
-  /** After a crash between the two renames of `write`, the former files are the volume. */
-  const settle = async (name: string): Promise<void> => {
-    const former = beside(OLD, name)
-    if ((await exists(former)) && !(await exists(folderOf(name)))) await rename(former, folderOf(name))
+  /** Recovers from a crash between the two renames of `write`, by restoring the old files. */
+  const recover = async (name: string): Promise<void> => {
+    const old = beside(OLD, name)
+    if ((await exists(old)) && !(await exists(folderOf(name)))) await rename(old, folderOf(name))
   }
 
   return {
     async list({ isQuick } = { isQuick: false }) {
       const names = await readdir(top).catch(() => [])
       for (const name of names)
-        if (name.startsWith(OLD)) await settle(decodeURIComponent(name.slice(OLD.length)))
+        if (name.startsWith(OLD)) await recover(decodeURIComponent(name.slice(OLD.length)))
       const folders = (await readdir(top).catch(() => [])).filter(name => !name.startsWith('.'))
       return Promise.all(
         folders.map(async folder => ({
@@ -40,7 +42,7 @@ export const createVolumeStore = (directory: string): VolumeStore => {
       )
     },
     async create(name) {
-      await settle(name)
+      await recover(name)
       await mkdir(folderOf(name), { recursive: true, mode: 0o755 })
     },
     async remove(name) {
@@ -48,17 +50,17 @@ export const createVolumeStore = (directory: string): VolumeStore => {
         await rm(folder, { recursive: true, force: true, maxRetries: 3 })
     },
     async *read(name) {
-      await settle(name)
+      await recover(name)
       const folder = folderOf(name)
       if (!(await exists(folder)))
         throw new Failure('E_NOT_FOUND', `there is no volume ${name} on this node`, { facts: { name } })
-      // Sockets and pipes are left out: their programs make them anew.
+      // Sockets and pipes are skipped, because their programs recreate them.
       yield* pack(folder, { strict: false }) as AsyncIterable<Uint8Array>
     },
     async write(name, tar) {
-      await settle(name)
-      const [folder, fresh, former] = [folderOf(name), beside(NEW, name), beside(OLD, name)]
-      for (const rest of [fresh, former]) await rm(rest, { recursive: true, force: true })
+      await recover(name)
+      const [folder, fresh, old] = [folderOf(name), beside(NEW, name), beside(OLD, name)]
+      for (const rest of [fresh, old]) await rm(rest, { recursive: true, force: true })
       await mkdir(fresh, { recursive: true, mode: 0o755 })
       try {
         await unpack(tar, fresh)
@@ -68,9 +70,9 @@ export const createVolumeStore = (directory: string): VolumeStore => {
         const text = { message: `the files of volume ${name} cannot be written`, why: messageOf(thrown) }
         throw new Failure('E_INVALID', text, { cause: thrown })
       }
-      if (await exists(folder)) await rename(folder, former)
+      if (await exists(folder)) await rename(folder, old)
       await rename(fresh, folder)
-      await rm(former, { recursive: true, force: true })
+      await rm(old, { recursive: true, force: true })
     },
   }
 }
@@ -81,10 +83,10 @@ const unpack = async (tar: AsyncIterable<Uint8Array>, folder: string): Promise<v
     if (normalize(`${header.name}/`) === './') top = header
     return header
   }
-  // Links may point anywhere, but nothing is written through them.
+  // Symlinks may point anywhere, but nothing is written through them.
   const options = { umask: 0, validateSymlinks: false, map } as object
   await pipeline(Readable.from(tar), extract(folder, options))
-  // The package leaves the folder itself as it is, but databases insist on theirs.
+  // tar-fs does not apply the root directory's owner and mode, but databases check those of their data directory.
   if (top === null) return
   const { uid, gid, mode } = top as Headers
   if (process.getuid?.() === 0) await chown(folder, uid ?? 0, gid ?? 0)
@@ -93,14 +95,15 @@ const unpack = async (tar: AsyncIterable<Uint8Array>, folder: string): Promise<v
 
 const exists = async (path: string): Promise<boolean> => (await stat(path).catch(() => null)) !== null
 
-/** 0: there are no files. Null when it takes too long to know. */
+/** Returns 0 for an empty volume, and null if measuring times out. */
 const measure = async (folder: string): Promise<number | null> => {
   const files = await readdir(folder).catch(() => [])
   if (files.length === 0) return 0
   return new Promise(done => {
     execFile('du', ['-sk', folder], { timeout: MEASURE_DEADLINE_MS }, (_, stdout) => {
       const kibibytes = Number.parseInt(stdout, 10)
-      // Some file systems keep small files beside their names, where they take no space.
+      // Some file systems store small files inline, where they use no blocks. A non-empty volume still reports at least
+      // 1 byte.
       done(Number.isNaN(kibibytes) ? null : Math.max(1, kibibytes * 1_024))
     })
   })

@@ -1,4 +1,4 @@
-/** When a session cannot be opened. */
+/** The errors for sessions (exec, attach, copy and so on) that cannot be opened. */
 import { Failure } from '../../diagnostics/errors.ts'
 import type { ContainerKey } from '../runtime.ts'
 import type { SessionRequest } from '../session.ts'
@@ -8,13 +8,13 @@ export const notRunning = ({ pod, podName, container }: ContainerKey): Failure =
     facts: { pod, container },
   })
 
-/** `isPaused`: as it is now, which is what was asked for, or keeps a command from running. */
+/** `isPaused` is the container's current state. It either equals the requested state already, or prevents an exec. */
 export const wrongPause = ({ pod, podName, container }: ContainerKey, isPaused: boolean): Failure =>
   new Failure('E_CONFLICT', `container ${container} of ${podName} is ${isPaused ? 'paused' : 'not paused'}`, {
     facts: { pod, container },
   })
 
-/** Output and files of a container outlive it, until it is removed. */
+/** Whether the request works on an exited container. Its output and files remain until it is removed. */
 export const worksAfterEnd = (request: SessionRequest): boolean =>
   request.type === 'attach' ? request.fromStart : request.type === 'archive' || request.type === 'extract'
 
@@ -31,6 +31,6 @@ export const noPort = ({ podName }: ContainerKey, port: number, ports: readonly 
 export const noEngine = ({ podName }: ContainerKey): Failure =>
   new Failure('E_INVALID', {
     message: `no container can be started beside ${podName}`,
-    why: 'its node runs it as a process of the machine, without a container engine; it has the tools of the machine',
+    why: 'it runs as a host process, without a container engine, and can already use the host’s tools',
     try: `tutti exec -it ${podName} sh`,
   })

@@ -10,14 +10,14 @@ const CONNECT_MS_MAX = 10_000
 export type ForwardTarget = {
   readonly address: string
   readonly port: number
-  /** For errors: the container's own port. */
+  /** The port that the client requested, for error messages. */
   readonly asked: number
   readonly podName: string
 }
 
-/** Throws E_NOT_FOUND when nothing listens there. The session ends without an exit code. */
+/** Throws E_NOT_FOUND if nothing listens on the port. The session closes without an exit code. */
 export const forwardTo = async (target: ForwardTarget, signal: AbortSignal): Promise<Session> => {
-  const socket = await connected(target, signal)
+  const socket = await connect(target, signal)
   const close = (): void => {
     signal.removeEventListener('abort', close)
     socket.destroy()
@@ -48,17 +48,17 @@ export const forwardTo = async (target: ForwardTarget, signal: AbortSignal): Pro
   }
 }
 
-const connected = ({ address, port, asked, podName }: ForwardTarget, signal: AbortSignal): Promise<Socket> =>
+const connect = ({ address, port, asked, podName }: ForwardTarget, signal: AbortSignal): Promise<Socket> =>
   new Promise((resolve, reject) => {
     const socket = createConnection({ host: address, port, allowHalfOpen: true })
     const fail = (why: string) => {
       socket.destroy()
-      const text = { message: `port ${asked} of ${podName} takes no connection`, why }
+      const text = { message: `port ${asked} of ${podName} accepts no connections`, why }
       reject(new Failure('E_NOT_FOUND', text, { facts: { port: asked } }))
     }
     const abort = () => fail('the session was closed')
     signal.addEventListener('abort', abort, { once: true })
-    socket.setTimeout(CONNECT_MS_MAX, () => fail(`no answer within ${CONNECT_MS_MAX} ms`))
+    socket.setTimeout(CONNECT_MS_MAX, () => fail(`no response within ${CONNECT_MS_MAX} ms`))
     socket.once('error', error => fail(messageOf(error)))
     socket.once('connect', () => {
       signal.removeEventListener('abort', abort)

@@ -6,7 +6,7 @@ export function* dataFrames(stream: StreamName, bytes: Uint8Array): Generator<Fr
     yield { type: 'data', stream, bytes: bytes.subarray(start, start + FRAME_BYTES_MAX) }
 }
 
-/** Reads the next chunk only when the last frame was taken. */
+/** Applies backpressure: reads the next chunk only after the last frame was consumed. */
 export async function* streamFrames(
   stream: StreamName,
   chunks: AsyncIterable<Uint8Array>,

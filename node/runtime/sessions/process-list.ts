@@ -1,4 +1,4 @@
-/** The answer to a session that asks for the processes of a container. */
+/** Builds the response to a session that lists a container's processes. */
 import type { Frame, ProcessList } from '../session.ts'
 import { dataFrames } from './frames.ts'
 
@@ -7,19 +7,19 @@ export async function* listFrames(list: ProcessList): AsyncGenerator<Frame> {
   yield { type: 'exit', code: 0 }
 }
 
-/** From what `ps` has printed: the rows of these processes. Null: no column has their ids. */
+/** Parses the output of `ps`, and keeps the rows of `pids`. Returns null if there is no PID column. */
 export const listOf = (output: string, pids: ReadonlySet<number>): ProcessList | null => {
   const [head = '', ...lines] = output.trimEnd().split('\n')
-  const titles = wordsOf(head)
+  const titles = splitFields(head)
   const idAt = titles.indexOf('PID')
   if (idAt < 0) return null
   const last = titles.length - 1
   const rows = lines
-    .map(wordsOf)
-    .filter(words => pids.has(Number(words[idAt])))
-    // The command comes last, and has spaces.
-    .map(words => [...words.slice(0, last), words.slice(last).join(' ')])
+    .map(splitFields)
+    .filter(fields => pids.has(Number(fields[idAt])))
+    // The last column is the command, which may contain spaces.
+    .map(fields => [...fields.slice(0, last), fields.slice(last).join(' ')])
   return { titles, rows }
 }
 
-const wordsOf = (line: string): readonly string[] => line.trim().split(/\s+/)
+const splitFields = (line: string): readonly string[] => line.trim().split(/\s+/)

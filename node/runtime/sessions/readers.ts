@@ -1,28 +1,28 @@
-/** Containers whose output somebody still reads: they are removed after that. */
+/** Tracks the sessions that are still reading a container's output, so that its removal can wait for them. */
 import type { Clock } from '../../async/clock.ts'
 import { pause } from '../../async/stream.ts'
 import type { Frame, Session } from '../session.ts'
 
-/** A client that does not read would hold the container for ever. */
+/** Without this limit, a stalled client would block the removal forever. */
 const WAIT_MS_MAX = 5_000
 
 export type Readers = {
-  /** The session counts from this call on, until its last frame is read or it is closed. */
+  /** Tracks a session from this call until its last frame is read or it is closed. */
   add(container: string, open: () => Promise<Session>): Promise<Session>
-  /** Resolves when nobody reads, or after WAIT_MS_MAX. */
+  /** Resolves when the container has no readers left, or after WAIT_MS_MAX. */
   settled(container: string): Promise<void>
 }
 
 export const createReaders = (clock: Clock): Readers => {
-  const present = new Map<string, Set<Promise<void>>>()
+  const readers = new Map<string, Set<Promise<void>>>()
   return {
     async add(container, open) {
       const { promise, resolve } = Promise.withResolvers<void>()
-      const own = present.get(container) ?? new Set()
-      present.set(container, own.add(promise))
+      const own = readers.get(container) ?? new Set()
+      readers.set(container, own.add(promise))
       const end = (): void => {
         own.delete(promise)
-        if (own.size === 0 && present.get(container) === own) present.delete(container)
+        if (own.size === 0 && readers.get(container) === own) readers.delete(container)
         resolve()
       }
       try {
@@ -33,7 +33,7 @@ export const createReaders = (clock: Clock): Readers => {
       }
     },
     async settled(container) {
-      const own = present.get(container)
+      const own = readers.get(container)
       if (own === undefined) return
       const over = new AbortController()
       await Promise.race([Promise.all(own), pause(clock, WAIT_MS_MAX, over.signal)])

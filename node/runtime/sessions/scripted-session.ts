@@ -1,17 +1,17 @@
-/** A session whose output is one sequence of frames, made from those that are written to it. */
+/** Implements a session with a script: a generator function that turns input frames into output frames. */
 
 import { createNotifier } from '../../async/stream.ts'
 import type { Frame, Session } from '../session.ts'
 
-/** Gets the written frames, and a signal that aborts when the session is closed. Gives the frames to read. */
+/** Receives the written frames, and a signal that aborts when the session closes. Yields the output frames. */
 export type Play = (input: AsyncIterable<Frame>, closed: AbortSignal) => AsyncIterable<Frame>
 
-/** Of a request that is carried out when its session opens. */
+/** The script for a request that is already complete when its session opens. */
 export async function* playDone(): AsyncGenerator<Frame> {
   yield { type: 'exit', code: 0 }
 }
 
-export const playedSession = (play: Play, signal: AbortSignal): Session => {
+export const playedSession = (script: Play, signal: AbortSignal): Session => {
   const closed = new AbortController()
   const notifier = createNotifier()
   const written: { readonly frame: Frame; taken(): void }[] = []
@@ -42,7 +42,7 @@ export const playedSession = (play: Play, signal: AbortSignal): Session => {
 
   async function* frames(): AsyncGenerator<Frame> {
     try {
-      for await (const frame of play(input(), closed.signal)) {
+      for await (const frame of script(input(), closed.signal)) {
         if (closed.signal.aborted) return
         yield frame
       }

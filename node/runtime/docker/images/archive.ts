@@ -1,11 +1,13 @@
-/** Carries images out of an engine and into it, as archives. The library's own calls take no signal. */
+/**
+ * Saves and loads images as tar archives. Uses raw requests, because dockerode's own methods accept no abort signal.
+ */
 import { Readable } from 'node:stream'
 import { request } from '../../engine/calls.ts'
 import { type Engine, EngineRefusal } from '../../engine/client.ts'
 
 /** Docker writes the whole archive to its disk before it sends the first byte. */
 const OPEN_DEADLINE_MS = 600_000
-/** The engine answers when it has all layers. The sender's silence ends it earlier. */
+/** The engine responds only after it has received all layers. A stalled sender hits its own timeout first. */
 const LOAD_DEADLINE_MS = 24 * 3_600_000
 
 export async function* saveImage(
@@ -30,7 +32,10 @@ export async function* saveImage(
   }
 }
 
-/** Returns the ID or name that the engine reports, if any. Throws what the archive throws, or EngineRefusal. */
+/**
+ * Returns the image ID or name that the engine reports, if any. Rethrows the archive stream's error, or throws
+ * EngineRefusal.
+ */
 export const loadImage = async (
   engine: Engine,
   archive: AsyncIterable<Uint8Array>,
@@ -44,7 +49,7 @@ export const loadImage = async (
     broken.abort()
   })
   try {
-    const answer = await engine.call(
+    const output = await engine.call(
       { what: 'load an image', withinMs: LOAD_DEADLINE_MS },
       async deadline => {
         const abortSignal = AbortSignal.any([deadline, signal, broken.signal])
@@ -61,9 +66,9 @@ export const loadImage = async (
         return text
       },
     )
-    const refusal = /"errorDetail":\{[^}]*"message":"([^"]*)"/.exec(answer)?.[1]
+    const refusal = /"errorDetail":\{[^}]*"message":"([^"]*)"/.exec(output)?.[1]
     if (refusal !== undefined) throw new EngineRefusal(500, refusal)
-    return /Loaded image(?: ID)?: ([\w./:@-]+)/.exec(answer)?.[1] ?? null
+    return /Loaded image(?: ID)?: ([\w./:@-]+)/.exec(output)?.[1] ?? null
   } catch (error) {
     throw thrown ?? error
   } finally {

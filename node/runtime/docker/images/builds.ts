@@ -1,11 +1,11 @@
-/** What builds leave in an engine: images, copies of them, and BuildKit's cache. */
+/** Manages what builds leave in an engine: built images, copies of them from other nodes, and BuildKit's cache. */
 import { request } from '../../engine/calls.ts'
 import { type Engine, EngineRefusal } from '../../engine/client.ts'
 import type { HeldBuild } from '../../image-store.ts'
 import { clusterIdOf, copyNameOf, isCopyName } from '../../images/name.ts'
 import { listImages, removeImage } from './calls.ts'
 
-/** The command line gives it to each build: the digest in the image's name. */
+/** The CLI sets this label on each build. Its value is the digest that is also part of the image name. */
 const DIGEST_LABEL = 'build.digest'
 /** Removing gigabytes of small files takes a while. */
 const PRUNE_DEADLINE_MS = 600_000
@@ -18,19 +18,21 @@ export const listBuilds = async (engine: Engine): Promise<readonly HeldBuild[]> 
     return [{ id: clusterIdOf(Id, tags), tags, digest, createdAtMs: Number(Created) * 1_000 }]
   })
 
-/** An engine removes an image with its last tag. False: a container uses it. */
+/**
+ * Removes all tags, and the engine deletes the image with the last one. Returns false if a container uses the image.
+ */
 export const removeBuild = async (engine: Engine, { id, tags }: HeldBuild): Promise<boolean> => {
-  // The tag of a copy goes last, because the node finds the copy by it.
+  // The copy tag is removed last, because the node finds the image by it.
   for (const tag of tags.toSorted((a, b) => Number(a === copyNameOf(id)) - Number(b === copyNameOf(id))))
     if (!(await removeImage(engine, tag))) return false
   return true
 }
 
-/** Layers that an image shares stay, because removing them frees nothing. Returns the freed bytes. */
+/** Skips layers that an image shares, because removing them frees nothing. Returns the freed bytes. */
 export const pruneBuildCache = async (engine: Engine, unusedForMs: number): Promise<number> => {
   const options = unusedForMs === 0 ? {} : { filters: JSON.stringify({ until: [`${unusedForMs}ms`] }) }
   try {
-    const answer = await engine.call(
+    const response = await engine.call(
       { what: 'prune the build cache', withinMs: PRUNE_DEADLINE_MS },
       abortSignal =>
         request<{ readonly SpaceReclaimed?: number }>(engine, {
@@ -40,7 +42,7 @@ export const pruneBuildCache = async (engine: Engine, unusedForMs: number): Prom
           abortSignal,
         }),
     )
-    return answer.SpaceReclaimed ?? 0
+    return response.SpaceReclaimed ?? 0
   } catch (thrown) {
     // Podman has no such cache.
     if (thrown instanceof EngineRefusal) return 0
@@ -48,7 +50,7 @@ export const pruneBuildCache = async (engine: Engine, unusedForMs: number): Prom
   }
 }
 
-/** `localId`: the engine's own ID for the image that the cluster knows as `id`. */
+/** Tags an image as a copy. `localId` is this engine's ID for the image that the cluster knows as `id`. */
 export const tagCopy = async (engine: Engine, localId: string, id: string): Promise<void> => {
   const [repo = '', tag = ''] = copyNameOf(id).split(':')
   await engine.call('tag an image', abortSignal =>

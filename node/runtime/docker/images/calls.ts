@@ -1,19 +1,19 @@
-/** Single questions to an engine about its images. */
+/** Single engine API calls for images. */
 import { engineVersion, inspectImage, isPodman, request } from '../../engine/calls.ts'
 import { type Engine, isStatus, onStatus } from '../../engine/client.ts'
 import type { RegistryAuth } from '../../images/credentials.ts'
 import { isShort } from '../../images/name.ts'
 import { digestFromRegistry } from '../../images/registry.ts'
 
-/** Files of large images take a while to go. */
+/** Deleting a large image takes a while. */
 const REMOVE_DEADLINE_MS = 120_000
 
 export type PresentImage = {
   readonly Id?: string
   readonly Size?: number
-  /** In a list: seconds since the epoch. */
+  /** In a listing, seconds since the epoch. */
   readonly Created?: number | string
-  /** Only in a list. */
+  /** Set only in a listing. */
   readonly Labels?: Readonly<Record<string, string>> | null
   readonly Os?: string
   readonly Architecture?: string
@@ -21,11 +21,11 @@ export type PresentImage = {
   readonly RepoDigests?: readonly string[] | null | undefined
 }
 
-/** `reference`: a name, with or without a digest, or an id. */
+/** `reference` is a name, with or without a digest, or an ID. Returns null if the image is missing. */
 export const findImage = (engine: Engine, reference: string): Promise<PresentImage | null> =>
-  inspectImage(engine, reference, 'look for an image').catch(onStatus([404], null))
+  inspectImage(engine, reference, 'find an image').catch(onStatus([404], null))
 
-/** `linux/amd64`, as images name it. */
+/** The platform in OCI notation, such as `linux/amd64`. */
 export const platformOf = ({ Os = '', Architecture = '' }: PresentImage): string => `${Os}/${Architecture}`
 
 export const enginePlatform = async (engine: Engine): Promise<string> => {
@@ -36,7 +36,7 @@ export const enginePlatform = async (engine: Engine): Promise<string> => {
 export const listImages = (engine: Engine): Promise<readonly PresentImage[]> =>
   engine.call('list images', abortSignal => engine.docker.listImages({ abortSignal }))
 
-/** `id`: or a tag. False when a container uses the image, or an ID has several tags. */
+/** `id` may also be a tag. Returns false if a container uses the image, or if an ID has several tags. */
 export const removeImage = async (engine: Engine, id: string): Promise<boolean> => {
   try {
     await engine.call({ what: 'remove an image', withinMs: REMOVE_DEADLINE_MS }, abortSignal =>
@@ -50,7 +50,7 @@ export const removeImage = async (engine: Engine, id: string): Promise<boolean> 
   }
 }
 
-/** The digest of a name in its registry now. */
+/** Resolves an image name to its current digest in the registry. */
 export const askRegistry = async (
   engine: Engine,
   image: string,
@@ -58,23 +58,23 @@ export const askRegistry = async (
   signal: AbortSignal,
 ): Promise<string | null> => {
   signal.throwIfAborted()
-  if (!(await isPodman(engine))) return askEngine(engine, image, auth, signal)
-  if (isShort(image)) throw new Error('Podman may find its short name in several registries')
+  if (!(await isPodman(engine))) return resolveByEngine(engine, image, auth, signal)
+  if (isShort(image)) throw new Error('Podman may resolve its short name in several registries')
   return digestFromRegistry(image, auth, signal)
 }
 
-/** The library has a call for this, but one that cannot be aborted. */
-const askEngine = (
+/** Uses a raw request, because dockerode's method for this cannot be aborted. */
+const resolveByEngine = (
   engine: Engine,
   image: string,
   auth: RegistryAuth | null,
   signal: AbortSignal,
 ): Promise<string | null> =>
-  engine.call('ask a registry for a digest', async deadline => {
-    const answer = await request<{ readonly Descriptor?: { readonly digest?: string } }>(engine, {
+  engine.call('resolve an image digest', async deadline => {
+    const response = await request<{ readonly Descriptor?: { readonly digest?: string } }>(engine, {
       path: `/distribution/${image}/json`,
       abortSignal: AbortSignal.any([deadline, signal]),
       ...(auth === null ? {} : { authconfig: auth }),
     })
-    return answer.Descriptor?.digest ?? null
+    return response.Descriptor?.digest ?? null
   })

@@ -1,4 +1,4 @@
-/** Takes images from other nodes, a few at a time. */
+/** Copies images from other nodes, with limited concurrency. */
 import type { Engine } from '../../engine/client.ts'
 import type { ImageCopy, ImageNeighbours } from '../../image-store.ts'
 import { copyNameOf } from '../../images/name.ts'
@@ -6,7 +6,7 @@ import { createKeyedLock } from '../../keyed-lock.ts'
 import { loadImage } from './archive.ts'
 import { enginePlatform, findImage } from './calls.ts'
 
-/** More would share the same network. */
+/** More concurrent copies would only share the same bandwidth. */
 const COPIES_MAX = 2
 const PROGRESS_INTERVAL_MS = 2_000
 const MEGABYTE = 1_000_000
@@ -14,18 +14,18 @@ const MEGABYTE = 1_000_000
 export type CopyOptions = {
   readonly signal: AbortSignal
   progress(text: string): void
-  /** Until a node that has the image has time. */
+  /** Whether to wait while all nodes that have the image are busy. */
   readonly waits: boolean
-  /** To keep it for other nodes: this one need not be able to run it. */
+  /** Set when the copy is a replica for other nodes, so its platform need not match this engine. */
   readonly isForOthers?: true
 }
 
-/** `id`: in this engine. */
+/** `id` is the image's ID in this engine. */
 export type Copied = { readonly type: 'taken'; readonly id: string } | { readonly type: 'busy' | 'none' }
 
-/** `none` also after a failure: the registry may have the image. */
+/** A failed copy also returns `none`, so that the caller falls back to the registry. */
 export const createCopies = (engine: Engine) => {
-  const turns = createKeyedLock({ concurrencyMax: COPIES_MAX })
+  const locks = createKeyedLock({ concurrencyMax: COPIES_MAX })
 
   return async (
     { copyOf, makeRoom }: Pick<ImageNeighbours, 'copyOf' | 'makeRoom'>,
@@ -34,22 +34,24 @@ export const createCopies = (engine: Engine) => {
   ): Promise<Copied> => {
     const take = async (): Promise<Copied> => {
       signal.throwIfAborted()
-      // Several pods and the keeper may have waited for the same copy.
-      const here =
+      // Another pod, or the image replication, may have fetched the same image while this call waited for the lock.
+      const local =
         digest === null
           ? null
           : ((await findImage(engine, digest)) ?? (await findImage(engine, copyNameOf(digest))))
-      if (here?.Id !== undefined) return { type: 'taken', id: here.Id }
+      if (local?.Id !== undefined) return { type: 'taken', id: local.Id }
       const platform = isForOthers === true ? null : await enginePlatform(engine)
       const copy = await copyOf({ image, digest, platform }, { signal, waits })
       if (copy === null || copy === 'busy') return { type: copy ?? 'none' }
       await makeRoom({ isFull: false, imageBytes: copy.bytes })
       const search = createSearch(copy.id.replace('sha256:', ''))
       const reported = await loadImage(engine, search.through(withProgress(copy, image, progress)), signal)
-      // The content is what the other node said, and goes by the name that is asked for.
+      // Verifies that the loaded image has the ID that the sender announced, and the requested name if there is no
+      // digest.
       const loaded = await findImage(engine, digest === null ? image : copy.id)
       if (loaded?.Id === copy.id) return { type: 'taken', id: copy.id }
-      // The other image store gives the same content another ID. The archive has a file that is named after the sender's.
+      // Docker's classic and containerd image stores give the same content different IDs. In that case, the archive
+      // must contain the sender's ID, which is the name of one of its files.
       if (reported === null || !search.hasFound()) return { type: 'none' }
       const id = (digest === null ? loaded : await findImage(engine, reported))?.Id
       return id === undefined ? { type: 'none' } : { type: 'taken', id }
@@ -58,7 +60,7 @@ export const createCopies = (engine: Engine) => {
       signal.addEventListener('abort', () => failed(signal.reason), { once: true })
     })
     try {
-      return await Promise.race([turns.limited(digest ?? image, take), aborted])
+      return await Promise.race([locks.limited(digest ?? image, take), aborted])
     } catch {
       signal.throwIfAborted()
       return { type: 'none' }
@@ -66,19 +68,19 @@ export const createCopies = (engine: Engine) => {
   }
 }
 
-/** Looks for a text in a stream of bytes, also across the ends of its pieces. */
+/** Searches a byte stream for a string, including across chunk boundaries. */
 const createSearch = (text: string) => {
   let hasFound = false
   let tail = Buffer.alloc(0)
   return {
     hasFound: () => hasFound,
-    async *through(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-      for await (const piece of pieces) {
-        const bytes = Buffer.from(piece.buffer, piece.byteOffset, piece.byteLength)
+    async *through(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+      for await (const chunk of chunks) {
+        const bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength)
         hasFound ||=
           bytes.includes(text) || Buffer.concat([tail, bytes.subarray(0, text.length)]).includes(text)
         tail = Buffer.concat([tail, bytes.subarray(-text.length)]).subarray(-text.length)
-        yield piece
+        yield chunk
       }
     },
   }
@@ -91,14 +93,14 @@ async function* withProgress(
 ): AsyncGenerator<Uint8Array> {
   const text = `copying ${image} from ${from}`
   progress(text)
-  let toldAtMs = performance.now()
+  let reportedAtMs = performance.now()
   let bytes = 0
-  for await (const piece of archive) {
-    bytes += piece.byteLength
-    yield piece
+  for await (const chunk of archive) {
+    bytes += chunk.byteLength
+    yield chunk
     const nowMs = performance.now()
-    if (nowMs - toldAtMs < PROGRESS_INTERVAL_MS) continue
-    toldAtMs = nowMs
+    if (nowMs - reportedAtMs < PROGRESS_INTERVAL_MS) continue
+    reportedAtMs = nowMs
     // An archive is a little larger than the image.
     const part = Math.min(bytes, totalBytes)
     progress(`${text}: ${Math.round(part / MEGABYTE)} of ${Math.round(totalBytes / MEGABYTE)} MB`)

@@ -4,23 +4,26 @@ import { EngineRefusal } from '../../engine/client.ts'
 import type { FoundAuth } from '../../images/credentials.ts'
 import type { PresentImage } from './calls.ts'
 
-/** Of a registry that does not answer. */
-const NO_ANSWER = 504
+/** The status that is used for a registry timeout. */
+const TIMEOUT_STATUS = 504
 
-/** Other credentials may help. */
+/** Whether the registry rejected the request, so that other credentials may succeed. */
 export const isRefusal = (thrown: unknown): boolean =>
   !(thrown instanceof Failure) &&
   !isDiskFull(thrown) &&
-  !(thrown instanceof EngineRefusal && thrown.status === NO_ANSWER)
+  !(thrown instanceof EngineRefusal && thrown.status === TIMEOUT_STATUS)
 
 export const isDiskFull = (thrown: unknown): boolean => /no space left on device/i.test(messageOf(thrown))
 
 const reasonOf = (thrown: unknown, { trouble }: FoundAuth): string =>
-  trouble === null ? messageOf(thrown) : `${messageOf(thrown)} (asked without credentials: ${trouble})`
+  trouble === null ? messageOf(thrown) : `${messageOf(thrown)} (tried without credentials: ${trouble})`
 
 const CAUSE_CHARACTERS_MAX = 60
 
-/** For the list of pods, where it stays for a while. Engines name the address and each layer first, and the cause last. */
+/**
+ * A short cause for the pod's status in listings. Engines put the URL and the layers first in an error, and the root
+ * cause last.
+ */
 export const causeOf = (thrown: unknown, { trouble }: FoundAuth): string => {
   const cause = messageOf(thrown).trim().split(/:\s+/).at(-1) ?? ''
   const short = cause.length <= CAUSE_CHARACTERS_MAX ? cause : `${cause.slice(0, CAUSE_CHARACTERS_MAX - 1)}…`
@@ -29,7 +32,7 @@ export const causeOf = (thrown: unknown, { trouble }: FoundAuth): string => {
 
 export const missing = (
   image: string,
-  present: PresentImage | null,
+  local: PresentImage | null,
   thrown: unknown,
   found: FoundAuth,
 ): Failure => {
@@ -49,11 +52,11 @@ export const missing = (
     'E_IMAGE_MISSING',
     {
       message:
-        present === null
+        local === null
           ? `The image ${image} is not on this node and cannot be pulled.`
           : `The image ${image} cannot be pulled.`,
       why: reasonOf(thrown, found),
-      try: 'check the name, log in as the user of the node: docker login, or load it there: docker load < image.tar',
+      try: 'check the name, run docker login as the node’s user, or load it on the node: docker load < image.tar',
     },
     { facts, cause: thrown },
   )
@@ -64,7 +67,7 @@ export const notCopied = (image: string): Failure =>
     'E_IMAGE_MISSING',
     {
       message: `The image ${image} was built in the cluster, and no node could send a copy.`,
-      why: 'it has been removed, the nodes that have it do not answer, or the disk of this node is full',
+      why: 'it was removed, the nodes that have it are unreachable, or this node’s disk is full',
       try: 'tutti images; build it again with tutti apply',
     },
     { facts: { image, cause: 'no node could send it' } },
@@ -76,7 +79,7 @@ export const notPulled = (image: string): Failure =>
     {
       message: `The image ${image} is not on this node.`,
       why: 'its pull policy is "never"',
-      try: 'load it there: docker load < image.tar, or leave the pull policy out',
+      try: 'load it on the node: docker load < image.tar, or remove the pull policy',
     },
     { facts: { image, isNeverPulled: true } },
   )

@@ -1,4 +1,7 @@
-/** Brings an image to this engine: as a copy from another node, or by a pull from its registry. Each is the fallback for the other. */
+/**
+ * Fetches an image into this engine, by a copy from another node or a pull from its registry. Each is the fallback for
+ * the other.
+ */
 import type { ContainerSpec } from '../../../../scheduler/index.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
 import { type Engine, EngineRefusal } from '../../engine/client.ts'
@@ -12,81 +15,87 @@ import { type CopyOptions, createCopies } from './copies.ts'
 import { isDiskFull, isRefusal, missing } from './failures.ts'
 import { type PullOptions, pullImage, SILENCE_MS_MAX } from './pull.ts'
 
-/** For a registry's first answer when the node may do without: pods that move must not wait long for it. */
-const REFRESH_ANSWER_MS_MAX = 10_000
+/**
+ * The timeout for the registry's first response when the node has a fallback. Rescheduled pods must not wait long for a
+ * registry.
+ */
+const REFRESH_TIMEOUT_MS = 10_000
 
 export type WantedImage = Pick<ContainerSpec, 'pullPolicy' | 'imageDigest'> & {
   readonly image: string
-  /** Absent: the credentials of this machine only. */
+  /** If absent, only this machine's credentials are used. */
   readonly registryConfigs?: readonly RegistryConfig[]
 }
 
 export type ImageOptions = {
   readonly signal: AbortSignal
   progress(text: string): void
-  /** Names what begins here now; null: only a missing image is pulled. */
+  /**
+   * The workload revision that is starting on this node. A new revision pulls its tag again. If null, only a missing
+   * image is pulled.
+   */
   readonly revision: string | null
 }
 
 export type ImageMemory = { readonly records: ImageRecords; wallMs(): number }
 
-/** `getNeighbours` returns null until the store is connected to the cluster. */
+/** `getPeers` returns null until the store is connected to the cluster. */
 export const createImageFetcher = (
   engine: Engine,
   { records, wallMs }: ImageMemory,
-  getNeighbours: () => ImageNeighbours | null,
+  getPeers: () => ImageNeighbours | null,
 ) => {
   const copy = createCopies(engine)
 
   const isBuilt = ({ image, imageDigest }: Pick<WantedImage, 'image' | 'imageDigest'>): boolean =>
-    isClusterName(image) || getNeighbours()?.isBuilt(image, imageDigest) === true
+    isClusterName(image) || getPeers()?.isBuilt(image, imageDigest) === true
 
   const pull = async (name: string, options: PullOptions): Promise<void> => {
     const before = new Set((await listImages(engine)).map(({ Id }) => Id))
     try {
       await pullImage(engine, name, options)
     } catch (thrown) {
-      const hasRoom = isDiskFull(thrown) && (await getNeighbours()?.makeRoom({ isFull: true }))
-      if (hasRoom !== true) throw thrown
+      const hasFreed = isDiskFull(thrown) && (await getPeers()?.makeRoom({ isFull: true }))
+      if (hasFreed !== true) throw thrown
       await pullImage(engine, name, options)
     }
-    // A stream that ends early looks like success; only the image itself proves it.
+    // A truncated pull stream looks like success, so this checks that the image exists.
     const id = (await findImage(engine, name))?.Id
     if (id === undefined) throw new EngineRefusal(500, 'the pull ended without the image')
-    // One that was here already is somebody else's.
+    // An image that existed before the pull is not Tutti's, so it is not recorded for garbage collection.
     if (!before.has(id)) await records.add({ name, id, usedAtMs: wallMs() })
   }
 
   const takeCopy = async (
-    wanted: WantedImage,
+    request: WantedImage,
     options: Omit<ImageOptions, 'revision'> & Pick<CopyOptions, 'isForOthers'>,
     waits: boolean,
   ) => {
-    const neighbours = getNeighbours()
-    if (neighbours === null) return 'none'
-    const { image, imageDigest } = wanted
+    const peers = getPeers()
+    if (peers === null) return 'none'
+    const { image, imageDigest } = request
     const digest = imageDigest ?? digestIn(image)
     if (waits) options.progress(`waiting for a copy of ${image} from another node`)
-    const copied = await copy(neighbours, { image, digest }, { ...options, waits })
+    const copied = await copy(peers, { image, digest }, { ...options, waits })
     if (copied.type !== 'taken') return copied.type
-    const isTagged = isBuilt(wanted) || (options.isForOthers && copied.id !== digest)
+    const isTagged = isBuilt(request) || (options.isForOthers && copied.id !== digest)
     if (isTagged && digest !== null) await tagCopy(engine, copied.id, digest)
     else await records.add({ name: exactName(image, imageDigest), id: copied.id, usedAtMs: wallMs() })
     return copied.type
   }
 
   const fetch = async (
-    wanted: WantedImage,
+    request: WantedImage,
     options: ImageOptions,
-    present: PresentImage | null,
+    local: PresentImage | null,
   ): Promise<void> => {
-    const { image, imageDigest, pullPolicy, registryConfigs } = wanted
+    const { image, imageDigest, pullPolicy, registryConfigs } = request
     const name = exactName(image, imageDigest)
-    await getNeighbours()?.makeRoom({ isFull: false })
-    const isCopied = present === null && pullPolicy !== 'always'
-    // A registry sends only the layers that differ, another node all.
+    await getPeers()?.makeRoom({ isFull: false })
+    const isCopied = local === null && pullPolicy !== 'always'
+    // An update prefers the registry, which sends only the changed layers. Another node would send all layers.
     const isUpdate = isCopied && imageDigest !== undefined && (await hasOtherVersion(engine, image))
-    const copied = isCopied && !isUpdate ? await takeCopy(wanted, options, false) : 'none'
+    const copied = isCopied && !isUpdate ? await takeCopy(request, options, false) : 'none'
     if (copied === 'taken') return
     options.progress(`pulling ${image}`)
     const found = await findAuth(name, process.env, registryConfigs)
@@ -96,15 +105,15 @@ export const createImageFetcher = (
           signal: options.signal,
           progress: text => options.progress(`pulling ${image}: ${text}`),
           auth,
-          answerMsMax: present === null && !isUpdate ? SILENCE_MS_MAX : REFRESH_ANSWER_MS_MAX,
+          answerMsMax: local === null && !isUpdate ? SILENCE_MS_MAX : REFRESH_TIMEOUT_MS,
         })
       await withEachAuth(found, pullWith, isRefusal)
     } catch (thrown) {
       options.signal.throwIfAborted()
       const mayBeCopied = isUpdate || copied === 'busy'
-      if (mayBeCopied && (await takeCopy(wanted, options, true)) === 'taken') return
+      if (mayBeCopied && (await takeCopy(request, options, true)) === 'taken') return
       if (thrown instanceof Failure) throw thrown
-      throw missing(image, present, thrown, found)
+      throw missing(image, local, thrown, found)
     }
   }
 

@@ -1,20 +1,20 @@
-/** Asks an engine to pull an image, and tells how far it is. */
+/** Pulls an image through the engine, and reports progress. */
 import type { Readable } from 'node:stream'
 import { jsonLines } from '../../engine/calls.ts'
 import { type Engine, EngineRefusal } from '../../engine/client.ts'
 import type { RegistryAuth } from '../../images/credentials.ts'
 
-/** A pull that says nothing for this long is given up; while it makes progress it may take as long as it needs. */
+/** The idle timeout of a pull. A pull that makes progress has no time limit. */
 export const SILENCE_MS_MAX = 60_000
-/** Each text is a write to the log. */
+/** Throttled because each progress message is a write to the Raft log. */
 const PROGRESS_INTERVAL_MS = 2_000
 
 export type PullOptions = {
   readonly signal: AbortSignal
-  /** `34 of 132 MB`. */
+  /** Receives a message such as `34 of 132 MB`. */
   progress(text: string): void
   readonly auth: RegistryAuth | null
-  /** How long the registry may take for its first answer. */
+  /** The timeout for the registry's first response. */
   readonly answerMsMax: number
 }
 
@@ -24,36 +24,36 @@ export const pullImage = async (
   image: string,
   { signal, progress, auth, answerMsMax }: PullOptions,
 ): Promise<void> => {
-  const silence = new AbortController()
-  const abortSignal = AbortSignal.any([signal, silence.signal])
-  let timer = setTimeout(() => silence.abort(), answerMsMax)
+  const idle = new AbortController()
+  const abortSignal = AbortSignal.any([signal, idle.signal])
+  let timer = setTimeout(() => idle.abort(), answerMsMax)
   try {
     const stream = await engine.stream({ what: 'pull an image', withinMs: 2 * SILENCE_MS_MAX }, deadline =>
       openPull(engine, image, auth, AbortSignal.any([deadline, abortSignal])),
     )
     abortSignal.addEventListener('abort', () => stream.destroy(), { once: true })
     const layers = createPullProgress()
-    let toldAtMs = performance.now()
+    let reportedAtMs = performance.now()
     for await (const line of jsonLines<PullLine>(stream)) {
       clearTimeout(timer)
-      timer = setTimeout(() => silence.abort(), SILENCE_MS_MAX)
+      timer = setTimeout(() => idle.abort(), SILENCE_MS_MAX)
       const refusal = line.errorDetail?.message ?? line.error
       if (refusal !== undefined) throw new EngineRefusal(500, refusal)
       layers.add(line)
       const nowMs = performance.now()
-      if (nowMs - toldAtMs < PROGRESS_INTERVAL_MS) continue
-      toldAtMs = nowMs
+      if (nowMs - reportedAtMs < PROGRESS_INTERVAL_MS) continue
+      reportedAtMs = nowMs
       progress(layers.text())
     }
   } catch (thrown) {
-    if (!silence.signal.aborted) throw thrown
+    if (!idle.signal.aborted) throw thrown
   } finally {
     clearTimeout(timer)
   }
-  if (silence.signal.aborted) throw new EngineRefusal(504, 'the registry does not answer')
+  if (idle.signal.aborted) throw new EngineRefusal(504, 'the registry does not respond')
 }
 
-/** The library's types know no options here, but it takes them. */
+/** dockerode accepts these options, although its types omit them. */
 const openPull = async (
   engine: Engine,
   image: string,
@@ -65,20 +65,20 @@ const openPull = async (
   return (await pull.call(engine.docker, image, options)) as Readable
 }
 
-/** A line of the engine's answer to a pull. */
+/** One JSON line of the engine's pull response. */
 type PullLine = {
   readonly status?: string
-  /** Of the layer. */
+  /** The layer ID. */
   readonly id?: string
   readonly progressDetail?: { readonly current?: number; readonly total?: number }
   readonly errorDetail?: { readonly message?: string }
-  /** The same from engines of before `errorDetail`. */
+  /** The error message from engines that predate `errorDetail`. */
   readonly error?: string
 }
 
 const MEGABYTE = 1_000_000
 
-/** Sums up how much of the layers is there. Layers that were here before have no size, so they don't count. */
+/** Sums the downloaded bytes of all layers. Layers that already exist report no size and are not counted. */
 export const createPullProgress = () => {
   const layers = new Map<string, { readonly bytes: number; readonly totalBytes: number }>()
   let last = ''
@@ -94,7 +94,7 @@ export const createPullProgress = () => {
       layers.set(id, { ...known, bytes: known.totalBytes })
   }
 
-  /** `34 of 132 MB`; before the first size is known, the engine's own words. */
+  /** Formats the progress as `34 of 132 MB`. Returns the engine's status until the first size is known. */
   const text = (): string => {
     const sum = (of: 'bytes' | 'totalBytes') =>
       [...layers.values()].reduce((all, layer) => all + layer[of], 0)

@@ -1,6 +1,7 @@
 /**
- * Makes an image be there: from another node that has it, else from its registry. With a digest it is that very image. Without one, a tag may
- * be given to another image in the registry, so it is asked for again when a new revision of a workload begins here.
+ * The docker runtime's image store. It fetches a missing image from another node, or else from the registry. A digest
+ * pins the exact image. A tag can move in the registry, so it is pulled again when a new workload revision first starts
+ * on this node.
  */
 import { Failure } from '../../../diagnostics/errors.ts'
 import type { Engine } from '../../engine/client.ts'
@@ -31,33 +32,37 @@ import { causeOf, isRefusal, notCopied, notPulled } from './failures.ts'
 import { createImageFetcher, type ImageMemory, type ImageOptions, type WantedImage } from './fetch.ts'
 import type { PullOptions } from './pull.ts'
 
-/** Oldest first, they are forgotten: then the registry is asked once more than needed. */
-const ASKED_MAX = 1_000
+/** The number of remembered (revision, image) checks. Evicting the oldest costs at most one extra registry request. */
+const CHECKED_MAX = 1_000
 
 export type Images = ImageStore & {
-  /** Returns a few words when the registry may have a newer image. Throws E_IMAGE_MISSING with the engine's reason, E_RUNTIME_UNAVAILABLE, or the signal's own reason. */
-  ensure(wanted: WantedImage, options: ImageOptions): Promise<string | undefined>
-  /** What the engine is told to run. */
-  referenceOf(wanted: Pick<WantedImage, 'image' | 'imageDigest'>): Promise<string>
+  /**
+   * Makes the image available. Returns a warning if the registry may have a newer image. Throws E_IMAGE_MISSING with
+   * the engine's reason, E_RUNTIME_UNAVAILABLE, or the signal's reason.
+   */
+  ensure(request: WantedImage, options: ImageOptions): Promise<string | undefined>
+  /** The image reference to create the container with. */
+  referenceOf(request: Pick<WantedImage, 'image' | 'imageDigest'>): Promise<string>
 }
 
-/** `kept`: what the node remembers of its images. */
+/** `records` tracks the images that this node has fetched. */
 export const createImages = (
   engine: Engine,
   { records, wallMs }: ImageMemory = { records: openImageRecords(null), wallMs: Date.now },
 ): Images => {
-  const asked = new Set<string>()
-  let neighbours: ImageNeighbours | null = null
-  const { isBuilt, takeCopy, fetch } = createImageFetcher(engine, { records, wallMs }, () => neighbours)
+  const checked = new Set<string>()
+  let peers: ImageNeighbours | null = null
+  const { isBuilt, takeCopy, fetch } = createImageFetcher(engine, { records, wallMs }, () => peers)
 
-  const note = (question: string): void => {
-    asked.add(question)
-    for (const oldest of asked) if (asked.size > ASKED_MAX) asked.delete(oldest)
+  const markChecked = (checkKey: string): void => {
+    checked.add(checkKey)
+    for (const oldest of checked) if (checked.size > CHECKED_MAX) checked.delete(oldest)
   }
 
   /**
-   * A copy from another node has its digest only in the records or in its tag, and an image of no registry goes by its id. Pods that start
-   * together ask for the same image.
+   * Finds a local image by name, then by ID. A copy from another node has its digest only in the records or in its copy
+   * tag, and an image without a registry is known by its ID. Single-flight, because pods that start together look up
+   * the same image.
    */
   const locate = shareQueries(async (name): Promise<{ reference: string; present: PresentImage } | null> => {
     const present = await findImage(engine, name)
@@ -70,21 +75,24 @@ export const createImages = (
     return null
   })
 
-  /** `docker image prune` removes what has no tag: the copies of earlier versions, and images whose name has moved on. */
+  /**
+   * Tags an untagged image, so that `docker image prune` keeps it. Copies made by earlier versions have no tag, nor do
+   * images whose tag has moved.
+   */
   const protect = async ({ Id, RepoTags }: PresentImage, id: string | undefined): Promise<void> => {
     if (Id !== undefined && id !== undefined && (RepoTags ?? []).length === 0) await tagCopy(engine, Id, id)
   }
 
-  /** Of an image that was built for several kinds of processors, the one for this engine. Throws E_IMAGE_MISSING without one. */
-  const forThisEngine = async <Wanted extends Pick<WantedImage, 'image' | 'imageDigest'>>(
-    wanted: Wanted,
-  ): Promise<Wanted> => {
-    const { image, imageDigest } = wanted
-    const variants = imageDigest === undefined ? null : neighbours?.variantsOf(image, imageDigest)
-    if (!variants) return wanted
+  /** Selects this engine's variant of a multi-platform image. Throws E_IMAGE_MISSING if there is none. */
+  const forThisEngine = async <Request extends Pick<WantedImage, 'image' | 'imageDigest'>>(
+    request: Request,
+  ): Promise<Request> => {
+    const { image, imageDigest } = request
+    const variants = imageDigest === undefined ? null : peers?.variantsOf(image, imageDigest)
+    if (!variants) return request
     const platform = await enginePlatform(engine)
     const own = variants[platform]
-    if (own !== undefined) return { ...wanted, imageDigest: own }
+    if (own !== undefined) return { ...request, imageDigest: own }
     throw new Failure(
       'E_IMAGE_MISSING',
       {
@@ -100,37 +108,38 @@ export const createImages = (
     referenceOf: async given => {
       const { image, imageDigest } = await forThisEngine(given)
       const name = exactName(image, imageDigest)
-      const place = digestIn(name) === null ? null : await locate(name)
-      return place?.reference ?? name
+      const found = digestIn(name) === null ? null : await locate(name)
+      return found?.reference ?? name
     },
     async ensure(given, options) {
-      const wanted = await forThisEngine(given)
-      const { image, imageDigest, pullPolicy } = wanted
+      const request = await forThisEngine(given)
+      const { image, imageDigest, pullPolicy } = request
       const name = exactName(image, imageDigest)
       const present = (await locate(name))?.present ?? null
       const { revision } = options
-      const question = `${revision} ${name}`
-      const isAskedNow = pullPolicy === 'always' || (revision !== null && !asked.has(question))
+      const checkKey = `${revision} ${name}`
+      const needsCheck = pullPolicy === 'always' || (revision !== null && !checked.has(checkKey))
       if (pullPolicy === 'never' && present === null) throw notPulled(name)
       if (isBuilt(given)) {
-        // A registry must neither learn a private name nor answer for it.
+        // An image that was built in the cluster is never pulled: its private name must not leak to a registry, or be
+        // resolved by one.
         if (present !== null) await protect(present, imageDigest)
-        else if ((await takeCopy(wanted, options, true)) !== 'taken') throw notCopied(image)
+        else if ((await takeCopy(request, options, true)) !== 'taken') throw notCopied(image)
         return undefined
       }
-      if (present !== null && (pullPolicy === 'never' || !isAskedNow || !mayMove(name, present))) {
+      if (present !== null && (pullPolicy === 'never' || !needsCheck || !mayMove(name, present))) {
         await records.used(name, wallMs())
         return undefined
       }
       try {
-        await fetch(wanted, options, present)
+        await fetch(request, options, present)
       } catch (thrown) {
         const isOptional = present !== null && pullPolicy !== 'always'
         if (!isOptional || !(thrown instanceof Failure) || thrown.code !== 'E_IMAGE_MISSING') throw thrown
-        note(question)
+        markChecked(checkKey)
         return `may run an older image: ${thrown.facts.cause}`
       }
-      note(question)
+      markChecked(checkKey)
       return undefined
     },
     async digestOf(image, { registryConfigs, signal }) {
@@ -139,12 +148,12 @@ export const createImages = (
       if (present !== null && !mayMove(image, present)) return null
       const found = await findAuth(image, process.env, registryConfigs)
       try {
-        const ask = (auth: PullOptions['auth']) => askRegistry(engine, image, auth, signal)
-        return await withEachAuth(found, ask, thrown => !signal.aborted && isRefusal(thrown))
+        const query = (auth: PullOptions['auth']) => askRegistry(engine, image, auth, signal)
+        return await withEachAuth(found, query, thrown => !signal.aborted && isRefusal(thrown))
       } catch (thrown) {
         const latest = records.all().findLast(({ name }) => name.startsWith(`${image}@`))
-        const here = digestFor(image, present?.RepoDigests ?? []) ?? digestIn(latest?.name ?? '')
-        if (here !== null) return here
+        const local = digestFor(image, present?.RepoDigests ?? []) ?? digestIn(latest?.name ?? '')
+        if (local !== null) return local
         throw new Failure('E_IMAGE_MISSING', causeOf(thrown, found), { facts: { image }, cause: thrown })
       }
     },
@@ -154,12 +163,12 @@ export const createImages = (
       return Id === undefined ? null : { id: Id, bytes: Size, platform: platformOf(present) }
     },
     async *save(image, digest, signal) {
-      const place = await locate(exactName(image, digest ?? undefined))
-      if (place === null) throw new Failure('E_NOT_FOUND', `there is no image ${image} on this node`)
+      const found = await locate(exactName(image, digest ?? undefined))
+      if (found === null) throw new Failure('E_NOT_FOUND', `there is no image ${image} on this node`)
       // The engine writes the archive to its disk first.
-      await neighbours?.makeRoom({ isFull: false, imageBytes: place.present.Size ?? 0 })
-      // With its name, if that is all that it has.
-      yield* saveImage(engine, digest === null ? image : (place.present.Id ?? place.reference), signal)
+      await peers?.makeRoom({ isFull: false, imageBytes: found.present.Size ?? 0 })
+      // Saves by name if there is no digest, so that the archive contains the name.
+      yield* saveImage(engine, digest === null ? image : (found.present.Id ?? found.reference), signal)
     },
     async copyHere(image, id, signal) {
       const present = (await findImage(engine, id)) ?? (await findImage(engine, copyNameOf(id)))
@@ -175,7 +184,7 @@ export const createImages = (
         if (await isEnough()) break
         const present = await findImage(engine, id)
         const ownTags = digestIn(name) === null ? 1 : 0
-        // Somebody has given it another name since.
+        // A user has added another tag since the pull.
         if (present !== null && (present.RepoTags ?? []).length > ownTags) continue
         if (present !== null && !(await removeImage(engine, id))) continue
         await records.remove(name)
@@ -188,10 +197,10 @@ export const createImages = (
       remove: build => removeBuild(engine, build),
       pruneCache: unusedForMs => pruneBuildCache(engine, unusedForMs),
     },
-    makeRoom: async need => (await neighbours?.makeRoom(need)) ?? false,
-    measureDisk: async () => (await neighbours?.measureDisk()) ?? null,
+    makeRoom: async need => (await peers?.makeRoom(need)) ?? false,
+    measureDisk: async () => (await peers?.measureDisk()) ?? null,
     connect(given) {
-      neighbours = given
+      peers = given
     },
   }
 }
@@ -208,11 +217,14 @@ export const wantedImage = ({ spec, key, registryConfigs }: ContainerRun): Wante
     }
   throw new Failure('E_IMAGE_MISSING', {
     message: `The container ${key.container} of ${key.podName} names no image.`,
-    why: 'this node runs containers of images (docker runtime), not commands of the host',
-    try: 'name an image: tutti run --name NAME IMAGE',
+    why: 'this node runs images (docker runtime), not host commands',
+    try: 'specify an image: tutti run --name NAME IMAGE',
   })
 }
 
-/** One that was built or loaded here is of no registry, and a digest names the same image for ever. */
+/**
+ * Whether the name can resolve to a different image later. A locally built or loaded image has no registry, and a
+ * digest is immutable.
+ */
 const mayMove = (image: string, { RepoDigests }: PresentImage): boolean =>
   !image.includes('@') && isFromRegistry(image, RepoDigests ?? [])

@@ -1,6 +1,6 @@
 /**
- * The API's socket in a container. Each start of the node program makes a new one, which a mount of the old one would never show. So the
- * container gets the folder around it, and a link where the socket was asked for.
+ * Mounts the node's API socket into a container. Each daemon start creates a new socket, which a bind mount of the old
+ * one would not show. So the container mounts the socket's directory, and gets a symlink at the requested path.
  */
 import { basename, join } from 'node:path'
 import { pack } from 'tar-stream'
@@ -14,12 +14,14 @@ const ARCHIVE_DEADLINE_MS = 30_000
 export const showsApiSocket = ({ source }: RunMount): boolean =>
   source.type === 'host' && source.path === MOUNTED_SOCKET
 
-/** Nothing can be put into a container that is read-only: it gets the socket itself, until the node program ends. */
+/**
+ * No symlink can be added to a read-only container. It mounts the socket directly, which works until the daemon exits.
+ */
 const isFixed = ({ spec }: ContainerRun): boolean => spec.security?.readOnlyRootFilesystem === true
 
 const folderBeside = (path: string): string => `${path}.folder`
 
-/** What the engine mounts, and where. `socket`: the API's on this node. */
+/** The source and target of the bind mount. `socket` is the path of the node's API socket. */
 export const socketMount = (
   run: ContainerRun,
   { path }: RunMount,
@@ -29,7 +31,7 @@ export const socketMount = (
     ? { Source: socket, Target: path }
     : { Source: sharedSocketFolder(socket), Target: folderBeside(path) }
 
-/** Before the container starts. */
+/** Creates the symlink. Must be called before the container starts. */
 export const linkSocket = async (
   engine: Engine,
   { run, mount: { path }, containerId }: { run: ContainerRun; mount: RunMount; containerId: string },

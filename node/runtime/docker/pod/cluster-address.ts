@@ -1,4 +1,7 @@
-/** Gives sandboxes addresses of their own, where this node has a network for them. Elsewhere the engine publishes the pod's ports. */
+/**
+ * Assigns pod IPs to sandboxes (pause containers) if this node has a pod network. Otherwise the engine publishes the
+ * pod's ports.
+ */
 import type { ContainerInfo } from 'dockerode'
 import type { PodPort } from '../../../../scheduler/index.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
@@ -10,27 +13,33 @@ import { processOf } from './connections.ts'
 import type { PodDeps } from './deps.ts'
 
 export type OwnAddresses = {
-  /** Null: the engine gives the sandbox a network. */
+  /** Allocates the pod's IP. Returns null if the engine must provide the sandbox's network instead. */
   open(run: ContainerRun, settings: PodSandbox): Promise<PodPlace | null>
-  /** Once the sandbox runs. Throws E_RUNTIME_UNAVAILABLE when the engine is on another machine: the next `open` takes that into account. */
-  attach(pod: string, place: PodPlace, id: string): Promise<void>
-  /** For a sandbox that may be from before this program. */
+  /**
+   * Adds the network interface to a running sandbox. Throws E_RUNTIME_UNAVAILABLE if the engine is on another machine,
+   * after which `open` returns null.
+   */
+  attach(pod: string, ip: PodPlace, id: string): Promise<void>
+  /** Adopts a sandbox that an earlier daemon may have created, and attaches it if necessary. */
   keep(sandbox: ContainerInfo): Promise<void>
-  /** `listed`: all containers of this node. Those from before this program are told to the network, once. */
+  /**
+   * Registers the sandboxes of an earlier daemon with the pod network, once. `listed` holds all containers of this
+   * node.
+   */
   resume(listed: readonly ContainerInfo[]): void
   close(key: PodKey): Promise<void>
 }
 
-export const createOwnAddresses = (parts: PodDeps): OwnAddresses => {
-  const { engine, abilities } = parts
-  let { network } = parts
+export const createOwnAddresses = (deps: PodDeps): OwnAddresses => {
+  const { engine, abilities } = deps
+  let { network } = deps
   let hasResumed = false
   const attached = new Set<string>()
 
-  const attach = async (pod: string, place: PodPlace, id: string): Promise<void> => {
+  const attach = async (pod: string, ip: PodPlace, id: string): Promise<void> => {
     const pid = await processOf(engine, id)
     if (pid !== null) {
-      await network?.attach(pod, place, { pid })
+      await network?.attach(pod, ip, { pid })
       attached.add(id)
       return
     }
@@ -38,7 +47,7 @@ export const createOwnAddresses = (parts: PodDeps): OwnAddresses => {
     network = null
     throw new Failure('E_RUNTIME_UNAVAILABLE', {
       message: 'The engine runs on another machine, so its pods get no addresses of their own.',
-      why: 'the first process of a pod is not among those of this machine',
+      why: 'the pod’s sandbox process is not visible on this machine',
     })
   }
 
@@ -51,8 +60,8 @@ export const createOwnAddresses = (parts: PodDeps): OwnAddresses => {
   return {
     async open({ key, pod, address }, { hostNamespaces = [], networks = [] }) {
       if (network === null || hostNamespaces.includes('network') || (await abilities()).isPodman) return null
-      const place = await network.open(key.pod, portsOf(pod), address)
-      return place === null || networks.length === 0 ? place : { ...place, hasEmbeddedDns: true }
+      const ip = await network.open(key.pod, portsOf(pod), address)
+      return ip === null || networks.length === 0 ? ip : { ...ip, hasEmbeddedDns: true }
     },
     attach,
     async keep(sandbox) {
@@ -60,8 +69,8 @@ export const createOwnAddresses = (parts: PodDeps): OwnAddresses => {
       if (pod === undefined || address === undefined || attached.has(sandbox.Id)) return
       resume(sandbox)
       const { hostAddress, ports } = hostPortsOf(sandbox.Labels)
-      const place = await network?.open(pod, ports, hostAddress)
-      if (place) await attach(pod, place, sandbox.Id)
+      const ip = await network?.open(pod, ports, hostAddress)
+      if (ip) await attach(pod, ip, sandbox.Id)
     },
     resume(listed) {
       if (hasResumed) return
@@ -74,13 +83,13 @@ export const createOwnAddresses = (parts: PodDeps): OwnAddresses => {
   }
 }
 
-/** What a restarted program, and a listing, need to know. */
-export const addressLabels = ({ pod, address }: ContainerRun, place: PodPlace): Record<string, string> => {
+/** The labels from which listings and a restarted daemon recover the pod's IP and host ports. */
+export const addressLabels = ({ pod, address }: ContainerRun, ip: PodPlace): Record<string, string> => {
   const hostPorts: HostPorts = { hostAddress: address, ports: portsOf(pod) }
-  return { [LABEL.address]: place.address, [LABEL.hostPorts]: JSON.stringify(hostPorts) }
+  return { [LABEL.address]: ip.address, [LABEL.hostPorts]: JSON.stringify(hostPorts) }
 }
 
-/** Some are published on another address than the others. */
+/** Adds `hostAddress` to the ports that are published on a non-default address. */
 const portsOf = ({ ports, addresses = {} }: ContainerRun['pod']): readonly HostPort[] =>
   ports.map((port: PodPort) => {
     const hostAddress = addresses[port.name]

@@ -1,4 +1,4 @@
-/** How many connections a pod on an engine of this machine serves. */
+/** Counts the active connections of a pod that runs on a local engine. */
 import { readFile } from 'node:fs/promises'
 import type { ContainerInfo } from 'dockerode'
 import type { PodPort } from '../../../../scheduler/index.ts'
@@ -8,13 +8,14 @@ import { connectionsOf } from '../../host/connections.ts'
 import { innerPort, isSandbox } from '../containers.ts'
 import { PROGRAM_NAME } from './program-image.ts'
 
-/** As the engine's machine counts it. 0: it does not run. */
+/** The container's PID on the engine's machine, or 0 if it is not running. */
 export const pidOf = async (engine: Engine, id: string): Promise<number> =>
   (await inspectContainer(engine, id)).State.Pid
 
 /**
- * The process of a sandbox. Null: it is on another machine, or has ended. Its group names the container from the beginning, but not under
- * every engine; its own name is that of the engine's helper for a moment.
+ * The PID of a sandbox (pause container), or null if it is on another machine or has exited. Two checks identify the
+ * process. Its cgroup contains the container ID from the start, but not with every engine. Its process name is briefly
+ * that of the engine's helper.
  */
 export const processOf = async (engine: Engine, id: string): Promise<number | null> => {
   const pid = await pidOf(engine, id)
@@ -23,7 +24,7 @@ export const processOf = async (engine: Engine, id: string): Promise<number | nu
   return isHere ? pid : null
 }
 
-/** `listed`: the pod's containers. Null: this machine cannot tell. */
+/** `listed` holds the pod's containers. Returns null if this machine cannot determine the count. */
 export const podConnections = async (
   engine: Engine,
   listed: readonly ContainerInfo[],

@@ -1,6 +1,7 @@
 /**
- * Where pods with kept containers are now. The labels of a sandbox tell the address and ports of the first pod that had it, and an engine
- * changes no labels. These files are in memory: after a new start of the machine no pod runs.
+ * Tracks the current IP and host ports of pods with kept containers, which successive pods reuse. Labels are immutable,
+ * so such a sandbox still has the address and ports of its first pod. The overrides are stored on a tmpfs, because no
+ * pod survives a reboot.
  */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { userInfo } from 'node:os'
@@ -12,7 +13,7 @@ import { isKept, LABEL } from '../containers.ts'
 type Labels = Readonly<Record<string, string>>
 
 export type PresentPlaces = {
-  /** The container with the labels that hold now. */
+  /** Returns the container with its address labels overridden by the current values. */
   of(info: ContainerInfo): ContainerInfo
   note(pod: string, labels: Labels): void
   forget(pod: string): void
@@ -30,7 +31,7 @@ export const createPresentPlaces = (
     try {
       return JSON.parse(readFileSync(fileOf(pod), 'utf8'))
     } catch {
-      // It is where its labels say.
+      // There is no override, so the labels are current.
       return {}
     }
   }

@@ -1,10 +1,13 @@
-/** The files of a pod with an address of its own that name hosts, as engines write them for the networks that they make. */
+/**
+ * Generates hosts, hostname and resolv.conf for a pod with its own IP, in the form that engines write for their own
+ * networks.
+ */
 import { hostname } from 'node:os'
 import type { Dns } from '../../../../scheduler/index.ts'
 import type { PodPlace } from '../../pod-network.ts'
 import type { MountedFile, PodSandbox } from '../../pod-sandbox.ts'
 
-/** Each is mounted at its name in `/etc`. */
+/** Each file is mounted under its name in `/etc`. */
 const NAMES = ['hosts', 'hostname', 'resolv.conf'] as const
 const MODE = 0o644
 const LOCAL = `127.0.0.1\tlocalhost
@@ -14,29 +17,32 @@ ff00::\tip6-mcastprefix
 ff02::1\tip6-allnodes
 ff02::2\tip6-allrouters
 `
-export const nameFilesOf = (settings: PodSandbox, place: PodPlace): readonly MountedFile[] => {
-  const aliases = Object.entries(aliasesIn(place, settings)).map(
+export const nameFilesOf = (settings: PodSandbox, ip: PodPlace): readonly MountedFile[] => {
+  const aliases = Object.entries(aliasesIn(ip, settings)).map(
     ([name, address]) => [name === settings.hostname ? namesOf(settings) : name, address] as const,
   )
-  const texts = {
+  const contents = {
     hosts: `${LOCAL}${aliases.map(([name, address]) => `${address}\t${name}\n`).join('')}`,
     hostname: `${hasOwnName(settings) ? settings.hostname : hostname()}\n`,
-    'resolv.conf': resolverText(dnsOf(place, settings.dns)),
+    'resolv.conf': formatResolvConf(dnsOf(ip, settings.dns)),
   }
-  return NAMES.map(name => ({ name, bytes: Buffer.from(texts[name]), mode: MODE }))
+  return NAMES.map(name => ({ name, bytes: Buffer.from(contents[name]), mode: MODE }))
 }
 
-/** The whole name comes first: `hostname -f` tells the first one of the line. */
+/** The FQDN comes first, because `hostname -f` prints the first name on the line. */
 const namesOf = ({ hostname, fullHostname }: PodSandbox): string => {
   if (fullHostname === undefined) return hostname
   return `${fullHostname} ${hostname === fullHostname ? hostname.replace(/\..*$/, '') : hostname}`
 }
 
-/** `directory`: with the files. */
+/** `directory` contains the generated files. */
 export const nameMounts = (directory: string) =>
   NAMES.map(name => ({ Type: 'bind' as const, Source: `${directory}/${name}`, Target: `/etc/${name}` }))
 
-/** As in the engine's own networks: programs look up the name of their host, and `host-gateway` is the machine. */
+/**
+ * The entries of /etc/hosts, as in the engine's own networks: the pod's hostname resolves, and `host-gateway` means the
+ * node.
+ */
 export const aliasesIn = (
   { address, gateway }: PodPlace,
   settings: PodSandbox,
@@ -52,7 +58,7 @@ export const aliasesIn = (
 
 const hasOwnName = ({ hostNamespaces = [] }: PodSandbox): boolean => !hostNamespaces.includes('uts')
 
-const resolverText = ({ servers = [], search = [], options = [] }: Dns): string => {
+const formatResolvConf = ({ servers = [], search = [], options = [] }: Dns): string => {
   const domains = search.filter(domain => domain !== NO_SEARCH)
   return [
     ...(domains.length === 0 ? [] : [`search ${domains.join(' ')}`]),
@@ -63,16 +69,17 @@ const resolverText = ({ servers = [], search = [], options = [] }: Dns): string 
     .join('')
 }
 
-/** Keeps an engine from adding the domains of its machine. */
+/** This search domain stops the engine from adding its host's search domains. */
 const NO_SEARCH = '.'
 
 /**
- * The name servers know from the asker's address what a short name means. The second one is silent only when its node is. Without
- * `ndots:0`, `web` would first be asked for as `web.2` in a pod with the host name `db.2`: its resolver finds no line `search`.
+ * The pod's resolver settings. No search domains are needed, because the cluster's DNS servers resolve short names by
+ * the client's address. The second server fails only if its node is down. Without `ndots:0`, a pod with the hostname
+ * `db.2` would first query `web` as `web.2`, because a resolver without a `search` line uses the hostname's domain.
  */
-export const dnsOf = ({ dns: servers }: PodPlace, wanted: Dns = {}): Dns => ({
+export const dnsOf = ({ dns: servers }: PodPlace, custom: Dns = {}): Dns => ({
   servers,
   search: [NO_SEARCH],
-  options: wanted.search === undefined ? ['timeout:1', 'ndots:0'] : ['timeout:1'],
-  ...wanted,
+  options: custom.search === undefined ? ['timeout:1', 'ndots:0'] : ['timeout:1'],
+  ...custom,
 })

@@ -1,9 +1,9 @@
-/** The IP address that a pod sees as its own: that in the network of the cluster, else the one that the engine gave it. */
+/** Finds a pod's own IP address: its address in the pod network, or else the one that the engine assigned. */
 import { inspectContainer } from '../../engine/calls.ts'
 import type { Engine } from '../../engine/client.ts'
 import type { Host } from '../create-options.ts'
 
-/** `fallback`: where the pod has no network of its own. */
+/** Returns `fallback` if the pod has no network of its own. */
 export const addressIn = async (
   engine: Engine,
   host: (Host & { readonly started?: Promise<void> }) | null,

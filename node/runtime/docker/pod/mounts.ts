@@ -1,4 +1,4 @@
-/** From the mounts of a container to those of the engine: volumes, directories of the host, and files that are only in memory. */
+/** Translates a container's mounts into engine mounts: volumes, host directories, and in-memory files. */
 import { mkdir, realpath, rm } from 'node:fs/promises'
 import { userInfo } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -19,9 +19,12 @@ import { makeFolder } from './volume-access.ts'
 import type { VolumeContainers } from './volume-containers.ts'
 import type { EngineVolumes } from './volumes.ts'
 
-/** The only tmpfs that engines have in common with a node, also those in a namespace of their own. */
+/** The only tmpfs that every engine shares with the node, including engines in their own mount namespace. */
 const MEMORY = '/dev/shm'
-/** `Subpath` of a volume: Docker 26. Before, only links could be followed, and those lead out of the volume. */
+/**
+ * A volume's `Subpath` option requires Docker 26. Older engines could only bind the path, which follows symlinks out of
+ * the volume.
+ */
 const SUBPATH_MINOR_VERSION = 45
 const READ_BY_ALL = 0o444
 
@@ -37,29 +40,32 @@ type EngineMount = {
 }
 
 export type Mounts = {
-  /** Provides what the mounts show. */
+  /** Prepares the sources of all mounts. */
   provide(run: ContainerRun): Promise<readonly EngineMount[]>
-  /** Once the container is made, and before it starts: only then its user is known. */
+  /**
+   * Sets the owner of mounted files and links the API socket. Called between creation and start, because only then is
+   * the container's user known.
+   */
   handOver(run: ContainerRun, containerId: string): Promise<void>
   /** Replaces the files of one mount of a running container. */
   update(key: ContainerKey, containerId: string, position: number, source: MountedFiles): Promise<void>
-  /** A file in memory that every user of the container may read. */
+  /** Mounts an in-memory file that every user in the container can read. */
   file(run: ContainerRun, target: string, file: Omit<MountedFile, 'mode'>): Promise<EngineMount>
-  /** What `file` has written there. */
+  /** Reads a file that `file` has written. */
   read(key: ContainerKey, name: string): Promise<string>
-  /** The directory with files in memory that belong to all containers of the pod. */
+  /** Writes in-memory files that all containers of the pod share, and returns their directory. */
   shared(key: PodKey, files: readonly MountedFile[]): Promise<string>
   close(key: PodKey): Promise<void>
 }
 
 type MountDeps = PodDeps & { readonly volumes: EngineVolumes; readonly containers: VolumeContainers }
 
-export const createMounts = (parts: MountDeps): Mounts => {
-  const { engine, owner, isLocal, volumes, containers, abilities } = parts
+export const createMounts = (deps: MountDeps): Mounts => {
+  const { engine, owner, isLocal, volumes, containers, abilities } = deps
   const own = join(MEMORY, `tutti-${userInfo().uid}`, owner.cluster, owner.node)
   const directories = createPodDirectories(own, { memoryBases: () => [MEMORY] })
 
-  const downloadsOf = ({ pod }: PodKey): string => join(dirname(parts.socketPath), 'downloads', safeName(pod))
+  const downloadsOf = ({ pod }: PodKey): string => join(dirname(deps.socketPath), 'downloads', safeName(pod))
 
   const assertLocal = ({ spec }: ContainerRun, what: string): void => {
     if (isLocal) return
@@ -76,12 +82,12 @@ export const createMounts = (parts: MountDeps): Mounts => {
     if (Number(ApiVersion.split('.')[1]) >= SUBPATH_MINOR_VERSION) return { Subpath: subPath }
     throw new Failure('E_COMMAND_INVALID', {
       message: `The container ${run.spec.name} cannot mount only ${subPath} of a volume here.`,
-      why: 'the container engine of this node is too old to keep links inside the volume: that takes Docker 26',
+      why: 'this node’s container engine cannot confine symlinks to the volume: that requires Docker 26',
       try: 'update the engine, or mount the whole volume',
     })
   }
 
-  /** `containerId`: null until the container is made, and its user is known. */
+  /** `containerId` is null before the container is created. Its user is unknown until then. */
   const buildContent = async (source: MountedFiles, containerId: string | null) => {
     const findUser = (id: string) =>
       source.user === undefined ? findFileUser(engine, id) : idsOf(source.user)
@@ -124,7 +130,7 @@ export const createMounts = (parts: MountDeps): Mounts => {
         source.type === 'volume'
           ? await volumes.provide(source.name, source.options)
           : await volumes.empty(run.key, source.name, source.memoryBytes, source.options)
-      // What the image has there, and who may write to it, is not for an empty directory.
+      // An empty directory must not inherit the image's files or permissions at that path.
       const VolumeOptions = {
         ...(source.type === 'empty' ? { NoCopy: true } : {}),
         ...(await subPathOption(run, mount.subPath)),
@@ -135,7 +141,7 @@ export const createMounts = (parts: MountDeps): Mounts => {
     }
     if (showsApiSocket(mount)) {
       assertLocal(run, 'the socket of the API')
-      return { Type: 'bind', ...socketMount(run, mount, parts.socketPath), ReadOnly: true }
+      return { Type: 'bind', ...socketMount(run, mount, deps.socketPath), ReadOnly: true }
     }
     return {
       Type: 'bind',
@@ -146,7 +152,7 @@ export const createMounts = (parts: MountDeps): Mounts => {
     }
   }
 
-  /** Returns the folder. Null: the container has no downloads. */
+  /** Returns the download directory, or null if the container has no downloads. */
   const provideDownloads = async (run: ContainerRun): Promise<string | null> => {
     const { downloads, name } = run.spec
     if (downloads === undefined) return null
@@ -161,7 +167,7 @@ export const createMounts = (parts: MountDeps): Mounts => {
   return {
     async provide(run) {
       const folder = await provideDownloads(run)
-      // It comes first: a volume may be below it.
+      // The download directory is mounted first, because a volume may be mounted below it.
       const mounts: EngineMount[] =
         folder === null ? [] : [{ Type: 'bind', Source: folder, Target: DOWNLOADS_FOLDER, ReadOnly: false }]
       for (const [position, mount] of (run.mounts ?? []).entries()) {
@@ -202,42 +208,45 @@ export const createMounts = (parts: MountDeps): Mounts => {
 const isPublic = ({ files }: MountedFiles): boolean =>
   files.every(({ mode }) => (mode & READ_BY_ALL) === READ_BY_ALL)
 
-/** Beside those of the mounts, which count from 0. */
+/** The index for files that belong to no declared mount. Declared mounts count from 0. */
 const FILE_POSITION = -1
-/** No container has this name. */
+/** A pseudo container name that no real container can have. */
 const SHARED = '.pod'
 
 type FileUser = { readonly uid: number; readonly gid: number }
 
-/** Whom the files of a container belong to: its user, by the numbers that the image knows. The container need not run yet. */
+/**
+ * Resolves the container's user to numeric IDs with the image's /etc/passwd and /etc/group. The container need not be
+ * running.
+ */
 const findFileUser = async (engine: Engine, containerId: string): Promise<FileUser> => {
   const { Config } = await inspectContainer(engine, containerId)
   const [user = '', group] = (Config.User ?? '').split(':')
-  const table = async (path: string) => rowsOf(await textOf(engine, containerId, path))
-  const account = await accountOf(user, () => table('/etc/passwd'))
-  return { uid: account.id, gid: await groupOf(group, account.group, () => table('/etc/group')) }
+  const table = async (path: string) => rowsOf(await readImageFile(engine, containerId, path))
+  const account = await findAccount(user, () => table('/etc/passwd'))
+  return { uid: account.id, gid: await findGroup(group, account.group, () => table('/etc/group')) }
 }
 
 type Rows = () => Promise<readonly (readonly string[])[]>
 
-/** `app:x:1000:1000:…`. An unknown name is refused by the engine at the start. */
-const accountOf = async (user: string, accounts: Rows): Promise<{ id: number; group: number }> => {
+/** Looks a user up in rows such as `app:x:1000:1000:…`. The engine rejects an unknown name at start. */
+const findAccount = async (user: string, accounts: Rows): Promise<{ id: number; group: number }> => {
   if (user === '' || user === 'root') return { id: 0, group: 0 }
   const isNumber = /^\d+$/.test(user)
   const row = (await accounts()).find(([name, , id]) => (isNumber ? id === user : name === user))
   return { id: isNumber ? Number(user) : Number(row?.[2] ?? 0), group: Number(row?.[3] ?? 0) }
 }
 
-const groupOf = async (group: string | undefined, usual: number, groups: Rows): Promise<number> => {
-  if (group === undefined || group === '') return usual
+const findGroup = async (group: string | undefined, fallback: number, groups: Rows): Promise<number> => {
+  if (group === undefined || group === '') return fallback
   if (/^\d+$/.test(group)) return Number(group)
-  return Number((await groups()).find(([name]) => name === group)?.[2] ?? usual)
+  return Number((await groups()).find(([name]) => name === group)?.[2] ?? fallback)
 }
 
 const rowsOf = (text: string): readonly (readonly string[])[] => text.split('\n').map(line => line.split(':'))
 
-/** Empty when the image has no such file. */
-const textOf = async (engine: Engine, containerId: string, path: string): Promise<string> => {
+/** Returns an empty string if the image has no such file. */
+const readImageFile = async (engine: Engine, containerId: string, path: string): Promise<string> => {
   const archive = await getArchive(engine, 'read a file', containerId, path).catch(onStatus([404], null))
   if (archive === null) return ''
   const chunks: Uint8Array[] = []

@@ -1,4 +1,7 @@
-/** Networks of the engine, in which its pods find each other by name. Each exists as long as a container is in it. */
+/**
+ * Engine networks, in which the pods on one engine find each other by name. A network exists as long as it has a
+ * container.
+ */
 import type { ContainerCreateOptions, ContainerInfo } from 'dockerode'
 import { compareText, isInternalOnly, type PodNetwork } from '../../../../scheduler/index.ts'
 import { inspectContainer } from '../../engine/calls.ts'
@@ -9,30 +12,33 @@ import { LABEL } from '../containers.ts'
 
 const DEADLINE_MS = 30_000
 const PREFIX = 'tutti-'
-/** In which an engine puts containers that name none. */
+/** The engine's network for containers that specify none. */
 const DEFAULT = 'bridge'
 const CLUSTER_CHARACTERS = 8
 const [FORBIDDEN, NOT_FOUND, CONFLICT] = [403, 404, 409]
 
 export type Networks = {
-  /** Makes the first network when it is missing. Returns what a container needs to be in it. */
+  /** Creates the pod's first network if it is missing. Returns the create options that put a container into it. */
   join(key: PodKey, settings: PodSandbox): Promise<ContainerCreateOptions>
-  /** Engines take one network when they make a container. It joins the others before it starts. */
+  /** Connects the remaining networks before the start. Engines accept only one network at creation. */
   joinOthers(key: PodKey, settings: PodSandbox, container: string): Promise<void>
-  /** Brings a running container into these networks, and out of the others that are Tutti's. */
-  change(key: PodKey, container: ContainerInfo, wanted: readonly PodNetwork[]): Promise<void>
-  /** Removes the networks of a container that is gone, unless others use them. */
+  /** Connects a running container to these networks, and disconnects it from all other Tutti networks. */
+  change(key: PodKey, container: ContainerInfo, desired: readonly PodNetwork[]): Promise<void>
+  /** Removes the networks of a removed container, unless other containers use them. */
   leave(container: ContainerInfo): Promise<void>
 }
 
-/** An internal network has another name, so that it is never mistaken for an open one that exists already. */
+/**
+ * An internal network gets a different name, so that it is never confused with an existing network that has external
+ * access.
+ */
 const engineName = (cluster: string, { name, internal }: PodNetwork): string =>
   `${PREFIX}${internal ? 'internal-' : ''}${cluster.slice(0, CLUSTER_CHARACTERS)}-${name}`.replace(
     /[^a-zA-Z0-9_.-]/g,
     '-',
   )
 
-/** It is to have no network at all, not even the one that an engine gives to containers that name none. */
+/** Whether the pod must have no network at all, not even the engine's default bridge. */
 export const isWithoutNetwork = ({ networks, hostNamespaces = [] }: PodSandbox): boolean =>
   networks?.length === 0 && !hostNamespaces.includes('network')
 
@@ -47,17 +53,20 @@ export const createNetworks = (engine: Engine): Networks => {
     return users.length > 0
   }
 
-  /** `network`: its name or id. */
+  /** `network` is a name or an ID. */
   const remove = (network: string): Promise<unknown> =>
     call('remove a network', abortSignal => engine.docker.getNetwork(network).remove({ abortSignal }))
-      // Another node of this engine has removed it, or a pod has joined it.
+      // Another node on this engine has removed the network, or a pod has joined it.
       .catch(onStatus([NOT_FOUND, CONFLICT, FORBIDDEN], null))
 
-  /** Of one name, while they are made. An engine that is asked twice at once makes two, and then starts no container in either. */
-  const beingMade = new Map<string, Promise<void>>()
+  /**
+   * Single-flight by network name. Docker creates duplicate networks on concurrent requests, and then starts no
+   * container in either.
+   */
+  const pendingCreates = new Map<string, Promise<void>>()
 
-  const make = async (name: string, cluster: string, { internal }: PodNetwork): Promise<void> => {
-    await call('make a network', abortSignal =>
+  const create = async (name: string, cluster: string, { internal }: PodNetwork): Promise<void> => {
+    await call('create a network', abortSignal =>
       engine.docker.createNetwork({
         Name: name,
         CheckDuplicate: true,
@@ -66,7 +75,7 @@ export const createNetworks = (engine: Engine): Networks => {
         abortSignal,
       }),
     ).catch(onStatus([CONFLICT], null))
-    // Another node of this engine may have made one in the same moment.
+    // Another node on this engine may have created a duplicate concurrently. The oldest network wins.
     const similar = await call('list networks', abortSignal =>
       engine.docker.listNetworks({ filters: { name: [name] }, abortSignal }),
     )
@@ -77,20 +86,18 @@ export const createNetworks = (engine: Engine): Networks => {
   }
 
   const ensure = (name: string, cluster: string, network: PodNetwork): Promise<void> => {
-    const known = beingMade.get(name)
+    const known = pendingCreates.get(name)
     if (known !== undefined) return known
-    const made = make(name, cluster, network).finally(() => beingMade.delete(name))
-    beingMade.set(name, made)
-    return made
+    const pending = create(name, cluster, network).finally(() => pendingCreates.delete(name))
+    pendingCreates.set(name, pending)
+    return pending
   }
 
-  const join = async (name: string, container: string, aliases: readonly string[]): Promise<void> => {
-    await call('connect a container', abortSignal => {
-      const EndpointConfig = { Aliases: [...aliases] }
-      const options = { Container: container, EndpointConfig, abortSignal }
+  const join = (name: string, container: string, aliases: readonly string[]): Promise<unknown> =>
+    call('connect a container', abortSignal => {
+      const options = { Container: container, EndpointConfig: { Aliases: [...aliases] }, abortSignal }
       return engine.docker.getNetwork(name).connect(options)
     })
-  }
 
   const connect = async ({ cluster }: PodKey, network: PodNetwork, container: string): Promise<void> => {
     const name = engineName(cluster, network)
@@ -98,12 +105,10 @@ export const createNetworks = (engine: Engine): Networks => {
     await join(name, container, network.aliases)
   }
 
-  const disconnect = async (name: string, container: string): Promise<void> => {
-    await call('disconnect a container', abortSignal => {
-      const options = { Container: container, abortSignal }
-      return engine.docker.getNetwork(name).disconnect(options)
-    })
-  }
+  const disconnect = (name: string, container: string): Promise<unknown> =>
+    call('disconnect a container', abortSignal =>
+      engine.docker.getNetwork(name).disconnect({ Container: container, abortSignal }),
+    )
 
   return {
     async join({ cluster }, settings) {
@@ -120,22 +125,22 @@ export const createNetworks = (engine: Engine): Networks => {
     async joinOthers(key, { networks = [] }, container) {
       for (const network of networks.slice(1)) await connect(key, network, container)
     },
-    async change(key, { Id }, wanted) {
+    async change(key, { Id }, desired) {
       const { NetworkSettings } = await inspectContainer(engine, Id)
-      const present = new Map(Object.entries(NetworkSettings.Networks))
-      const names = new Map(wanted.map(network => [engineName(key.cluster, network), network]))
-      const isRight = (name: string): boolean =>
-        names.get(name)?.aliases.every(alias => present.get(name)?.Aliases?.includes(alias)) === true
-      const former = [...present.keys()].filter(name => name.startsWith(PREFIX) && !isRight(name))
-      // It keeps its ports, and its way out, only while it is in some network.
-      const isLast = present.size === former.length
+      const current = new Map(Object.entries(NetworkSettings.Networks))
+      const names = new Map(desired.map(network => [engineName(key.cluster, network), network]))
+      const isCurrent = (name: string): boolean =>
+        names.get(name)?.aliases.every(alias => current.get(name)?.Aliases?.includes(alias)) === true
+      const stale = [...current.keys()].filter(name => name.startsWith(PREFIX) && !isCurrent(name))
+      // A container keeps its published ports and outbound access only while it is in at least one network.
+      const isLast = current.size === stale.length
       if (isLast && names.size === 0) await join(DEFAULT, Id, [])
-      if (present.has(DEFAULT) && isInternalOnly(wanted)) await disconnect(DEFAULT, Id)
-      for (const name of former) {
+      if (current.has(DEFAULT) && isInternalOnly(desired)) await disconnect(DEFAULT, Id)
+      for (const name of stale) {
         await disconnect(name, Id)
         if (!names.has(name) && !(await isUsed(name))) await remove(name)
       }
-      for (const [name, network] of names) if (!isRight(name)) await connect(key, network, Id)
+      for (const [name, network] of names) if (!isCurrent(name)) await connect(key, network, Id)
     },
     async leave({ NetworkSettings }) {
       for (const name of Object.keys(NetworkSettings?.Networks ?? {}))

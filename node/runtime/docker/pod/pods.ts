@@ -1,4 +1,7 @@
-/** What pods have on an engine beside their containers: a sandbox, volumes, and files in memory. */
+/**
+ * Manages a pod's resources on an engine other than its containers: the sandbox (pause container), volumes, and
+ * in-memory files.
+ */
 import type { ContainerCreateOptions } from 'dockerode'
 import { listContainers } from '../../engine/calls.ts'
 import type { ContainerRun, PodKey, Runtime } from '../../runtime.ts'
@@ -17,28 +20,28 @@ import { createVolumes } from './volumes.ts'
 
 export type Pods = {
   readonly sandboxes: Sandboxes
-  /** What the runtime has of them. */
+  /** The methods that the runtime exposes directly. */
   readonly offers: Pick<Runtime, 'volumes' | 'joinNetworks'>
   readonly updateFiles: NonNullable<Runtime['updateFiles']>
   readonly places: PresentPlaces
-  /** Adds what the container mounts and its secret variables. */
-  complete(run: ContainerRun, wanted: ContainerCreateOptions): Promise<ContainerCreateOptions>
-  /** Gives the secret variables to another command of a running container. */
+  /** Adds the container's mounts and secret environment variables to the create options. */
+  complete(run: ContainerRun, options: ContainerCreateOptions): Promise<ContainerCreateOptions>
+  /** Passes the secret environment variables to a command that is executed in a running container. */
   readonly share: SecretVariables['share']
-  /** Between the making and the start of a container. */
+  /** Sets the ownership of mounted files and volumes. Called between the creation and the start of a container. */
   handOver(run: ContainerRun, containerId: string): Promise<void>
   close(key: PodKey): Promise<void>
 }
 
-export const createPods = (parts: PodDeps): Pods => {
-  const { engine, owner } = parts
+export const createPods = (deps: PodDeps): Pods => {
+  const { engine, owner } = deps
   const image = createProgramImage(engine)
-  const containers = createVolumeContainers({ ...parts, image })
-  const volumes = createVolumes(parts, containers)
-  const mounts = createMounts({ ...parts, volumes, containers })
+  const containers = createVolumeContainers({ ...deps, image })
+  const volumes = createVolumes(deps, containers)
+  const mounts = createMounts({ ...deps, volumes, containers })
   const places = createPresentPlaces(owner)
-  const addresses = createOwnAddresses(parts)
-  const sandboxes = createSandboxes({ ...parts, image, mounts, places, addresses })
+  const addresses = createOwnAddresses(deps)
+  const sandboxes = createSandboxes({ ...deps, image, mounts, places, addresses })
   const secrets = createSecretVariables(engine, mounts, containers)
   return {
     sandboxes,
@@ -50,10 +53,10 @@ export const createPods = (parts: PodDeps): Pods => {
     places,
     share: secrets.share,
     async complete(run, requested) {
-      const wanted = await resolveUser(engine, run, requested)
+      const options = await resolveUser(engine, run, requested)
       const Mounts = await mounts.provide(run)
-      const HostConfig = { ...wanted.HostConfig, ...(Mounts.length === 0 ? {} : { Mounts }) }
-      return secrets.hide(run, { ...wanted, HostConfig } as ContainerCreateOptions)
+      const HostConfig = { ...options.HostConfig, ...(Mounts.length === 0 ? {} : { Mounts }) }
+      return secrets.hide(run, { ...options, HostConfig } as ContainerCreateOptions)
     },
     async handOver(run, containerId) {
       await mounts.handOver(run, containerId)
@@ -66,7 +69,8 @@ export const createPods = (parts: PodDeps): Pods => {
       }
     },
     async close(key) {
-      // Their directories are theirs, and copies are made from containers that do not run.
+      // Kept (reusable) containers retain their directories, because files can still be copied from a stopped
+      // container.
       if (await sandboxes.close(key)) return
       await volumes.close(key)
       await mounts.close(key)

@@ -1,6 +1,9 @@
 /**
- * The sandbox: a container that owns what the containers of a pod share, such as their network, names and published ports.
- * It runs nothing that could end, so a restart of one container disturbs no other.
+ * The pod sandbox, like Kubernetes' pause container. It owns what a pod's containers share: the network namespace, DNS
+ * files and published ports. Its process only sleeps, so restarting one container does not disturb the others.
+ *
+ * A kept container is one that outlives its pod and is restarted by the next pod, as with `docker start`. Its sandbox
+ * is kept with it.
  */
 import { existsSync } from 'node:fs'
 import type { ContainerCreateOptions, ContainerInfo } from 'dockerode'
@@ -29,28 +32,34 @@ import type { Mounts } from './mounts.ts'
 import { createNetworks, isWithoutNetwork } from './networks.ts'
 import type { ProgramImage } from './program-image.ts'
 
-/** Of links to come, as engines do: programs would ask for addresses of a kind that leads nowhere. */
+/**
+ * Disables IPv6 on interfaces that are added later, as engines do. Otherwise programs would look up IPv6 addresses that
+ * they cannot reach.
+ */
 const WITHOUT_IPV6 = existsSync('/proc/sys/net/ipv6') ? { 'net.ipv6.conf.default.disable_ipv6': '1' } : {}
 
 export type Sandbox = {
   readonly id: string
-  /** Its own in the network of the cluster. Null: the engine publishes its ports. */
+  /** The pod's IP in the cluster network. Null if the engine publishes the pod's ports instead. */
   readonly address: string | null
-  /** Containers may be made for it before, and started only then. */
+  /** Resolves when the sandbox runs. The pod's containers may be created earlier, but not started. */
   readonly started: Promise<void>
 }
 
-/** A container whose sandbox has ended has no network any more, though it may run. */
+/** A container whose sandbox has exited has no network, even if it is still running. */
 export const hasLostSandbox = (info: ContainerInfo, listed: readonly ContainerInfo[]): boolean => {
   const id = info.Labels[LABEL.sandbox]
   return Boolean(id) && !listed.some(other => other.Id === id && isLive(other))
 }
 
-/** A kept container whose sandbox was removed has lost its network for good. */
+/** Whether a kept container can be restarted. If its sandbox was removed, it has lost its network permanently. */
 export const canGoOn = ({ Labels }: ContainerInfo, listed: readonly ContainerInfo[]): boolean =>
   isKept(Labels) && (!Labels[LABEL.network] || listed.some(({ Id }) => Id === Labels[LABEL.network]))
 
-/** Kept containers that do not run hold nothing that others could use. */
+/**
+ * The pods that have resources to release. A stopped sandbox of kept containers holds nothing that another pod could
+ * use.
+ */
 export const openPodsIn = (listed: readonly ContainerInfo[]): readonly PodKey[] => {
   const kept = new Set(listed.filter(isKeptContainer).map(({ Labels }) => Labels[LABEL.pod]))
   return listed
@@ -61,7 +70,10 @@ export const openPodsIn = (listed: readonly ContainerInfo[]): readonly PodKey[] 
 const isKeptContainer = ({ Labels }: ContainerInfo): boolean =>
   isKept(Labels) && Labels[LABEL.container] !== undefined
 
-/** Where the node has no program for the processor, the pod's first container owns the network. Throws for what takes more. */
+/**
+ * On an architecture without a pause binary, the pod's first container owns the network. Throws if the pod's settings
+ * require a real sandbox.
+ */
 export const assertNoSandboxNeeded = (
   { hostname: _, fullHostname: __, ...settings }: PodSandbox,
   architecture: string,
@@ -70,24 +82,24 @@ export const assertNoSandboxNeeded = (
   if (fields.length === 0) return
   throw new Failure('E_COMMAND_INVALID', {
     message: `This node cannot give a pod ${fields.join(', ')}.`,
-    why: `that takes a program which exists for x64 and arm64, and this engine runs on ${architecture}`,
-    try: 'leave these fields out, or run the pod on another node',
+    why: `that requires a sandbox, which exists for x64 and arm64, and this engine runs on ${architecture}`,
+    try: 'remove these fields, or run the pod on another node',
   })
 }
 
 export type Sandboxes = {
-  /** `listed`: all containers of this node. */
+  /** Recovers the pod IPs after a daemon restart. `listed` holds all containers of this node. */
   resume(listed: readonly ContainerInfo[]): void
-  /** The one of the pod. Made when it is missing, and made anew when it has ended. `listed`: the pod's containers. */
+  /** Returns the pod's sandbox. Creates it if it is missing or has exited. `listed` holds the pod's containers. */
   ensure(run: ContainerRun, settings: PodSandbox, listed: readonly ContainerInfo[]): Promise<Sandbox>
-  /** Of a running pod whose engine gave it its address. Fine when it has ended. */
-  joinNetworks(key: PodKey, wanted: readonly PodNetwork[]): Promise<void>
+  /** Changes the networks of a running pod whose address is from the engine. Does nothing if the pod has exited. */
+  joinNetworks(key: PodKey, desired: readonly PodNetwork[]): Promise<void>
   /**
-   * Removes it, and containers that serve volumes of the pod. Fine when there is none. With kept containers it only stops, because they
-   * can join no other. Returns whether there are any.
+   * Removes the sandbox and the pod's volume helper containers. Idempotent. If the pod has kept containers, only stops
+   * the sandbox, because they cannot join another one. Returns whether there are kept containers.
    */
   close(key: PodKey): Promise<boolean>
-  /** Ends the containers of a sandbox that has ended: without a network they are of no use. */
+  /** Kills the containers of an exited sandbox, because they are useless without a network. */
   endUsers(id: string): Promise<void>
 }
 
@@ -98,12 +110,14 @@ type SandboxDeps = PodDeps & {
   readonly mounts: Pick<Mounts, 'shared'>
 }
 
-export const createSandboxes = (parts: SandboxDeps): Sandboxes => {
-  const { engine, endings, launcher, image, abilities, addresses, places, mounts } = parts
+export const createSandboxes = (deps: SandboxDeps): Sandboxes => {
+  const { engine, endings, launcher, image, abilities, addresses, places, mounts } = deps
   const networks = createNetworks(engine)
-  /** By pod, while they are made. */
-  const beingMade = new Map<string, Promise<Sandbox>>()
-  /** An engine in a virtual machine or in a strict package sees other files. */
+  /** Single-flight by pod ID. */
+  const pendingCreates = new Map<string, Promise<Sandbox>>()
+  /**
+   * False once the engine has failed to mount the node's files, as in a virtual machine or a strictly confined package.
+   */
   let seesFiles = true
 
   const endUsers = async (id: string): Promise<void> => {
@@ -112,7 +126,7 @@ export const createSandboxes = (parts: SandboxDeps): Sandboxes => {
   }
 
   const sandbox = (id: string, address: string | null, started: Promise<void>): Sandbox => {
-    // Who waits for it hears of it.
+    // Prevents an unhandled rejection. Callers that await `started` still get the error.
     started.catch(() => {})
     return { id, address, started }
   }
@@ -129,18 +143,21 @@ export const createSandboxes = (parts: SandboxDeps): Sandboxes => {
     }
   }
 
-  const kept = (info: ContainerInfo, isUp = Promise.resolve()): Sandbox =>
+  const adopt = (info: ContainerInfo, isUp = Promise.resolve()): Sandbox =>
     sandbox(
       info.Id,
       info.Labels[LABEL.address] ?? null,
       isUp.then(() => addresses.keep(info)),
     )
 
-  /** A directory with the files that name hosts. Null: the engine writes them, which takes it longer than all the rest. */
+  /**
+   * Writes hosts, hostname and resolv.conf, and returns their directory. Returns null if the engine must write them,
+   * which takes longer than all the rest of the start.
+   */
   const nameFiles = async (run: ContainerRun, settings: PodSandbox, place: PodPlace | null) => {
     if (place === null || !seesFiles) return null
     const { sharesUsers, marksFiles } = await abilities()
-    // Else root in a container could not change them, or nobody could read them.
+    // With user remapping, root in a container could not modify the files. With SELinux, no container could read them.
     if (!sharesUsers || marksFiles) return null
     return mounts.shared(run.key, nameFilesOf(settings, place)).catch(() => null)
   }
@@ -149,7 +166,7 @@ export const createSandboxes = (parts: SandboxDeps): Sandboxes => {
     const { architecture } = await abilities()
     const network = place === null ? await networks.join(run.key, settings) : {}
     const files = await nameFiles(run, settings, place)
-    const make = async (names: string | null) => {
+    const tryCreate = async (names: string | null) => {
       const options = sandboxOptions(run, settings, await image.ensure(architecture), { place, names })
       const HostConfig = { ...options.HostConfig, ...network.HostConfig }
       const id = await launcher.create(sandboxNameOf(run), { ...options, ...network, HostConfig })
@@ -157,36 +174,36 @@ export const createSandboxes = (parts: SandboxDeps): Sandboxes => {
       return id
     }
     try {
-      return await make(files)
+      return await tryCreate(files)
     } catch (thrown) {
       const { code } = failureOf(thrown)
       if (code === 'E_IMAGE_MISSING') {
         image.forget()
-        return make(files)
+        return tryCreate(files)
       }
       if (code !== 'E_COMMAND_INVALID' || files === null) throw thrown
-      const id = await make(null)
+      const id = await tryCreate(null)
       seesFiles = false
       return id
     }
   }
 
-  /** That of kept containers. It may get another address, and other ports. */
-  const startAgain = async (
+  /** Restarts the sandbox of kept containers. It may get a different IP and different host ports. */
+  const restart = async (
     run: ContainerRun,
     settings: PodSandbox,
-    former: ContainerInfo,
+    previous: ContainerInfo,
   ): Promise<Sandbox> => {
-    const { Id, Labels } = former
+    const { Id, Labels } = previous
     if (!Labels[LABEL.address]) {
-      await networks.change(run.key, former, settings.networks ?? [])
+      await networks.change(run.key, previous, settings.networks ?? [])
       return sandbox(Id, null, start(Id, run, null))
     }
     const place = await addresses.open(run, settings)
     if (place === null)
       throw new Failure('E_RUNTIME_UNAVAILABLE', {
         message: `${run.key.podName} needs an address of its own, and this node gives none now.`,
-        why: 'its container was made for one',
+        why: 'its container was created with one',
         try: 'tutti doctor',
       })
     await nameFiles(run, settings, place)
@@ -194,31 +211,31 @@ export const createSandboxes = (parts: SandboxDeps): Sandboxes => {
     return sandbox(Id, place.address, start(Id, run, place))
   }
 
-  const make = async (
+  const provide = async (
     run: ContainerRun,
     settings: PodSandbox,
     listed: readonly ContainerInfo[],
   ): Promise<Sandbox> => {
-    const former = listed.find(isSandbox)
-    if (former !== undefined && isKept(former.Labels)) return startAgain(run, settings, former)
-    // Left by a program that died between making and starting it.
-    if (former?.State === 'created') {
-      const isUp = launcher.start(former.Id, run.key.podName)
-      return kept(former, isUp)
+    const previous = listed.find(isSandbox)
+    if (previous !== undefined && isKept(previous.Labels)) return restart(run, settings, previous)
+    // An earlier daemon crashed between creating and starting this sandbox.
+    if (previous?.State === 'created') {
+      const isUp = launcher.start(previous.Id, run.key.podName)
+      return adopt(previous, isUp)
     }
-    if (former !== undefined) {
-      await endUsers(former.Id)
-      await endings.remove(former.Id, { force: true, users: 'end' })
+    if (previous !== undefined) {
+      await endUsers(previous.Id)
+      await endings.remove(previous.Id, { force: true, users: 'end' })
     }
     const place = isWithoutNetwork(settings) ? null : await addresses.open(run, settings)
     try {
       const id = await create(run, settings, place)
       return sandbox(id, place?.address ?? null, start(id, run, place))
     } catch (thrown) {
-      // Another container of the pod may have been faster.
+      // Another container of the pod may have created the sandbox first.
       const found = (await listContainers(engine, { label: podFilter(run.key) }, false)).find(isSandbox)
       if (failureOf(thrown).code !== 'E_NAME_IN_USE' || found === undefined) throw thrown
-      return kept(found)
+      return adopt(found)
     }
   }
 
@@ -238,22 +255,22 @@ export const createSandboxes = (parts: SandboxDeps): Sandboxes => {
       if (!hasKept) places.forget(key.pod)
       return hasKept
     },
-    async joinNetworks(key, wanted) {
+    async joinNetworks(key, desired) {
       const running = (await listContainers(engine, { label: podFilter(key) }, false)).find(isSandbox)
       if (running !== undefined && running.Labels[LABEL.address] === undefined)
-        await networks.change(key, running, wanted)
+        await networks.change(key, running, desired)
     },
     async ensure(run, settings, listed) {
       const { pod } = run.key
-      const underWay = beingMade.get(pod)
-      if (underWay !== undefined) return underWay
+      const pending = pendingCreates.get(pod)
+      if (pending !== undefined) return pending
       const running = listed.find(info => isSandbox(info) && isLive(info))
-      if (running !== undefined) return kept(running)
-      const making = make(run, settings, listed)
-      beingMade.set(pod, making)
-      const forget = () => void beingMade.delete(pod)
-      void making.then(sandbox => sandbox.started).then(forget, forget)
-      return making
+      if (running !== undefined) return adopt(running)
+      const creating = provide(run, settings, listed)
+      pendingCreates.set(pod, creating)
+      const forget = () => void pendingCreates.delete(pod)
+      void creating.then(sandbox => sandbox.started).then(forget, forget)
+      return creating
     },
     endUsers,
     resume: addresses.resume,
@@ -261,8 +278,8 @@ export const createSandboxes = (parts: SandboxDeps): Sandboxes => {
 }
 
 /**
- * `place`: its own. Null: the engine gives it one, and publishes the ports. `names`: a directory with the files that name hosts,
- * which the pod's other containers take over from it.
+ * `ip` is the pod's IP configuration. If it is null, the engine provides the network and publishes the ports. `names`
+ * is the directory with hosts, hostname and resolv.conf, which the pod's other containers inherit from the sandbox.
  */
 const sandboxOptions = (
   run: ContainerRun,
@@ -305,7 +322,7 @@ const sandboxOptions = (
   }
 }
 
-/** Engines write the whole name into the files of the networks that they make. */
+/** Passes the domain, so that the engine writes the FQDN into the hosts file of its own networks. */
 const domainOf = ({ hostname, fullHostname = hostname }: PodSandbox): { readonly Domainname?: string } =>
   fullHostname.startsWith(`${hostname}.`) ? { Domainname: fullHostname.slice(hostname.length + 1) } : {}
 

@@ -1,6 +1,6 @@
 /**
- * Variables that no description of a container shows. The node's own program is the container's first command: it reads them from a
- * file in memory, and becomes the command that was asked for.
+ * Secret environment variables, which `docker inspect` must not show. Tutti's helper binary becomes the container's
+ * entrypoint. It reads the variables from an in-memory file, and then execs the real command.
  */
 import type { ContainerCreateOptions } from 'dockerode'
 import { Failure } from '../../../diagnostics/errors.ts'
@@ -11,31 +11,33 @@ import type { Mounts } from './mounts.ts'
 import { PROGRAM_FOLDER, PROGRAM_NAME, PROGRAM_TAG } from './program-image.ts'
 import type { VolumeContainers } from './volume-containers.ts'
 
-/** Shared by all containers of the engine that need the program. */
+/** The volume with the helper binary. All containers on the engine share it. */
 const PROGRAM_VOLUME = `tutti-program-${PROGRAM_TAG}`
 const FOLDER = '/.tutti'
 const FILE = 'variables'
-/** What stands before the container's own command. */
+/** The arguments that precede the container's own command. */
 const PREFIX = [`${FOLDER}/program/${PROGRAM_NAME}`, `${FOLDER}/secret/${FILE}`]
 
-/** The command as its image or spec has it. */
-export const withoutPrefix = (words: readonly string[]): readonly string[] =>
-  words[0] === PREFIX[0] ? words.slice(PREFIX.length) : words
+/** Strips the helper, and returns the command of the image or spec. */
+export const withoutPrefix = (args: readonly string[]): readonly string[] =>
+  args[0] === PREFIX[0] ? args.slice(PREFIX.length) : args
 
-/** Remembered containers; a node runs fewer. */
+/** The cache size. A node runs fewer containers than this. */
 const KNOWN_MAX = 10_000
 
-/** A command beside the container's own. */
+/** A command that is executed in a running container. */
 export type FurtherCommand = {
   readonly command: readonly string[]
   readonly env: Readonly<Record<string, string>>
 }
 
 export type SecretVariables = {
-  /** What is to be asked of the engine instead of `wanted`. */
-  hide(run: ContainerRun, wanted: ContainerCreateOptions): Promise<ContainerCreateOptions>
-  /** The same for a command in the running container: it gets the variables too, below its own. */
-  share<Command extends FurtherCommand>(key: ContainerKey, id: string, wanted: Command): Promise<Command>
+  /** Returns create options that deliver the secret variables through the helper. */
+  hide(run: ContainerRun, base: ContainerCreateOptions): Promise<ContainerCreateOptions>
+  /**
+   * Does the same for a command in a running container. The command's own variables take precedence over the secrets.
+   */
+  share<Command extends FurtherCommand>(key: ContainerKey, id: string, base: Command): Promise<Command>
 }
 
 export const createSecretVariables = (
@@ -43,10 +45,10 @@ export const createSecretVariables = (
   mounts: Mounts,
   containers: VolumeContainers,
 ): SecretVariables => {
-  /** The engine may have lost it to somebody's cleaning up. */
+  /** Checks each time, because a `docker volume prune` may have removed the volume. */
   const provideProgram = async (): Promise<void> => {
     try {
-      await engine.call('look for a volume', abortSignal =>
+      await engine.call('find a volume', abortSignal =>
         engine.docker.getVolume(PROGRAM_VOLUME).inspect({ abortSignal } as object),
       )
     } catch (thrown) {
@@ -56,12 +58,12 @@ export const createSecretVariables = (
     }
   }
 
-  const commandOf = async (wanted: ContainerCreateOptions): Promise<readonly string[]> => {
-    const { Config } = await inspectImage(engine, wanted.Image ?? '')
-    const own = wanted.Entrypoint === undefined ? null : listOf(wanted.Entrypoint)
-    const usual = own === null ? listOf(Config.Cmd) : []
-    const command = wanted.Cmd === undefined ? usual : wanted.Cmd
-    return [...(own ?? listOf(Config.Entrypoint)), ...command].filter((word, at) => at > 0 || word !== '')
+  const commandOf = async (base: ContainerCreateOptions): Promise<readonly string[]> => {
+    const { Config } = await inspectImage(engine, base.Image ?? '')
+    const own = base.Entrypoint === undefined ? null : listOf(base.Entrypoint)
+    const imageCmd = own === null ? listOf(Config.Cmd) : []
+    const command = base.Cmd === undefined ? imageCmd : base.Cmd
+    return [...(own ?? listOf(Config.Entrypoint)), ...command].filter((arg, at) => at > 0 || arg !== '')
   }
 
   const known = new Map<string, boolean>()
@@ -70,27 +72,27 @@ export const createSecretVariables = (
     const before = known.get(id)
     if (before !== undefined) return before
     const { Config } = await inspectContainer(engine, id)
-    const answer = listOf(Config.Entrypoint)[0] === PREFIX[0]
+    const hasPrefix = listOf(Config.Entrypoint)[0] === PREFIX[0]
     if (known.size >= KNOWN_MAX) known.clear()
-    known.set(id, answer)
-    return answer
+    known.set(id, hasPrefix)
+    return hasPrefix
   }
 
   return {
-    async share(key, id, wanted) {
-      if (!(await hasSecrets(id))) return wanted
-      const { command, env } = wanted
-      const secrets = Object.keys(env).length === 0 ? {} : variablesIn(await mounts.read(key, FILE))
-      // The program would put them in the place of the command's own.
+    async share(key, id, base) {
+      if (!(await hasSecrets(id))) return base
+      const { command, env } = base
+      const secrets = Object.keys(env).length === 0 ? {} : parseVariables(await mounts.read(key, FILE))
+      // The helper would overwrite the command's own variables, so on a conflict the secrets are passed directly.
       const isReplaced = Object.keys(env).some(name => Object.hasOwn(secrets, name))
       return isReplaced
-        ? { ...wanted, env: { ...secrets, ...env } }
-        : { ...wanted, command: [...PREFIX, ...command] }
+        ? { ...base, env: { ...secrets, ...env } }
+        : { ...base, command: [...PREFIX, ...command] }
     },
-    async hide(run, wanted) {
+    async hide(run, base) {
       const { secretEnv = {} } = run
-      if (Object.keys(secretEnv).length === 0) return wanted
-      const command = await commandOf(wanted)
+      if (Object.keys(secretEnv).length === 0) return base
+      const command = await commandOf(base)
       if (command.length === 0)
         throw new Failure('E_COMMAND_INVALID', 'Neither the image nor the container names a command.')
       const text = Object.entries(secretEnv)
@@ -99,20 +101,20 @@ export const createSecretVariables = (
       const file = await mounts.file(run, `${FOLDER}/secret`, { name: FILE, bytes: Buffer.from(text) })
       await provideProgram()
       const program = { Type: 'volume', Source: PROGRAM_VOLUME, Target: `${FOLDER}/program`, ReadOnly: true }
-      const { Mounts = [] } = wanted.HostConfig as { Mounts?: readonly object[] }
+      const { Mounts = [] } = base.HostConfig as { Mounts?: readonly object[] }
       return {
-        ...wanted,
-        Env: wanted.Env?.filter(entry => !Object.hasOwn(secretEnv, entry.split('=', 1)[0] ?? '')),
+        ...base,
+        Env: base.Env?.filter(entry => !Object.hasOwn(secretEnv, entry.split('=', 1)[0] ?? '')),
         Entrypoint: PREFIX,
         Cmd: [...command],
-        HostConfig: { ...wanted.HostConfig, Mounts: [...Mounts, program, file] },
+        HostConfig: { ...base.HostConfig, Mounts: [...Mounts, program, file] },
       } as ContainerCreateOptions
     },
   }
 }
 
-/** `NAME=VALUE`, each with a zero byte behind it. */
-const variablesIn = (text: string): Readonly<Record<string, string>> =>
+/** Parses NUL-terminated `NAME=VALUE` entries. */
+const parseVariables = (text: string): Readonly<Record<string, string>> =>
   Object.fromEntries(
     text
       .split('\0')
@@ -120,5 +122,5 @@ const variablesIn = (text: string): Readonly<Record<string, string>> =>
       .map(pair => [pair.slice(0, pair.indexOf('=')), pair.slice(pair.indexOf('=') + 1)]),
   )
 
-const listOf = (words: string | readonly string[] | null | undefined): readonly string[] =>
-  typeof words === 'string' ? [words] : (words ?? [])
+const listOf = (args: string | readonly string[] | null | undefined): readonly string[] =>
+  typeof args === 'string' ? [args] : (args ?? [])

@@ -1,4 +1,7 @@
-/** Folders of volumes: those that a mount names must be there, and a group may share the whole volume. Engines make one for root alone. */
+/**
+ * Prepares a volume for use: creates the directories that subpath mounts need, and applies `fsGroup`. Engines create
+ * volumes writable only by root.
+ */
 import { Readable } from 'node:stream'
 import type { Container } from 'dockerode'
 import { extract, type Header, pack } from 'tar-stream'
@@ -11,7 +14,7 @@ import type { VolumeContainers } from './volume-containers.ts'
 
 const MODE = 0o777
 const GROUP_WRITES = 0o020
-/** What is made in it belongs to the group, too. */
+/** Includes the setgid bit, so that new files also belong to the group. */
 const SHARED_MODE = 0o2775
 
 type FolderHeader = {
@@ -22,7 +25,10 @@ type FolderHeader = {
 }
 type Parts = { readonly engine: Engine; readonly containers: VolumeContainers }
 
-/** The group that shares the volumes of a container; the last one is the `fsGroup` of a pod of Kubernetes. */
+/**
+ * The group that gets write access to a mounted volume: the container's last supplementary group, which is the
+ * `fsGroup` of a Kubernetes pod.
+ */
 export const sharingGroup = (
   { spec }: ContainerRun,
   { source, readOnly, subPath }: RunMount,
@@ -32,15 +38,18 @@ export const sharingGroup = (
   return isWhole && Number.isSafeInteger(group) ? group : null
 }
 
-/** `path`: where the container has the volume. It need not run yet. One that somebody else owns, or shares, stays as it is. */
+/**
+ * Gives `group` write access to a volume. `path` is its mount point in the container, which need not be running. A
+ * volume that root does not own, or that is already group-writable, is left unchanged.
+ */
 export const shareVolume = async (
   { engine, containers }: Parts,
-  place: { readonly container: string; readonly path: string; volume(): Promise<string> },
+  mount: { readonly container: string; readonly path: string; volume(): Promise<string> },
   group: number,
 ): Promise<void> => {
-  const { uid, gid, mode = 0 } = (await folderOf(engine, place)) ?? { uid: -1, gid: -1 }
+  const { uid, gid, mode = 0 } = (await statFolder(engine, mount)) ?? { uid: -1, gid: -1 }
   if (uid !== 0 || gid !== 0 || (mode & GROUP_WRITES) !== 0) return
-  const { container, close } = await containers.open(await place.volume(), SHARED_FOLDER)
+  const { container, close } = await containers.open(await mount.volume(), SHARED_FOLDER)
   const folder = { name: `${SHARED_FOLDER.slice(1)}/`, mode: SHARED_MODE, uid: 0, gid: group }
   await putFolder(engine, container, { path: '/', folder }).finally(close)
 }
@@ -53,17 +62,17 @@ const putFolder = async (
   const archive = pack()
   archive.entry({ ...folder, type: 'directory' })
   archive.finalize()
-  await engine.call('make a folder of a volume', abortSignal =>
+  await engine.call('create a directory in a volume', abortSignal =>
     container.putArchive(Readable.from(archive), { path, abortSignal }),
   )
 }
 
-/** The first entry is the folder itself; the files behind it may be many. */
-const folderOf = async (
+/** Reads only the first tar entry, which is the directory itself. Many files may follow it. */
+const statFolder = async (
   engine: Engine,
   { container, path }: { readonly container: string; readonly path: string },
 ): Promise<Header | null> => {
-  const archive = await getArchive(engine, 'look at a volume', container, path)
+  const archive = await getArchive(engine, 'stat a volume', container, path)
   try {
     for await (const entry of archive.pipe(extract())) return entry.header
     return null
@@ -72,7 +81,7 @@ const folderOf = async (
   }
 }
 
-/** Makes a folder of a volume that is missing. `path`: inside of the volume. */
+/** Creates a directory in a volume if it is missing. `path` is relative to the volume's root. */
 export const makeFolder = async (
   { engine, containers }: Parts,
   volume: string,
@@ -80,12 +89,12 @@ export const makeFolder = async (
 ): Promise<void> => {
   const { container, close } = await containers.open(volume, SHARED_FOLDER)
   try {
-    const isThere = await engine
-      .call('look for a folder', abortSignal =>
+    const exists = await engine
+      .call('stat a directory', abortSignal =>
         container.infoArchive({ path: `${SHARED_FOLDER}/${path}`, abortSignal } as { path: string }),
       )
       .then(() => true, onStatus([404], false))
-    if (!isThere)
+    if (!exists)
       await putFolder(engine, container, { path: SHARED_FOLDER, folder: { name: `${path}/`, mode: MODE } })
   } finally {
     await close()

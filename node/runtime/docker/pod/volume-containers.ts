@@ -1,4 +1,7 @@
-/** Containers of the node's own program, which give access to volumes and keep those in memory alive. */
+/**
+ * Helper containers that run the pause program. They give the node access to a volume's files, and keep tmpfs volumes
+ * mounted.
+ */
 import type Dockerode from 'dockerode'
 import type { ContainerCreateOptions } from 'dockerode'
 import { listContainers } from '../../engine/calls.ts'
@@ -13,25 +16,31 @@ export type OpenVolume = {
 }
 
 export type VolumeContainers = {
-  /** It has the volume at `folder`. An empty volume gets what the program's image has there. */
+  /**
+   * Creates a helper with the volume mounted at `folder`. An empty volume is populated with what the helper's image has
+   * at that path.
+   */
   open(volume: string, folder: string): Promise<OpenVolume>
-  /** Keeps a volume in memory for as long as the pod is here: the engine empties it after its last user. */
+  /**
+   * Keeps a tmpfs volume mounted for the pod's lifetime. The engine empties such a volume when its last container
+   * stops.
+   */
   hold(key: PodKey, name: string, volume: string): Promise<void>
 }
 
 export const createVolumeContainers = (
-  parts: PodDeps & { readonly image: ProgramImage },
+  deps: PodDeps & { readonly image: ProgramImage },
 ): VolumeContainers => {
-  const { engine, owner, endings, launcher, image, abilities } = parts
+  const { engine, owner, endings, launcher, image, abilities } = deps
   let count = 0
-  let tidied: Promise<unknown> | null = null
+  let cleanup: Promise<unknown> | null = null
 
   const list = (label: string[]) => listContainers(engine, { label })
 
   const remove = (id: string) => endings.remove(id, { force: true, users: 'end' })
 
-  /** Left by a program that died meanwhile. */
-  const removeFormer = async (): Promise<void> => {
+  /** Removes the helpers that a crashed daemon left behind. */
+  const removeStale = async (): Promise<void> => {
     for (const { Id, Labels } of await list([...ownerFilter(owner), LABEL.serves]))
       if (Labels[LABEL.pod] === undefined) await remove(Id)
   }
@@ -54,14 +63,14 @@ export const createVolumeContainers = (
 
   return {
     async open(volume, folder) {
-      tidied ??= removeFormer()
-      await tidied.catch(() => {
-        tidied = null
+      cleanup ??= removeStale()
+      await cleanup.catch(() => {
+        cleanup = null
       })
       const labels = { [LABEL.cluster]: owner.cluster, [LABEL.node]: owner.node, [LABEL.serves]: volume }
       const name = `${volume}.${++count}`
       const id = await launcher.create(name, await optionsFor(volume, folder, labels))
-      // Podman fills a volume at the start only.
+      // Podman populates a volume only when the container starts.
       if ((await abilities()).isPodman) await launcher.start(id, volume)
       return { container: engine.docker.getContainer(id), close: () => remove(id) }
     },

@@ -1,4 +1,6 @@
-/** Volumes of the engine: those of the cluster that are on this node, and those that the containers of one pod share. */
+/**
+ * Engine volumes: the cluster's volumes on this node, and the empty directories that the containers of one pod share.
+ */
 import { createHash } from 'node:crypto'
 import { Readable } from 'node:stream'
 import type { VolumeInspectInfo } from 'dockerode'
@@ -13,15 +15,15 @@ import type { PodDeps } from './deps.ts'
 import { SHARED_FOLDER } from './program-image.ts'
 import type { VolumeContainers } from './volume-containers.ts'
 
-/** The engine answers when it has all files, however large they are. */
+/** The engine responds only after it has received all files, however large. */
 const UPLOAD_DEADLINE_MS = 24 * 3_600_000
 const HASH_CHARACTERS = 8
 
 export type EngineVolumes = {
   readonly store: VolumeStore
-  /** The engine's name of a volume of the cluster. Made when missing. */
+  /** Returns the engine's name for a cluster volume, and creates the volume if it is missing. */
   provide(name: string, options?: VolumeOptions): Promise<string>
-  /** The engine's name of a directory that the containers of a pod share. Made when missing. */
+  /** Returns the engine's name for a pod's shared empty directory, and creates it if it is missing. */
   empty(
     key: PodKey,
     name: string,
@@ -53,8 +55,8 @@ export const createVolumes = (
       .catch(onStatus([404], null))
 
   /**
-   * Ended containers, which are there for their output, hold their volumes too. They go with them, but for those that the next pod
-   * goes on with.
+   * Removes a volume. Exited containers, which remain for their logs, also block its removal, so they are removed too.
+   * Fails if a running container, or a kept one that the next pod will restart, uses the volume.
    */
   const drop = async (engineName: string): Promise<void> => {
     try {
@@ -68,13 +70,16 @@ export const createVolumes = (
     }
   }
 
-  /** Oldest first. More than one after a crash in `write`: then the oldest holds, for only it is surely whole. */
-  const versionsOf = async (name: string): Promise<readonly VolumeInspectInfo[]> => {
+  /**
+   * A volume's versions, oldest first. A crash in `write` leaves several. The oldest is then the valid one, because
+   * only it is known to be complete.
+   */
+  const listVersions = async (name: string): Promise<readonly VolumeInspectInfo[]> => {
     const filters = [...Object.entries(ownerLabels), [LABEL.volume, name]].map(pair => pair.join('='))
     return [...(await list(filters))].sort((a, b) => versionOf(a) - versionOf(b))
   }
 
-  const makeVersion = async (name: string, version: number, options?: VolumeOptions): Promise<string> => {
+  const createVersion = async (name: string, version: number, options?: VolumeOptions): Promise<string> => {
     const engineName = nameFrom(name, owner.cluster, owner.node, String(version))
     const labels = { ...ownerLabels, [LABEL.volume]: name, [LABEL.version]: String(version) }
     const DriverOpts = options === undefined ? {} : { DriverOpts: { ...options } }
@@ -82,12 +87,15 @@ export const createVolumes = (
     return engineName
   }
 
-  /** One of the same name may have been removed while this node was away. Its options tell them apart. */
+  /**
+   * Matches the driver options too, because an earlier volume with the same name may have been deleted while this node
+   * was offline.
+   */
   const provide = async (name: string, options?: VolumeOptions): Promise<string> => {
-    const versions = await versionsOf(name)
+    const versions = await listVersions(name)
     const found =
       options === undefined ? versions[0] : versions.find(({ Options }) => isSame(Options ?? {}, options))
-    return found?.Name ?? (await makeVersion(name, versionOf(versions.at(-1)) + 1, options))
+    return found?.Name ?? (await createVersion(name, versionOf(versions.at(-1)) + 1, options))
   }
 
   const inUse = (name: string, thrown: unknown): unknown =>
@@ -111,7 +119,7 @@ export const createVolumes = (
         const name = volume.Labels[LABEL.volume]
         if (name !== undefined && volume.Labels[LABEL.pod] === undefined) found.set(name, volume)
       }
-      const sizes = found.size === 0 || isQuick ? new Map<string, number>() : await sizesOf(engine)
+      const sizes = found.size === 0 || isQuick ? new Map<string, number>() : await fetchSizes(engine)
       return [...found].map(([name, { Name, Mountpoint }]) => ({
         name,
         bytes: sizes.get(Name) ?? null,
@@ -123,14 +131,14 @@ export const createVolumes = (
     },
     async remove(name) {
       try {
-        // The newest first: one that is being written never becomes the volume.
-        for (const { Name } of [...(await versionsOf(name))].reverse()) await drop(Name)
+        // Removes the newest version first, so that a crash never leaves a partly written version as the valid one.
+        for (const { Name } of [...(await listVersions(name))].reverse()) await drop(Name)
       } catch (thrown) {
         throw inUse(name, thrown)
       }
     },
     async *read(name) {
-      const [volume] = await versionsOf(name)
+      const [volume] = await listVersions(name)
       if (volume === undefined)
         throw new Failure('E_NOT_FOUND', `there is no volume ${name} on this node`, { facts: { name } })
       const opened = await containers.open(volume.Name, SHARED_FOLDER)
@@ -141,8 +149,8 @@ export const createVolumes = (
       }
     },
     async write(name, tar) {
-      const versions = await versionsOf(name)
-      const fresh = await makeVersion(name, versionOf(versions.at(-1)) + 1)
+      const versions = await listVersions(name)
+      const fresh = await createVersion(name, versionOf(versions.at(-1)) + 1)
       try {
         const { container, close } = await containers.open(fresh, SHARED_FOLDER)
         try {
@@ -165,19 +173,19 @@ export const createVolumes = (
     provide,
     async empty(key, name, memoryBytes, options = []) {
       const engineName = nameFrom(`${key.podName}-${name}`, key.cluster, key.node, key.pod, name)
-      const isThere = (await list([...podFilter(key), `${LABEL.volume}=${name}`])).length > 0
+      const exists = (await list([...podFilter(key), `${LABEL.volume}=${name}`])).length > 0
       const size = memoryBytes ? [`size=${memoryBytes}`] : []
       const mode = options.some(option => option.startsWith('mode=')) ? [] : ['mode=1777']
       const inMemory = { type: 'tmpfs', device: 'tmpfs', o: [...size, ...mode, ...options].join(',') }
-      if (!isThere)
+      if (!exists)
         await createVolume(engine, {
           Name: engineName,
           Labels: { ...podLabels(key), [LABEL.volume]: name },
           ...(memoryBytes === undefined ? {} : { DriverOpts: inMemory }),
         })
       if (memoryBytes !== undefined) await containers.hold(key, name, engineName)
-      // Everybody may write to the folder of the image, so to the volume from then on.
-      else if (!isThere) await (await containers.open(engineName, SHARED_FOLDER)).close()
+      // Opening the volume once copies the permissions of the helper image's world-writable directory to it.
+      else if (!exists) await (await containers.open(engineName, SHARED_FOLDER)).close()
       return engineName
     },
     async close(key) {
@@ -189,7 +197,10 @@ export const createVolumes = (
 const versionOf = (volume: VolumeInspectInfo | undefined): number =>
   Number(volume?.Labels[LABEL.version] ?? 0)
 
-/** `tutti-data-1f3a9c02`: the end tells apart what other characters, nodes and pods would make the same. */
+/**
+ * Builds a name such as `tutti-data-1f3a9c02`. The hash distinguishes nodes, pods, and names that are equal after
+ * sanitizing.
+ */
 const nameFrom = (name: string, ...parts: readonly string[]): string => {
   const hash = createHash('sha256')
     .update(JSON.stringify([name, ...parts]))
@@ -197,13 +208,13 @@ const nameFrom = (name: string, ...parts: readonly string[]): string => {
   return `tutti-${name.replace(/[^a-zA-Z0-9_.-]/g, '-')}-${hash.slice(0, HASH_CHARACTERS)}`
 }
 
-/** By the engine's names. Empty when it takes too long: the engine adds up all files. */
-const sizesOf = async (engine: Engine): Promise<ReadonlyMap<string, number>> => {
+/** Volume sizes by engine name. Empty on timeout, which can happen because the engine sums all files. */
+const fetchSizes = async (engine: Engine): Promise<ReadonlyMap<string, number>> => {
   type Usage = {
     readonly Volumes?: readonly { readonly Name: string; readonly UsageData?: { Size: number } }[]
   }
   try {
-    const { Volumes } = await engine.call('measure its volumes', abortSignal =>
+    const { Volumes } = await engine.call('measure volumes', abortSignal =>
       request<Usage>(engine, { path: '/system/df?type=volume', abortSignal }),
     )
     const known = (Volumes ?? []).filter(({ UsageData }) => (UsageData?.Size ?? -1) >= 0)

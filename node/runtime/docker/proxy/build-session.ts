@@ -1,6 +1,6 @@
 /**
- * What BuildKit asks the client of a build for: files, secrets, and who a registry shall take it for. It asks over gRPC, on a connection that the
- * client opens (moby/buildkit, session/session.go).
+ * A BuildKit session, which serves a build's files, secrets and registry credentials. BuildKit requests them over gRPC,
+ * on a connection that the client opens (moby/buildkit, session/session.go).
  */
 import { randomUUID } from 'node:crypto'
 import {
@@ -24,37 +24,37 @@ const HEALTH = '/grpc.health.v1.Health/Check'
 const SECRET = '/moby.buildkit.secrets.v1.Secrets/GetSecret'
 const CREDENTIALS = '/moby.filesync.v1.Auth/Credentials'
 
-/** Of gRPC. */
+/** gRPC status codes. */
 const STATUS = { ok: '0', notFound: '5', notImplemented: '12', internal: '13' } as const
 
-/** The name under which BuildKit asks for the credentials of Docker Hub. */
+/** The host name under which BuildKit requests Docker Hub's credentials. */
 const HUB = 'registry-1.docker.io'
 const HEAD = { ':status': 200, 'content-type': 'application/grpc' } as const
 
 type Reply = { readonly status: string; readonly message?: Uint8Array; readonly why?: string }
 
-/** Null: the engine has no BuildKit. */
+/** Returns null if the engine has no BuildKit. */
 export const openBuildSession = async (
   address: EngineAddress,
   secrets: ReadonlyMap<string, Buffer>,
   signal: AbortSignal,
 ): Promise<BuildSession | null> => {
   const id = randomUUID()
-  const socket = await upgraded(address, id, signal)
+  const socket = await openUpgraded(address, id, signal)
   if (socket === null) return null
   socket.on('error', () => undefined)
   const session = performServerHandshake(socket)
-  // The build tells what it lacks.
+  // A session error needs no report here, because the build then fails with its own error.
   session.on('error', () => session.destroy())
   let files: BuildFiles | null = null
   session.on('stream', (stream, headers) => {
     stream.on('error', () => undefined)
     const path = String(headers[':path'])
-    const answered =
+    const served =
       path === DIFF_COPY && files !== null
-        ? answerWithFiles(stream, headers, files)
-        : answer(stream, path, secrets)
-    answered.catch(() => stream.destroy())
+        ? serveFiles(stream, headers, files)
+        : serveCall(stream, path, secrets)
+    served.catch(() => stream.destroy())
   })
   const close = (): void => {
     signal.removeEventListener('abort', close)
@@ -75,7 +75,7 @@ const end = (session: ServerHttp2Session, socket: Duplex): void => {
   socket.destroy()
 }
 
-const upgraded = (address: EngineAddress, id: string, signal: AbortSignal): Promise<Duplex | null> =>
+const openUpgraded = (address: EngineAddress, id: string, signal: AbortSignal): Promise<Duplex | null> =>
   new Promise((done, failed) => {
     const outgoing = openRequest(address, {
       method: 'POST',
@@ -92,7 +92,7 @@ const upgraded = (address: EngineAddress, id: string, signal: AbortSignal): Prom
         'x-docker-expose-session-sharedkey': id,
       },
     })
-    outgoing.once('upgrade', (_answer, socket, first: Buffer) => {
+    outgoing.once('upgrade', (_response, socket, first: Buffer) => {
       if (first.length > 0) socket.unshift(first)
       done(socket)
     })
@@ -104,7 +104,7 @@ const upgraded = (address: EngineAddress, id: string, signal: AbortSignal): Prom
     outgoing.end()
   })
 
-const answerWithFiles = async (
+const serveFiles = async (
   stream: ServerHttp2Stream,
   headers: IncomingHttpHeaders,
   files: BuildFiles,
@@ -115,7 +115,7 @@ const answerWithFiles = async (
   stream.resume().end()
 }
 
-const answer = async (
+const serveCall = async (
   stream: ServerHttp2Stream,
   path: string,
   secrets: ReadonlyMap<string, Buffer>,
@@ -140,17 +140,17 @@ const replyTo = async (
   path: string,
   secrets: ReadonlyMap<string, Buffer>,
 ): Promise<Reply> => {
-  const asked = partsOf((await buffer(stream)).subarray(PREFIX_BYTES))
-  // It serves.
+  const fields = partsOf((await buffer(stream)).subarray(PREFIX_BYTES))
+  // The value 1 is SERVING.
   if (path === HEALTH) return { status: STATUS.ok, message: messageOf([{ field: 1, value: 1 }]) }
-  const name = bytesAt(asked, 1).toString()
+  const name = bytesAt(fields, 1).toString()
   if (path === SECRET) {
     const value = secrets.get(name)
     if (value === undefined) return { status: STATUS.notFound, why: `the build has no secret ${name}` }
     return { status: STATUS.ok, message: messageOf([{ field: 1, value }]) }
   }
   if (path !== CREDENTIALS) return { status: STATUS.notImplemented }
-  // The place of the image does not matter, only its registry.
+  // Only the registry matters for credentials, so the repository path is a placeholder.
   const { auth } = await findAuth(`${name === HUB ? 'docker.io' : name}/any/image`)
   const { username = '', password = '', identitytoken } = auth ?? {}
   const pair = identitytoken === undefined ? [username, password] : ['', identitytoken]

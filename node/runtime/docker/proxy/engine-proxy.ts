@@ -1,4 +1,4 @@
-/** Passes requests of clients on to the engine, and its answers back, both as they come. */
+/** Proxies client requests to the engine, and streams the bodies in both directions. */
 import type { IncomingMessage } from 'node:http'
 import { Readable } from 'node:stream'
 import { json } from 'node:stream/consumers'
@@ -10,14 +10,14 @@ import { createKeepAliveAgent, openRequest } from '../../engine/http.ts'
 import type { EngineAnswer, EngineProxy, EngineRequest } from '../../engine-proxy.ts'
 import { openBuildSession } from './build-session.ts'
 
-/** They say how two programs talk, and not what. */
-const ABOUT_THE_CONNECTION = new Set(['connection', 'keep-alive', 'transfer-encoding', 'upgrade'])
+/** Hop-by-hop headers, which are not forwarded. */
+const HOP_BY_HOP = new Set(['connection', 'keep-alive', 'transfer-encoding', 'upgrade'])
 
 type Versions = { readonly oldest: number; readonly newest: number }
 
-/** `41` of `1.41`. */
-const minorOf = (version: string | undefined, otherwise: number): number =>
-  Number(/^1\.(\d+)$/.exec(version ?? '')?.[1] ?? otherwise)
+/** Parses the minor version: `41` from `1.41`. */
+const minorOf = (version: string | undefined, fallback: number): number =>
+  Number(/^1\.(\d+)$/.exec(version ?? '')?.[1] ?? fallback)
 
 export const createEngineProxy = (address: EngineAddress): EngineProxy & { close(): void } => {
   const agent = createKeepAliveAgent(address)
@@ -31,22 +31,22 @@ export const createEngineProxy = (address: EngineAddress): EngineProxy & { close
       outgoing.once('response', resolve)
       outgoing.once('error', thrown => reject(unavailable(address.text, messageOf(thrown), thrown)))
       if (body === undefined || body instanceof Uint8Array) outgoing.end(body)
-      // An engine may answer before it has read everything. Then nobody needs the rest.
+      // The engine may respond before it has read the whole body. The rest is then discarded.
       else pipeline(Readable.from(body, { objectMode: false }), outgoing).catch(() => outgoing.destroy())
     })
 
-  const askVersions = async (signal: AbortSignal): Promise<Versions> => {
-    const answer = await send({ method: 'GET', path: '/version', signal })
-    const { ApiVersion, MinAPIVersion } = (await json(answer)) as {
+  const fetchVersions = async (signal: AbortSignal): Promise<Versions> => {
+    const response = await send({ method: 'GET', path: '/version', signal })
+    const { ApiVersion, MinAPIVersion } = (await json(response)) as {
       readonly ApiVersion?: string
       readonly MinAPIVersion?: string
     }
     return { oldest: minorOf(MinAPIVersion, 0), newest: minorOf(ApiVersion, 25) }
   }
 
-  /** An engine may be replaced by a newer one while the node runs. */
-  const versionsNow = async (signal: AbortSignal): Promise<Versions> => {
-    known ??= askVersions(signal)
+  /** Cached until a request fails, because the engine may be upgraded while the node runs. */
+  const getVersions = async (signal: AbortSignal): Promise<Versions> => {
+    known ??= fetchVersions(signal)
     try {
       return await known
     } catch (thrown) {
@@ -57,16 +57,16 @@ export const createEngineProxy = (address: EngineAddress): EngineProxy & { close
 
   return {
     async ask(request): Promise<EngineAnswer> {
-      const { oldest, newest } = await versionsNow(request.signal)
+      const { oldest, newest } = await getVersions(request.signal)
       const minor = Math.max(oldest, Math.min(newest, minorOf(request.version, newest)))
-      const answer = await send({ ...request, path: `/v1.${minor}${request.path}` }).catch(thrown => {
+      const response = await send({ ...request, path: `/v1.${minor}${request.path}` }).catch(thrown => {
         known = null
         throw thrown
       })
-      const headers = Object.entries(answer.headers).flatMap(([name, value]) =>
-        value === undefined || ABOUT_THE_CONNECTION.has(name) ? [] : [[name, [value].flat().join(', ')]],
+      const headers = Object.entries(response.headers).flatMap(([name, value]) =>
+        value === undefined || HOP_BY_HOP.has(name) ? [] : [[name, [value].flat().join(', ')]],
       )
-      return { status: answer.statusCode ?? 0, headers: Object.fromEntries(headers), body: answer }
+      return { status: response.statusCode ?? 0, headers: Object.fromEntries(headers), body: response }
     },
     openBuildSession: (secrets, signal) => openBuildSession(address, secrets, signal),
     close: () => agent.destroy(),

@@ -10,7 +10,7 @@ import type { BuildFile, BuildFiles } from '../../engine-proxy.ts'
 export const DIFF_COPY = '/moby.filesync.v1.FileSync/DiffCopy'
 
 const PACKET = { stat: 0, request: 1, data: 2, end: 3 } as const
-/** Before each gRPC message: whether it is compressed, and its length. */
+/** The prefix of each gRPC message: a compression flag and the length. */
 export const PREFIX_BYTES = 5
 const DATA_BYTES_MAX = 256 * 1024
 const IGNORE_FILE = '.dockerignore'
@@ -39,7 +39,7 @@ export const sendFiles = async (
     for (const file of list) await send(PACKET.stat, { field: 2, value: encodeStat(file) })
     await send(PACKET.stat)
   }
-  const answerRequests = async (): Promise<void> => {
+  const serveRequests = async (): Promise<void> => {
     for await (const message of readMessages(stream)) {
       const packet = partsOf(message)
       if (numberAt(packet, 1) !== PACKET.request) return send(PACKET.end)
@@ -53,10 +53,13 @@ export const sendFiles = async (
     }
   }
   // The receiver stops reading the list while too many of its requests are open.
-  await Promise.all([sendList(), answerRequests()])
+  await Promise.all([sendList(), serveRequests()])
 }
 
-/** The client has applied `.dockerignore` already. BuildKit asks for that file alone first; its other filters only save time. */
+/**
+ * The client has already applied `.dockerignore`. BuildKit first requests only that file. Its other filters are
+ * optimizations, and are ignored.
+ */
 const selectFiles = (
   { dockerfile, context, read }: BuildFiles,
   headers: IncomingHttpHeaders,
@@ -99,13 +102,13 @@ const encodeStat = ({ path, type, mode, size, modifiedMs, target }: BuildFile): 
 }
 
 async function* readMessages(stream: ServerHttp2Stream): AsyncGenerator<Buffer> {
-  let open = Buffer.alloc(0)
-  for await (const piece of stream.iterator({ destroyOnReturn: false })) {
-    open = Buffer.concat([open, piece as Buffer])
-    while (open.length >= PREFIX_BYTES && open.length >= PREFIX_BYTES + open.readUInt32BE(1)) {
-      const end = PREFIX_BYTES + open.readUInt32BE(1)
-      yield open.subarray(PREFIX_BYTES, end)
-      open = open.subarray(end)
+  let pending = Buffer.alloc(0)
+  for await (const chunk of stream.iterator({ destroyOnReturn: false })) {
+    pending = Buffer.concat([pending, chunk as Buffer])
+    while (pending.length >= PREFIX_BYTES && pending.length >= PREFIX_BYTES + pending.readUInt32BE(1)) {
+      const end = PREFIX_BYTES + pending.readUInt32BE(1)
+      yield pending.subarray(PREFIX_BYTES, end)
+      pending = pending.subarray(end)
     }
   }
 }

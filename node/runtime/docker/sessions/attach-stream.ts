@@ -1,4 +1,4 @@
-/** The connection to a container's own command. */
+/** Attaches to the stdio of a container's main process. */
 import type { Duplex, Readable } from 'node:stream'
 import { request } from '../../engine/calls.ts'
 import type { Engine } from '../../engine/client.ts'
@@ -11,13 +11,13 @@ const PARAMETERS = {
 
 type AttachStreams = {
   readonly isFromStart: boolean
-  /** Absent: all. */
+  /** Defaults to `all`. */
   readonly streams?: keyof typeof PARAMETERS
 }
 
 /**
- * Straight through the library's own transport: its `attach` sends nothing before the first input. `isFromStart`: with the earlier
- * output. A container that is created and not started yet takes it, too.
+ * Uses a raw request, because dockerode's `attach` sends nothing before the first input. `isFromStart` includes the
+ * earlier output. Also works on a container that is created but not yet started.
  */
 export const attachStream = (
   engine: Engine,
@@ -30,7 +30,7 @@ export const attachStream = (
       method: 'POST',
       isStream: true,
       hijack: true,
-      // An empty body: the end of a chunked one could be taken for input.
+      // Sends an empty body, because the terminator of a chunked body could be mistaken for input.
       file: Buffer.alloc(0),
       abortSignal,
       statusCodes: { 101: true, 200: true, 404: 'no such container', 500: 'server error' },

@@ -1,4 +1,4 @@
-/** Sessions with the commands of a container: another one beside its own, or its own. */
+/** Exec and attach sessions with a container. */
 import type { Clock } from '../../../async/clock.ts'
 import { inspectContainer, resizeTerminal } from '../../engine/calls.ts'
 import type { Engine } from '../../engine/client.ts'
@@ -12,7 +12,7 @@ import type { EarlyOutput } from './early-output.ts'
 type RequestOf<Type> = Extract<SessionRequest, { type: Type }>
 type Options = { readonly clock: Clock; readonly signal: AbortSignal }
 
-/** The engine has no way to end the command: after `close` it goes on without input, as after `docker exec`. */
+/** The engine has no API to stop the command. After `close` it continues without input, as after `docker exec`. */
 export const openCommand = async (
   engine: Engine,
   containerId: string,
@@ -47,7 +47,7 @@ export const openCommand = async (
         execution.resize({ ...size, abortSignal } as typeof size),
       ),
     async exit() {
-      const { ExitCode, Running } = await engine.call('tell an exit code', abortSignal =>
+      const { ExitCode, Running } = await engine.call('get an exit code', abortSignal =>
         execution.inspect({ abortSignal }),
       )
       return { code: ExitCode, isRunning: Running }
@@ -55,11 +55,17 @@ export const openCommand = async (
   })
 }
 
-/** In seconds, as the engine has them. Lines of earlier runs of a kept container are not wanted. */
+/**
+ * The start of the current run, in seconds as the engine expects. This excludes the earlier runs of a kept (restarted)
+ * container.
+ */
 const sinceOf = async (engine: Engine, containerId: string): Promise<string> =>
   ((await presentRunOf(engine, containerId)).fromMs / 1_000).toFixed(3)
 
-/** A container that takes no input, or has ended, is read by its log: an attachment to one that ends now would never end. */
+/**
+ * Follows the log instead if the container has no stdin or has exited. An attach to a container that is just exiting
+ * would hang forever.
+ */
 export const attachTo = async (
   engine: Engine,
   containerId: string,
@@ -75,7 +81,7 @@ export const attachTo = async (
   const openLog = async () => {
     const since = isKeptOne && fromStart ? { since: await sinceOf(engine, containerId) } : {}
     const query = { follow: true, stdout: true, stderr: true, tail: fromStart ? 'all' : 0, ...since }
-    return engine.stream('show output', abortSignal =>
+    return engine.stream('read logs', abortSignal =>
       container.logs({ ...query, abortSignal } as object as { follow: true }),
     )
   }

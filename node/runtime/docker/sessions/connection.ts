@@ -1,4 +1,7 @@
-/** A session over a connection that the engine has handed over: raw bytes with a terminal, else its own frames. */
+/**
+ * A session over a hijacked engine connection. The output is raw bytes with a TTY, and Docker's multiplexed frames
+ * without one.
+ */
 import type { Duplex, Readable } from 'node:stream'
 import type { Clock } from '../../../async/clock.ts'
 import { EngineRefusal } from '../../engine/client.ts'
@@ -7,7 +10,7 @@ import { dataFrames, streamFrames } from '../../sessions/frames.ts'
 import { endTerminalInput, writeInput } from '../../sessions/input.ts'
 import { framesOf } from '../stream.ts'
 
-/** The engine accepts a size only when the command runs, which is some time after it has accepted the command. */
+/** The engine accepts a resize only once the command runs, which is some time after the start request succeeds. */
 const RESIZE_TRIES_MAX = 20
 const RESIZE_PAUSE_MS = 25
 /** The engine may close the output shortly before it knows the exit code. */
@@ -15,14 +18,14 @@ const EXIT_TRIES_MAX = 100
 const EXIT_PAUSE_MS = 20
 
 export type EngineConnection = {
-  /** Null: the command takes no input. */
+  /** Null if the command has no stdin. */
   readonly input: Duplex | null
   readonly output: Readable
   readonly tty: boolean
   readonly clock: Clock
   readonly signal: AbortSignal
   resize(size: { readonly h: number; readonly w: number }): Promise<unknown>
-  /** `isRunning`: it has none yet. */
+  /** While `isRunning` is true, there is no exit code yet. */
   exit(): Promise<{ readonly code: number | null; readonly isRunning: boolean }>
 }
 
@@ -63,7 +66,7 @@ export const connectionSession = (connection: EngineConnection): Session => {
   async function* frames(): AsyncGenerator<Frame> {
     try {
       if (input === null) yield { type: 'end', stream: 'stdin' }
-      yield* tty ? streamFrames('stdout', output) : separated(output)
+      yield* tty ? streamFrames('stdout', output) : demultiplex(output)
       if (!isClosed) yield { type: 'exit', code: await exitCode() }
     } catch (thrown) {
       if (!isClosed) throw thrown
@@ -85,7 +88,7 @@ export const connectionSession = (connection: EngineConnection): Session => {
   }
 }
 
-async function* separated(output: Readable): AsyncGenerator<Frame> {
+async function* demultiplex(output: Readable): AsyncGenerator<Frame> {
   for await (const { stream, payload } of framesOf(output)) yield* dataFrames(stream, payload)
   yield { type: 'end', stream: 'stdout' }
   yield { type: 'end', stream: 'stderr' }

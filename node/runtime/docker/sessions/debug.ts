@@ -1,4 +1,7 @@
-/** A container with tools beside a running one: it sees that one's network and processes, and is removed with its session. */
+/**
+ * An ephemeral debug container. It shares a running container's network and PID namespaces, and is removed when its
+ * session closes.
+ */
 import { randomUUID } from 'node:crypto'
 import type { ContainerCreateOptions } from 'dockerode'
 import type { Clock } from '../../../async/clock.ts'
@@ -23,16 +26,16 @@ type Options = {
   readonly signal: AbortSignal
 }
 
-/** Timers take no more than 24 days. */
+/** Timers cannot exceed 24 days. */
 const SESSION_MS_MAX = 20 * 86_400_000
 const PIDS_MAX = 4_096
-/** Has the node as its value. */
+/** The label's value identifies the node that owns the container. */
 const DEBUG_LABEL = 'tutti.debug'
 
-/** The containers of this program. Others of its node have lost their session. */
-const present = new Set<string>()
+/** The names of this daemon's debug containers. Any other debug container of this node is an orphan. */
+const active = new Set<string>()
 
-/** Throws E_IMAGE_MISSING and E_COMMAND_INVALID like the start of a pod. */
+/** Throws E_IMAGE_MISSING and E_COMMAND_INVALID, as the start of a pod does. */
 export const openDebug = async (
   engine: Engine,
   containerId: string,
@@ -42,30 +45,30 @@ export const openDebug = async (
   const endings = createEndings(engine, clock)
   const launcher = createLauncher(engine, endings)
   const owner = `${key.cluster}/${key.node}`
-  await removeLost(engine, endings, owner)
+  await removeOrphans(engine, endings, owner)
   await images.ensure({ image: request.image }, { signal, progress: () => undefined, revision: null })
   const { HostConfig } = await inspectContainer(engine, containerId)
   const name = `tutti-debug-${randomUUID()}`
-  present.add(name)
+  active.add(name)
   const id = await launcher.create(name, {
     ...optionsOf(containerId, request, { seesHost: HostConfig.PidMode === 'host' }),
     Image: await images.referenceOf({ image: request.image }),
-    // The empty label overrides that of the image, which could otherwise pass for a container of a pod.
+    // The empty cluster label overrides the image's, which could otherwise make this look like a pod's container.
     Labels: { [DEBUG_LABEL]: owner, [LABEL.network]: containerId, [LABEL.cluster]: '' },
   })
   const container = engine.docker.getContainer(id)
   const remove = (): void => {
     signal.removeEventListener('abort', remove)
-    // The engine may be gone: the next session tries again.
+    // The engine may be down. The next debug session then removes the orphan.
     void endings
       .remove(id, { force: true, users: 'end' })
       .catch(() => undefined)
-      .then(() => present.delete(name))
+      .then(() => active.delete(name))
   }
   signal.addEventListener('abort', remove, { once: true })
   try {
     const { input, output } = await attachStream(engine, id, { isFromStart: false })
-    const ended = engine.call({ what: 'await an end', withinMs: SESSION_MS_MAX }, abortSignal =>
+    const ended = engine.call({ what: 'wait for a container', withinMs: SESSION_MS_MAX }, abortSignal =>
       container.wait({ condition: 'next-exit', abortSignal } as object),
     )
     ended.catch(() => undefined)
@@ -86,7 +89,10 @@ export const openDebug = async (
   }
 }
 
-/** `seesHost`: to trace the processes of the machine would be to own it. */
+/**
+ * With `seesHost` (the host's PID namespace), SYS_PTRACE is withheld, because tracing host processes would give control
+ * of the machine.
+ */
 const optionsOf = (
   containerId: string,
   { command, env, tty }: DebugRequest,
@@ -110,9 +116,9 @@ const optionsOf = (
   },
 })
 
-const removeLost = async (engine: Engine, endings: Endings, owner: string): Promise<void> => {
+const removeOrphans = async (engine: Engine, endings: Endings, owner: string): Promise<void> => {
   const found = await listContainers(engine, { label: [`${DEBUG_LABEL}=${owner}`] })
   for (const { Id, Names } of found)
-    if (!Names.some(name => present.has(name.replace(/^\//, ''))))
+    if (!Names.some(name => active.has(name.replace(/^\//, ''))))
       await endings.remove(Id, { force: true, users: 'end' })
 }

@@ -1,6 +1,6 @@
 /**
- * The output of interactive containers from their very start, for the first one who attaches. What they print without a line feed, such as
- * a prompt, is in no log yet.
+ * Buffers an interactive container's output from its start, for the first client that attaches. Output without a
+ * trailing newline, such as a prompt, is not in the log yet.
  */
 import { PassThrough, type Readable } from 'node:stream'
 import type { Clock } from '../../../async/clock.ts'
@@ -12,24 +12,24 @@ const HELD_MS = 5_000
 const HELD_BYTES_MAX = 1024 * 1024
 
 export type EarlyOutput = {
-  /** Before the start. */
+  /** Must be called before the container starts. */
   hold(containerId: string): Promise<void>
-  /** Null: it has been taken, or nobody came in time. */
+  /** Returns null if the output was already taken, or was dropped because no client attached in time. */
   take(containerId: string): Readable | null
 }
 
 export const createEarlyOutput = (engine: Engine, clock: Clock): EarlyOutput => {
-  const takers = new Map<string, () => Readable>()
+  const pending = new Map<string, () => Readable>()
   return {
     async hold(id) {
       const { output } = await attachStream(engine, id, { isFromStart: false, streams: 'output' })
       const held = new PassThrough({ highWaterMark: HELD_BYTES_MAX })
       const drop = (): void => {
-        takers.delete(id)
+        pending.delete(id)
         held.destroy()
       }
       const keep = (chunk: Buffer): void => {
-        // The container would have to wait.
+        // The buffer is full. Dropping it avoids backpressure on the container.
         if (!held.write(chunk)) drop()
       }
       held.on('error', () => undefined)
@@ -38,13 +38,13 @@ export const createEarlyOutput = (engine: Engine, clock: Clock): EarlyOutput => 
       output.once('end', () => held.end())
       output.once('error', error => held.destroy(error))
       const cancel = clock.after(HELD_MS, drop)
-      takers.set(id, () => {
+      pending.set(id, () => {
         cancel()
-        takers.delete(id)
+        pending.delete(id)
         output.off('data', keep)
         return output.pipe(held)
       })
     },
-    take: id => takers.get(id)?.() ?? null,
+    take: id => pending.get(id)?.() ?? null,
   }
 }

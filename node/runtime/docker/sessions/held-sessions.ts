@@ -1,6 +1,7 @@
 /**
- * Sessions with one-off commands, attached before the container starts and held for the first client. So the client gets every byte: the
- * engine's log rotates and replaces what is not UTF-8, and a container is removed with its pod's volumes as soon as it ends.
+ * Sessions with one-off commands, attached before the container starts and held for the first client, so that the
+ * client gets every byte. The engine's log is no substitute: it rotates, it replaces invalid UTF-8, and an exited
+ * container is removed at once with its pod's volumes.
  */
 import type { Clock } from '../../../async/clock.ts'
 import { inspectContainer, resizeTerminal } from '../../engine/calls.ts'
@@ -11,20 +12,23 @@ import { idOf } from '../containers.ts'
 import { attachStream } from './attach-stream.ts'
 import { connectionSession } from './connection.ts'
 
-/** The client attaches when the start is in the log. Until then, a command that has filled the buffers waits. */
+/**
+ * The client attaches once the start is committed to the Raft log. Until then, a command that has filled the buffers
+ * blocks.
+ */
 const HELD_MS = 120_000
 
 export type HeldSessions = {
-  /** Before the start. */
+  /** Must be called before the container starts. */
   hold(run: ContainerRun, containerId: string): Promise<void>
-  /** Null: none is held for this request. */
+  /** Returns null if no session is held for this request. */
   take(key: ContainerKey, request: SessionRequest, signal: AbortSignal): Promise<Session> | null
 }
 
 export const createHeldSessions = (engine: Engine, clock: Clock): HeldSessions => {
   const held = new Map<string, { take(signal: AbortSignal): Session; drop(): void }>()
 
-  /** The code is null for a container that is gone. Its pod's row has it. */
+  /** The code is null if the container was removed. The pod's record in the cluster state still has it. */
   const fetchExit = async (id: string) => {
     const found = await inspectContainer(engine, id).catch(onStatus([404], null))
     return { code: found?.State.ExitCode ?? null, isRunning: found?.State.Running ?? false }

@@ -1,4 +1,4 @@
-/** What a session does with a container of the engine. */
+/** Opens each type of session (exec, attach, copy, signal, port-forward and so on) with an engine's container. */
 import { Readable } from 'node:stream'
 import type { Clock } from '../../../async/clock.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
@@ -17,15 +17,18 @@ import { attachTo, openCommand } from './command-session.ts'
 import { openDebug } from './debug.ts'
 import type { EarlyOutput } from './early-output.ts'
 
-/** The engine answers when it has all files, however large they are. */
+/** The engine responds only after it has received all files, however large. */
 const UPLOAD_DEADLINE_MS = 24 * 3_600_000
-/** The engine does not know the signal. */
+/** The engine's status for an unknown signal. */
 const BAD_REQUEST = 400
 
 export type SessionOptions = {
   readonly key: ContainerKey
-  /** Where connections to its ports arrive, and its own ports by name. */
-  readonly places: () => Promise<{
+  /**
+   * Returns the address and ports at which the container is reachable (`probe`), and the ports that it listens on by
+   * name (`own`).
+   */
+  readonly fetchPorts: () => Promise<{
     readonly probe: ContainerState['probe']
     readonly own: Readonly<Record<string, number>>
   }>
@@ -47,33 +50,33 @@ export const openSession = async (
     case 'attach':
       return attachTo(engine, containerId, request, options)
     case 'archive':
-      return playedSession(await playArchive(engine, containerId, request.path), options.signal)
+      return playedSession(await archiveScript(engine, containerId, request.path), options.signal)
     case 'extract':
-      return playedSession(playExtract(engine, containerId, request.path), options.signal)
+      return playedSession(extractScript(engine, containerId, request.path), options.signal)
     case 'debug':
       return openDebug(engine, containerId, request, options)
     case 'processes':
-      return playedSession(await playProcesses(engine, containerId, request.psArgs), options.signal)
+      return playedSession(await processesScript(engine, containerId, request.psArgs), options.signal)
     case 'signal':
     case 'pause':
     case 'unpause':
-      return playedSession(await playSteering(engine, containerId, request), options.signal)
+      return playedSession(await signalScript(engine, containerId, request), options.signal)
     case 'port-forward':
       return forward(request.port, options)
   }
 }
 
-/** A port that is not declared is reached only where the container's own address is. */
-const forward = async (port: number, { key, places, signal }: SessionOptions): Promise<Session> => {
-  const { probe, own } = await places()
+/** An undeclared port can be forwarded only if the container's own address is reachable. */
+const forward = async (port: number, { key, fetchPorts, signal }: SessionOptions): Promise<Session> => {
+  const { probe, own } = await fetchPorts()
   const name = Object.keys(own).find(each => own[each] === port)
-  const there = name === undefined ? (probe.isProxied ? undefined : port) : probe.ports[name]
-  if (there === undefined) throw noPort(key, port, Object.values(own))
-  return forwardTo({ address: probe.address, port: there, asked: port, podName: key.podName }, signal)
+  const target = name === undefined ? (probe.isProxied ? undefined : port) : probe.ports[name]
+  if (target === undefined) throw noPort(key, port, Object.values(own))
+  return forwardTo({ address: probe.address, port: target, asked: port, podName: key.podName }, signal)
 }
 
-/** As the engine has it from `ps` on its machine. */
-const playProcesses = async (engine: Engine, containerId: string, psArgs: string): Promise<Play> => {
+/** The engine runs `ps` on its own machine. */
+const processesScript = async (engine: Engine, containerId: string, psArgs: string): Promise<Play> => {
   const listed = await engine
     .call('list processes', abortSignal =>
       engine.docker.getContainer(containerId).top({ ps_args: psArgs, abortSignal }),
@@ -86,8 +89,8 @@ const playProcesses = async (engine: Engine, containerId: string, psArgs: string
   return () => listFrames({ titles: listed.Titles, rows: listed.Processes ?? [] })
 }
 
-/** Signals to the main process of a container, and pauses of all its processes. */
-const playSteering = async (
+/** Signals a container's main process, or pauses or unpauses all its processes. */
+const signalScript = async (
   engine: Engine,
   containerId: string,
   request: Extract<SessionRequest, { readonly type: 'signal' | 'pause' | 'unpause' }>,
@@ -106,8 +109,8 @@ const playSteering = async (
   return playDone
 }
 
-/** The engine keeps all paths and links inside the container. */
-const playArchive = async (engine: Engine, containerId: string, path: string): Promise<Play> => {
+/** The engine confines all paths and symlinks to the container. */
+const archiveScript = async (engine: Engine, containerId: string, path: string): Promise<Play> => {
   const archive = await getArchive(engine, 'copy files', containerId, path).catch(thrown => {
     throw copyFailure(thrown, path)
   })
@@ -117,7 +120,7 @@ const playArchive = async (engine: Engine, containerId: string, path: string): P
   }
 }
 
-const playExtract = (engine: Engine, containerId: string, path: string): Play =>
+const extractScript = (engine: Engine, containerId: string, path: string): Play =>
   async function* (input, signal) {
     const archive = Readable.from(inputBytes(input))
     const stop = () => archive.destroy(new Error('the copy was cancelled'))

@@ -1,4 +1,4 @@
-/** A command beside a running process that a person talks to: same user, environment and working folder. */
+/** An interactive exec session, with the same user, environment and working directory as a running process. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { stat } from 'node:fs/promises'
 import type { Socket } from 'node:net'
@@ -16,31 +16,36 @@ import { spawnInTerminal } from './terminal.ts'
 
 type ExecRequest = Extract<SessionRequest, { type: 'exec' }>
 
-/** Background processes of the command hold its output open. After its end and this time without output, the session ends. */
+/**
+ * Background children can hold the command's output open. The session closes once the command has exited and the output
+ * is idle for this long.
+ */
 const LINGER_MS = 100
-/** As shells and Docker report a command that is not there, or is no program. */
+/** The exit codes that shells and Docker use for a missing command and a non-executable one. */
 const NOT_FOUND_CODE = 127
 const NOT_EXECUTABLE_CODE = 126
 const SIGNAL_CODE_BASE = 128
-/** How a stream ends that was closed here, and a terminal whose last command has ended. */
-const ENDINGS: ReadonlySet<string> = new Set(['ERR_STREAM_PREMATURE_CLOSE', 'EIO'])
+/** Errors that mean a normal end of stream: the stream was closed locally, or a terminal's last process has exited. */
+const EOF_CODES: ReadonlySet<string> = new Set(['ERR_STREAM_PREMATURE_CLOSE', 'EIO'])
 
 export type CommandOptions = {
-  /** Where the container began; the request's is relative to it. */
+  /** The container's working directory. The request's directory is relative to it. */
   readonly folder: string
-  /** Where the machine finds the container's paths. */
+  /** The host path of the container's root directory. */
   readonly root: string
-  /** Makes the command a part of the container, in a folder of it. Null: it needs no more than its folder. */
+  /**
+   * Wraps a command to run with the container's namespaces and user, in `cwd`. Null if setting the directory is enough.
+   */
   readonly enter: ((command: readonly string[], cwd: string) => readonly string[]) | null
-  /** Of the container; the request's variables come on top. */
+  /** The container's environment. The request's variables override it. */
   readonly env: Readonly<Record<string, string>>
   readonly clock: Clock
   readonly signal: AbortSignal
 }
 
 /**
- * When the session is closed, the command goes on, as after `docker exec`: its input ends, and what it prints is dropped. It ends
- * with the pod at the latest.
+ * After the session closes, the command continues, as after `docker exec`: its input is closed and its output is
+ * discarded. It is killed with the pod at the latest.
  */
 export const openCommand = async (
   request: ExecRequest,
@@ -48,11 +53,11 @@ export const openCommand = async (
 ): Promise<Session> => {
   const cwd = await workingFolder(folder, root, request)
   const start = request.tty ? inTerminal : withPipes
-  const whole = enter?.(request.command, cwd) ?? request.command
-  const command = start(whole, { cwd: enter === null ? cwd : '/', env: { ...env, ...request.env } })
+  const argv = enter?.(request.command, cwd) ?? request.command
+  const command = start(argv, { cwd: enter === null ? cwd : '/', env: { ...env, ...request.env } })
   const exited = exitOf(command.child, request.command[0] ?? '')
   const closed = new AbortController()
-  // The command may end, or close its input, during a write. Read errors reach the reader.
+  // The command may exit, or close its input, during a write. Read errors still reach the reader.
   const streams = [command.input, ...command.outputs.map(([, output]) => output)]
   for (const stream of streams) stream.on('error', () => undefined)
 
@@ -106,10 +111,10 @@ type Started = {
   resize(columns: number, rows: number): void
 }
 
-type Surroundings = { readonly cwd: string; readonly env: Record<string, string> }
+type SpawnContext = { readonly cwd: string; readonly env: Record<string, string> }
 
-const withPipes = ([program = '', ...args]: readonly string[], surroundings: Surroundings): Started => {
-  const child = spawn(program, args, { ...surroundings, detached: true, stdio: ['pipe', 'pipe', 'pipe'] })
+const withPipes = ([program = '', ...args]: readonly string[], context: SpawnContext): Started => {
+  const child = spawn(program, args, { ...context, detached: true, stdio: ['pipe', 'pipe', 'pipe'] })
   return {
     child,
     input: child.stdin,
@@ -122,8 +127,8 @@ const withPipes = ([program = '', ...args]: readonly string[], surroundings: Sur
   }
 }
 
-const inTerminal = (command: readonly string[], surroundings: Surroundings): Started => {
-  const { child, screen, resize } = spawnInTerminal(command, surroundings)
+const inTerminal = (command: readonly string[], context: SpawnContext): Started => {
+  const { child, screen, resize } = spawnInTerminal(command, context)
   return {
     child,
     input: screen,
@@ -165,7 +170,7 @@ const exitOf = (child: ChildProcess, program: string): Promise<Exit> =>
 const signalNumber = (signal: NodeJS.Signals | null): number =>
   signal === null ? 0 : constants.signals[signal]
 
-/** All that the command itself prints. */
+/** Yields one output stream until it closes, or goes idle after the command has exited. */
 async function* outputOf(
   name: StreamName,
   stream: Readable,
@@ -196,9 +201,9 @@ async function* outputOf(
     }
   } catch (thrown) {
     const { code = '' } = thrown as NodeJS.ErrnoException
-    if (!ENDINGS.has(code)) throw thrown
+    if (!EOF_CODES.has(code)) throw thrown
   } finally {
-    // Without a reader, the command must still be able to write.
+    // Keeps draining the stream, so that the command can still write without a reader.
     await chunks.return?.()
     stream.resume()
     void exited.then(() => stream.destroy())

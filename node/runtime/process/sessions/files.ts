@@ -1,6 +1,6 @@
 /**
- * Copies files out of the folder of a process and into it, as tar. The folder is the root of all paths. Nothing outside it is
- * read or written, whatever links there are.
+ * Copies files to and from a process's working directory, as tar archives. That directory is the root of all paths.
+ * Nothing outside it is read or written, even through symlinks.
  */
 import { lstat, realpath } from 'node:fs/promises'
 import { basename, dirname, join, normalize, relative, sep } from 'node:path'
@@ -14,21 +14,21 @@ import { inputBytes } from '../../sessions/input.ts'
 import type { Play } from '../../sessions/scripted-session.ts'
 
 /**
- * Names as Docker gives them: `a/b` and `a/b/` give `b` and what is in it, `a/b/.` only what is in it. A link is copied as a
- * link, unless the path ends with a slash or a dot.
+ * Names the entries as Docker does: `a/b` and `a/b/` yield `b` with its contents, and `a/b/.` yields only the contents.
+ * A symlink is copied as a symlink, unless the path ends with a slash or a dot.
  */
 export const playArchive = async (root: string, path: string): Promise<Play> => {
-  const wanted = within(root, path)
-  const isFollowed = wanted === root || /\/\.?$/.test(path)
-  const folder = await insideOf(root, isFollowed ? wanted : dirname(wanted), path)
-  const entry = isFollowed ? '.' : basename(wanted)
+  const target = within(root, path)
+  const isFollowed = target === root || /\/\.?$/.test(path)
+  const folder = await insideOf(root, isFollowed ? target : dirname(target), path)
+  const entry = isFollowed ? '.' : basename(target)
   const found = await lstat(join(folder, entry)).catch(() => null)
   if (found === null) throw missing(path)
   if (isFollowed && !found.isDirectory()) throw notFolder(path)
-  const prefix = isFollowed && wanted !== root && path.endsWith('/') ? basename(wanted) : ''
+  const prefix = isFollowed && target !== root && path.endsWith('/') ? basename(target) : ''
   const map = (header: Headers): Headers => ({ ...header, name: join(prefix, header.name) })
   return async function* (): AsyncGenerator<Frame> {
-    // Pipes and devices are left out.
+    // Pipes and devices are skipped.
     const archive = pack(folder, { entries: [entry], map, strict: false })
     try {
       yield* streamFrames('stdout', archive as AsyncIterable<Uint8Array>)
@@ -43,12 +43,12 @@ export const playArchive = async (root: string, path: string): Promise<Play> => 
   }
 }
 
-/** The path is a folder that exists. Files that were copied before an error stay. */
+/** `path` must be an existing directory. Files that were copied before an error remain. */
 export const playExtract = async (root: string, path: string): Promise<Play> => {
   const folder = await insideOf(root, within(root, path), path)
   if (!(await lstat(folder)).isDirectory()) throw notFolder(path)
   return async function* (input, signal): AsyncGenerator<Frame> {
-    // The owner is the node's user, as of all that the process makes.
+    // The files are owned by the daemon's user, like the files that the process creates.
     const options = { chown: false, umask: 0 } as object
     try {
       await pipeline(Readable.from(inputBytes(input)), extract(folder, options), { signal })
@@ -64,22 +64,25 @@ export const playExtract = async (root: string, path: string): Promise<Play> => 
   }
 }
 
-/** A path as a command in the folder sees it, too: absolute ones of the machine may name the folder. */
+/**
+ * Resolves a path below the root. Also accepts an absolute host path inside the root, which is how the command itself
+ * sees it.
+ */
 const within = (root: string, path: string): string => {
   const isOwn = path === root || path.startsWith(`${root}${sep}`)
   return join(root, normalize(`/${isOwn ? relative(root, path) : path}`)).replace(/\/$/, '')
 }
 
-/** The real path. Throws E_NOT_FOUND, and E_FORBIDDEN for one that links have led out of the root. */
-const insideOf = async (root: string, path: string, asked: string): Promise<string> => {
+/** Returns the real path. Throws E_NOT_FOUND, or E_FORBIDDEN if a symlink points outside the root. */
+const insideOf = async (root: string, path: string, requested: string): Promise<string> => {
   const real = await realpath(path).catch(() => null)
-  if (real === null) throw missing(asked)
+  if (real === null) throw missing(requested)
   const realRoot = await realpath(root)
   if (real === realRoot || real.startsWith(`${realRoot}${sep}`)) return real
   throw new Failure(
     'E_FORBIDDEN',
-    { message: `${asked} is outside the folder of the pod`, why: 'a link leads out of it' },
-    { facts: { path: asked } },
+    { message: `${requested} is outside the folder of the pod`, why: 'a symlink points outside it' },
+    { facts: { path: requested } },
   )
 }
 

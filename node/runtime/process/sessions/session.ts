@@ -1,4 +1,4 @@
-/** What a session does with a process and its folder. */
+/** Opens each type of session (exec, attach, copy, signal, port-forward and so on) with a host process. */
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import type { Clock } from '../../../async/clock.ts'
@@ -24,30 +24,36 @@ import { openCommand } from './command.ts'
 import { playArchive, playExtract } from './files.ts'
 import { playSteering, type Steering } from './signals.ts'
 
-/** Null: as the container. */
-const userOf = async (user: string | undefined, abilities: HostAbilities): Promise<FoundUser | null> => {
+/** Resolves the user that an exec requests. Returns null to use the container's user. */
+const findExecUser = async (
+  user: string | undefined,
+  abilities: HostAbilities,
+): Promise<FoundUser | null> => {
   if (user === undefined) return null
   if (abilities.isRoot && abilities.find('setpriv') !== null) return lookUpUser(user, abilities)
   throw new Failure(
     'E_INVALID',
     {
       message: `the command cannot run as ${user}`,
-      why: 'this pod is a process of the machine, whose commands run as the user of the node',
-      try: 'leave the user out',
+      why: 'this pod is a host process, and its commands run as the daemon’s user',
+      try: 'omit the user',
     },
     { facts: { user } },
   )
 }
 
-/** The folder of the machine that shows what the container has at the path, and the path in there. */
-const placeOf = (
+/**
+ * Maps a container path to the host directory that backs it (a mount source or the working directory), and the path
+ * within that directory.
+ */
+const resolvePath = (
   { places = [] }: ProcessRecord,
   work: string,
   path: string,
 ): [root: string, path: string] => {
-  const asked = path.startsWith('/') ? path : join(work, path)
-  const place = places.findLast(({ target }) => `${asked}/`.startsWith(`${target}/`))
-  return place === undefined ? [work, path] : [place.source, asked.slice(place.target.length)]
+  const full = path.startsWith('/') ? path : join(work, path)
+  const mount = places.findLast(({ target }) => `${full}/`.startsWith(`${target}/`))
+  return mount === undefined ? [work, path] : [mount.source, full.slice(mount.target.length)]
 }
 
 export type SessionOptions = Steering & {
@@ -58,15 +64,15 @@ export type SessionOptions = Steering & {
 
 const notPrivileged = ({ podName }: ContainerKey): Failure =>
   new Failure('E_INVALID', {
-    message: `no command in ${podName} can have more rights than the pod`,
-    why: 'it is a process of the machine, on a node without an engine',
+    message: `no command in ${podName} can have more privileges than the pod`,
+    why: 'it is a host process, on a node without an engine',
     try: 'the same without --privileged',
   })
 
 export const openSession = async (
   found: FoundProcess,
   request: SessionRequest,
-  { clock, signal, abilities, families, lineage, tell }: SessionOptions,
+  { clock, signal, abilities, families, lineage, emit }: SessionOptions,
 ): Promise<Session> => {
   const { record, folder, identity, state } = found
   const { key, address, ports } = record
@@ -77,7 +83,7 @@ export const openSession = async (
       if (identity === null || state.state !== 'running') throw notRunning(key)
       if (request.privileged === true) throw notPrivileged(key)
       if (state.isPaused) throw wrongPause(key, true)
-      const user = await userOf(request.user, abilities)
+      const user = await findExecUser(request.user, abilities)
       const enter = joining(user === null ? record : { ...record, user }, identity, abilities)
       const env = { ...(await variablesOf(identity)), ...user?.variables }
       const root = record.isApart === true ? `/proc/${identity.pid}/root` : ''
@@ -89,29 +95,29 @@ export const openSession = async (
       if (!isRunning() && !worksAfterEnd(request)) throw notRunning(key)
       const exitCode = () => readExitCode(folder)
       return playedSession(
-        await playOutput(folder, { fromStart: request.fromStart, clock, isRunning, exitCode }),
+        await attachScript(folder, { fromStart: request.fromStart, clock, isRunning, exitCode }),
         signal,
       )
     }
     case 'archive':
-      return playedSession(await playArchive(...placeOf(record, work, request.path)), signal)
+      return playedSession(await playArchive(...resolvePath(record, work, request.path)), signal)
     case 'extract':
-      return playedSession(await playExtract(...placeOf(record, work, request.path)), signal)
+      return playedSession(await playExtract(...resolvePath(record, work, request.path)), signal)
     case 'debug':
       throw noEngine(key)
     case 'processes': {
       if (!isRunning()) throw notRunning(key)
       const [members = []] = await families.members([lineage])
-      // The supervisor is the node's, not the container's.
+      // The supervisor belongs to Tutti, not to the container.
       const pids = new Set(members.map(({ pid }) => pid).filter(pid => pid !== identity?.pid))
-      return playedSession(await playProcesses(request.psArgs, pids, abilities), signal)
+      return playedSession(await processesScript(request.psArgs, pids, abilities), signal)
     }
     case 'signal':
     case 'pause':
     case 'unpause':
-      return playedSession(await playSteering(found, request, { families, lineage, tell }), signal)
+      return playedSession(await playSteering(found, request, { families, lineage, emit }), signal)
     case 'port-forward':
-      // Other ports of the machine are not the pod's.
+      // Other host ports do not belong to the pod.
       if (!Object.values(ports).includes(request.port)) throw noPort(key, request.port, Object.values(ports))
       return forwardTo({ address, port: request.port, asked: request.port, podName: key.podName }, signal)
   }
@@ -120,31 +126,31 @@ export const openSession = async (
 const DEADLINE_MS = 10_000
 const OUTPUT_BYTES_MAX = 16 * 1024 * 1024
 
-/** The machine's `ps`, cut down to the processes of the container. */
-const playProcesses = async (
+/** Runs the host's `ps`, and filters its output to the container's processes. */
+const processesScript = async (
   psArgs: string,
   pids: ReadonlySet<number>,
   { find, toolPath }: Pick<HostAbilities, 'find' | 'toolPath'>,
 ): Promise<Play> => {
-  const refuse = (why: string, hint: string): Failure =>
+  const reject = (why: string, hint: string): Failure =>
     new Failure(
       'E_INVALID',
       { message: 'the processes cannot be listed', why, try: hint },
       { facts: { psArgs } },
     )
   const program = find('ps')
-  if (program === null) throw refuse('the node has no program ps', 'install procps there')
+  if (program === null) throw reject('the node has no program ps', 'install procps there')
   const args = psArgs.split(/\s+/).filter(word => word !== '')
   const output = await new Promise<string>((done, failed) => {
     const options = { timeout: DEADLINE_MS, maxBuffer: OUTPUT_BYTES_MAX, env: { PATH: toolPath }, cwd: '/' }
     execFile(program, args, options, (error, stdout, stderr) => {
       if (error === null) return done(stdout)
       const [first = ''] = stderr.trim().split('\n')
-      failed(refuse(first || error.message, 'other arguments for ps, such as aux'))
+      failed(reject(first || error.message, 'other arguments for ps, such as aux'))
     })
   })
   const list = listOf(output, pids)
-  if (list === null) throw refuse('ps shows no column PID', 'arguments with that column, such as -o pid,args')
+  if (list === null) throw reject('ps shows no column PID', 'arguments with that column, such as -o pid,args')
   return () => listFrames(list)
 }
 
@@ -152,12 +158,12 @@ type AttachOptions = {
   readonly fromStart: boolean
   readonly clock: Clock
   readonly isRunning: () => boolean
-  /** Null when it is not known. */
+  /** Returns null if the exit code is unknown. */
   readonly exitCode: () => Promise<number | null>
 }
 
-/** The output as bytes, as it comes, and the input if the command takes any. */
-const playOutput = async (
+/** Streams the raw output as it is written, and forwards the input if the command has a stdin. */
+const attachScript = async (
   folder: string,
   { fromStart, clock, isRunning, exitCode }: AttachOptions,
 ): Promise<Play> => {
@@ -173,7 +179,7 @@ const playOutput = async (
     if (pipe === null) yield { type: 'end', stream: 'stdin' }
     else void passInput(input, pipe, signal)
     for (let isLast = false; !isLast && !signal.aborted; ) {
-      // Asked before reading: what was written before the end is still read after it.
+      // Checked before reading, so that output written just before the exit is still read.
       isLast = !isRunning()
       for (const { stream, output } of readers)
         for await (const next of output.read()) if (!('lostCount' in next)) yield* dataFrames(stream, next)

@@ -1,4 +1,4 @@
-/** Signals to the command of a container, and pauses of all its processes. */
+/** Signals a container's command, or pauses or resumes all its processes. */
 import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Failure } from '../../../diagnostics/errors.ts'
@@ -15,13 +15,13 @@ const PAUSE_DEADLINE_MS = 1_000
 export type Steering = {
   readonly families: Families
   readonly lineage: Lineage
-  readonly tell: (event: RuntimeEvent) => void
+  readonly emit: (event: RuntimeEvent) => void
 }
 
 export const playSteering = async (
   { record: { key }, folder, state }: Pick<FoundProcess, 'record' | 'folder' | 'state'>,
   request: Extract<SessionRequest, { readonly type: 'signal' | 'pause' | 'unpause' }>,
-  { families, lineage, tell }: Steering,
+  { families, lineage, emit }: Steering,
 ): Promise<Play> => {
   if (state.state !== 'running') throw notRunning(key)
   if (request.type === 'signal') {
@@ -34,11 +34,14 @@ export const playSteering = async (
   if (isPaused === (state.isPaused === true)) throw wrongPause(key, isPaused)
   if (isPaused) await pause(folder, families, lineage)
   else await resume(folder, families, lineage)
-  tell({ type: 'paused', key, isPaused })
+  emit({ type: 'paused', key, isPaused })
   return playDone
 }
 
-/** The file comes first and goes last: a node that dies in between leaves nothing stopped that counts as running. */
+/**
+ * The marker file is written before the pause and removed after the resume. So a daemon crash in between never leaves a
+ * stopped process that is reported as running.
+ */
 const pause = async (folder: string, families: Families, lineage: Lineage): Promise<void> => {
   await writeFile(join(folder, PAUSED_FILE), 'paused\n')
   await families.pause(lineage, PAUSE_DEADLINE_MS)

@@ -1,4 +1,4 @@
-/** A terminal of the machine for one command. Node cannot open one by itself: a native addon does. */
+/** Runs a command in a pseudo-terminal. Node cannot open one, so a native addon does. */
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
 import { closeSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -7,7 +7,7 @@ import { Failure, messageOf } from '../../../diagnostics/errors.ts'
 
 const require = createRequire(import.meta.url)
 
-/** The part of the addon that is used here. It makes file descriptors; all else is Node's own. */
+/** The part of the addon that is used here. It only creates the file descriptors, and Node does the rest. */
 type Addon = {
   open(
     columns: number,
@@ -21,24 +21,25 @@ const ADDONS: Readonly<Record<string, () => Addon>> = {
   arm64: () => require('@lydell/node-pty-linux-arm64/pty.node'),
 }
 
-/** Until the first resize. */
+/** The terminal's size until the first resize. */
 const COLUMNS = 80
 const ROWS = 24
 
 /**
- * Its own session takes the terminal that it opens first: then Ctrl-C reaches what runs in the foreground, and shells have job
- * control. The addon's own descriptor does not block, which commands do not expect.
+ * Reopens the terminal by path, which makes it the new session's controlling terminal. Ctrl-C then reaches the
+ * foreground process, and shells have job control. It also replaces the addon's non-blocking descriptor, which commands
+ * do not expect.
  */
 const TAKE_TERMINAL = 'exec "$@" 0<>"$0" 1>&0 2>&0'
 
 export type TerminalCommand = {
   readonly child: ChildProcess
-  /** Output and input of the command. It ends with the error EIO when no process has the terminal open. */
+  /** The master side, for both output and input. It fails with EIO once no process has the terminal open. */
   readonly screen: ReadStream
   resize(columns: number, rows: number): void
 }
 
-/** Throws E_INVALID where there is no terminal to be had. */
+/** Throws E_INVALID if this machine cannot open a terminal. */
 export const spawnInTerminal = (
   command: readonly string[],
   options: Pick<SpawnOptions, 'cwd' | 'env'>,

@@ -1,12 +1,13 @@
 /** Starts the command for each connection, as inetd does (systemd.socket(5), Accept=yes). */
 import type { ContainerSpec } from '../../../../scheduler/index.ts'
 
-/** As with systemd. */
+/** The same default as in systemd. */
 const CONNECTIONS_MAX = 64
 
 /**
- * Its arguments: how many connections at once, how many from one address (0: any number), the command. Each process has its connection as
- * file 3. A connection beyond the limits is closed. A signal ends this program, but not the processes: they finish what they do.
+ * A Perl accept loop. Its arguments are the maximum number of connections, the maximum per source address (0 for no
+ * limit), and the command. Each child gets its connection as file descriptor 3. Connections over a limit are closed. A
+ * signal stops the acceptor, but lets the children finish.
  */
 const ACCEPT = `
 use strict;
@@ -78,7 +79,7 @@ while (1) {
 }
 `
 
-/** What comes before the command. */
+/** The arguments that precede the command. */
 export const acceptorWords = (
   perl: string,
   { connectionsMax = CONNECTIONS_MAX, connectionsMaxPerSource = 0 }: ContainerSpec,

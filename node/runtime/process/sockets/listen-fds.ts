@@ -1,4 +1,7 @@
-/** How a command gets its sockets: as files 3, 4 and so on, with variables that tell of them (sd_listen_fds(3)). */
+/**
+ * Socket activation (sd_listen_fds(3)): passes sockets to a command as file descriptors 3, 4 and so on, described by
+ * the LISTEN_* variables.
+ */
 import type { SocketStream } from '../../../../scheduler/index.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
 import type { ContainerRun } from '../../runtime.ts'
@@ -6,14 +9,20 @@ import type { HostAbilities } from '../host-features.ts'
 import { acceptorWords } from './acceptor.ts'
 import type { ListeningSocket } from './sockets.ts'
 
-/** For the shell that starts the command: its file 3 is where it complains, and the sockets come after that. */
+/**
+ * Shell redirections that move each socket down by one descriptor. In the supervising shell, descriptor 3 is the error
+ * log and the sockets start at 4.
+ */
 export const redirections = (socketCount: number): string => {
-  const moved = Array.from({ length: socketCount }, (_, place) => `${place + 3}<&${place + 4}`)
+  const moved = Array.from({ length: socketCount }, (_, index) => `${index + 3}<&${index + 4}`)
   return [...moved, `${socketCount + 3}>&-`].join(' ')
 }
 
-/** Its first arguments: how many, and their names. The id in LISTEN_PID is the command's, which takes the place of this shell. */
-const TELL_SOCKETS = `
+/**
+ * A shell script whose first arguments are the number of sockets and their names. It execs the command, so LISTEN_PID
+ * is the command's PID.
+ */
+const EXPORT_SOCKETS = `
 export LISTEN_PID=$$ LISTEN_FDS="$1" LISTEN_FDNAMES="$2"
 shift 2
 exec "$@"
@@ -25,12 +34,12 @@ export const withSockets = (
 ): readonly string[] => {
   if (sockets.length === 0) return command
   const names = sockets.map(({ name }) => name).join(':')
-  return ['/bin/sh', '-c', TELL_SOCKETS, 'tutti', String(sockets.length), names, ...command]
+  return ['/bin/sh', '-c', EXPORT_SOCKETS, 'tutti', String(sockets.length), names, ...command]
 }
 
 /**
- * Becomes the command. Its first arguments: whether it sleeps until one of the sockets has a connection, and whether the command may sleep in
- * `accept`. A shell can do neither.
+ * A Perl wrapper that execs the command. Its first two arguments say whether to wait for the first connection, and
+ * whether to make the sockets blocking. A shell can do neither.
  */
 const WAIT = `
 use Fcntl;
@@ -46,7 +55,10 @@ for (@sockets) { fcntl($_, F_SETFL, fcntl($_, F_GETFL, 0) & ~O_NONBLOCK) if $isB
 exec { $ARGV[0] } @ARGV;
 `
 
-/** What comes before the command. Throws E_COMMAND_INVALID without a Perl for its acceptor. */
+/**
+ * The wrapper arguments that precede the command. Throws E_COMMAND_INVALID if the command needs an acceptor and Perl is
+ * missing.
+ */
 export const socketWords = (
   { spec }: Pick<ContainerRun, 'spec'>,
   { find }: Pick<HostAbilities, 'find'>,
@@ -58,7 +70,7 @@ export const socketWords = (
     if (perl !== null) return [...acceptorWords(perl, spec), ...streams]
     throw new Failure('E_COMMAND_INVALID', {
       message: `The container ${spec.name} cannot start for each connection here.`,
-      why: 'the program perl, which takes the connections, is not on this machine',
+      why: 'perl, which accepts the connections, is not installed',
       try: 'install perl on the node',
     })
   }
@@ -68,7 +80,7 @@ export const socketWords = (
 
 const STREAM_FILES: Readonly<Record<SocketStream, number>> = { stdin: 0, stdout: 1, stderr: 2 }
 
-/** For a shell: the only socket becomes these streams. */
+/** A shell script that redirects these standard streams to the only socket. */
 const asStreams = (streams: readonly SocketStream[]): string => {
   const moved = streams.map(stream => `${STREAM_FILES[stream]}<&3`)
   return `unset LISTEN_PID LISTEN_FDS LISTEN_FDNAMES; exec "$@" ${moved.join(' ')} 3>&-`

@@ -1,22 +1,22 @@
-/** Opens sockets on ports, in the thread that holds them. */
+/** Opens TCP and UDP sockets for socket activation, in a worker thread that holds them without accepting. */
 import { MessageChannel, Worker } from 'node:worker_threads'
 import type { PodPort } from '../../../../scheduler/index.ts'
 import type { OpenSocket } from './socket-files.ts'
 import type { SocketAnswer, SocketOrder, SocketWorkerOptions } from './socket-worker.ts'
 
 export type PortSockets = {
-  /** Throws the error of the system. */
+  /** Rethrows the system error, such as EADDRINUSE. */
   open(host: string, port: Pick<PodPort, 'host' | 'protocol'>): Promise<OpenSocket>
-  /** Closes all. */
+  /** Closes all sockets. */
   end(): void
 }
 
 export const createPortSockets = (): PortSockets => {
-  const waiting = new Map<number, (answer: SocketAnswer) => void>()
-  let keeper: { readonly worker: Worker; send(order: SocketOrder): void } | null = null
+  const waiting = new Map<number, (reply: SocketAnswer) => void>()
+  let holder: { readonly worker: Worker; send(order: SocketOrder): void } | null = null
   let count = 0
 
-  const startKeeper = (): NonNullable<typeof keeper> => {
+  const startWorker = (): NonNullable<typeof holder> => {
     const { port1, port2 } = new MessageChannel()
     const signal = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT))
     const workerData: SocketWorkerOptions = { port: port2, signal }
@@ -25,9 +25,9 @@ export const createPortSockets = (): PortSockets => {
       transferList: [port2],
       name: 'sockets',
     })
-    port1.on('message', (answer: SocketAnswer) => {
-      waiting.get(answer.id)?.(answer)
-      waiting.delete(answer.id)
+    port1.on('message', (reply: SocketAnswer) => {
+      waiting.get(reply.id)?.(reply)
+      waiting.delete(reply.id)
       if (waiting.size === 0) port1.unref()
     })
     worker.unref()
@@ -35,7 +35,7 @@ export const createPortSockets = (): PortSockets => {
     return {
       worker,
       send(order) {
-        // Somebody waits for the answer.
+        // Keeps the process alive until the reply arrives.
         port1.ref()
         port1.postMessage(order)
         Atomics.store(signal, 0, 1)
@@ -46,9 +46,9 @@ export const createPortSockets = (): PortSockets => {
 
   const order = (sent: SocketOrder): Promise<number> =>
     new Promise((resolve, reject) => {
-      keeper ??= startKeeper()
-      waiting.set(sent.id, answer => ('fd' in answer ? resolve(answer.fd) : reject(answer.error)))
-      keeper.send(sent)
+      holder ??= startWorker()
+      waiting.set(sent.id, reply => ('fd' in reply ? resolve(reply.fd) : reject(reply.error)))
+      holder.send(sent)
     })
 
   return {
@@ -63,7 +63,7 @@ export const createPortSockets = (): PortSockets => {
       }
     },
     end() {
-      void keeper?.worker.terminate()
+      void holder?.worker.terminate()
     },
   }
 }

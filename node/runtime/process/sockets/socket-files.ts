@@ -1,6 +1,6 @@
 /**
- * Sockets in files. Node lacks most types of them, so a small Perl program opens each and sends it over. The kernel has a copy of it in this
- * process as long as that program runs.
+ * Opens unix sockets and FIFOs for socket activation. Node supports few of these types, so a small Perl helper opens
+ * each one and passes the descriptor over IPC. The descriptor stays valid in the daemon for as long as the helper runs.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { fstatSync, readdirSync } from 'node:fs'
@@ -10,7 +10,7 @@ import type { HostAbilities } from '../host-features.ts'
 import { lookUpUser } from '../user.ts'
 
 export type OpenSocket = {
-  /** Valid in the whole process until it is closed. */
+  /** Valid in all threads of the daemon until the socket is closed. */
   readonly fd: number
   close(): Promise<void>
 }
@@ -19,8 +19,10 @@ const MODE = 0o666
 const DIRECTORY_MODE = 0o755
 
 /**
- * Its arguments: type, path, permissions of the file and of new directories, user and group (-1: the node's), whether the file goes at the end.
- * The channel to Node has one JSON text in each line. What Node does not know, such as a datagram socket, it leaves in the channel.
+ * The helper's arguments are: the type, the path, the modes of the file and of new directories, the user and group (-1
+ * for the daemon's), and whether to remove the file on close. The IPC channel carries one JSON value per line. Node
+ * does not adopt a descriptor of a type that it does not know, such as a datagram socket, so `findFile` locates that
+ * one.
  */
 const OPEN = `
 use strict;
@@ -100,12 +102,12 @@ while (sysread $channel, $orders, 1000, length $orders) {
 }
 `
 
-type Answer =
+type Reply =
   | { readonly device: number; readonly inode: number }
   | { readonly reason: keyof typeof REASONS; readonly code: string }
 
 const REASONS = {
-  machine: ['sockets in files are not supported on this processor', 'let the command open it itself'],
+  machine: ['socket files are not supported on this architecture', 'let the command open it itself'],
   folder: ['its directory cannot be created', 'create it on the node'],
   file: ['another kind of file is there', 'another path'],
   used: ['another program listens there', 'another path'],
@@ -123,7 +125,10 @@ const refusal = (path: string, why: string, hint: string, isUsed = false): Failu
 
 export const socketInUse = (path: string): Failure => refusal(path, ...REASONS.used, true)
 
-/** Throws E_COMMAND_INVALID, or E_PORT_IN_USE when another program listens there. `onLost`: it was closed by an accident. */
+/**
+ * Throws E_COMMAND_INVALID, or E_PORT_IN_USE if another program listens on the path. `onLost` is called if the helper
+ * dies unexpectedly.
+ */
 export const openSocketFile = async (
   path: string,
   { type, mode = MODE, directoryMode = DIRECTORY_MODE, user, group, removeOnStop }: SocketFile,
@@ -139,24 +144,24 @@ export const openSocketFile = async (
   const args = [type ?? 'stream', path, mode, directoryMode, owner.uid, owner.gid, removeOnStop ? 1 : 0].map(
     String,
   )
-  // Of its own session: the Ctrl-C of a terminal ends the node only, which closes the channel.
+  // The helper gets its own session, so that Ctrl-C in a terminal stops only the daemon, which then closes the channel.
   const child = spawn(perl, ['-e', OPEN, '--', ...args], {
     env: {},
     cwd: '/',
     detached: true,
     stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
   })
-  const { answer, handle } = await answerOf(child)
-  if (answer === null || 'reason' in answer) {
-    const [why, hint] = REASONS[answer?.reason ?? 'open']
-    const code = answer?.code ? ` (${answer.code})` : ''
-    throw refusal(path, `${why}${code}`, hint, answer?.reason === 'used')
+  const { reply, handle } = await readReply(child)
+  if (reply === null || 'reason' in reply) {
+    const [why, hint] = REASONS[reply?.reason ?? 'open']
+    const code = reply?.code ? ` (${reply.code})` : ''
+    throw refusal(path, `${why}${code}`, hint, reply?.reason === 'used')
   }
   child.unref()
   child.channel?.unref()
   child.once('disconnect', onLost)
   return {
-    fd: handle?.fd ?? findFile(answer),
+    fd: handle?.fd ?? findFile(reply),
     async close() {
       child.off('disconnect', onLost)
       if (child.connected) {
@@ -172,20 +177,20 @@ export const openSocketFile = async (
 
 type Handle = { readonly fd: number; close(): void }
 
-/** Null: it ended without an answer. */
-const answerOf = (
+/** `reply` is null if the helper exited without replying. */
+const readReply = (
   child: ChildProcess,
-): Promise<{ readonly answer: Answer | null; readonly handle?: Handle | undefined }> =>
+): Promise<{ readonly reply: Reply | null; readonly handle?: Handle | undefined }> =>
   new Promise(done => {
-    child.once('message', (answer, handle) =>
-      done({ answer: answer as Answer, handle: handle as unknown as Handle | undefined }),
+    child.once('message', (reply, handle) =>
+      done({ reply: reply as Reply, handle: handle as unknown as Handle | undefined }),
     )
-    child.once('error', () => done({ answer: null }))
-    // After its last message.
-    child.once('disconnect', () => done({ answer: null }))
+    child.once('error', () => done({ reply: null }))
+    // This event fires after the last message.
+    child.once('disconnect', () => done({ reply: null }))
   })
 
-/** The number that the kernel gave it in this process. */
+/** Finds the descriptor number that the received socket has in this process. */
 const findFile = ({ device, inode }: { readonly device: number; readonly inode: number }): number => {
   const found = readdirSync('/proc/self/fd')
     .map(Number)
@@ -194,7 +199,7 @@ const findFile = ({ device, inode }: { readonly device: number; readonly inode: 
         const { dev, ino } = fstatSync(fd)
         return dev === device && ino === inode
       } catch {
-        // The directory itself, which is closed by now.
+        // This was the descriptor of the directory listing itself, which is closed by now.
         return false
       }
     })

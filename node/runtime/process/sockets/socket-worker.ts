@@ -1,6 +1,7 @@
 /**
- * Holds listening sockets without taking a connection or datagram: Node would do so as soon as its event loop looks at them. So this thread never
- * returns to its loop. It sleeps until the next order, and only commands accept.
+ * A worker thread that holds listening sockets without accepting connections or reading datagrams. Node would do that
+ * as soon as its event loop polled them, so this thread never returns to its loop. It blocks until the next order, and
+ * only the commands accept.
  */
 import { createSocket, type Socket } from 'node:dgram'
 import { createServer, type Server } from 'node:net'
@@ -8,7 +9,7 @@ import { type MessagePort, receiveMessageOnPort, workerData } from 'node:worker_
 
 export type SocketWorkerOptions = {
   readonly port: MessagePort
-  /** Not 0: there are orders. */
+  /** Nonzero when orders are pending. */
   readonly signal: Int32Array
 }
 
@@ -22,13 +23,13 @@ export type SocketOrder =
     }
   | { readonly type: 'close'; readonly id: number }
 
-/** `fd`: valid in the whole process until the order to close it; -1: it is closed. */
+/** `fd` is valid in all threads until the socket is closed. It is -1 in the reply to a close. */
 export type SocketAnswer =
   | { readonly id: number; readonly fd: number }
   | { readonly id: number; readonly error: NodeJS.ErrnoException }
 
 const BACKLOG = 4_096
-/** Only the handle of a socket has its file. */
+/** Silences the deprecation warning for `_handle`, which is the only source of a socket's descriptor. */
 process.noDeprecation = true
 const { port, signal } = workerData as SocketWorkerOptions
 const servers = new Map<number, Server | Socket>()
@@ -42,20 +43,20 @@ const nextOrder = (): SocketOrder => {
   }
 }
 
-/** What follows `listen` comes in ticks of the same turn, so the loop does not run in between. */
+/** The callbacks of `listen` run as ticks of the same loop iteration, so the event loop never polls in between. */
 const work = (): void => {
   for (;;) {
     const order = nextOrder()
     const { id } = order
     if (order.type === 'close') {
-      // Without connections of its own, it is closed at once.
+      // The server has no connections of its own, so it closes immediately.
       servers.get(id)?.close()
       servers.delete(id)
       port.postMessage({ id, fd: -1 } satisfies SocketAnswer)
       continue
     }
-    const answer = (told: SocketAnswer): void => {
-      port.postMessage(told)
+    const reply = (message: SocketAnswer): void => {
+      port.postMessage(message)
       work()
     }
     const { host, port: number } = order
@@ -64,11 +65,11 @@ const work = (): void => {
     servers.set(id, server)
     server.once('error', error => {
       servers.delete(id)
-      answer({ id, error })
+      reply({ id, error })
     })
     const opened = (): void => {
       const { fd } = (server as unknown as { readonly _handle: { readonly fd: number } })._handle
-      answer({ id, fd })
+      reply({ id, fd })
     }
     if ('listen' in server) server.listen({ host, port: number, backlog: BACKLOG }, opened)
     else server.bind({ address: host, port: number, exclusive: true }, opened)

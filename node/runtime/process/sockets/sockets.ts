@@ -1,6 +1,6 @@
 /**
- * Listening sockets for commands that ask for them (sd_listen_fds(3)). They stay open between two runs of a command, and from one pod to the
- * next in its place, so that no restart refuses a connection.
+ * Holds the listening sockets of socket-activated commands (sd_listen_fds(3)). A socket stays open between runs, and
+ * from a pod to its replacement, so that no connection is refused during a restart.
  */
 import type { PodPort } from '../../../../scheduler/index.ts'
 import type { Clock } from '../../../async/clock.ts'
@@ -11,63 +11,64 @@ import { createPortSockets } from './port-sockets.ts'
 import { type OpenSocket, openSocketFile, socketInUse } from './socket-files.ts'
 
 export type ListeningSocket = {
-  /** Of its port, or the last part of its path. */
+  /** The port's name, or the last component of the socket's path. */
   readonly name: string
   readonly fd: number
 }
 
 export type Sockets = {
   /**
-   * In the order of the run's ports and files; none when it does not ask for them. The same ones until its pod is closed. Closes those that
-   * waited in the same places for another pod. Throws E_PORT_IN_USE, and E_COMMAND_INVALID for a file that cannot be made.
+   * Returns the run's sockets in the order of its ports and files, or none without socket activation. Returns the same
+   * sockets until the pod is closed. Closes sockets that were held at the same addresses for a different pod. Throws
+   * E_PORT_IN_USE, or E_COMMAND_INVALID if a socket file cannot be created.
    */
   open(run: ContainerRun): Promise<readonly ListeningSocket[]>
-  /** Soon: the next pod in its place may take them over. */
+  /** Closes the pod's sockets after a delay, during which its replacement can take them over. */
   close(pod: string): void
-  /** Commands keep what they have. */
+  /** Closes the daemon's copies of the port sockets. Running commands keep theirs. */
   end(): void
 }
 
 type Opened = {
   readonly pod: string
-  /** `web.1`: the next pod in its place has the same. */
+  /** The pod's name, such as `web.1`, which its replacement shares. */
   readonly podName: string
-  /** How a file was asked for: another form needs another socket. */
-  readonly form: string
+  /** The socket's options, serialized. Different options require a new socket. */
+  readonly options: string
   readonly opening: Promise<OpenSocket>
-  /** Set while no pod has it: calls off its end. */
-  readonly keep?: () => void
+  /** Set while no pod owns the socket. Cancels the delayed close. */
+  readonly cancelClose?: () => void
 }
 
-type WantedSocket = {
+type SocketSpec = {
   readonly name: string
-  /** Of the machine: only one socket can be there. */
-  readonly place: string
-  readonly form: string
+  /** The address with its port, or the file path. Only one socket on the machine can be bound to it. */
+  readonly endpoint: string
+  readonly options: string
   open(): Promise<OpenSocket>
 }
 
-/** The leader has to learn of the end of a pod, and choose the next. */
+/** Long enough for the leader to learn of a pod's exit and schedule its replacement. */
 const HELD_MS = 2_000
 
 export const createSockets = (clock: Pick<Clock, 'after'>, abilities: HostAbilities): Sockets => {
   const opened = new Map<string, Opened>()
   const ports = createPortSockets()
 
-  const placeOf = ({ address }: ContainerRun, { host, protocol }: PodPort): string =>
+  const endpointOf = ({ address }: ContainerRun, { host, protocol }: PodPort): string =>
     `${address} ${host}/${protocol}`
 
-  const wantedBy = (run: ContainerRun): readonly WantedSocket[] => {
+  const specsOf = (run: ContainerRun): readonly SocketSpec[] => {
     const { spec } = run
-    // All who have a socket share this setting of it.
+    // All holders of a socket share its blocking mode.
     const mode = spec.blockingSockets ? 'blocking' : ''
-    const wanted = run.ports
+    const specs = run.ports
       .filter(port => isHandedOver(spec, port))
       .map(
-        (port): WantedSocket => ({
+        (port): SocketSpec => ({
           name: port.name,
-          place: placeOf(run, port),
-          form: mode,
+          endpoint: endpointOf(run, port),
+          options: mode,
           open: () =>
             ports.open(run.address, port).catch(thrown => {
               throw portInUse(run, port, thrown)
@@ -75,73 +76,73 @@ export const createSockets = (clock: Pick<Clock, 'after'>, abilities: HostAbilit
         }),
       )
     for (const [path, file] of Object.entries(spec.socketFiles ?? {})) {
-      const { position = wanted.length } = file
-      wanted.splice(position, 0, {
+      const { position = specs.length } = file
+      specs.splice(position, 0, {
         name: path.slice(path.lastIndexOf('/') + 1).replaceAll(':', '_'),
-        place: path,
-        form: mode + JSON.stringify(file),
+        endpoint: path,
+        options: mode + JSON.stringify(file),
         open: () => openSocketFile(path, file, abilities, () => opened.delete(path)),
       })
     }
-    return wanted
+    return specs
   }
 
-  const closeAt = async (place: string, { opening }: Opened): Promise<void> => {
-    opened.delete(place)
+  const closeAt = async (endpoint: string, { opening }: Opened): Promise<void> => {
+    opened.delete(endpoint)
     const socket = await opening.catch(() => null)
     await socket?.close()
   }
 
-  const makeWay = async (run: ContainerRun, wanted: readonly WantedSocket[]): Promise<void> => {
-    const forms = new Map(wanted.map(({ place, form }) => [place, form]))
-    const places = new Set([...run.ports.map(port => placeOf(run, port)), ...forms.keys()])
-    const closing = [...places].flatMap(place => {
-      const socket = opened.get(place)
+  const closeConflicts = async (run: ContainerRun, specs: readonly SocketSpec[]): Promise<void> => {
+    const optionsAt = new Map(specs.map(({ endpoint, options }) => [endpoint, options]))
+    const endpoints = new Set([...run.ports.map(port => endpointOf(run, port)), ...optionsAt.keys()])
+    const closing = [...endpoints].flatMap(endpoint => {
+      const socket = opened.get(endpoint)
       if (socket === undefined) return []
       const isOwn =
-        socket.pod === run.key.pod || (socket.keep !== undefined && socket.podName === run.key.podName)
-      if (isOwn && forms.get(place) === socket.form) return []
-      if (!isOwn && socket.keep === undefined) throw socketInUse(place)
-      socket.keep?.()
-      return [closeAt(place, socket)]
+        socket.pod === run.key.pod || (socket.cancelClose !== undefined && socket.podName === run.key.podName)
+      if (isOwn && optionsAt.get(endpoint) === socket.options) return []
+      if (!isOwn && socket.cancelClose === undefined) throw socketInUse(endpoint)
+      socket.cancelClose?.()
+      return [closeAt(endpoint, socket)]
     })
     await Promise.all(closing)
   }
 
   return {
     async open(run) {
-      const wanted = wantedBy(run)
-      await makeWay(run, wanted)
+      const specs = specsOf(run)
+      await closeConflicts(run, specs)
       const sockets: ListeningSocket[] = []
-      for (const { name, place, form, open } of wanted) {
+      for (const { name, endpoint, options, open } of specs) {
         const { pod, podName } = run.key
-        const former = opened.get(place)
-        former?.keep?.()
-        const socket: Opened = { pod, podName, form, opening: former?.opening ?? open() }
-        opened.set(place, socket)
+        const previous = opened.get(endpoint)
+        previous?.cancelClose?.()
+        const socket: Opened = { pod, podName, options, opening: previous?.opening ?? open() }
+        opened.set(endpoint, socket)
         try {
           sockets.push({ name, fd: (await socket.opening).fd })
         } catch (thrown) {
-          opened.delete(place)
+          opened.delete(endpoint)
           throw thrown
         }
       }
       return sockets
     },
     close(pod) {
-      for (const [place, socket] of opened) {
-        if (socket.pod !== pod || socket.keep !== undefined) continue
+      for (const [endpoint, socket] of opened) {
+        if (socket.pod !== pod || socket.cancelClose !== undefined) continue
         const held: Opened = {
           ...socket,
-          keep: clock.after(HELD_MS, () => {
-            if (opened.get(place) === held) void closeAt(place, socket)
+          cancelClose: clock.after(HELD_MS, () => {
+            if (opened.get(endpoint) === held) void closeAt(endpoint, socket)
           }),
         }
-        opened.set(place, held)
+        opened.set(endpoint, held)
       }
     },
     end() {
-      for (const { keep } of opened.values()) keep?.()
+      for (const { cancelClose } of opened.values()) cancelClose?.()
       ports.end()
     },
   }

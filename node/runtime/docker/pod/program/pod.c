@@ -1,9 +1,9 @@
-// The program that Tutti brings into pods. It needs no library and no system beside the kernel.
+// The helper binary that Tutti puts into pods. It is freestanding: it needs only the kernel, and no C library.
 //
-//   pod                         Holds the pod's namespaces: waits for a signal to end, and buries dead children.
-//   pod FILE COMMAND [ARG...]   Becomes COMMAND, with the variables of FILE: NAME=VALUE, each followed by a zero byte.
+//   pod                         Pause process: holds the pod's namespaces, reaps zombies, and exits on a signal.
+//   pod FILE COMMAND [ARG...]   Execs COMMAND with the environment variables in FILE: NUL-terminated NAME=VALUE.
 //
-// build.sh makes ../program.ts from it.
+// build.sh generates ../program.ts from this file.
 
 typedef unsigned long size;
 
@@ -39,7 +39,7 @@ enum { SIGCHLD = 17, SIGURG = 23, SIGWINCH = 28 };
 enum { NO_ENTRY = 2, NO_EXEC_FORMAT = 8, NO_PERMISSION = 13, NO_DIRECTORY = 20 };
 enum { THIS_FOLDER = -100, DO_NOT_WAIT = 1, BYTES_OF_SIGNALS = 8 };
 
-// The kernel takes no longer arguments and variables in all.
+// The kernel's limit for the total size of arguments and environment.
 #define BYTES_MAX (2 * 1024 * 1024)
 #define VARIABLES_MAX (64 * 1024)
 
@@ -63,7 +63,7 @@ __attribute__((noreturn)) static void fail(const char *what, const char *why, lo
   end(code);
 }
 
-// The first process of a namespace gets only signals that it asks for.
+// PID 1 of a namespace receives only the signals that it handles or waits for.
 __attribute__((noreturn)) static void hold(void) {
   unsigned long all = -1;
   call(SIGPROCMASK, 0, (long)&all, 0, BYTES_OF_SIGNALS);
@@ -81,7 +81,7 @@ static int isSameName(const char *one, const char *other) {
   return *one == *other && *one == '=';
 }
 
-// Those of the file take the place of others with the same name.
+// Variables from the file override inherited ones with the same name.
 static void readVariables(const char *file, char **inherited) {
   size count = 0, used = 0;
   long handle = call(OPENAT, THIS_FOLDER, (long)file, 0, 0), got = handle;
@@ -96,7 +96,7 @@ static void readVariables(const char *file, char **inherited) {
   }
 }
 
-// A file without a known format is a script for the shell, as for execvp. The words before it have room for two more.
+// Runs a file of unknown format as a shell script, as execvp does. There are two spare slots before `words`.
 static long execute(char *program, char **words) {
   long refusal = -call(EXECVE, (long)program, (long)words, (long)variables, 0);
   if (refusal != NO_EXEC_FORMAT) return refusal;
