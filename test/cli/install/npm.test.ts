@@ -115,7 +115,7 @@ test('a packed Tutti is installed for all users, and its cluster survives kill -
     join(directory, 'node'),
   ]
   const refused = await run(tutti, ['start', ...engine], { timeoutMs: HEALTHY_WITHIN_MS, env: SHELL })
-  assert.match(refused.stderr, /container engine at \/no\/such\.sock does not answer/)
+  assert.match(refused.stderr, /container engine at \/no\/such\.sock does not respond/)
   const isRoot = process.getuid?.() === 0
   const demo = { ...demoOf(tutti, directory), ...(isRoot ? { id: NOBODY } : {}) }
   await withDemo(demo, async running => {

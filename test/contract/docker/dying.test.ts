@@ -87,14 +87,14 @@ story('a call whose answer stops half way ends at its deadline', async context =
     engine.docker.listContainers({ abortSignal }),
   )
   const failure = await failureFrom(call)
-  assert.match(failure.why ?? '', /no answer within 300 ms/)
+  assert.match(failure.why ?? '', /no response within 300 ms/)
   engine.close()
 })
 
 story('a call that ignores its signal ends at its deadline, too', async ({ socket }) => {
   const engine = await connectEngine(socket)
   const failure = await failureFrom(engine.call({ what: 'wait', withinMs: 50 }, () => new Promise(() => {})))
-  assert.match(failure.why ?? '', /no answer within 50 ms/)
+  assert.match(failure.why ?? '', /no response within 50 ms/)
   engine.close()
 })
 

@@ -177,7 +177,7 @@ story('a registry tells the same digest without an engine', async world => {
   const refusal = (image: string, by: typeof auth) =>
     digestFromRegistry(image, by, signal).catch((thrown: Error) => thrown.message)
   assert.is(await refusal(`${world.registry.host}/app:nosuch`, auth), 'manifest unknown')
-  assert.is(await refusal(world.image, null), 'the registry answers with status 401')
+  assert.is(await refusal(world.image, null), 'the registry responded with status 401')
 })
 
 story('an image that was built here has no digest, and an unknown one is refused', async world => {
@@ -202,7 +202,7 @@ story('credentials of a workload come before those of the machine', async world 
   const without = prepare(world, { ...wanted, registryConfigs: [{ name: 'login', text: null }] })
   assert.match(
     (await failureFrom(without)).why ?? '',
-    /no basic auth credentials \(asked without credentials: there is no config or secret "login" with/,
+    /no basic auth credentials \(tried without credentials: there is no config or secret "login" with/,
   )
   await prepare(world, {
     ...wanted,

@@ -117,7 +117,7 @@ test('no name and no link leads out of the folder of the downloads', async () =>
       { url: `${origin}/tool`, name: 'out/x' },
     ])
     const failure = await failureFrom(runtime.start(run))
-    assert.match(`${failure.message} ${failure.why}`, /the link out, which leads out of the folder/)
+    assert.match(`${failure.message} ${failure.why}`, /the symlink out, which points outside the directory/)
     assert.not(existsSync(join(directory, 'x')))
     const folder = image === null ? '.' : DOWNLOADS_FOLDER
     const odd = runWith(image, `test -f ${folder}/y`, [{ url: `${origin}/a/..%2f..%2f..%2fy` }])

@@ -207,7 +207,7 @@ test('an engine that is away is waited for, which is no failure of the pod', asy
   world.boot()
   const id = world.assign('web')
   await world.run(5_000)
-  assert.match(world.pod(id).reason ?? '', /engine does not answer/)
+  assert.match(world.pod(id).reason ?? '', /engine does not respond/)
   assert.is(world.pod(id).state, 'assigned')
   world.host.setAvailable(true)
   await world.run(1_500)

@@ -107,7 +107,7 @@ test('a secret of the oldest form has its keys at the top, and a broken one hide
   ]
   const find = (image: string) => findAuth(image, { DOCKER_CONFIG: '/nowhere' }, given)
   assert.equal(usersOf(await find('ghcr.io/a')), ['ann'])
-  assert.match((await find('quay.io/a')).trouble ?? '', /"broken" is no JSON/)
+  assert.match((await find('quay.io/a')).trouble ?? '', /"broken" is not valid JSON/)
 })
 
 test('a helper for Docker Hub is asked whichever name of the hub it has', async ({ directory }) => {

@@ -100,7 +100,7 @@ story('the progress of a pull is the part of the layers that is here', () => {
 
 story('what is wrong with the credentials is told without them', async ({ directory }) => {
   const broken = await find(directory, 'nginx', '{"auths": {"x": {"auth": "c2VjcmV0"}')
-  assert.match(broken.trouble ?? '', /config\.json is no JSON$/)
+  assert.match(broken.trouble ?? '', /config\.json is not valid JSON$/)
   const lost = await find(directory, 'nginx', { credsStore: 'lost' })
   assert.match(lost.trouble ?? '', /docker-credential-lost .* not on the PATH/)
   assert.equal(await findAuth('nginx', { DOCKER_CONFIG: '/nowhere' }), { auth: null, trouble: null })
@@ -180,7 +180,7 @@ story('a node with another version asks the registry, which sends less, before o
     const images = createImages({
       async call(what: string) {
         if (what === 'list images') return [{ RepoDigests: [known] }]
-        if (what === 'tell its version') return { Os: 'linux', Arch: 'amd64' }
+        if (what === 'get its version') return { Os: 'linux', Arch: 'amd64' }
         throw new EngineRefusal(404, 'no such image')
       },
       stream(...call: Parameters<Engine['stream']>) {
@@ -224,7 +224,7 @@ story('no registry is asked for an image that was built in the cluster', async (
   const images = createImages({
     async call(what: string) {
       steps.push(what)
-      if (what === 'tell its version') return { Os: 'linux', Arch: 'amd64' }
+      if (what === 'get its version') return { Os: 'linux', Arch: 'amd64' }
       throw new EngineRefusal(404, 'no such image')
     },
     stream: () => void steps.push('pull'),
@@ -246,7 +246,7 @@ story('no registry is asked for an image that was built in the cluster', async (
       'no node could send a copy',
     )
   assert.is(await images.digestOf('tutti.internal/shop/web:1', { ...options, registryConfigs: [] }), null)
-  assert.equal(new Set(steps), new Set(['look for an image', 'tell its version']))
+  assert.equal(new Set(steps), new Set(['find an image', 'get its version']))
 })
 
 story(

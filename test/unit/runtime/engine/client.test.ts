@@ -53,7 +53,7 @@ test('other refusals keep the engine’s own words', () => {
     'start web.1',
   ) as Failure
   assert.is(failure.code, 'E_INTERNAL')
-  assert.is(failure.message, 'The container engine would not start web.1.')
+  assert.is(failure.message, 'The container engine failed to start web.1.')
   assert.is(failure.why, 'no space left on device')
 })
 
