@@ -86,7 +86,7 @@ const find = (name: string, next = ''): Verb => {
   })
 }
 
-/** Parses the arguments of a command. Throws E_USAGE, or HelpAsked for `--help`. */
+/** Parses the arguments of a command. Throws E_USAGE, or HelpRequested for `--help`. */
 export const readCall = (verb: Verb, command: Command, words: readonly string[]): Call => {
   const cut = words.indexOf('--')
   const own = cut === -1 ? words : words.slice(0, cut)

@@ -5,7 +5,7 @@ export const ENDED: ReadonlySet<string> = new Set(['stopped', 'lost', 'succeeded
 
 /**
  * Whether the pod matches the desired spec and will not be replaced. Nodes of the previous version do not send
- * `isUpToDate`, so the generations are compared instead.
+ * `isAsWanted`, so the generations are compared instead.
  */
 export const isUpToDate = (pod: PodView, { generation }: Pick<WorkloadView, 'generation'>): boolean =>
   pod.isAsWanted ?? pod.generation === generation

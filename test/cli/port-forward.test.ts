@@ -106,7 +106,7 @@ test('a workload’s port goes on with the next pod, and that of one pod ends wi
   assert.is((await cluster.tutti(cluster.node(0), ['restart', 'web'])).code, 0)
   assert.match(await count(port, 7), /^web\.\d 7$/)
   await until('the end', WITHIN_MS, () => (single.child.exitCode === null ? null : true))
-  assert.match(single.told.err, /has ended[\s\S]*names this one pod/)
+  assert.match(single.told.err, /has terminated[\s\S]*names this one pod/)
   await until('the news', WITHIN_MS, () =>
     /new connections go to web\.\d/.test(whole.told.err) ? true : null,
   )

@@ -258,7 +258,7 @@ test('a drain names what holds it', async ({ api }) => {
   assert.is(code, 0)
   assert.match(
     err,
-    /draining ash: 2 pods left \(web\.1: its successor on birch is starting; web\.4: no node fits: 1 node is drained\)/,
+    /draining ash: 2 pods left \(web\.1: its replacement on birch is starting; web\.4: no node fits: 1 node is drained\)/,
   )
 })
 

@@ -341,7 +341,7 @@ services:
   assert.is(await answer(), 'old\n')
   const failed = await apply('broken', 'no-such-program')
   assert.is.not(failed.code, 0, 'the new service does not start')
-  assert.match(failed.stderr, /renamed\/web serves on/)
+  assert.match(failed.stderr, /renamed\/web keeps running/)
   assert.is(await answer(), 'old\n')
   const renamed = await apply('frontend', serving('new'))
   assert.is(renamed.code, 0, renamed.stderr)

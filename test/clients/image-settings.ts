@@ -59,7 +59,7 @@ export const imageSettingStories = (test: Test, world: () => World): void => {
     const image = buildImage(world().engine, '127.0.0.1:5000/several', 'EXPOSE 3000 9000', SERVE)
     const said = await tutti('run', '--name', 'several', '--site', 'several.example.test', image)
     assert.match(said, 'its image exposes 3000, 9000, so the site uses port 80')
-    assert.match(said, 'does not answer: port 80 of the pods refuses connections')
+    assert.match(said, 'does not respond: port 80 of the pods refuses connections')
     assert.match(await tutti('sites', '-o', 'json'), 'port 80 of the pods refuses connections')
     await tutti('rm', 'several')
   })

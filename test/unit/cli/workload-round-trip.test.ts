@@ -213,7 +213,7 @@ pod: { containers: [{ image: shop }] }
   const wrong = yamlOf({ items: [item, { name: 'ash' }] }).replace('backoffMs: 1000', 'backoffMs: soon')
   assert.throws(
     () => readWorkloads(wrong, 'wrong.yaml'),
-    /restart\.backoff: must be a duration[\s\S]*holds no workload/,
+    /restart\.backoff: must be a duration[\s\S]*contains no workload/,
   )
 })
 
