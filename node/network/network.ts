@@ -178,7 +178,7 @@ export const openNetwork = async ({ config, detected, clock, log }: NetworkParts
         void consensus
           .submit(command, { timeoutMs: SUBMIT_TIMEOUT_MS })
           .catch(thrown =>
-            log.debug('network command not committed', { type: command.type, error: messageOf(thrown) }),
+            log.debug('network write failed', { type: command.type, error: messageOf(thrown) }),
           )
       submitUse = name => send({ type: 'workload/Use', atMs: clock.wallMs(), name })
       const withApi = (view: NetworkView | null): NetworkView | null =>

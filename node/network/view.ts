@@ -84,14 +84,13 @@ export const networkView = (state: State, id: NodeId): NetworkView | null => {
   if (cluster === undefined || stored === undefined) return null
   const memo = memos.get(state)
   const nodesVersion = versionOfRows(state.nodes)
-  const previous = memo?.id === id && memo.stored === stored ? memo.view : null
-  const ranges = previous?.ranges ?? {
+  const cached = memo?.id === id && memo.stored === stored ? memo.view : null
+  const ranges = cached?.ranges ?? {
     ...stored,
     pods: trimRange(stored.pods),
     services: trimRange(stored.services),
   }
-  const nodes =
-    previous !== null && memo?.nodesVersion === nodesVersion ? previous : nodesFor(ranges, state, id)
+  const nodes = cached !== null && memo?.nodesVersion === nodesVersion ? cached : nodesFor(ranges, state, id)
   if (nodes === null) return null
   const own = podsOfNode(state, id)
   const now: NetworkView = {
@@ -108,7 +107,7 @@ export const networkView = (state: State, id: NodeId): NetworkView | null => {
       address === undefined || desired === 'stopped' ? [] : [address],
     ),
   }
-  const view = previous !== null && isSameView(previous, now) ? previous : now
+  const view = cached !== null && isSameView(cached, now) ? cached : now
   memos.set(state, { id, nodesVersion, stored, view })
   return view
 }

@@ -1,5 +1,6 @@
 /** Measures clock skew by comparing the wall clock with those of a few peers once a minute. */
 import type { Clock } from '../async/clock.ts'
+import { within } from './connectivity.ts'
 import type { PeerApi } from './peer-api.ts'
 
 export type ClockWatch = {
@@ -26,18 +27,16 @@ export const watchClocks = ({ peers, connected, clock, random }: ClockWatchOptio
   let isStopped = false
 
   const measure = async (peer: string): Promise<void> => {
-    const deadline = new AbortController()
-    const cancel = clock.after(TIMEOUT_MS, () => deadline.abort())
     const [sentAtMs, startedMs] = [clock.wallMs(), clock.monotonicMs()]
     try {
-      const theirsMs = await peers.wallMs({ id: peer, name: peer }, deadline.signal)
+      const theirsMs = await within(clock, TIMEOUT_MS, signal =>
+        peers.wallMs({ id: peer, name: peer }, signal),
+      )
       const monotonicMs = clock.monotonicMs()
       const tookMs = monotonicMs - startedMs
       offsets.note(peer, { sentAtMs, gotAtMs: clock.wallMs(), theirsMs, tookMs, monotonicMs })
     } catch {
       // Detecting unresponsive peers is the job of other components.
-    } finally {
-      cancel()
     }
   }
 

@@ -94,10 +94,7 @@ export const createPeerApi = (transport: Pick<Transport, 'call'>, clock: Clock):
   return {
     forward: (peer, request) => forward({ ask, uploads }, peer, request),
     uploads,
-    async *readUpload(peer, id, part, signal) {
-      for await (const response of ask(peer, { type: 'upload', id, part }, signal))
-        if (response.type === 'bytes') yield response.bytes
-    },
+    readUpload: (peer, id, part, signal) => bytesOf(ask(peer, { type: 'upload', id, part }, signal)),
     async image(peer, call, signal) {
       const responses = ask(peer, { type: 'image', ...call }, signal)
       const first = await responses.next()

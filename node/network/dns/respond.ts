@@ -37,16 +37,12 @@ export const createResponder = (forward: Forward, findStarting?: FindStartingPod
   const inFlight = new Traffic()
 
   /** Forwards a query upstream. Resolves with null if too many queries are in flight, or if no server responded. */
-  const forwardLimited = async (
-    query: Buffer,
-    source: string,
-    transport: Transport,
-  ): Promise<Buffer | null> => {
+  const tryForward = async (query: Buffer, source: string, via: Transport): Promise<Buffer | null> => {
     if (forwardedCount >= FORWARDED_MAX || inFlight.of(source) >= FORWARDED_PER_CLIENT_MAX) return null
     forwardedCount++
     inFlight.begin(source)
     try {
-      return await forward(query, transport)
+      return await forward(query, via)
     } finally {
       forwardedCount--
       inFlight.end(source)
@@ -58,13 +54,13 @@ export const createResponder = (forward: Forward, findStarting?: FindStartingPod
     query: Query,
     { name, aliases }: { readonly name: string; readonly aliases: readonly DnsRecord[] },
     source: string,
-    transport: Transport,
+    via: Transport,
   ): Promise<Buffer> => {
-    const reply = await forwardLimited(writeQuery(name, query.question.type), source, transport)
+    const reply = await tryForward(writeQuery(name, query.question.type), source, via)
     const found = reply && readAnswer(reply)
     if (!found) return writeError(query, RCODE.failed)
     const records = [...aliases, ...found.records]
-    return writeAnswer(query, { result: found.result, records, isOwn: false }, sizeFor(query, transport))
+    return writeAnswer(query, { result: found.result, records, isOwn: false }, sizeFor(query, via))
   }
 
   return {
@@ -72,7 +68,7 @@ export const createResponder = (forward: Forward, findStarting?: FindStartingPod
       view = next
       names = null
     },
-    respond(message, source, transport) {
+    respond(message, source, via) {
       if (view === null) return null
       names ??= indexNames(view)
       // Without kernel rules, any external host with a route to the node can reach this server. An open resolver can be
@@ -85,22 +81,19 @@ export const createResponder = (forward: Forward, findStarting?: FindStartingPod
       if (found.type === 'outside') {
         // Forwarded names could exfiltrate data from an internal network.
         if (client.isInternal) return writeError(query, RCODE.failed)
-        if (found.aliases.length > 0) return follow(query, found, source, transport)
-        return forwardLimited(message, source, transport).then(
-          reply => reply ?? writeError(query, RCODE.failed),
-        )
+        if (found.aliases.length > 0) return follow(query, found, source, via)
+        return tryForward(message, source, via).then(reply => reply ?? writeError(query, RCODE.failed))
       }
       const reply =
         found.type === 'unknown'
           ? { result: RCODE.unknown, records: [], isOwn: true }
           : { result: RCODE.fine, records: rotate(found.records, rotation++), isOwn: true }
-      return writeAnswer(query, reply, sizeFor(query, transport))
+      return writeAnswer(query, reply, sizeFor(query, via))
     },
   }
 }
 
-const sizeFor = ({ sizeMax }: Query, transport: Transport): number =>
-  transport === 'stream' ? STREAM_SIZE_MAX : sizeMax
+const sizeFor = ({ sizeMax }: Query, via: Transport): number => (via === 'stream' ? STREAM_SIZE_MAX : sizeMax)
 
 /** Round-robin DNS: rotates the records, because many clients use the first address. CNAME records stay in front. */
 const rotate = (records: readonly DnsRecord[], rotation: number): readonly DnsRecord[] => {

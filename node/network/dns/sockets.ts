@@ -10,11 +10,11 @@ import { Traffic } from '../proxy/traffic.ts'
 import type { Transport } from './forward.ts'
 import { asStream, messageIn } from './message.ts'
 
-/** Returns the response to a message from the address `source`, or null to send none. Never throws. */
+/** Returns the response to a message from the address `from`, or null to send none. Never throws. */
 export type Respond = (
   message: Buffer,
-  source: string,
-  transport: Transport,
+  from: string,
+  via: Transport,
 ) => Buffer | null | Promise<Buffer | null>
 
 /** A query needs at most 300 bytes, but some clients add padding. */

@@ -176,17 +176,16 @@ type ServedPort = ServiceView['ports'][number]
 const buildPortRule = (view: NetworkView, service: ServiceView, port: ServedPort): readonly PortRule[] => {
   const { name, address, spec } = service
   const { protocol, nodePort } = port
-  const targets = destinationsOf(view, service, port)
-  if (targets.length === 0 || !isServable(port)) return []
+  const dests = destinationsOf(view, service, port)
+  if (dests.length === 0 || !isServable(port)) return []
   return [
     {
       chain: chainName('svc', `${name} ${port.name}`),
-      rule: forwardRule(protocol, targets, spec.sessionAffinityMs !== undefined),
-      size: targets.length,
+      rule: forwardRule(protocol, dests, spec.sessionAffinityMs !== undefined),
+      size: dests.length,
       protocol,
       virtual: address === null || !isIPv4(address) ? null : `${address} . ${protocol} . ${port.port}`,
-      nodePort:
-        nodePort !== null && isPort(nodePort) && targets.every(({ isOwn }) => isOwn) ? nodePort : null,
+      nodePort: nodePort !== null && isPort(nodePort) && dests.every(({ isOwn }) => isOwn) ? nodePort : null,
     },
   ]
 }
@@ -200,13 +199,13 @@ const destinationsOf = (
   { spec }: ServiceView,
   { endpoints }: ServedPort,
 ): readonly Destination[] => {
-  const targets = endpoints
+  const dests = endpoints
     .filter(({ node }) => spec.localOnly !== true || node === view.self.id)
     .flatMap(endpoint => {
       const target = reachOf(view, endpoint)
       return target === null ? [] : [{ ...target, isOwn: target === endpoint.own }]
     })
-  return targets.every(isDestination) ? targets : []
+  return dests.every(isDestination) ? dests : []
 }
 
 /** A fixed hash seed, so that all nodes pick the same pod for a client with session affinity. */
@@ -214,13 +213,13 @@ const AFFINITY_SEED = '0x7701'
 
 const forwardRule = (
   protocol: 'tcp' | 'udp',
-  targets: readonly Destination[],
+  dests: readonly Destination[],
   hasAffinity: boolean,
 ): string => {
   const choice = hasAffinity
-    ? `jhash ip saddr mod ${targets.length} seed ${AFFINITY_SEED}`
-    : `numgen random mod ${targets.length}`
-  const map = targets.map(({ address, port }, position) => `${position} : ${address} . ${port}`)
+    ? `jhash ip saddr mod ${dests.length} seed ${AFFINITY_SEED}`
+    : `numgen random mod ${dests.length}`
+  const map = dests.map(({ address, port }, position) => `${position} : ${address} . ${port}`)
   return `meta l4proto ${protocol} dnat ip to ${choice} map { ${map.join(', ')} }`
 }
 

@@ -169,10 +169,9 @@ export const createProxy = (parts: ProxyParts): Proxy => {
    */
   const resetDeadNodes = (now: NetworkView): void => {
     const dead = new Set(now.others.filter(({ isAlive }) => !isAlive).map(({ id }) => id))
-    const hasNewDeath = [...dead].some(id => !deadNodes.has(id))
+    const isNew = [...dead].some(id => !deadNodes.has(id))
     deadNodes = dead
-    if (hasNewDeath)
-      for (const one of connections) if (one.target?.node && dead.has(one.target.node)) one.reset()
+    if (isNew) for (const one of connections) if (one.target?.node && dead.has(one.target.node)) one.reset()
   }
 
   return {

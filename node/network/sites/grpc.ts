@@ -5,14 +5,13 @@ import {
   type ClientSessionOptions,
   connect,
   constants,
-  type IncomingHttpHeaders,
   type ServerOptions,
 } from 'node:http2'
 import { textOf } from '../../transport/host-port.ts'
 import type { Resolver, Target } from '../proxy/balancer.ts'
 import { BackendPicker } from './backend-picker.ts'
 import type { ExchangeParts, Routed } from './exchange.ts'
-import { grouped, requestHeaders } from './headers.ts'
+import { flatten, grouped, requestHeaders } from './headers.ts'
 import { failRequest, http2Of, isGone, refuse, type WebRequest } from './responses.ts'
 import { pathFor } from './table.ts'
 import { DIAL_MS, sharingKeyOf } from './upstreams.ts'
@@ -90,12 +89,8 @@ export const forwardCall = async (
   const { request, response, found, origin, passage } = routed
   const { traffic, usage } = parts
   const { sleeper, resolver } = found.route.policy
-  const options = {
-    client: { remoteAddress: origin.address },
-    mark: null,
-    isWaiting: () => !isGone(response),
-  }
-  const picker = new BackendPicker(found.route, options, parts)
+  const pick = { client: { remoteAddress: origin.address }, mark: null, isWaiting: () => !isGone(response) }
+  const picker = new BackendPicker(found.route, pick, parts)
   // Aborting resets the pod's stream with CANCEL. Closing would first end the stream normally, as if the client had
   // sent everything.
   const cancel = new AbortController()
@@ -203,8 +198,3 @@ const relayResponse = ({ response, passage }: Routed, call: ClientHttp2Stream): 
     }),
   )
 }
-
-const flatten = (headers: IncomingHttpHeaders): string[] =>
-  Object.entries(headers).flatMap(([name, values = []]) =>
-    name.startsWith(':') ? [] : [values].flat().flatMap(value => [name, value]),
-  )

@@ -156,6 +156,12 @@ export const responseHeaders = (from: readonly (string | Buffer)[]): Flat => {
   return to
 }
 
+/** Converts a header object to a flat list, without HTTP/2 pseudo-headers. */
+export const flatten = (headers: Readonly<Record<string, string | string[] | undefined>>): Flat =>
+  Object.entries(headers).flatMap(([name, values = []]) =>
+    name.startsWith(':') ? [] : [values].flat().flatMap(value => [name, value]),
+  )
+
 /** Groups values by header name, because Node's HTTP/2 API does not accept a flat list. */
 export const grouped = (flat: readonly string[]): Record<string, string | string[]> => {
   const all: Record<string, string | string[]> = Object.create(null)

@@ -29,15 +29,15 @@ export const haproxyInput = async (
   }
   // Hosts with a site that HAProxy cannot match. The built-in proxy serves all sites of such a host, because a less
   // specific site would otherwise match in HAProxy.
-  const unsupported = new Set(
-    entries.flatMap(({ site, route }) => (route && hasPlainMatch(site) ? [] : [site.host])),
+  const complex = new Set(
+    entries.filter(one => !one.route || !hasPlainMatch(one.site)).map(one => one.site.host),
   )
   // Alternative spellings of a protected path, such as `/ADMIN`, match other sites of the same host or service. The
   // built-in proxy must check those sites too.
   const protectedHosts = new Set(table.protectedSites.map(({ host }) => host))
   const protectedServices = new Set(table.protectedSites.map(({ service }) => service))
   const describe = ({ site, route }: SiteEntry): readonly HaproxySite[] => {
-    if (route === null || unsupported.has(site.host)) return []
+    if (route === null || complex.has(site.host)) return []
     const { policy, targets } = route
     // HAProxy does not enforce network policies, which decide whether a manual endpoint may be used.
     const isGuarded = targets.some(({ node, address }) => node === null && isInternal(address))
@@ -62,7 +62,7 @@ export const haproxyInput = async (
   }
   // For the remaining paths of a host, the built-in proxy decides whether the catch-all site may serve them.
   const fallbacks = [...hosts.values()]
-    .filter(({ host }) => unsupported.has(host) || (host !== '' && hosts.has('')))
+    .filter(({ host }) => complex.has(host) || (host !== '' && hosts.has('')))
     .map(({ path: _path, isExact: _isExact, ...site }) => ({
       site,
       targets: null,

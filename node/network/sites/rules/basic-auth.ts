@@ -76,8 +76,7 @@ export const compileBasicAuth = (rule: BasicAuth, namespace: string, { passwords
 
   return async ({ headers, origin }) => {
     const stored = await findStored()
-    if (stored === null)
-      return textReply(503, 'This site is unavailable, because its list of users is missing.')
+    if (stored === null) return textReply(503, 'This site is unavailable: its user list is missing.')
     const credentials = readCredentials(headers)
     if (credentials === null) return challenge()
     const hash = listed.get(credentials.name) ?? stored.get(credentials.name)

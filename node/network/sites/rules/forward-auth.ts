@@ -6,7 +6,7 @@ import { type ForwardAuth, namespaceOf, type SiteView } from '../../../../schedu
 import type { Balancer, Destination, Target } from '../../proxy/balancer.ts'
 import { Traffic } from '../../proxy/traffic.ts'
 import { BackendPicker, type PickerParts } from '../backend-picker.ts'
-import { filterHeaders, removeHeader, responseHeaders, setHeader, valuesIn } from '../headers.ts'
+import { filterHeaders, flatten, removeHeader, responseHeaders, setHeader, valuesIn } from '../headers.ts'
 import { type Reply, redirectReply, textReply } from '../responses.ts'
 import { Upstreams } from '../upstreams.ts'
 import { isFraming, type Step, toUrlText, type Visit } from './visit.ts'
@@ -152,10 +152,7 @@ export class ForwardAuths {
         if (bytes > BODY_BYTES_MAX) return null
         chunks.push(chunk)
       }
-      const flat = Object.entries(response.headers).flatMap(([name, values = []]) =>
-        [values].flat().flatMap(value => [name, value]),
-      )
-      const safe = filterHeaders(responseHeaders(flat), name => !isFraming(name))
+      const safe = filterHeaders(responseHeaders(flatten(response.headers)), name => !isFraming(name))
       return { status: response.statusCode, headers: safe, body: Buffer.concat(chunks) }
     } catch (thrown) {
       if (deadline.signal.aborted) return null

@@ -49,7 +49,7 @@ const encodePath = (path: string): string =>
  * Headers that are never removed as identity headers: clients of an unprotected site need to send them, or the proxy
  * has set them.
  */
-const PRESERVED = /^(?:authorization|cookie|host|content-.*|x-forwarded-(?:for|host|proto|prefix)|x-real-ip)$/
+const EXEMPT = /^(?:authorization|cookie|host|content-.*|x-forwarded-(?:for|host|proto|prefix)|x-real-ip)$/
 
 const identityHeadersOf = (rule: SiteRule): readonly string[] => {
   if (rule.type === 'basic-auth') return rule.userHeader === undefined ? [] : [rule.userHeader]
@@ -68,10 +68,8 @@ export class Neighbours {
     this.#byService = Map.groupBy(guarded, ({ service }) => service)
     for (const [service, same] of this.#byService) {
       const names = same.flatMap(({ rules = [] }) => rules.flatMap(identityHeadersOf))
-      const forgeable = names
-        .map(name => withDashes(name.toLowerCase()))
-        .filter(name => !PRESERVED.test(name))
-      this.#identityHeaders.set(service, new Set(forgeable))
+      const unsafe = names.map(name => withDashes(name.toLowerCase())).filter(name => !EXEMPT.test(name))
+      this.#identityHeaders.set(service, new Set(unsafe))
     }
   }
 
