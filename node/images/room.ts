@@ -6,7 +6,7 @@ import type { NodeId, State } from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
 import { messageOf } from '../diagnostics/errors.ts'
 import type { Log } from '../diagnostics/log.ts'
-import { type DiskSpace, measureDisk } from '../presence/disk-watch.ts'
+import { measureDisk, type Space } from '../presence/disk-watch.ts'
 import type { BuildStore, ImageNeighbours, ImageStore, SpaceNeed } from '../runtime/image-store.ts'
 import { exactName } from '../runtime/images/name.ts'
 import { type EvictionTier, findEvictable } from './eviction.ts'
@@ -57,7 +57,7 @@ export type ImageRoom = Pick<ImageNeighbours, 'makeRoom' | 'measureDisk'> & {
   stop(): void
 }
 
-const hasLess = ({ freeBytes, totalBytes }: DiskSpace, level: Level, neededBytes = 0): boolean =>
+const hasLess = ({ freeBytes, totalBytes }: Space, level: Level, neededBytes = 0): boolean =>
   freeBytes < Math.max(neededBytes, Math.min(level.bytes, level.share * totalBytes))
 
 export const createImageRoom = (deps: RoomDeps): ImageRoom => {

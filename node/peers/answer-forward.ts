@@ -6,7 +6,7 @@ import { Duplex, PassThrough, Readable } from 'node:stream'
 import type { Call } from '../transport/transport.ts'
 import type { ConnectionReply, ForwardReply, IncomingRequest } from './forwarding.ts'
 import type { PeerApi } from './peer-api.ts'
-import type { PeerCall, PeerResponse } from './peer-message.ts'
+import type { PeerCall, PeerReply } from './peer-message.ts'
 
 /** The chunk size, well below the transport's frame limit. */
 const CHUNK_BYTES_MAX = 256 * 1024
@@ -23,7 +23,7 @@ export async function* answerForward(
   { answer, peers }: ForwardAnswerDeps,
   call: Extract<PeerCall, { readonly type: 'forward' }>,
   { from, signal }: CallContext,
-): AsyncGenerator<PeerResponse> {
+): AsyncGenerator<PeerReply> {
   const { content, upload, caller, ...head } = call
   const client = { id: from, name: from }
   const reply = await answer({
@@ -58,7 +58,7 @@ async function* serveConnection(
   { connect }: ConnectionReply,
   readInput: (signal: AbortSignal) => AsyncIterable<Uint8Array>,
   signal: AbortSignal,
-): AsyncGenerator<PeerResponse> {
+): AsyncGenerator<PeerReply> {
   const ended = new AbortController()
   const output = new PassThrough()
   const input = Readable.from(readInput(ended.signal), { objectMode: false })
@@ -83,7 +83,7 @@ async function* serveConnection(
   }
 }
 
-export function* piecesOf(bytes: Uint8Array): Generator<PeerResponse> {
+export function* piecesOf(bytes: Uint8Array): Generator<PeerReply> {
   for (let start = 0; start < bytes.byteLength; start += CHUNK_BYTES_MAX)
     yield { type: 'bytes', bytes: bytes.subarray(start, start + CHUNK_BYTES_MAX) }
 }

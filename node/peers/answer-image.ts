@@ -4,14 +4,14 @@
  */
 import type { Runtime } from '../runtime/runtime.ts'
 import { piecesOf } from './answer-forward.ts'
-import type { ImageCall, PeerResponse } from './peer-message.ts'
+import type { ImageCall, PeerReply } from './peer-message.ts'
 
 /** The limit of concurrent transfers. A node that is turned away tries another node, or the registry. */
 const COPIES_MAX = 2
 
 export type ImagesHere = Pick<NonNullable<Runtime['images']>, 'find' | 'save'>
 
-export type AnswerImage = (call: ImageCall, signal: AbortSignal) => AsyncGenerator<PeerResponse>
+export type AnswerImage = (call: ImageCall, signal: AbortSignal) => AsyncGenerator<PeerReply>
 
 /** `images` is null if this node's runtime has no images. */
 export const createAnswerImage = (images: ImagesHere | null): AnswerImage => {

@@ -1,11 +1,7 @@
 /** The handler type for peer calls about this node's volumes. */
-import type { PeerResponse, VolumeCall } from './peer-message.ts'
+import type { PeerReply, VolumeCall } from './peer-message.ts'
 
-export type AnswerVolume = (
-  call: VolumeCall,
-  from: string,
-  signal: AbortSignal,
-) => AsyncIterable<PeerResponse>
+export type AnswerVolume = (call: VolumeCall, from: string, signal: AbortSignal) => AsyncIterable<PeerReply>
 
 /** The handler for a node whose runtime has no volumes. */
 export const noVolumes: AnswerVolume = async function* ({ action }) {

@@ -3,7 +3,7 @@ import { buffer } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import type { ForwardReply, OutgoingRequest } from './forwarding.ts'
 import { type CallPeer, cutShort, type Peer } from './peer.ts'
-import type { PeerResponse } from './peer-message.ts'
+import type { PeerReply } from './peer-message.ts'
 import type { Uploads } from './uploads.ts'
 
 /**
@@ -57,10 +57,7 @@ const withoutNode = ({
 const isSmall = (headers: OutgoingRequest['headers']): boolean =>
   headers['transfer-encoding'] === undefined && Number(headers['content-length'] ?? 0) <= CONTENT_BYTES_MAX
 
-async function* bytesOf(
-  responses: AsyncIterable<PeerResponse>,
-  close: () => void,
-): AsyncGenerator<Uint8Array> {
+async function* bytesOf(responses: AsyncIterable<PeerReply>, close: () => void): AsyncGenerator<Uint8Array> {
   try {
     for await (const response of responses) if (response.type === 'bytes') yield response.bytes
   } finally {

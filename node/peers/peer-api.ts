@@ -18,8 +18,8 @@ import {
   type ImageAnswer,
   type ImageCall,
   type PeerCall,
-  type PeerResponse,
-  parseResponse,
+  type PeerReply,
+  parseReply,
 } from './peer-message.ts'
 import type { StateDigest } from './state-digest.ts'
 import type { NodeUse } from './stats-message.ts'
@@ -49,7 +49,7 @@ export type PeerApi = {
     signal: AbortSignal,
   ): Promise<Omit<ImageAnswer, 'type'> & { readonly archive: AsyncIterable<Uint8Array> }>
   /** Sends a volume request, and streams the responses. */
-  volume(peer: Peer, call: VolumeQuestion, signal: AbortSignal): AsyncIterable<PeerResponse>
+  volume(peer: Peer, call: VolumeQuestion, signal: AbortSignal): AsyncIterable<PeerReply>
   /** Streams the log lines of one of the peer's pods. */
   logs(peer: Peer, pod: string, container: string | null, options: LogOptions): AsyncIterable<LocalLogLine>
   /** The current resource usage of the peer and its containers. */
@@ -71,7 +71,7 @@ export const createPeerApi = (transport: Pick<Transport, 'call'>, clock: Clock):
     const responses = transport.call(peer.id, 'api', call, { timeoutMs: REACH_TIMEOUT_MS, signal })
     try {
       for await (const value of withDeadline(responses, IDLE_MS_MAX, clock, () => silent(peer))) {
-        const response = parseResponse(value)
+        const response = parseReply(value)
         if (response.type !== 'open' && response.type !== 'beat') yield response
       }
     } catch (thrown) {
@@ -80,14 +80,14 @@ export const createPeerApi = (transport: Pick<Transport, 'call'>, clock: Clock):
   }
 
   /** Sends a call, and returns the first response of the given type. */
-  const callFor = async <Type extends PeerResponse['type']>(
+  const callFor = async <Type extends PeerReply['type']>(
     type: Type,
     peer: Peer,
     call: PeerCall,
     signal: AbortSignal,
-  ): Promise<Extract<PeerResponse, { readonly type: Type }>> => {
+  ): Promise<Extract<PeerReply, { readonly type: Type }>> => {
     for await (const response of ask(peer, call, signal))
-      if (response.type === type) return response as Extract<PeerResponse, { readonly type: Type }>
+      if (response.type === type) return response as Extract<PeerReply, { readonly type: Type }>
     throw cutShort(peer)
   }
 
@@ -119,6 +119,6 @@ export const createPeerApi = (transport: Pick<Transport, 'call'>, clock: Clock):
   }
 }
 
-async function* bytesOf(responses: AsyncIterable<PeerResponse>): AsyncGenerator<Uint8Array> {
+async function* bytesOf(responses: AsyncIterable<PeerReply>): AsyncGenerator<Uint8Array> {
   for await (const response of responses) if (response.type === 'bytes') yield response.bytes
 }

@@ -119,9 +119,9 @@ const response = messages({
 })
 
 export type PeerCall = ShapeOf<typeof call>
-export type PeerResponse = ShapeOf<typeof response>
+export type PeerReply = ShapeOf<typeof response>
 export type ImageCall = Extract<PeerCall, { readonly type: 'image' }>
-export type ImageAnswer = Extract<PeerResponse, { readonly type: 'image' }>
+export type ImageAnswer = Extract<PeerReply, { readonly type: 'image' }>
 export type VolumeCall = Extract<PeerCall, { readonly type: 'volume' }>
 
 /**
@@ -131,4 +131,4 @@ export type VolumeCall = Extract<PeerCall, { readonly type: 'volume' }>
 export const parseCall = (value: unknown): PeerCall => readAs('call', call, value)
 
 /** Throws E_INVALID if the response is malformed. */
-export const parseResponse = (value: unknown): PeerResponse => readAs('answer', response, value)
+export const parseReply = (value: unknown): PeerReply => readAs('answer', response, value)

@@ -1,7 +1,7 @@
 /** Identifies another node, and builds the errors for calls that fail to reach it. */
 import { Failure } from '../diagnostics/errors.ts'
 import type { PeerId } from '../transport/transport.ts'
-import type { PeerCall, PeerResponse } from './peer-message.ts'
+import type { PeerCall, PeerReply } from './peer-message.ts'
 
 export type Peer = {
   readonly id: PeerId
@@ -11,7 +11,7 @@ export type Peer = {
 }
 
 /** Sends a call and streams its responses, without heartbeats. */
-export type CallPeer = (peer: Peer, call: PeerCall, signal: AbortSignal) => AsyncGenerator<PeerResponse>
+export type CallPeer = (peer: Peer, call: PeerCall, signal: AbortSignal) => AsyncGenerator<PeerReply>
 
 export const silent = (peer: Peer): Failure => new Failure('E_TIMEOUT', `${peer.name} stopped responding`)
 

@@ -11,7 +11,7 @@ import type { AnswerVolume } from './answer-volume.ts'
 import type { ConnectivityReport } from './connectivity-message.ts'
 import type { LocalLogs } from './local-logs.ts'
 import type { PeerApi } from './peer-api.ts'
-import { type PeerCall, type PeerResponse, parseCall } from './peer-message.ts'
+import { type PeerCall, type PeerReply, parseCall } from './peer-message.ts'
 import type { StateDigest } from './state-digest.ts'
 import type { NodeUse } from './stats-message.ts'
 
@@ -42,7 +42,7 @@ async function* dispatch(
   deps: ResponderDeps,
   call: PeerCall,
   { from, signal }: CallContext,
-): AsyncGenerator<PeerResponse> {
+): AsyncGenerator<PeerReply> {
   switch (call.type) {
     case 'forward':
       yield* answerForward(deps, call, { from, signal })

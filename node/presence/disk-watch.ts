@@ -6,7 +6,7 @@ import { statfs } from 'node:fs/promises'
 import type { DiskProblem } from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
 
-export type DiskSpace = {
+export type Space = {
   readonly freeBytes: number
   readonly totalBytes: number
   readonly freeFiles: number
@@ -32,7 +32,7 @@ const FULL_FILES = 1_000
 
 /** `wasFull` is the previous result. */
 export const isFull = (
-  { freeBytes, totalBytes, freeFiles, totalFiles }: DiskSpace,
+  { freeBytes, totalBytes, freeFiles, totalFiles }: Space,
   wasFull: boolean,
 ): boolean => {
   const factor = wasFull ? 2 : 1
@@ -41,7 +41,7 @@ export const isFull = (
 }
 
 /** Returns null if the path cannot be measured, for example for a container engine on another machine. */
-export const measureDisk = async (path: string): Promise<DiskSpace | null> => {
+export const measureDisk = async (path: string): Promise<Space | null> => {
   const found = await statfs(path).catch(() => null)
   return found === null
     ? null

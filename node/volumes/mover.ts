@@ -10,7 +10,7 @@ import { Failure, messageOf } from '../diagnostics/errors.ts'
 import type { Log } from '../diagnostics/log.ts'
 import type { Peer } from '../peers/peer.ts'
 import type { PeerApi } from '../peers/peer-api.ts'
-import type { PeerResponse } from '../peers/peer-message.ts'
+import type { PeerReply } from '../peers/peer-message.ts'
 import type { VolumeStore } from '../runtime/pod-sandbox.ts'
 import type { Copies } from './copies.ts'
 import { userOnNode } from './volumes-here.ts'
@@ -165,7 +165,7 @@ export const startVolumeMover = (deps: MoverDeps): (() => void) => {
 /** The tar, if it arrives as it was sent. `told` gets the nodes that had the volume before. */
 async function* whole(
   name: string,
-  answers: AsyncIterable<PeerResponse>,
+  answers: AsyncIterable<PeerReply>,
   told: (history: readonly string[]) => void,
 ): AsyncGenerator<Uint8Array> {
   const hash = createHash('sha256')

@@ -4,7 +4,7 @@ import { isEnded, type NodeId, type State, volumeKey } from '../../scheduler/ind
 import { Failure } from '../diagnostics/errors.ts'
 import { piecesOf } from '../peers/answer-forward.ts'
 import type { AnswerVolume } from '../peers/answer-volume.ts'
-import type { PeerResponse } from '../peers/peer-message.ts'
+import type { PeerReply } from '../peers/peer-message.ts'
 import type { VolumeStore } from '../runtime/pod-sandbox.ts'
 import type { Copies } from './copies.ts'
 
@@ -38,7 +38,7 @@ export const createAnswerVolume = (deps: VolumesHereDeps): AnswerVolume => {
     new Failure('E_CONFLICT', { message: `volume ${name} cannot be taken from this node`, why })
 
   /** For one that the state sends here. */
-  async function* read(name: string, from: string): AsyncGenerator<PeerResponse> {
+  async function* read(name: string, from: string): AsyncGenerator<PeerReply> {
     const volume = volumeOf(deps.state(), name)
     if (volume?.node !== self || volume.movingTo !== from) throw refuse(name, 'it does not move there')
     if (userOnNode(deps.state(), name, self) !== null) throw refuse(name, 'a pod still uses it')

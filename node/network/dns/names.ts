@@ -89,11 +89,7 @@ export type FindStartingPod = (address: string) => NamedPod | undefined
 /**
  * Identifies a client by its source address. A client that is not a pod is treated as being in the default namespace.
  */
-export const identifyClient = (
-  { pods }: Names,
-  address: string,
-  findStarting?: FindStartingPod,
-): DnsClient => {
+export const clientAt = ({ pods }: Names, address: string, findStarting?: FindStartingPod): DnsClient => {
   const pod = pods.get(address) ?? findStarting?.(address)
   if (pod === undefined) return { namespace: DEFAULT_NAMESPACE, networks: [] }
   return {

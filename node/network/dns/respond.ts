@@ -3,7 +3,7 @@
  */
 
 import { isLoopback } from '../../../scheduler/index.ts'
-import { Traffic } from '../proxy/traffic.ts'
+import { InFlight } from '../../async/in-flight.ts'
 import type { NetworkView } from '../view.ts'
 import { answer, type DnsRecord } from './answer.ts'
 import type { Forward, Transport } from './forward.ts'
@@ -17,7 +17,7 @@ import {
   writeError,
   writeQuery,
 } from './message.ts'
-import { type FindStartingPod, identifyClient, indexNames, type Names } from './names.ts'
+import { clientAt, type FindStartingPod, indexNames, type Names } from './names.ts'
 import type { Respond } from './sockets.ts'
 
 /** Limits forwarded queries in flight, because each uses up to three sockets. */
@@ -34,7 +34,7 @@ export const createResponder = (forward: Forward, findStarting?: FindStartingPod
   let names: Names | null = null
   let rotation = 0
   let forwardedCount = 0
-  const inFlight = new Traffic()
+  const inFlight = new InFlight()
 
   /** Forwards a query upstream. Resolves with null if too many queries are in flight, or if no server responded. */
   const tryForward = async (query: Buffer, source: string, via: Transport): Promise<Buffer | null> => {
@@ -76,7 +76,7 @@ export const createResponder = (forward: Forward, findStarting?: FindStartingPod
       if (!names.isOwn(source) && !isLoopback(source)) return null
       const query = readQuery(message)
       if (query === null || Buffer.isBuffer(query)) return query
-      const client = identifyClient(names, source, findStarting)
+      const client = clientAt(names, source, findStarting)
       const found = answer(names, query.question, client)
       if (found.type === 'outside') {
         // Forwarded names could exfiltrate data from an internal network.

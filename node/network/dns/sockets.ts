@@ -6,7 +6,7 @@
 import { createSocket, type RemoteInfo } from 'node:dgram'
 import { once } from 'node:events'
 import { createServer, type Socket } from 'node:net'
-import { Traffic } from '../proxy/traffic.ts'
+import { InFlight } from '../../async/in-flight.ts'
 import type { Transport } from './forward.ts'
 import { asStream, messageIn } from './message.ts'
 
@@ -64,7 +64,7 @@ const listenUdp = async (address: string, port: number, respond: Respond): Promi
 }
 
 const listenTcp = async (address: string, port: number, respond: Respond): Promise<() => Promise<void>> => {
-  const clients = new Traffic()
+  const clients = new InFlight()
   const sockets = new Set<Socket>()
   const server = createServer({ allowHalfOpen: true }, socket => {
     const { remoteAddress: client = '' } = socket

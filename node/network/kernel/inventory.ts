@@ -32,10 +32,7 @@ export const addressName = (link: string, address: string): string => `address $
 const END = 'tutti: end of answer'
 
 /** Runs the commands in a single shell, and returns the output of each. The output of a command that fails is empty. */
-export const runCommands = async (
-  run: RunProgram,
-  commands: readonly string[],
-): Promise<readonly string[]> => {
+export const runAll = async (run: RunProgram, commands: readonly string[]): Promise<readonly string[]> => {
   const script = commands.map(command => `${command} 2>/dev/null\necho '${END}'\n`).join('')
   return (await run('sh', ['-c', script])).split(`${END}\n`).slice(0, -1)
 }

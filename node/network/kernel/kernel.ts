@@ -23,7 +23,7 @@ import type { NetworkView } from '../view.ts'
 import { createFlusher, findDeparted } from './conntrack.ts'
 import { createDriftLog } from './drift.ts'
 import { createFilter } from './filter.ts'
-import { LIST_INVENTORY, parseInventory, runCommands } from './inventory.ts'
+import { LIST_INVENTORY, parseInventory, runAll } from './inventory.ts'
 import { findMachine, type Machine, type MachineFacts, takeLock } from './machine.ts'
 import { TUNNEL } from './names.ts'
 import { checkRanges, freeRanges, readAllRoutes } from './overlap.ts'
@@ -271,7 +271,7 @@ const createKernel = (
     const [view, parts] = [applied, partsNow()]
     const isFilterDue = ++checkCount % CHECKS_PER_FILTER_CHECK === 0
     const probes = isFilterDue ? filter.probes : []
-    const [output = '', ...outputs] = await runCommands(runProgram, [LIST_INVENTORY, ...probes])
+    const [output = '', ...outputs] = await runAll(runProgram, [LIST_INVENTORY, ...probes])
     // An update has run meanwhile, so the comparison is stale. The next check compares again.
     if (running !== null || applied !== view) return
     const existing = parseInventory(output)

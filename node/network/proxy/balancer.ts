@@ -4,7 +4,7 @@
  */
 import type { LookupFunction } from 'node:net'
 import { hashText, type NodeId } from '../../../scheduler/index.ts'
-import type { Traffic } from './traffic.ts'
+import type { InFlight } from '../../async/in-flight.ts'
 import type { Sleeper } from './usage.ts'
 
 export type Destination = {
@@ -68,7 +68,7 @@ export class Balancer {
   policy: Policy
   /** The queue of connections without a backend. Each callback is called when a backend may be available. */
   readonly waiting = new Set<() => void>()
-  readonly #traffic: Traffic
+  readonly #traffic: InFlight
   #find: () => readonly Destination[]
   /**
    * Computed lazily, and null until first use after an update. Most state changes affect no balancer, and most
@@ -80,7 +80,7 @@ export class Balancer {
   /** The session affinity table: the backend's name by client address. */
   readonly #clients = new Map<string, { readonly name: string; readonly untilMs: number }>()
 
-  constructor(traffic: Traffic, policy: Policy, find: () => readonly Destination[]) {
+  constructor(traffic: InFlight, policy: Policy, find: () => readonly Destination[]) {
     this.#traffic = traffic
     this.policy = policy
     this.#find = find

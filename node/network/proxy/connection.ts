@@ -4,14 +4,14 @@
  */
 import { connect, type Socket } from 'node:net'
 import type { Clock } from '../../async/clock.ts'
+import type { InFlight } from '../../async/in-flight.ts'
 import type { Balancer, Target } from './balancer.ts'
 import { proxyHeader } from './proxy-header.ts'
-import type { Traffic } from './traffic.ts'
 import { AGAIN_MS, type Sleeper, type Usage } from './usage.ts'
 
 export type ConnectionParts = {
   readonly clock: Clock
-  readonly traffic: Traffic
+  readonly traffic: InFlight
   readonly usage: Usage
   /** All open connections. */
   readonly connections: Set<Relay>

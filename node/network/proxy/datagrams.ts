@@ -4,13 +4,13 @@
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import { isIPv6 } from 'node:net'
 import type { Clock } from '../../async/clock.ts'
+import type { InFlight } from '../../async/in-flight.ts'
 import type { Balancer, Client, Target } from './balancer.ts'
 import type { ListenAddress, Listening } from './opening.ts'
 import { proxyHeader } from './proxy-header.ts'
-import type { Traffic } from './traffic.ts'
 import type { Sleeper, Usage } from './usage.ts'
 
-export type DatagramsParts = { readonly clock: Clock; readonly traffic: Traffic; readonly usage: Usage }
+export type DatagramsParts = { readonly clock: Clock; readonly traffic: InFlight; readonly usage: Usage }
 
 /**
  * The limit over all ports, because each client uses a file descriptor. At the limit, the least recently active client

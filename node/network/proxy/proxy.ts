@@ -9,6 +9,7 @@ import type { Socket } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { NETWORK_DEFAULT, type NodeId, type ServiceView } from '../../../scheduler/index.ts'
 import type { Clock } from '../../async/clock.ts'
+import { InFlight } from '../../async/in-flight.ts'
 import type { Log } from '../../diagnostics/log.ts'
 import { ThrottledWarnings } from '../../diagnostics/throttled-warnings.ts'
 import type { HostPort } from '../../runtime/pod-network.ts'
@@ -23,7 +24,6 @@ import { listenTcp } from './opening.ts'
 import { doCollide, type Frontend, type Machine, type PlannedListener } from './plan.ts'
 import { portInUse } from './problem.ts'
 import { destinationsOf, policyOf } from './service-routes.ts'
-import { Traffic } from './traffic.ts'
 import { Usage } from './usage.ts'
 
 export type ProxyParts = {
@@ -82,7 +82,7 @@ const FILES_SHARE = 1 / 4
 export const createProxy = (parts: ProxyParts): Proxy => {
   const { clock, log, use, onPorts, onSiteServer, sites, policies = NO_POLICIES } = parts
   const firewall = new Firewall(policies)
-  const traffic = { tcp: new Traffic(), udp: new Traffic() }
+  const traffic = { tcp: new InFlight(), udp: new InFlight() }
   const usage = new Usage(clock, use)
   const connections = new Set<Relay>()
   const tcpParts = { clock, traffic: traffic.tcp, usage, connections }
@@ -269,7 +269,7 @@ type PodPort = {
 
 /** Builds the frontend for a host port of a pod that has its own address. */
 const podFrontend = (
-  traffic: Traffic,
+  traffic: InFlight,
   firewall: Firewall,
   { pod, address, port, hostAddress }: PodPort,
 ): Frontend & { readonly host: string } => {

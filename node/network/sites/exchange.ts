@@ -5,9 +5,9 @@
 import type { Socket } from 'node:net'
 import type { Transform } from 'node:stream'
 import type { Dispatcher } from 'undici'
+import type { InFlight } from '../../async/in-flight.ts'
 import type { Target } from '../proxy/balancer.ts'
 import type { Relay } from '../proxy/connection.ts'
-import type { Traffic } from '../proxy/traffic.ts'
 import { BackendPicker, cookieOf, markIn, markOf, type PickerParts } from './backend-picker.ts'
 import { hasBody, RequestBody } from './body.ts'
 import { type Controller, dispatchDirect, type Handler } from './direct.ts'
@@ -38,7 +38,7 @@ import { Tunnel } from './upgrade.ts'
 import { RESPONSE_HEADER_BYTES_MAX, type Upstreams } from './upstreams.ts'
 
 export type ExchangeParts = PickerParts & {
-  readonly traffic: Traffic
+  readonly traffic: InFlight
   readonly upstreams: Upstreams
   readonly connections: Set<Relay>
 }

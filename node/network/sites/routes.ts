@@ -11,10 +11,10 @@ import {
   type ServiceView,
   type SiteView,
 } from '../../../scheduler/index.ts'
+import type { InFlight } from '../../async/in-flight.ts'
 import { Balancer, type Destination, type Policy } from '../proxy/balancer.ts'
 import type { Firewall, Referrer } from '../proxy/firewall.ts'
 import { destinationsOf, policyOf } from '../proxy/service-routes.ts'
-import type { Traffic } from '../proxy/traffic.ts'
 import { internalService, type NetworkView } from '../view.ts'
 import type { SiteEntry } from './table.ts'
 
@@ -115,11 +115,11 @@ const emptyPlan = (name: string): Plan => ({
 const authKeyOf = ({ service }: SiteView, url: string): string => `${service} ${url}`
 
 export class SiteRoutes {
-  readonly #traffic: Traffic
+  readonly #traffic: InFlight
   readonly #firewall: Firewall
   #routes: ReadonlyMap<string, Balancer> = new Map()
 
-  constructor(traffic: Traffic, firewall: Firewall) {
+  constructor(traffic: InFlight, firewall: Firewall) {
     this.#traffic = traffic
     this.#firewall = firewall
   }

@@ -3,11 +3,11 @@ import { createSocket } from 'node:dgram'
 import { createServer, get } from 'node:http'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { InFlight } from '../../../node/async/in-flight.ts'
 import { policyOfDocument } from '../../../node/dialects/kubernetes/kinds/networking/network-policy.ts'
 import { Balancer } from '../../../node/network/proxy/balancer.ts'
 import { Firewall } from '../../../node/network/proxy/firewall.ts'
 import { destinationsOf, policyOf } from '../../../node/network/proxy/service-routes.ts'
-import { Traffic } from '../../../node/network/proxy/traffic.ts'
 import { NO_CERTIFICATES } from '../../../node/network/sites/certificates.ts'
 import { haproxyInput } from '../../../node/network/sites/haproxy/sites.ts'
 import { SiteTable } from '../../../node/network/sites/table.ts'
@@ -79,7 +79,7 @@ const routeOf = (
   const service = view.services.find(one => one.name === name)!
   const port = service.ports[0]!
   const policy = { ...policyOf(view, service, port), ...firewall[kind](service, port) }
-  return new Balancer(new Traffic(), policy, () => destinationsOf(view, service, port))
+  return new Balancer(new InFlight(), policy, () => destinationsOf(view, service, port))
 }
 
 const admits = (route: Balancer, remoteAddress: string): boolean => !route.denies({ remoteAddress })

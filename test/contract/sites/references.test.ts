@@ -1,9 +1,9 @@
 /** Where the host names in sites lead: aliases (ExternalName) and the URLs of forward authentication. The routes are only asked, never used. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { InFlight } from '../../../node/async/in-flight.ts'
 import type { Balancer } from '../../../node/network/proxy/balancer.ts'
 import { Firewall } from '../../../node/network/proxy/firewall.ts'
-import { Traffic } from '../../../node/network/proxy/traffic.ts'
 import { SiteRoutes } from '../../../node/network/sites/routes.ts'
 import { podPoliciesOf, policyLookupOf } from '../../../scheduler/index.ts'
 import { site } from '../../harness/network/site-world.ts'
@@ -30,7 +30,7 @@ const routesOf = (...sites: Parameters<SiteRoutes['update']>[1]) => {
     local: () => podPoliciesOf(world.state, id('ash')),
   })
   firewall.update(view)
-  const routes = new SiteRoutes(new Traffic(), firewall)
+  const routes = new SiteRoutes(new InFlight(), firewall)
   return { routes, entries: routes.update(view, sites) }
 }
 

@@ -1,20 +1,20 @@
 /** What the proxy decides: whose turn it is, which ports it opens, when a workload counts as used. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { InFlight } from '../../../node/async/in-flight.ts'
 import { Balancer } from '../../../node/network/proxy/balancer.ts'
 import { listenTcp } from '../../../node/network/proxy/opening.ts'
 import { type Frontend, type Machine, planListeners } from '../../../node/network/proxy/plan.ts'
 import { problemsOf } from '../../../node/network/proxy/problem.ts'
 import { proxyHeader } from '../../../node/network/proxy/proxy-header.ts'
 import { destinationsOf, policyOf } from '../../../node/network/proxy/service-routes.ts'
-import { Traffic } from '../../../node/network/proxy/traffic.ts'
 import { Usage } from '../../../node/network/proxy/usage.ts'
 import { endpoint, type Served, viewOf } from '../../harness/network/proxy-world.ts'
 import { virtualClock } from '../../harness/virtual-clock.ts'
 
 const three = [endpoint('a', 1), endpoint('b', 2, 'birch'), endpoint('c', 3, 'cedar')]
 
-const routeOf = (served: Partial<Served>, traffic = new Traffic()): Balancer => {
+const routeOf = (served: Partial<Served>, traffic = new InFlight()): Balancer => {
   const view = viewOf([{ endpoints: three, ...served }])
   const service = view.services[0]!
   const port = service.ports[0]!
@@ -39,7 +39,7 @@ test('pods take turns, and one that did not answer is left out for a while', () 
 })
 
 test('least connections: the pod with the fewest comes first', () => {
-  const traffic = new Traffic()
+  const traffic = new InFlight()
   const route = routeOf({ spec: { balance: 'least-connections' } }, traffic)
   for (const name of ['a', 'a', 'b', 'b', 'c']) traffic.begin(name)
   assert.is(picks(route, 3), 'c c c')

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { Failure } from '../../../node/diagnostics/errors.ts'
-import { parseCall, parseResponse } from '../../../node/peers/peer-message.ts'
+import { parseCall, parseReply } from '../../../node/peers/peer-message.ts'
 
 const forward = {
   type: 'forward',
@@ -43,7 +43,7 @@ test('well-formed calls and answers are read unchanged', () => {
     { type: 'digest', index: 4, digest: 'abc' },
     { type: 'line', line: { container: 'main', atMs: 1, stream: 'stdout', line: 'x' } },
   ])
-    assert.equal(parseResponse(answer), answer)
+    assert.equal(parseReply(answer), answer)
 })
 
 test('a node that forwards a request names who acts as its caller', () => {
@@ -91,15 +91,15 @@ test('an echo has a size limit, and a malformed report is refused', () => {
     ['passesLarge', 'yes'],
     ['why', 0],
   ] as const)
-    assert.throws(() => parseResponse({ type: 'survey', mtu: null, sights: [{ ...sight, [field]: value }] }))
+    assert.throws(() => parseReply({ type: 'survey', mtu: null, sights: [{ ...sight, [field]: value }] }))
   for (const sights of [null, [null], Array.from({ length: 1_001 }, () => sight)])
-    assert.throws(() => parseResponse({ type: 'survey', mtu: null, sights }))
+    assert.throws(() => parseReply({ type: 'survey', mtu: null, sights }))
 })
 
 test('any message from a peer is read or refused', () => {
   fc.assert(
     fc.property(fc.anything(), value => {
-      for (const parse of [parseCall, parseResponse])
+      for (const parse of [parseCall, parseReply])
         try {
           parse(value)
         } catch (thrown) {

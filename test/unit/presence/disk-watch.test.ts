@@ -1,11 +1,11 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type DiskSpace, isFull, watchDisks } from '../../../node/presence/disk-watch.ts'
+import { isFull, type Space, watchDisks } from '../../../node/presence/disk-watch.ts'
 import type { DiskProblem } from '../../../scheduler/index.ts'
 import { virtualClock } from '../../harness/virtual-clock.ts'
 
 const MIB = 1024 * 1024
-const roomy: DiskSpace = { freeBytes: 1e12, totalBytes: 2e12, freeFiles: 1e6, totalFiles: 2e6 }
+const roomy: Space = { freeBytes: 1e12, totalBytes: 2e12, freeFiles: 1e6, totalFiles: 2e6 }
 const STEP_MS = 50
 
 /** In steps, because each check is scheduled when the previous one has resolved. */
@@ -35,11 +35,11 @@ test('a small disk is full at 95 %', () => {
 
 test('only changes are reported, for the first full disk', async () => {
   const clock = virtualClock()
-  const rooms = new Map<string, DiskSpace | null>([['/data', roomy]])
+  const rooms = new Map<string, Space | null>([['/data', roomy]])
   const told: (DiskProblem | null)[] = []
   const measure = (path: string) => Promise.resolve(rooms.get(path) ?? null)
   const end = watchDisks({ data: '/data', images: '/images', clock, measure }, problem => told.push(problem))
-  const next = async (path: string, room: DiskSpace): Promise<void> => {
+  const next = async (path: string, room: Space): Promise<void> => {
     rooms.set(path, room)
     await advance(clock, 10_000)
   }

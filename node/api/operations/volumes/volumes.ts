@@ -10,7 +10,7 @@ import {
 } from '../../../../scheduler/index.ts'
 import { conflict, Failure, invalid, messageOf, notFound } from '../../../diagnostics/errors.ts'
 import type { Peer } from '../../../peers/peer.ts'
-import type { PeerResponse } from '../../../peers/peer-message.ts'
+import type { PeerReply } from '../../../peers/peer-message.ts'
 import type { VolumeHere, VolumeQuestion } from '../../../peers/volume-message.ts'
 import { checkCaller, isOwn, ownName } from '../../requests/access.ts'
 import { requireNode } from '../../requests/names.ts'
@@ -80,7 +80,7 @@ export const volumeOperations = (deps: OperationDeps) => {
     node: Node,
     question: VolumeQuestion,
     timeoutMs: number,
-  ): Promise<PeerResponse | undefined> => {
+  ): Promise<PeerReply | undefined> => {
     const signal = AbortSignal.timeout(timeoutMs)
     const call = { type: 'volume', ...question } as const
     const peer: Peer = { id: node.id, name: node.name }

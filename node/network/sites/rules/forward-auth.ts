@@ -3,8 +3,8 @@
  * denies each request.
  */
 import { type ForwardAuth, namespaceOf, type SiteView } from '../../../../scheduler/index.ts'
+import { InFlight } from '../../../async/in-flight.ts'
 import type { Balancer, Destination, Target } from '../../proxy/balancer.ts'
-import { Traffic } from '../../proxy/traffic.ts'
 import { BackendPicker, type PickerParts } from '../backend-picker.ts'
 import { filterHeaders, flatten, removeHeader, responseHeaders, setHeader, valuesIn } from '../headers.ts'
 import { type Reply, redirectReply, textReply } from '../responses.ts'
@@ -12,7 +12,7 @@ import { Upstreams } from '../upstreams.ts'
 import { isFraming, type Step, toUrlText, type Visit } from './visit.ts'
 
 export type ForwardAuthParts = PickerParts & {
-  readonly traffic: Traffic
+  readonly traffic: InFlight
   findAuthRoute(site: SiteView, url: string): Balancer | null
 }
 
@@ -65,7 +65,7 @@ export class ForwardAuths {
    */
   readonly #upstreams = { plain: new Upstreams('http'), secure: new Upstreams('https') }
   /** Authentication requests in flight, by namespace. */
-  readonly #inFlight = new Traffic()
+  readonly #inFlight = new InFlight()
 
   constructor(parts: ForwardAuthParts) {
     this.#parts = parts

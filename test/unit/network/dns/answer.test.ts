@@ -3,7 +3,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { rowId } from '../../../../node/encoding/row-id.ts'
 import { answer } from '../../../../node/network/dns/answer.ts'
-import { identifyClient, indexNames } from '../../../../node/network/dns/names.ts'
+import { clientAt, indexNames } from '../../../../node/network/dns/names.ts'
 import { NetworkWorld } from '../../../harness/network-world.ts'
 import { id } from '../../scheduler/fixtures.ts'
 
@@ -23,7 +23,7 @@ const names = indexNames(world.view('ash', { 'shop/web': '10.84.1.7' }))
 
 /** `A 10.84.1.7 ttl 30`, or what there is instead of records. */
 const ask = (name: string, type = 'A', asker = IN_SHOP, known = names): string | string[] => {
-  const found = answer(known, { name, type }, identifyClient(known, asker))
+  const found = answer(known, { name, type }, clientAt(known, asker))
   if (found.type !== 'found') return found.type
   return found.records.map(record => {
     const { data } = record
@@ -193,12 +193,12 @@ test('a service may be an alias, within the cluster or outside', () => {
     aliases.ok({ type: 'object/Put', spec, checkIndex: null })
   const known = indexNames(aliases.view('ash'))
   const mail = { type: 'CNAME', name: 'Mail', ttl: 30, data: 'mx.Example.org' } as const
-  assert.equal(answer(known, { name: 'Mail', type: 'A' }, identifyClient(known, IN_SHOP)), {
+  assert.equal(answer(known, { name: 'Mail', type: 'A' }, clientAt(known, IN_SHOP)), {
     type: 'outside',
     name: 'mx.Example.org',
     aliases: [mail],
   })
-  assert.equal(answer(known, { name: 'Mail', type: 'CNAME' }, identifyClient(known, IN_SHOP)), {
+  assert.equal(answer(known, { name: 'Mail', type: 'CNAME' }, clientAt(known, IN_SHOP)), {
     type: 'found',
     records: [mail],
   })

@@ -1,6 +1,6 @@
 /** Counts open connections or requests in flight by key, such as a pod's ID or a client's address. */
 
-export class Traffic {
+export class InFlight {
   readonly #open = new Map<string, number>()
 
   of(key: string): number {
