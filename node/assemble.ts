@@ -18,7 +18,7 @@ import { createPeerSync } from './membership/peer-sync.ts'
 import { announceStop } from './presence/announce-stop.ts'
 import { createLeaving } from './presence/leave.ts'
 import { createRegistration } from './presence/register.ts'
-import { namingTakenPorts } from './runtime/ports-in-use.ts'
+import { withPortConflicts } from './runtime/ports-in-use.ts'
 import { createVault } from './secrets/vault.ts'
 
 export const assembleNode = async (parts: NodeParts): Promise<AssembledNode> => {
@@ -104,7 +104,7 @@ export const assembleNode = async (parts: NodeParts): Promise<AssembledNode> => 
   const runtime =
     readListening === undefined
       ? parts.runtime
-      : namingTakenPorts(parts.runtime, { self: id, state: consensus.state, readListening })
+      : withPortConflicts(parts.runtime, { self: id, state: consensus.state, readListening })
   const createAgent = () =>
     agentActor({
       self: id,

@@ -3,7 +3,7 @@
  * image.
  */
 
-import { usualSockets } from '../../node/runtime/engine/default-sockets.ts'
+import { defaultSockets } from '../../node/runtime/engine/default-sockets.ts'
 import { fetchFromEngine } from '../../node/runtime/engine/http.ts'
 import type { DemoRuntime } from './demo-node.ts'
 
@@ -21,7 +21,7 @@ export type EngineChoice = {
 /** Picks the first socket that responds, which is the engine that the demo's nodes will also choose. */
 export const chooseEngine = async (
   requested: 'auto' | DemoRuntime,
-  sockets: readonly string[] = usualSockets(process.env),
+  sockets: readonly string[] = defaultSockets(process.env),
 ): Promise<EngineChoice> => {
   if (requested === 'process')
     return { runtime: 'process', reason: 'the built-in process runtime, as requested' }

@@ -8,7 +8,7 @@ import type { Consensus } from '../consensus/consensus.ts'
 import { unreachable } from '../diagnostics/errors.ts'
 import type { PodGuard } from '../runtime/pod-guard.ts'
 import type { Runtime, RuntimeEvent } from '../runtime/runtime.ts'
-import { shareQueries } from '../runtime/single-flight.ts'
+import { singleFlight } from '../runtime/single-flight.ts'
 import { isContainerOf } from './assignments/holders.ts'
 import type { PodHooks } from './assignments/pod-hooks.ts'
 import type { ConfigReader } from './assignments/resolve.ts'
@@ -73,7 +73,7 @@ export const agentActor = (deps: AgentDeps): Behavior<AgentMessage> => {
   /** Pods of this node that run, or have ended here while their row does not show it yet. */
   const children = new Map<PodId, Child>()
   /** One listing for all pods that ask at the same time. */
-  const listAll = shareQueries(() => runtime.list())
+  const listAll = singleFlight(() => runtime.list())
   const list = () => listAll('')
   let reporter: ActorRef<ReporterMessage> | null = null
   let unsubscribes: readonly (() => void)[] = []

@@ -3,7 +3,7 @@ import type { Node, NodeId, State } from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
 import type { Peer } from '../peers/peer.ts'
 import type { PeerApi } from '../peers/peer-api.ts'
-import type { ImageNeighbours } from '../runtime/image-store.ts'
+import type { ImagePeers } from '../runtime/image-store.ts'
 import { namedImages } from './names.ts'
 
 /** For an image with a digest, which a registry has too. */
@@ -21,9 +21,9 @@ export type HoldersDeps = {
   random(): number
 }
 
-type Wanted = Parameters<ImageNeighbours['copyOf']>[0]
+type Wanted = Parameters<ImagePeers['copyOf']>[0]
 
-export const createCopyOf = (deps: HoldersDeps): ImageNeighbours['copyOf'] => {
+export const createCopyOf = (deps: HoldersDeps): ImagePeers['copyOf'] => {
   const { peers, clock } = deps
 
   /** Null: no node has it. */

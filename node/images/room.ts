@@ -7,7 +7,7 @@ import type { Clock } from '../async/clock.ts'
 import { messageOf } from '../diagnostics/errors.ts'
 import type { Log } from '../diagnostics/log.ts'
 import { measureDisk, type Space } from '../presence/disk-watch.ts'
-import type { BuildStore, ImageNeighbours, ImageStore, SpaceNeed } from '../runtime/image-store.ts'
+import type { BuildStore, ImagePeers, ImageStore, SpaceNeed } from '../runtime/image-store.ts'
 import { exactName } from '../runtime/images/name.ts'
 import { type EvictionTier, findEvictable } from './eviction.ts'
 import { isBuilt, listImageUses, namedImages } from './names.ts'
@@ -52,7 +52,7 @@ export type RoomDeps = {
   readonly measure?: typeof measureDisk
 }
 
-export type ImageRoom = Pick<ImageNeighbours, 'makeRoom' | 'measureDisk'> & {
+export type ImageRoom = Pick<ImagePeers, 'makeRoom' | 'measureDisk'> & {
   hasEvicted(id: string): boolean
   stop(): void
 }
@@ -119,7 +119,7 @@ export const createImageRoom = (deps: RoomDeps): ImageRoom => {
   /** One eviction at a time. Callers with the same need share the next one. */
   let last: Promise<unknown> = Promise.resolve()
   const waiting = new Map<string, Promise<boolean>>()
-  const makeRoom: ImageNeighbours['makeRoom'] = async need => {
+  const makeRoom: ImagePeers['makeRoom'] = async need => {
     const { isFull, imageBytes } = need
     if (!isFull && !(await isShort(FOR_UNUSED.low, PEAK_FACTOR * (imageBytes ?? 0)))) return false
     const key = `${isFull} ${imageBytes}`

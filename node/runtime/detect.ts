@@ -17,12 +17,12 @@ import {
 } from './engine/address.ts'
 import { unavailable } from './engine/client.ts'
 import { sharesFilesWithEngine } from './engine/containerized-node.ts'
-import { chosenSocket, usualSockets } from './engine/default-sockets.ts'
+import { chosenSocket, defaultSockets } from './engine/default-sockets.ts'
 import { openRequest } from './engine/http.ts'
 import type { GuardOptions } from './guard/guard-process.ts'
 import { withHostCommands } from './host-commands.ts'
 import { openImageRecords } from './images/records.ts'
-import { createKeptLogs, type KeptLogs } from './logs/retained-logs.ts'
+import { createRetainedLogs, type RetainedLogs } from './logs/retained-logs.ts'
 import type { PodNetwork } from './pod-network.ts'
 import type { HostEnvironment } from './process/spawn.ts'
 import type { Runtime } from './runtime.ts'
@@ -96,7 +96,7 @@ const candidates = (options: DetectOptions): readonly EngineAddress[] => {
   if (dockerSocket !== null) return [engineAddressOf(dockerSocket, environment)]
   const last = wanted === 'docker' ? readLastEngine(directory) : null
   const chosen = chosenSocket(environment)
-  const sockets = last === null ? usualSockets(environment) : [...chosen, last]
+  const sockets = last === null ? defaultSockets(environment) : [...chosen, last]
   return [...new Set(sockets)].map(socket => engineAddressOf(socket, environment))
 }
 
@@ -146,11 +146,11 @@ const dockerRuntime = async (address: EngineAddress, options: DetectOptions): Pr
     guard: { engine: address.text, ...(hasProcesses ? { directory } : {}) },
     imageDirectory: isLocal ? imageDirectory : null,
     async open(owner, network) {
-      const kept = createKeptLogs({ directory, clock, log })
-      const shared: KeptLogs = { ...kept, forgetStrays: async () => undefined }
+      const kept = createRetainedLogs({ directory, clock, log })
+      const shared: RetainedLogs = { ...kept, forgetStrays: async () => undefined }
       const images = openImageRecords(directory)
       const parts = { owner, clock, ...(network === undefined ? {} : { network }) }
-      const engineWith = (logs: KeptLogs) =>
+      const engineWith = (logs: RetainedLogs) =>
         createDockerRuntime({
           ...parts,
           socket: address,

@@ -16,7 +16,7 @@ export type EngineRequest = {
   readonly signal: AbortSignal
 }
 
-export type EngineAnswer = {
+export type EngineResponse = {
   readonly status: number
   /** The names are lower-case. Hop-by-hop headers are removed. */
   readonly headers: Readonly<Record<string, string>>
@@ -58,7 +58,7 @@ export type BuildFiles = {
 
 export type EngineProxy = {
   /** Returns error statuses as responses too. Throws E_RUNTIME_UNAVAILABLE if the engine does not respond. */
-  ask(request: EngineRequest): Promise<EngineAnswer>
+  ask(request: EngineRequest): Promise<EngineResponse>
   /**
    * `secrets` is keyed by the secret IDs in the Dockerfile. Returns null if the engine has no BuildKit. Throws
    * E_RUNTIME_UNAVAILABLE.

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { Failure } from '../diagnostics/errors.ts'
 import { podFolderOf } from './host/container-folders.ts'
 import { createPodDirectories } from './host/pod-directories.ts'
-import type { KeptLogs } from './logs/retained-logs.ts'
+import type { RetainedLogs } from './logs/retained-logs.ts'
 import type { ContainerRun, PodKey, Runtime, RuntimeEvent } from './runtime.ts'
 
 type Deps = {
@@ -17,7 +17,7 @@ type Deps = {
    * The logs of earlier runs, shared by both runtimes. Only this wrapper garbage-collects them, because only it sees
    * all containers.
    */
-  readonly kept: KeptLogs
+  readonly kept: RetainedLogs
   /** The node's data directory. */
   readonly directory: string
   /** `findVolume` returns the directory of a cluster volume. */

@@ -62,7 +62,7 @@ export type ImageDisk = { readonly freeBytes: number; readonly totalBytes: numbe
 /**
  * What the image store needs from its node: copies from peers, disk space, and the cluster's knowledge of built images.
  */
-export type ImageNeighbours = {
+export type ImagePeers = {
   /**
    * Opens a copy from a node that has the image for `platform` (any platform if null). Returns null if no node has it,
    * and `busy` if all that have it are at their transfer limit. With `waits`, retries until one is free. Rethrows
@@ -87,7 +87,7 @@ export type ImageNeighbours = {
   variantsOf(image: string, id: string): Readonly<Record<string, string>> | null
 }
 
-export type ImageStore = Pick<ImageNeighbours, 'makeRoom' | 'measureDisk'> & {
+export type ImageStore = Pick<ImagePeers, 'makeRoom' | 'measureDisk'> & {
   readonly builds: BuildStore
   /**
    * Resolves a name to its current registry digest (`sha256:…`), or to the local image's digest if the registry is
@@ -111,5 +111,5 @@ export type ImageStore = Pick<ImageNeighbours, 'makeRoom' | 'measureDisk'> & {
     isEnough(): Promise<boolean>
   }): Promise<readonly string[]>
   /** Connects the store to the cluster. Until then, images come only from registries. */
-  connect(peers: ImageNeighbours): void
+  connect(peers: ImagePeers): void
 }

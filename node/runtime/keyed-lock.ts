@@ -2,13 +2,13 @@
  * A mutex per key, such as a container ID, combined with a semaphore that limits expensive operations across all keys.
  */
 
-export type Turns = {
+export type KeyedLock = {
   withLock<T>(key: string, act: () => Promise<T>): Promise<T>
   /** Like `withLock`, but at most `concurrencyMax` of these calls run at a time. */
   limited<T>(key: string, act: () => Promise<T>): Promise<T>
 }
 
-export const createKeyedLock = ({ concurrencyMax }: { readonly concurrencyMax: number }): Turns => {
+export const createKeyedLock = ({ concurrencyMax }: { readonly concurrencyMax: number }): KeyedLock => {
   const queues = new Map<string, Promise<void>>()
   const waiting: (() => void)[] = []
   let permits = concurrencyMax

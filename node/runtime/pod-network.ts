@@ -4,7 +4,7 @@
  */
 import type { PodPort } from '../../scheduler/index.ts'
 
-export type PodPlace = {
+export type PodIp = {
   /** The pod's own IP address. */
   readonly address: string
   /** The node's address, as seen from the pod. */
@@ -26,9 +26,9 @@ export type PodNetwork = {
    * Allocates an IP address, and reserves the pod's host ports on `hostAddress`. Idempotent until the pod is closed.
    * Returns null if this node's pods have only host ports. Throws E_PORT_IN_USE.
    */
-  open(pod: string, ports: readonly HostPort[], hostAddress: string): Promise<PodPlace | null>
+  open(pod: string, ports: readonly HostPort[], hostAddress: string): Promise<PodIp | null>
   /** Adds the pod's interface to a namespace that has only loopback. Idempotent. */
-  attach(pod: string, ip: PodPlace, namespace: Namespace): Promise<void>
+  attach(pod: string, ip: PodIp, namespace: Namespace): Promise<void>
   /** Adopts a pod from an earlier daemon. The pod keeps its address, and its host ports if they are still free. */
   resume(pod: string, address: string, ports: readonly HostPort[], hostAddress: string): void
   /** Releases the address, the interface and the ports. Idempotent. */

@@ -14,7 +14,7 @@ export type ReadListening = () => Promise<readonly string[]>
 /** Capped because the list is stored in the pod's record. The next conflict reports more ports. */
 const REPORTED_MAX = 500
 
-export const namingTakenPorts = (
+export const withPortConflicts = (
   runtime: Runtime,
   deps: { readonly self: NodeId; readonly state: () => State; readonly readListening: ReadListening },
 ): Runtime => ({

@@ -11,7 +11,7 @@ type Query<T> = {
 }
 
 /** `load` receives the key, and never runs twice concurrently for the same key. */
-export const shareQueries = <T>(load: (key: string) => Promise<T>): ((key: string) => Promise<T>) => {
+export const singleFlight = <T>(load: (key: string) => Promise<T>): ((key: string) => Promise<T>) => {
   const inFlight = new Map<string, Query<T>>()
 
   const begin = (key: string): Promise<T> => {

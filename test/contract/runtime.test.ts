@@ -8,7 +8,7 @@ import { createDockerRuntime } from '../../node/runtime/docker/docker.ts'
 import { createFakeRuntime } from '../../node/runtime/fake/fake.ts'
 import { type BehaviorOf, FakeHost, steadyBehavior } from '../../node/runtime/fake/host.ts'
 import { withHostCommands } from '../../node/runtime/host-commands.ts'
-import { createKeptLogs } from '../../node/runtime/logs/retained-logs.ts'
+import { createRetainedLogs } from '../../node/runtime/logs/retained-logs.ts'
 import { createProcessRuntime } from '../../node/runtime/process/process.ts'
 import { type DockerEngine, startDockerEngine, TEST_IMAGE } from '../harness/docker-engine.ts'
 import { makeProcessSandbox } from '../harness/process-sandbox.ts'
@@ -96,7 +96,7 @@ const docker = runtimeContract('docker, beside commands of the host', async () =
   const { directory, close } = makeProcessSandbox()
   const clock = systemClock()
   const log = silentLog
-  const kept = createKeptLogs({ directory, clock, log })
+  const kept = createRetainedLogs({ directory, clock, log })
   return {
     open: async owner =>
       withHostCommands({

@@ -6,7 +6,7 @@ import { Failure } from '../../node/diagnostics/errors.ts'
 import { silentLog } from '../../node/diagnostics/log.ts'
 import { createOpenSession, type OpenSession } from '../../node/peers/session-open.ts'
 import { FRAME_BYTES_MAX, type Frame, type SessionRequest } from '../../node/runtime/session.ts'
-import { type Play, playDone, playedSession } from '../../node/runtime/sessions/scripted-session.ts'
+import { doneScript, type Script, scriptedSession } from '../../node/runtime/sessions/scripted-session.ts'
 import { generateIdentity } from '../../node/transport/identity.ts'
 import { createLibp2pTransport } from '../../node/transport/libp2p.ts'
 import { memoryNetwork } from '../../node/transport/memory/memory.ts'
@@ -24,7 +24,7 @@ let running: Transport[] = []
 type MakeTransport = () => Promise<Transport>
 
 /** `near` runs the pod, `far` does not. */
-const twoNodes = async (make: MakeTransport, play: Play) => {
+const twoNodes = async (make: MakeTransport, play: Script) => {
   const world = apiWorld(['ash', 'birch'])
   world.apply(spec('web'))
   world.settle()
@@ -39,7 +39,7 @@ const twoNodes = async (make: MakeTransport, play: Play) => {
     const openLocal: OpenSession = async (request, { signal }) => {
       asked.push(request)
       if (request.container === 'none') throw new Failure('E_NOT_FOUND', 'no such container')
-      return playedSession(play, signal)
+      return scriptedSession(play, signal)
     }
     const open = createOpenSession({
       self,
@@ -63,7 +63,7 @@ const twoNodes = async (make: MakeTransport, play: Play) => {
   return { near, far, log, pod, asked, request }
 }
 
-const echo: Play = async function* (input) {
+const echo: Script = async function* (input) {
   for await (const frame of input) {
     yield frame.type === 'data' ? { ...frame, stream: 'stdout' } : frame
     if (frame.type === 'end') break
@@ -98,7 +98,7 @@ const sessionStories = (name: string, make: MakeTransport) => {
   })
 
   story('signals and pauses reach the node of the container', async () => {
-    const { far, pod, asked } = await twoNodes(make, playDone)
+    const { far, pod, asked } = await twoNodes(make, doneScript)
     const target = { pod: pod.id, container: 'main' }
     const requests: readonly SessionRequest[] = [
       { ...target, type: 'signal', signal: 'HUP' },

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { policyOfDocument } from '../../node/dialects/kubernetes/kinds/networking/network-policy.ts'
-import type { PodPlace } from '../../node/runtime/pod-network.ts'
+import type { PodIp } from '../../node/runtime/pod-network.ts'
 import { podPoliciesOf } from '../../scheduler/index.ts'
 import { Hosts, type NodeProgram } from '../contract/network/hosts.ts'
 import { viewOf } from '../contract/network/views.ts'
@@ -33,7 +33,7 @@ const update = async (): Promise<void> => {
 
 const connect = async (program: NodeProgram, pod: string, namespace: string): Promise<void> => {
   const path = existsSync(`/run/netns/${namespace}`) ? `/run/netns/${namespace}` : await hosts.pod(namespace)
-  const place = await program.call<PodPlace>({ type: 'open', pod })
+  const place = await program.call<PodIp>({ type: 'open', pod })
   addresses.set(namespace, place.address)
   await program.call({ type: 'attach', pod, place, namespace: { path } })
 }

@@ -3,7 +3,7 @@
 import type { Reply } from '../../api/requests/reply.ts'
 import type { ApiRequest } from '../../api/requests/request.ts'
 import { conflict, invalid } from '../../diagnostics/errors.ts'
-import type { EngineAnswer, EngineProxy } from '../../runtime/engine-proxy.ts'
+import type { EngineProxy, EngineResponse } from '../../runtime/engine-proxy.ts'
 import type { Container } from './containers/containers.ts'
 import { hasPod } from './containers/plain.ts'
 import { spokenVersion } from './versions.ts'
@@ -29,7 +29,7 @@ export const askEngine = (
   engine: EngineProxy,
   request: ApiRequest,
   { path, method = request.method, hasBody = false, body }: EngineQuery,
-): Promise<EngineAnswer> => {
+): Promise<EngineResponse> => {
   const version = spokenVersion(request)
   const sent = body ?? (hasBody ? request.bytes() : undefined)
   return engine.ask({
@@ -42,7 +42,7 @@ export const askEngine = (
   })
 }
 
-export const replyOf = ({ status, headers, body }: EngineAnswer): Reply => ({ status, headers, body })
+export const replyOf = ({ status, headers, body }: EngineResponse): Reply => ({ status, headers, body })
 
 const ENGINE_ID = /^[0-9a-f]{64}/
 

@@ -6,7 +6,7 @@ import { readFile } from 'node:fs/promises'
 import { totalmem } from 'node:os'
 import type { ContainerStats } from '../runtime.ts'
 
-export type GroupUse = Pick<
+export type CgroupUsage = Pick<
   ContainerStats,
   'cpuMs' | 'memoryBytes' | 'memoryLimitBytes' | 'readBytes' | 'writtenBytes' | 'processes'
 >
@@ -34,7 +34,7 @@ const memoryOf = (
   stat: string,
   cacheName: string,
   limit: string,
-): Pick<GroupUse, 'memoryBytes' | 'memoryLimitBytes'> => {
+): Pick<CgroupUsage, 'memoryBytes' | 'memoryLimitBytes'> => {
   const usedBytes = numberIn(used)
   const limitBytes = numberIn(limit) ?? Number.POSITIVE_INFINITY
   return {
@@ -43,7 +43,7 @@ const memoryOf = (
   }
 }
 
-const readV2 = async (path: string, read: ReadText): Promise<GroupUse> => {
+const readV2 = async (path: string, read: ReadText): Promise<CgroupUsage> => {
   const files = ['cpu.stat', 'memory.current', 'memory.stat', 'memory.max', 'io.stat', 'pids.current']
   const [cpu = '', used = '', stat = '', limit = '', io = '', pids = ''] = await Promise.all(
     files.map(name => read(`${GROUPS}${path}/${name}`)),
@@ -58,7 +58,7 @@ const readV2 = async (path: string, read: ReadText): Promise<GroupUse> => {
   }
 }
 
-const readV1 = async (paths: ReadonlyMap<string, string>, read: ReadText): Promise<GroupUse> => {
+const readV1 = async (paths: ReadonlyMap<string, string>, read: ReadText): Promise<CgroupUsage> => {
   const files = [
     ['cpuacct', 'cpuacct.usage'],
     ['memory', 'memory.usage_in_bytes'],
@@ -88,7 +88,11 @@ const readV1 = async (paths: ReadonlyMap<string, string>, read: ReadText): Promi
  * path is cut after the component that contains the container ID. Returns null if the process is on another machine or
  * has exited.
  */
-export const groupUseOf = async (pid: number, id: string, read = readText): Promise<GroupUse | null> => {
+export const readCgroupUsage = async (
+  pid: number,
+  id: string,
+  read = readText,
+): Promise<CgroupUsage | null> => {
   const paths = new Map<string, string>()
   for (const line of (await read(`/proc/${pid}/cgroup`)).split('\n')) {
     const [, controllers = '', ...rest] = line.split(':')

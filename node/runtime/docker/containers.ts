@@ -129,7 +129,7 @@ export const isSandbox = ({ Labels }: ContainerInfo): boolean =>
 export const isKept = (labels: Labels): boolean => Boolean(labels[LABEL.kept])
 
 /** False for a container that was created but never started. Such a container has no logs. */
-export const isPrinted = ({ State }: ContainerInfo): boolean => State !== 'created'
+export const hasRun = ({ State }: ContainerInfo): boolean => State !== 'created'
 
 /** Compares only the pod and container name, so both must be from the same node. */
 export const isOf = ({ Labels }: ContainerInfo, { pod, container }: ContainerKey): boolean =>
@@ -202,7 +202,7 @@ export const exitedState = (
  * Whether the container may have been OOM-killed: it has a memory limit and died of SIGKILL, but `OOMKilled` is not
  * (yet) set.
  */
-export const mayBeStarved = ({ State, HostConfig }: ContainerInspectInfo): boolean =>
+export const mayBeOom = ({ State, HostConfig }: ContainerInspectInfo): boolean =>
   !State.Running && State.ExitCode === KILLED && !State.OOMKilled && (HostConfig.Memory ?? 0) > 0
 
 type Labels = Readonly<Record<string, string>>

@@ -15,7 +15,7 @@ import { listContainers } from '../engine/calls.ts'
 import { connectEngine, failureOfRefusal, isStatus } from '../engine/client.ts'
 import { type ImageRecords, openImageRecords } from '../images/records.ts'
 import { createKeyedLock } from '../keyed-lock.ts'
-import { type KeptLogs, withEarlier } from '../logs/retained-logs.ts'
+import { type RetainedLogs, withEarlier } from '../logs/retained-logs.ts'
 import type { PodNetwork } from '../pod-network.ts'
 import type {
   ContainerKey,
@@ -29,26 +29,26 @@ import type {
 import type { Session, SessionRequest } from '../session.ts'
 import { notRunning, worksAfterEnd } from '../sessions/failures.ts'
 import { createReaders } from '../sessions/readers.ts'
-import { shareQueries } from '../single-flight.ts'
+import { singleFlight } from '../single-flight.ts'
 import { createCommandCheck } from './command-check.ts'
-import { idOf, isLive, isOf, isPrinted, keyFilter, ownerFilter, podFilter, portsOf } from './containers.ts'
+import { hasRun, idOf, isLive, isOf, keyFilter, ownerFilter, podFilter, portsOf } from './containers.ts'
 import { describeEngine, rememberAbilities } from './engine-info.ts'
-import { type EngineNews, watchEngine } from './events.ts'
-import { createImages, wantedImage } from './images/store.ts'
+import { type WatchEvent, watchEngine } from './events.ts'
+import { createImages, imageSpecOf } from './images/store.ts'
 import { createLauncher } from './launch.ts'
 import { execIn } from './output.ts'
 import { podConnections } from './pod/connections.ts'
 import { createPods } from './pod/pods.ts'
 import { openPodsIn } from './pod/sandbox.ts'
 import { createEngineProxy } from './proxy/engine-proxy.ts'
-import { forgetFormerEnd, linesOfRun, runsOf } from './runs.ts'
+import { forgetLastExit, linesOfRun, runsOf } from './runs.ts'
 import { createEarlyOutput } from './sessions/early-output.ts'
 import { createHeldSessions } from './sessions/held-sessions.ts'
 import { openSession } from './sessions/session.ts'
 import { fetchState, type StartDeps, startContainer, updateLimits } from './start.ts'
 import { ContainerStates } from './states.ts'
 import { statsOf } from './stats.ts'
-import { createEndings } from './teardown.ts'
+import { createTeardown } from './teardown.ts'
 
 export type DockerRuntimeOptions = {
   readonly owner: { readonly cluster: string; readonly node: string }
@@ -58,7 +58,7 @@ export type DockerRuntimeOptions = {
   /** The path of the node's API socket, for containers that mount it. Defaults to the standard path. */
   readonly socketPath?: string
   /** Stores a container's logs before the next run replaces the container. If absent, those logs are lost. */
-  readonly kept?: KeptLogs
+  readonly kept?: RetainedLogs
   /** The node's records of pulled images. If absent, the records start empty and stay in memory. */
   readonly images?: ImageRecords
   /** Assigns pod IPs. If absent, the engine publishes the pods' ports on the host. */
@@ -84,17 +84,17 @@ export const createDockerRuntime = async (options: DockerRuntimeOptions): Promis
   const early = createEarlyOutput(engine, clock)
   const held = createHeldSessions(engine, clock)
   const readers = createReaders(clock)
-  const endings = createEndings(engine, clock)
+  const teardown = createTeardown(engine, clock)
   const abilities = rememberAbilities(engine)
-  const launcher = createLauncher(engine, endings)
-  const base = { engine, endings, launcher, abilities }
+  const launcher = createLauncher(engine, teardown)
+  const base = { engine, teardown, launcher, abilities }
   const pods = createPods({ ...base, owner, isLocal: isLocalEngine(address), socketPath, network })
   const states = new ContainerStates({ ...base, clock, isBeingStarted: key => starting.has(idOf(key)) })
   const query: StartDeps['query'] = async (label, isAll) =>
-    (await listContainers(engine, { label }, isAll)).map(pods.places.of)
+    (await listContainers(engine, { label }, isAll)).map(pods.current.of)
   const deps: StartDeps = { ...base, query, logs, images, commands, pods, states, early, held, starting }
   /** Single-flight, for pods that start together. */
-  const listAll = shareQueries(() => query(ownerFilter(owner), true))
+  const listAll = singleFlight(() => query(ownerFilter(owner), true))
   let stopWatch: (() => void) | null = null
 
   const list = async (): Promise<readonly ContainerState[]> => {
@@ -117,15 +117,15 @@ export const createDockerRuntime = async (options: DockerRuntimeOptions): Promis
   }
 
   const stop = async (key: ContainerKey, graceMs: number): Promise<RunEnd | null> => {
-    const found = (await query(keyFilter(key), true)).filter(isPrinted)
-    for (const { Id } of found.filter(isLive)) await endings.stop(Id, graceMs)
+    const found = (await query(keyFilter(key), true)).filter(hasRun)
+    for (const { Id } of found.filter(isLive)) await teardown.stop(Id, graceMs)
     return found[0] === undefined ? null : states.ended(key, found[0].Id)
   }
 
   const removeAll = async (key: ContainerKey): Promise<void> => {
     for (const { Id } of await query(keyFilter(key), true)) {
-      await endings.remove(Id, { force: true, users: 'wait' })
-      forgetFormerEnd(engine, Id)
+      await teardown.remove(Id, { force: true, users: 'wait' })
+      forgetLastExit(engine, Id)
     }
     await logs?.forget(key)
   }
@@ -151,7 +151,7 @@ export const createDockerRuntime = async (options: DockerRuntimeOptions): Promis
     signal: AbortSignal,
   ): Promise<Session> => {
     const allowsExited = worksAfterEnd(request)
-    const target = (await query(keyFilter(key), allowsExited)).find(isPrinted)
+    const target = (await query(keyFilter(key), allowsExited)).find(hasRun)
     if (target === undefined) throw notRunning(key)
     const fetchPorts = async () => ({
       probe: (await fetchState(deps, key, target.Id)).probe,
@@ -168,7 +168,7 @@ export const createDockerRuntime = async (options: DockerRuntimeOptions): Promis
 
   /** The containers of this key that have run, oldest first. */
   const listRuns = async (key: ContainerKey): Promise<ContainerInfo[]> =>
-    (await query(keyFilter(key), true)).filter(isPrinted).reverse()
+    (await query(keyFilter(key), true)).filter(hasRun).reverse()
 
   async function* readLogs(
     key: ContainerKey,
@@ -191,7 +191,7 @@ export const createDockerRuntime = async (options: DockerRuntimeOptions): Promis
     return () => listeners.delete(listener)
   }
 
-  const handle = async (event: EngineNews): Promise<void> => {
+  const handle = async (event: WatchEvent): Promise<void> => {
     if (event.type === 'oom') return states.recordOom(event.id)
     // If the engine is unavailable now, the listing after it recovers stops these containers.
     if (event.type === 'sandbox-died') return pods.sandboxes.endUsers(event.id).catch(() => {})
@@ -208,7 +208,7 @@ export const createDockerRuntime = async (options: DockerRuntimeOptions): Promis
     capacity: async () => (await describeEngine(engine)).capacity,
     prepare: async (run, how) => {
       how.signal.throwIfAborted()
-      return images.ensure(wantedImage(run), { ...how, revision: await newRevision(run) })
+      return images.ensure(imageSpecOf(run), { ...how, revision: await newRevision(run) })
     },
     start: run => locks.limited(idOf(run.key), () => startContainer(deps, run)),
     stop: (key, graceMs) => locks.withLock(idOf(key), () => stop(key, graceMs)),

@@ -17,7 +17,7 @@ import { isKept, keyOfLabels, LABEL, ownerFilter } from './containers.ts'
 /**
  * An `oom` event means that the container exceeded its memory limit. It may arrive before or after the `died` event.
  */
-export type EngineNews =
+export type WatchEvent =
   | {
       readonly type: 'died'
       readonly key: ContainerKey
@@ -55,7 +55,7 @@ export const watchEngine = (
   options: {
     readonly owner: { readonly cluster: string; readonly node: string }
     readonly clock: Clock
-    readonly emit: (parsed: EngineNews) => void
+    readonly emit: (parsed: WatchEvent) => void
   },
 ): (() => void) => {
   const { owner, clock, emit } = options
@@ -144,7 +144,7 @@ const createDedupe = (): { isFirst(id: string): boolean } => {
 }
 
 /** Searches the engine's past events for an OOM in this container, from before the watch began. */
-export const wasStarved = async (
+export const hadOomEvent = async (
   engine: Engine,
   id: string,
   fromMs: number,
@@ -172,7 +172,7 @@ export const wasStarved = async (
   }
 }
 
-const parseEvent = (event: EngineEvent): EngineNews | null => {
+const parseEvent = (event: EngineEvent): WatchEvent | null => {
   const attributes = event.Actor?.Attributes ?? {}
   const key = keyOfLabels(attributes)
   const id = event.Actor?.ID

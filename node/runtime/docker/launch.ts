@@ -4,7 +4,7 @@ import { Failure, failureOf } from '../../diagnostics/errors.ts'
 import { inspectContainer } from '../engine/calls.ts'
 import { type Engine, EngineRefusal, failureOfRefusal, isInitMissing, isNameTaken } from '../engine/client.ts'
 import type { KnownEngine } from './engine-info.ts'
-import type { Endings } from './teardown.ts'
+import type { Teardown } from './teardown.ts'
 
 const START_DEADLINE_MS = 60_000
 
@@ -22,7 +22,7 @@ export type Launcher = {
   ): Promise<void>
 }
 
-export const createLauncher = (engine: Engine, endings: Endings): Launcher => ({
+export const createLauncher = (engine: Engine, teardown: Teardown): Launcher => ({
   async create(name, options) {
     try {
       const container = await engine.call(
@@ -57,7 +57,7 @@ export const createLauncher = (engine: Engine, endings: Endings): Launcher => ({
         throw await withExitCode(engine, id, failure)
       // If the engine did not respond, it may have started the container, so the container is not removed.
       if (!(isKept && !isInitMissing(thrown)) && failureOf(failure).code !== 'E_RUNTIME_UNAVAILABLE')
-        await endings.remove(id, { force: true, users: 'end' })
+        await teardown.remove(id, { force: true, users: 'end' })
       throw failure
     }
   },
@@ -75,7 +75,7 @@ const withExitCode = async (engine: Engine, id: string, refusal: Error): Promise
  * Retries without an init if the engine has none. An engine reports that only when a container requests an init, at
  * creation or at start.
  */
-export const withInitIfThere = async <T>(abilities: KnownEngine, act: () => Promise<T>): Promise<T> => {
+export const withInitFallback = async <T>(abilities: KnownEngine, act: () => Promise<T>): Promise<T> => {
   try {
     return await act()
   } catch (thrown) {

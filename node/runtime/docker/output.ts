@@ -8,9 +8,9 @@ import { lacksBeginning, unknownLoss } from '../logs/rotation-loss.ts'
 import { lastOf } from '../logs/text-lines.ts'
 import type { LogLine, Runtime } from '../runtime.ts'
 import {
-  firstLook,
   framedLines,
   framesOf,
+  initialRecordCount,
   linesOf,
   type RecordEnd,
   recordEndsOf,
@@ -132,7 +132,7 @@ const findTail = async (engine: Engine, open: Open, tail: number, signal: AbortS
     return { count: null, surplus: Math.max(0, total - tail) }
   }
   // Requests more and more records, until the start of each requested line is among them.
-  for (let count = firstLook(tail); ; count *= 4) {
+  for (let count = initialRecordCount(tail); ; count *= 4) {
     const records: (RecordEnd & { readonly stamp: string })[] = []
     const stream = await open({ follow: false, records: count })
     for await (const record of untilAborted(stream, signal, recordEndsOf)) records.push(record)

@@ -28,7 +28,7 @@ type LogOptions = Omit<Parameters<Runtime['logs']>[1], 'run'>
 const previousExits = new WeakMap<Engine, Map<string, number>>()
 
 /** Must be called before each start of a kept container. `isNew` means that it has never run. */
-export const rememberFormerEnd = async (engine: Engine, id: string, isNew: boolean): Promise<void> => {
+export const recordLastExit = async (engine: Engine, id: string, isNew: boolean): Promise<void> => {
   const ends = previousExits.get(engine) ?? new Map<string, number>()
   previousExits.set(engine, ends)
   ends.set(id, isNew ? 0 : await fetchLastActivity(engine, id))
@@ -53,14 +53,13 @@ const fetchLastActivity = async (engine: Engine, id: string): Promise<number> =>
   return lastMs
 }
 
-export const forgetFormerEnd = (engine: Engine, id: string): void =>
-  void previousExits.get(engine)?.delete(id)
+export const forgetLastExit = (engine: Engine, id: string): void => void previousExits.get(engine)?.delete(id)
 
 const finishedAtMsOf = ({ State }: ContainerInspectInfo): number =>
   Math.max(0, Date.parse(State.FinishedAt) || 0)
 
 /** Returns the current run's start time, and the time from which log lines belong to that run. */
-export const presentRunOf = async (
+export const fetchCurrentRun = async (
   engine: Engine,
   id: string,
 ): Promise<{ readonly startedAtMs: number; readonly fromMs: number }> => {
@@ -78,7 +77,7 @@ export const presentRunOf = async (
 /** The IDs of the container's runs that have logs, oldest first. */
 export const runsOf = async (engine: Engine, { Id, Labels }: ContainerInfo): Promise<readonly string[]> => {
   if (!isKept(Labels)) return [Id]
-  const { startedAtMs, fromMs } = await presentRunOf(engine, Id)
+  const { startedAtMs, fromMs } = await fetchCurrentRun(engine, Id)
   const current = `${Id}-${startedAtMs}`
   const signal = new AbortController().signal
   for await (const { atMs } of logsFrom(engine, Id, { follow: false, tail: null, signal }))
@@ -90,7 +89,7 @@ export const runsOf = async (engine: Engine, { Id, Labels }: ContainerInfo): Pro
 export async function* linesOfRun(engine: Engine, run: string, how: LogOptions): AsyncIterable<LogLine> {
   const [, id, started] = RUN.exec(run) ?? []
   if (id === undefined) return yield* logsFrom(engine, run, how)
-  const current = await presentRunOf(engine, id)
+  const current = await fetchCurrentRun(engine, id)
   const { sinceMs = 0, tail, signal } = how
   if (Number(started) >= current.startedAtMs) {
     const options = { ...how, sinceMs: Math.max(0, sinceMs, current.fromMs) }

@@ -6,31 +6,31 @@ import type { ContainerInfo } from 'dockerode'
 import type { ContainerSpec } from '../../../scheduler/index.ts'
 import { Failure } from '../../diagnostics/errors.ts'
 import { failureOfRefusal } from '../engine/client.ts'
-import type { KeptLogs } from '../logs/retained-logs.ts'
+import type { RetainedLogs } from '../logs/retained-logs.ts'
 import { withPodAddress } from '../pod-address.ts'
 import type { ContainerKey, ContainerRun, ContainerState } from '../runtime.ts'
 import type { CommandCheck } from './command-check.ts'
-import { idOf, isLive, isPrinted, keyFilter, LABEL, nameOf, ownsNetwork, podFilter } from './containers.ts'
+import { hasRun, idOf, isLive, keyFilter, LABEL, nameOf, ownsNetwork, podFilter } from './containers.ts'
 import { createOptions, type Host, limitsOf } from './create-options.ts'
 import type { KnownEngine } from './engine-info.ts'
 import { fetchImageFacts, withExposedPort, withImageFacts } from './image-config.ts'
-import { type Images, wantedImage } from './images/store.ts'
-import { withInitIfThere } from './launch.ts'
+import { type Images, imageSpecOf } from './images/store.ts'
+import { withInitFallback } from './launch.ts'
 import { allFrom } from './output.ts'
 import type { PodDeps } from './pod/deps.ts'
 import { addressIn } from './pod/engine-address.ts'
 import type { Pods } from './pod/pods.ts'
 import { hasProgramFor } from './pod/program-image.ts'
-import { assertNoSandboxNeeded, canGoOn, hasLostSandbox, type Sandbox } from './pod/sandbox.ts'
-import { rememberFormerEnd } from './runs.ts'
+import { assertNoSandboxNeeded, canRestart, hasLostSandbox, type Sandbox } from './pod/sandbox.ts'
+import { recordLastExit } from './runs.ts'
 import type { EarlyOutput } from './sessions/early-output.ts'
 import type { HeldSessions } from './sessions/held-sessions.ts'
 import type { ContainerStates } from './states.ts'
 
-export type StartDeps = Pick<PodDeps, 'engine' | 'abilities' | 'endings' | 'launcher'> & {
+export type StartDeps = Pick<PodDeps, 'engine' | 'abilities' | 'teardown' | 'launcher'> & {
   /** Lists containers by label. `isAll` includes those that do not run. */
   readonly query: (label: string[], isAll: boolean) => Promise<ContainerInfo[]>
-  readonly logs: KeptLogs | null
+  readonly logs: RetainedLogs | null
   readonly images: Images
   readonly commands: CommandCheck
   readonly pods: Pods
@@ -43,22 +43,22 @@ export type StartDeps = Pick<PodDeps, 'engine' | 'abilities' | 'endings' | 'laun
 
 /** Idempotent: returns the state of a container that already runs. The caller holds the container's lock. */
 export const startContainer = async (deps: StartDeps, requested: ContainerRun): Promise<ContainerState> => {
-  const { engine, query, logs, images, endings, launcher, commands, pods, states, early, held, starting } =
+  const { engine, query, logs, images, teardown, launcher, commands, pods, states, early, held, starting } =
     deps
   let run = requested
   const listed = await query(podFilter(run.key), true)
   const previous = listed.filter(({ Labels }) => Labels[LABEL.container] === run.key.container)
   const running = previous.find(info => isLive(info) && !hasLostSandbox(info, listed))
   if (running !== undefined) return fetchState(deps, run.key, running.Id)
-  const kept = run.pod.keepsContainers ? previous.find(info => canGoOn(info, listed)) : undefined
+  const kept = run.pod.keepsContainers ? previous.find(info => canRestart(info, listed)) : undefined
   for (const info of previous) {
     if (info === kept) continue
-    if (isPrinted(info)) await logs?.keep(run.key, info.Id, allFrom(engine, info.Id))
-    await endings.remove(info.Id, { force: true, users: 'end' })
+    if (hasRun(info)) await logs?.keep(run.key, info.Id, allFrom(engine, info.Id))
+    await teardown.remove(info.Id, { force: true, users: 'end' })
   }
   // A client may have changed the limits since the container was created.
   if (kept !== undefined) await updateLimits(deps, run.key, run.spec)
-  const Image = await images.referenceOf(wantedImage(run))
+  const Image = await images.referenceOf(imageSpecOf(run))
   starting.add(idOf(run.key))
   try {
     const abilities = await deps.abilities()
@@ -66,14 +66,14 @@ export const startContainer = async (deps: StartDeps, requested: ContainerRun): 
     run = withExposedPort(run, facts)
     const host = await findNetworkHost(pods, run, listed, abilities)
     run = await withPodAddress(run, () => addressIn(engine, host, run.address))
-    const id = await withInitIfThere(abilities, async () => {
+    const id = await withInitFallback(abilities, async () => {
       const options = withImageFacts(createOptions(run, abilities, host), run, facts)
       const complete = await pods.complete(run, { ...options, Image })
       const created = kept?.Id ?? (await launcher.create(nameOf(run), complete))
       const isKept = run.pod.keepsContainers === true
       // The command check and `handOver` run in sequence, because the engine mounts all of the pod's files to look up a
       // command.
-      if (isKept) await rememberFormerEnd(engine, created, kept === undefined)
+      if (isKept) await recordLastExit(engine, created, kept === undefined)
       const checked = isKept ? Promise.resolve() : commands.assertRunnable(created)
       const isInteractive = isKept && (run.spec.tty === true || run.spec.stdin !== undefined)
       const ready = Promise.all([

@@ -12,20 +12,20 @@ import {
   isKept,
   isLive,
   keyOfLabels,
-  mayBeStarved,
+  mayBeOom,
   portsOf,
   runningState,
   startedAtMsOf,
 } from './containers.ts'
 import type { KnownEngine } from './engine-info.ts'
-import { type EngineNews, wasStarved } from './events.ts'
+import { hadOomEvent, type WatchEvent } from './events.ts'
 import { hasLostSandbox } from './pod/sandbox.ts'
 import { probeOf } from './probe.ts'
-import type { Endings } from './teardown.ts'
+import type { Teardown } from './teardown.ts'
 
 type StatesDeps = {
   readonly engine: Engine
-  readonly endings: Endings
+  readonly teardown: Teardown
   readonly clock: Clock
   readonly abilities: () => Promise<KnownEngine>
   /** Whether this daemon has created the container and is about to start it. */
@@ -73,7 +73,7 @@ export class ContainerStates {
   async of(info: ContainerInfo, listed: readonly ContainerInfo[]): Promise<ContainerState | null> {
     const key = keyOfLabels(info.Labels)
     if (key === null || info.State === 'removing') return null
-    if (isLive(info) && hasLostSandbox(info, listed)) await this.#deps.endings.stop(info.Id, 0)
+    if (isLive(info) && hasLostSandbox(info, listed)) await this.#deps.teardown.stop(info.Id, 0)
     else if (isLive(info)) return this.running(key, info, listed)
     if (info.State === 'created' && this.#deps.isBeingStarted(key)) return null
     if (info.State === 'created' && !isKept(info.Labels)) return this.#removeUnstarted(info.Id)
@@ -104,7 +104,7 @@ export class ContainerStates {
    * since the listing, the engine rejects the removal.
    */
   async #removeUnstarted(id: string): Promise<null> {
-    await this.#deps.endings.remove(id, { force: false, users: 'wait' })
+    await this.#deps.teardown.remove(id, { force: false, users: 'wait' })
     return null
   }
 
@@ -114,7 +114,7 @@ export class ContainerStates {
     if (known !== undefined) return known
     try {
       const inspected = await inspectContainer(this.#deps.engine, id)
-      if (mayBeStarved(inspected)) await this.#detectOom(inspected)
+      if (mayBeOom(inspected)) await this.#detectOom(inspected)
       const state = exitedState(key, inspected, this.#ooms.has(id))
       if (!inspected.State.Running) this.#ended.set(id, state)
       return state
@@ -128,7 +128,7 @@ export class ContainerStates {
    * Returns the exit status for a `died` event. Returns null if the next run has already begun, which makes the event
    * stale.
    */
-  async endOf({ key, id, isKept, atMs, exitCode }: EngineNews & { readonly type: 'died' }) {
+  async endOf({ key, id, isKept, atMs, exitCode }: WatchEvent & { readonly type: 'died' }) {
     const startedAtMs = this.#startedAtMs.get(id) ?? this.#ended.get(id)?.startedAtMs ?? 0
     if (isKept && startedAtMs > atMs) return null
     // Another client of the engine may have restarted the container.
@@ -153,7 +153,7 @@ export class ContainerStates {
     if (!(endedMs < this.#listensSinceMs)) return this.#ooms.settled(Id)
     const startedMs = Date.parse(State.StartedAt)
     const nowMs = this.#deps.clock.wallMs()
-    if (await wasStarved(this.#deps.engine, Id, startedMs, nowMs)) this.#ooms.add(Id)
+    if (await hadOomEvent(this.#deps.engine, Id, startedMs, nowMs)) this.#ooms.add(Id)
   }
 }
 

@@ -6,7 +6,7 @@ import type { ContainerInfo, ContainerStats as EngineStats } from 'dockerode'
 import { type Engine, onStatus } from '../engine/client.ts'
 import { type Transferred, transferredBy } from '../host/connections.ts'
 import type { ContainerStats } from '../runtime.ts'
-import { type GroupUse, groupUseOf } from './cgroup-stats.ts'
+import { type CgroupUsage, readCgroupUsage } from './cgroup-stats.ts'
 import { isLive, keyOfLabels, LABEL } from './containers.ts'
 import { pidOf, processOf } from './pod/connections.ts'
 
@@ -52,9 +52,9 @@ export const statsOf = async (
  * Reads the cgroup directly, for a pod with its own IP. The engine reports no stats for containers whose network it
  * does not manage.
  */
-const readCgroup = async (engine: Engine, id: string): Promise<GroupUse | null> => {
+const readCgroup = async (engine: Engine, id: string): Promise<CgroupUsage | null> => {
   const pid = await pidOf(engine, id).catch(() => 0)
-  return pid === 0 ? null : groupUseOf(pid, id)
+  return pid === 0 ? null : readCgroupUsage(pid, id)
 }
 
 const transferredIn = async (engine: Engine, sandbox: string): Promise<Transferred | null> => {

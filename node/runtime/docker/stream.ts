@@ -132,7 +132,7 @@ export async function* recordEndsOf(stream: Readable): AsyncIterable<RecordEnd &
 const NEARBY_RECORDS = 50
 
 /** The number of records to request first when searching for the last `tail` lines. */
-export const firstLook = (tail: number): number => tail + 2 * NEARBY_RECORDS
+export const initialRecordCount = (tail: number): number => tail + 2 * NEARBY_RECORDS
 
 /**
  * Converts a tail in lines to a tail in records, which is what the engine counts. The last `count` records (all, if

@@ -9,7 +9,7 @@ const REMOVE_DEADLINE_MS = 60_000
 const STOP_SLACK_MS = 20_000
 const POLL_MS = 250
 
-export type Endings = {
+export type Teardown = {
   /** With a grace period of 0, kills the container. */
   stop(id: string, graceMs: number): Promise<void>
   /**
@@ -19,7 +19,7 @@ export type Endings = {
   remove(id: string, how: { readonly force: boolean; readonly users: 'wait' | 'end' }): Promise<void>
 }
 
-export const createEndings = (engine: Engine, clock: Clock): Endings => {
+export const createTeardown = (engine: Engine, clock: Clock): Teardown => {
   const usersOf = (id: string) => listContainers(engine, { label: [`${LABEL.network}=${id}`] })
 
   const removeNow = (id: string, force: boolean): Promise<unknown> =>

@@ -19,7 +19,7 @@ export type EngineTls = { readonly ca: Buffer; readonly cert: Buffer; readonly k
 export type EngineAddress = {
   /** The display form: a socket path, or `tcp://HOST:PORT`. */
   readonly text: string
-  readonly place: { readonly socketPath: string } | { readonly host: string; readonly port: number }
+  readonly target: { readonly socketPath: string } | { readonly host: string; readonly port: number }
   readonly tls: EngineTls | null
 }
 
@@ -31,9 +31,9 @@ const PORT_TLS = 2_376
  */
 export const engineAddressOf = (text: string, environment: EngineEnvironment = {}): EngineAddress => {
   const scheme = /^([a-z]+):\/\//.exec(text)?.[1]
-  if (scheme === undefined) return { text, place: { socketPath: text }, tls: null }
+  if (scheme === undefined) return { text, target: { socketPath: text }, tls: null }
   const rest = text.slice(scheme.length + '://'.length)
-  if (scheme === 'unix') return { text: rest, place: { socketPath: rest }, tls: null }
+  if (scheme === 'unix') return { text: rest, target: { socketPath: rest }, tls: null }
   if (scheme === 'ssh') throw overSsh(text, rest)
   const match = /^(?:\[([0-9a-fA-F:]+)\]|([A-Za-z0-9.-]+))(?::(\d{1,5}))?\/?$/.exec(rest)
   const host = match?.[1] ?? match?.[2]
@@ -45,12 +45,12 @@ export const engineAddressOf = (text: string, environment: EngineEnvironment = {
     })
   const tls = environment.DOCKER_TLS_VERIFY ? readTlsFiles(environment) : null
   const port = Number(match?.[3] ?? (tls === null ? PORT_PLAIN : PORT_TLS))
-  return { text, place: { host, port }, tls }
+  return { text, target: { host, port }, tls }
 }
 
 /** False if the engine is on another machine, where this machine's addresses do not apply. */
-export const isLocalEngine = ({ place }: EngineAddress): boolean =>
-  'socketPath' in place || /^(127\.|::1$|localhost$)/.test(place.host)
+export const isLocalEngine = ({ target }: EngineAddress): boolean =>
+  'socketPath' in target || /^(127\.|::1$|localhost$)/.test(target.host)
 
 const readTlsFiles = ({ HOME, DOCKER_CERT_PATH }: EngineEnvironment): EngineTls => {
   const folder = DOCKER_CERT_PATH || join(HOME ?? '/', '.docker')

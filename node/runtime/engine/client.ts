@@ -4,7 +4,7 @@ import { inspect } from 'node:util'
 import type Dockerode from 'dockerode'
 import { Failure, messageOf } from '../../diagnostics/errors.ts'
 import { type EngineAddress, engineAddressOf } from './address.ts'
-import { sureDial } from './dial.ts'
+import { versionedDial } from './dial.ts'
 import { createKeepAliveAgent } from './http.ts'
 import { createStreamGuard } from './stream-guard.ts'
 
@@ -51,9 +51,9 @@ export const connectEngine = async (target: string | EngineAddress): Promise<Eng
   // call itself.
   Object.assign(agent, { [inspect.custom]: () => 'Agent' })
   const protocol = address.tls === null ? 'http' : 'https'
-  const options = { host: '', ...address.place, ...address.tls, protocol, agent }
+  const options = { host: '', ...address.target, ...address.tls, protocol, agent }
   const docker = withoutDockerHost(() => new Docker(options as Dockerode.DockerOptions))
-  docker.modem.dial = sureDial(docker.modem.dial.bind(docker.modem))
+  docker.modem.dial = versionedDial(docker.modem.dial.bind(docker.modem))
 
   const call: Engine['call'] = async (task, act) => {
     const { what, withinMs } = typeof task === 'string' ? { what: task, withinMs: TIMEOUT_MS } : task

@@ -9,7 +9,7 @@ const UNIX = 'unix://'
 /**
  * Add new paths at the end, so that an upgraded node finds the same engine as before. `userId` is this process's user.
  */
-export const usualSockets = (
+export const defaultSockets = (
   environment: EngineEnvironment,
   userId: number | undefined = process.getuid?.(),
 ): readonly string[] => {

@@ -20,7 +20,7 @@ const EVERY_STATUS = Object.fromEntries(Array.from({ length: 500 }, (_, n) => [1
 const PING_PATH = '/_ping'
 
 /** Wraps dockerode's `dial`. The result has the same callback contract and error shape. */
-export const sureDial = (dial: Dial): Dial => {
+export const versionedDial = (dial: Dial): Dial => {
   let version: string | null = null
 
   const send = (request: DialRequest): Promise<unknown> =>

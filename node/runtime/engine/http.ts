@@ -11,8 +11,8 @@ export const createKeepAliveAgent = ({ tls }: EngineAddress): Agent =>
   new (tls === null ? Agent : TlsAgent)({ keepAlive: true })
 
 /** The caller handles the request's events, and ends it. */
-export const openRequest = ({ place, tls }: EngineAddress, options: RequestOptions): ClientRequest =>
-  (tls === null ? request : requestTls)({ ...place, ...tls, ...options })
+export const openRequest = ({ target, tls }: EngineAddress, options: RequestOptions): ClientRequest =>
+  (tls === null ? request : requestTls)({ ...target, ...tls, ...options })
 
 /** Sends one request on its own connection. Resolves for every status, and rejects unless the whole body arrives within `timeoutMs`. */
 export const fetchFromEngine = (

@@ -3,9 +3,9 @@ import { Failure } from '../../diagnostics/errors.ts'
 import type { VolumeStore } from '../pod-sandbox.ts'
 import type { ContainerKey, ContainerRun, ContainerState, LogLine, Runtime } from '../runtime.ts'
 import { notRunning } from '../sessions/failures.ts'
-import { playedSession } from '../sessions/scripted-session.ts'
+import { scriptedSession } from '../sessions/scripted-session.ts'
 import { type FakeBehavior, type FakeHost, idOf } from './host.ts'
-import { playRequest } from './session.ts'
+import { scriptFor } from './session.ts'
 
 const OUTPUT_BYTES_MAX = 4_096
 
@@ -105,7 +105,7 @@ export const createFakeRuntime = (
         await ended(host, key, container.state.runtimeId, closed)
         return host.find(key)?.state.exitCode ?? null
       }
-      return playedSession(playRequest(host, { ...container, exited }, request), signal)
+      return scriptedSession(scriptFor(host, { ...container, exited }, request), signal)
     },
     runs: async key => [...host.outputs(key).keys()],
     logs: (key, options) => readLines(host, key, options),

@@ -1,6 +1,6 @@
 /** The images of a simulated host. Each uses one gigabyte of its disk. */
 import type { ContainerSpec } from '../../../scheduler/index.ts'
-import type { ImageNeighbours, ImageStore } from '../image-store.ts'
+import type { ImagePeers, ImageStore } from '../image-store.ts'
 import { exactName } from '../images/name.ts'
 
 const IMAGE_BYTES = 1_000_000_000
@@ -14,7 +14,7 @@ export class FakeImages implements Pick<ImageStore, 'removeUnused'> {
   readonly #isUsed: (name: string) => boolean
   /** In LRU order, least recently used first. */
   readonly #names = new Set<string>()
-  makeRoom: ImageNeighbours['makeRoom'] = async () => false
+  makeRoom: ImagePeers['makeRoom'] = async () => false
   onRemoved: (name: string) => void = () => undefined
 
   /** `isUsed` returns whether a container uses the image, in which case an engine would not remove it. */

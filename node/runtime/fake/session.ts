@@ -2,7 +2,7 @@
 import { Failure } from '../../diagnostics/errors.ts'
 import type { Frame, SessionRequest } from '../session.ts'
 import { dataFrames } from '../sessions/frames.ts'
-import type { Play } from '../sessions/scripted-session.ts'
+import type { Script } from '../sessions/scripted-session.ts'
 import type { FakeContainer, FakeHost } from './host.ts'
 
 type Target = Pick<FakeContainer, 'behavior' | 'startedAtMonotonicMs'> & {
@@ -11,7 +11,7 @@ type Target = Pick<FakeContainer, 'behavior' | 'startedAtMonotonicMs'> & {
 }
 
 /** `cat` echoes its input. The output of other commands comes from the container's behaviour. */
-export const playRequest = (host: FakeHost, container: Target, request: SessionRequest): Play => {
+export const scriptFor = (host: FakeHost, container: Target, request: SessionRequest): Script => {
   if (request.type === 'exec')
     return request.command[0] === 'cat' ? echo : () => execute(host, container, request.command)
   if (request.type === 'attach') return (_, signal) => attach(container, request.fromStart, signal)

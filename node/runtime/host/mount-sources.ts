@@ -20,7 +20,7 @@ export const idsOf = (user: string) => {
  * Creates the path only if it is missing. An existing path keeps its type, so `/etc/nginx.conf` stays a file even if
  * `type` is `directory`.
  */
-export const make = async (path: string, type: 'file' | 'directory'): Promise<void> => {
+export const ensurePath = async (path: string, type: 'file' | 'directory'): Promise<void> => {
   if ((await stat(path).catch(() => null)) !== null) return
   await mkdir(type === 'file' ? dirname(path) : path, { recursive: true })
   if (type === 'file') await writeFile(path, '', { flag: 'a' })

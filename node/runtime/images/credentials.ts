@@ -28,7 +28,7 @@ export type RegistryAuth = {
 export type FoundAuth = {
   readonly auth: RegistryAuth | null
   readonly others?: readonly RegistryAuth[]
-  readonly trouble: string | null
+  readonly lookupError: string | null
 }
 
 type Environment = Readonly<Record<string, string | undefined>>
@@ -46,8 +46,8 @@ export const findAuth = async (
 ): Promise<FoundAuth> => {
   const found = await findAnyAuth(image, environment, given)
   const absent = given.filter(({ text }) => text === null).map(({ name }) => `"${name}"`)
-  if (found.auth !== null || found.trouble !== null || absent.length === 0) return found
-  return { auth: null, trouble: `there is no config or secret ${absent.join(', ')} with credentials` }
+  if (found.auth !== null || found.lookupError !== null || absent.length === 0) return found
+  return { auth: null, lookupError: `there is no config or secret ${absent.join(', ')} with credentials` }
 }
 
 const findAnyAuth = async (
@@ -80,8 +80,8 @@ const findAnyAuth = async (
     errors.push(messageOf(thrown))
   }
   const [auth = null, ...others] = found
-  if (auth === null) return { auth, trouble: errors[0] ?? null }
-  return { auth, ...(others.length === 0 ? {} : { others }), trouble: null }
+  if (auth === null) return { auth, lookupError: errors[0] ?? null }
+  return { auth, ...(others.length === 0 ? {} : { others }), lookupError: null }
 }
 
 /** Returns the result of `attempt` with the first credentials that the registry accepts. Throws the last rejection. */

@@ -11,7 +11,7 @@ import { closeSync, ftruncateSync, openSync, readSync, renameSync, writeFileSync
 import { open, readFile, rm, stat, writeFile } from 'node:fs/promises'
 
 /** The retained range of the output: everything from position `from` on. */
-export type KeptOutput = {
+export type OutputRange = {
   readonly from: number
   /** The number of lines that were dropped before `from`. */
   readonly lostCount: number
@@ -37,7 +37,7 @@ const sidecarOf = (path: string): string => `${path}.kept`
 
 const sizeOf = async (path: string): Promise<number> => (await stat(path).catch(() => null))?.size ?? 0
 
-export const keptOutputOf = async (path: string): Promise<KeptOutput> => {
+export const readRange = async (path: string): Promise<OutputRange> => {
   const sidecar = await readFile(sidecarOf(path), 'utf8').catch(() => '')
   const [, from, lostCount, origin] = /^(\d+) (\d+) (\d+) *\n$/.exec(sidecar) ?? []
   // Without a sidecar, nothing was dropped yet, or an older version rotated the file.
@@ -46,17 +46,17 @@ export const keptOutputOf = async (path: string): Promise<KeptOutput> => {
 }
 
 /** The sidecar has a fixed length, so that it can be overwritten in place on a full disk. */
-const formatSidecar = ({ from, lostCount, origin }: KeptOutput): string =>
+const formatSidecar = ({ from, lostCount, origin }: OutputRange): string =>
   `${`${from} ${lostCount} ${origin}`.padEnd(SIDECAR_LENGTH)}\n`
 
-const writeSidecar = (path: string, range: KeptOutput): Promise<void> =>
+const writeSidecar = (path: string, range: OutputRange): Promise<void> =>
   writeFile(sidecarOf(path), formatSidecar(range), { flag: 'r+' }).catch((thrown: NodeJS.ErrnoException) => {
     if (thrown.code !== 'ENOENT') throw thrown
     return writeFile(sidecarOf(path), formatSidecar(range), { mode: 0o600 })
   })
 
 /** Returns the current end position and the time of the last write. */
-export const endOf = async (path: string, { origin }: KeptOutput) => {
+export const endOf = async (path: string, { origin }: OutputRange) => {
   const found = await stat(path).catch(() => null)
   return { end: origin + (found?.size ?? 0), atMs: found?.mtimeMs ?? 0 }
 }
@@ -64,7 +64,7 @@ export const endOf = async (path: string, { origin }: KeptOutput) => {
 /** Reads one chunk from `position`. Returns an empty buffer at the end. */
 export const readFrom = async (
   path: string,
-  { origin }: KeptOutput,
+  { origin }: OutputRange,
   position: number,
   bytesMax = CHUNK_BYTES,
 ): Promise<Buffer> => {
@@ -84,7 +84,12 @@ const readPart = async (path: string, at: number, bytesMax: number): Promise<Buf
   }
 }
 
-async function* chunksOf(path: string, range: KeptOutput, from: number, end: number): AsyncGenerator<Buffer> {
+async function* chunksOf(
+  path: string,
+  range: OutputRange,
+  from: number,
+  end: number,
+): AsyncGenerator<Buffer> {
   for (let at = from; at < end; ) {
     const chunk = await readFrom(path, range, at, Math.min(CHUNK_BYTES, end - at))
     if (chunk.length === 0) return
@@ -95,7 +100,7 @@ async function* chunksOf(path: string, range: KeptOutput, from: number, end: num
 
 export const countLines = async (
   path: string,
-  range: KeptOutput,
+  range: OutputRange,
   from: number,
   end: number,
 ): Promise<number> => {
@@ -113,7 +118,7 @@ export const lineFeedsIn = (bytes: Buffer): number => {
 /** Finds the start of the last `tail` lines before `end`, by scanning backwards in chunks. */
 export const startOfTail = async (
   path: string,
-  range: KeptOutput,
+  range: OutputRange,
   end: number,
   tail: number,
 ): Promise<number> => {
@@ -137,7 +142,7 @@ export const startOfTail = async (
  * dropped any.
  */
 export const trim = async (path: string, bytesMax: number): Promise<boolean> => {
-  const before = await keptOutputOf(path)
+  const before = await readRange(path)
   const { end } = await endOf(path, before)
   if (end - before.from <= 2 * bytesMax) return false
   const from = await lineAfter(path, before, end - bytesMax, end)
@@ -161,7 +166,12 @@ const estimateLines: typeof countLines = async (path, range, from, end) => {
   return Math.round(((first + last) / (2 * SAMPLE_BYTES)) * (end - from))
 }
 
-const lineAfter = async (path: string, range: KeptOutput, position: number, end: number): Promise<number> => {
+const lineAfter = async (
+  path: string,
+  range: OutputRange,
+  position: number,
+  end: number,
+): Promise<number> => {
   let at = position
   for await (const chunk of chunksOf(path, range, position, end - 1)) {
     const lineFeed = chunk.indexOf(LINE_FEED)
@@ -182,7 +192,7 @@ const punch = (path: string, bytes: number): Promise<boolean> =>
  * Copies the retained output to the rotated file and truncates the main file. Anything written between the last read
  * and the truncation is lost, so that part is synchronous.
  */
-const copyTruncate = async (path: string, range: KeptOutput, end: number): Promise<void> => {
+const copyTruncate = async (path: string, range: OutputRange, end: number): Promise<void> => {
   const copy = `${rotatedOf(path)}.new`
   await writeFile(copy, chunksOf(path, range, range.from, end), { mode: 0o600 })
   let origin = range.from + (await sizeOf(copy))
@@ -214,12 +224,12 @@ export class OutputReader {
   }
 
   /** Yields all bytes written so far. If unread output was dropped, yields the new retained range before continuing. */
-  async *read(): AsyncGenerator<Buffer | KeptOutput> {
-    const { end } = await endOf(this.#path, await keptOutputOf(this.#path))
+  async *read(): AsyncGenerator<Buffer | OutputRange> {
+    const { end } = await endOf(this.#path, await readRange(this.#path))
     while (this.#position < end) {
-      const before = await keptOutputOf(this.#path)
+      const before = await readRange(this.#path)
       const bytes = await readFrom(this.#path, before, Math.max(this.#position, before.from))
-      const range = await keptOutputOf(this.#path)
+      const range = await readRange(this.#path)
       if (this.#position < range.from) {
         this.#position = range.from
         yield range

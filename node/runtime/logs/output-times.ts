@@ -4,7 +4,7 @@
  * on every read.
  */
 import { appendFile, open, readFile, rename, stat, writeFile } from 'node:fs/promises'
-import { endOf, keptOutputOf } from './output-file.ts'
+import { endOf, readRange } from './output-file.ts'
 
 type Mark = { readonly end: number; readonly atMs: number }
 
@@ -29,7 +29,7 @@ export class OutputTimes {
     if (this.#last.end >= position) return
     await this.#load()
     if (this.#last.end >= position) return
-    const { end, atMs } = await endOf(this.#path, await keptOutputOf(this.#path))
+    const { end, atMs } = await endOf(this.#path, await readRange(this.#path))
     const mark = { end: Math.max(end, position), atMs: Math.max(Math.floor(atMs), this.#last.atMs) }
     // On a full disk, the mark stays in this reader's memory only.
     await appendFile(indexOf(this.#path), formatMark(mark), { mode: 0o600 }).catch(() => undefined)
@@ -106,18 +106,18 @@ const parseMarks = (text: string): Mark[] =>
   })
 
 /** Adds a mark if the output has grown. It is called every few seconds, which sets the resolution of the timestamps. */
-export const noteTime = async (path: string): Promise<void> => {
+export const markTime = async (path: string): Promise<void> => {
   const [output, index] = await Promise.all([path, indexOf(path)].map(each => stat(each).catch(() => null)))
   if (output == null || output.size === 0) return
   if (index != null && index.mtimeMs >= output.mtimeMs) return
   if (index != null && index.size > INDEX_BYTES_MAX) await thin(path)
-  const { end } = await endOf(path, await keptOutputOf(path))
+  const { end } = await endOf(path, await readRange(path))
   await new OutputTimes(path).cover(end)
 }
 
 const thin = async (path: string): Promise<void> => {
   const text = await readFile(indexOf(path), 'latin1')
-  const { from } = await keptOutputOf(path)
+  const { from } = await readRange(path)
   const marks = parseMarks(text).filter(({ end }) => end > from)
   const half = marks.length / 2
   const kept = marks.filter((_, at) => at >= half || at % 2 === 1)

@@ -12,7 +12,7 @@ import { folderOf, listFolders, removeFolder } from '../host/container-folders.t
 import type { ContainerKey, LogLine } from '../runtime.ts'
 import { LINE_BYTES_MAX, LineCutter, lastOf } from './text-lines.ts'
 
-export type KeptLogs = {
+export type RetainedLogs = {
   /**
    * Stores the log of an exited run, replacing any earlier copy of the same run. Never throws: a full disk loses logs,
    * but does not block the next run.
@@ -58,12 +58,12 @@ const partOf = (name: string): Part | null => {
   return { serial: Number(serial), linesBefore: Number(linesBefore), run: decodeURIComponent(run) }
 }
 
-export const createKeptLogs = (options: {
+export const createRetainedLogs = (options: {
   /** The node's data directory. */
   readonly directory: string
   readonly clock: Clock
   readonly log: Log
-}): KeptLogs => {
+}): RetainedLogs => {
   const directory = join(options.directory, 'earlier')
   let sweepDueMs = 0
 
@@ -154,7 +154,7 @@ export const createKeptLogs = (options: {
 
 /** All runs of a container: the retained ones, followed by those that the runtime still has. */
 export const withEarlier = async (
-  retained: KeptLogs | null,
+  retained: RetainedLogs | null,
   key: ContainerKey,
   current: readonly string[],
 ): Promise<readonly string[]> => {

@@ -40,7 +40,7 @@ export const hostAbilities = (hostPath: string | undefined): HostAbilities => {
       const unshare = find('unshare')
       if (!isRoot || unshare === null || find('nsenter') === null) return Promise.resolve(false)
       const args = ['--mount', '--propagation', 'slave', '--', '/bin/sh', '-c', MOUNT_TRIAL]
-      mountTrial ??= trial([unshare, ...args], toolPath).then(error => error === null)
+      mountTrial ??= tryCommand([unshare, ...args], toolPath).then(error => error === null)
       return mountTrial
     },
   }
@@ -56,7 +56,10 @@ const isExecutable = (path: string): boolean => {
 }
 
 /** Runs a harmless command as a test. Returns null on success, otherwise its error output. */
-export const trial = ([program = '', ...args]: readonly string[], path: string): Promise<string | null> =>
+export const tryCommand = (
+  [program = '', ...args]: readonly string[],
+  path: string,
+): Promise<string | null> =>
   new Promise(done => {
     const options = { timeout: TRIAL_DEADLINE_MS, env: { PATH: path, LC_ALL: 'C' }, cwd: '/' }
     execFile(program, args, options, (error, _, stderr) =>

@@ -5,7 +5,7 @@
 import { constants } from 'node:os'
 import { Failure } from '../../diagnostics/errors.ts'
 import type { ContainerRun } from '../runtime.ts'
-import { type HostAbilities, trial } from './host-features.ts'
+import { type HostAbilities, tryCommand } from './host-features.ts'
 import type { ProcessIdentity } from './identity.ts'
 import type { MountPoint, ProcessRecord } from './record.ts'
 import { asUser, type RunUser } from './user.ts'
@@ -107,7 +107,7 @@ export const checkWrappers = async (
   if (wrappers.length === 0) return
   if (Object.keys(ulimits).length > 0 && abilities.find('prlimit') === null)
     throw reject('ulimits need the program prlimit', 'install util-linux on the node')
-  const error = await trial([...wrappers, '/bin/sh', '-c', ':'], abilities.toolPath)
+  const error = await tryCommand([...wrappers, '/bin/sh', '-c', ':'], abilities.toolPath)
   if (error !== null) throw reject(error, 'start the node as root, or remove ulimits, user and groups')
 }
 
@@ -139,7 +139,7 @@ const IN_FOLDER = 'cd "$0" && exec "$@"'
  * Returns a function that wraps a command to run with a running container's namespaces and user. Returns null if no
  * wrapping is needed.
  */
-export const joining = (
+export const enterRun = (
   { user, isApart, hostPorts }: Pick<ProcessRecord, 'user' | 'isApart' | 'hostPorts'>,
   { pid }: ProcessIdentity,
   abilities: HostAbilities,

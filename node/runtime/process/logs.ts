@@ -8,13 +8,13 @@ import { mergeOrdered, pause } from '../../async/stream.ts'
 import {
   countLines,
   endOf,
-  keptOutputOf,
   lineFeedsIn,
   OutputReader,
+  readRange,
   startOfTail,
   trim,
 } from '../logs/output-file.ts'
-import { noteTime, OutputTimes } from '../logs/output-times.ts'
+import { markTime, OutputTimes } from '../logs/output-times.ts'
 import { lostLines } from '../logs/retained-logs.ts'
 import { LineCutter, lastOf } from '../logs/text-lines.ts'
 import type { LogLine } from '../runtime.ts'
@@ -32,7 +32,7 @@ export const fileOf = (folder: string, stream: Stream): string => join(folder, `
 export const rotate = async (folder: string, bytesMax = LOG_BYTES_MAX): Promise<boolean> => {
   const wereOver = []
   for (const stream of STREAMS) {
-    await noteTime(fileOf(folder, stream))
+    await markTime(fileOf(folder, stream))
     wereOver.push(await trim(fileOf(folder, stream), bytesMax))
   }
   return wereOver.includes(true)
@@ -94,7 +94,7 @@ class StreamReader {
   ): Promise<StreamReader> {
     const path = fileOf(folder, stream)
     const times = new OutputTimes(path)
-    const range = await keptOutputOf(path)
+    const range = await readRange(path)
     const { end } = await endOf(path, range)
     const startOfLast =
       tail === null ? range.from : tail === 0 ? end : await startOfTail(path, range, end, tail)

@@ -12,7 +12,7 @@ import type { Log } from '../../diagnostics/log.ts'
 import type { ContainerKey, RuntimeEvent } from '../runtime.ts'
 import { isAlive, type ProcessIdentity } from './identity.ts'
 import { createLogLimit } from './log-limit.ts'
-import type { Families, Lineage } from './process-tree.ts'
+import type { Lineage, ProcessTrees } from './process-tree.ts'
 import {
   EXIT_FILE,
   type FoundProcess,
@@ -53,13 +53,13 @@ export type Monitor = {
 
 type MonitorDeps = {
   readonly bootId: string
-  readonly families: Families
+  readonly trees: ProcessTrees
   readonly clock: Clock
   readonly log: Log
   readonly emit: (event: RuntimeEvent) => void
 }
 
-export const createMonitor = ({ bootId, families, clock, log, emit }: MonitorDeps): Monitor => {
+export const createMonitor = ({ bootId, trees, clock, log, emit }: MonitorDeps): Monitor => {
   const watched = new Map<string, Watched>()
   const logLimit = createLogLimit({ clock, log })
   /** Folders with a stop in progress. The first exit must not cut the grace period of the other processes short. */
@@ -97,7 +97,7 @@ export const createMonitor = ({ bootId, families, clock, log, emit }: MonitorDep
   }
 
   const killAll = async (lineage: Lineage, key: ContainerKey): Promise<void> => {
-    if (await families.kill(lineage, KILL_DEADLINE_MS)) return
+    if (await trees.kill(lineage, KILL_DEADLINE_MS)) return
     throw new Failure('E_TIMEOUT', {
       message: `The process of ${key.podName} does not exit.`,
       why: 'it was killed, but is blocked in the kernel, for example on an unresponsive device',
@@ -108,8 +108,8 @@ export const createMonitor = ({ bootId, families, clock, log, emit }: MonitorDep
     const { record, folder, identity, state } = found
     // A recorded exit may be old, and its pid and session may have been reused.
     const lineage = lineageOf(record, folder, state.exitCode === null ? identity : null)
-    if (state.isPaused) await resume(folder, families, lineage)
-    if (graceMs > 0 && (await families.terminate(lineage, graceMs, record.stopSignal))) return
+    if (state.isPaused) await resume(folder, trees, lineage)
+    if (graceMs > 0 && (await trees.terminate(lineage, graceMs, record.stopSignal))) return
     // Writes the exit code first, because the supervisor is killed too. On a full disk the code stays unknown.
     if (identity !== null && isAlive(identity))
       await writeFile(join(folder, EXIT_FILE), `${SIGKILL_CODE}\n`).catch(thrown =>

@@ -6,7 +6,7 @@
 import { lstat, mkdir, readFile, realpath, rm, stat, symlink } from 'node:fs/promises'
 import { dirname, isAbsolute, join, normalize, resolve, sep } from 'node:path'
 import { Failure } from '../../diagnostics/errors.ts'
-import { idsOf, isBelow, make, within } from '../host/mount-sources.ts'
+import { ensurePath, idsOf, isBelow, within } from '../host/mount-sources.ts'
 import type { PodDirectories } from '../host/pod-directories.ts'
 import type { MountedFiles, RunMount } from '../pod-sandbox.ts'
 import type { ContainerRun } from '../runtime.ts'
@@ -73,7 +73,7 @@ export const checkMounts = async (
 const found = (path: string) => stat(path).catch(() => null)
 
 /** Prepares the source of each mount. Returns the mounts with parents before children. */
-export const findPlaces = async (
+export const prepareMounts = async (
   { key, mounts = [] }: ContainerRun,
   work: string,
   { directories, user }: { readonly directories: PodDirectories; readonly user: RunUser | null },
@@ -93,7 +93,7 @@ export const findPlaces = async (
       case 'files':
         return directories.files(key, position, { ...source, owner: ownerOf(source, user) })
       case 'host':
-        if (source.create !== undefined) await make(source.path, source.create)
+        if (source.create !== undefined) await ensurePath(source.path, source.create)
         return source.path
     }
   }
@@ -112,7 +112,7 @@ const ownerOf = (source: MountedFiles, user: RunUser | null) =>
   source.user === undefined ? user : idsOf(source.user)
 
 /** Replaces the files of one mount, if the command runs. */
-export const updatePlace = async (
+export const updateMount = async (
   found: FoundProcess | null,
   directories: PodDirectories,
   position: number,
@@ -130,7 +130,7 @@ export const readMountFailure = async (folder: string, { spec }: ContainerRun): 
 }
 
 /** The fallback without mount privileges: symlinks instead of bind mounts. */
-export const linkPlaces = async (points: readonly MountPoint[]): Promise<void> => {
+export const linkMounts = async (points: readonly MountPoint[]): Promise<void> => {
   for (const { target, source } of points) {
     if (target === source) continue
     await mkdir(dirname(target), { recursive: true })

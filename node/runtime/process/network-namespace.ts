@@ -8,9 +8,9 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Failure } from '../../diagnostics/errors.ts'
 import { safeName } from '../host/container-folders.ts'
-import type { PodNetwork, PodPlace } from '../pod-network.ts'
+import type { PodIp, PodNetwork } from '../pod-network.ts'
 import type { ContainerRun, PodKey } from '../runtime.ts'
-import { type HostAbilities, trial } from './host-features.ts'
+import { type HostAbilities, tryCommand } from './host-features.ts'
 import type { MountPoint, ProcessRecord } from './record.ts'
 
 export type OwnNetwork = {
@@ -50,10 +50,10 @@ export const createOwnNetworks = (deps: {
   const { network, abilities, directory } = deps
 
   const ip = (...args: readonly string[]): Promise<string | null> =>
-    trial([abilities.find('ip') ?? 'ip', ...args], abilities.toolPath)
+    tryCommand([abilities.find('ip') ?? 'ip', ...args], abilities.toolPath)
 
   /** The file is in the pod's shared directory, so that it is removed with that directory. */
-  const writeResolver = async (pod: string, { dns }: PodPlace): Promise<MountPoint> => {
+  const writeResolver = async (pod: string, { dns }: PodIp): Promise<MountPoint> => {
     const folder = join(directory, 'shared', safeName(pod))
     const source = join(folder, 'resolv.conf')
     await mkdir(folder, { recursive: true, mode: 0o700 })

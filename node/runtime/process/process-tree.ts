@@ -5,7 +5,7 @@
  */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import type { Clock } from '../../async/clock.ts'
-import { shareQueries } from '../single-flight.ts'
+import { singleFlight } from '../single-flight.ts'
 import { isAlive, type ProcessIdentity, parseStat } from './identity.ts'
 
 export type ProcessRow = ProcessIdentity & {
@@ -156,7 +156,7 @@ const send = (pid: number, name: Signal): boolean => {
   }
 }
 
-export type Families = {
+export type ProcessTrees = {
   // `terminate` and `kill` remember the processes that they found, keyed by the identity of the `lineage` object.
   /**
    * Sends the stop signal to all processes, or only to the command if it `hasConnections`, and waits. Returns false if
@@ -177,8 +177,8 @@ export type Families = {
   members(lineages: readonly Lineage[]): Promise<readonly (readonly ProcessRow[])[]>
 }
 
-export const createFamilies = (clock: Clock): Families => {
-  const scanOnce = shareQueries(readRows)
+export const createProcessTrees = (clock: Clock): ProcessTrees => {
+  const scanOnce = singleFlight(readRows)
   const scan = () => scanOnce('/proc')
   const pause = () => new Promise<void>(done => void clock.after(POLL_INTERVAL_MS, done))
   const known = new WeakMap<Lineage, readonly ProcessRow[]>()

@@ -16,19 +16,19 @@ import { connectionsOf } from '../host/connections.ts'
 import { folderOf, listFolders } from '../host/container-folders.ts'
 import { createPodDirectories } from '../host/pod-directories.ts'
 import { createKeyedLock } from '../keyed-lock.ts'
-import { createKeptLogs, type KeptLogs, withEarlier } from '../logs/retained-logs.ts'
+import { createRetainedLogs, type RetainedLogs, withEarlier } from '../logs/retained-logs.ts'
 import type { PodNetwork } from '../pod-network.ts'
 import type { ContainerKey, Runtime, RuntimeEvent } from '../runtime.ts'
 import { notRunning } from '../sessions/failures.ts'
 import { execute, variablesOf } from './exec.ts'
 import { type HostAbilities, hostAbilities } from './host-features.ts'
 import { isAlive, readBootId } from './identity.ts'
-import { joining } from './launch.ts'
+import { enterRun } from './launch.ts'
 import { readLogs } from './logs.ts'
 import { createMonitor } from './monitor.ts'
-import { updatePlace } from './mounts.ts'
+import { updateMount } from './mounts.ts'
 import { createOwnNetworks, within } from './network-namespace.ts'
-import { createFamilies } from './process-tree.ts'
+import { createProcessTrees } from './process-tree.ts'
 import { type FoundProcess, hasKept, lineageOf, readFound } from './record.ts'
 import { checkRun, type Host } from './run-plan.ts'
 import { openSession } from './sessions/session.ts'
@@ -50,7 +50,7 @@ export type ProcessRuntimeOptions = {
   /** The pod network, for pods that request their own IP. If absent, such pods are rejected. */
   readonly network?: PodNetwork
   /** Stores a run's logs before the next run replaces it. Defaults to a store in the data directory. */
-  readonly kept?: KeptLogs
+  readonly kept?: RetainedLogs
   /** Returns a volume's directory. Defaults to one in the data directory. */
   readonly findVolume?: (name: string) => Promise<string>
 }
@@ -77,15 +77,15 @@ export const createProcessRuntime = (options: ProcessRuntimeOptions): Runtime =>
   const networks = createOwnNetworks({ network: options.network ?? null, abilities, directory })
   const sockets = createSockets(clock, abilities)
   const locks = createKeyedLock({ concurrencyMax: STARTS_MAX })
-  const families = createFamilies(clock)
-  const kept = options.kept ?? createKeptLogs({ directory, clock, log })
+  const trees = createProcessTrees(clock)
+  const kept = options.kept ?? createRetainedLogs({ directory, clock, log })
   let hasSwept = false
 
   const emit = (event: RuntimeEvent): void => {
     for (const listener of listeners) listener(event)
   }
 
-  const monitor = createMonitor({ bootId, families, clock, log, emit })
+  const monitor = createMonitor({ bootId, trees, clock, log, emit })
   const { watched } = monitor
   const startDeps: StartDeps = { bootId, host, monitor, networks, sockets, kept, clock }
 
@@ -145,7 +145,7 @@ export const createProcessRuntime = (options: ProcessRuntimeOptions): Runtime =>
       )
     },
     updateFiles: (key, ...change) =>
-      locked(key, async folder => updatePlace(await readFound(folder, bootId), directories, ...change)),
+      locked(key, async folder => updateMount(await readFound(folder, bootId), directories, ...change)),
     volumes: createVolumeStore(directory),
     async list() {
       const folders = await listFolders(directory)
@@ -163,7 +163,7 @@ export const createProcessRuntime = (options: ProcessRuntimeOptions): Runtime =>
     },
     async stats() {
       const running = [...watched.values()].filter(({ exitReport }) => exitReport === null)
-      const members = await families.members(running.map(({ lineage }) => lineage))
+      const members = await trees.members(running.map(({ lineage }) => lineage))
       return Promise.all(running.map(({ key }, position) => statsOf(key, members[position] ?? [])))
     },
     async exec(key, command, { timeoutMs }) {
@@ -171,7 +171,7 @@ export const createProcessRuntime = (options: ProcessRuntimeOptions): Runtime =>
       const found = await readFound(folder, bootId)
       if (found?.identity == null || found.state.state !== 'running') throw notRunning(key)
       const cwd = found.record.workingFolder ?? join(folder, 'work')
-      const enter = joining(found.record, found.identity, abilities)
+      const enter = enterRun(found.record, found.identity, abilities)
       const env = await variablesOf(found.identity)
       return execute(enter?.(command, cwd) ?? command, { cwd: enter === null ? cwd : '/', env, timeoutMs })
     },
@@ -180,7 +180,7 @@ export const createProcessRuntime = (options: ProcessRuntimeOptions): Runtime =>
         const found = await readFound(folder, bootId)
         if (found === null) throw notRunning(key)
         const lineage = watched.get(folder)?.lineage ?? lineageOf(found.record, folder, found.identity)
-        return openSession(found, request, { clock, signal, abilities, families, lineage, emit })
+        return openSession(found, request, { clock, signal, abilities, trees, lineage, emit })
       }
       // Takes the lock, so that a pause cannot fall between the signals of a stop.
       const isPause = request.type === 'pause' || request.type === 'unpause'

@@ -10,12 +10,12 @@ import type { PodDirectories } from '../host/pod-directories.ts'
 import type { ContainerRun } from '../runtime.ts'
 import type { HostAbilities } from './host-features.ts'
 import { checkWrappers, signalNumberOf, withMounts, wrappersOf } from './launch.ts'
-import { checkMounts, findPlaces, linkPlaces, mountVariables } from './mounts.ts'
+import { checkMounts, linkMounts, mountVariables, prepareMounts } from './mounts.ts'
 import type { OwnNetwork } from './network-namespace.ts'
 import type { ProcessRecord } from './record.ts'
-import { socketWords } from './sockets/listen-fds.ts'
+import { socketArgs } from './sockets/listen-fds.ts'
 import { commandOf, environmentOf, type HostEnvironment, resolveCommand, type Start } from './spawn.ts'
-import { makeInput } from './stdin-pipe.ts'
+import { createStdinPipe } from './stdin-pipe.ts'
 import { assertPossible } from './unsupported-fields.ts'
 import { type FoundUser, findUser } from './user.ts'
 
@@ -52,7 +52,7 @@ export const checkRun = async (
   resolveCommand(run, variablesOf(run, work, null, host))
   const user = await findUser(run, host.abilities)
   await checkWrappers(run, user, host.abilities)
-  socketWords(run, host.abilities)
+  socketArgs(run, host.abilities)
   if (spec.stopSignal !== undefined) signalNumberOf(spec.stopSignal)
   if (mounts.length > 0) await checkMounts(run, work, await host.abilities.canMount())
   await checkWorkingDir(run, work)
@@ -84,7 +84,7 @@ export const planRun = async (run: ContainerRun, folder: string, host: Host, own
   const environment = variablesOf(run, work, user, host)
   const command = [resolveCommand(run, environment), ...commandOf(run).slice(1)]
   const { stopSignal, workingDir } = run.spec
-  const places = await findPlaces(run, work, { directories, user })
+  const places = await prepareMounts(run, work, { directories, user })
   if (own !== null) places.push(own.resolver)
   const isApart = (places.length > 0 || user !== null) && (await abilities.canMount())
   const record = {
@@ -97,7 +97,7 @@ export const planRun = async (run: ContainerRun, folder: string, host: Host, own
   } satisfies Partial<ProcessRecord>
   const hidden = user === null || user.uid === 0 ? null : ([host.directory, work] as const)
   const start: Omit<Start, 'sockets'> = {
-    command: [...socketWords(run, abilities), ...wrappersOf(run, user, abilities), ...command],
+    command: [...socketArgs(run, abilities), ...wrappersOf(run, user, abilities), ...command],
     environment,
     workingFolder: record.workingFolder ?? work,
     stopSignal: record.stopSignal,
@@ -108,11 +108,11 @@ export const planRun = async (run: ContainerRun, folder: string, host: Host, own
     user,
     stdin: run.spec.stdin,
   }
-  const furnish = async (): Promise<void> => {
+  const populate = async (): Promise<void> => {
     if (user !== null) await chown(work, user.uid, user.gid)
-    if (!isApart) await linkPlaces(places)
+    if (!isApart) await linkMounts(places)
     await downloadAll(work, run.spec.downloads, run.confinement)
-    if (start.stdin !== undefined) await makeInput(folder, abilities)
+    if (start.stdin !== undefined) await createStdinPipe(folder, abilities)
   }
-  return { record, start, furnish }
+  return { record, start, populate }
 }

@@ -1,7 +1,7 @@
 /** Starts a run of a command: discards the previous run, writes the record, and spawns the supervisor. */
 import type { Clock } from '../../async/clock.ts'
 import { removeFolder } from '../host/container-folders.ts'
-import type { KeptLogs } from '../logs/retained-logs.ts'
+import type { RetainedLogs } from '../logs/retained-logs.ts'
 import type { ContainerRun, ContainerState } from '../runtime.ts'
 import { hasExecuted, isAlive, type ProcessIdentity } from './identity.ts'
 import { pastOutput } from './logs.ts'
@@ -33,7 +33,7 @@ export type StartDeps = {
   readonly monitor: Monitor
   readonly networks: ReturnType<typeof createOwnNetworks>
   readonly sockets: ReturnType<typeof createSockets>
-  readonly kept: KeptLogs
+  readonly kept: RetainedLogs
   readonly clock: Clock
 }
 
@@ -51,7 +51,7 @@ export const startRun = async (
   }
   const own = await networks.open(requested)
   const run = within(requested, own)
-  const { record: setting, start: plan, furnish } = await planRun(run, folder, host, own)
+  const { record: setting, start: plan, populate } = await planRun(run, folder, host, own)
   if (previous !== null) await kept.keep(run.key, previous.state.runtimeId, pastOutput(folder, clock))
   await discardRun(monitor, folder, { isKept: previous?.record.isKept === true })
   const given = await sockets.open(run)
@@ -67,7 +67,7 @@ export const startRun = async (
     ...setting,
   }
   await writeRecord(folder, record)
-  await furnish()
+  await populate()
   const marked = { ...plan.environment, [MARK]: markOf(record) }
   const { child, identity } = spawnSupervised(folder, { ...plan, sockets: given, environment: marked })
   monitor.watch(record, folder, identity, child)

@@ -15,7 +15,7 @@ import type { HostAbilities } from './host-features.ts'
 
 const pipeIn = (folder: string): string => join(folder, 'stdin')
 
-export const makeInput = (
+export const createStdinPipe = (
   folder: string,
   { find, toolPath }: Pick<HostAbilities, 'find' | 'toolPath'>,
 ): Promise<void> =>

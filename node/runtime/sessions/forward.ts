@@ -11,7 +11,7 @@ export type ForwardTarget = {
   readonly address: string
   readonly port: number
   /** The port that the client requested, for error messages. */
-  readonly asked: number
+  readonly ownPort: number
   readonly podName: string
 }
 
@@ -48,13 +48,13 @@ export const forwardTo = async (target: ForwardTarget, signal: AbortSignal): Pro
   }
 }
 
-const connect = ({ address, port, asked, podName }: ForwardTarget, signal: AbortSignal): Promise<Socket> =>
+const connect = ({ address, port, ownPort, podName }: ForwardTarget, signal: AbortSignal): Promise<Socket> =>
   new Promise((resolve, reject) => {
     const socket = createConnection({ host: address, port, allowHalfOpen: true })
     const fail = (why: string) => {
       socket.destroy()
-      const text = { message: `port ${asked} of ${podName} accepts no connections`, why }
-      reject(new Failure('E_NOT_FOUND', text, { facts: { port: asked } }))
+      const text = { message: `port ${ownPort} of ${podName} accepts no connections`, why }
+      reject(new Failure('E_NOT_FOUND', text, { facts: { port: ownPort } }))
     }
     const abort = () => fail('the session was closed')
     signal.addEventListener('abort', abort, { once: true })

@@ -4,14 +4,14 @@ import { createNotifier } from '../../async/stream.ts'
 import type { Frame, Session } from '../session.ts'
 
 /** Receives the written frames, and a signal that aborts when the session closes. Yields the output frames. */
-export type Play = (input: AsyncIterable<Frame>, closed: AbortSignal) => AsyncIterable<Frame>
+export type Script = (input: AsyncIterable<Frame>, closed: AbortSignal) => AsyncIterable<Frame>
 
 /** The script for a request that is already complete when its session opens. */
-export async function* playDone(): AsyncGenerator<Frame> {
+export async function* doneScript(): AsyncGenerator<Frame> {
   yield { type: 'exit', code: 0 }
 }
 
-export const playedSession = (script: Play, signal: AbortSignal): Session => {
+export const scriptedSession = (script: Script, signal: AbortSignal): Session => {
   const closed = new AbortController()
   const notifier = createNotifier()
   const written: { readonly frame: Frame; taken(): void }[] = []

@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { ApiDeps } from '../../../node/api/deps.ts'
-import { playedSession } from '../../../node/runtime/sessions/scripted-session.ts'
+import { scriptedSession } from '../../../node/runtime/sessions/scripted-session.ts'
 import {
   type ContainerStatus,
   isOneOff,
@@ -62,7 +62,7 @@ const WEB = {
 
 /** Every command copies its input to its output, and ends with 3. */
 const openSession: ApiDeps['openSession'] = async (_, { signal }) =>
-  playedSession(async function* (input) {
+  scriptedSession(async function* (input) {
     for await (const frame of input) {
       if (frame.type === 'end') break
       if (frame.type === 'data') yield { ...frame, stream: 'stdout' }

@@ -3,7 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { connect } from '../../../cli/client/http.ts'
 import { SESSION_PROTOCOL } from '../../../node/dialects/native/sessions/schema.ts'
-import { playedSession } from '../../../node/runtime/sessions/scripted-session.ts'
+import { scriptedSession } from '../../../node/runtime/sessions/scripted-session.ts'
 import { closeAll, house } from '../../harness/api/house.ts'
 import { spec } from '../../harness/api/world.ts'
 
@@ -14,7 +14,7 @@ story('a client that goes away closes its session, also while the command is sil
   const closed = Promise.withResolvers<void>()
   const { world, local } = await house(['ash'], {
     openSession: async (_, { signal }) =>
-      playedSession(async function* (_input, gone) {
+      scriptedSession(async function* (_input, gone) {
         yield { type: 'end', stream: 'stdin' }
         gone.addEventListener('abort', () => closed.resolve())
         await closed.promise

@@ -7,7 +7,7 @@ import * as assert from 'uvu/assert'
 import { systemClock } from '../../../node/async/clock.ts'
 import { silentLog } from '../../../node/diagnostics/log.ts'
 import { createDockerRuntime } from '../../../node/runtime/docker/docker.ts'
-import { createKeptLogs } from '../../../node/runtime/logs/retained-logs.ts'
+import { createRetainedLogs } from '../../../node/runtime/logs/retained-logs.ts'
 import type { ContainerRun, Runtime } from '../../../node/runtime/runtime.ts'
 import { type DockerEngine, startDockerEngine, TEST_IMAGE } from '../../harness/docker-engine.ts'
 import { COMMANDS, failureFrom, makeRun, prepared } from '../runtime-suite.ts'
@@ -19,7 +19,7 @@ story.before(async context => {
   context.engine = await startDockerEngine()
   const { socket } = context.engine
   const clock = systemClock()
-  const kept = createKeptLogs({ directory: context.directory, clock, log: silentLog })
+  const kept = createRetainedLogs({ directory: context.directory, clock, log: silentLog })
   const owner = { cluster: 'volumes', node: 'ash' }
   context.runtime = await createDockerRuntime({ owner, socket, clock, kept })
 })

@@ -4,7 +4,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { ApiDeps } from '../../../node/api/deps.ts'
 import type { SessionRequest } from '../../../node/runtime/session.ts'
-import { playedSession } from '../../../node/runtime/sessions/scripted-session.ts'
+import { scriptedSession } from '../../../node/runtime/sessions/scripted-session.ts'
 import { type Answer, ask, type Door } from '../../harness/api/client.ts'
 import { closeAll, type House, house } from '../../harness/api/house.ts'
 import { until } from '../../harness/run-command.ts'
@@ -36,7 +36,7 @@ const withPod = async () => {
   const asked: SessionRequest[] = []
   const openSession: ApiDeps['openSession'] = async (request, { signal }) => {
     asked.push(request)
-    return playedSession(async function* () {
+    return scriptedSession(async function* () {
       yield { type: 'data', stream: 'stdout', bytes: Buffer.from('files') }
       yield { type: 'exit', code: 3 }
     }, signal)

@@ -5,14 +5,14 @@ import { failureOf } from '../../../node/diagnostics/errors.ts'
 import { createLog } from '../../../node/diagnostics/log.ts'
 import { CHECK_MS, openKernel } from '../../../node/network/kernel/kernel.ts'
 import type { NetworkView } from '../../../node/network/view.ts'
-import type { Namespace, PodNetwork, PodPlace } from '../../../node/runtime/pod-network.ts'
+import type { Namespace, PodIp, PodNetwork } from '../../../node/runtime/pod-network.ts'
 import type { ClusterNetwork } from '../../../scheduler/index.ts'
 
 export type KernelCall =
   | { readonly type: 'abilities' }
   | { readonly type: 'update'; readonly view: NetworkView }
   | { readonly type: 'open'; readonly pod: string; readonly ports?: Parameters<PodNetwork['open']>[1] }
-  | { readonly type: 'attach'; readonly pod: string; readonly place: PodPlace; readonly namespace: Namespace }
+  | { readonly type: 'attach'; readonly pod: string; readonly place: PodIp; readonly namespace: Namespace }
   | { readonly type: 'resume'; readonly pod: string; readonly address: string }
   | { readonly type: 'close'; readonly pod: string }
   /** Answers when the last update has been carried out. */

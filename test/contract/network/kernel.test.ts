@@ -3,7 +3,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { dnsServicesOf } from '../../../node/network/dns/own-services.ts'
 import type { NetworkView } from '../../../node/network/view.ts'
-import type { PodPlace } from '../../../node/runtime/pod-network.ts'
+import type { PodIp } from '../../../node/runtime/pod-network.ts'
 import type {
   ClusterNetwork,
   NamedPod,
@@ -19,7 +19,7 @@ import { network, nodeOf, viewOf } from './views.ts'
 const hosts = new Hosts(3)
 const hasConntrack = attempt('conntrack', ['--version'])
 const programs: NodeProgram[] = []
-const places: PodPlace[] = []
+const places: PodIp[] = []
 
 /** All that the network of a machine has. */
 const stateOf = (namespace: string): string =>
@@ -40,7 +40,7 @@ test.before(async () => {
     programs.push(program)
     assert.equal(await program.call({ type: 'abilities' }), network)
     await program.call({ type: 'update', view: viewOf(number) })
-    const place = await program.call<PodPlace>({ type: 'open', pod: `pod-${number}` })
+    const place = await program.call<PodIp>({ type: 'open', pod: `pod-${number}` })
     places.push(place)
     const path = await hosts.pod(`tk-p${number}`)
     await program.call({ type: 'attach', pod: `pod-${number}`, place, namespace: { path } })
@@ -261,7 +261,7 @@ test('a program that starts again finds all as it was, and connections go on', a
   const path = '/run/netns/tk-p1'
   await program.call({ type: 'attach', pod: 'pod-1', place: places[0]!, namespace: { path } })
   assert.is(hosts.inside('tk-h1', 'ip -o link; ip route; ip rule'), before)
-  const other = await program.call<PodPlace>({ type: 'open', pod: 'pod-3' })
+  const other = await program.call<PodIp>({ type: 'open', pod: 'pod-3' })
   assert.is.not(other.address, places[0]!.address)
 })
 
@@ -363,7 +363,7 @@ test('without nftables, iptables guards the pods and lets them out', async () =>
   const { services, reason } = await program.call<NodeNetwork>({ type: 'abilities' })
   assert.equal([services, reason], ['proxy', 'the kernel could forward to services: install nftables'])
   await program.call({ type: 'update', view: viewOf(1) })
-  const place = await program.call<PodPlace>({ type: 'open', pod: 'pod-1' })
+  const place = await program.call<PodIp>({ type: 'open', pod: 'pod-1' })
   await program.call({ type: 'attach', pod: 'pod-1', place, namespace: { path: '/run/netns/tk-p1' } })
   const own = { address: place.address, port: 80 }
   assert.is(hosts.ask('tk-p2', own), `tk-p1 ${at(1).address}`)

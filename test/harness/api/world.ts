@@ -9,8 +9,8 @@ import { generateCluster } from '../../../node/membership/generate-cluster.ts'
 import type { LocalLogLine, LocalLogs } from '../../../node/peers/local-logs.ts'
 import type { NodeUse } from '../../../node/peers/stats-message.ts'
 import { FakeHost, steadyBehavior } from '../../../node/runtime/fake/host.ts'
-import { playRequest } from '../../../node/runtime/fake/session.ts'
-import { playedSession } from '../../../node/runtime/sessions/scripted-session.ts'
+import { scriptFor } from '../../../node/runtime/fake/session.ts'
+import { scriptedSession } from '../../../node/runtime/sessions/scripted-session.ts'
 import { createVault } from '../../../node/secrets/vault.ts'
 import type { Call, CallOptions, Responder } from '../../../node/transport/transport.ts'
 import {
@@ -304,7 +304,7 @@ const openFakeSession: ApiDeps['openSession'] = async (request, { signal }) => {
     capacity: { cpuMillis: 1_000, memoryBytes: 1_024 },
   })
   const container = { behavior: steadyBehavior, startedAtMonotonicMs: 0 }
-  return playedSession(playRequest(host, container, request), signal)
+  return scriptedSession(scriptFor(host, container, request), signal)
 }
 
 const { publicKey: PUBLIC_KEY, privateKey } = generateCluster(AT_MS)

@@ -4,7 +4,7 @@ import { createLocalSessions, SESSIONS_MAX } from '../../../node/agent/sessions.
 import { Failure } from '../../../node/diagnostics/errors.ts'
 import type { ContainerKey } from '../../../node/runtime/runtime.ts'
 import type { Session, SessionRequest } from '../../../node/runtime/session.ts'
-import { playedSession } from '../../../node/runtime/sessions/scripted-session.ts'
+import { scriptedSession } from '../../../node/runtime/sessions/scripted-session.ts'
 import type { Pod, PodId } from '../../../scheduler/index.ts'
 import { apiWorld, spec } from '../../harness/api/world.ts'
 
@@ -32,7 +32,7 @@ const onePod = (containers = ['main', 'log']) => {
       async open(key, request, options) {
         if (request.type === 'archive') throw new Failure('E_NOT_FOUND', 'the container was removed')
         opened.push(key)
-        return playedSession(async function* () {
+        return scriptedSession(async function* () {
           yield { type: 'exit', code: 0 }
         }, options.signal)
       },

@@ -4,7 +4,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { blockedPortsOf } from '../../../node/agent/container/blocked-ports.ts'
 import { Failure, failureOf } from '../../../node/diagnostics/errors.ts'
-import { namingTakenPorts, readListening } from '../../../node/runtime/ports-in-use.ts'
+import { readListening, withPortConflicts } from '../../../node/runtime/ports-in-use.ts'
 import type { ContainerRun, Runtime } from '../../../node/runtime/runtime.ts'
 import { World } from '../scheduler/fixtures.ts'
 
@@ -44,7 +44,7 @@ const refusedStart = async (listening: readonly string[]): Promise<readonly stri
   const { ports, node } = world.slot('web.1')
   const refusal = new Failure('E_PORT_IN_USE', 'taken', { facts: { port: ports[0]!.host } })
   const runtime = { start: () => Promise.reject(refusal) } as unknown as Runtime
-  const naming = namingTakenPorts(runtime, {
+  const naming = withPortConflicts(runtime, {
     self: node,
     state: () => world.state,
     readListening: async () => listening,

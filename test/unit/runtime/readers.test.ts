@@ -2,13 +2,13 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Session } from '../../../node/runtime/session.ts'
 import { createReaders } from '../../../node/runtime/sessions/readers.ts'
-import { playedSession } from '../../../node/runtime/sessions/scripted-session.ts'
+import { scriptedSession } from '../../../node/runtime/sessions/scripted-session.ts'
 import { virtualClock } from '../../harness/virtual-clock.ts'
 
 const { signal } = new AbortController()
 
 const output = async (): Promise<Session> =>
-  playedSession(async function* () {
+  scriptedSession(async function* () {
     yield { type: 'exit', code: 0 }
   }, signal)
 

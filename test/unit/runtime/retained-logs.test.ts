@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { silentLog } from '../../../node/diagnostics/log.ts'
-import { createKeptLogs, PART_BYTES, PARTS_MAX } from '../../../node/runtime/logs/retained-logs.ts'
+import { createRetainedLogs, PART_BYTES, PARTS_MAX } from '../../../node/runtime/logs/retained-logs.ts'
 import type { ContainerKey, LogLine } from '../../../node/runtime/runtime.ts'
 import { virtualClock } from '../../harness/virtual-clock.ts'
 
@@ -18,7 +18,8 @@ story.before.each(context => {
 })
 story.after.each(({ directory }) => rmSync(directory, { recursive: true, force: true }))
 
-const open = (directory: string) => createKeptLogs({ directory, clock: virtualClock(NOW_MS), log: silentLog })
+const open = (directory: string) =>
+  createRetainedLogs({ directory, clock: virtualClock(NOW_MS), log: silentLog })
 
 const said = (...lines: readonly string[]): LogLine[] =>
   lines.map((line, at) => ({ atMs: at, stream: at % 2 === 0 ? 'stdout' : 'stderr', line }))
@@ -88,7 +89,7 @@ story('output that breaks off says so at its end', async ({ directory }) => {
 })
 
 story('a disk that refuses costs the output and nothing else', async ({ directory }) => {
-  const kept = createKeptLogs({ directory: '/dev/null', clock: virtualClock(), log: silentLog })
+  const kept = createRetainedLogs({ directory: '/dev/null', clock: virtualClock(), log: silentLog })
   await kept.keep(KEY, '1', stream(said('x')))
   assert.equal(await kept.runs(KEY), [])
   assert.equal(readdirSync(directory), [])
@@ -112,7 +113,7 @@ story('what nobody looks after any more goes, but not what was written of late',
 
 story('a container whose next run never came is forgotten while the program runs', async ({ directory }) => {
   const clock = virtualClock(NOW_MS)
-  const kept = createKeptLogs({ directory, clock, log: silentLog })
+  const kept = createRetainedLogs({ directory, clock, log: silentLog })
   await kept.forgetStrays([])
   await kept.keep(KEY, '1', stream(said('x')))
   const folder = join(directory, 'earlier', 'pods', KEY.pod, KEY.container)

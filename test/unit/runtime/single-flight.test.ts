@@ -1,11 +1,11 @@
 import { setImmediate as turn } from 'node:timers/promises'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { shareQueries } from '../../../node/runtime/single-flight.ts'
+import { singleFlight } from '../../../node/runtime/single-flight.ts'
 
 const setup = () => {
   const asked: { readonly about: string; readonly answer: PromiseWithResolvers<string> }[] = []
-  const query = shareQueries((about: string) => {
+  const query = singleFlight((about: string) => {
     const answer = Promise.withResolvers<string>()
     asked.push({ about, answer })
     return answer.promise

@@ -6,7 +6,7 @@ import type { Reply } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { messageOf } from '../../../diagnostics/errors.ts'
 import { type NamedImage, shownName } from '../../../images/names.ts'
-import type { EngineAnswer } from '../../../runtime/engine-proxy.ts'
+import type { EngineResponse } from '../../../runtime/engine-proxy.ts'
 import { digestFor } from '../../../runtime/images/name.ts'
 import type { Act, DockerDeps } from '../deps.ts'
 import { replyOf } from '../engine.ts'
@@ -15,7 +15,7 @@ import { errorLine, type ProgressLine, seeLines } from './json-stream.ts'
 
 /** Calls `finish` with all that the engine has said, unless that was an error. What `finish` throws becomes the last line. */
 export const withFinish = (
-  answer: EngineAnswer,
+  answer: EngineResponse,
   see: (line: ProgressLine) => void,
   finish: () => Promise<unknown>,
 ): Reply => {

@@ -8,7 +8,7 @@ import { digestFromRegistry } from '../../images/registry.ts'
 /** Deleting a large image takes a while. */
 const REMOVE_DEADLINE_MS = 120_000
 
-export type PresentImage = {
+export type LocalImage = {
   readonly Id?: string
   readonly Size?: number
   /** In a listing, seconds since the epoch. */
@@ -22,18 +22,18 @@ export type PresentImage = {
 }
 
 /** `reference` is a name, with or without a digest, or an ID. Returns null if the image is missing. */
-export const findImage = (engine: Engine, reference: string): Promise<PresentImage | null> =>
+export const findImage = (engine: Engine, reference: string): Promise<LocalImage | null> =>
   inspectImage(engine, reference, 'find an image').catch(onStatus([404], null))
 
 /** The platform in OCI notation, such as `linux/amd64`. */
-export const platformOf = ({ Os = '', Architecture = '' }: PresentImage): string => `${Os}/${Architecture}`
+export const platformOf = ({ Os = '', Architecture = '' }: LocalImage): string => `${Os}/${Architecture}`
 
 export const enginePlatform = async (engine: Engine): Promise<string> => {
   const { Os, Arch } = await engineVersion(engine)
   return platformOf({ Os, Architecture: Arch })
 }
 
-export const listImages = (engine: Engine): Promise<readonly PresentImage[]> =>
+export const listImages = (engine: Engine): Promise<readonly LocalImage[]> =>
   engine.call('list images', abortSignal => engine.docker.listImages({ abortSignal }))
 
 /** `id` may also be a tag. Returns false if a container uses the image, or if an ID has several tags. */
@@ -51,7 +51,7 @@ export const removeImage = async (engine: Engine, id: string): Promise<boolean> 
 }
 
 /** Resolves an image name to its current digest in the registry. */
-export const askRegistry = async (
+export const fetchDigest = async (
   engine: Engine,
   image: string,
   auth: RegistryAuth | null,

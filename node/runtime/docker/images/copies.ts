@@ -1,6 +1,6 @@
 /** Copies images from other nodes, with limited concurrency. */
 import type { Engine } from '../../engine/client.ts'
-import type { ImageCopy, ImageNeighbours } from '../../image-store.ts'
+import type { ImageCopy, ImagePeers } from '../../image-store.ts'
 import { copyNameOf } from '../../images/name.ts'
 import { createKeyedLock } from '../../keyed-lock.ts'
 import { loadImage } from './archive.ts'
@@ -28,7 +28,7 @@ export const createCopies = (engine: Engine) => {
   const locks = createKeyedLock({ concurrencyMax: COPIES_MAX })
 
   return async (
-    { copyOf, makeRoom }: Pick<ImageNeighbours, 'copyOf' | 'makeRoom'>,
+    { copyOf, makeRoom }: Pick<ImagePeers, 'copyOf' | 'makeRoom'>,
     { image, digest }: { readonly image: string; readonly digest: string | null },
     { signal, progress, waits, isForOthers }: CopyOptions,
   ): Promise<Copied> => {

@@ -2,7 +2,7 @@
 import { Failure, messageOf } from '../../../diagnostics/errors.ts'
 import { EngineRefusal } from '../../engine/client.ts'
 import type { FoundAuth } from '../../images/credentials.ts'
-import type { PresentImage } from './calls.ts'
+import type { LocalImage } from './calls.ts'
 
 /** The status that is used for a registry timeout. */
 const TIMEOUT_STATUS = 504
@@ -15,8 +15,10 @@ export const isRefusal = (thrown: unknown): boolean =>
 
 export const isDiskFull = (thrown: unknown): boolean => /no space left on device/i.test(messageOf(thrown))
 
-const reasonOf = (thrown: unknown, { trouble }: FoundAuth): string =>
-  trouble === null ? messageOf(thrown) : `${messageOf(thrown)} (tried without credentials: ${trouble})`
+const reasonOf = (thrown: unknown, { lookupError }: FoundAuth): string =>
+  lookupError === null
+    ? messageOf(thrown)
+    : `${messageOf(thrown)} (tried without credentials: ${lookupError})`
 
 const CAUSE_CHARACTERS_MAX = 60
 
@@ -24,15 +26,15 @@ const CAUSE_CHARACTERS_MAX = 60
  * A short cause for the pod's status in listings. Engines put the URL and the layers first in an error, and the root
  * cause last.
  */
-export const causeOf = (thrown: unknown, { trouble }: FoundAuth): string => {
+export const causeOf = (thrown: unknown, { lookupError }: FoundAuth): string => {
   const cause = messageOf(thrown).trim().split(/:\s+/).at(-1) ?? ''
   const short = cause.length <= CAUSE_CHARACTERS_MAX ? cause : `${cause.slice(0, CAUSE_CHARACTERS_MAX - 1)}…`
-  return trouble === null ? short : `${short} (no credentials)`
+  return lookupError === null ? short : `${short} (no credentials)`
 }
 
 export const missing = (
   image: string,
-  local: PresentImage | null,
+  local: LocalImage | null,
   thrown: unknown,
   found: FoundAuth,
 ): Failure => {

@@ -5,15 +5,15 @@
 import type { ContainerSpec } from '../../../../scheduler/index.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
 import { type Engine, EngineRefusal } from '../../engine/client.ts'
-import type { ImageNeighbours, RegistryConfig } from '../../image-store.ts'
+import type { ImagePeers, RegistryConfig } from '../../image-store.ts'
 import { findAuth, withEachAuth } from '../../images/credentials.ts'
 import { digestFor, digestIn, exactName, isClusterName } from '../../images/name.ts'
 import type { ImageRecords } from '../../images/records.ts'
 import { tagCopy } from './builds.ts'
-import { findImage, listImages, type PresentImage } from './calls.ts'
+import { findImage, type LocalImage, listImages } from './calls.ts'
 import { type CopyOptions, createCopies } from './copies.ts'
 import { isDiskFull, isRefusal, missing } from './failures.ts'
-import { type PullOptions, pullImage, SILENCE_MS_MAX } from './pull.ts'
+import { IDLE_MS_MAX, type PullOptions, pullImage } from './pull.ts'
 
 /**
  * The timeout for the registry's first response when the node has a fallback. Rescheduled pods must not wait long for a
@@ -21,7 +21,7 @@ import { type PullOptions, pullImage, SILENCE_MS_MAX } from './pull.ts'
  */
 const REFRESH_TIMEOUT_MS = 10_000
 
-export type WantedImage = Pick<ContainerSpec, 'pullPolicy' | 'imageDigest'> & {
+export type ImageSpec = Pick<ContainerSpec, 'pullPolicy' | 'imageDigest'> & {
   readonly image: string
   /** If absent, only this machine's credentials are used. */
   readonly registryConfigs?: readonly RegistryConfig[]
@@ -43,11 +43,11 @@ export type ImageMemory = { readonly records: ImageRecords; wallMs(): number }
 export const createImageFetcher = (
   engine: Engine,
   { records, wallMs }: ImageMemory,
-  getPeers: () => ImageNeighbours | null,
+  getPeers: () => ImagePeers | null,
 ) => {
   const copy = createCopies(engine)
 
-  const isBuilt = ({ image, imageDigest }: Pick<WantedImage, 'image' | 'imageDigest'>): boolean =>
+  const isBuilt = ({ image, imageDigest }: Pick<ImageSpec, 'image' | 'imageDigest'>): boolean =>
     isClusterName(image) || getPeers()?.isBuilt(image, imageDigest) === true
 
   const pull = async (name: string, options: PullOptions): Promise<void> => {
@@ -67,7 +67,7 @@ export const createImageFetcher = (
   }
 
   const takeCopy = async (
-    request: WantedImage,
+    request: ImageSpec,
     options: Omit<ImageOptions, 'revision'> & Pick<CopyOptions, 'isForOthers'>,
     waits: boolean,
   ) => {
@@ -85,9 +85,9 @@ export const createImageFetcher = (
   }
 
   const fetch = async (
-    request: WantedImage,
+    request: ImageSpec,
     options: ImageOptions,
-    local: PresentImage | null,
+    local: LocalImage | null,
   ): Promise<void> => {
     const { image, imageDigest, pullPolicy, registryConfigs } = request
     const name = exactName(image, imageDigest)
@@ -105,7 +105,7 @@ export const createImageFetcher = (
           signal: options.signal,
           progress: text => options.progress(`pulling ${image}: ${text}`),
           auth,
-          answerMsMax: local === null && !isUpdate ? SILENCE_MS_MAX : REFRESH_TIMEOUT_MS,
+          timeoutMs: local === null && !isUpdate ? IDLE_MS_MAX : REFRESH_TIMEOUT_MS,
         })
       await withEachAuth(found, pullWith, isRefusal)
     } catch (thrown) {

@@ -5,7 +5,7 @@ import { type Engine, EngineRefusal } from '../../engine/client.ts'
 import type { RegistryAuth } from '../../images/credentials.ts'
 
 /** The idle timeout of a pull. A pull that makes progress has no time limit. */
-export const SILENCE_MS_MAX = 60_000
+export const IDLE_MS_MAX = 60_000
 /** Throttled because each progress message is a write to the Raft log. */
 const PROGRESS_INTERVAL_MS = 2_000
 
@@ -15,20 +15,20 @@ export type PullOptions = {
   progress(text: string): void
   readonly auth: RegistryAuth | null
   /** The timeout for the registry's first response. */
-  readonly answerMsMax: number
+  readonly timeoutMs: number
 }
 
 /** Throws EngineRefusal with the engine's or the registry's reason, E_RUNTIME_UNAVAILABLE, or the signal's own reason. */
 export const pullImage = async (
   engine: Engine,
   image: string,
-  { signal, progress, auth, answerMsMax }: PullOptions,
+  { signal, progress, auth, timeoutMs }: PullOptions,
 ): Promise<void> => {
   const idle = new AbortController()
   const abortSignal = AbortSignal.any([signal, idle.signal])
-  let timer = setTimeout(() => idle.abort(), answerMsMax)
+  let timer = setTimeout(() => idle.abort(), timeoutMs)
   try {
-    const stream = await engine.stream({ what: 'pull an image', withinMs: 2 * SILENCE_MS_MAX }, deadline =>
+    const stream = await engine.stream({ what: 'pull an image', withinMs: 2 * IDLE_MS_MAX }, deadline =>
       openPull(engine, image, auth, AbortSignal.any([deadline, abortSignal])),
     )
     abortSignal.addEventListener('abort', () => stream.destroy(), { once: true })
@@ -36,7 +36,7 @@ export const pullImage = async (
     let reportedAtMs = performance.now()
     for await (const line of jsonLines<PullLine>(stream)) {
       clearTimeout(timer)
-      timer = setTimeout(() => idle.abort(), SILENCE_MS_MAX)
+      timer = setTimeout(() => idle.abort(), IDLE_MS_MAX)
       const refusal = line.errorDetail?.message ?? line.error
       if (refusal !== undefined) throw new EngineRefusal(500, refusal)
       layers.add(line)

@@ -5,7 +5,7 @@
  */
 import { Failure } from '../../../diagnostics/errors.ts'
 import type { Engine } from '../../engine/client.ts'
-import type { ImageNeighbours, ImageStore } from '../../image-store.ts'
+import type { ImagePeers, ImageStore } from '../../image-store.ts'
 import { findAuth, withEachAuth } from '../../images/credentials.ts'
 import {
   copyNameOf,
@@ -17,19 +17,12 @@ import {
 } from '../../images/name.ts'
 import { openImageRecords } from '../../images/records.ts'
 import type { ContainerRun } from '../../runtime.ts'
-import { shareQueries } from '../../single-flight.ts'
+import { singleFlight } from '../../single-flight.ts'
 import { saveImage } from './archive.ts'
 import { listBuilds, pruneBuildCache, removeBuild, tagCopy } from './builds.ts'
-import {
-  askRegistry,
-  enginePlatform,
-  findImage,
-  type PresentImage,
-  platformOf,
-  removeImage,
-} from './calls.ts'
+import { enginePlatform, fetchDigest, findImage, type LocalImage, platformOf, removeImage } from './calls.ts'
 import { causeOf, isRefusal, notCopied, notPulled } from './failures.ts'
-import { createImageFetcher, type ImageMemory, type ImageOptions, type WantedImage } from './fetch.ts'
+import { createImageFetcher, type ImageMemory, type ImageOptions, type ImageSpec } from './fetch.ts'
 import type { PullOptions } from './pull.ts'
 
 /** The number of remembered (revision, image) checks. Evicting the oldest costs at most one extra registry request. */
@@ -40,9 +33,9 @@ export type Images = ImageStore & {
    * Makes the image available. Returns a warning if the registry may have a newer image. Throws E_IMAGE_MISSING with
    * the engine's reason, E_RUNTIME_UNAVAILABLE, or the signal's reason.
    */
-  ensure(request: WantedImage, options: ImageOptions): Promise<string | undefined>
+  ensure(request: ImageSpec, options: ImageOptions): Promise<string | undefined>
   /** The image reference to create the container with. */
-  referenceOf(request: Pick<WantedImage, 'image' | 'imageDigest'>): Promise<string>
+  referenceOf(request: Pick<ImageSpec, 'image' | 'imageDigest'>): Promise<string>
 }
 
 /** `records` tracks the images that this node has fetched. */
@@ -51,7 +44,7 @@ export const createImages = (
   { records, wallMs }: ImageMemory = { records: openImageRecords(null), wallMs: Date.now },
 ): Images => {
   const checked = new Set<string>()
-  let peers: ImageNeighbours | null = null
+  let peers: ImagePeers | null = null
   const { isBuilt, takeCopy, fetch } = createImageFetcher(engine, { records, wallMs }, () => peers)
 
   const markChecked = (checkKey: string): void => {
@@ -64,7 +57,7 @@ export const createImages = (
    * tag, and an image without a registry is known by its ID. Single-flight, because pods that start together look up
    * the same image.
    */
-  const locate = shareQueries(async (name): Promise<{ reference: string; present: PresentImage } | null> => {
+  const locate = singleFlight(async (name): Promise<{ reference: string; present: LocalImage } | null> => {
     const present = await findImage(engine, name)
     if (present !== null) return { reference: name, present }
     const digest = digestIn(name)
@@ -79,12 +72,12 @@ export const createImages = (
    * Tags an untagged image, so that `docker image prune` keeps it. Copies made by earlier versions have no tag, nor do
    * images whose tag has moved.
    */
-  const protect = async ({ Id, RepoTags }: PresentImage, id: string | undefined): Promise<void> => {
+  const protect = async ({ Id, RepoTags }: LocalImage, id: string | undefined): Promise<void> => {
     if (Id !== undefined && id !== undefined && (RepoTags ?? []).length === 0) await tagCopy(engine, Id, id)
   }
 
   /** Selects this engine's variant of a multi-platform image. Throws E_IMAGE_MISSING if there is none. */
-  const forThisEngine = async <Request extends Pick<WantedImage, 'image' | 'imageDigest'>>(
+  const forThisEngine = async <Request extends Pick<ImageSpec, 'image' | 'imageDigest'>>(
     request: Request,
   ): Promise<Request> => {
     const { image, imageDigest } = request
@@ -148,7 +141,7 @@ export const createImages = (
       if (present !== null && !mayMove(image, present)) return null
       const found = await findAuth(image, process.env, registryConfigs)
       try {
-        const query = (auth: PullOptions['auth']) => askRegistry(engine, image, auth, signal)
+        const query = (auth: PullOptions['auth']) => fetchDigest(engine, image, auth, signal)
         return await withEachAuth(found, query, thrown => !signal.aborted && isRefusal(thrown))
       } catch (thrown) {
         const latest = records.all().findLast(({ name }) => name.startsWith(`${image}@`))
@@ -206,7 +199,7 @@ export const createImages = (
 }
 
 /** Throws E_IMAGE_MISSING for a container without an image. */
-export const wantedImage = ({ spec, key, registryConfigs }: ContainerRun): WantedImage => {
+export const imageSpecOf = ({ spec, key, registryConfigs }: ContainerRun): ImageSpec => {
   const { image, imageDigest, pullPolicy } = spec
   if (image !== null && image !== '')
     return {
@@ -226,5 +219,5 @@ export const wantedImage = ({ spec, key, registryConfigs }: ContainerRun): Wante
  * Whether the name can resolve to a different image later. A locally built or loaded image has no registry, and a
  * digest is immutable.
  */
-const mayMove = (image: string, { RepoDigests }: PresentImage): boolean =>
+const mayMove = (image: string, { RepoDigests }: LocalImage): boolean =>
   !image.includes('@') && isFromRegistry(image, RepoDigests ?? [])

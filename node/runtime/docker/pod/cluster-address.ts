@@ -5,7 +5,7 @@
 import type { ContainerInfo } from 'dockerode'
 import type { PodPort } from '../../../../scheduler/index.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
-import type { HostPort, PodPlace } from '../../pod-network.ts'
+import type { HostPort, PodIp } from '../../pod-network.ts'
 import type { PodSandbox } from '../../pod-sandbox.ts'
 import type { ContainerRun, PodKey } from '../../runtime.ts'
 import { type HostPorts, hostPortsOf, isLive, LABEL } from '../containers.ts'
@@ -14,12 +14,12 @@ import type { PodDeps } from './deps.ts'
 
 export type OwnAddresses = {
   /** Allocates the pod's IP. Returns null if the engine must provide the sandbox's network instead. */
-  open(run: ContainerRun, settings: PodSandbox): Promise<PodPlace | null>
+  open(run: ContainerRun, settings: PodSandbox): Promise<PodIp | null>
   /**
    * Adds the network interface to a running sandbox. Throws E_RUNTIME_UNAVAILABLE if the engine is on another machine,
    * after which `open` returns null.
    */
-  attach(pod: string, ip: PodPlace, id: string): Promise<void>
+  attach(pod: string, ip: PodIp, id: string): Promise<void>
   /** Adopts a sandbox that an earlier daemon may have created, and attaches it if necessary. */
   keep(sandbox: ContainerInfo): Promise<void>
   /**
@@ -36,7 +36,7 @@ export const createOwnAddresses = (deps: PodDeps): OwnAddresses => {
   let hasResumed = false
   const attached = new Set<string>()
 
-  const attach = async (pod: string, ip: PodPlace, id: string): Promise<void> => {
+  const attach = async (pod: string, ip: PodIp, id: string): Promise<void> => {
     const pid = await processOf(engine, id)
     if (pid !== null) {
       await network?.attach(pod, ip, { pid })
@@ -84,7 +84,7 @@ export const createOwnAddresses = (deps: PodDeps): OwnAddresses => {
 }
 
 /** The labels from which listings and a restarted daemon recover the pod's IP and host ports. */
-export const addressLabels = ({ pod, address }: ContainerRun, ip: PodPlace): Record<string, string> => {
+export const addressLabels = ({ pod, address }: ContainerRun, ip: PodIp): Record<string, string> => {
   const hostPorts: HostPorts = { hostAddress: address, ports: portsOf(pod) }
   return { [LABEL.address]: ip.address, [LABEL.hostPorts]: JSON.stringify(hostPorts) }
 }

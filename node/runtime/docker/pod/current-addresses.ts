@@ -12,17 +12,17 @@ import { isKept, LABEL } from '../containers.ts'
 
 type Labels = Readonly<Record<string, string>>
 
-export type PresentPlaces = {
+export type CurrentAddresses = {
   /** Returns the container with its address labels overridden by the current values. */
   of(info: ContainerInfo): ContainerInfo
   note(pod: string, labels: Labels): void
   forget(pod: string): void
 }
 
-export const createPresentPlaces = (
+export const createCurrentAddresses = (
   owner: { readonly cluster: string; readonly node: string },
   memory = '/dev/shm',
-): PresentPlaces => {
+): CurrentAddresses => {
   const directory = join(memory, `tutti-${userInfo().uid}`, owner.cluster, owner.node, 'places')
   const fileOf = (pod: string): string => join(directory, safeName(pod))
   const known = new Map<string, Labels>()

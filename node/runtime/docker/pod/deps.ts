@@ -3,7 +3,7 @@ import type { Engine } from '../../engine/client.ts'
 import type { PodNetwork } from '../../pod-network.ts'
 import type { KnownEngine } from '../engine-info.ts'
 import type { Launcher } from '../launch.ts'
-import type { Endings } from '../teardown.ts'
+import type { Teardown } from '../teardown.ts'
 
 export type PodDeps = {
   readonly engine: Engine
@@ -12,7 +12,7 @@ export type PodDeps = {
   readonly isLocal: boolean
   /** The path of this node's API socket. */
   readonly socketPath: string
-  readonly endings: Endings
+  readonly teardown: Teardown
   readonly launcher: Launcher
   readonly abilities: () => Promise<KnownEngine>
   readonly network: PodNetwork | null

@@ -4,7 +4,7 @@
  */
 import { hostname } from 'node:os'
 import type { Dns } from '../../../../scheduler/index.ts'
-import type { PodPlace } from '../../pod-network.ts'
+import type { PodIp } from '../../pod-network.ts'
 import type { MountedFile, PodSandbox } from '../../pod-sandbox.ts'
 
 /** Each file is mounted under its name in `/etc`. */
@@ -17,7 +17,7 @@ ff00::\tip6-mcastprefix
 ff02::1\tip6-allnodes
 ff02::2\tip6-allrouters
 `
-export const nameFilesOf = (settings: PodSandbox, ip: PodPlace): readonly MountedFile[] => {
+export const nameFilesOf = (settings: PodSandbox, ip: PodIp): readonly MountedFile[] => {
   const aliases = Object.entries(aliasesIn(ip, settings)).map(
     ([name, address]) => [name === settings.hostname ? namesOf(settings) : name, address] as const,
   )
@@ -44,7 +44,7 @@ export const nameMounts = (directory: string) =>
  * node.
  */
 export const aliasesIn = (
-  { address, gateway }: PodPlace,
+  { address, gateway }: PodIp,
   settings: PodSandbox,
 ): Readonly<Record<string, string>> => ({
   ...(hasOwnName(settings) ? { [settings.hostname]: address } : {}),
@@ -77,7 +77,7 @@ const NO_SEARCH = '.'
  * the client's address. The second server fails only if its node is down. Without `ndots:0`, a pod with the hostname
  * `db.2` would first query `web` as `web.2`, because a resolver without a `search` line uses the hostname's domain.
  */
-export const dnsOf = ({ dns: servers }: PodPlace, custom: Dns = {}): Dns => ({
+export const dnsOf = ({ dns: servers }: PodIp, custom: Dns = {}): Dns => ({
   servers,
   search: [NO_SEARCH],
   options: custom.search === undefined ? ['timeout:1', 'ndots:0'] : ['timeout:1'],

@@ -9,13 +9,13 @@ import { downloadAll } from '../../downloads.ts'
 import { engineVersion, getArchive, inspectContainer } from '../../engine/calls.ts'
 import { type Engine, onStatus } from '../../engine/client.ts'
 import { safeName } from '../../host/container-folders.ts'
-import { idsOf, make, within } from '../../host/mount-sources.ts'
+import { ensurePath, idsOf, within } from '../../host/mount-sources.ts'
 import { createPodDirectories } from '../../host/pod-directories.ts'
 import type { MountedFile, MountedFiles, RunMount } from '../../pod-sandbox.ts'
 import type { ContainerKey, ContainerRun, PodKey } from '../../runtime.ts'
 import { linkSocket, showsApiSocket, socketMount } from './api-socket.ts'
 import type { PodDeps } from './deps.ts'
-import { makeFolder } from './volume-access.ts'
+import { ensureFolder } from './volume-access.ts'
 import type { VolumeContainers } from './volume-containers.ts'
 import type { EngineVolumes } from './volumes.ts'
 
@@ -114,7 +114,7 @@ export const createMounts = (deps: MountDeps): Mounts => {
     const { source, subPath } = mount
     if (source.type === 'host' && source.create !== undefined) {
       assertLocal(run, `${source.path} made`)
-      await make(source.path, source.create)
+      await ensurePath(source.path, source.create)
     }
     if (source.type === 'files') assertLocal(run, 'files in memory')
     const root = source.type === 'host' ? source.path : await writeFiles(run, position, null)
@@ -135,7 +135,7 @@ export const createMounts = (deps: MountDeps): Mounts => {
         ...(source.type === 'empty' ? { NoCopy: true } : {}),
         ...(await subPathOption(run, mount.subPath)),
       }
-      if (mount.subPath !== undefined) await makeFolder({ engine, containers }, Source, mount.subPath)
+      if (mount.subPath !== undefined) await ensureFolder({ engine, containers }, Source, mount.subPath)
       const options = Object.keys(VolumeOptions).length === 0 ? {} : { VolumeOptions }
       return { Type: 'volume', Source, Target, ReadOnly: readOnly, ...options }
     }

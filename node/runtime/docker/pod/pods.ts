@@ -7,7 +7,7 @@ import { listContainers } from '../../engine/calls.ts'
 import type { ContainerRun, PodKey, Runtime } from '../../runtime.ts'
 import { keyFilter } from '../containers.ts'
 import { createOwnAddresses } from './cluster-address.ts'
-import { createPresentPlaces, type PresentPlaces } from './current-addresses.ts'
+import { type CurrentAddresses, createCurrentAddresses } from './current-addresses.ts'
 import type { PodDeps } from './deps.ts'
 import { createMounts } from './mounts.ts'
 import { createProgramImage } from './program-image.ts'
@@ -23,7 +23,7 @@ export type Pods = {
   /** The methods that the runtime exposes directly. */
   readonly offers: Pick<Runtime, 'volumes' | 'joinNetworks'>
   readonly updateFiles: NonNullable<Runtime['updateFiles']>
-  readonly places: PresentPlaces
+  readonly current: CurrentAddresses
   /** Adds the container's mounts and secret environment variables to the create options. */
   complete(run: ContainerRun, options: ContainerCreateOptions): Promise<ContainerCreateOptions>
   /** Passes the secret environment variables to a command that is executed in a running container. */
@@ -39,9 +39,9 @@ export const createPods = (deps: PodDeps): Pods => {
   const containers = createVolumeContainers({ ...deps, image })
   const volumes = createVolumes(deps, containers)
   const mounts = createMounts({ ...deps, volumes, containers })
-  const places = createPresentPlaces(owner)
+  const current = createCurrentAddresses(owner)
   const addresses = createOwnAddresses(deps)
-  const sandboxes = createSandboxes({ ...deps, image, mounts, places, addresses })
+  const sandboxes = createSandboxes({ ...deps, image, mounts, current, addresses })
   const secrets = createSecretVariables(engine, mounts, containers)
   return {
     sandboxes,
@@ -50,7 +50,7 @@ export const createPods = (deps: PodDeps): Pods => {
       for (const { Id } of await listContainers(engine, { label: keyFilter(key) }, false))
         await mounts.update(key, Id, position, source)
     },
-    places,
+    current,
     share: secrets.share,
     async complete(run, requested) {
       const options = await resolveUser(engine, run, requested)

@@ -10,7 +10,7 @@ import type { ContainerCreateOptions, ContainerInfo } from 'dockerode'
 import type { Dns, PodNetwork } from '../../../../scheduler/index.ts'
 import { Failure, failureOf } from '../../../diagnostics/errors.ts'
 import { listContainers } from '../../engine/calls.ts'
-import type { PodPlace } from '../../pod-network.ts'
+import type { PodIp } from '../../pod-network.ts'
 import type { PodSandbox } from '../../pod-sandbox.ts'
 import type { ContainerRun, PodKey } from '../../runtime.ts'
 import {
@@ -25,7 +25,7 @@ import {
 } from '../containers.ts'
 import { publishing } from '../create-options.ts'
 import { addressLabels, type OwnAddresses } from './cluster-address.ts'
-import type { PresentPlaces } from './current-addresses.ts'
+import type { CurrentAddresses } from './current-addresses.ts'
 import type { PodDeps } from './deps.ts'
 import { aliasesIn, dnsOf, nameFilesOf, nameMounts } from './dns-files.ts'
 import type { Mounts } from './mounts.ts'
@@ -53,7 +53,7 @@ export const hasLostSandbox = (info: ContainerInfo, listed: readonly ContainerIn
 }
 
 /** Whether a kept container can be restarted. If its sandbox was removed, it has lost its network permanently. */
-export const canGoOn = ({ Labels }: ContainerInfo, listed: readonly ContainerInfo[]): boolean =>
+export const canRestart = ({ Labels }: ContainerInfo, listed: readonly ContainerInfo[]): boolean =>
   isKept(Labels) && (!Labels[LABEL.network] || listed.some(({ Id }) => Id === Labels[LABEL.network]))
 
 /**
@@ -106,12 +106,12 @@ export type Sandboxes = {
 type SandboxDeps = PodDeps & {
   readonly image: ProgramImage
   readonly addresses: OwnAddresses
-  readonly places: PresentPlaces
+  readonly current: CurrentAddresses
   readonly mounts: Pick<Mounts, 'shared'>
 }
 
 export const createSandboxes = (deps: SandboxDeps): Sandboxes => {
-  const { engine, endings, launcher, image, abilities, addresses, places, mounts } = deps
+  const { engine, teardown, launcher, image, abilities, addresses, current, mounts } = deps
   const networks = createNetworks(engine)
   /** Single-flight by pod ID. */
   const pendingCreates = new Map<string, Promise<Sandbox>>()
@@ -122,7 +122,7 @@ export const createSandboxes = (deps: SandboxDeps): Sandboxes => {
 
   const endUsers = async (id: string): Promise<void> => {
     const users = await listContainers(engine, { label: [`${LABEL.sandbox}=${id}`] }, false)
-    await Promise.all(users.map(user => endings.stop(user.Id, 0)))
+    await Promise.all(users.map(user => teardown.stop(user.Id, 0)))
   }
 
   const sandbox = (id: string, address: string | null, started: Promise<void>): Sandbox => {
@@ -131,14 +131,14 @@ export const createSandboxes = (deps: SandboxDeps): Sandboxes => {
     return { id, address, started }
   }
 
-  const start = async (id: string, run: ContainerRun, place: PodPlace | null): Promise<void> => {
+  const start = async (id: string, run: ContainerRun, ip: PodIp | null): Promise<void> => {
     const isKept = run.pod.keepsContainers === true
     await launcher.start(id, run.key.podName, { isKept })
-    if (place === null) return
+    if (ip === null) return
     try {
-      await addresses.attach(run.key.pod, place, id)
+      await addresses.attach(run.key.pod, ip, id)
     } catch (thrown) {
-      await (isKept ? endings.stop(id, 0) : endings.remove(id, { force: true, users: 'end' }))
+      await (isKept ? teardown.stop(id, 0) : teardown.remove(id, { force: true, users: 'end' }))
       throw thrown
     }
   }
@@ -154,23 +154,23 @@ export const createSandboxes = (deps: SandboxDeps): Sandboxes => {
    * Writes hosts, hostname and resolv.conf, and returns their directory. Returns null if the engine must write them,
    * which takes longer than all the rest of the start.
    */
-  const nameFiles = async (run: ContainerRun, settings: PodSandbox, place: PodPlace | null) => {
-    if (place === null || !seesFiles) return null
+  const nameFiles = async (run: ContainerRun, settings: PodSandbox, ip: PodIp | null) => {
+    if (ip === null || !seesFiles) return null
     const { sharesUsers, marksFiles } = await abilities()
     // With user remapping, root in a container could not modify the files. With SELinux, no container could read them.
     if (!sharesUsers || marksFiles) return null
-    return mounts.shared(run.key, nameFilesOf(settings, place)).catch(() => null)
+    return mounts.shared(run.key, nameFilesOf(settings, ip)).catch(() => null)
   }
 
-  const create = async (run: ContainerRun, settings: PodSandbox, place: PodPlace | null): Promise<string> => {
+  const create = async (run: ContainerRun, settings: PodSandbox, ip: PodIp | null): Promise<string> => {
     const { architecture } = await abilities()
-    const network = place === null ? await networks.join(run.key, settings) : {}
-    const files = await nameFiles(run, settings, place)
+    const network = ip === null ? await networks.join(run.key, settings) : {}
+    const files = await nameFiles(run, settings, ip)
     const tryCreate = async (names: string | null) => {
-      const options = sandboxOptions(run, settings, await image.ensure(architecture), { place, names })
+      const options = sandboxOptions(run, settings, await image.ensure(architecture), { ip, names })
       const HostConfig = { ...options.HostConfig, ...network.HostConfig }
       const id = await launcher.create(sandboxNameOf(run), { ...options, ...network, HostConfig })
-      if (place === null) await networks.joinOthers(run.key, settings, id)
+      if (ip === null) await networks.joinOthers(run.key, settings, id)
       return id
     }
     try {
@@ -199,16 +199,16 @@ export const createSandboxes = (deps: SandboxDeps): Sandboxes => {
       await networks.change(run.key, previous, settings.networks ?? [])
       return sandbox(Id, null, start(Id, run, null))
     }
-    const place = await addresses.open(run, settings)
-    if (place === null)
+    const ip = await addresses.open(run, settings)
+    if (ip === null)
       throw new Failure('E_RUNTIME_UNAVAILABLE', {
         message: `${run.key.podName} needs an address of its own, and this node gives none now.`,
         why: 'its container was created with one',
         try: 'tutti doctor',
       })
-    await nameFiles(run, settings, place)
-    places.note(run.key.pod, addressLabels(run, place))
-    return sandbox(Id, place.address, start(Id, run, place))
+    await nameFiles(run, settings, ip)
+    current.note(run.key.pod, addressLabels(run, ip))
+    return sandbox(Id, ip.address, start(Id, run, ip))
   }
 
   const provide = async (
@@ -225,12 +225,12 @@ export const createSandboxes = (deps: SandboxDeps): Sandboxes => {
     }
     if (previous !== undefined) {
       await endUsers(previous.Id)
-      await endings.remove(previous.Id, { force: true, users: 'end' })
+      await teardown.remove(previous.Id, { force: true, users: 'end' })
     }
-    const place = isWithoutNetwork(settings) ? null : await addresses.open(run, settings)
+    const ip = isWithoutNetwork(settings) ? null : await addresses.open(run, settings)
     try {
-      const id = await create(run, settings, place)
-      return sandbox(id, place?.address ?? null, start(id, run, place))
+      const id = await create(run, settings, ip)
+      return sandbox(id, ip?.address ?? null, start(id, run, ip))
     } catch (thrown) {
       // Another container of the pod may have created the sandbox first.
       const found = (await listContainers(engine, { label: podFilter(run.key) }, false)).find(isSandbox)
@@ -245,14 +245,14 @@ export const createSandboxes = (deps: SandboxDeps): Sandboxes => {
       const hasKept = listed.some(isKeptContainer)
       for (const info of listed.filter(({ Labels }) => Labels[LABEL.container] === undefined)) {
         if (hasKept && isSandbox(info)) {
-          if (isLive(info)) await endings.stop(info.Id, 0)
+          if (isLive(info)) await teardown.stop(info.Id, 0)
           continue
         }
-        await endings.remove(info.Id, { force: true, users: 'wait' })
+        await teardown.remove(info.Id, { force: true, users: 'wait' })
         await networks.leave(info)
       }
       await addresses.close(key)
-      if (!hasKept) places.forget(key.pod)
+      if (!hasKept) current.forget(key.pod)
       return hasKept
     },
     async joinNetworks(key, desired) {
@@ -285,14 +285,14 @@ const sandboxOptions = (
   run: ContainerRun,
   settings: PodSandbox,
   image: string,
-  { place, names }: { readonly place: PodPlace | null; readonly names: string | null },
+  { ip, names }: { readonly ip: PodIp | null; readonly names: string | null },
 ): ContainerCreateOptions => {
   const { hostNamespaces = [], hostAliases = {} } = settings
   const isOnHost = (name: (typeof hostNamespaces)[number]) => hostNamespaces.includes(name)
-  const ports = isOnHost('network') || place !== null ? null : publishing(run)
-  const network = place === null ? (ports === null ? 'host' : undefined) : 'none'
-  const dns = place === null ? settings.dns : dnsOf(place, settings.dns)
-  const aliases = place === null ? hostAliases : aliasesIn(place, settings)
+  const ports = isOnHost('network') || ip !== null ? null : publishing(run)
+  const network = ip === null ? (ports === null ? 'host' : undefined) : 'none'
+  const dns = ip === null ? settings.dns : dnsOf(ip, settings.dns)
+  const aliases = ip === null ? hostAliases : aliasesIn(ip, settings)
   const sysctls = { ...(names === null ? {} : WITHOUT_IPV6), ...settings.sysctls }
   return {
     Image: image,
@@ -300,7 +300,7 @@ const sandboxOptions = (
     Labels: {
       ...podLabels(run.key),
       ...(run.pod.keepsContainers ? { [LABEL.kept]: 'yes' } : {}),
-      ...(place === null ? {} : addressLabels(run, place)),
+      ...(ip === null ? {} : addressLabels(run, ip)),
     },
     ...(ports === null ? {} : { ExposedPorts: ports.exposed }),
     ...(names === null ? {} : { NetworkDisabled: true }),

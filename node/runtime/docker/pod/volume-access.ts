@@ -82,7 +82,7 @@ const statFolder = async (
 }
 
 /** Creates a directory in a volume if it is missing. `path` is relative to the volume's root. */
-export const makeFolder = async (
+export const ensureFolder = async (
   { engine, containers }: Parts,
   volume: string,
   path: string,

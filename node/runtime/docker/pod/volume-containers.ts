@@ -31,13 +31,13 @@ export type VolumeContainers = {
 export const createVolumeContainers = (
   deps: PodDeps & { readonly image: ProgramImage },
 ): VolumeContainers => {
-  const { engine, owner, endings, launcher, image, abilities } = deps
+  const { engine, owner, teardown, launcher, image, abilities } = deps
   let count = 0
   let cleanup: Promise<unknown> | null = null
 
   const list = (label: string[]) => listContainers(engine, { label })
 
-  const remove = (id: string) => endings.remove(id, { force: true, users: 'end' })
+  const remove = (id: string) => teardown.remove(id, { force: true, users: 'end' })
 
   /** Removes the helpers that a crashed daemon left behind. */
   const removeStale = async (): Promise<void> => {

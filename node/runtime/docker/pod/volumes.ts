@@ -35,7 +35,7 @@ export type EngineVolumes = {
 }
 
 export const createVolumes = (
-  { engine, owner, endings }: PodDeps,
+  { engine, owner, teardown }: PodDeps,
   containers: VolumeContainers,
 ): EngineVolumes => {
   const ownerLabels = { [LABEL.cluster]: owner.cluster, [LABEL.node]: owner.node }
@@ -65,7 +65,7 @@ export const createVolumes = (
       if (!isStatus(thrown, 409)) throw thrown
       const users = await listContainers(engine, { volume: [engineName] })
       if (users.some(user => isLive(user) || isKept(user.Labels))) throw thrown
-      for (const { Id } of users) await endings.remove(Id, { force: false, users: 'end' })
+      for (const { Id } of users) await teardown.remove(Id, { force: false, users: 'end' })
       await remove(engineName)
     }
   }

@@ -7,7 +7,7 @@ import { messageOf } from '../../../diagnostics/errors.ts'
 import type { EngineAddress } from '../../engine/address.ts'
 import { unavailable } from '../../engine/client.ts'
 import { createKeepAliveAgent, openRequest } from '../../engine/http.ts'
-import type { EngineAnswer, EngineProxy, EngineRequest } from '../../engine-proxy.ts'
+import type { EngineProxy, EngineRequest, EngineResponse } from '../../engine-proxy.ts'
 import { openBuildSession } from './build-session.ts'
 
 /** Hop-by-hop headers, which are not forwarded. */
@@ -56,7 +56,7 @@ export const createEngineProxy = (address: EngineAddress): EngineProxy & { close
   }
 
   return {
-    async ask(request): Promise<EngineAnswer> {
+    async ask(request): Promise<EngineResponse> {
       const { oldest, newest } = await getVersions(request.signal)
       const minor = Math.max(oldest, Math.min(newest, minorOf(request.version, newest)))
       const response = await send({ ...request, path: `/v1.${minor}${request.path}` }).catch(thrown => {

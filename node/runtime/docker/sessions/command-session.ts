@@ -4,7 +4,7 @@ import { inspectContainer, resizeTerminal } from '../../engine/calls.ts'
 import type { Engine } from '../../engine/client.ts'
 import type { Session, SessionRequest } from '../../session.ts'
 import { isKept } from '../containers.ts'
-import { presentRunOf } from '../runs.ts'
+import { fetchCurrentRun } from '../runs.ts'
 import { attachStream } from './attach-stream.ts'
 import { connectionSession } from './connection.ts'
 import type { EarlyOutput } from './early-output.ts'
@@ -60,7 +60,7 @@ export const openCommand = async (
  * container.
  */
 const sinceOf = async (engine: Engine, containerId: string): Promise<string> =>
-  ((await presentRunOf(engine, containerId)).fromMs / 1_000).toFixed(3)
+  ((await fetchCurrentRun(engine, containerId)).fromMs / 1_000).toFixed(3)
 
 /**
  * Follows the log instead if the container has no stdin or has exited. An attach to a container that is just exiting

@@ -13,7 +13,7 @@ import { withCleanup } from '../../sessions/readers.ts'
 import { LABEL } from '../containers.ts'
 import type { Images } from '../images/store.ts'
 import { createLauncher } from '../launch.ts'
-import { createEndings, type Endings } from '../teardown.ts'
+import { createTeardown, type Teardown } from '../teardown.ts'
 import { attachStream } from './attach-stream.ts'
 import { connectionSession } from './connection.ts'
 
@@ -42,10 +42,10 @@ export const openDebug = async (
   request: DebugRequest,
   { key, images, clock, signal }: Options,
 ): Promise<Session> => {
-  const endings = createEndings(engine, clock)
-  const launcher = createLauncher(engine, endings)
+  const teardown = createTeardown(engine, clock)
+  const launcher = createLauncher(engine, teardown)
   const owner = `${key.cluster}/${key.node}`
-  await removeOrphans(engine, endings, owner)
+  await removeOrphans(engine, teardown, owner)
   await images.ensure({ image: request.image }, { signal, progress: () => undefined, revision: null })
   const { HostConfig } = await inspectContainer(engine, containerId)
   const name = `tutti-debug-${randomUUID()}`
@@ -60,7 +60,7 @@ export const openDebug = async (
   const remove = (): void => {
     signal.removeEventListener('abort', remove)
     // The engine may be down. The next debug session then removes the orphan.
-    void endings
+    void teardown
       .remove(id, { force: true, users: 'end' })
       .catch(() => undefined)
       .then(() => active.delete(name))
@@ -116,9 +116,9 @@ const optionsOf = (
   },
 })
 
-const removeOrphans = async (engine: Engine, endings: Endings, owner: string): Promise<void> => {
+const removeOrphans = async (engine: Engine, teardown: Teardown, owner: string): Promise<void> => {
   const found = await listContainers(engine, { label: [`${DEBUG_LABEL}=${owner}`] })
   for (const { Id, Names } of found)
     if (!Names.some(name => active.has(name.replace(/^\//, ''))))
-      await endings.remove(Id, { force: true, users: 'end' })
+      await teardown.remove(Id, { force: true, users: 'end' })
 }

@@ -11,7 +11,7 @@ import { forwardTo } from '../../sessions/forward.ts'
 import { streamFrames } from '../../sessions/frames.ts'
 import { inputBytes } from '../../sessions/input.ts'
 import { listFrames } from '../../sessions/process-list.ts'
-import { type Play, playDone, playedSession } from '../../sessions/scripted-session.ts'
+import { doneScript, type Script, scriptedSession } from '../../sessions/scripted-session.ts'
 import type { Images } from '../images/store.ts'
 import { attachTo, openCommand } from './command-session.ts'
 import { openDebug } from './debug.ts'
@@ -50,17 +50,17 @@ export const openSession = async (
     case 'attach':
       return attachTo(engine, containerId, request, options)
     case 'archive':
-      return playedSession(await archiveScript(engine, containerId, request.path), options.signal)
+      return scriptedSession(await archiveScript(engine, containerId, request.path), options.signal)
     case 'extract':
-      return playedSession(extractScript(engine, containerId, request.path), options.signal)
+      return scriptedSession(extractScript(engine, containerId, request.path), options.signal)
     case 'debug':
       return openDebug(engine, containerId, request, options)
     case 'processes':
-      return playedSession(await processesScript(engine, containerId, request.psArgs), options.signal)
+      return scriptedSession(await processesScript(engine, containerId, request.psArgs), options.signal)
     case 'signal':
     case 'pause':
     case 'unpause':
-      return playedSession(await signalScript(engine, containerId, request), options.signal)
+      return scriptedSession(await signalScript(engine, containerId, request), options.signal)
     case 'port-forward':
       return forward(request.port, options)
   }
@@ -72,11 +72,11 @@ const forward = async (port: number, { key, fetchPorts, signal }: SessionOptions
   const name = Object.keys(own).find(each => own[each] === port)
   const target = name === undefined ? (probe.isProxied ? undefined : port) : probe.ports[name]
   if (target === undefined) throw noPort(key, port, Object.values(own))
-  return forwardTo({ address: probe.address, port: target, asked: port, podName: key.podName }, signal)
+  return forwardTo({ address: probe.address, port: target, ownPort: port, podName: key.podName }, signal)
 }
 
 /** The engine runs `ps` on its own machine. */
-const processesScript = async (engine: Engine, containerId: string, psArgs: string): Promise<Play> => {
+const processesScript = async (engine: Engine, containerId: string, psArgs: string): Promise<Script> => {
   const listed = await engine
     .call('list processes', abortSignal =>
       engine.docker.getContainer(containerId).top({ ps_args: psArgs, abortSignal }),
@@ -94,7 +94,7 @@ const signalScript = async (
   engine: Engine,
   containerId: string,
   request: Extract<SessionRequest, { readonly type: 'signal' | 'pause' | 'unpause' }>,
-): Promise<Play> => {
+): Promise<Script> => {
   const container = engine.docker.getContainer(containerId)
   await engine
     .call(`${request.type} a container`, abortSignal => {
@@ -106,11 +106,11 @@ const signalScript = async (
       const code = thrown.status === BAD_REQUEST ? 'E_INVALID' : 'E_CONFLICT'
       throw new Failure(code, thrown.message, { cause: thrown })
     })
-  return playDone
+  return doneScript
 }
 
 /** The engine confines all paths and symlinks to the container. */
-const archiveScript = async (engine: Engine, containerId: string, path: string): Promise<Play> => {
+const archiveScript = async (engine: Engine, containerId: string, path: string): Promise<Script> => {
   const archive = await getArchive(engine, 'copy files', containerId, path).catch(thrown => {
     throw copyFailure(thrown, path)
   })
@@ -120,7 +120,7 @@ const archiveScript = async (engine: Engine, containerId: string, path: string):
   }
 }
 
-const extractScript = (engine: Engine, containerId: string, path: string): Play =>
+const extractScript = (engine: Engine, containerId: string, path: string): Script =>
   async function* (input, signal) {
     const archive = Readable.from(inputBytes(input))
     const stop = () => archive.destroy(new Error('the copy was cancelled'))

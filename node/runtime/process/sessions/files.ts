@@ -11,13 +11,13 @@ import { Failure, messageOf } from '../../../diagnostics/errors.ts'
 import type { Frame } from '../../session.ts'
 import { streamFrames } from '../../sessions/frames.ts'
 import { inputBytes } from '../../sessions/input.ts'
-import type { Play } from '../../sessions/scripted-session.ts'
+import type { Script } from '../../sessions/scripted-session.ts'
 
 /**
  * Names the entries as Docker does: `a/b` and `a/b/` yield `b` with its contents, and `a/b/.` yields only the contents.
  * A symlink is copied as a symlink, unless the path ends with a slash or a dot.
  */
-export const playArchive = async (root: string, path: string): Promise<Play> => {
+export const archiveScript = async (root: string, path: string): Promise<Script> => {
   const target = within(root, path)
   const isFollowed = target === root || /\/\.?$/.test(path)
   const folder = await insideOf(root, isFollowed ? target : dirname(target), path)
@@ -44,7 +44,7 @@ export const playArchive = async (root: string, path: string): Promise<Play> => 
 }
 
 /** `path` must be an existing directory. Files that were copied before an error remain. */
-export const playExtract = async (root: string, path: string): Promise<Play> => {
+export const extractScript = async (root: string, path: string): Promise<Script> => {
   const folder = await insideOf(root, within(root, path), path)
   if (!(await lstat(folder)).isDirectory()) throw notFolder(path)
   return async function* (input, signal): AsyncGenerator<Frame> {

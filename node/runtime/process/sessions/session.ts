@@ -4,25 +4,25 @@ import { join } from 'node:path'
 import type { Clock } from '../../../async/clock.ts'
 import { pause } from '../../../async/stream.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
-import { endOf, keptOutputOf, OutputReader } from '../../logs/output-file.ts'
+import { endOf, OutputReader, readRange } from '../../logs/output-file.ts'
 import type { ContainerKey } from '../../runtime.ts'
 import type { Frame, Session, SessionRequest } from '../../session.ts'
 import { noEngine, noPort, notRunning, worksAfterEnd, wrongPause } from '../../sessions/failures.ts'
 import { forwardTo } from '../../sessions/forward.ts'
 import { dataFrames } from '../../sessions/frames.ts'
 import { listFrames, listOf } from '../../sessions/process-list.ts'
-import { type Play, playedSession } from '../../sessions/scripted-session.ts'
+import { type Script, scriptedSession } from '../../sessions/scripted-session.ts'
 import { variablesOf } from '../exec.ts'
 import type { HostAbilities } from '../host-features.ts'
 import { isAlive } from '../identity.ts'
-import { joining } from '../launch.ts'
+import { enterRun } from '../launch.ts'
 import { FOLLOW_INTERVAL_MS, fileOf, STREAMS } from '../logs.ts'
 import { type FoundProcess, type ProcessRecord, readExitCode } from '../record.ts'
 import { openForCaller, passInput } from '../stdin-pipe.ts'
 import { type FoundUser, lookUpUser } from '../user.ts'
 import { openCommand } from './command.ts'
-import { playArchive, playExtract } from './files.ts'
-import { playSteering, type Steering } from './signals.ts'
+import { archiveScript, extractScript } from './files.ts'
+import { type SignalDeps, signalScript } from './signals.ts'
 
 /** Resolves the user that an exec requests. Returns null to use the container's user. */
 const findExecUser = async (
@@ -56,7 +56,7 @@ const resolvePath = (
   return mount === undefined ? [work, path] : [mount.source, full.slice(mount.target.length)]
 }
 
-export type SessionOptions = Steering & {
+export type SessionOptions = SignalDeps & {
   readonly clock: Clock
   readonly signal: AbortSignal
   readonly abilities: HostAbilities
@@ -72,7 +72,7 @@ const notPrivileged = ({ podName }: ContainerKey): Failure =>
 export const openSession = async (
   found: FoundProcess,
   request: SessionRequest,
-  { clock, signal, abilities, families, lineage, emit }: SessionOptions,
+  { clock, signal, abilities, trees, lineage, emit }: SessionOptions,
 ): Promise<Session> => {
   const { record, folder, identity, state } = found
   const { key, address, ports } = record
@@ -84,7 +84,7 @@ export const openSession = async (
       if (request.privileged === true) throw notPrivileged(key)
       if (state.isPaused) throw wrongPause(key, true)
       const user = await findExecUser(request.user, abilities)
-      const enter = joining(user === null ? record : { ...record, user }, identity, abilities)
+      const enter = enterRun(user === null ? record : { ...record, user }, identity, abilities)
       const env = { ...(await variablesOf(identity)), ...user?.variables }
       const root = record.isApart === true ? `/proc/${identity.pid}/root` : ''
       const start = record.workingFolder ?? work
@@ -94,32 +94,32 @@ export const openSession = async (
       // A client may attach just after a short command has ended.
       if (!isRunning() && !worksAfterEnd(request)) throw notRunning(key)
       const exitCode = () => readExitCode(folder)
-      return playedSession(
+      return scriptedSession(
         await attachScript(folder, { fromStart: request.fromStart, clock, isRunning, exitCode }),
         signal,
       )
     }
     case 'archive':
-      return playedSession(await playArchive(...resolvePath(record, work, request.path)), signal)
+      return scriptedSession(await archiveScript(...resolvePath(record, work, request.path)), signal)
     case 'extract':
-      return playedSession(await playExtract(...resolvePath(record, work, request.path)), signal)
+      return scriptedSession(await extractScript(...resolvePath(record, work, request.path)), signal)
     case 'debug':
       throw noEngine(key)
     case 'processes': {
       if (!isRunning()) throw notRunning(key)
-      const [members = []] = await families.members([lineage])
+      const [members = []] = await trees.members([lineage])
       // The supervisor belongs to Tutti, not to the container.
       const pids = new Set(members.map(({ pid }) => pid).filter(pid => pid !== identity?.pid))
-      return playedSession(await processesScript(request.psArgs, pids, abilities), signal)
+      return scriptedSession(await processesScript(request.psArgs, pids, abilities), signal)
     }
     case 'signal':
     case 'pause':
     case 'unpause':
-      return playedSession(await playSteering(found, request, { families, lineage, emit }), signal)
+      return scriptedSession(await signalScript(found, request, { trees, lineage, emit }), signal)
     case 'port-forward':
       // Other host ports do not belong to the pod.
       if (!Object.values(ports).includes(request.port)) throw noPort(key, request.port, Object.values(ports))
-      return forwardTo({ address, port: request.port, asked: request.port, podName: key.podName }, signal)
+      return forwardTo({ address, port: request.port, ownPort: request.port, podName: key.podName }, signal)
   }
 }
 
@@ -131,7 +131,7 @@ const processesScript = async (
   psArgs: string,
   pids: ReadonlySet<number>,
   { find, toolPath }: Pick<HostAbilities, 'find' | 'toolPath'>,
-): Promise<Play> => {
+): Promise<Script> => {
   const reject = (why: string, hint: string): Failure =>
     new Failure(
       'E_INVALID',
@@ -166,11 +166,11 @@ type AttachOptions = {
 const attachScript = async (
   folder: string,
   { fromStart, clock, isRunning, exitCode }: AttachOptions,
-): Promise<Play> => {
+): Promise<Script> => {
   const readers = await Promise.all(
     STREAMS.map(async stream => {
       const path = fileOf(folder, stream)
-      const position = fromStart ? 0 : (await endOf(path, await keptOutputOf(path))).end
+      const position = fromStart ? 0 : (await endOf(path, await readRange(path))).end
       return { stream, output: new OutputReader(path, position) }
     }),
   )

@@ -80,7 +80,7 @@ while (1) {
 `
 
 /** The arguments that precede the command. */
-export const acceptorWords = (
+export const acceptorArgs = (
   perl: string,
   { connectionsMax = CONNECTIONS_MAX, connectionsMaxPerSource = 0 }: ContainerSpec,
 ): readonly string[] => [

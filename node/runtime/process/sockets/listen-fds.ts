@@ -6,7 +6,7 @@ import type { SocketStream } from '../../../../scheduler/index.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
 import type { ContainerRun } from '../../runtime.ts'
 import type { HostAbilities } from '../host-features.ts'
-import { acceptorWords } from './acceptor.ts'
+import { acceptorArgs } from './acceptor.ts'
 import type { ListeningSocket } from './sockets.ts'
 
 /**
@@ -59,7 +59,7 @@ exec { $ARGV[0] } @ARGV;
  * The wrapper arguments that precede the command. Throws E_COMMAND_INVALID if the command needs an acceptor and Perl is
  * missing.
  */
-export const socketWords = (
+export const socketArgs = (
   { spec }: Pick<ContainerRun, 'spec'>,
   { find }: Pick<HostAbilities, 'find'>,
 ): readonly string[] => {
@@ -67,7 +67,7 @@ export const socketWords = (
   const streams = socketStreams.length === 0 ? [] : ['/bin/sh', '-c', asStreams(socketStreams), 'tutti']
   const perl = startsOnConnection || startsForEachConnection || blockingSockets ? find('perl') : null
   if (startsForEachConnection) {
-    if (perl !== null) return [...acceptorWords(perl, spec), ...streams]
+    if (perl !== null) return [...acceptorArgs(perl, spec), ...streams]
     throw new Failure('E_COMMAND_INVALID', {
       message: `The container ${spec.name} cannot start for each connection here.`,
       why: 'perl, which accepts the connections, is not installed',

@@ -2,7 +2,7 @@
 import { MessageChannel, Worker } from 'node:worker_threads'
 import type { PodPort } from '../../../../scheduler/index.ts'
 import type { OpenSocket } from './socket-files.ts'
-import type { SocketAnswer, SocketOrder, SocketWorkerOptions } from './socket-worker.ts'
+import type { SocketOrder, SocketReply, SocketWorkerOptions } from './socket-worker.ts'
 
 export type PortSockets = {
   /** Rethrows the system error, such as EADDRINUSE. */
@@ -12,7 +12,7 @@ export type PortSockets = {
 }
 
 export const createPortSockets = (): PortSockets => {
-  const waiting = new Map<number, (reply: SocketAnswer) => void>()
+  const waiting = new Map<number, (reply: SocketReply) => void>()
   let holder: { readonly worker: Worker; send(order: SocketOrder): void } | null = null
   let count = 0
 
@@ -25,7 +25,7 @@ export const createPortSockets = (): PortSockets => {
       transferList: [port2],
       name: 'sockets',
     })
-    port1.on('message', (reply: SocketAnswer) => {
+    port1.on('message', (reply: SocketReply) => {
       waiting.get(reply.id)?.(reply)
       waiting.delete(reply.id)
       if (waiting.size === 0) port1.unref()

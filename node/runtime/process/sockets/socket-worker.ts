@@ -24,7 +24,7 @@ export type SocketOrder =
   | { readonly type: 'close'; readonly id: number }
 
 /** `fd` is valid in all threads until the socket is closed. It is -1 in the reply to a close. */
-export type SocketAnswer =
+export type SocketReply =
   | { readonly id: number; readonly fd: number }
   | { readonly id: number; readonly error: NodeJS.ErrnoException }
 
@@ -52,10 +52,10 @@ const work = (): void => {
       // The server has no connections of its own, so it closes immediately.
       servers.get(id)?.close()
       servers.delete(id)
-      port.postMessage({ id, fd: -1 } satisfies SocketAnswer)
+      port.postMessage({ id, fd: -1 } satisfies SocketReply)
       continue
     }
-    const reply = (message: SocketAnswer): void => {
+    const reply = (message: SocketReply): void => {
       port.postMessage(message)
       work()
     }

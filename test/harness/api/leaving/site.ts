@@ -1,7 +1,7 @@
 /** Two nodes that serve all APIs, and a count of all that is open for their clients. */
 import { DIALECTS } from '../../../../node/dialects/dialects.ts'
 import { dataFrames } from '../../../../node/runtime/sessions/frames.ts'
-import { type Play, playedSession } from '../../../../node/runtime/sessions/scripted-session.ts'
+import { type Script, scriptedSession } from '../../../../node/runtime/sessions/scripted-session.ts'
 import { isEnded } from '../../../../scheduler/index.ts'
 import type { Prng } from '../../prng.ts'
 import { ask } from '../client.ts'
@@ -35,11 +35,11 @@ export const buildSite = async (dice: Prng): Promise<Site> => {
   const built = await house(
     ['ash', 'birch'],
     {
-      openSession: async (_, { signal }) => playedSession(play, signal),
+      openSession: async (_, { signal }) => scriptedSession(play, signal),
       engine: {
         async ask({ path, body, signal }) {
           if (body !== undefined && !(body instanceof Uint8Array)) for await (const _ of body);
-          const { frames } = playedSession(play, signal)
+          const { frames } = scriptedSession(play, signal)
           const isStream = /^\/(build|images)/.test(path)
           return { status: 200, headers: {}, body: isStream ? bytesOf(frames) : bytesOf([]) }
         },
@@ -111,7 +111,7 @@ export const buildSite = async (dice: Prng): Promise<Site> => {
 }
 
 /** Some containers print without end, and others are silent. All run until their client leaves. */
-const playing = (open: Set<object>, dice: Prng): Play =>
+const playing = (open: Set<object>, dice: Prng): Script =>
   async function* (_, closed) {
     const session = {}
     open.add(session)

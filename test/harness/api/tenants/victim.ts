@@ -1,7 +1,7 @@
 /** A namespace with one of everything, made through every API. All its names begin with `crimson`, and all its contents have the canary. */
 
 import { DIALECTS } from '../../../../node/dialects/dialects.ts'
-import { playedSession } from '../../../../node/runtime/sessions/scripted-session.ts'
+import { scriptedSession } from '../../../../node/runtime/sessions/scripted-session.ts'
 import {
   type ClusterObject,
   HOST_CLAIM,
@@ -144,7 +144,7 @@ export const buildVictim = async (namespace: string): Promise<Victim> => {
     {
       async openSession({ pod }, { signal }) {
         reached.push(`session ${pod};`)
-        return playedSession(async function* () {}, signal)
+        return scriptedSession(async function* () {}, signal)
       },
       images: {
         find: async (image, id) =>

@@ -4,7 +4,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { detachKeysOf, untilDetached } from '../../../../node/dialects/docker/sessions/converse.ts'
 import type { SessionRequest } from '../../../../node/runtime/session.ts'
-import { playedSession } from '../../../../node/runtime/sessions/scripted-session.ts'
+import { scriptedSession } from '../../../../node/runtime/sessions/scripted-session.ts'
 import type { ContainerSpec } from '../../../../scheduler/index.ts'
 import { closeAll, house } from '../../../harness/api/house.ts'
 import { AT_MS, spec } from '../../../harness/api/world.ts'
@@ -27,7 +27,7 @@ const attachable = async (container: Partial<ContainerSpec> = {}) => {
   const { world, local } = await house(['ash'], {
     openSession: async (request, { signal }) => {
       asked.push(request)
-      return playedSession(async function* (input) {
+      return scriptedSession(async function* (input) {
         yield { type: 'data', stream: 'stdout', bytes: Buffer.from('late\n') }
         for await (const frame of input) {
           written.push(frame.type === 'data' ? String(Buffer.from(frame.bytes)) : frame.type)

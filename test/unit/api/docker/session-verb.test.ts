@@ -6,7 +6,7 @@ import { findContainer } from '../../../../node/dialects/docker/containers/find.
 import { bySession } from '../../../../node/dialects/docker/containers/lifecycle/engine-verb.ts'
 import type { Caller } from '../../../../node/peers/caller.ts'
 import type { SessionRequest } from '../../../../node/runtime/session.ts'
-import { playDone, playedSession } from '../../../../node/runtime/sessions/scripted-session.ts'
+import { doneScript, scriptedSession } from '../../../../node/runtime/sessions/scripted-session.ts'
 import { apiWorld } from '../../../harness/api/world.ts'
 import { ANYBODY, DockerWorld } from './world.ts'
 
@@ -29,7 +29,7 @@ const oneContainer = (isPaused: boolean) => {
   const deps = apiWorld(['ash']).deps('ash', {
     async openSession(request) {
       asked.push(request)
-      return playedSession(playDone, signal)
+      return scriptedSession(doneScript, signal)
     },
   })
   const act = (verb: string, name = '') =>

@@ -1,6 +1,6 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { groupUseOf } from '../../../../node/runtime/docker/cgroup-stats.ts'
+import { readCgroupUsage } from '../../../../node/runtime/docker/cgroup-stats.ts'
 
 const ID = 'c0ffee'.repeat(10)
 const kernel =
@@ -28,7 +28,7 @@ test('the figures of a container are those of its group, also when its programs 
     [`${group}/io.stat`]: '8:0 rbytes=3 wbytes=9 rios=1\n8:16 rbytes=4 wbytes=0 rios=1\n',
     [`${group}/pids.current`]: '2\n',
   })
-  assert.equal(await groupUseOf(7, ID, read), USE)
+  assert.equal(await readCgroupUsage(7, ID, read), USE)
 })
 
 test('with version 1 of control groups, each controller has its own tree', async () => {
@@ -43,12 +43,12 @@ test('with version 1 of control groups, each controller has its own tree', async
       '8:0 Read 7\n8:0 Write 9\n8:0 Total 16\nTotal 16\n',
     [`${at('pids')}/pids.current`]: '2\n',
   })
-  assert.equal(await groupUseOf(7, ID, read), USE)
+  assert.equal(await readCgroupUsage(7, ID, read), USE)
 })
 
 test('the process of another container or machine has no figures', async () => {
-  assert.is(await groupUseOf(7, ID, kernel({ '/proc/7/cgroup': '0::/user.slice\n' })), null)
-  assert.is(await groupUseOf(7, ID, kernel({})), null)
+  assert.is(await readCgroupUsage(7, ID, kernel({ '/proc/7/cgroup': '0::/user.slice\n' })), null)
+  assert.is(await readCgroupUsage(7, ID, kernel({})), null)
 })
 
 test.run()

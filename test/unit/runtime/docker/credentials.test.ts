@@ -107,7 +107,7 @@ test('a secret of the oldest form has its keys at the top, and a broken one hide
   ]
   const find = (image: string) => findAuth(image, { DOCKER_CONFIG: '/nowhere' }, given)
   assert.equal(usersOf(await find('ghcr.io/a')), ['ann'])
-  assert.match((await find('quay.io/a')).trouble ?? '', /"broken" is not valid JSON/)
+  assert.match((await find('quay.io/a')).lookupError ?? '', /"broken" is not valid JSON/)
 })
 
 test('a helper for Docker Hub is asked whichever name of the hub it has', async ({ directory }) => {
@@ -127,7 +127,7 @@ test('a helper for Docker Hub is asked whichever name of the hub it has', async 
 
 test('the next credentials are tried when the registry refuses the first', async () => {
   const auth = (username: string) => ({ serveraddress: 'ghcr.io', username })
-  const found = { auth: auth('old'), others: [auth('new'), auth('spare')], trouble: null }
+  const found = { auth: auth('old'), others: [auth('new'), auth('spare')], lookupError: null }
   const tried: (string | undefined)[] = []
   const pull = (accepted: string) =>
     withEachAuth(

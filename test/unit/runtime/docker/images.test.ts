@@ -53,11 +53,11 @@ story('credentials of the file are found under a host or an old address', async 
     },
   }
   const ann = { serveraddress: 'ghcr.io', username: 'ann', password: 'se:same' }
-  assert.equal(await find(directory, 'ghcr.io/a', config), { auth: ann, trouble: null })
+  assert.equal(await find(directory, 'ghcr.io/a', config), { auth: ann, lookupError: null })
   const hub = { serveraddress: 'https://index.docker.io/v1/', identitytoken: 'abc' }
-  assert.equal(await find(directory, 'nginx', config), { auth: hub, trouble: null })
+  assert.equal(await find(directory, 'nginx', config), { auth: hub, lookupError: null })
   for (const image of ['empty.example/a', 'quay.io/a'])
-    assert.equal(await find(directory, image, config), { auth: null, trouble: null })
+    assert.equal(await find(directory, image, config), { auth: null, lookupError: null })
   const DOCKER_AUTH_CONFIG = JSON.stringify({ auths: { 'ghcr.io': auth('bob:x') } })
   assert.is((await find(directory, 'ghcr.io/a', config, { DOCKER_AUTH_CONFIG })).auth?.username, 'bob')
 })
@@ -100,10 +100,10 @@ story('the progress of a pull is the part of the layers that is here', () => {
 
 story('what is wrong with the credentials is told without them', async ({ directory }) => {
   const broken = await find(directory, 'nginx', '{"auths": {"x": {"auth": "c2VjcmV0"}')
-  assert.match(broken.trouble ?? '', /config\.json is not valid JSON$/)
+  assert.match(broken.lookupError ?? '', /config\.json is not valid JSON$/)
   const lost = await find(directory, 'nginx', { credsStore: 'lost' })
-  assert.match(lost.trouble ?? '', /docker-credential-lost .* not on the PATH/)
-  assert.equal(await findAuth('nginx', { DOCKER_CONFIG: '/nowhere' }), { auth: null, trouble: null })
+  assert.match(lost.lookupError ?? '', /docker-credential-lost .* not on the PATH/)
+  assert.equal(await findAuth('nginx', { DOCKER_CONFIG: '/nowhere' }), { auth: null, lookupError: null })
 })
 
 /** An engine without the image, whose pulls print these lines. */

@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { presentRunOf, rememberFormerEnd } from '../../../../node/runtime/docker/runs.ts'
+import { fetchCurrentRun, recordLastExit } from '../../../../node/runtime/docker/runs.ts'
 import type { Engine } from '../../../../node/runtime/engine/client.ts'
 
 const NEVER = '0001-01-01T00:00:00Z'
@@ -22,30 +22,30 @@ const engineWith = () => {
 
 test('output that a busy engine notes before the start belongs to the run', async () => {
   const { state, engine } = engineWith()
-  await rememberFormerEnd(engine, 'db', true)
+  await recordLastExit(engine, 'db', true)
   Object.assign(state, { Running: true, StartedAt: at(100) })
-  assert.is((await presentRunOf(engine, 'db')).fromMs, 0)
+  assert.is((await fetchCurrentRun(engine, 'db')).fromMs, 0)
   Object.assign(state, { Running: false, FinishedAt: at(101) })
-  assert.is((await presentRunOf(engine, 'db')).fromMs, 0, 'also after its end')
+  assert.is((await fetchCurrentRun(engine, 'db')).fromMs, 0, 'also after its end')
 })
 
 test('the output of the run before is left out, also after the end of the present one', async () => {
   const { state, engine } = engineWith()
   Object.assign(state, { StartedAt: at(100), FinishedAt: at(101) })
-  await rememberFormerEnd(engine, 'db', false)
+  await recordLastExit(engine, 'db', false)
   Object.assign(state, { StartedAt: at(200), FinishedAt: at(201) })
-  assert.equal(await presentRunOf(engine, 'db'), { startedAtMs: 200_000, fromMs: 101_001 })
+  assert.equal(await fetchCurrentRun(engine, 'db'), { startedAtMs: 200_000, fromMs: 101_001 })
 })
 
 test('output that a busy engine notes after the end belongs to the run that ended', async () => {
   const { state, lines, engine } = engineWith()
   Object.assign(state, { StartedAt: at(100), FinishedAt: at(101) })
   lines.push(`${at(101.02)} hello`)
-  await rememberFormerEnd(engine, 'db', false)
+  await recordLastExit(engine, 'db', false)
   Object.assign(state, { Running: true, StartedAt: at(102) })
-  assert.is((await presentRunOf(engine, 'db')).fromMs, 101_021)
+  assert.is((await fetchCurrentRun(engine, 'db')).fromMs, 101_021)
   Object.assign(state, { Running: false, FinishedAt: at(103) })
-  assert.is((await presentRunOf(engine, 'db')).fromMs, 101_021, 'also after its end')
+  assert.is((await fetchCurrentRun(engine, 'db')).fromMs, 101_021, 'also after its end')
 })
 
 test.run()

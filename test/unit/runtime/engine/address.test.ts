@@ -13,10 +13,10 @@ const refusalOf = (text: string, environment = {}): Failure => {
 }
 
 test('an engine listens on a socket or on TCP', () => {
-  assert.equal(engineAddressOf('/run/engine.sock').place, { socketPath: '/run/engine.sock' })
+  assert.equal(engineAddressOf('/run/engine.sock').target, { socketPath: '/run/engine.sock' })
   assert.equal(engineAddressOf('unix:///run/engine.sock').text, '/run/engine.sock')
-  assert.equal(engineAddressOf('tcp://10.0.0.9').place, { host: '10.0.0.9', port: 2_375 })
-  assert.equal(engineAddressOf('tcp://[fd00::9]:99').place, { host: 'fd00::9', port: 99 })
+  assert.equal(engineAddressOf('tcp://10.0.0.9').target, { host: '10.0.0.9', port: 2_375 })
+  assert.equal(engineAddressOf('tcp://[fd00::9]:99').target, { host: 'fd00::9', port: 99 })
   assert.is(isLocalEngine(engineAddressOf('tcp://127.0.0.1:99')), true)
   assert.is(isLocalEngine(engineAddressOf('tcp://build.example:99')), false)
 })

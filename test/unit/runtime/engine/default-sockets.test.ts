@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { usualSockets } from '../../../../node/runtime/engine/default-sockets.ts'
+import { defaultSockets } from '../../../../node/runtime/engine/default-sockets.ts'
 
 test('the system’s engine comes first, then those of the user', () => {
   const environment = { HOME: '/home/me', XDG_RUNTIME_DIR: '/run/user/7' }
-  assert.equal(usualSockets(environment, 7), [
+  assert.equal(defaultSockets(environment, 7), [
     '/var/run/docker.sock',
     '/home/me/.docker/run/docker.sock',
     '/run/podman/podman.sock',
@@ -18,11 +18,11 @@ test('the system’s engine comes first, then those of the user', () => {
     '/home/me/.colima/default/docker.sock',
     '/home/me/.rd/docker.sock',
   ])
-  assert.ok(usualSockets({}, 7).includes('/run/user/7/docker.sock'), 'a service has no variables')
-  assert.is(usualSockets({ ...environment, DOCKER_HOST: 'unix:///my.sock' }, 7)[0], '/my.sock')
+  assert.ok(defaultSockets({}, 7).includes('/run/user/7/docker.sock'), 'a service has no variables')
+  assert.is(defaultSockets({ ...environment, DOCKER_HOST: 'unix:///my.sock' }, 7)[0], '/my.sock')
   assert.equal(
-    usualSockets({ ...environment, DOCKER_HOST: 'tcp://far:2376' }, 7),
-    usualSockets(environment, 7),
+    defaultSockets({ ...environment, DOCKER_HOST: 'tcp://far:2376' }, 7),
+    defaultSockets(environment, 7),
   )
 })
 
@@ -34,7 +34,7 @@ test('the context that was chosen for docker names a socket too', () => {
   writeFileSync(join(meta, 'meta.json'), JSON.stringify({ Name: 'mine', Endpoints: { docker: { Host } } }))
   try {
     const has = (environment: object) =>
-      usualSockets({ DOCKER_CONFIG: folder, ...environment }, 0).includes('/run/mine.sock')
+      defaultSockets({ DOCKER_CONFIG: folder, ...environment }, 0).includes('/run/mine.sock')
     assert.is(has({}), false, 'nobody chose it')
     assert.is(has({ DOCKER_CONTEXT: 'mine' }), true)
     writeFileSync(join(folder, 'config.json'), JSON.stringify({ currentContext: 'mine' }))

@@ -17,7 +17,7 @@ import type { Header } from 'tar-stream'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { Failure } from '../../../../node/diagnostics/errors.ts'
-import { playArchive, playExtract } from '../../../../node/runtime/process/sessions/files.ts'
+import { archiveScript, extractScript } from '../../../../node/runtime/process/sessions/files.ts'
 import type { Frame } from '../../../../node/runtime/session.ts'
 import { packed, unpacked } from '../../../harness/tar.ts'
 
@@ -43,7 +43,7 @@ const extract = async (root: string, path: string, archive: Uint8Array): Promise
     yield { type: 'end', stream: 'stdin' }
   }
   try {
-    const play = await playExtract(root, path)
+    const play = await extractScript(root, path)
     for await (const _ of play(input(), signal));
     return 'copied'
   } catch (thrown) {
@@ -53,7 +53,7 @@ const extract = async (root: string, path: string, archive: Uint8Array): Promise
 }
 
 const archive = async (root: string, path: string) => {
-  const play = await playArchive(root, path)
+  const play = await archiveScript(root, path)
   const chunks: Uint8Array[] = []
   for await (const frame of play((async function* () {})(), signal))
     if (frame.type === 'data') chunks.push(frame.bytes)

@@ -4,18 +4,18 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { make } from '../../../../node/runtime/host/mount-sources.ts'
+import { ensurePath } from '../../../../node/runtime/host/mount-sources.ts'
 
 test('a missing path is made as asked, and one that is there stays what it is', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'tutti-paths-'))
   try {
-    await make(join(directory, 'a/b'), 'directory')
+    await ensurePath(join(directory, 'a/b'), 'directory')
     assert.ok((await stat(join(directory, 'a/b'))).isDirectory())
-    await make(join(directory, 'c/d.conf'), 'file')
+    await ensurePath(join(directory, 'c/d.conf'), 'file')
     assert.is(await readFile(join(directory, 'c/d.conf'), 'utf8'), '')
     await writeFile(join(directory, 'nginx.conf'), 'kept')
-    await make(join(directory, 'nginx.conf'), 'directory')
-    await make(join(directory, 'a'), 'file')
+    await ensurePath(join(directory, 'nginx.conf'), 'directory')
+    await ensurePath(join(directory, 'a'), 'file')
     assert.is(await readFile(join(directory, 'nginx.conf'), 'utf8'), 'kept', 'as docker run -v /FILE:PATH')
   } finally {
     await rm(directory, { recursive: true, force: true })

@@ -4,7 +4,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { systemClock } from '../../../../node/async/clock.ts'
 import {
-  createFamilies,
+  createProcessTrees,
   membersOf,
   type ProcessRow,
   parseRow,
@@ -91,7 +91,10 @@ story('their time to end begins with the signal, however long the search for the
   const clock = systemClock()
   let isSearching = true
   const monotonicMs = () => clock.monotonicMs() - (isSearching ? 10_000 : 0)
-  const ended = createFamilies({ ...clock, monotonicMs }).ask({ leader: null, mark, folder: '/none' }, 5_000)
+  const ended = createProcessTrees({ ...clock, monotonicMs }).ask(
+    { leader: null, mark, folder: '/none' },
+    5_000,
+  )
   isSearching = false
   assert.is(await ended, true)
   assert.is(child.exitCode ?? (await once(child, 'exit'))[0], 0)

@@ -9,7 +9,7 @@ import type { ApiRequest } from '../../../../api/requests/request.ts'
 import type { Answer } from '../../../../api/requests/route.ts'
 import { Failure, hasCode, messageOf } from '../../../../diagnostics/errors.ts'
 import type { NamedImage } from '../../../../images/names.ts'
-import type { BuildSession, EngineAnswer } from '../../../../runtime/engine-proxy.ts'
+import type { BuildSession, EngineResponse } from '../../../../runtime/engine-proxy.ts'
 import { namespacePrefixOf } from '../../../../runtime/images/name.ts'
 import type { Act, DockerDeps } from '../../deps.ts'
 import { askEngine } from '../../engine.ts'
@@ -122,7 +122,7 @@ const buildHere: Act<[Build], Reply> = async (deps, request, build) => {
   )
 }
 
-const startBuild: Act<[Build], EngineAnswer> = async (deps, request, build) => {
+const startBuild: Act<[Build], EngineResponse> = async (deps, request, build) => {
   const { values, network, held } = build
   const { namespace } = request.caller
   const engine = localEngine(deps, 'docker build')

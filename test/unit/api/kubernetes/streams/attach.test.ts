@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { SessionRequest } from '../../../../../node/runtime/session.ts'
-import { playedSession } from '../../../../../node/runtime/sessions/scripted-session.ts'
+import { scriptedSession } from '../../../../../node/runtime/sessions/scripted-session.ts'
 import type { ContainerStatus } from '../../../../../scheduler/index.ts'
 import { ask } from '../../../../harness/api/client.ts'
 import { bearer, closeAll, house } from '../../../../harness/api/house.ts'
@@ -18,7 +18,7 @@ const withPod = async () => {
   const { local, remote, world, tokenFor } = await house(['ash'], {
     openSession: async (request, { signal }) => {
       asked.push(request)
-      return playedSession(async function* () {
+      return scriptedSession(async function* () {
         yield { type: 'exit', code: 0 }
       }, signal)
     },
