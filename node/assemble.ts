@@ -1,6 +1,9 @@
 /**
- * Connects the actors of one node. Transport, disk, runtime, clock and randomness are passed in: real ones by
- * `lifecycle/real-parts.ts`, virtual ones by the simulator. So the simulator tests the code that runs in production.
+ * Wires up the actors of one node: consensus (Raft and the replicated state), gossip (SWIM), the controller, which runs
+ * the control loops while this node is the leader, and the agent, which runs this node's pods.
+ *
+ * Transport, disk, runtime, clock and randomness are injected: real ones by `lifecycle/real-parts.ts`, virtual ones by
+ * the simulator. So the simulator tests the code that runs in production.
  */
 
 import { OfferBook, STOP_GRACE_MS } from '../scheduler/index.ts'
@@ -31,11 +34,14 @@ export const assembleNode = async (parts: NodeParts): Promise<AssembledNode> => 
     ...(parts.yieldTo === undefined ? {} : { yieldTo: parts.yieldTo }),
   })
   let isReady = false
-  const { promise: ready, resolve: becomeReady } = Promise.withResolvers<void>()
+  const { promise: ready, resolve: markReady } = Promise.withResolvers<void>()
   let isStopped = false
   let stopNotice: Promise<void> | null = null
 
-  /** Peers that have sent Raft messages, and when: gossip can probe them later. */
+  /**
+   * When each peer last sent a Raft message. Gossip takes this as proof of liveness and postpones its probe of that
+   * peer.
+   */
   let heardMs = new Map<string, number>()
 
   const consensus = await createConsensus({
@@ -69,18 +75,18 @@ export const assembleNode = async (parts: NodeParts): Promise<AssembledNode> => 
     },
   })
   const { members } = gossip
-  const updateRegularly = (): void => {
+  const updatePeriodically = (): void => {
     if (isStopped) return
     gossip.updateMetadata()
     peerSync.updatePersistentPeers()
-    clock.after(UPDATE_MS, updateRegularly)
+    clock.after(UPDATE_MS, updatePeriodically)
   }
 
   const offers = new OfferBook()
   const dialectHooks = createDialectHooks({
     consensus,
     offers,
-    // A node runs pods only as a member, and then it knows the cluster.
+    // A node runs pods only as a member, so the cluster row exists by then.
     issueCredentials: claims => issuePodCredentials(consensus.state().cluster!, claims, clock.wallMs()),
   })
   let voteReasons = (): VoteReasons => new Map()
@@ -146,10 +152,10 @@ export const assembleNode = async (parts: NodeParts): Promise<AssembledNode> => 
     onRemoved: leaving.removed,
   })
   peerSync.stateChanged()
-  updateRegularly()
+  updatePeriodically()
   const unsubscribe = consensus.subscribe(({ state }) => {
     peerSync.stateChanged()
-    // The announced stop of the previous run may be committed after this run has registered.
+    // The previous run's shutdown announcement may commit after this run has registered. Registering again clears it.
     if (isReady && state.nodes.get(id)?.stopped !== undefined) register()
   })
 
@@ -167,7 +173,7 @@ export const assembleNode = async (parts: NodeParts): Promise<AssembledNode> => 
     {
       onRegistered() {
         isReady = true
-        becomeReady()
+        markReady()
         agent.send({ type: 'agent/Ready' })
       },
       onLeft: leaving.removed,

@@ -1,4 +1,4 @@
-/** Checks the flags and creates the configuration. Only this file reads the environment and sets defaults. */
+/** Validates the flags of `tutti start`, applies defaults and the environment, and builds the node's configuration. */
 import { isIP } from 'node:net'
 import { hostname } from 'node:os'
 import { type ClusterNetwork, isLoopback, NETWORK_DEFAULT, whyNoNetwork } from '../scheduler/index.ts'
@@ -8,17 +8,17 @@ import { defaultDataDirectory } from './files/paths.ts'
 import { advertisedAddresses, type HostPort, hostPortOf } from './transport/host-port.ts'
 import { ipAddressOf, type LookUp, lookUpName } from './transport/own-address.ts'
 
-/** The flags of `tutti start`; null: not given. */
+/** The flags of `tutti start`. A field is null if its flag was not given. */
 export type StartOptions = {
-  /** `HOST:PORT` of members to join through; empty: start a new cluster, or resume the one in the data directory. */
+  /** Seed nodes as `HOST:PORT`. If empty, the node creates a cluster, or resumes the one in its data directory. */
   readonly join: readonly string[]
   /** The join token itself, already read from its file. */
   readonly token: string | null
   readonly name: string | null
   readonly dataDirectory: string | null
-  /** `HOST:PORT` for peers. */
+  /** The `HOST:PORT` on which to listen for peers. */
   readonly listen: string | null
-  /** `HOST:PORT` for the HTTP API; null: the default; `off`: the unix socket only. */
+  /** The `HOST:PORT` of the HTTP API. With `off`, the API is served only on the Unix socket. */
   readonly api: string | null
   readonly labels: Readonly<Record<string, string>>
   readonly runtime: 'auto' | 'docker' | 'process'
@@ -26,22 +26,27 @@ export type StartOptions = {
   readonly logLevel: LogLevel
   readonly logFile: string | null
   /**
-   * The hosts of this node for other machines, best first, if they differ from the listen address. The first one is also the address of
-   * its pods.
+   * The hosts at which other machines reach this node, in order of preference, if they differ from the listen address.
+   * The first is also the address of the node's pods.
    */
   readonly advertise: readonly string[]
-  /** `off`: pods have only ports of this node, and nothing changes in the machine's network. */
+  /** With `off`, pods use only host ports, and the machine's network configuration is not changed. */
   readonly network: 'auto' | 'off'
-  /** Of a new cluster: the addresses of pods and of services, such as `10.80.0.0/14`. Null: the defaults. */
+  /** The pod CIDR and the service CIDR, such as `10.80.0.0/14`. Used only when a cluster is created. */
   readonly podRange: string | null
   readonly serviceRange: string | null
-  /** Of a new cluster: what nodes send each other for pods goes through WireGuard. */
+  /** Encrypts pod traffic between nodes with WireGuard. Used only when a cluster is created. */
   readonly encryptsPods: boolean
-  /** Where web sites are answered, `80,443`: without and with TLS. `off`: nowhere on this node. Null: the default. */
+  /**
+   * The HTTP and HTTPS ports of the reverse proxy for web sites. Defaults to `80,443`; `off` disables the proxy on this
+   * node.
+   */
   readonly sitePorts: string | null
-  /** What answers them. */
+  /** The reverse proxy that serves web sites: the built-in one, or HAProxy. */
   readonly siteProxy: 'own' | 'haproxy'
-  /** IP addresses and CIDR ranges of proxies in front of the sites. Each entry may be a comma-separated list. Absent: none. */
+  /**
+   * IP addresses and CIDR ranges of trusted proxies in front of the sites. Each entry may be a comma-separated list.
+   */
   readonly trustedProxies?: readonly string[]
 }
 
@@ -49,16 +54,16 @@ export type NodeConfig = {
   readonly join: readonly string[]
   readonly token: string | null
   readonly name: string
-  /** False: the name is a default, and may get a suffix. */
+  /** False if the name is derived from the hostname. Such a name gets a suffix when it is already taken. */
   readonly isNameChosen: boolean
   readonly dataDirectory: string
   readonly listen: HostPort
   readonly api: HostPort | null
-  /** The IP address of the pods' ports: that of the first of `addresses`. */
+  /** The IP address at which pods' ports are published. It is resolved from the first of `addresses`. */
   readonly address: string
-  /** All hosts of this node for its peers, best first. Names are not resolved. */
+  /** The hosts that this node advertises to its peers, in order of preference. Hostnames are left unresolved. */
   readonly addresses: readonly string[]
-  /** The address is a loopback address, so all members are on this machine. */
+  /** True if `address` is a loopback address, which implies that all members run on this machine. */
   readonly isOneMachine: boolean
   readonly labels: Readonly<Record<string, string>>
   readonly runtime: 'auto' | 'docker' | 'process'
@@ -66,32 +71,31 @@ export type NodeConfig = {
   readonly logLevel: LogLevel
   readonly logFile: string | null
   readonly network: 'auto' | 'off'
-  /** Of a new cluster. */
+  /** The pod and service CIDRs. Used only when a cluster is created. */
   readonly ranges: ClusterNetwork
-  /** Dynamic host ports. They are below Linux's ephemeral ports, which outgoing connections use. */
+  /** The range of dynamic host ports. It lies below Linux's ephemeral ports, which outgoing connections use. */
   readonly portRange: readonly [number, number]
-  /** Null: this node answers no web sites. */
+  /** Null if this node serves no web sites. */
   readonly sitePorts: SitePortNumbers | null
   readonly siteProxy: 'own' | 'haproxy'
-  /** IP addresses and CIDR ranges whose `X-Forwarded-For` and `X-Forwarded-Proto` count. */
+  /** IP addresses and CIDR ranges whose `X-Forwarded-For` and `X-Forwarded-Proto` headers are trusted. */
   readonly trustedProxies?: readonly string[]
 }
 
-/** Without and with TLS. */
 export type SitePortNumbers = { readonly http: number; readonly https: number }
 
 export const PEER_PORT_DEFAULT = 7701
 export const API_PORT_DEFAULT = 7700
 const PORT_RANGE_DEFAULT: readonly [number, number] = [20_000, 29_999]
 const LABELS_MAX = 64
-/** The limit of an announcement in `membership/discovery.ts`. */
+/** A multicast announcement carries at most this many addresses (`membership/discovery.ts`). */
 const ADVERTISED_MAX = 4
 
 const NAME = /^[a-z][a-z0-9-]{0,62}$/
 const LABEL_KEY = /^[a-zA-Z0-9][a-zA-Z0-9._/-]{0,62}$/
 const LABEL_VALUE = /^[\w.:/+-]{0,63}$/
 
-/** Throws Failure: E_INVALID with the flag, or E_UNREACHABLE if the name server does not answer. */
+/** Throws E_INVALID, which names the bad flag, or E_UNREACHABLE if the DNS server does not respond. */
 export const resolveConfig = async (
   options: StartOptions,
   lookUp: LookUp = lookUpName,
@@ -102,8 +106,8 @@ export const resolveConfig = async (
   for (const seed of options.join) parseHostPort(seed, '--join')
   if (options.join.length > 0 && options.token === null) throw tokenMissing(options.join[0] as string)
   if (options.name !== null && !NAME.test(options.name)) throw badName(options.name)
-  checkLabels(options.labels)
-  const addresses = hostsOf(options.advertise, listen)
+  validateLabels(options.labels)
+  const addresses = advertisedHosts(options.advertise, listen)
   const listenAddress = await ipAddressOf(listen.host, '--listen', lookUp)
   const address = await ipAddressOf(addresses[0] as string, '--advertise', lookUp)
   return Object.freeze({
@@ -123,9 +127,9 @@ export const resolveConfig = async (
     logLevel: options.logLevel,
     logFile: options.logFile,
     network: options.network,
-    ranges: rangesOf(options),
+    ranges: parseRanges(options),
     portRange: PORT_RANGE_DEFAULT,
-    sitePorts: sitePortsOf(options.sitePorts),
+    sitePorts: parseSitePorts(options.sitePorts),
     siteProxy: options.siteProxy,
     trustedProxies: (options.trustedProxies ?? []).flatMap(list => list.split(',')).map(parseTrustedProxy),
   })
@@ -142,19 +146,19 @@ const parseTrustedProxy = (text: string): string => {
   })
 }
 
-const sitePortsOf = (text: string | null): SitePortNumbers | null => {
+const parseSitePorts = (text: string | null): SitePortNumbers | null => {
   if (text === 'off') return null
   const [http = 0, https = 0, ...more] = (text ?? '80,443').split(',').map(Number)
   const isPort = (port: number): boolean => Number.isInteger(port) && port > 0 && port <= 65_535
   if (isPort(http) && isPort(https) && http !== https && more.length === 0) return { http, https }
   throw new Failure('E_INVALID', {
-    message: `--site-ports ${text} are not two ports`,
-    why: 'sites are answered on one port without TLS and on another one with it',
+    message: `--site-ports ${text} must be two different ports`,
+    why: 'sites are served on one port for HTTP and on another for HTTPS',
     try: '--site-ports 8080,8443, or off',
   })
 }
 
-const rangesOf = ({ podRange, serviceRange, encryptsPods }: StartOptions): ClusterNetwork => {
+const parseRanges = ({ podRange, serviceRange, encryptsPods }: StartOptions): ClusterNetwork => {
   const ranges = {
     pods: podRange ?? NETWORK_DEFAULT.pods,
     services: serviceRange ?? NETWORK_DEFAULT.services,
@@ -163,25 +167,25 @@ const rangesOf = ({ podRange, serviceRange, encryptsPods }: StartOptions): Clust
   const problem = whyNoNetwork(ranges)
   if (problem === null) return ranges
   throw new Failure('E_INVALID', {
-    message: `the ranges for pods and services can't be used: ${problem}`,
+    message: `invalid pod or service CIDR: ${problem}`,
     try: `--pod-range ${NETWORK_DEFAULT.pods} --service-range ${NETWORK_DEFAULT.services}`,
   })
 }
 
-/** The given hosts, else the addresses of the machine. */
-const hostsOf = (advertise: readonly string[], listen: HostPort): readonly string[] => {
+/** Returns the `--advertise` hosts, or else the machine's own addresses. */
+const advertisedHosts = (advertise: readonly string[], listen: HostPort): readonly string[] => {
   if (advertise.length > ADVERTISED_MAX)
     throw new Failure('E_INVALID', {
       message: `--advertise was given ${advertise.length} times`,
-      why: `other nodes try the addresses one after the other, so there are at most ${ADVERTISED_MAX}`,
-      try: 'name the addresses that the other machines reach',
+      why: `peers try the addresses in order, so at most ${ADVERTISED_MAX} are allowed`,
+      try: 'specify only the addresses that other machines can reach',
     })
   const hosts =
     advertise.length > 0 ? advertise : advertisedAddresses(listen).map(text => hostPortOf(text).host)
   return [...new Set(hosts)].slice(0, ADVERTISED_MAX)
 }
 
-/** `HOST:PORT` or `[V6]:PORT`; a port from 0 (any free one) to 65535. */
+/** Parses `HOST:PORT` or `[IPv6]:PORT`. Port 0 means any free port. */
 export const parseHostPort = (text: string, flag: string): HostPort => {
   const match = /^(?:\[([0-9a-fA-F:]+)\]|([^:\s]+)):(\d{1,5})$/.exec(text)
   const port = Number(match?.[3])
@@ -195,7 +199,7 @@ export const parseHostPort = (text: string, flag: string): HostPort => {
   return { host: (match[1] ?? match[2]) as string, port }
 }
 
-const checkLabels = (labels: Readonly<Record<string, string>>): void => {
+const validateLabels = (labels: Readonly<Record<string, string>>): void => {
   const entries = Object.entries(labels)
   if (entries.length > LABELS_MAX) throw new Failure('E_INVALID', `a node has at most ${LABELS_MAX} labels`)
   const wrong = entries.find(
@@ -211,7 +215,7 @@ const checkLabels = (labels: Readonly<Record<string, string>>): void => {
 
 const tokenMissing = (seed: string): Failure =>
   new Failure('E_AUTH', {
-    message: `joining through ${seed} needs a join token`,
+    message: `joining through ${seed} requires a join token`,
     why: 'a cluster only admits nodes with a token',
     try: 'on any member: tutti token create    then: TUTTI_TOKEN=file:/run/token tutti start --join …',
   })

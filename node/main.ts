@@ -1,6 +1,10 @@
 /**
- * Starts a node in three phases: `openResources` opens the disk, the network and the runtime, `assembleNode` starts consensus, gossip, the
- * controller and the agent, and the rest of `run` adds the services and the API around them. Stops everything in reverse order.
+ * The entry point of the daemon. Every node runs the same daemon: a Raft replica of the cluster state, a gossip member,
+ * the agent for its own pods and the API server. Control loops run only on the Raft leader.
+ *
+ * Startup has three phases: `openResources` opens the disk, the network and the runtime, `assembleNode` starts
+ * consensus, gossip, the controller and the agent, and the rest of `run` adds the services and the API. Shutdown closes
+ * everything in reverse order.
  */
 import { randomUUID } from 'node:crypto'
 import { readFileSync } from 'node:fs'
@@ -41,40 +45,49 @@ export type RunningNode = {
   readonly id: string
   readonly name: string
   readonly clusterName: string
-  /** What the node did at its start. */
+  /** How the node entered its cluster at this start. */
   readonly origin: 'created' | 'joined' | 'resumed'
   readonly runtime: RuntimeKind
-  /** The `host:port` for other nodes to join. */
+  /** The `host:port` through which other nodes can join. */
   readonly peerAddress: string
   readonly apiUrl: string | null
   readonly socketPath: string
   readonly dataDirectory: string
-  /** Resolves when the node ends by itself: null after a leave, else the reason. */
+  /**
+   * Resolves when the node needs to exit: with null after it has left the cluster, or else with the reason for the
+   * failure.
+   */
   readonly ended: Promise<string | null>
-  /** Hands leadership over and stops; containers run on. Idempotent. */
+  /** Transfers leadership and shuts down. Containers keep running. Idempotent. */
   stop(): Promise<void>
 }
 
 const VERSION = (
   JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8')) as { version: string }
 ).version
-/** After a leave, the reply to `tutti leave` must still reach its caller. */
+/** Delays the exit after a leave, so that the response to `tutti leave` reaches the client. */
 const LEAVE_REPLY_MS = 500
 
-/** The start of a new member waits this long for its replica. After that, `tutti status` shows the reason. */
+/**
+ * How long a new member's startup waits for its replica to catch up. After that, `tutti status` shows why it is not
+ * ready.
+ */
 const READY_WITHIN_MS = 10_000
 
 const lag = new LoopLag(systemClock())
 const clock = coalescingClock(lag.clock)
 
-/** Throws Failure. Then nothing runs, and at most an unused data directory is left. `detect`: finds what runs the node's pods. */
+/**
+ * Throws Failure, in which case nothing is left running, and at most an unused data directory remains. `detect` finds
+ * the container runtime.
+ */
 export const startNode = async (options: StartOptions, detect = detectRuntime): Promise<RunningNode> => {
   const config = await resolveConfig(options)
   makeDataDirectory(config.dataDirectory)
   const file = config.logFile === null ? {} : { file: config.logFile }
   const log = createLog({ level: config.logLevel, ...file })
   await untilWritable({ directory: config.dataDirectory, clock, log })
-  // Taken before any other file is opened, and released last.
+  // The lock is taken before any other file is opened, and released last.
   const lock = await lockDirectory(config.dataDirectory)
   const opened: (() => unknown)[] = [() => lock.release()]
   try {
@@ -106,17 +119,18 @@ const run = async (resources: NodeResources, ended: RunningNode['ended']): Promi
   network.useVault(node.vault)
   network.follow(facts.id, consensus)
   opened.push(startCertificates({ node, network, clock, log }))
-  // From now on the log has the node, and this disk has the log.
+  // Once the node is ready, it is registered and this disk holds the Raft log, so the bootstrap data is no longer
+  // needed.
   void node.ready
     .then(() => keepRecord({ ...entry.record, founded: null, admission: null, hasLog: true }))
-    .catch(thrown => log.warn('record of this node not saved', { error: messageOf(thrown) }))
+    .catch(thrown => log.warn('failed to save node.json', { error: messageOf(thrown) }))
   const notes = createAuditWriter({ node: facts, consensus, clock, randomId: randomUUID, log })
   opened.push(() => notes.stop())
   startMembership(resources, node, auditFailedJoin(notes))
   const leave = async (by: Author) => {
     await node.leave(by)
     network.leave()
-    // After all other writes to the directory, and before the lock is released.
+    // Inserted so that it runs after all other writes to the directory, and before the lock is released.
     opened.splice(1, 0, () => forgetMembership(dataDirectory))
     clock.after(LEAVE_REPLY_MS, () => end(null))
   }
@@ -143,9 +157,11 @@ const run = async (resources: NodeResources, ended: RunningNode['ended']): Promi
   opened.push(connectImages({ ...local, directory: detected.imageDirectory, state }))
   await api.start()
   network.serveApi(api.listenForPods)
-  // Comes before the API stops, which may take seconds. If all nodes stop, this write still needs a majority.
+  // At shutdown this runs before the API stops, which may take seconds. If all nodes stop together, the announcement
+  // needs a quorum while there still is one.
   opened.push(() => hasFailed || node.announceStop())
-  // Stops before that announcement, which a later registration would revoke.
+  // Stops before the shutdown announcement, because reporting registers the node again, which would revoke the
+  // announcement.
   opened.push(reportFailures({ facts, network, consensus, clock, log }))
   if (entry.how !== 'resumed') await Promise.race([node.ready, pause(READY_WITHIN_MS)])
   return {

@@ -1,23 +1,26 @@
-/** Calls the operator's hook for machines: a URL, or a program of this machine. Both get JSON without secrets. */
+/**
+ * Calls the cluster autoscaler's hook, which adds or removes machines: a webhook or a local command. Both receive JSON
+ * without secrets.
+ */
 import { spawn } from 'node:child_process'
 import { lookup } from 'node:dns/promises'
 import type { HookCall, MachineHook } from '../../scheduler/index.ts'
 import { messageOf } from '../diagnostics/errors.ts'
 import { isLinkLocal } from '../runtime/link-local.ts'
 
-/** Clouds need about a minute to start a machine, and some programs wait for that. */
-const ANSWER_MS_MAX = 300_000
+/** Clouds need about a minute to start a machine, and some hooks block until it has started. */
+const TIMEOUT_MS = 300_000
 
-/** Rejects with a reason that holds neither the URL nor what the hook has written, because all users may read it. */
+/** Rejects with an error that contains neither the URL nor the hook's output, because all users can read the error. */
 export const callHook = (hook: MachineHook, call: HookCall): Promise<void> => {
-  const text = `${JSON.stringify(call)}\n`
-  return hook.type === 'webhook' ? post(hook.url, text) : run(hook.program, text)
+  const body = `${JSON.stringify(call)}\n`
+  return hook.type === 'webhook' ? post(hook.url, body) : run(hook.program, body)
 }
 
 const post = async (url: string, body: string): Promise<void> => {
   const fail = (thrown: Error): never => {
     // The outer error only says `fetch failed`.
-    throw new Error(`the webhook gives no answer: ${codeOf(thrown.cause ?? thrown)}`)
+    throw new Error(`the webhook did not respond: ${codeOf(thrown.cause ?? thrown)}`)
   }
   const { hostname } = new URL(url)
   const found = await lookup(hostname.replace(/^\[|\]$/g, ''), { all: true }).catch(fail)
@@ -28,37 +31,40 @@ const post = async (url: string, body: string): Promise<void> => {
     headers: { 'content-type': 'application/json' },
     body,
     redirect: 'error',
-    signal: AbortSignal.timeout(ANSWER_MS_MAX),
+    signal: AbortSignal.timeout(TIMEOUT_MS),
   }).catch(fail)
   await response.body?.cancel()
-  if (!response.ok) throw new Error(`the webhook answers with the status ${response.status}`)
+  if (!response.ok) throw new Error(`the webhook responded with status ${response.status}`)
 }
 
-/** `ECONNREFUSED`. Messages may contain addresses. */
+/** Prefers the error code, such as `ECONNREFUSED`, because the message may contain addresses. */
 const codeOf = (thrown: unknown): string =>
   thrown instanceof Error && 'code' in thrown && typeof thrown.code === 'string'
     ? thrown.code
     : messageOf(thrown)
 
-/** It has no variables of the node but these, and no shell. What it writes goes to the log of the node's service. */
+/**
+ * Runs the command without a shell, and with only PATH and HOME in its environment. Its output goes to the daemon's
+ * stdout and stderr.
+ */
 const run = (program: string, input: string): Promise<void> =>
   new Promise((resolve, reject) => {
     const { PATH = '', HOME = '' } = process.env
     const child = spawn(program, [], { stdio: ['pipe', 'inherit', 'inherit'], env: { PATH, HOME } })
     // The `timeout` option of `spawn` leaks its timer when the program does not start.
-    const timer = setTimeout(() => child.kill(), ANSWER_MS_MAX)
+    const timer = setTimeout(() => child.kill(), TIMEOUT_MS)
     for (const event of ['error', 'exit']) child.on(event, () => clearTimeout(timer))
-    child.on('error', thrown => reject(new Error(`the command does not start: ${codeOf(thrown)}`)))
+    child.on('error', thrown => reject(new Error(`the command failed to start: ${codeOf(thrown)}`)))
     child.on('exit', (code, signal) =>
       code === 0
         ? resolve()
         : reject(
             new Error(
-              `the command has ended with ${signal ?? `exit code ${code}`}; its output is in the log of the node`,
+              `the command exited with ${signal ?? `exit code ${code}`}; its output is in the node's log`,
             ),
           ),
     )
-    // It may end without reading.
+    // Ignores EPIPE: the command may exit without reading stdin.
     child.stdin.on('error', () => undefined)
     child.stdin.end(input)
   })

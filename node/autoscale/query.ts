@@ -1,34 +1,37 @@
-/** Asks a Prometheus server for one number. */
+/** Runs a PromQL query that returns a single number, for workload autoscaling. */
 import { Failure, messageOf } from '../diagnostics/errors.ts'
 import { guardBySpelling, guardedGet, isSuccess, readText } from '../runtime/guarded-get.ts'
 
-const ANSWER_MS_MAX = 4_000
-const ANSWER_BYTES_MAX = 64 * 1024
+const TIMEOUT_MS = 4_000
+const BODY_BYTES_MAX = 64 * 1024
 
-/** Throws Failure, without what the server has said: whoever wrote the query may not be the one to read it. */
+/** Throws a Failure that omits the response body: the author of the query may not be authorized to read it. */
 export const askPrometheus = async (url: string, query: string): Promise<number> => {
-  const asked = new URL(url)
-  // Appended to the path, so that a `#` or `?` in the URL cannot cut it off.
-  asked.pathname = `${asked.pathname.replace(/\/$/, '')}/api/v1/query`
-  asked.searchParams.set('query', query)
+  const target = new URL(url)
+  // Appends to the parsed path, so that a `#` or `?` in the URL cannot cut off the suffix.
+  target.pathname = `${target.pathname.replace(/\/$/, '')}/api/v1/query`
+  target.searchParams.set('query', query)
   const fail = (thrown: NodeJS.ErrnoException): never => {
-    throw wrong(url, thrown.code === 'ECONNRESET' ? 'other side closed' : messageOf(thrown.cause ?? thrown))
+    throw queryFailure(
+      url,
+      thrown.code === 'ECONNRESET' ? 'other side closed' : messageOf(thrown.cause ?? thrown),
+    )
   }
-  const signal = AbortSignal.timeout(ANSWER_MS_MAX)
-  const response = await guardedGet(asked, { guard: guardBySpelling(asked), signal }).catch(fail)
+  const signal = AbortSignal.timeout(TIMEOUT_MS)
+  const response = await guardedGet(target, { guard: guardBySpelling(target), signal }).catch(fail)
   if (!isSuccess(response)) {
     response.destroy()
-    throw wrong(url, `it answers with the status ${response.statusCode}`)
+    throw queryFailure(url, `it responded with status ${response.statusCode}`)
   }
-  const text = await readText(response, ANSWER_BYTES_MAX).catch(fail)
-  if (text === null) throw wrong(url, 'its answer is too long')
-  const value = numberIn(text)
+  const text = await readText(response, BODY_BYTES_MAX).catch(fail)
+  if (text === null) throw queryFailure(url, 'the response is too large')
+  const value = parseResult(text)
   if (value !== null) return value
-  throw wrong(url, 'its answer is not one number: add sum(…) to the query')
+  throw queryFailure(url, 'the result is not a single number: add sum(…) to the query')
 }
 
-/** Of a vector with one sample, or of a scalar. */
-const numberIn = (text: string): number | null => {
+/** Parses a scalar, or a vector with exactly one sample. Null for any other result. */
+const parseResult = (text: string): number | null => {
   try {
     const { data } = JSON.parse(text) as {
       readonly data?: { readonly resultType?: string; readonly result?: unknown }
@@ -43,5 +46,5 @@ const numberIn = (text: string): number | null => {
   }
 }
 
-const wrong = (url: string, why: string): Failure =>
-  new Failure('E_UNREACHABLE', { message: `Prometheus at ${url} gives no answer for autoscaling`, why })
+const queryFailure = (url: string, why: string): Failure =>
+  new Failure('E_UNREACHABLE', { message: `the autoscaling query to Prometheus at ${url} failed`, why })

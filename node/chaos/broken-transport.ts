@@ -1,4 +1,7 @@
-/** Loses or delays what other nodes send and get, while the connections stay open: as in a network that drops packets. */
+/**
+ * A transport wrapper for fault injection. It drops or delays traffic to and from peers while the connections stay
+ * open, like a network that loses packets.
+ */
 import type { Clock } from '../async/clock.ts'
 import { pause } from '../async/stream.ts'
 import { Failure } from '../diagnostics/errors.ts'
@@ -7,36 +10,38 @@ import type { CallOptions, PeerId, Transport } from '../transport/transport.ts'
 export type Breakage = {
   readonly clock: Clock
   isCutOff(peer: PeerId): boolean
-  /** 0: nothing is late. */
+  /** The injected latency; 0 for none. */
   delayMs(): number
 }
 
 export const brokenTransport = (transport: Transport, { clock, isCutOff, delayMs }: Breakage): Transport => {
-  /** Each timer lets the oldest one go on, so they stay in order, whichever timer is first. */
+  /**
+   * A FIFO of delayed deliveries. Each timer runs the oldest one, so order is preserved whichever timer fires first.
+   */
   const waiting: (() => void)[] = []
-  const late = (act: () => void): void => {
+  const delay = (action: () => void): void => {
     const waitMs = delayMs()
-    if (waitMs === 0 && waiting.length === 0) return act()
-    waiting.push(act)
+    if (waitMs === 0 && waiting.length === 0) return action()
+    waiting.push(action)
     clock.after(waitMs, () => waiting.shift()!())
   }
-  const pass = async (to: PeerId, options: CallOptions): Promise<void> => {
+  const applyFaults = async (to: PeerId, options: CallOptions): Promise<void> => {
     const { timeoutMs, signal = new AbortController().signal } = options
     const isLost = isCutOff(to)
     const waitMs = isLost ? timeoutMs : delayMs()
     if (waitMs > 0) await pause(clock, waitMs, signal)
-    if (isLost || isCutOff(to)) throw new Failure('E_TIMEOUT', `no answer within ${timeoutMs} ms`)
+    if (isLost || isCutOff(to)) throw new Failure('E_TIMEOUT', `no response within ${timeoutMs} ms`)
   }
   const receive =
     (handler: (from: PeerId, message: unknown) => void) =>
     (from: PeerId, message: unknown): void =>
-      isCutOff(from) ? undefined : late(() => handler(from, message))
+      isCutOff(from) ? undefined : delay(() => handler(from, message))
 
-  const changed: Partial<Transport> = {
+  const overrides: Partial<Transport> = {
     send(to, channel, message) {
       if (isCutOff(to)) return true
       let isQueued = true
-      late(() => {
+      delay(() => {
         isQueued = transport.send(to, channel, message)
       })
       return isQueued
@@ -44,23 +49,24 @@ export const brokenTransport = (transport: Transport, { clock, isCutOff, delayMs
     onMessage: (channel, handler) => transport.onMessage(channel, receive(handler)),
     onPublished: (topic, handler) => transport.onPublished(topic, receive(handler)),
     async *call(to, protocol, request, options) {
-      await pass(to, options)
+      await applyFaults(to, options)
       yield* transport.call(to, protocol, request, options)
     },
     async open(to, request, options) {
-      await pass(to, options)
+      await applyFaults(to, options)
       return transport.open(to, request, options)
     },
     onCall: (protocol, responder) =>
       transport.onCall(protocol, call => {
-        if (isCutOff(call.from)) throw new Failure('E_UNREACHABLE', 'this node is cut off on purpose')
+        if (isCutOff(call.from))
+          throw new Failure('E_UNREACHABLE', 'this node is partitioned by an injected fault')
         return responder(call)
       }),
   }
-  // A class with private fields takes its methods on itself only.
+  // Methods are bound to the original transport, because private fields are not accessible through a Proxy.
   return new Proxy(transport, {
     get(target, name) {
-      const value = changed[name as keyof Transport] ?? Reflect.get(target, name, target)
+      const value = overrides[name as keyof Transport] ?? Reflect.get(target, name, target)
       return typeof value === 'function' ? value.bind(target) : value
     },
   })

@@ -1,4 +1,7 @@
-/** Breaks this node on purpose: holds the faults that go on, and what runs into them. */
+/**
+ * Fault injection on this node. Tracks the active faults, and wraps the transport, the clock and the disk watcher so
+ * that they exhibit them.
+ */
 import { spawn } from 'node:child_process'
 import type { DiskProblem } from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
@@ -22,28 +25,28 @@ export type BreakableNode = Chaos & {
 export type ChaosDeps = {
   readonly clock: Clock
   readonly log: Log
-  /** Tests give their own. */
-  readonly ends?: { readonly kill: typeof killAndReturn; readonly pause: typeof standStill }
+  /** How to kill and pause the process. Tests inject fakes. */
+  readonly ends?: { readonly kill: typeof killAndRestart; readonly pause: typeof suspend }
 }
 
-/** The reply to the request still has to leave. */
+/** Delays a kill or pause, so that the response to the request is sent first. */
 const REPLY_MS = 100
 
 export const createChaos = ({
   clock,
   log,
-  ends = { kill: killAndReturn, pause: standStill },
+  ends = { kill: killAndRestart, pause: suspend },
 }: ChaosDeps): BreakableNode => {
-  const present = new Map<Fault['type'], { readonly fault: Fault; readonly cancel: () => void }>()
+  const active = new Map<Fault['type'], { readonly fault: Fault; readonly cancel: () => void }>()
   let onDisk = (): void => undefined
 
   const faultOf = <Type extends Fault['type']>(type: Type): Extract<Fault, { type: Type }> | null =>
-    (present.get(type)?.fault as Extract<Fault, { type: Type }> | undefined) ?? null
+    (active.get(type)?.fault as Extract<Fault, { type: Type }> | undefined) ?? null
 
   const end = (type: Fault['type']): void => {
-    present.get(type)?.cancel()
-    present.delete(type)
-    log.warn('fault on purpose has ended', { type })
+    active.get(type)?.cancel()
+    active.delete(type)
+    log.warn('injected fault ended', { type })
     if (type === 'disk-full') onDisk()
   }
 
@@ -54,11 +57,11 @@ export const createChaos = ({
 
   return {
     inflict(fault, forMs) {
-      log.warn('fault on purpose', { ...fault, forMs })
+      log.warn('fault injected', { ...fault, forMs })
       if (fault.type === 'kill') return void clock.after(REPLY_MS, () => ends.kill(forMs))
       if (fault.type === 'pause') return void clock.after(REPLY_MS, () => ends.pause(forMs))
-      present.get(fault.type)?.cancel()
-      present.set(fault.type, { fault, cancel: clock.after(forMs, () => end(fault.type)) })
+      active.get(fault.type)?.cancel()
+      active.set(fault.type, { fault, cancel: clock.after(forMs, () => end(fault.type)) })
       if (fault.type === 'disk-full') onDisk()
     },
     breakTransport: transport =>
@@ -75,9 +78,9 @@ export const createChaos = ({
   }
 }
 
-/** Ends a fault of the whole program, since this process cannot. */
-const helper = (script: string, seconds: number, words: readonly string[]): void => {
-  const child = spawn('/bin/sh', ['-c', script, 'sh', String(seconds), ...words], {
+/** Spawns a detached shell that ends a kill or pause fault, because a dead or stopped daemon cannot do that itself. */
+const spawnShell = (script: string, seconds: number, args: readonly string[]): void => {
+  const child = spawn('/bin/sh', ['-c', script, 'sh', String(seconds), ...args], {
     detached: true,
     stdio: ['ignore', 'inherit', 'inherit'],
   })
@@ -85,32 +88,35 @@ const helper = (script: string, seconds: number, words: readonly string[]): void
 }
 
 /**
- * Whether a service manager starts this program again. Tutti's own unit sets the first variable, and systemd the second. Its others also
- * reach terminals, and the nodes that people start there.
+ * Whether a service manager restarts the daemon. Tutti's own unit sets TUTTI_START, and systemd sets SYSTEMD_EXEC_PID.
+ * systemd's other variables are no evidence: terminals inherit them, and so do nodes started by hand.
  */
 export const isService = (
   { TUTTI_START, SYSTEMD_EXEC_PID }: NodeJS.ProcessEnv = process.env,
   pid = process.pid,
 ): boolean => TUTTI_START !== undefined || SYSTEMD_EXEC_PID === String(pid)
 
-/** As `kill -9`. After the time it starts as it was started. */
-const killAndReturn = (forMs: number): void => {
+/**
+ * Sends SIGKILL to this process. After `forMs` a detached shell restarts it with the same command line, unless a
+ * service manager does.
+ */
+const killAndRestart = (forMs: number): void => {
   const command = [process.execPath, ...process.execArgv, ...process.argv.slice(1)]
-  if (!isService()) helper('sleep "$1"; shift; exec "$@"', forMs / 1_000, command)
+  if (!isService()) spawnShell('sleep "$1"; shift; exec "$@"', forMs / 1_000, command)
   process.kill(process.pid, 'SIGKILL')
 }
 
-const standStill = (forMs: number): void => {
-  helper('kill -STOP "$2"; sleep "$1"; kill -CONT "$2"', forMs / 1_000, [String(process.pid)])
+const suspend = (forMs: number): void => {
+  spawnShell('kill -STOP "$2"; sleep "$1"; kill -CONT "$2"', forMs / 1_000, [String(process.pid)])
 }
 
 export type OpenedTransport = {
   readonly transport: Transport
-  /** Null: nothing may be broken. */
+  /** Null if this node does not allow fault injection. */
   readonly chaos: BreakableNode | null
 }
 
-/** Opens the connections to other nodes. Where the node's label allows it, they can be broken on purpose. */
+/** Creates the peer transport. It is wrapped for fault injection if the node has the label `chaos=allowed`. */
 export const openTransport = async (
   { listen, labels }: NodeConfig,
   { privateKey }: Identity,

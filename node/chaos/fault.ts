@@ -1,20 +1,20 @@
-/** What can be broken on purpose on a node. All of it ends by itself. */
+/** The faults that can be injected into a node. Every fault ends automatically after its duration. */
 
 export type Fault =
-  /** The program is killed, and starts again after the time. Containers run on. */
+  /** The daemon is killed, and restarts after the duration. Containers keep running. */
   | { readonly type: 'kill' }
-  /** The program stands still, as on a machine that hangs. */
+  /** The daemon is suspended with SIGSTOP, as if the machine hung. */
   | { readonly type: 'pause' }
-  /** Messages from and to these nodes are lost. Null: from and to all. */
+  /** A network partition: messages to and from the nodes in `from` are dropped. Null means all nodes. */
   | { readonly type: 'cut-off'; readonly from: readonly string[] | null }
-  /** Messages from and to other nodes are late. */
+  /** Messages to and from other nodes are delayed. */
   | { readonly type: 'slow'; readonly delayMs: number }
   /** The node behaves as if its disk had no space left for pods. */
   | { readonly type: 'disk-full' }
   | { readonly type: 'clock'; readonly shiftMs: number }
 
-/** Breaks this node. */
+/** Injects faults into this node. */
 export type Chaos = {
-  /** Begins at once, and ends after the time. A second fault of a type takes the place of the first. */
+  /** Starts the fault now and ends it after `forMs`. It replaces an active fault of the same type. */
   inflict(fault: Fault, forMs: number): void
 }

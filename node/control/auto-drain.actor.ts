@@ -1,6 +1,6 @@
 /**
- * On the leader: drains a node that has been unhealthy for a while. Also copies from gossip to the log which nodes have a full or
- * failed disk.
+ * Runs on the leader. Automatically drains a node that has been unhealthy for a while (`health/auto-drain.ts` has the
+ * rules). Also copies the nodes' disk problems (full or failed) from gossip to the Raft log.
  */
 import type { Member } from '../../gossip/index.ts'
 import {
@@ -32,7 +32,7 @@ const SUBMIT_TIMEOUT_MS = 5_000
 
 export const autoDrainActor = ({ consensus, members }: AutoDrainDeps): Behavior<AutoDrainMessage> => {
   const autoDrain = new AutoDrain()
-  /** Keys of commands on their way: one drain, and one disk report for each node. */
+  /** Keys of the commands in flight: at most one drain, and one disk report per node. */
   const writing = new Set<string>()
 
   const write = (key: string, command: Command, ctx: ActorContext<AutoDrainMessage>): void => {
@@ -51,7 +51,7 @@ export const autoDrainActor = ({ consensus, members }: AutoDrainDeps): Behavior<
   const checkHealth = (state: State, ctx: ActorContext<AutoDrainMessage>): void => {
     if (writing.has('drain')) return
     const atMs = ctx.wallMs()
-    const drain = autoDrain.check(conditionsOf(state, members(), atMs), {
+    const drain = autoDrain.check(listConditions(state, members(), atMs), {
       nowMs: ctx.monotonicMs(),
       whyNot: id => whyNotDrainable(state, id as NodeId, atMs),
     })
@@ -79,7 +79,10 @@ export const autoDrainActor = ({ consensus, members }: AutoDrainDeps): Behavior<
   }
 }
 
-/** Where the log differs from what the node itself reports. A silent node reports nothing. */
+/**
+ * Lists the nodes whose gossiped disk problem differs from the replicated state. Skips unreachable nodes, whose
+ * metadata is stale.
+ */
 const diskChanges = (
   { nodes }: State,
   members: readonly Member[],
@@ -87,12 +90,16 @@ const diskChanges = (
   members.flatMap(member => {
     const node = nodes.get(member.id as NodeId)
     const problem = diskProblemOf(member)
-    const isNews =
+    const hasChanged =
       member.state === 'alive' && node?.state === 'alive' && problem !== (node.diskProblem ?? null)
-    return isNews ? [{ id: node.id, problem }] : []
+    return hasChanged ? [{ id: node.id, problem }] : []
   })
 
-const conditionsOf = (state: State, members: readonly Member[], nowMs: number): readonly NodeCondition[] => {
+const listConditions = (
+  state: State,
+  members: readonly Member[],
+  nowMs: number,
+): readonly NodeCondition[] => {
   const known = new Map(members.map(member => [member.id, member]))
   return [...healthOfAll(state, known, nowMs)].map(([id, health]) => {
     const node = state.nodes.get(id)!

@@ -1,4 +1,7 @@
-/** On the leader: changes the count of workloads that scale themselves, by what their pods use. */
+/**
+ * The horizontal autoscaler. Runs on the leader, and adjusts the replica count of autoscaled workloads to their
+ * measured usage.
+ */
 import {
   countWithin,
   type Desired,
@@ -20,9 +23,9 @@ import { messageOf } from '../diagnostics/errors.ts'
 
 export type AutoscalerDeps = {
   readonly consensus: Pick<Consensus, 'state' | 'status' | 'submit'>
-  /** By the name of the workload. Those of which nothing is known may be missing. */
+  /** Returns metrics by workload name. A workload without metrics may be missing. */
   readonly measure: (workloads: readonly Workload[]) => Promise<ReadonlyMap<string, Measured>>
-  /** How many pods the limits of its namespace leave it, up to `count`. */
+  /** Caps `count` at the number of pods that the namespace's quota allows the workload. */
   readonly countAllowed: (state: State, workload: Workload, count: number) => number
 }
 
@@ -40,7 +43,10 @@ export const autoscalerActor = ({
   countAllowed,
 }: AutoscalerDeps): Behavior<AutoscalerMessage> => {
   const counts = new Map<string, SteadyCount>()
-  /** Only while the cluster may ask for machines. */
+  /**
+   * Each workload's load trend, used to scale ahead by a machine's boot time. Tracked only while cluster autoscaling is
+   * enabled.
+   */
   const growths = new Map<string, Growth>()
 
   const check = (ctx: ActorContext<AutoscalerMessage>): void => {
@@ -53,7 +59,7 @@ export const autoscalerActor = ({
       measure(scaled),
       found => ({ type: 'autoscaler/Measured', found }),
       thrown => {
-        ctx.log.warn('use of pods not measured', { reason: messageOf(thrown) })
+        ctx.log.warn('failed to collect pod metrics', { reason: messageOf(thrown) })
         return { type: 'autoscaler/Measured', found: new Map() }
       },
     )
@@ -85,13 +91,13 @@ export const autoscalerActor = ({
     const state = consensus.state()
     for (const workload of scaledWorkloads(state)) {
       const { name, count } = workload.spec
-      const wanted = nextCount(workload.spec, found.get(name), nowMs)
-      if (wanted === null) continue
-      const next = withinLimits(wanted, countAllowed(state, workload, wanted.count))
+      const desired = nextCount(workload.spec, found.get(name), nowMs)
+      if (desired === null) continue
+      const next = withinLimits(desired, countAllowed(state, workload, desired.count))
       if (next.count === count) continue
       const command = { type: 'workload/Autoscale', atMs: ctx.wallMs(), name, ...next } as const
       const work = consensus.submit(command, { timeoutMs: SUBMIT_TIMEOUT_MS })
-      pipeEnd(ctx, work, { type: 'autoscaler/Written' }, 'not scaled', { name })
+      pipeEnd(ctx, work, { type: 'autoscaler/Written' }, 'failed to scale workload', { name })
     }
   }
 
@@ -115,7 +121,7 @@ export const autoscalerActor = ({
 
 const withinLimits = ({ count, reason }: Desired, allowed: number): Desired =>
   allowed < count
-    ? { count: allowed, reason: `${reason}; a quota leaves it ${allowed} pods instead of ${count}` }
+    ? { count: allowed, reason: `${reason}; a quota limits it to ${allowed} pods instead of ${count}` }
     : { count, reason }
 
 const scaledWorkloads = (state: State): readonly Workload[] =>

@@ -1,12 +1,22 @@
-/** The leader's contact with each node: since when it is alive or lost, and how often it was lost. */
+/**
+ * Tracks the leader's contact with each node, for flap damping: since when the node is reachable or unreachable, and
+ * how often contact was lost.
+ */
 import { backoffMs } from '../../scheduler/index.ts'
 
 export type Contact = {
   readonly isAlive: boolean
   /** Monotonic time of the last change of `isAlive`. */
   readonly sinceMs: number
-  /** How long it must be alive before it may vote. */
+  /** How long the node must stay reachable before it may become a voter. */
   readonly probationMs: number
+}
+
+type Observation = {
+  readonly isAlive: boolean
+  readonly silentMs: number
+  readonly isStopped?: boolean
+  readonly nowMs: number
 }
 
 export type ContactPolicy = {
@@ -14,7 +24,7 @@ export type ContactPolicy = {
   readonly stabilisationMs: number
 }
 
-/** Earlier losses of a node expire after this time of contact. It also limits the probation. */
+/** A node's loss count resets after this much uninterrupted contact. It is also the longest probation. */
 const LOSSES_EXPIRE_MS = 600_000
 
 export class ContactHistory {
@@ -26,23 +36,11 @@ export class ContactHistory {
   }
 
   /**
-   * `silentMs`: time since the last contact; Infinity: there was none. A loss starts with the last contact, not when it is noticed.
-   * `isStopped`: the node was stopped, which does not count as a loss.
+   * Records an observation. `silentMs` is the time since the last contact, or Infinity if there was none; an outage is
+   * dated from the last contact, not from its detection. `isStopped` marks a graceful shutdown, which does not count as
+   * a loss.
    */
-  note(
-    id: string,
-    {
-      isAlive,
-      silentMs,
-      isStopped = false,
-      nowMs,
-    }: {
-      readonly isAlive: boolean
-      readonly silentMs: number
-      readonly isStopped?: boolean
-      readonly nowMs: number
-    },
-  ): Contact {
+  note(id: string, { isAlive, silentMs, isStopped = false, nowMs }: Observation): Contact {
     const known = this.#known.get(id)
     if (known?.isAlive !== isAlive) {
       const isLost = known !== undefined && !isAlive && !isStopped
@@ -55,7 +53,7 @@ export class ContactHistory {
     return { isAlive, sinceMs, probationMs: this.#probationMs(lossCount) }
   }
 
-  /** Forgets all other nodes. */
+  /** Deletes the history of all nodes that are not in `ids`. */
   keepOnly(ids: ReadonlySet<string>): void {
     for (const id of this.#known.keys()) if (!ids.has(id)) this.#known.delete(id)
   }

@@ -1,4 +1,11 @@
-/** Runs on every node. On the leader it runs the actors that control the cluster, and stops them when leadership ends. */
+/**
+ * The supervisor of the control loops, comparable to kube-controller-manager. It runs on every node, starts the loops
+ * when the node becomes the Raft leader, and stops them when it loses leadership.
+ *
+ * The loops schedule pods, declare nodes dead or alive, fence unreachable nodes, select voters, drain unhealthy nodes
+ * and autoscale. Each reads the replicated state and gossip, and acts by submitting commands to Raft. None needs a
+ * handover: a new leader rebuilds its view from the state.
+ */
 import type { Member, SuspicionStatus } from '../../gossip/index.ts'
 import type { OfferBook } from '../../scheduler/index.ts'
 import type { ActorContext, ActorRef, Behavior } from '../actor/actor.ts'
@@ -14,7 +21,7 @@ import type { KeeperPolicy } from './quorum-keeper.ts'
 import { vanishingActor } from './vanishing.actor.ts'
 import type { VoteReasons } from './vote-reasons.ts'
 
-/** The interface by which a dialect runs actors on the leader. */
+/** Lets a dialect (an API such as Marathon's or Mesos') run its own actors on the leader. */
 export type LeaderHooks = {
   /** Actor factories by actor name. The actors start when this node becomes the leader, and stop when it loses leadership. */
   readonly leaderActors?: Readonly<Record<string, () => Behavior<unknown>>>
@@ -26,17 +33,17 @@ export type ControllerDeps = {
   readonly consensus: Consensus & { onLeadership(listener: (isLeading: boolean) => void): () => void }
   /** Gossip's current view. */
   readonly members: () => readonly Member[]
-  /** The members that gossip suspects, and which members accuse them. */
+  /** The members that gossip suspects, each with the members that have confirmed the suspicion. */
   readonly suspicions: () => readonly SuspicionStatus[]
-  /** Decides between equal nodes. A new one for each plan. */
+  /** Returns a new random seed for each scheduling plan, to break ties between equally good nodes. */
   readonly seed: () => number
-  /** Absent: nobody gets offers. */
+  /** Resource offers for Mesos frameworks. If absent, no offers are made. */
   readonly offers?: OfferBook
   readonly leaderHooks?: readonly LeaderHooks[]
   readonly policy?: Partial<KeeperPolicy>
-  /** Absent: no workload scales itself. */
+  /** If absent, workload autoscaling is disabled. */
   readonly autoscaling?: Omit<AutoscalerDeps, 'consensus'>
-  /** Absent: the cluster asks for no machines. */
+  /** Calls the cluster autoscaler's hook. If absent, cluster autoscaling is disabled. */
   readonly callHook?: MachinesDeps['callHook']
   readonly onVoteReasons?: (reasons: () => VoteReasons) => void
 }
@@ -74,12 +81,13 @@ export const controllerActor = (deps: ControllerDeps): Behavior<ControllerMessag
 }
 
 const startAll = (deps: ControllerDeps, ctx: ActorContext<ControllerMessage>): LeaderActors => {
+  // The actor names appear in the node's status, so they stay the same across versions.
   const planner = ctx.spawn('planner', () => plannerActor(deps))
   const quorumKeeper = ctx.spawn('quorum-keeper', () => quorumKeeperActor(deps))
   const nodeLifecycle = ctx.spawn('node-lifecycle', () => nodeLifecycleActor({ ...deps, quorumKeeper }))
   const autoDrain = ctx.spawn('auto-drain', () => autoDrainActor(deps))
-  const silence = ctx.spawn('silence', () => silenceActor(deps))
-  const vanishing = ctx.spawn('vanishing', () => vanishingActor(deps))
+  const fencing = ctx.spawn('silence', () => silenceActor(deps))
+  const termination = ctx.spawn('vanishing', () => vanishingActor(deps))
   const { id, consensus, autoscaling, callHook, leaderHooks = [] } = deps
   const contributed = leaderHooks
     .flatMap(({ leaderActors = {} }) => Object.entries(leaderActors))
@@ -90,7 +98,7 @@ const startAll = (deps: ControllerDeps, ctx: ActorContext<ControllerMessage>): L
       : [ctx.spawn('autoscaler', () => autoscalerActor({ consensus, ...autoscaling }))]
   const machines =
     callHook === undefined ? [] : [ctx.spawn('machines', () => machinesActor({ id, consensus, callHook }))]
-  const always = [planner, quorumKeeper, nodeLifecycle, autoDrain, silence, vanishing]
+  const always = [planner, quorumKeeper, nodeLifecycle, autoDrain, fencing, termination]
   return {
     all: [...always, ...contributed, ...autoscalers, ...machines],
     nodeLifecycle,

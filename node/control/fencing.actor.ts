@@ -1,6 +1,7 @@
 /**
- * On the leader: counts how long each node without contact has been silent, and writes it to the log as far as pods wait for it. Their
- * leases run out meanwhile (`scheduler/rules/pods/lease.ts`).
+ * Fencing by lease expiry. Runs on the leader, times how long each dead or departed node has been unreachable, and
+ * commits that duration (`node/Fence`) as long as pods are waiting for it. A pod with a lease is replaced only once the
+ * duration shows that its lease has expired (`scheduler/rules/pods/lease.ts`).
  */
 import { type Node, nextSilenceMs, podsOfNode, type State, versionOfRows } from '../../scheduler/index.ts'
 import type { ActorContext, Behavior } from '../actor/actor.ts'
@@ -10,44 +11,49 @@ import type { Consensus } from '../consensus/consensus.ts'
 export type SilenceDeps = { readonly consensus: Pick<Consensus, 'state' | 'submit' | 'subscribe'> }
 
 export type SilenceMessage =
-  | { readonly type: 'silence/NodesChanged' }
-  | { readonly type: 'silence/Check' }
-  | { readonly type: 'silence/Submitted'; readonly id: string }
+  | { readonly type: 'fencing/NodesChanged' }
+  | { readonly type: 'fencing/Check' }
+  | { readonly type: 'fencing/Submitted'; readonly id: string }
 
-/** While a node has no contact. A changed workload may make its pods wait. */
+/** The poll interval while a node is unreachable. A workload update may make its pods start waiting. */
 const CHECK_MS = 5_000
-/** What a change of the leader may cost in a long wait. */
+/** During a long wait, progress is committed at this interval. It bounds the time that a leader change can lose. */
 const SAVE_MS = 60_000
 const SUBMIT_TIMEOUT_MS = 5_000
 
-/** Since when this leader knows that the node has no contact, and the silence that was written down by then. */
-type Silence = { readonly changedAtMs: number; readonly sinceMs: number; readonly savedMs: number }
+/**
+ * `sinceMs` is when this leader learned that the node is unreachable. `savedMs` is the duration that was already
+ * committed by then.
+ */
+type Outage = { readonly changedAtMs: number; readonly sinceMs: number; readonly savedMs: number }
 
 export const silenceActor = ({ consensus }: SilenceDeps): Behavior<SilenceMessage> => {
-  let silences: ReadonlyMap<string, Silence> = new Map()
+  let outages: ReadonlyMap<string, Outage> = new Map()
   const submitting = new Set<string>()
   let nodesVersion = -1
   let unsubscribe = (): void => undefined
   let cancelCheck = (): void => undefined
 
-  /** The node may have had contact until it was declared dead, so this leader counts from when it has applied that. */
+  /**
+   * Starts each node's timer when this leader has applied its death, because the node may have had contact until then.
+   */
   const observe = ({ nodes }: State, nowMs: number): void => {
-    const next = new Map<string, Silence>()
+    const next = new Map<string, Outage>()
     for (const { id, state, stateChangedAtMs: changedAtMs, silentMs: savedMs = 0 } of nodes.values()) {
       if (state === 'alive') continue
-      const known = silences.get(id)
+      const known = outages.get(id)
       next.set(id, known?.changedAtMs === changedAtMs ? known : { changedAtMs, sinceMs: nowMs, savedMs })
     }
-    silences = next
+    outages = next
   }
 
   const save = (node: Node, silentMs: number, ctx: ActorContext<SilenceMessage>): void => {
     const { id, name, stateChangedAtMs: sinceMs } = node
     submitting.add(id)
-    ctx.log.info('node without contact', { id, name, silentMs })
+    ctx.log.info('node unreachable', { id, name, silentMs })
     const command = { type: 'node/Fence', atMs: ctx.wallMs(), id, sinceMs, silentMs } as const
     const work = consensus.submit(command, { timeoutMs: SUBMIT_TIMEOUT_MS })
-    pipeEnd(ctx, work, { type: 'silence/Submitted', id }, 'silence of a node not written', { id })
+    pipeEnd(ctx, work, { type: 'fencing/Submitted', id }, 'failed to commit node fencing', { id })
   }
 
   const check = (ctx: ActorContext<SilenceMessage>): void => {
@@ -55,7 +61,7 @@ export const silenceActor = ({ consensus }: SilenceDeps): Behavior<SilenceMessag
     const nowMs = ctx.monotonicMs()
     observe(state, nowMs)
     let delayMs = CHECK_MS
-    for (const [id, { sinceMs, savedMs }] of silences) {
+    for (const [id, { sinceMs, savedMs }] of outages) {
       const node = state.nodes.get(id as Node['id'])!
       const neededMs = nextSilenceMs(state, node, podsOfNode(state, node.id))
       if (neededMs === null || submitting.has(id)) continue
@@ -65,7 +71,7 @@ export const silenceActor = ({ consensus }: SilenceDeps): Behavior<SilenceMessag
       else delayMs = Math.min(delayMs, dueMs - silentMs)
     }
     cancelCheck()
-    if (silences.size > 0) cancelCheck = ctx.after(delayMs, { type: 'silence/Check' })
+    if (outages.size > 0) cancelCheck = ctx.after(delayMs, { type: 'fencing/Check' })
   }
 
   return {
@@ -74,13 +80,13 @@ export const silenceActor = ({ consensus }: SilenceDeps): Behavior<SilenceMessag
         const version = versionOfRows(state.nodes)
         if (version === nodesVersion) return
         nodesVersion = version
-        ctx.self.send({ type: 'silence/NodesChanged' })
+        ctx.self.send({ type: 'fencing/NodesChanged' })
       })
       check(ctx)
     },
     stop: () => unsubscribe(),
     receive(message, ctx) {
-      if (message.type === 'silence/Submitted') submitting.delete(message.id)
+      if (message.type === 'fencing/Submitted') submitting.delete(message.id)
       else check(ctx)
     },
   }

@@ -1,39 +1,45 @@
-/** Finds regions and zones that are lost as a whole, and says how long their work waits. */
+/** Detects outages of a whole zone or region, and determines how long the failover of its pods is delayed. */
 import { type DomainMember, regionName, zoneName } from './failure-domains.ts'
 
-/** By the cluster's policy: how long the work of a lost zone or region waits; null: until it is back. */
+/**
+ * The cluster's policy: how long to wait before failing over the pods of a lost zone or region. Null means wait until
+ * it recovers.
+ */
 export type LossWaits = { readonly zoneLossMs: number | null; readonly regionLossMs: number | null }
 
 export type LostDomain = {
-  /** `region eu`, `zone 1`. */
+  /** For example `region eu` or `zone 1`. */
   readonly name: string
-  /** Since when all of its nodes are silent. */
+  /** The time since which all nodes of the domain have been unreachable. */
   readonly sinceMs: number
   readonly waitMs: number | null
 }
 
 type Observation = DomainMember & {
-  /** Milliseconds since gossip began to suspect it; null: it does not. */
+  /** Milliseconds since gossip began to suspect the node. Null if it is not suspected. */
   readonly suspectedMs: number | null
 }
 
-/** A zone or region with one node counts as a node. */
+/** A domain needs this many nodes to count as lost. The loss of a single node is an ordinary node failure. */
 const NODES_MIN = 2
 
 export class LostDomains {
-  /** By name. */
+  /** The lost domains by name. */
   #lost: ReadonlyMap<string, LostDomain> = new Map()
 
-  /** `present`: the nodes that run or did recently. The leader is one of them and never silent, so its own domains are not lost. */
+  /**
+   * Recomputes the lost domains. `nodes` are those that are alive or died recently. They include the leader, which is
+   * never unreachable, so its own domains are never lost.
+   */
   check(
-    present: readonly Observation[],
-    silent: ReadonlySet<string>,
+    nodes: readonly Observation[],
+    unreachable: ReadonlySet<string>,
     { zoneLossMs, regionLossMs, nowMs }: LossWaits & { readonly nowMs: number },
   ): void {
     const lost = new Map<string, LostDomain>()
     const add = (nameOf: (one: DomainMember) => string | null, waitMs: number | null): void => {
-      for (const [name, own] of Map.groupBy(present, nameOf))
-        if (name !== null && own.length >= NODES_MIN && own.every(({ id }) => silent.has(id)))
+      for (const [name, own] of Map.groupBy(nodes, nameOf))
+        if (name !== null && own.length >= NODES_MIN && own.every(({ id }) => unreachable.has(id)))
           lost.set(name, {
             name,
             sinceMs: this.#lost.get(name)?.sinceMs ?? nowMs - suspectedMsOf(own),
@@ -45,29 +51,30 @@ export class LostDomains {
     this.#lost = lost
   }
 
-  /** The lost domain that the node is part of. A lost region decides for its zones. Null: neither is lost. */
+  /** Returns the lost domain that contains the node, or null. A lost region takes precedence over its zones. */
   of(node: Omit<DomainMember, 'id'>): LostDomain | null {
     return this.#lost.get(regionName(node) ?? '') ?? this.#lost.get(zoneName(node) ?? '') ?? null
   }
 }
 
-/** An election takes less. */
+/** An upper bound for the duration of an election. */
 const ELECTION_MS_MAX = 3_000
 
 /**
- * A new leader counts from when the last of the nodes fell silent, by its own gossip. If that was long before its election, the whole
- * network may have failed. Then these nodes are about to return like the others, and get their whole time.
+ * Returns how far to backdate an outage: a new leader counts from when its own gossip began to suspect the last of the
+ * nodes. If that was long before its election, the whole network may have failed. These nodes are then likely to return
+ * like the others, so they get the full wait.
  */
 const suspectedMsOf = (nodes: readonly Observation[]): number => {
   const ms = Math.min(...nodes.map(({ suspectedMs }) => suspectedMs ?? 0))
   return ms > ELECTION_MS_MAX ? 0 : ms
 }
 
-/** Why the nodes of the domain are not declared dead yet; null: its time is over. */
+/** Explains why the domain's nodes are not declared dead yet. Null once the wait is over. */
 export const waitReason = ({ name, sinceMs, waitMs }: LostDomain, nowMs: number): string | null => {
-  if (waitMs === null) return `${name} is lost as a whole: its work waits until it is back`
+  if (waitMs === null) return `${name} is down: its pods wait until it recovers`
   const leftMs = sinceMs + waitMs - nowMs
   return leftMs <= 0
     ? null
-    : `${name} is lost as a whole: its work moves in ${Math.ceil(leftMs / 1_000)} s unless it is back`
+    : `${name} is down: its pods fail over in ${Math.ceil(leftMs / 1_000)} s unless it recovers`
 }

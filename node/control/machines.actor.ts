@@ -1,4 +1,7 @@
-/** On the leader: asks the operator's hook for machines when pods wait for room, and gives idle ones back. */
+/**
+ * Drives the cluster autoscaler on the leader. It calls the operator's hook to add machines when pods are pending for
+ * lack of capacity, and to remove idle machines.
+ */
 import {
   type Command,
   type HookCall,
@@ -13,7 +16,7 @@ import type { ActorContext, Behavior } from '../actor/actor.ts'
 import type { Consensus } from '../consensus/consensus.ts'
 import { messageOf } from '../diagnostics/errors.ts'
 
-/** Rejects with a reason for people when the hook refuses. */
+/** Rejects with a human-readable reason if the hook fails. */
 export type CallHook = (hook: MachineHook, call: HookCall) => Promise<void>
 
 export type MachinesDeps = {
@@ -24,22 +27,25 @@ export type MachinesDeps = {
 
 export type MachinesMessage =
   | { readonly type: 'machines/Check' }
-  /** The log has the requests, or not. */
+  /** The attempt to commit the step's machine requests has finished. `isWritten` says whether it succeeded. */
   | { readonly type: 'machines/Tracked'; readonly step: MachineStep; readonly isWritten: boolean }
-  | { readonly type: 'machines/Answered'; readonly id: string; readonly problem: string | null }
+  | { readonly type: 'machines/HookDone'; readonly id: string; readonly problem: string | null }
   | { readonly type: 'machines/Done' }
 
 const CHECK_MS = 1_000
-/** The pause after a check, as a multiple of its duration: in a large cluster, it takes as long as several plans. */
+/**
+ * The pause after a check, as a multiple of its duration. In a large cluster, a check costs as much as several
+ * scheduling plans.
+ */
 const PAUSE_FACTOR = 20
-/** While the cluster asks for no machines. */
+/** The check interval while cluster autoscaling is disabled. */
 const CHECK_OFF_MS = 5_000
 const SUBMIT_TIMEOUT_MS = 5_000
 
 export const machinesActor = ({ id: self, consensus, callHook }: MachinesDeps): Behavior<MachinesMessage> => {
-  const keeper = new MachineKeeper()
-  /** Not in the log yet, by the id of their request. */
-  const answers = new Map<string, string | null>()
+  const autoscaler = new MachineKeeper()
+  /** Hook results that are not committed yet, by request id: an error message, or null for success. */
+  const results = new Map<string, string | null>()
 
   const submit = async (command: Command): Promise<Outcome> =>
     consensus.submit(command, { timeoutMs: SUBMIT_TIMEOUT_MS })
@@ -55,8 +61,8 @@ export const machinesActor = ({ id: self, consensus, callHook }: MachinesDeps): 
 
   let tookMs = 0
   const checkLater = (ctx: ActorContext<MachinesMessage>): void => {
-    const usualMs = consensus.state().cluster?.machines ? CHECK_MS : CHECK_OFF_MS
-    ctx.after(Math.max(usualMs, PAUSE_FACTOR * tookMs), { type: 'machines/Check' })
+    const intervalMs = consensus.state().cluster?.machines ? CHECK_MS : CHECK_OFF_MS
+    ctx.after(Math.max(intervalMs, PAUSE_FACTOR * tookMs), { type: 'machines/Check' })
   }
 
   const check = (ctx: ActorContext<MachinesMessage>): void => {
@@ -65,38 +71,40 @@ export const machinesActor = ({ id: self, consensus, callHook }: MachinesDeps): 
     const machines = state.cluster?.machines
     if (machines === undefined || role !== 'leader') return checkLater(ctx)
     const nowMs = ctx.wallMs()
-    if (answers.size > 0) {
-      const requests = [...answers].reduce(
+    if (results.size > 0) {
+      const requests = [...results].reduce(
         (all, [id, problem]) => withAnswer(all, id, { problem, nowMs }),
         machines.requests,
       )
-      answers.clear()
+      results.clear()
       return track({ requests }, ctx)
     }
     const beganMs = ctx.monotonicMs()
-    const step = keeper.next(state, { nowMs, self: self as NodeId, voters, id: randomId(ctx) })
+    const step = autoscaler.next(state, { nowMs, self: self as NodeId, voters, id: randomId(ctx) })
     tookMs = ctx.monotonicMs() - beganMs
     if (step === null) return checkLater(ctx)
     if (step.requests !== undefined) return track(step, ctx)
-    act(step, ctx)
+    execute(step, ctx)
   }
 
-  /** After its requests are in the log. The next check waits for its end, but not for the hook. */
-  const act = (
+  /**
+   * Executes a step once its requests are committed. The next check waits for the step's command, but not for the hook.
+   */
+  const execute = (
     { call, drain, activate, leave, transferTo }: MachineStep,
     ctx: ActorContext<MachinesMessage>,
   ): void => {
     const hook = consensus.state().cluster?.machines?.settings.hook
     if (call !== undefined && hook !== undefined) {
-      ctx.log.info('hook for machines called', {
+      ctx.log.info('cluster autoscaler hook called', {
         action: call.action,
         count: call.count,
         reason: call.reason,
       })
       ctx.pipe(
         callHook(hook, call),
-        () => ({ type: 'machines/Answered', id: call.id, problem: null }),
-        thrown => ({ type: 'machines/Answered', id: call.id, problem: messageOf(thrown) }),
+        () => ({ type: 'machines/HookDone', id: call.id, problem: null }),
+        thrown => ({ type: 'machines/HookDone', id: call.id, problem: messageOf(thrown) }),
       )
     }
     const atMs = ctx.wallMs()
@@ -105,7 +113,7 @@ export const machinesActor = ({ id: self, consensus, callHook }: MachinesDeps): 
         work,
         () => ({ type: 'machines/Done' }),
         thrown => {
-          ctx.log.warn('step for machines failed', { reason: messageOf(thrown) })
+          ctx.log.warn('cluster autoscaler step failed', { reason: messageOf(thrown) })
           return { type: 'machines/Done' }
         },
       )
@@ -124,10 +132,11 @@ export const machinesActor = ({ id: self, consensus, callHook }: MachinesDeps): 
         case 'machines/Check':
           return check(ctx)
         case 'machines/Tracked':
-          return message.isWritten ? act(message.step, ctx) : checkLater(ctx)
-        case 'machines/Answered':
-          if (message.problem !== null) ctx.log.warn('hook for machines failed', { reason: message.problem })
-          return void answers.set(message.id, message.problem)
+          return message.isWritten ? execute(message.step, ctx) : checkLater(ctx)
+        case 'machines/HookDone':
+          if (message.problem !== null)
+            ctx.log.warn('cluster autoscaler hook failed', { reason: message.problem })
+          return void results.set(message.id, message.problem)
         case 'machines/Done':
           return checkLater(ctx)
       }
@@ -135,7 +144,7 @@ export const machinesActor = ({ id: self, consensus, callHook }: MachinesDeps): 
   }
 }
 
-/** 64 random bits. */
+/** Returns 64 random bits in hex. */
 const randomId = (ctx: ActorContext<MachinesMessage>): string =>
   Array.from({ length: 2 }, () =>
     Math.floor(ctx.random() * 2 ** 32)

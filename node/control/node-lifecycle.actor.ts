@@ -1,4 +1,7 @@
-/** On the leader: declares nodes dead or alive. The rules are in `node-lifecycle.ts` and `mass-failure.ts`. */
+/**
+ * The node lifecycle controller. Runs on the leader, and declares nodes dead or alive. The rules are in
+ * `node-lifecycle.ts` and `mass-failure.ts`.
+ */
 import type { Member, MemberState, SuspicionStatus } from '../../gossip/index.ts'
 import {
   hasVanished,
@@ -23,7 +26,7 @@ export type NodeLifecycleDeps = {
   readonly consensus: Pick<Consensus, 'state' | 'status' | 'submit' | 'ask'>
   readonly members: () => readonly Member[]
   readonly suspicions: () => readonly SuspicionStatus[]
-  /** Is told to check the voters after each check of the nodes. */
+  /** The actor that selects the voters. It is triggered after each check of the nodes. */
   readonly quorumKeeper: ActorRef<QuorumKeeperMessage>
 }
 
@@ -35,22 +38,24 @@ export type NodeLifecycleMessage =
   | { readonly type: 'nodeLifecycle/Submitted'; readonly id: string }
 
 const CHECK_MS = 100
-/** While all nodes are alive and none is suspected. Gossip reports at once when that changes. */
+/**
+ * The check interval while all nodes are alive and none is suspected. Gossip triggers a check as soon as that changes.
+ */
 const CHECK_HEALTHY_MS = 1_000
-/** Gossip reports changes in bursts. */
-const GATHER_MS = 5
+/** Debounces gossip changes, which arrive in bursts. */
+const DEBOUNCE_MS = 5
 const UNKNOWN_GRACE_MS = 10_000
 const SUBMIT_TIMEOUT_MS = 5_000
 
 export const nodeLifecycleActor = (deps: NodeLifecycleDeps): Behavior<NodeLifecycleMessage> => {
   const { id, consensus } = deps
-  /** Nodes whose new state is on its way to the log. */
+  /** Nodes with a verdict in flight. */
   const submitting = new Set<string>()
   const massFailureDelay = new MassFailureDelay()
   const stoppedNodes = new StoppedNodes()
-  /** Milliseconds for which the pods of stopped nodes are still kept, by node id. */
-  let podsKeptMs: ReadonlyMap<string, number> = new Map()
-  /** By node id: why it is not declared dead yet. */
+  /** For each gracefully stopped node, how much longer its pods stay assigned to it. */
+  let graceLeftMs: ReadonlyMap<string, number> = new Map()
+  /** Why each unreachable node is not declared dead yet, by node id. */
   let delayReasons: ReadonlyMap<string, string> = new Map()
   let isCheckDue = false
   let cancelCheck = (): void => undefined
@@ -71,36 +76,36 @@ export const nodeLifecycleActor = (deps: NodeLifecycleDeps): Behavior<NodeLifecy
     } as const
     const submitted = { type: 'nodeLifecycle/Submitted', id: change.id } as const
     const work = consensus.submit(command, { timeoutMs: SUBMIT_TIMEOUT_MS })
-    pipeEnd(ctx, work, submitted, 'node state not written', { id: change.id })
+    pipeEnd(ctx, work, submitted, 'failed to commit node state', { id: change.id })
   }
 
-  /** Since when this leader knows of nodes that have written nothing to the log themselves. */
-  const silentSinceMs = new Map<string, number>()
+  /** When this leader first saw each node that has joined but has not yet committed an entry of its own. */
+  const firstSeenMs = new Map<string, number>()
   const unspokenMs = (node: Node, nowMs: number): number | undefined => {
     if (node.hasLog === true || node.state === 'left') {
-      silentSinceMs.delete(node.id)
+      firstSeenMs.delete(node.id)
       return undefined
     }
-    const sinceMs = silentSinceMs.get(node.id) ?? nowMs
-    silentSinceMs.set(node.id, sinceMs)
+    const sinceMs = firstSeenMs.get(node.id) ?? nowMs
+    firstSeenMs.set(node.id, sinceMs)
     return nowMs - sinceMs
   }
 
-  /** Every node of the roster as gossip, Raft and the log see it. */
+  /** Combines what gossip, Raft and the replicated state know about each node. */
   const observe = (status: ConsensusStatus, nowMs: number): readonly NodeObservation[] => {
     const memberStates = new Map(deps.members().map(member => [member.id, knownState(member)]))
     const suspicions = new Map(deps.suspicions().map(suspicion => [suspicion.id, suspicion]))
     const followers = new Map(status.followers.map(follower => [follower.id, follower]))
     const { nodes } = consensus.state()
-    for (const known of silentSinceMs.keys()) if (!nodes.has(known as NodeId)) silentSinceMs.delete(known)
+    for (const known of firstSeenMs.keys()) if (!nodes.has(known as NodeId)) firstSeenMs.delete(known)
     return [...nodes.values()].map(node => {
       const suspicion = suspicions.get(node.id)
-      // A new leader that the log still calls dead must declare itself alive.
+      // A new leader that the replicated state still lists as dead must declare itself alive.
       const isSelf = node.id === id
       const silentMs = unspokenMs(node, nowMs)
       return {
         ...(silentMs === undefined ? {} : { unspokenMs: silentMs }),
-        ...(podsKeptMs.has(node.id) ? { isStopped: true } : {}),
+        ...(graceLeftMs.has(node.id) ? { isStopped: true } : {}),
         id: node.id,
         name: node.name,
         region: regionOf(node),
@@ -124,21 +129,23 @@ export const nodeLifecycleActor = (deps: NodeLifecycleDeps): Behavior<NodeLifecy
     const status = consensus.status()
     if (status.role !== 'leader') return checkAfter(CHECK_MS, ctx)
     const nowMs = ctx.monotonicMs()
-    podsKeptMs = stoppedNodes.check(consensus.state(), { nowMs, wallMs: ctx.wallMs() })
+    graceLeftMs = stoppedNodes.check(consensus.state(), { nowMs, wallMs: ctx.wallMs() })
     const nodes = observe(status, nowMs)
     checkAfter(nodes.every(isHealthy) ? CHECK_HEALTHY_MS : CHECK_MS, ctx)
-    const doubted = new Set(nodes.filter(node => !isHealthy(node)).map(node => node.id))
-    if (doubted.size > 0)
+    const suspects = new Set(nodes.filter(node => !isHealthy(node)).map(node => node.id))
+    // A follower that replicates through a relay rarely responds to the leader, so the leader probes it directly.
+    if (suspects.size > 0)
       for (const { id, progress } of status.followers)
-        if (progress === 'relay' && doubted.has(id)) consensus.ask(id)
-    // A leader that is being stopped declares no node dead: other nodes may be stopping with it.
-    const hasQuorum = status.hasQuorum && !podsKeptMs.has(id)
+        if (progress === 'relay' && suspects.has(id)) consensus.ask(id)
+    // A leader that is shutting down declares no node dead, because other nodes may be shutting down with it.
+    const hasQuorum = status.hasQuorum && !graceLeftMs.has(id)
     const leadingMs = nowMs - leadingSinceMs
     const { due, delayed } = massFailureDelay.check({
       self: id,
       nodes,
       changes: nodeStateChanges(nodes, { self: id, leadingMs, hasQuorum, unknownGraceMs: UNKNOWN_GRACE_MS })
-        // It may run for some seconds more.
+        // A node past its termination time (a spot interruption) may run for a few more seconds, and must not be
+        // revived.
         .filter(({ id: other }) => !hasVanished(consensus.state().nodes.get(other as NodeId)!, ctx.wallMs())),
       isSound: hasQuorum && status.unfit !== 'loop',
       zoneLossMs: zoneLossMsOf(consensus.state().cluster),
@@ -147,10 +154,10 @@ export const nodeLifecycleActor = (deps: NodeLifecycleDeps): Behavior<NodeLifecy
     })
     for (const [node, reason] of delayed)
       if (!delayReasons.has(node)) ctx.log.warn('node not declared dead yet', { id: node, reason })
-    delayReasons = new Map([...delayed, ...delayReasonsOf(podsKeptMs)])
+    delayReasons = new Map([...delayed, ...delayReasonsOf(graceLeftMs)])
     for (const change of due) submit(change, ctx)
-    const stopped = new Set(podsKeptMs.keys())
-    deps.quorumKeeper.send({ type: 'quorumKeeper/Check', stopped, delayReasons })
+    const stopped = new Set(graceLeftMs.keys())
+    deps.quorumKeeper.send({ type: 'voterSelection/Check', stopped, delayReasons })
   }
 
   return {
@@ -163,7 +170,7 @@ export const nodeLifecycleActor = (deps: NodeLifecycleDeps): Behavior<NodeLifecy
         case 'nodeLifecycle/Check':
           return check(ctx)
         case 'nodeLifecycle/MembersChanged':
-          if (!isCheckDue) ctx.after(GATHER_MS, { type: 'nodeLifecycle/CheckOnce' })
+          if (!isCheckDue) ctx.after(DEBOUNCE_MS, { type: 'nodeLifecycle/CheckOnce' })
           isCheckDue = true
           return
         case 'nodeLifecycle/CheckOnce':
@@ -177,8 +184,8 @@ export const nodeLifecycleActor = (deps: NodeLifecycleDeps): Behavior<NodeLifecy
 }
 
 /**
- * Null: gossip does not know the node. That includes one that it remembers from the disk, and that no member has heard since: a node
- * publishes metadata when it starts. After a power cut some machines start later than others, and keep their pods.
+ * Returns null if gossip has never heard from the node. A node publishes metadata at startup, so a dead member without
+ * metadata is only known from disk. After a power cut, this lets machines that boot late keep their pods.
  */
 const knownState = ({ state, metadata }: Member): MemberState | null =>
   state === 'dead' && Object.keys(metadata).length === 0 ? null : state
@@ -190,13 +197,14 @@ type Now = { readonly nowMs: number; readonly wallMs: number }
 type Stop = { readonly stopped: Node['stopped']; readonly untilMs: number }
 
 /**
- * For how long the pods of each stopped node are still kept there. The leader counts on its own monotonic clock from the moment when it learns
- * of the stop. A leader that is elected later only has the time in the log.
+ * Tracks how much longer the pods of each gracefully stopped node stay assigned to it. The leader counts on its own
+ * monotonic clock from when it learns of the stop. A leader that is elected later has to rely on the wall-clock time in
+ * the replicated state.
  */
 export class StoppedNodes {
   #known: ReadonlyMap<NodeId, Stop> | null = null
 
-  /** Milliseconds left, by node id. Nodes whose time is over are missing. */
+  /** Returns the remaining milliseconds by node id. Nodes whose grace period has expired are omitted. */
   check({ nodes }: Pick<State, 'nodes'>, { nowMs, wallMs }: Now): ReadonlyMap<string, number> {
     const known = new Map<NodeId, Stop>()
     for (const [id, node] of nodes) {
@@ -216,6 +224,6 @@ export class StoppedNodes {
   }
 }
 
-/** Why each of them is not declared dead, by node id. */
+/** Explains why each stopped node is not declared dead, by node id. */
 const delayReasonsOf = (leftMs: ReadonlyMap<string, number>): ReadonlyMap<string, string> =>
   new Map([...leftMs].map(([id, ms]) => [id, stoppedWords(ms)]))

@@ -1,7 +1,7 @@
 /**
- * Decides which nodes could be declared dead, or alive again. A death needs three signs: gossip calls the node dead, Raft has lost
- * contact with it while a quorum follows the leader, and another node has probed it in vain. So one rumour, one reporter or one
- * broken link is not enough. Pure; `mass-failure.ts` decides when.
+ * Decides which nodes qualify to be declared dead, or alive again. A death requires three signals: gossip reports the
+ * node dead, the leader has a quorum but no Raft contact with it, and another node's probe of it has failed. So one
+ * rumor, one reporter or one broken link is not enough. This file is pure; `mass-failure.ts` may delay the verdicts.
  */
 import type { MemberState } from '../../gossip/index.ts'
 import type { Node, NodeState } from '../../scheduler/index.ts'
@@ -9,25 +9,25 @@ import type { Node, NodeState } from '../../scheduler/index.ts'
 export type NodeObservation = {
   readonly id: string
   readonly name: string
-  /** Null: unknown. */
+  /** Null if the node has no region label. */
   readonly region: string | null
-  /** Null: unknown. */
+  /** Null if the node has no zone label. */
   readonly zone: string | null
-  /** Its state in the log. */
+  /** The node's state in the replicated state. */
   readonly state: NodeState
-  /** Its state in gossip; null: gossip does not know the node. */
+  /** The node's state in gossip. Null if gossip does not know the node. */
   readonly gossip: MemberState | null
-  /** Members whose own probes of it failed, by their own report; may contain the leader. */
+  /** Members that report that their own probe of the node failed. May include the leader. */
   readonly accusers: readonly string[]
-  /** Milliseconds since gossip began to suspect it; null: it does not. */
+  /** Milliseconds since gossip began to suspect the node. Null if it is not suspected. */
   readonly suspectedMs: number | null
-  /** How long the leader has known the node while it wrote nothing to the log itself; absent: it has written. */
+  /** How long the leader has known this newly joined node. Absent once the node has committed an entry of its own. */
   readonly unspokenMs?: number
-  /** It was stopped, and its pods are kept for it. Absent: nothing explains its silence. */
+  /** Set if the node was stopped gracefully and its pods stay assigned to it, which explains why it is unreachable. */
   readonly isStopped?: true
-  /** Milliseconds since its last answer to Raft; null: it does not follow this leader. */
+  /** Milliseconds since the node's last Raft response. Null if it does not follow this leader. */
   readonly contactMs: number | null
-  /** The usual time between two answers to Raft. */
+  /** The expected interval between the node's Raft responses. */
   readonly contactEveryMs: number
 }
 
@@ -38,39 +38,45 @@ export type NodeStateChange = {
 }
 
 export type LeaderContext = {
-  /** The leader. */
+  /** The leader's id. */
   readonly self: string
-  /** For how long it has led. */
+  /** How long this node has been the leader. */
   readonly leadingMs: number
-  /** A majority of the voters follows it at this moment. */
+  /** True if a majority of the voters currently follows the leader. */
   readonly hasQuorum: boolean
-  /** A node that gossip does not know, or that has joined and written nothing yet, gets this long to appear. */
+  /** The startup grace period for a node that gossip does not know, or that has joined but committed nothing yet. */
   readonly unknownGraceMs: number
 }
 
 /**
- * Three heartbeats. Gossip has taken seconds to declare the node dead, so this is enough to confirm it. A new leader has counted
- * since its term began, and waits this long before it declares any node dead.
+ * Raft contact is stale after three heartbeats. That is enough as a confirmation, because gossip has already taken
+ * seconds to declare the node dead. A new leader counts from the start of its term, so it issues no verdict for this
+ * long.
  */
 export const CONTACT_STALE_MS = 300
 
-/** A node that only the leader accuses has this long to refute it through any other node. A running node needs 2 s. */
+/**
+ * A node that only the leader suspects has this long to refute the suspicion through any other node. A running node
+ * needs 2 s.
+ */
 export const SINGLE_ACCUSER_MS = 10_000
 
 const CONTACTS_MISSED_MAX = 3
 
-/** In a large cluster, nodes that pull their entries from another node answer the leader less often. */
-export const staleAfterMs = (usualMs: number, contactEveryMs: number): number =>
-  Math.max(usualMs, CONTACTS_MISSED_MAX * contactEveryMs)
+/**
+ * Extends `baseMs` for followers that respond less often: in a large cluster, those that pull their entries from
+ * another node.
+ */
+export const staleAfterMs = (baseMs: number, contactEveryMs: number): number =>
+  Math.max(baseMs, CONTACTS_MISSED_MAX * contactEveryMs)
 
-/** By Raft. */
+/** Whether the node has recently responded to the leader over Raft. */
 export const isRecentlyActive = ({
   contactMs,
   contactEveryMs,
 }: Pick<NodeObservation, 'contactMs' | 'contactEveryMs'>): boolean =>
   contactMs !== null && contactMs < staleAfterMs(CONTACT_STALE_MS, contactEveryMs)
 
-/** The failure domain that the node's label names. */
 export const zoneOf = ({ labels }: Pick<Node, 'labels'>): string | null => labels.zone ?? null
 
 export const nodeStateChanges = (
@@ -81,10 +87,10 @@ export const nodeStateChanges = (
   return nodes.flatMap((node): readonly NodeStateChange[] => {
     if (node.state === 'dead')
       return isRecentlyActive(node) && node.gossip === 'alive'
-        ? [{ id: node.id, state: 'alive', reason: 'it answers again' }]
+        ? [{ id: node.id, state: 'alive', reason: 'it is reachable again' }]
         : []
     if (node.state === 'left' || node.isStopped || isRecentlyActive(node) || !leader.hasQuorum) return []
-    // A node joins the log before its program runs. Until then it refuses all probes.
+    // A node's join is committed before its daemon has finished starting. Until then it rejects all probes.
     if (node.unspokenMs !== undefined && node.unspokenMs < leader.unknownGraceMs) return []
     const reason = reasonOfDeath(node, nodes, leader)
     return reason === null ? [] : [{ id: node.id, state: 'dead', reason }]
@@ -98,7 +104,7 @@ const reasonOfDeath = (
 ): string | null => {
   switch (node.gossip) {
     case 'dead':
-      return accusation(node, nodes, self)
+      return confirmDeath(node, nodes, self)
     case 'left':
       return 'it left the cluster'
     case null: {
@@ -110,8 +116,11 @@ const reasonOfDeath = (
   }
 }
 
-/** Names the nodes that confirm the death; null while another node could confirm it and none has. */
-const accusation = (
+/**
+ * Returns the reason for the verdict, with the nodes that confirm it. Null while another node could confirm it but none
+ * has.
+ */
+const confirmDeath = (
   node: NodeObservation,
   nodes: readonly NodeObservation[],
   self: string,
@@ -119,9 +128,9 @@ const accusation = (
   const others = nodes.filter(({ id, state }) => id !== self && id !== node.id && state === 'alive')
   const [first, ...more] = others.filter(({ id }) => node.accusers.includes(id)).map(({ name }) => name)
   if (first !== undefined)
-    return `it answers neither ${[first, ...more].slice(0, 3).join(', ')} nor the leader`
-  if (!others.some(isRecentlyActive)) return 'it does not answer the leader, and no other node can check'
+    return `it is unreachable from ${[first, ...more].slice(0, 3).join(', ')} and the leader`
+  if (!others.some(isRecentlyActive)) return 'it is unreachable from the leader, and no other node can check'
   return (node.suspectedMs ?? 0) >= SINGLE_ACCUSER_MS
-    ? 'it does not answer the leader, and has not refuted that through another node'
+    ? 'it is unreachable from the leader, and has not refuted that through another node'
     : null
 }

@@ -1,4 +1,7 @@
-/** On the leader: writes the scheduler's plans to the log, one at a time, soon after each change of the state. */
+/**
+ * The scheduling loop. Runs on the leader, computes a plan soon after each state change, and commits one plan at a time
+ * to the Raft log.
+ */
 import {
   backoffMs,
   nextDueMs,
@@ -16,9 +19,9 @@ import { planningTimes } from '../schedules/calendar.ts'
 
 export type PlannerDeps = {
   readonly consensus: Pick<Consensus, 'state' | 'changes' | 'subscribe' | 'submit'>
-  /** Decides between equal nodes. */
+  /** Returns a random seed to break ties between equally good nodes. */
   readonly seed: () => number
-  /** Of the frameworks whose schedulers are connected. Absent: there are none. */
+  /** Resource offers for the connected Mesos frameworks. If absent, no offers are made. */
   readonly offers?: OfferBook
 }
 
@@ -28,22 +31,22 @@ export type PlannerMessage =
   | { readonly type: 'planner/Applied'; readonly outcome: Outcome }
   | { readonly type: 'planner/Failed'; readonly thrown: unknown; readonly changeCount: number }
 
-/** Changes come in bursts. One plan covers a whole burst. */
-const GATHER_MS = 5
-/** The pause after a plan, as a multiple of its duration. So planning takes a quarter of the time at most. */
+/** Debounces state changes, so that one plan covers a whole burst. */
+const DEBOUNCE_MS = 5
+/** The pause after a plan, as a multiple of its duration. It limits planning to a quarter of the time. */
 const PAUSE_FACTOR = 3
-/** A plan that takes longer makes the next one smaller, because a node does nothing else meanwhile. */
+/** A plan that takes longer than this halves the next plan's size, because planning blocks the event loop. */
 const TOOK_MS_MAX = 20
 const PODS_MIN = 250
-/** After a plan without changes, because most changes of a busy state need none. */
-const NOTHING_PAUSE_MS = 25
-/** Only for safety: changes and due times trigger plans. */
+/** The minimum pause after an empty plan. Most changes in a busy cluster need no scheduling. */
+const EMPTY_PAUSE_MS = 25
+/** The resync interval. It is only a safety net, because state changes and deadlines trigger plans. */
 const IDLE_MS_MAX = 2_000
 const REFUSED_MS = 10
 const REFUSED_MS_MAX = 1_000
 const FAILED_MS = 100
 const SUBMIT_TIMEOUT_MS = 5_000
-/** A plan may contain as many pending slots as changes. */
+/** Besides its pod changes, a plan may contain as many updates of pending replicas. */
 const CHANGES_MAX = 2 * PLAN_CHANGES_MAX
 
 export const plannerActor = ({ consensus, seed, offers }: PlannerDeps): Behavior<PlannerMessage> => {
@@ -53,13 +56,16 @@ export const plannerActor = ({ consensus, seed, offers }: PlannerDeps): Behavior
   let isSubmitting = false
   let refusedCount = 0
   let notBeforeMs = 0
-  /** The changes that fit into one log entry. The first part of a plan is a valid plan, because no change depends on later ones. */
+  /**
+   * How many changes fit in one Raft entry. Any prefix of a plan is a valid plan, because no change depends on a later
+   * one.
+   */
   let changesMax = CHANGES_MAX
   let podsMax = PLAN_CHANGES_MAX
   let memory: PlanMemory | null = null
   let planned: { readonly atMs: number; readonly cancel: () => void } | null = null
 
-  /** Plans at the earliest requested time. */
+  /** Schedules a plan, unless one is already scheduled earlier. */
   const planIn = (delayMs: number, ctx: ActorContext<PlannerMessage>): void => {
     const atMs = Math.max(ctx.monotonicMs() + delayMs, notBeforeMs)
     if (planned !== null && planned.atMs <= atMs) return
@@ -80,19 +86,19 @@ export const plannerActor = ({ consensus, seed, offers }: PlannerDeps): Behavior
     const now = { nowMs, seed: seed() }
     const offered = offers?.renew({ ...now, state, nodes: memory.nodes })
     const options = { ...now, leadsSinceMs, podId, nextTime, memory, changesMax: podsMax, offered }
-    const whole = plan(state, options)
+    const full = plan(state, options)
     const tookMs = ctx.monotonicMs() - startedMs
     if (tookMs > TOOK_MS_MAX) podsMax = Math.max(PODS_MIN, Math.floor(podsMax / 2))
     else if (tookMs < TOOK_MS_MAX / 2) podsMax = Math.min(PLAN_CHANGES_MAX, podsMax * 2)
-    const pauseMs = Math.max(PAUSE_FACTOR * tookMs, whole === null ? NOTHING_PAUSE_MS : 0)
+    const pauseMs = Math.max(PAUSE_FACTOR * tookMs, full === null ? EMPTY_PAUSE_MS : 0)
     notBeforeMs = ctx.monotonicMs() + pauseMs
-    if (whole === null) {
+    if (full === null) {
       const dueMs = nextDueMs(state, nowMs, { nextTime, memory })
       if (!isComplete()) return planIn(0, ctx)
       return planIn(dueMs === null ? IDLE_MS_MAX : Math.min(IDLE_MS_MAX, Math.max(0, dueMs - nowMs)), ctx)
     }
-    const next = { ...whole, changes: whole.changes.slice(0, changesMax) }
-    if (next.changes.length < whole.changes.length) changesMax = Math.min(CHANGES_MAX, 2 * changesMax)
+    const next = { ...full, changes: full.changes.slice(0, changesMax) }
+    if (next.changes.length < full.changes.length) changesMax = Math.min(CHANGES_MAX, 2 * changesMax)
     isSubmitting = true
     ctx.log.debug('plan', { changes: next.changes.length, basedOnIndex: next.basedOnIndex })
     ctx.pipe(
@@ -122,20 +128,21 @@ export const plannerActor = ({ consensus, seed, offers }: PlannerDeps): Behavior
       switch (message.type) {
         case 'planner/StateChanged':
           isNotified = false
-          // Not only before a plan: the log of changes may be too short by then.
+          // Updates the planner's cache on every change. By the time of the next plan, the bounded change log may have
+          // dropped entries.
           memory?.follow(consensus.state(), consensus.changes())
-          return planIn(GATHER_MS, ctx)
+          return planIn(DEBOUNCE_MS, ctx)
         case 'planner/Plan':
           return planNow(ctx)
         case 'planner/Applied':
           isSubmitting = false
           refusedCount = message.outcome.ok ? 0 : refusedCount + 1
-          if (!message.outcome.ok) ctx.log.debug('plan refused', { reason: message.outcome.refusal.message })
+          if (!message.outcome.ok) ctx.log.debug('plan rejected', { reason: message.outcome.refusal.message })
           return planIn(message.outcome.ok ? 0 : backoffMs(REFUSED_MS, REFUSED_MS_MAX, refusedCount), ctx)
         case 'planner/Failed': {
           isSubmitting = false
           const failure = failureOf(message.thrown)
-          ctx.log.debug('plan not written', { reason: failure.message })
+          ctx.log.debug('failed to commit plan', { reason: failure.message })
           if (failure.code !== 'E_TOO_LARGE') return planIn(FAILED_MS, ctx)
           changesMax = Math.max(1, Math.floor(message.changeCount / 2))
           return planIn(message.changeCount > 1 ? 0 : FAILED_MS, ctx)
@@ -145,7 +152,7 @@ export const plannerActor = ({ consensus, seed, offers }: PlannerDeps): Behavior
   }
 }
 
-/** 80 random bits. */
+/** Returns 80 random bits in hex. */
 const randomPodId = (ctx: ActorContext<PlannerMessage>): PodId =>
   Array.from({ length: 4 }, () =>
     Math.floor(ctx.random() * 2 ** 20)

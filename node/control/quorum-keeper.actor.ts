@@ -1,4 +1,7 @@
-/** On the leader: chooses the voters, and hands leadership over when the leader is drained. The rules are in `quorum-keeper.ts`. */
+/**
+ * Runs on the leader. Changes Raft's voter set by the rules in `voter-selection.ts`, and transfers leadership when the
+ * leader is drained.
+ */
 import type { Member } from '../../gossip/index.ts'
 import { type Node, regionOf } from '../../scheduler/index.ts'
 import type { ActorContext, Behavior } from '../actor/actor.ts'
@@ -21,28 +24,31 @@ export type QuorumKeeperDeps = {
   readonly consensus: Pick<Consensus, 'state' | 'status' | 'changeConfiguration' | 'transferLeadership'>
   readonly members: () => readonly Member[]
   readonly policy?: Partial<KeeperPolicy>
-  /** Called at each check. The function it gets returns why each node votes or does not. */
+  /** Called at each check with a function that explains why each node is or is not a voter. */
   readonly onVoteReasons?: (reasons: () => VoteReasons) => void
 }
 
 export type QuorumKeeperMessage =
   | {
-      readonly type: 'quorumKeeper/Check'
-      /** Nodes that were stopped and whose pods are kept for them. */
+      readonly type: 'voterSelection/Check'
+      /** Gracefully stopped nodes whose pods stay assigned to them. */
       readonly stopped: ReadonlySet<string>
-      /** By node id: why a silent node is not declared dead yet. */
+      /** Why each unreachable node is not declared dead yet, by node id. */
       readonly delayReasons: ReadonlyMap<string, string>
     }
-  | { readonly type: 'quorumKeeper/Changed' }
+  | { readonly type: 'voterSelection/Changed' }
 
-type CheckMessage = Extract<QuorumKeeperMessage, { readonly type: 'quorumKeeper/Check' }>
+type CheckMessage = Extract<QuorumKeeperMessage, { readonly type: 'voterSelection/Check' }>
 
-/** A voter that Raft has not heard from for this long is of no use to the quorum, even if gossip reaches it. */
+/** A voter without Raft contact for this long counts as unreachable, even if gossip reaches it. */
 const CONTACT_LOST_MS = 1_000
-/** A new leader hears from its nodes one by one. It must not choose the first few only because they answered first. */
+/**
+ * A new leader waits up to this long for all live nodes to respond, so that it does not select voters just for
+ * responding first.
+ */
 const FIRST_CONTACTS_MS = 1_000
 const TRANSFER_TIMEOUT_MS = 2_000
-/** Writes wait during a transfer. After one that failed the leader does not try again at once. */
+/** The cooldown after a leadership transfer attempt, because writes are blocked during a transfer. */
 const TRANSFER_RETRY_MS = 10_000
 
 export const quorumKeeperActor = (deps: QuorumKeeperDeps): Behavior<QuorumKeeperMessage> => {
@@ -53,8 +59,8 @@ export const quorumKeeperActor = (deps: QuorumKeeperDeps): Behavior<QuorumKeeper
   let leadingSinceMs = 0
   let transferDueMs = 0
 
-  /** All nodes that have not left, as Raft and gossip see them. */
-  const rosterOf = (
+  /** Lists all nodes that have not left, with what Raft and gossip know about them. */
+  const listCandidates = (
     { followers, commitIndex }: ConsensusStatus,
     { members, stopped, nowMs }: { members: Members; stopped: ReadonlySet<string>; nowMs: number },
   ): readonly VoterCandidate[] => {
@@ -80,10 +86,10 @@ export const quorumKeeperActor = (deps: QuorumKeeperDeps): Behavior<QuorumKeeper
     return roster
   }
 
-  /** One change at a time: the next check after `work` has ended may start another. */
+  /** Allows one change at a time. The first check after `work` has settled may start the next. */
   const change = (work: Promise<void>, ctx: ActorContext<QuorumKeeperMessage>): void => {
     isChanging = true
-    pipeEnd(ctx, work, { type: 'quorumKeeper/Changed' }, 'voters not changed')
+    pipeEnd(ctx, work, { type: 'voterSelection/Changed' }, 'failed to change voters')
   }
 
   const check = ({ stopped, delayReasons }: CheckMessage, ctx: ActorContext<QuorumKeeperMessage>): void => {
@@ -92,7 +98,7 @@ export const quorumKeeperActor = (deps: QuorumKeeperDeps): Behavior<QuorumKeeper
     const nowMs = ctx.monotonicMs()
     const members: Members = new Map(deps.members().map(member => [member.id, member]))
     const { voters, learners } = status
-    const roster = rosterOf(status, { members, stopped, nowMs })
+    const roster = listCandidates(status, { members, stopped, nowMs })
     const votersMax = consensus.state().cluster?.votersMax ?? policy.votersMax
     const input: KeeperInput = {
       self: id,
@@ -115,7 +121,7 @@ export const quorumKeeperActor = (deps: QuorumKeeperDeps): Behavior<QuorumKeeper
     if (nowMs - leadingSinceMs < FIRST_CONTACTS_MS && roster.some(isExpected)) return
     const target = chooseVoters(input)
     if (target === null) return
-    ctx.log.info('voters change', { from: voters, to: target.voters, learners: target.learners })
+    ctx.log.info('changing voters', { from: voters, to: target.voters, learners: target.learners })
     change(consensus.changeConfiguration(target), ctx)
   }
 
@@ -125,9 +131,9 @@ export const quorumKeeperActor = (deps: QuorumKeeperDeps): Behavior<QuorumKeeper
     },
     receive(message, ctx) {
       switch (message.type) {
-        case 'quorumKeeper/Check':
+        case 'voterSelection/Check':
           return check(message, ctx)
-        case 'quorumKeeper/Changed':
+        case 'voterSelection/Changed':
           isChanging = false
           return
       }
@@ -137,31 +143,26 @@ export const quorumKeeperActor = (deps: QuorumKeeperDeps): Behavior<QuorumKeeper
 
 type Members = ReadonlyMap<string, Member>
 
-/** For a silent node, the reason why it is not declared dead matters more than its vote. */
+/**
+ * For an unreachable node, replaces the voting reason with the more important reason why it is not declared dead yet.
+ */
 const withDelays = (reasons: VoteReasons, delayReasons: ReadonlyMap<string, string>): VoteReasons =>
   new Map([...reasons].map(([node, reason]) => [node, delayReasons.get(node) ?? reason]))
 
-/** A node that has confirmed no entry to this leader may not even run, so it lacks everything. */
+/** A node that has acknowledged no entry to this leader may not even be running, so its lag is infinite. */
 const lagOf = (follower: Follower | undefined, commitIndex: number): number =>
   follower === undefined || follower.match === 0
     ? Number.POSITIVE_INFINITY
     : Math.max(0, commitIndex - follower.match)
 
 /**
- * The next leader when the present one is drained or has left: the running voter with the least lag, then the fastest disk. Reluctant voters come last, and drained ones are excluded. Null: the leader
- * stays, or there is no such voter.
+ * Selects the next leader if the current one is drained or has left: the live, undrained voter with the least lag, then
+ * the fastest disk. Voters that report themselves unfit to lead (`reluctant`) come last. Null if the leader stays, or
+ * no voter qualifies.
  */
 export const chooseTransferee = (
   roster: readonly VoterCandidate[],
-  {
-    self,
-    voters,
-    reluctant,
-  }: {
-    readonly self: string
-    readonly voters: readonly string[]
-    readonly reluctant: ReadonlySet<string>
-  },
+  { self, voters, reluctant }: { self: string; voters: readonly string[]; reluctant: ReadonlySet<string> },
 ): string | null => {
   const leader = roster.find(one => one.id === self)
   if (leader?.isDrained === false) return null

@@ -1,22 +1,24 @@
 /**
- * Chooses the voters. `quorum-keeper.actor.ts` calls this repeatedly and carries out the result.
+ * Selects Raft's voters, like Consul's autopilot. `voter-selection.actor.ts` calls this repeatedly and applies the
+ * result. The roster is the list of nodes that have not left, and a spare is a learner that could be promoted now.
  *
- * Rules, in this order:
- * 1. Nothing changes without a running majority of the present voters, because no change could be committed.
- * 2. All nodes of the roster are in the configuration, as voters or learners. Nodes that have left are removed at once.
- * 3. The number of voters is odd, at most `votersMax`, and changes by one step (two voters) at a time. It is the largest number
- *    at which no region needs a majority of the voters, and no zone. Dead nodes count for this, so that a death does not change it.
- *    With two regions or two zones there is no such number, and they do not limit it.
- * 4. A voter stays while it is alive, or lost for less than `stabilisationMs`. After that it is replaced as soon as a spare node
- *    has caught up. A spare node that was lost before must first be alive for its `probationMs`, so that a flapping node does
- *    not get a vote each time. If one more loss would stop writes, `stabilisationMs` is enough.
- * 5. Without spare nodes there are as many voters as healthy nodes, and a lost voter stays if that makes the number odd. Five
- *    voters stay five after one loss, and become three after two. Three voters stay three after one loss, so that every
- *    acknowledged write is on two disks. Deaths alone never leave a single voter.
- * 6. New voters come from the regions with the fewest voters, and there from the zones with the fewest. Among equals, drained nodes
- *    come last, and fast disks, little lag and a long contact come first. If all voters run, one at a time is exchanged for a steady
- *    node: for a better spread, or to replace a voter that is drained or has a slow disk, if the spread stays. The leader is never
- *    exchanged.
+ * Rules, in order of precedence:
+ * 1. Nothing changes without a live majority of the current voters, because no change could be committed.
+ * 2. Every node of the roster is in the configuration, as a voter or a learner. Nodes that have left are removed at
+ *    once.
+ * 3. The number of voters is odd, at most `votersMax`, and changes by two at a time. It is the largest number at which
+ *    no region, or failing that no zone, needs to hold a majority. Dead nodes count here, so that a death does not
+ *    change the number. With two regions or two zones there is no such number, and they do not limit it.
+ * 4. A voter stays while it is alive, or unreachable for less than `stabilisationMs`. After that it is replaced as soon
+ *    as a spare has caught up. A spare that was unreachable before must first be alive for its `probationMs`, so that a
+ *    flapping node is not promoted each time. If one more failure would lose the quorum, `stabilisationMs` is enough.
+ * 5. Without spares there are as many voters as healthy nodes, and a lost voter stays if that makes the number odd.
+ *    Five voters stay five after one failure, and become three after two. Three voters stay three after one failure, so
+ *    that every acknowledged write is on two disks. Failures alone never leave a single voter.
+ * 6. New voters come from the regions with the fewest voters, and within those from the zones with the fewest. Ties go
+ *    to undrained nodes, then fast disks, low lag and long uptime. While all voters are alive, one at a time is swapped
+ *    for a stable spare: to improve the spread, or, at equal spread, to replace a voter that is drained or has a slow
+ *    disk. The leader is never swapped.
  */
 import { majorityOf } from '../../raft/index.ts'
 import { VOTERS_MAX_DEFAULT } from '../../scheduler/index.ts'
@@ -35,23 +37,26 @@ export type VoterCandidate = DomainMember & {
   readonly isAlive: boolean
   /** Monotonic time of the last change of `isAlive`. */
   readonly sinceMs: number
-  /** How long it must be alive before it may vote; 0: it was never lost. */
+  /** How long the node must be alive before it may become a voter. 0 if it was never unreachable. */
   readonly probationMs: number
-  /** Committed entries that it lacks. */
+  /** The number of committed entries that the node lacks. */
   readonly lag: number
-  /** Duration of a write to its log; null: unknown. */
+  /** The write latency of the node's Raft log. Null if unknown. */
   readonly diskMs: number | null
   readonly isDrained: boolean
 }
 
 export type KeeperPolicy = {
-  /** Odd. */
+  /** Must be odd. */
   readonly votersMax: number
-  /** A node that is lost for this long is replaced. A node that is alive for this long may replace a voter. */
+  /** A voter that is unreachable for this long is replaced. A node that is alive for this long may replace a voter. */
   readonly stabilisationMs: number
-  /** A node that lacks more entries may not vote. */
+  /** A node that lags by more entries is not promoted. */
   readonly lagMax: number
-  /** A slower disk counts as slow. It is only replaced by one that needs at most a quarter of this time. */
+  /**
+   * A disk with a higher write latency is slow. Its voter is swapped only for a node with at most a quarter of this
+   * latency.
+   */
   readonly diskSlowMs: number
 }
 
@@ -65,16 +70,16 @@ export const KEEPER_POLICY: KeeperPolicy = {
 export type VoterSet = { readonly voters: readonly string[]; readonly learners: readonly string[] }
 
 export type KeeperInput = {
-  /** The leader. It always counts as alive. */
+  /** The leader's id. The leader always counts as alive. */
   readonly self: string
   readonly roster: readonly VoterCandidate[]
-  /** Not joint. */
+  /** The current configuration, which must not be a joint one. */
   readonly configuration: VoterSet
   readonly policy: KeeperPolicy
   readonly nowMs: number
 }
 
-/** The configuration to change to, with sorted lists; null: no change is needed or possible now. */
+/** Returns the next configuration, with sorted lists. Null if no change is needed or possible now. */
 export const chooseVoters = (input: KeeperInput): VoterSet | null => {
   const { self, roster, configuration } = input
   const alive = new Set(roster.filter(one => one.isAlive).map(one => one.id)).add(self)
@@ -89,21 +94,21 @@ export const chooseVoters = (input: KeeperInput): VoterSet | null => {
 const isMajority = (alive: ReadonlySet<string>, voters: readonly string[]): boolean =>
   voters.filter(id => alive.has(id)).length >= majorityOf(voters.length)
 
-const isSame = (target: VoterSet, present: VoterSet): boolean =>
-  String(target.voters) === String([...present.voters].sort()) &&
-  String(target.learners) === String([...present.learners].sort())
+const isSame = (target: VoterSet, current: VoterSet): boolean =>
+  String(target.voters) === String([...current.voters].sort()) &&
+  String(target.learners) === String([...current.learners].sort())
 
-/** The nodes by rule 4. */
+/** The nodes, classified by rule 4. */
 type Ranks = {
   /** Voters that stay. */
   readonly good: readonly VoterCandidate[]
-  /** Voters that are lost. */
+  /** Voters that have been unreachable for long enough to be replaced. */
   readonly gone: readonly VoterCandidate[]
-  /** Learners that could vote at once. */
+  /** Learners that could be promoted now. */
   readonly spares: readonly VoterCandidate[]
 }
 
-const ranksOf = ({ self, roster, configuration, policy, nowMs }: KeeperInput): Ranks => {
+const classify = ({ self, roster, configuration, policy, nowMs }: KeeperInput): Ranks => {
   const isVoter = (one: VoterCandidate): boolean => configuration.voters.includes(one.id)
   const isGone = (one: VoterCandidate): boolean =>
     !one.isAlive && one.id !== self && nowMs - one.sinceMs >= policy.stabilisationMs
@@ -120,40 +125,35 @@ const ranksOf = ({ self, roster, configuration, policy, nowMs }: KeeperInput): R
 
 const choose = (input: KeeperInput): readonly VoterCandidate[] => {
   const { self, roster, configuration, policy } = input
-  const { good, gone, spares } = ranksOf(input)
-  const wanted = countWanted(roster, policy.votersMax)
-  const presentCount = configuration.voters.length
-  const count = countOf({ presentCount, wanted, healthy: good.length + spares.length, gone: gone.length })
+  const { good, gone, spares } = classify(input)
+  const desired = countWanted(roster, policy.votersMax)
+  const current = configuration.voters.length
+  const count = voterCount({ current, desired, healthy: good.length + spares.length, gone: gone.length })
   const compare = comparing(self)
   const chosen = pick({ from: good, onto: [], count, compare })
   const living = pick({ from: spares, onto: chosen, count, compare })
   const filled = pick({ from: gone, onto: living, count, compare })
   const isStable =
-    filled.length === presentCount &&
+    filled.length === current &&
     filled.every(one => configuration.voters.includes(one.id)) &&
     filled.every(one => one.isAlive || one.id === self)
-  return isStable ? exchanged(input, filled, spares) : filled
+  return isStable ? bestSwap(input, filled, spares) : filled
 }
 
 /** The number of voters by rules 3 and 5. */
-const countOf = (facts: {
-  readonly presentCount: number
-  readonly wanted: number
-  readonly healthy: number
-  readonly gone: number
-}): number => {
-  const { presentCount, wanted, healthy, gone } = facts
-  const upper = largestOdd(presentCount + 2)
-  const lower = largestOdd(presentCount - 1)
-  // A lost voter can keep the present number odd, but never raise it.
-  const filled = healthy % 2 === 0 && presentCount > healthy ? healthy + 1 : largestOdd(healthy)
-  const target = Math.min(upper, Math.max(lower, Math.min(wanted, filled)))
+const voterCount = (facts: Record<'current' | 'desired' | 'healthy' | 'gone', number>): number => {
+  const { current, desired, healthy, gone } = facts
+  const upper = largestOdd(current + 2)
+  const lower = largestOdd(current - 1)
+  // A lost voter can keep the current number odd, but never raise it.
+  const filled = healthy % 2 === 0 && current > healthy ? healthy + 1 : largestOdd(healthy)
+  const target = Math.min(upper, Math.max(lower, Math.min(desired, filled)))
   return Math.max(1, Math.min(target, largestOdd(healthy + gone)))
 }
 
 type Compare = (left: VoterCandidate, right: VoterCandidate) => number
 
-/** The order within one zone: the leader, then running nodes, then by rule 6. */
+/** Orders the nodes within one zone: the leader first, then live nodes, then by rule 6. */
 const comparing =
   (self: string): Compare =>
   (left, right) =>
@@ -165,16 +165,19 @@ const comparing =
     left.sinceMs - right.sinceMs ||
     (left.id < right.id ? -1 : 1)
 
-/** Faster disks count as equal. Above this, each doubling is a class of its own. */
+/** All disks below this latency rank equally. Above it, each doubling is one rank worse. */
 const DISK_FAST_MS = 4
 const diskClass = ({ diskMs }: VoterCandidate): number =>
   Math.max(0, Math.ceil(Math.log2((diskMs ?? 0) / DISK_FAST_MS)))
 
-/** Entries that may be under way between two heartbeats do not count as lag. */
+/** This many entries may be in flight between two heartbeats, and do not count as lag. */
 const LAG_NONE_MAX = 100
 const lagClass = ({ lag }: VoterCandidate): number => Number(lag > LAG_NONE_MAX)
 
-/** Adds nodes to `onto` up to `count`, in the order of `compare`. Among running nodes, regions and zones with few voters come first. */
+/**
+ * Adds nodes from `from` to `onto`, up to `count`, in the order of `compare`. Among live nodes, regions and zones with
+ * few voters come first.
+ */
 const pick = (options: {
   readonly from: readonly VoterCandidate[]
   readonly onto: readonly VoterCandidate[]
@@ -188,7 +191,7 @@ const pick = (options: {
     const compareSpread = comparingSpread(chosen)
     const isBetter = (one: VoterCandidate, best: VoterCandidate): boolean =>
       one.isAlive === best.isAlive && compareSpread(one, best) < 0
-    // The first choice ignores them, so that it is the leader if possible.
+    // The first pick ignores the spread, so that it is the leader if possible.
     const next = rest.reduce((best, one) => (chosen.length > 0 && isBetter(one, best) ? one : best))
     chosen.push(next)
     rest.splice(rest.indexOf(next), 1)
@@ -196,8 +199,8 @@ const pick = (options: {
   return chosen
 }
 
-/** Replaces the voter whose exchange for a steady spare node helps most, if any does. */
-const exchanged = (
+/** Makes the one swap of a voter for a stable spare that helps most. Returns `voters` unchanged if no swap helps. */
+const bestSwap = (
   { self, policy, nowMs }: KeeperInput,
   voters: readonly VoterCandidate[],
   spares: readonly VoterCandidate[],
@@ -208,10 +211,10 @@ const exchanged = (
   const isFlawed = (one: VoterCandidate): boolean => one.isDrained || isSlow(one)
   const domains = new Set(voters.flatMap(one => [regionDomain(one), zoneDomain(one)]))
   const known = (domain: string): string | null => (domains.has(domain) ? domain : null)
-  // Of spare nodes that help equally, the first is as good as all of them.
+  // Spares of the same kind help equally, so only the best of each kind is tried.
   const kindOf = (one: VoterCandidate): string =>
     [known(regionDomain(one)), known(zoneDomain(one)), isFlawed(one), isFast(one)].join()
-  const steady = firstOfEach(
+  const stable = firstOfEach(
     spares.filter(one => nowMs - one.sinceMs >= policy.stabilisationMs),
     kindOf,
     compare,
@@ -220,7 +223,7 @@ const exchanged = (
   let best = voters
   let bestGain = { spread: 0, flaws: 0 }
   for (const out of leaving) {
-    for (const spare of steady) {
+    for (const spare of stable) {
       const next = voters.map(one => (one === out ? spare : one))
       const spread = imbalanceOf(voters) - imbalanceOf(next)
       const flaws = Number(isFlawed(out)) - Number(isFlawed(spare) || (isSlow(out) && !isFast(spare)))
@@ -234,7 +237,7 @@ const exchanged = (
   return best
 }
 
-/** The first by `compare` of each kind, in this order. */
+/** Returns the best node of each kind, sorted by `compare`. */
 const firstOfEach = (
   nodes: readonly VoterCandidate[],
   kindOf: (one: VoterCandidate) => string,

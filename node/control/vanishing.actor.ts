@@ -1,4 +1,7 @@
-/** On the leader: declares nodes dead at the time when their machines were to vanish, without waiting for a silence. */
+/**
+ * Handles termination notices, such as spot interruptions. Runs on the leader, and declares a node dead at its
+ * announced termination time (`vanishes`), without waiting for failure detection.
+ */
 import { hasVanished, type Node, type State, versionOfRows } from '../../scheduler/index.ts'
 import type { ActorContext, Behavior } from '../actor/actor.ts'
 import { pipeEnd } from '../actor/pipe-end.ts'
@@ -7,14 +10,14 @@ import type { Consensus } from '../consensus/consensus.ts'
 export type VanishingDeps = { readonly consensus: Pick<Consensus, 'state' | 'submit' | 'subscribe'> }
 
 export type VanishingMessage =
-  | { readonly type: 'vanishing/Check' }
-  | { readonly type: 'vanishing/Submitted'; readonly id: string }
+  | { readonly type: 'termination/Check' }
+  | { readonly type: 'termination/Submitted'; readonly id: string }
 
-/** While a machine is about to vanish. */
+/** The poll interval while any node has a termination notice. */
 const CHECK_MS = 500
 const SUBMIT_TIMEOUT_MS = 5_000
 
-const vanishingNodes = ({ nodes }: State): readonly Node[] =>
+const terminatingNodes = ({ nodes }: State): readonly Node[] =>
   [...nodes.values()].filter(({ state, vanishes }) => state === 'alive' && vanishes !== undefined)
 
 export const vanishingActor = ({ consensus }: VanishingDeps): Behavior<VanishingMessage> => {
@@ -25,19 +28,19 @@ export const vanishingActor = ({ consensus }: VanishingDeps): Behavior<Vanishing
 
   const check = (ctx: ActorContext<VanishingMessage>): void => {
     const atMs = ctx.wallMs()
-    const vanishing = vanishingNodes(consensus.state())
-    isChecking = vanishing.length > 0
-    if (isChecking) ctx.after(CHECK_MS, { type: 'vanishing/Check' })
-    for (const node of vanishing) {
+    const terminating = terminatingNodes(consensus.state())
+    isChecking = terminating.length > 0
+    if (isChecking) ctx.after(CHECK_MS, { type: 'termination/Check' })
+    for (const node of terminating) {
       const { id } = node
       if (!hasVanished(node, atMs) || submitting.has(id)) continue
       submitting.add(id)
-      const reason = 'its machine was to be gone by now'
+      const reason = 'its termination time has passed'
       const work = consensus.submit(
         { type: 'node/Verdict', atMs, id, state: 'dead', reason },
         { timeoutMs: SUBMIT_TIMEOUT_MS },
       )
-      pipeEnd(ctx, work, { type: 'vanishing/Submitted', id }, 'node state not written', { id })
+      pipeEnd(ctx, work, { type: 'termination/Submitted', id }, 'failed to commit node state', { id })
     }
   }
 
@@ -47,17 +50,17 @@ export const vanishingActor = ({ consensus }: VanishingDeps): Behavior<Vanishing
         const version = versionOfRows(state.nodes)
         if (isChecking || version === nodesVersion) return
         nodesVersion = version
-        isChecking = vanishingNodes(state).length > 0
-        if (isChecking) ctx.self.send({ type: 'vanishing/Check' })
+        isChecking = terminatingNodes(state).length > 0
+        if (isChecking) ctx.self.send({ type: 'termination/Check' })
       })
       check(ctx)
     },
     stop: () => unsubscribe(),
     receive(message, ctx) {
       switch (message.type) {
-        case 'vanishing/Check':
+        case 'termination/Check':
           return check(ctx)
-        case 'vanishing/Submitted':
+        case 'termination/Submitted':
           return void submitting.delete(message.id)
       }
     },

@@ -1,7 +1,7 @@
-/** Explains to people why each node votes or does not, by the rules of `quorum-keeper.ts`. */
+/** Explains to users why each node is or is not a Raft voter, by the rules of `voter-selection.ts`. */
 import type { KeeperInput, VoterCandidate } from './quorum-keeper.ts'
 
-/** By node id: a phrase without a full stop. */
+/** A phrase without a final period for each node, by node id. */
 export type VoteReasons = ReadonlyMap<string, string>
 
 export const voteReasonsOf = (input: KeeperInput): VoteReasons =>
@@ -16,17 +16,17 @@ const reasonOf = (input: KeeperInput, one: VoterCandidate): string => {
 const voterReason = ({ policy, nowMs }: KeeperInput, one: VoterCandidate): string => {
   const forMs = nowMs - one.sinceMs
   if (!one.isAlive && forMs < policy.stabilisationMs)
-    return `silent for ${seconds(forMs)}: replaced after ${seconds(policy.stabilisationMs)}`
-  if (!one.isAlive) return `silent for ${seconds(forMs)}: replaced as soon as another node can vote`
+    return `unreachable for ${seconds(forMs)}: replaced after ${seconds(policy.stabilisationMs)}`
+  if (!one.isAlive) return `unreachable for ${seconds(forMs)}: replaced as soon as another node can vote`
   const flaw = flawOf(one, policy.diskSlowMs)
-  return flaw === null ? 'votes' : `votes, and gives way to a better node: ${flaw}`
+  return flaw === null ? 'votes' : `votes until a better node is available: ${flaw}`
 }
 
 const learnerReason = ({ policy, nowMs }: KeeperInput, one: VoterCandidate): string => {
   const forMs = nowMs - one.sinceMs
-  if (!one.isAlive) return `silent for ${seconds(forMs)}`
-  if (!Number.isFinite(one.lag)) return 'has not answered this leader yet'
-  if (one.lag > policy.lagMax) return `lacks ${one.lag} entries: ${policy.lagMax} are allowed`
+  if (!one.isAlive) return `unreachable for ${seconds(forMs)}`
+  if (!Number.isFinite(one.lag)) return 'has not responded to this leader yet'
+  if (one.lag > policy.lagMax) return `lags by ${one.lag} entries: ${policy.lagMax} are allowed`
   if (forMs < one.probationMs)
     return `was lost before: on probation for ${seconds(one.probationMs - forMs)} more`
   const flaw = flawOf(one, policy.diskSlowMs)

@@ -1,4 +1,7 @@
-/** Connects the archive of removed containers' output with the state, which says whose output may still be read. */
+/**
+ * Wraps a runtime so that it archives the logs of removed containers. The replicated state decides which pods' logs are
+ * retained.
+ */
 import type { State } from '../../scheduler/index.ts'
 import { hasReadableLogs } from '../agent/logs.ts'
 import type { Log } from '../diagnostics/log.ts'
@@ -7,7 +10,10 @@ import type { Runtime } from '../runtime/runtime.ts'
 
 type Replica = { isReady(): boolean; readonly consensus: { state(): State } }
 
-/** `nodeOf` is called only once the runtime is used. A replica that has not caught up lacks pods that still exist. */
+/**
+ * `nodeOf` is called lazily, once the runtime is in use. Retention is undecided (null) until the replica has caught up,
+ * because until then it may lack pods that still exist.
+ */
 export const archivingLogs = (
   runtime: Runtime,
   directory: string,

@@ -1,4 +1,7 @@
-/** Refuses to start a node while another process runs with a copy of its data directory. */
+/**
+ * Prevents a node from starting while another process runs with a copy of its data directory, and so with the same
+ * identity.
+ */
 import type { Clock } from '../async/clock.ts'
 import { Failure } from '../diagnostics/errors.ts'
 import type { Log } from '../diagnostics/log.ts'
@@ -24,13 +27,10 @@ export const checkAlone = async (
   }
   const address = await findDuplicate({ ...options, openTemporary })
   if (address === null) return
-  throw new Failure(
-    'E_CONFLICT',
-    {
-      message: `node ${name} already runs at ${address}`,
-      why: `its data directory was copied: ${directory} has the same identity, and a node can only run once`,
-      try: `to move the node here, stop it there first; to add this machine as another node: tutti start --data NEW-DIRECTORY --join ${address} --token TOKEN`,
-    },
-    { facts: { name, address } },
-  )
+  throw new Failure('E_CONFLICT', {
+    message: `node ${name} already runs at ${address}`,
+    why: `its data directory was copied: ${directory} has the same identity, and a node can only run once`,
+    try: `to move the node here, stop it there first; to add this machine as another node: tutti start --data NEW-DIRECTORY --join ${address} --token TOKEN`,
+    facts: { name, address },
+  })
 }

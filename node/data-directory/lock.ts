@@ -1,6 +1,6 @@
 /**
- * The lock of a data directory. A process must hold it before it reads or changes files there. The system releases it when the process
- * ends, even after a crash.
+ * The exclusive lock on a data directory. A process must hold it before it reads or changes files there. The OS
+ * releases it when the process exits, even after a crash.
  */
 import { closeSync, existsSync, openSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,11 +11,11 @@ import { socketPath } from '../files/paths.ts'
 import { isAnswering } from '../files/unix-socket.ts'
 
 /**
- * Always empty. It is never removed, because a new file with the same name would have another lock. Node has no function for file locks, so
- * SQLite takes it. SQLite writes nothing for that, so it works on a full disk.
+ * The lock file. It is always empty, and never removed, because a new file with the same name would have a separate
+ * lock. Node.js has no file locking API, so SQLite takes the lock. That needs no write, so it works on a full disk.
  */
 const FILE = 'tutti.lock'
-/** Older programs only lock their log. */
+/** Older versions lock only their Raft log. */
 const OLD_LOCKED_FILES = ['raft.db']
 
 export type DirectoryLock = {
@@ -32,7 +32,8 @@ export const lockDirectory = async (directory: string): Promise<DirectoryLock> =
   if (isTaken) throw inUse(directory)
   let file: DatabaseSync | null = null
   try {
-    // An existing file must not be opened here: closing it would release a lock of this process.
+    // An existing file must not be opened here: closing any descriptor of a file releases this process's POSIX locks on
+    // it.
     if (!existsSync(path)) closeSync(openSync(path, 'a', 0o600))
     file = new DatabaseSync(path)
     file.exec('PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE')
@@ -49,19 +50,19 @@ const inUse = (directory: string): Failure => {
   const pid = [FILE, ...OLD_LOCKED_FILES]
     .map(name => holderOf(join(directory, name)))
     .find(one => one !== null)
-  const who = pid === undefined ? 'another process' : `process ${pid}`
-  return new Failure(
-    'E_CONFLICT',
-    {
-      message: `the data directory ${directory} is in use by ${who}`,
-      why: 'two programs with the same files would destroy the log of the node',
-      try: `${pid === undefined ? 'stop that node' : `see what it is: ps -fp ${pid}, and stop it`}, or choose another directory with --data`,
-    },
-    { facts: { directory, pid: pid ?? null } },
-  )
+  const holder = pid === undefined ? 'another process' : `process ${pid}`
+  return new Failure('E_CONFLICT', {
+    message: `the data directory ${directory} is in use by ${holder}`,
+    why: 'two processes with the same files would corrupt the Raft log',
+    try: `${pid === undefined ? 'stop that node' : `see what it is: ps -fp ${pid}, and stop it`}, or choose another directory with --data`,
+    facts: { directory, pid: pid ?? null },
+  })
 }
 
-/** The process with a lock on the file, on Linux (proc_locks(5)); null: none, or unknown. Does not open the file. */
+/**
+ * Returns the PID that holds a lock on the file, from proc_locks(5) on Linux. Null if there is none or it is unknown.
+ * Does not open the file.
+ */
 export const holderOf = (path: string): number | null => {
   const file = statSync(path, { throwIfNoEntry: false })
   if (file === undefined) return null
@@ -71,13 +72,13 @@ export const holderOf = (path: string): number | null => {
   } catch {
     return null
   }
-  // makedev(3)
+  // Splits the device number as makedev(3) describes.
   const major = (file.dev >>> 8) & 0xfff
   const minor = (file.dev & 0xff) | ((file.dev >>> 12) & ~0xff)
-  const place = `${hex(major)}:${hex(minor)}:${file.ino}`
+  const fileId = `${hex(major)}:${hex(minor)}:${file.ino}`
   for (const line of locks.split('\n')) {
-    const [, , , , pid, where] = line.trim().split(/\s+/)
-    if (where === place && Number(pid) > 0) return Number(pid)
+    const [, , , , pid, lockedId] = line.trim().split(/\s+/)
+    if (lockedId === fileId && Number(pid) > 0) return Number(pid)
   }
   return null
 }

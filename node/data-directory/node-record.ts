@@ -1,4 +1,4 @@
-/** The file `node.json` of a data directory: the node's name and its cluster. */
+/** Reads and writes `node.json` in the data directory, which records the node's name and its cluster. */
 import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Cluster, RuntimeKind } from '../../scheduler/index.ts'
@@ -11,15 +11,20 @@ export type NodeRecord = {
   readonly name: string
   readonly clusterId: string
   readonly clusterName: string
-  /** On the first node: the cluster that it creates, until the log has it. */
+  /**
+   * The cluster that this node bootstraps. Set only on the first node, until the cluster is committed to the Raft log.
+   */
   readonly founded: Cluster | null
-  /** Of a node that was restored from a backup without a row for it: lets it join, until the log has it. */
+  /**
+   * A one-time join token, for a node that was restored from a backup that does not list it. Cleared once the node has
+   * registered.
+   */
   readonly admission?: { readonly tokenId: string; readonly secretHash: string } | null
-  /** Runs its pods. Another runtime would not find those that still run. */
+  /** The runtime of the node's pods. A different runtime would not find the containers that are still running. */
   readonly runtime: RuntimeKind
-  /** `HOST:PORT` of its previous run, for its peers. */
+  /** The `HOST:PORT` at which peers reached the node during its previous run. */
   readonly peerAddress?: string
-  /** True once this disk has held the cluster's log. A missing log is damage from then on. */
+  /** True once this disk has held the Raft log. From then on, a missing log means data loss. */
   readonly hasLog: boolean
 }
 
@@ -28,7 +33,9 @@ export type RuntimeChoice = 'auto' | 'docker' | 'process'
 const FILE = 'node.json'
 /** Format 1 had no checksum, and is still read. */
 const FORMAT = 2
-/** Removed after the node has left. Its key is never accepted again, so none of them is useful. */
+/**
+ * The files that are deleted after the node has left. Its key is never accepted again, so none of them can be reused.
+ */
 const MEMBER_FILES = [
   FILE,
   'identity.key',
@@ -47,12 +54,12 @@ export const makeDataDirectory = (directory: string): void => {
     throw new Failure('E_DISK_FAILED', {
       message: `the data directory ${directory} cannot be created`,
       why: messageOf(thrown),
-      try: 'tutti start --data DIRECTORY with a directory that you may write',
+      try: 'tutti start --data DIRECTORY with a writable directory',
     })
   }
 }
 
-/** Null in an unused directory. */
+/** Returns null if the directory has no record. */
 export const readRecord = (directory: string): NodeRecord | null => {
   const path = join(directory, FILE)
   let text: string
@@ -68,12 +75,12 @@ export const readRecord = (directory: string): NodeRecord | null => {
     return record as NodeRecord
   throw new Failure('E_DISK_DAMAGED', {
     message: `${path} is damaged or of another version`,
-    why: 'it names the cluster of this node',
+    why: 'it identifies the cluster of this node',
     try: `restore it from a backup, or move ${directory} away and join again: tutti start --join HOST:PORT`,
   })
 }
 
-/** Throws E_DISK_DAMAGED when the record and the log beside it do not belong together. */
+/** Throws E_DISK_DAMAGED if there is a Raft log without a record, or the record expects a log that is missing. */
 export const checkRecord = (
   directory: string,
   record: NodeRecord | null,
@@ -95,14 +102,12 @@ export const checkRecord = (
 }
 
 /**
- * The runtime to start with: the user's choice, else the one of the previous run. A new detection would fail on a machine whose
- * engine does not answer at the moment, and the pods that still run in it would be lost. A named engine socket is a choice of that engine.
+ * Returns the runtime to start with: the user's choice, or else the previous run's. Auto-detection would miss a
+ * container engine that is temporarily down, and the pods still running in it would be lost. An explicit engine socket
+ * selects that engine.
  */
 export const wantedRuntime = (
-  {
-    runtime: choice,
-    dockerSocket,
-  }: { readonly runtime: RuntimeChoice; readonly dockerSocket: string | null },
+  { runtime: choice, dockerSocket }: { runtime: RuntimeChoice; dockerSocket: string | null },
   record: NodeRecord | null,
 ): RuntimeChoice => {
   if (choice !== 'auto' || record === null) return choice
@@ -110,31 +115,31 @@ export const wantedRuntime = (
   return record.runtime === 'docker' || record.runtime === 'process' ? record.runtime : 'auto'
 }
 
-/** Durable when it resolves. */
+/** The record is durable when the promise resolves. */
 export const writeRecord = (directory: string, record: NodeRecord): Promise<void> =>
-  writeDurably(directory, FILE, textOf(record))
+  writeDurably(directory, FILE, serialize(record))
 
-/** Without an admission the field is left out. */
-const textOf = ({ admission, ...record }: NodeRecord): string =>
+/** Omits `admission` if it is null. */
+const serialize = ({ admission, ...record }: NodeRecord): string =>
   checksummedJson({ format: FORMAT, ...record, ...(admission ? { admission } : {}) })
 
 /**
- * Returns a function that changes the stored record. Writes happen one after the other, and only if something has changed. It
- * throws E_DISK_FULL or E_DISK_FAILED.
+ * Returns a function that updates the stored record. Writes are serialized, and skipped if nothing has changed. The
+ * function throws E_DISK_FULL or E_DISK_FAILED.
  */
 export const keepRecord = (directory: string, stored: NodeRecord) => {
   let record = stored
-  let written = textOf(stored)
+  let written = serialize(stored)
   let writing: Promise<void> = Promise.resolve()
   return (change: Partial<NodeRecord>): Promise<void> => {
     record = { ...record, ...change }
     const next = record
     const write = writing.then(async () => {
-      if (textOf(next) === written) return
+      if (serialize(next) === written) return
       await writeRecord(directory, next).catch(thrown => {
         throw failureOfDiskError(classifyError(join(directory, FILE), thrown))
       })
-      written = textOf(next)
+      written = serialize(next)
     })
     writing = write.catch(() => undefined)
     return write

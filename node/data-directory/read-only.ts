@@ -1,6 +1,7 @@
 /**
- * A node whose data directory is read-only waits for it at its start, as for a full one. A kernel makes a disk read-only after errors. Meanwhile
- * the other nodes keep its pods for it, which run on.
+ * Waits at startup while the data directory is read-only, as the node does when the disk is full. The kernel remounts a
+ * file system read-only after I/O errors. Meanwhile the node's pods keep running, and it asks the cluster not to
+ * reschedule them.
  */
 import { accessSync, constants } from 'node:fs'
 import { KEEP_PODS_MS, type NodeId } from '../../scheduler/index.ts'
@@ -18,7 +19,7 @@ import { readRecord } from './node-record.ts'
 type Parts = { readonly directory: string; readonly clock: Clock; readonly log: Log }
 
 const RETRY_MS = 2_000
-/** The cluster must hear of the node again before it gives its pods away. */
+/** Renews the shutdown announcement well before its grace period expires and the cluster reschedules the pods. */
 const ANNOUNCE_EVERY_MS = KEEP_PODS_MS / 3
 const ANNOUNCE_TIMEOUT_MS = 10_000
 
@@ -31,25 +32,30 @@ const isReadOnly = (directory: string): boolean => {
   }
 }
 
-/** Resolves when the directory may be written. Throws E_DISK_FAILED for a new node, which has nothing to wait for. */
+/**
+ * Resolves when the directory is writable. Throws E_DISK_FAILED for a new node, which has no state worth waiting for.
+ */
 export const untilWritable = async (parts: Parts): Promise<void> => {
   const { directory, clock, log } = parts
   if (!isReadOnly(directory)) return
   const text = { message: `the file system of the data directory ${directory} is read-only` }
-  const hint = 'look for errors of the disk (dmesg), then: mount -o remount,rw'
+  const hint = 'check for disk errors (dmesg), then: mount -o remount,rw'
   if (readRecord(directory) === null) throw new Failure('E_DISK_FAILED', { ...text, try: hint })
-  log.warn('this node waits for its disk; its pods run on as they are', { reason: text.message, try: hint })
-  const keeper = await keepPods(parts).catch(thrown => {
-    log.warn('the other nodes are not told that this one waits', { error: messageOf(thrown) })
+  log.warn('this node waits for its disk; its pods keep running', { reason: text.message, try: hint })
+  const announcer = await startAnnouncing(parts).catch(thrown => {
+    log.warn('failed to notify the cluster that this node is waiting', { error: messageOf(thrown) })
     return null
   })
   while (isReadOnly(directory)) await new Promise<void>(resolve => void clock.after(RETRY_MS, resolve))
-  await keeper?.stop()
-  log.info('the data directory can be written again', {})
+  await announcer?.stop()
+  log.info('the data directory is writable again', {})
 }
 
-/** Repeats the announcement of the stop until `stop`. */
-const keepPods = async ({ directory, clock, log }: Parts): Promise<{ stop(): Promise<void> }> => {
+/**
+ * Periodically announces a graceful shutdown (`node/Stop`) through the peers, which keeps the pods assigned to this
+ * node, until `stop` is called.
+ */
+const startAnnouncing = async ({ directory, clock, log }: Parts): Promise<{ stop(): Promise<void> }> => {
   const { peerId, privateKey } = await loadIdentity(directory)
   const peers = (await openAddressBook({ directory, log })).peers()
   const transport = await createLibp2pTransport({ privateKey, listen: '127.0.0.1:0', clock, log })
@@ -57,7 +63,7 @@ const keepPods = async ({ directory, clock, log }: Parts): Promise<{ stop(): Pro
     clock,
     random: Math.random,
     peers: () => [...peers.keys()],
-    send: (to, ask) => transport.send(to, 'propose', ask),
+    send: (to, request) => transport.send(to, 'propose', request),
   })
   transport.onMessage('propose', (_from, message) => {
     const report = parseReport(message)
@@ -74,7 +80,9 @@ const keepPods = async ({ directory, clock, log }: Parts): Promise<{ stop(): Pro
     const data = encodeRequest({ requestId, command: { ...stop, keepPodsMs: KEEP_PODS_MS } })
     announcements
       .write({ requestId, data, timeoutMs: ANNOUNCE_TIMEOUT_MS, own: null })
-      .catch(thrown => log.warn('the other nodes may not keep the pods', { error: messageOf(thrown) }))
+      .catch(thrown =>
+        log.warn('the cluster may reschedule the pods of this node', { error: messageOf(thrown) }),
+      )
   }
   announce()
   return {

@@ -1,11 +1,12 @@
 /**
- * Writes to the node's record that this disk holds a log, before the first write to the log is confirmed. Otherwise a node could
- * confirm entries, lose its log, and start again as a node that never confirmed any.
+ * Log store wrappers. The main one marks in `node.json` that this disk holds a Raft log, before the first log write is
+ * acknowledged. Otherwise a node could acknowledge entries, lose its log, and restart as if it had never acknowledged
+ * any.
  */
 import type { SavedState } from '../../raft/index.ts'
 import type { LogStore } from '../consensus/storage.ts'
 
-/** `record` makes the record durable. If it fails, the write fails too, and the next write tries again. */
+/** `record` persists the mark. If it fails, the log write fails too, and the next write retries it. */
 export const recordedLog = (store: LogStore, record: () => Promise<void>): LogStore => {
   let isRecorded = false
   let recording: Promise<void> | null = null
@@ -25,12 +26,12 @@ export const recordedLog = (store: LogStore, record: () => Promise<void>): LogSt
 
   return {
     ...store,
-    // The log comes first: a record without a log, after a crash between the two, would look like damage.
+    // The log is written first. After a crash between the two writes, a mark without a log would look like data loss.
     write: write => (isRecorded ? store.write(write) : store.write(write).then(recordOnce)),
   }
 }
 
-/** Returns the state that was already read as the result of the first `load`. */
+/** Wraps a store so that its first `load` returns `saved`, which the caller has already read. */
 export const startingWith = (saved: SavedState | null, store: LogStore): LogStore => {
   let first: Promise<SavedState | null> | null = Promise.resolve(saved)
   return {

@@ -1,4 +1,4 @@
-/** All error codes, with their HTTP status and exit code. */
+/** All error codes, with their HTTP status and exit code, and the `Failure` class that carries them. */
 
 /** Exit codes of the CLI: 1 failure, 2 usage, 3 not found, 4 conflict, 5 auth, 6 unreachable or no quorum, 7 placement, 8 deploy failed, 124 timeout. */
 export const ERRORS = {
@@ -47,10 +47,13 @@ export type ErrorFacts = Readonly<Record<string, string | number | boolean | nul
 /** The text of an error: what happened, why, and what to try, such as a command. */
 export type ErrorText = { readonly message: string; readonly why?: string; readonly try?: string }
 
-/** What programs read of an error, and the error that led to it. */
+/** Machine-readable facts about an error, and its cause. */
 type ErrorDetails = { readonly facts?: ErrorFacts; readonly cause?: unknown }
 
-/** A failure outside of the program, such as a disk, socket or engine. The code that retries catches it. */
+/**
+ * An expected error from outside the process, such as a disk, socket or container engine, as opposed to a bug. The code
+ * that retries catches it.
+ */
 export class Failure extends Error {
   readonly code: ErrorCode
   readonly facts: ErrorFacts
@@ -80,10 +83,10 @@ export const messageOf = (thrown: unknown): string =>
 export const failureOf = (thrown: unknown, code: ErrorCode = 'E_INTERNAL'): Failure =>
   thrown instanceof Failure ? thrown : new Failure(code, messageOf(thrown), { cause: thrown })
 
-/** Of a text that another node sends. */
+/** Strings in errors from other nodes are truncated to this length. */
 const TEXT_CHARACTERS_MAX = 4_096
 
-/** A Failure as one node tells it to another. */
+/** The wire format of a Failure between nodes. */
 export type FailureMessage = {
   readonly code: string
   readonly message: string
@@ -102,10 +105,10 @@ export const failureMessageOf = (failure: Failure): FailureMessage => ({
 
 const isCode = (code: unknown): code is ErrorCode => typeof code === 'string' && Object.hasOwn(ERRORS, code)
 
-const textOf = (value: unknown): string | null =>
+const truncate = (value: unknown): string | null =>
   typeof value === 'string' ? value.slice(0, TEXT_CHARACTERS_MAX) : null
 
-const factsOf = (value: unknown): ErrorFacts => {
+const parseFacts = (value: unknown): ErrorFacts => {
   if (typeof value !== 'object' || value === null) return {}
   const plain = Object.entries(value).filter(
     ([, fact]) => fact === null || ['string', 'number', 'boolean'].includes(typeof fact),
@@ -113,7 +116,7 @@ const factsOf = (value: unknown): ErrorFacts => {
   return Object.fromEntries(plain) as ErrorFacts
 }
 
-/** Whether it is a failure with one of these codes. */
+/** Whether `thrown` is a Failure with one of these codes. */
 export const hasCode = (thrown: unknown, ...codes: readonly ErrorCode[]): thrown is Failure =>
   thrown instanceof Failure && codes.includes(thrown.code)
 
@@ -125,30 +128,30 @@ export const conflict = (text: FailureText): Failure => new Failure('E_CONFLICT'
 
 export const notFound = (text: FailureText): Failure => new Failure('E_NOT_FOUND', text)
 
-/** For `catch`: throws `other` in place of a failure with this code. */
+/** Returns a `catch` handler that replaces a Failure with this code by `other`, and rethrows everything else. */
 export const insteadOf =
   (code: ErrorCode, other: Failure) =>
   (thrown: unknown): never => {
     throw hasCode(thrown, code) ? other : thrown
   }
 
-/** A request has a wrong value in this field. */
+/** Creates the E_INVALID error for an invalid field of a request. */
 export const invalidField = (field: string, message: string): Failure =>
   invalid({ message, facts: { field } })
 
-/** Accepts any value: a peer may send a message of another shape. */
+/** Rebuilds a Failure from its wire format. Accepts any value, because a peer's message may be malformed. */
 export const failureFrom = (value: unknown): Failure => {
-  const told = (typeof value === 'object' && value !== null ? value : {}) as Record<string, unknown>
-  const [why, hint] = [textOf(told.why), textOf(told.try)]
-  return new Failure(isCode(told.code) ? told.code : 'E_INTERNAL', {
-    message: textOf(told.message) ?? 'the peer failed without giving a reason',
+  const fields = (typeof value === 'object' && value !== null ? value : {}) as Record<string, unknown>
+  const [why, hint] = [truncate(fields.why), truncate(fields.try)]
+  return new Failure(isCode(fields.code) ? fields.code : 'E_INTERNAL', {
+    message: truncate(fields.message) ?? 'the peer failed without giving a reason',
     ...(why === null ? {} : { why }),
     ...(hint === null ? {} : { try: hint }),
-    facts: factsOf(told.facts),
+    facts: parseFacts(fields.facts),
   })
 }
 
-/** For the last branch of a `switch` over all cases: the type checker finds a missing one. */
+/** The exhaustiveness check for the default branch of a `switch`: a missing case is a type error. */
 export const unreachable = (missing: never): never => {
   throw new Error(`no such case: ${JSON.stringify(missing)}`)
 }

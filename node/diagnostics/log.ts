@@ -1,4 +1,7 @@
-/** Structured logs. Error: an operator must act. Warn: may become an error. Info: a rare change of state. Debug: everything else. */
+/**
+ * Structured logging. Use `error` when an operator must act, `warn` for what may become an error, `info` for a rare
+ * change of state, and `debug` for everything else.
+ */
 import { mkdirSync, openSync, writeSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { pino } from 'pino'
@@ -25,7 +28,7 @@ const REDACTED_PATHS = [
   '*.privateKey',
 ]
 
-/** JSON lines on standard error, or in `file` when given. */
+/** Creates a logger that writes JSON lines to `file`, or by default to stderr. */
 export const createLog = (options: { readonly level: LogLevel; readonly file?: string }): Log => {
   const target = sink(options.file === undefined ? STANDARD_ERROR : openFile(options.file))
   return wrap(pino({ level: options.level, redact: REDACTED_PATHS, base: null }, target))
@@ -39,8 +42,8 @@ const openFile = (path: string): number => {
 }
 
 /**
- * Writes each line at once, or drops it. So a full disk or a closed reader neither ends nor delays the node. Pino's own destination throws
- * for a full disk, and waits for a slow reader.
+ * Writes each line synchronously, and drops it on an error. So a full disk or a closed pipe neither crashes nor blocks
+ * the node. Pino's own destination throws on a full disk, and waits for a slow reader.
  */
 const sink = (file: number): { write(line: string): void } => ({
   write(line) {
@@ -64,5 +67,5 @@ const wrap = (target: Target): Log => ({
   child: fields => wrap(target.child(fields)),
 })
 
-/** Drops everything. For tests and simulation. */
+/** A no-op logger for tests and simulation. */
 export const silentLog: Log = { error() {}, warn() {}, info() {}, debug() {}, child: () => silentLog }

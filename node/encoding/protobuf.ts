@@ -1,10 +1,16 @@
-/** Messages of Protocol Buffers, field by field and without their schema. The one home of protons-runtime. */
+/**
+ * Encodes and decodes Protocol Buffers messages field by field, without a schema. This is the only file that imports
+ * protons-runtime.
+ */
 import { type Reader, reader, writer } from 'protons-runtime'
 
-/** A value as it stands in the message: of wire type 0, 1 and 5 a number, of type 2 bytes. */
+/** One decoded field. Its value is a number for wire types 0, 1 and 5, and bytes for wire type 2. */
 export type Part = { readonly field: number; readonly value: number | Buffer }
 
-/** Counts the values of one untrusted message, over all its levels. Throws when there are too many, before they are decoded. */
+/**
+ * Counts the values of one untrusted message, including nested ones. Throws once there are too many, before they are
+ * decoded.
+ */
 export type CountValue = () => void
 
 export const createValueCounter = (valuesMax: number, tooMany: () => Error): CountValue => {
@@ -14,21 +20,21 @@ export const createValueCounter = (valuesMax: number, tooMany: () => Error): Cou
   }
 }
 
-/** The parts share the memory of `bytes`. Throws an Error for what is no message. */
+/** Decodes one level of a message. The fields share the memory of `bytes`. Throws an Error for malformed input. */
 export const partsOf = (bytes: Uint8Array, countValue?: CountValue): readonly Part[] => {
   const source = reader(bytes)
   const parts: Part[] = []
   while (source.pos < source.len) {
     countValue?.()
     const tag = source.uint32()
-    parts.push({ field: tag >>> 3, value: valueIn(source, tag & 7) })
+    parts.push({ field: tag >>> 3, value: readValue(source, tag & 7) })
   }
   return parts
 }
 
 const viewOf = ({ buffer, byteOffset, length }: Uint8Array): Buffer => Buffer.from(buffer, byteOffset, length)
 
-const valueIn = (source: Reader, wireType: number): number | Buffer => {
+const readValue = (source: Reader, wireType: number): number | Buffer => {
   if (wireType === 0) return source.int64Number()
   if (wireType === 1) return source.double()
   if (wireType === 2) return viewOf(source.bytes())
@@ -46,7 +52,7 @@ export const numberAt = (parts: readonly Part[], field: number): number => {
   return typeof value === 'number' ? value : 0
 }
 
-/** The numbers of a packed list, all of wire type 0. */
+/** Decodes a packed repeated field of varints (wire type 0). */
 export const wholeNumbersOf = (bytes: Uint8Array, countValue: CountValue): readonly number[] => {
   const source = reader(bytes)
   const numbers: number[] = []
@@ -57,7 +63,10 @@ export const wholeNumbersOf = (bytes: Uint8Array, countValue: CountValue): reado
   return numbers
 }
 
-/** `value`: a number must be whole and not negative. A bigint may be negative, and has up to 64 bits. */
+/**
+ * A field to encode. A number in `value` must be a non-negative integer. A bigint may be negative, and has up to 64
+ * bits.
+ */
 export type WrittenPart =
   | { readonly field: number; readonly value: number | bigint | Uint8Array }
   | { readonly field: number; readonly double: number }

@@ -1,9 +1,15 @@
-/** Writes small private files so that a crash leaves the old or the new content: write a second file, sync it, rename it. */
+/**
+ * Atomic writes of small private files (write a temporary file, fsync, rename), so that a crash leaves the old or the
+ * new content. Also JSON with a checksum.
+ */
 import { open, rename } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { crc32 } from 'node:zlib'
 
-/** Replaces `directory/name`, with mode 0600. The file and its name are durable when it resolves. Throws the error of the disk. */
+/**
+ * Replaces `directory/name`, with mode 0600. The file and its directory entry are durable when the promise resolves.
+ * Throws the raw file system error.
+ */
 export const writeDurably = (directory: string, name: string, content: string | Uint8Array): Promise<void> =>
   replaceDurably(join(directory, name), content)
 
@@ -24,11 +30,14 @@ export const replaceDurably = async (path: string, content: string | Uint8Array)
   }
 }
 
-/** Readable JSON with a checksum as its last field. Keys must not look like integers: JavaScript would reorder them. */
+/**
+ * Formats indented JSON with a checksum as its last field. Keys must not look like integers, because JavaScript would
+ * reorder them.
+ */
 export const checksummedJson = (value: Readonly<Record<string, unknown>>): string =>
   `${JSON.stringify({ ...value, crc: crcOf(value) }, null, 2)}\n`
 
-/** Null when the text is damaged. Files of format 1, or without a format, have no checksum. */
+/** Returns null if the content is corrupt. Files of format 1, or without a format, have no checksum. */
 export const parseChecksummedJson = (text: string): Readonly<Record<string, unknown>> | null => {
   let parsed: unknown
   try {

@@ -1,15 +1,15 @@
-/** What the operator reads about a damaged file, and how the node recovers from it. */
+/** The error that an operator sees for a corrupt data file, with the command that repairs the node. */
 import { type ErrorText, Failure } from '../diagnostics/errors.ts'
 
-export const DAMAGE_WHY = 'a node that has lost entries it confirmed must not vote again'
+export const DAMAGE_WHY = 'a node that has lost acknowledged entries must not vote again'
 
-/** `what` is a sentence that names the file and the place in it. */
-export const damageText = (what: string, why = DAMAGE_WHY): ErrorText => ({
-  message: what,
+/** `message` is a sentence that names the file and the position of the corruption. */
+export const damageText = (message: string, why = DAMAGE_WHY): ErrorText => ({
+  message,
   why,
   try: 'tutti repair, which fetches the state again from the other nodes',
 })
 
-/** E_DISK_DAMAGED: this node cannot start from its disk. */
-export const damageFailure = (what: string, why?: string, cause?: unknown): Failure =>
-  new Failure('E_DISK_DAMAGED', damageText(what, why), cause === undefined ? {} : { cause })
+/** Creates an E_DISK_DAMAGED failure, which means that this node cannot start from its disk. */
+export const damageFailure = (message: string, why?: string, cause?: unknown): Failure =>
+  new Failure('E_DISK_DAMAGED', damageText(message, why), cause === undefined ? {} : { cause })

@@ -8,7 +8,9 @@ export type PathEnvironment = {
   readonly HOME?: string | undefined
 }
 
-/** `$TUTTI_DATA`, else `/var/lib/tutti` for root, else `$XDG_DATA_HOME/tutti` or `~/.local/share/tutti`. */
+/**
+ * Returns `$TUTTI_DATA` if set, else `/var/lib/tutti` for root, else `$XDG_DATA_HOME/tutti` or `~/.local/share/tutti`.
+ */
 export const defaultDataDirectory = (
   environment: PathEnvironment = process.env,
   isRoot: boolean = process.getuid?.() === 0,
@@ -20,11 +22,11 @@ export const defaultDataDirectory = (
 
 const SOCKET_NAME = 'tutti.sock'
 
-/** The API's unix socket. Its mode is 0600, and its users are local admins. */
+/** The API's Unix socket. Its mode is 0600, and any client that can connect is an admin. */
 export const socketPath = (dataDirectory: string): string => join(dataDirectory, SOCKET_NAME)
 
-/** A folder that has nothing but this socket, for the containers that mount it. */
+/** A directory that contains only the API socket, so that containers can mount it. */
 export const sharedSocketFolder = (socket: string): string => join(dirname(socket), 'shared-socket')
 
-/** A mount of this path of the host shows the API's socket, wherever the data directory of the node is. */
+/** A pod that mounts this host path gets the API socket, wherever the node's data directory is. */
 export const MOUNTED_SOCKET = `/run/${SOCKET_NAME}`

@@ -1,4 +1,4 @@
-/** Asks whether a program still uses a unix socket, because its file stays behind when that program dies. */
+/** Detects stale Unix sockets. A socket file stays behind when its process dies. */
 import { createConnection } from 'node:net'
 
 /** Whether a process listens on the unix socket. */

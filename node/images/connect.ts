@@ -1,4 +1,9 @@
-/** Lets a node's runtime take images from other nodes, and keeps room for them. */
+/**
+ * Peer-to-peer image distribution. A node's runtime can copy an image from another node instead of pulling it. An image
+ * that was built or loaded in the cluster exists in no registry, so designated nodes (its `keepers`) hold replicas.
+ * `names.ts` records which image each tag refers to, `sources.ts` selects the node to copy from, and
+ * `garbage-collector.ts` frees disk space. This file wires them to the runtime, and runs the replication loop.
+ */
 import type { NodeId, State } from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
 import { messageOf } from '../diagnostics/errors.ts'
@@ -13,7 +18,7 @@ import { createImageRoom, type ImageRoom } from './room.ts'
 export type ImageParts = {
   readonly self: NodeId
   readonly runtime: Runtime
-  /** Null: the images are on another machine, or there are none. */
+  /** The engine's image directory. Null if the engine is on another machine, or the runtime has no images. */
   readonly directory: string | null
   state(): State
   readonly transport: Transport
@@ -21,38 +26,40 @@ export type ImageParts = {
   readonly log: Log
 }
 
-/** The returned function ends it. */
+/** Returns a function that stops replication and garbage collection. */
 export const connectImages = ({ runtime, directory, transport, ...parts }: ImageParts): (() => void) => {
   const { images } = runtime
   if (images === undefined) return () => undefined
   const peers = createPeerApi(transport, parts.clock)
   const copyOf = createCopyOf({ ...parts, peers, random: Math.random })
-  const room = directory === null ? null : createImageRoom({ ...parts, images, directory })
+  const gc = directory === null ? null : createImageRoom({ ...parts, images, directory })
   images.connect({
     copyOf,
-    makeRoom: room?.makeRoom ?? (async () => false),
-    measureDisk: room?.measureDisk ?? (async () => null),
+    makeRoom: gc?.makeRoom ?? (async () => false),
+    measureDisk: gc?.measureDisk ?? (async () => null),
     isBuilt: (image, id) => isBuilt(parts.state(), image, id),
     variantsOf(image, id) {
       const named = imageNamed(parts.state(), image)
       return (named?.id === id && named.variants) || null
     },
   })
-  const endKeeping = keepImages({ ...parts, images, room })
+  const stopReplication = keepImages({ ...parts, images, room: gc })
   return () => {
-    endKeeping()
-    room?.stop()
+    stopReplication()
+    gc?.stop()
   }
 }
 
-/** Builds often come in a row, and only the last one of a name is copied. */
+/**
+ * The poll interval of replication. Builds often come in quick succession, and only the last build of a tag is copied.
+ */
 const CHECK_MS = 10_000
-/** When no node that has an image answers. */
+/** The retry delay when no node that has the image responds. */
 const RETRY_MS = 120_000
-/** Also without a change of the state, because `docker image prune --all` may have removed a copy. */
+/** The resync interval without a state change, because `docker image prune --all` may have removed a replica. */
 const RECHECK_MS = 600_000
 
-type KeepDeps = {
+type ReplicationDeps = {
   readonly self: NodeId
   state(): Pick<State, 'index' | 'objects' | 'workloads'>
   readonly images: Pick<NonNullable<Runtime['images']>, 'copyHere'>
@@ -62,18 +69,18 @@ type KeepDeps = {
 }
 
 /**
- * Copies images that no registry has to the nodes that are to keep them, so that they outlive the node that built them. The returned
- * function ends it.
+ * Copies each image that no registry has to this node if it is one of the image's `keepers`, so that the image outlives
+ * the node that built it. Returns a function that stops the loop.
  */
-export const keepImages = ({ self, state, images, room, clock, log }: KeepDeps): (() => void) => {
-  const ended = new AbortController()
+export const keepImages = ({ self, state, images, room, clock, log }: ReplicationDeps): (() => void) => {
+  const stopped = new AbortController()
   let checkedIndex = -1
   let nextCheckMs = 0
-  /** By ID. An image that no node has must not delay the copies of the others. */
+  /** The next retry time by image ID, so that an image that no node has does not delay the others. */
   let retryAtMs = new Map<string, number>()
   let cancel = (): void => undefined
 
-  /** A copy that no workload runs must not bring the eviction back that has just removed it. */
+  /** Prevents thrashing: an image that no workload runs is not copied if it was evicted, or if disk space is low. */
   const isWorthSpace = async (id: string): Promise<boolean> => {
     if (room === null || (!room.hasEvicted(id) && (await room.measureDisk())?.isLow !== true)) return true
     return listImageUses(state()).some(({ ids, role }) => role === 'current' && ids.includes(id))
@@ -82,7 +89,7 @@ export const keepImages = ({ self, state, images, room, clock, log }: KeepDeps):
   const copyMissing = async (): Promise<void> => {
     const failed = new Map<string, number>()
     for (const { name, id, keepers } of namedImages(state())) {
-      if (ended.signal.aborted) return
+      if (stopped.signal.aborted) return
       if (!keepers.includes(self) || failed.has(id)) continue
       const waitsUntilMs = retryAtMs.get(id) ?? 0
       if (clock.monotonicMs() < waitsUntilMs) {
@@ -90,8 +97,9 @@ export const keepImages = ({ self, state, images, room, clock, log }: KeepDeps):
         continue
       }
       if (!(await isWorthSpace(id))) continue
-      const isHere = await images.copyHere(name, id, ended.signal).catch(thrown => {
-        if (!ended.signal.aborted) log.warn('image not copied', { image: name, error: messageOf(thrown) })
+      const isHere = await images.copyHere(name, id, stopped.signal).catch(thrown => {
+        if (!stopped.signal.aborted)
+          log.warn('failed to copy image', { image: name, error: messageOf(thrown) })
         return false
       })
       if (!isHere) failed.set(id, clock.monotonicMs() + RETRY_MS)
@@ -104,11 +112,11 @@ export const keepImages = ({ self, state, images, room, clock, log }: KeepDeps):
     const { index } = state()
     if (index !== checkedIndex || clock.monotonicMs() >= nextCheckMs) await copyMissing()
     checkedIndex = index
-    if (!ended.signal.aborted) cancel = clock.after(CHECK_MS, () => void check())
+    if (!stopped.signal.aborted) cancel = clock.after(CHECK_MS, () => void check())
   }
   cancel = clock.after(CHECK_MS, () => void check())
   return () => {
-    ended.abort()
+    stopped.abort()
     cancel()
   }
 }

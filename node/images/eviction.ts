@@ -1,18 +1,20 @@
-/** Decides which builds a node may evict, and in which order. Pure. */
+/** Decides which locally built images a node may evict, and in which order. This file is pure. */
 import type { State } from '../../scheduler/index.ts'
 import type { HeldBuild } from '../runtime/image-store.ts'
 import { isCopyName } from '../runtime/images/name.ts'
 import { type ImageUse, idsOfName, imageNamed, isMeantBy, listImageUses, namedImages } from './names.ts'
 
-/** `unused`: no version of a workload names the build. */
+/**
+ * How an image is used, which sets its eviction priority. `unused` means that no version of any workload references it.
+ */
 export type EvictionTier = 'unused' | Exclude<ImageUse['role'], 'current'>
 
-/** The builds for all platforms of an image are done within this time. */
+/** The builds of a multi-platform image are assumed to finish within this time. */
 const BUILD_MS_MAX = 24 * 3_600_000
-/** `-linux-arm64` behind the digest. */
+/** A platform suffix after the build digest in a tag, such as `-linux-arm64`. */
 const PLATFORM = /^(-[a-z0-9]+){2,3}$/
 
-/** The builds of one tier, the oldest first. */
+/** Returns the evictable builds of one tier, oldest first. */
 export const findEvictable = (
   state: Pick<State, 'objects' | 'workloads'>,
   builds: readonly HeldBuild[],
@@ -21,7 +23,11 @@ export const findEvictable = (
   const uses = listImageUses(state)
   const names = namedImages(state)
 
-  /** The newest build of a name has that plain name, and people may have given it others. */
+  /**
+   * Whether a tag protects the build from eviction. Any tag other than the generated digest tag does: the newest build
+   * has the plain tag, and users may add others. So does a platform tag while the other platforms are still being
+   * built.
+   */
   const isNamed = ({ id, tags, digest, createdAtMs }: HeldBuild): boolean => {
     const suffixOf = (name: string): string | null => {
       const at = digest === null ? -1 : name.lastIndexOf(digest)
@@ -33,7 +39,8 @@ export const findEvictable = (
       Boolean(suffixOf(name)) &&
       !given.some(each => suffixOf(each) === '') &&
       nowMs - createdAtMs < BUILD_MS_MAX
-    // The engine's tag is stale if the cluster has moved the name on. A build that has just ended has no names in the cluster yet.
+    // The engine's tag is stale if the cluster has moved that tag to another image. A build that has just finished has
+    // no tags in the cluster yet.
     const isStale = (tag: string): boolean => given.length > 0 && imageNamed(state, tag) !== null
     const held = [...given, ...tags.filter(tag => !isCopyName(tag) && !isStale(tag))]
     return held.some(name => suffixOf(name) === null || awaitsOtherPlatforms(name))

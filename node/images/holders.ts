@@ -1,16 +1,16 @@
-/** Finds the node to take an image from: one that answers first and has time. */
-import type { Node, NodeId, State } from '../../scheduler/index.ts'
+/** Selects the node from which to copy an image: the first one that responds, has the image and is not busy. */
 import type { Clock } from '../async/clock.ts'
+import type { ImagePeers } from '../runtime/image-store.ts'
+import type { Node, NodeId, State } from '../../scheduler/index.ts'
 import type { Peer } from '../peers/peer.ts'
 import type { PeerApi } from '../peers/peer-api.ts'
-import type { ImagePeers } from '../runtime/image-store.ts'
 import { namedImages } from './names.ts'
 
-/** For an image with a digest, which a registry has too. */
-const ASKED_MAX = 8
-/** For one that may exist on a single node only. */
-const ASKED_MAX_BUILT = 64
-const ANSWER_MS_MAX = 2_000
+/** How many nodes are queried for an image that a registry has too. */
+const FANOUT_MAX = 8
+/** How many nodes are queried for a built image, which may exist on a single node only. */
+const FANOUT_MAX_BUILT = 64
+const TIMEOUT_MS = 2_000
 const BUSY_RETRY_MS = 2_000
 
 export type HoldersDeps = {
@@ -21,26 +21,26 @@ export type HoldersDeps = {
   random(): number
 }
 
-type Wanted = Parameters<ImagePeers['copyOf']>[0]
+type ImageQuery = Parameters<ImagePeers['copyOf']>[0]
 
 export const createCopyOf = (deps: HoldersDeps): ImagePeers['copyOf'] => {
   const { peers, clock } = deps
 
-  /** Null: no node has it. */
-  const choose = async (wanted: Wanted, signal: AbortSignal): Promise<Peer | 'busy' | null> => {
-    const { image, digest } = wanted
-    const asked = candidates(deps, wanted)
-    const late = new AbortController()
-    const cancel = clock.after(ANSWER_MS_MAX, () => late.abort())
+  /** Returns null if no queried node has the image, and `busy` if all that have it are busy. */
+  const choose = async (query: ImageQuery, signal: AbortSignal): Promise<Peer | 'busy' | null> => {
+    const { image, digest } = query
+    const queried = candidates(deps, query)
+    const timeout = new AbortController()
+    const cancel = clock.after(TIMEOUT_MS, () => timeout.abort())
     const { promise: chosen, resolve: choose } = Promise.withResolvers<Peer>()
     let isBusy = false
     const all = Promise.all(
-      asked.map(async peer => {
-        const ended = AbortSignal.any([signal, late.signal])
+      queried.map(async peer => {
+        const ended = AbortSignal.any([signal, timeout.signal])
         const found = await peers.image(peer, { image, digest, isWanted: false }, ended).catch(() => null)
-        // One digest names the images of several platforms.
+        // One digest can refer to the images of several platforms, so the platform must match too.
         if (found === null || found.id === null) return
-        if (wanted.platform !== null && found.platform !== wanted.platform) return
+        if (query.platform !== null && found.platform !== query.platform) return
         if (found.isBusy) isBusy = true
         else choose(peer)
       }),
@@ -49,14 +49,14 @@ export const createCopyOf = (deps: HoldersDeps): ImagePeers['copyOf'] => {
       return await Promise.race([chosen, all.then(() => (isBusy ? 'busy' : null))])
     } finally {
       cancel()
-      late.abort()
+      timeout.abort()
     }
   }
 
-  return async (wanted, { signal, waits }) => {
-    const { image, digest } = wanted
+  return async (query, { signal, waits }) => {
+    const { image, digest } = query
     for (;;) {
-      const peer = await choose(wanted, signal)
+      const peer = await choose(query, signal)
       signal.throwIfAborted()
       if (peer === null) return null
       if (peer !== 'busy') {
@@ -71,8 +71,11 @@ export const createCopyOf = (deps: HoldersDeps): ImagePeers['copyOf'] => {
   }
 }
 
-/** Nodes that keep the image come first, then those whose pods run it, then those of the same zone. The order is else random, so that no node is asked by all. */
-const candidates = ({ self, state, random }: HoldersDeps, { image, digest }: Wanted): readonly Peer[] => {
+/**
+ * Lists the nodes to query: first those that hold a replica, then those that run the image, then those in the same
+ * zone. Ties are broken randomly, to spread the load.
+ */
+const candidates = ({ self, state, random }: HoldersDeps, { image, digest }: ImageQuery): readonly Peer[] => {
   const { nodes, pods, podsByNode, objects } = state()
   const keepers = new Set(namedImages({ objects }).flatMap(each => (each.id === digest ? each.keepers : [])))
   const zone = nodes.get(self)?.labels.zone
@@ -80,10 +83,10 @@ const candidates = ({ self, state, random }: HoldersDeps, { image, digest }: Wan
     [...(podsByNode.get(id) ?? [])].some(pod =>
       pods.get(pod)?.containers.some(each => each.image === image && each.state === 'running'),
     )
-  const isAble = (node: Node): boolean =>
+  const isEligible = (node: Node): boolean =>
     node.id !== self && node.state === 'alive' && node.runtime === 'docker'
   return [...nodes.values()]
-    .filter(isAble)
+    .filter(isEligible)
     .map(node => ({
       node,
       rank:
@@ -93,7 +96,7 @@ const candidates = ({ self, state, random }: HoldersDeps, { image, digest }: Wan
         random(),
     }))
     .sort((a, b) => a.rank - b.rank)
-    .slice(0, digest === null || keepers.size > 0 ? ASKED_MAX_BUILT : ASKED_MAX)
+    .slice(0, digest === null || keepers.size > 0 ? FANOUT_MAX_BUILT : FANOUT_MAX)
     .map(({ node: { id, name, protocol } }) => ({
       id,
       name,

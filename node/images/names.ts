@@ -1,6 +1,6 @@
 /**
- * Which image a name means in the whole cluster. Each name that a client has given to an image is an object of the state, so that all nodes
- * agree, whatever their engines have under it. Pure.
+ * Cluster-wide image tags. Each tag that a client has given to an image is an object in the replicated state, so that
+ * all nodes resolve it to the same image, whatever their engines have under that tag. This file is pure.
  */
 import { hash } from 'node:crypto'
 import {
@@ -16,19 +16,22 @@ import {
 import { digestIn, isClusterName, repositoryOf, tagOf } from '../runtime/images/name.ts'
 
 export type NamedImage = {
-  /** As engines show it: `app:1`, `ghcr.io/team/app:1`. */
+  /** The tag in Docker's familiar form: `app:1`, `ghcr.io/team/app:1`. */
   readonly name: string
-  /** `sha256:…` of its content: how engines call it. */
+  /** The image ID (`sha256:…`) that engines use. */
   readonly id: string
-  /** `sha256:…`: how its registry calls it. Null: no registry is known to have it. */
+  /** The registry digest (`sha256:…`). Null if no registry is known to have the image. */
   readonly digest: string | null
-  /** The nodes that keep it, for as long as it has the name. Empty: its registry does. */
+  /** The nodes that hold a replica of the image for as long as it has this tag. Empty if a registry has it. */
   readonly keepers: readonly NodeId[]
-  /** The same program for each kind of processor: ids by `linux/arm64`. Absent: there is only this one. */
+  /** The image IDs of a multi-platform image, by platform such as `linux/arm64`. Absent for a single-platform image. */
   readonly variants?: Readonly<Record<string, string>>
 }
 
-/** Which images names mean now, within a short time. By image: its digest, null for one of no registry, or why it is unknown. */
+/**
+ * Resolves the containers' image tags within a short deadline. `found` maps a tag to its digest, or to null if the
+ * image is from no registry. `unknown` maps the other tags to the reason why they could not be resolved.
+ */
 export type FindDigests = (
   workload: string,
   containers: readonly ContainerSpec[],
@@ -42,11 +45,11 @@ type Objects = Pick<State, 'objects'>
 const IMAGE_KIND = defineKind('image')
 const LABELS = { id: 'id', digest: 'digest', keepers: 'keepers', variants: 'variants' } as const
 
-/** As engines show it: `app:latest` for `docker.io/library/app`. */
+/** Returns Docker's familiar form: `app:latest` for `docker.io/library/app`. */
 export const shownName = (image: string): string =>
   `${repositoryOf(image).replace(/^docker\.io\/(library\/)?/, '')}:${tagOf(image)}`
 
-/** A slash would make a namespace of what is before it. */
+/** Escapes slashes, because the part of an object name before a slash is its namespace. */
 const objectName = (image: string): string => shownName(image).replaceAll('/', '@')
 
 export const specOfName = ({ name, id, digest, keepers, variants }: NamedImage): ObjectSpec => ({
@@ -63,7 +66,7 @@ export const specOfName = ({ name, id, digest, keepers, variants }: NamedImage):
 
 export const keyOfName = (image: string): string => IMAGE_KIND.key(objectName(image))
 
-const namedOf = ({ spec }: ClusterObject): NamedImage | null => {
+const parseTagObject = ({ spec }: ClusterObject): NamedImage | null => {
   const {
     [LABELS.id]: id,
     [LABELS.digest]: digest = null,
@@ -81,16 +84,16 @@ const namedOf = ({ spec }: ClusterObject): NamedImage | null => {
   }
 }
 
-/** Null: no client has given the name, or it holds a digest itself. */
+/** Looks up a tag. Null if no client has set it, or if the reference contains a digest. */
 export const imageNamed = ({ objects }: Objects, image: string): NamedImage | null => {
   const row = image.includes('@') ? undefined : objects.get(keyOfName(image))
-  return row === undefined ? null : namedOf(row)
+  return row === undefined ? null : parseTagObject(row)
 }
 
 export const namedImages = (state: Objects): readonly NamedImage[] =>
-  IMAGE_KIND.list(state).flatMap(row => namedOf(row) ?? [])
+  IMAGE_KIND.list(state).flatMap(row => parseTagObject(row) ?? [])
 
-/** With those for other platforms. */
+/** Returns the image's ID and those of its platform variants. */
 export const idsOfName = ({ id, variants = {} }: NamedImage): readonly string[] => [
   id,
   ...Object.values(variants),
@@ -99,8 +102,8 @@ export const idsOfName = ({ id, variants = {} }: NamedImage): readonly string[] 
 const FORMER = 'former@'
 
 /**
- * A tombstone: the name once meant this built image, and a version of a workload still pins it. It has no label `id`, so it is no name, also
- * for earlier versions.
+ * Builds a tombstone, which records that the tag once referred to this built image while a workload version still pins
+ * it. It has no `id` label, so no version of Tutti mistakes it for a tag.
  */
 export const specOfFormer = (image: string, id: string): ObjectSpec => ({
   type: 'stored',
@@ -115,7 +118,10 @@ export const listFormerKeys = (state: Objects): readonly string[] =>
     spec.name.startsWith(FORMER) && !spec.name.includes(':') ? objectKey(spec) : [],
   )
 
-/** Whether the image was built or loaded in the cluster, so that no registry has it. `id`: what a container pins. */
+/**
+ * Whether the image was built or loaded in the cluster, so that no registry has it. `id` is the image ID or digest that
+ * a container pins.
+ */
 export const isBuilt = (state: Objects, image: string, id: string | undefined): boolean => {
   if (isClusterName(image)) return true
   if (id === undefined) return false
@@ -128,13 +134,13 @@ export type ImageUse = {
   readonly workload: string
   readonly image: string
   readonly imageDigest: string | undefined
-  /** The IDs and digests that engines may have for it. */
+  /** The IDs and digests under which engines may have the image. */
   readonly ids: readonly string[]
-  /** `current`: also a version that is being replaced. `rollback`: where a rollback without a version leads. */
+  /** `current` includes a version that a rollout is still replacing. `rollback` is the default target of a rollback. */
   readonly role: 'current' | 'rollback' | 'older'
 }
 
-/** One for each container of each version of each workload. */
+/** Lists one use for each container of each version of each workload. */
 export const listImageUses = (state: Pick<State, 'objects' | 'workloads'>): readonly ImageUse[] => {
   const idsOf = (image: string, pinned: string | null): readonly string[] => {
     const named = imageNamed(state, image)
@@ -164,7 +170,7 @@ export const listImageUses = (state: Pick<State, 'objects' | 'workloads'>): read
   })
 }
 
-/** `names`: the tags of an image, and its names with a digest. */
+/** Whether a use refers to this local image. `names` are the image's tags and its `name@digest` references. */
 export const isMeantBy = (
   { image, ids }: ImageUse,
   { id, names }: { readonly id: string; readonly names: readonly string[] },

@@ -1,6 +1,7 @@
 /**
- * Evicts images and build cache before the engine's disk fills up. The less space is left, the more may go: first what nothing needs, then what
- * only saves time, then the builds of earlier versions, and the rollback targets last. What a workload runs always stays.
+ * Image garbage collection. Evicts images and build cache before the engine's disk fills up. As free space shrinks,
+ * more becomes evictable: first what is unused, then the build cache, then builds of older workload versions, and
+ * rollback targets last. Images that a workload runs are never evicted.
  */
 import type { NodeId, State } from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
@@ -15,12 +16,15 @@ import { isBuilt, listImageUses, namedImages } from './names.ts'
 const CHECK_MS = 60_000
 const GIGABYTE = 1_000_000_000
 
-/** Free space: a share of the disk, or a number of bytes if that is less. */
+/** A threshold of free space: the smaller of a fraction of the disk and a number of bytes. */
 type Level = { readonly share: number; readonly bytes: number }
 /** Eviction starts below `low`, and stops at `enough`. */
 type Watermarks = { readonly low: Level; readonly enough: Level }
 
-/** Kubernetes begins at 85 % used as well, and ends at 80 %. Large disks need no such share. */
+/**
+ * Like the kubelet, starts at 85 % disk usage and stops at 80 %. The byte limits apply to large disks, which need no
+ * such fraction.
+ */
 const FOR_UNUSED: Watermarks = {
   low: { share: 0.15, bytes: 10 * GIGABYTE },
   enough: { share: 0.2, bytes: 15 * GIGABYTE },
@@ -31,20 +35,24 @@ const FOR_USEFUL: Watermarks = {
 }
 const FOR_ROLLBACK: Level = { share: 0.1, bytes: GIGABYTE }
 
-/** An image takes this many times its size while it is built or copied: as an archive, unpacked, and in the cache. */
+/**
+ * Building or copying an image temporarily takes this multiple of its size: as an archive, unpacked, and in the cache.
+ */
 const PEAK_FACTOR = 3
-/** After a build has found the disk full, nobody knows how much it needs. */
+/** The space to free after a build has failed on a full disk, since the size it needs is unknown. */
 const AFTER_FAILURE_BYTES = 15 * GIGABYTE
 /** Cache that no build has used for this long counts as unused. */
 const STALE_CACHE_MS = 24 * 3_600_000
-/** The oldest are forgotten. A keeper may then copy one of them once more. */
+/**
+ * How many evicted image IDs are remembered. Beyond that the oldest are dropped, and replication may copy them again.
+ */
 const EVICTED_MAX = 1_000
 
 export type RoomDeps = {
   readonly self: NodeId
-  /** Without `builds`, it only pulls. */
+  /** `builds` is absent if the runtime can only pull images. */
   readonly images: Pick<ImageStore, 'removeUnused'> & { readonly builds?: BuildStore }
-  /** Where the engine keeps them. */
+  /** The directory in which the engine stores images. */
   readonly directory: string
   state(): Pick<State, 'workloads' | 'objects'>
   readonly clock: Clock
@@ -70,8 +78,8 @@ export const createImageRoom = (deps: RoomDeps): ImageRoom => {
     return room !== null && hasLess(room, level, neededBytes)
   }
 
-  /** Whether anything went. */
-  const clean = async ({ isFull, imageBytes }: SpaceNeed): Promise<boolean> => {
+  /** Runs one garbage collection. Returns whether anything was removed. */
+  const collect = async ({ isFull, imageBytes }: SpaceNeed): Promise<boolean> => {
     const peakBytes = imageBytes === undefined ? 0 : isFull ? AFTER_FAILURE_BYTES : PEAK_FACTOR * imageBytes
     if (!isFull && !(await isShort(FOR_UNUSED.low, peakBytes))) return false
     const removed: string[] = []
@@ -83,12 +91,12 @@ export const createImageRoom = (deps: RoomDeps): ImageRoom => {
       if (builds === undefined || !(await isNeeded())) return
       const how = { tier, nowMs: clock.wallMs() }
       for (const build of findEvictable(state(), await builds.list(), how)) {
-        // A removal takes a while, and a workload may come meanwhile.
+        // Checks again, because each removal takes a while and a workload may have started to use the image.
         if (findEvictable(state(), [build], how).length === 0 || !(await builds.remove(build))) continue
         removed.push(build.tags[0] ?? build.id)
         evicted.add(build.id)
         for (const oldest of evicted) if (evicted.size > EVICTED_MAX) evicted.delete(oldest)
-        // The cache holds on to the layers of the image.
+        // The build cache still references the image's layers.
         if (tier !== 'unused') await prune(0)
         if (!(await isNeeded())) return
       }
@@ -109,14 +117,14 @@ export const createImageRoom = (deps: RoomDeps): ImageRoom => {
       await evict('rollback', () => isShort(FOR_ROLLBACK, (imageBytes ?? 0) * (isFull ? PEAK_FACTOR : 1)))
     }
     if (removed.length === 0 && cacheBytes === 0) return false
-    log.info('unused images removed, because their disk filled up', {
+    log.info('unused images removed to free disk space', {
       images: removed.join(', '),
       cacheBytes,
     })
     return true
   }
 
-  /** One eviction at a time. Callers with the same need share the next one. */
+  /** Collections run one at a time. Callers with the same request share the next one (single-flight). */
   let last: Promise<unknown> = Promise.resolve()
   const waiting = new Map<string, Promise<boolean>>()
   const makeRoom: ImagePeers['makeRoom'] = async need => {
@@ -128,10 +136,10 @@ export const createImageRoom = (deps: RoomDeps): ImageRoom => {
     const next = last
       .then(() => {
         waiting.delete(key)
-        return clean(need)
+        return collect(need)
       })
       .catch(thrown => {
-        log.warn('unused images not removed', { error: messageOf(thrown) })
+        log.warn('failed to remove unused images', { error: messageOf(thrown) })
         return false
       })
     waiting.set(key, next)
@@ -140,10 +148,10 @@ export const createImageRoom = (deps: RoomDeps): ImageRoom => {
   }
 
   let cancel = (): void => undefined
-  let isOver = false
+  let isStopped = false
   const check = async (): Promise<void> => {
     await makeRoom({ isFull: false })
-    if (!isOver) cancel = clock.after(CHECK_MS, () => void check())
+    if (!isStopped) cancel = clock.after(CHECK_MS, () => void check())
   }
   void check()
   return {
@@ -160,23 +168,24 @@ export const createImageRoom = (deps: RoomDeps): ImageRoom => {
     },
     hasEvicted: id => evicted.has(id),
     stop() {
-      isOver = true
+      isStopped = true
       cancel()
     },
   }
 }
 
 /**
- * The images of workloads that are to run, also of versions that are being replaced, and those that this node keeps for the others. A built
- * image cannot be pulled again, so it is also wanted by a stopped workload, and for a rollback.
+ * Lists the images that must not be removed: those of workloads that should run, including versions that are being
+ * replaced, and the replicas that this node holds. A built image cannot be pulled again, so it is also retained for a
+ * stopped workload and for a rollback.
  */
 const wantedImages = (state: ReturnType<RoomDeps['state']>, self: NodeId): ReadonlySet<string> => {
-  const kept = namedImages(state).filter(({ keepers }) => keepers.includes(self))
-  const wanted = new Set(kept.map(({ name, id }) => exactName(name, id)))
+  const replicas = namedImages(state).filter(({ keepers }) => keepers.includes(self))
+  const retained = new Set(replicas.map(({ name, id }) => exactName(name, id)))
   for (const { workload, image, imageDigest, role } of listImageUses(state)) {
     const isRun = role === 'current' && state.workloads.get(workload)?.stopped === false
     if (isRun || (role !== 'older' && isBuilt(state, image, imageDigest)))
-      wanted.add(exactName(image, imageDigest))
+      retained.add(exactName(image, imageDigest))
   }
-  return wanted
+  return retained
 }

@@ -1,4 +1,4 @@
-/** Gives the API what it needs of the parts of a running node. */
+/** Builds the API server's dependencies from the components of a running node. */
 import { randomUUID } from 'node:crypto'
 import type { NodeRegistration } from '../../scheduler/index.ts'
 import { registryConfigsOf } from '../agent/assignments/registry-configs.ts'
@@ -29,7 +29,7 @@ export type ApiParts = Pick<
   readonly registration: NodeRegistration
   readonly runtime: Runtime
   readonly detected: DetectedRuntime
-  /** Null: nothing may be broken on purpose. */
+  /** Null if this node does not allow fault injection. */
   readonly chaos: Chaos | null
 }
 
@@ -40,13 +40,15 @@ export const createNodeApi = (config: NodeConfig, parts: ApiParts): ApiServer =>
       listen: config.api === null ? null : textOf(config.api),
       hostNames: [parts.registration.name, parts.registration.address, ...config.addresses],
     },
-    depsOf(config, parts),
+    buildDeps(config, parts),
   )
 
-/** Without a leader, a session has what this node knows. */
+/**
+ * How long an exec or attach session waits for the replica to catch up. Without a leader, it then uses the local state.
+ */
 const CATCH_UP_TIMEOUT_MS = 2_000
 
-const depsOf = ({ dataDirectory }: NodeConfig, parts: ApiParts): ApiDeps => {
+const buildDeps = ({ dataDirectory }: NodeConfig, parts: ApiParts): ApiDeps => {
   const { node, registration, runtime, detected, clock, transport, log, leave, note, loopLagMs } = parts
   const state = () => node.consensus.state()
   return {
@@ -98,7 +100,7 @@ const depsOf = ({ dataDirectory }: NodeConfig, parts: ApiParts): ApiDeps => {
     leave,
     note,
     ...(parts.chaos === null ? {} : { chaos: parts.chaos }),
-    runtimeHealth: () => runtimeHealthOf(runtime, detected),
+    runtimeHealth: () => checkRuntime(runtime, detected),
     loopLagMs,
     networkProblems: parts.networkProblems,
     clock,
@@ -107,8 +109,8 @@ const depsOf = ({ dataDirectory }: NodeConfig, parts: ApiParts): ApiDeps => {
   }
 }
 
-/** The engine must answer now: its description is only from the start. */
-const runtimeHealthOf = async (runtime: Runtime, detected: DetectedRuntime): Promise<RuntimeHealth> => {
+/** Probes the engine now, because `detected.description` dates from startup. */
+const checkRuntime = async (runtime: Runtime, detected: DetectedRuntime): Promise<RuntimeHealth> => {
   try {
     await runtime.capacity()
     return { isReachable: true, text: detected.description }

@@ -1,8 +1,11 @@
-/** Closes resources in reverse order, each within a limited time, so that a node ends even if a disk or an engine hangs. */
+/**
+ * Closes resources in reverse order, each with a timeout, so that the daemon exits even if a disk or a container engine
+ * hangs.
+ */
 import type { Clock } from '../async/clock.ts'
 import type { Log } from '../diagnostics/log.ts'
 
-/** For each resource. The end of the process closes the others. */
+/** The timeout for each resource. A resource that exceeds it is released when the process exits. */
 export const CLOSE_WITHIN_MS = 5_000
 
 /** Empties the list. Continues after a resource that fails or hangs. */
@@ -13,10 +16,10 @@ export const closeAll = async (
   for (const close of opened.splice(0).reverse()) {
     const { promise: deadline, resolve: expire } = Promise.withResolvers<'late'>()
     const cancel = clock.after(CLOSE_WITHIN_MS, () => expire('late'))
-    const end = await Promise.race([Promise.resolve().then(close), deadline]).catch(thrown => {
+    const result = await Promise.race([Promise.resolve().then(close), deadline]).catch(thrown => {
       log.warn('resource failed to close', { error: String(thrown) })
     })
     cancel()
-    if (end === 'late') log.warn('resource did not close in time', { withinMs: CLOSE_WITHIN_MS })
+    if (result === 'late') log.warn('resource did not close in time', { withinMs: CLOSE_WITHIN_MS })
   }
 }

@@ -1,4 +1,7 @@
-/** Connects the parts of the API: dialects, operations, the HTTP server, and the answers to other nodes. */
+/**
+ * Wires up the API: the dialects (Docker, Kubernetes and so on), their shared operations, the HTTP server, and the
+ * handler for requests from peers.
+ */
 
 import { dashboardFile } from '../api/dashboard/files.ts'
 import type { ApiDeps, ApiOptions } from '../api/deps.ts'
@@ -25,7 +28,7 @@ import { createPeerApi } from '../peers/peer-api.ts'
 import { createResponder } from '../peers/responder.ts'
 import { stateDigest } from '../peers/state-digest.ts'
 
-/** Other nodes are answered at once, clients after `start`. */
+/** Requests from peers are served immediately. Client requests are served after `start`. */
 export const createApi = (options: ApiOptions, deps: ApiDeps, factories = DIALECTS): ApiServer => {
   const { transport, clock, consensus, node, log, localLogs, stats, note } = deps
   const gateway = createGateway({ consensus, clock })

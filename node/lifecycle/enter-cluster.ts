@@ -1,4 +1,7 @@
-/** At its start a node resumes the cluster of its data directory, joins one, or creates one. */
+/**
+ * At startup, a node resumes the cluster recorded in its data directory, joins an existing cluster, or bootstraps a new
+ * one.
+ */
 import { randomInt } from 'node:crypto'
 import type { NodeRegistration } from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
@@ -16,48 +19,43 @@ import type { Transport } from '../transport/transport.ts'
 export type InitialMembership = {
   readonly how: 'created' | 'joined' | 'resumed'
   readonly record: NodeRecord
-  /** Known members, for the time before the log has them. */
+  /** The known members' addresses, used until the replicated state has them. */
   readonly peers: PeerAddresses
 }
 
 type StartInput = {
   readonly config: NodeConfig
-  /** Of the data directory; null: it is unused. */
+  /** The content of `node.json`. Null for a new data directory. */
   readonly record: NodeRecord | null
   readonly facts: NodeRegistration
   readonly transport: Transport
   readonly book: AddressBook
   readonly clock: Clock
-  /** Throws when this machine can't have these ranges. */
+  /** Throws if the pod or service CIDR cannot be used on this machine. */
   readonly checkRanges: Network['check']
 }
 
-/** Attempts to find a free name, if the machine's name is taken and the user chose none. */
+/** Attempts to find a free node name, if the hostname is taken and the user specified no name. */
 const NAME_TRIES_MAX = 8
 
-/** Throws Failure. A token is only used up when this resolves. */
+/** Throws Failure. A join token is consumed only if the promise resolves. */
 export const enterCluster = async (input: StartInput): Promise<InitialMembership> => {
   const { config, facts, book, clock, record } = input
   if (record !== null) return resume(input, record, book)
   if (config.join.length > 0) return joinAs(input, config.name, 1)
   await input.checkRanges(config.ranges, { isFounder: true })
   const cluster = { ...generateCluster(clock.wallMs()), network: config.ranges }
-  return {
-    how: 'created',
-    record: {
-      name: config.name,
-      clusterId: cluster.id,
-      clusterName: cluster.name,
-      founded: cluster,
-      runtime: facts.runtime,
-      peerAddress: facts.peerAddress,
-      hasLog: false,
-    },
-    peers: new Map(),
-  }
+  const names = { name: config.name, clusterId: cluster.id, clusterName: cluster.name }
+  return { how: 'created', record: newRecord(names, cluster, facts), peers: new Map() }
 }
 
-/** Ignores seeds and the token: a member knows its peers. */
+const newRecord = (
+  names: Pick<NodeRecord, 'name' | 'clusterId' | 'clusterName'>,
+  founded: NodeRecord['founded'],
+  { runtime, peerAddress }: NodeRegistration,
+): NodeRecord => ({ ...names, founded, runtime, peerAddress, hasLog: false })
+
+/** Ignores the seeds and the join token, because a member already knows its peers. */
 const resume = ({ config, facts }: StartInput, record: NodeRecord, book: AddressBook): InitialMembership => {
   const { runtime, peerAddress } = facts
   const name = config.isNameChosen ? config.name : record.name
@@ -77,19 +75,8 @@ const joinAs = async (input: StartInput, name: string, tries: number): Promise<I
     })
     const peers = new Map(joined.members.map(member => [member.id, member.addresses]))
     expectMembers(transport, peers)
-    return {
-      how: 'joined',
-      record: {
-        name,
-        clusterId: joined.clusterId,
-        clusterName: joined.clusterName,
-        founded: null,
-        runtime: facts.runtime,
-        peerAddress: facts.peerAddress,
-        hasLog: false,
-      },
-      peers,
-    }
+    const { clusterId, clusterName } = joined
+    return { how: 'joined', record: newRecord({ name, clusterId, clusterName }, null, facts), peers }
   } catch (thrown) {
     const isNameTaken = thrown instanceof Failure && thrown.code === 'E_NAME_TAKEN'
     if (!isNameTaken || config.isNameChosen || tries >= NAME_TRIES_MAX) throw thrown
@@ -97,7 +84,7 @@ const joinAs = async (input: StartInput, name: string, tries: number): Promise<I
   }
 }
 
-/** The members connect as soon as this node has joined, so their connections must be accepted now. */
+/** Admits the members to the transport now, because they connect as soon as this node has joined. */
 const expectMembers = (transport: Transport, peers: PeerAddresses): void => {
   transport.setPersistentPeers(
     persistentPeersOf({ self: transport.self, peers: peers.keys(), membership: null, voters: [] }),

@@ -27,39 +27,42 @@ import type { NodeKeys } from '../secrets/node-keys.ts'
 import type { Vault } from '../secrets/vault.ts'
 import type { Transport } from '../transport/transport.ts'
 
-/** How this node came to its cluster. */
+/** How this node entered its cluster. */
 export type Origin =
   /** The first node, which creates the cluster. */
   | { readonly type: 'create'; readonly cluster: Cluster }
-  /** It has joined before this start, or continues from its own disk. */
+  /** A node that has just joined, or that resumes from its own disk. */
   | { readonly type: 'member'; readonly admission?: NodeRecord['admission'] }
 
 export type NodeParts = {
   readonly id: NodeId
   readonly origin: Origin
-  /** This node's row, as it writes it to the log at each start. */
+  /** This node's row in the replicated state, which it commits at each start. */
   readonly registration: NodeRegistration
-  /** Addresses for its peers, best first. Absent: only the one in its row. */
+  /** The addresses advertised to peers, in order of preference. Defaults to the one in `registration`. */
   readonly addresses?: readonly string[]
   readonly clock: Clock
   readonly random: () => number
   readonly log: Log
-  /** The caller starts it, before or right after this. Its handlers are set here. */
+  /** The caller starts the transport, before or right after `assembleNode`, which registers its handlers. */
   readonly transport: Transport
   readonly logStore: LogStore
   readonly snapshotStore: SnapshotStore
   readonly keepCopy?: (name: string) => Promise<string>
   readonly runtime: Runtime
-  /** The ports on which programs of this machine listen. Absent: a start that meets one in use tells only of that. */
+  /**
+   * Lists the ports on which local processes listen, to explain port conflicts. If absent, a conflict is reported
+   * without these details.
+   */
   readonly readListening?: ReadListening
   readonly prober: Prober
-  /** Absent: pods with a lease end only while this program runs. */
+  /** A watchdog that kills pods whose lease has expired. If absent, leases are enforced only while the daemon runs. */
   readonly guard?: PodGuard
-  /** Resolves when a pod may be stopped, because it gets no connections any longer. Absent: at once. */
+  /** Drains a pod's connections, and resolves when the pod may be stopped. If absent, pods are stopped at once. */
   readonly endTraffic?: (pod: Pod) => Promise<void>
-  /** Of this node's identity, for secrets. */
+  /** Encrypts and decrypts with this node's identity key, for the distribution of secret keys. */
   readonly keys: NodeKeys
-  /** Addresses of peers from the disk or a join reply, for the time before the roster is known. */
+  /** Peer addresses from disk or from a join response, used until the replicated state has them. */
   readonly knownPeers: ReadonlyMap<string, readonly string[]>
   /** Called when peers or their addresses may have changed, to save them. */
   readonly rememberPeers: (peers: ReadonlyMap<string, readonly string[]>) => void
@@ -67,20 +70,20 @@ export type NodeParts = {
   readonly onFatal: (reason: string) => void
   /** Called when the cluster has removed this node. */
   readonly onRemoved?: () => void
-  /** Called when the node is asked to stop: whether its pods end too. Absent: they run on. */
+  /** Called at shutdown. Resolves with whether the pods terminate with the daemon. If absent, they keep running. */
   readonly doPodsEnd?: () => Promise<boolean>
-  /** By how much the wall clock is ahead of the peers' clocks; null: unknown. */
+  /** How far the wall clock is ahead of the peers' clocks. Null if unknown. */
   readonly clockSkewMs?: () => number | null
-  /** Absent: no workload scales itself. */
+  /** If absent, workload autoscaling is disabled. */
   readonly autoscaling?: ControllerDeps['autoscaling']
-  /** Absent: the cluster asks for no machines. */
+  /** Calls the cluster autoscaler's hook. If absent, cluster autoscaling is disabled. */
   readonly callHook?: ControllerDeps['callHook']
-  /** What the machine runs short of. */
+  /** Returns the machine's current resource pressure (memory, PIDs). */
   readonly pressures?: () => readonly Pressure[]
-  /** Reports why this node's disks can take no more pods, and null when they can again. The returned function ends it. */
+  /** Reports a disk problem that prevents new pods, and null when it clears. Returns a function that stops watching. */
   readonly watchDisks?: (onChange: (problem: DiskProblem | null) => void) => () => void
   readonly consensusOptions?: ConsensusOptions
-  /** Options of gossip by the number of members; absent: `lan`. */
+  /** Returns the gossip options for a cluster size. Defaults to the `lan` preset. */
   readonly swimOptions?: (size: number) => SwimOptions
 }
 
@@ -90,23 +93,23 @@ export type AssembledNode = {
   readonly vault: Vault
   members(): readonly Member[]
   actors(): readonly ActorStatus[]
-  /** Why each node votes or does not, by node id. Current on the leader only. */
+  /** Why each node is or is not a voter, by node id. Up to date only on the leader. */
   voteReasons(): VoteReasons
-  /** For frameworks. Open on the leader only. */
+  /** Resource offers for Mesos frameworks. Active only on the leader. */
   readonly offers: OfferBook
-  /** True once the own replica has caught up after the start. */
+  /** True once the local replica has caught up after startup. */
   isReady(): boolean
-  /** Resolves when that happens. */
+  /** Resolves when `isReady` becomes true. */
   readonly ready: Promise<void>
-  /** Moves the pods away, hands leadership over and leaves the cluster. The caller stops the node afterwards. */
+  /** Drains the node, transfers leadership and leaves the cluster. The caller stops the node afterwards. */
   leave(by: Author): Promise<void>
-  /** The cluster has removed this node: ends its containers and asks to be stopped. */
+  /** Handles this node's removal from the cluster: stops its containers and requests a shutdown. */
   removed(): void
-  /** Writes to the log that this node stops, so that its pods are kept for it. `stop` does it too. */
+  /** Commits a graceful shutdown announcement, so that the pods stay assigned to this node. `stop` does this too. */
   announceStop(): Promise<void>
   /**
-   * Announces the stop, hands leadership over and ends the actors. Containers run on. A node that has failed announces nothing,
-   * so the others treat it as dead.
+   * Announces the shutdown, transfers leadership and stops the actors. Containers keep running. A node that has failed
+   * announces nothing, so its peers treat it as dead.
    */
   stop(options?: { readonly hasFailed: boolean }): Promise<void>
 }

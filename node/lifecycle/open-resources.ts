@@ -35,7 +35,9 @@ export type StartContext = {
   readonly log: Log
   /** A close function for each open resource. `closeAll` calls them in reverse order. */
   readonly opened: (() => unknown)[]
-  /** Asks the daemon to exit: with null after a leave, else with the reason. */
+  /**
+   * Requests that the daemon exit: with null after it has left the cluster, or else with the reason for the failure.
+   */
   readonly end: (reason: string | null) => void
 }
 
@@ -102,7 +104,7 @@ export const openResources = async (
     checkRanges: network.check,
   })
   if (entry.how !== 'resumed') {
-    // The addresses come before the record, because a member without them could not reach any peer.
+    // The addresses are saved before the record, because a member without them could not reach any peer.
     book.replace(entry.peers)
     await book.flushed()
     await writeRecord(dataDirectory, entry.record)

@@ -21,7 +21,7 @@ import { createNodeKeys } from '../transport/node-keys.ts'
 import type { NodeParts } from './node-parts.ts'
 import type { NodeResources } from './open-resources.ts'
 
-/** `runtime` replaces that of `resources`. Also starts to measure the clock skew. */
+/** Uses `runtime` instead of `resources.runtime`. Also starts to measure the clock skew. */
 export const buildRealParts = (
   resources: NodeResources,
   runtime: Runtime,

@@ -1,4 +1,7 @@
-/** Starts the membership services of a running node: multicast discovery, the join service, and the check for its own removal. */
+/**
+ * Starts the membership services of a running node: multicast discovery, the join service, and the check whether this
+ * node was removed from the cluster.
+ */
 import type { NodeId } from '../../scheduler/index.ts'
 import { startDiscovery } from '../membership/discovery.ts'
 import { type RefusedJoin, serveJoins } from '../membership/join-service.ts'

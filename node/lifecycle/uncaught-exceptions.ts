@@ -1,11 +1,11 @@
 /**
- * Handles uncaught exceptions. Libp2p throws in its event handlers when a stream or connection ends during a write. These errors are
- * harmless and logged. All others are bugs: the node stops, and its containers run on.
+ * Handles uncaught exceptions. Libp2p throws in its event handlers when a stream or connection closes during a write.
+ * These errors are harmless and only logged. All others are bugs: the daemon stops, and its containers keep running.
  */
 import { messageOf } from '../diagnostics/errors.ts'
 import type { Log } from '../diagnostics/log.ts'
 
-/** Errors of libp2p for ended streams and connections, and for timeouts. */
+/** The names of libp2p's errors for closed streams, closed connections and timeouts. */
 const CONNECTION_ERRORS: ReadonlySet<string> = new Set([
   'AbortError',
   'ConnectionClosedError',
@@ -36,7 +36,7 @@ export const guardProcess = (
   const handle = (thrown: unknown): void => {
     const facts = { error: messageOf(thrown), stack: thrown instanceof Error ? thrown.stack : undefined }
     if (thrown instanceof Error && CONNECTION_ERRORS.has(thrown.name))
-      return log.debug('stream ended during a write', facts)
+      return log.debug('stream closed during a write', facts)
     log.error('uncaught exception', facts)
     onFatal(messageOf(thrown))
   }

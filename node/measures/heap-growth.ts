@@ -1,26 +1,33 @@
 /**
- * Limits the garbage that V8 keeps while large requests arrive. On a large machine V8 lets the young generation grow to 190 MB, and the heap to
- * four times its live size. That makes many small requests faster, but a burst of large ones would triple the node's memory.
+ * Limits V8's heap growth while large requests arrive. On a large machine V8 lets the young generation grow to 190 MB,
+ * and the heap to four times its live size. That speeds up many small requests, but a burst of large ones would triple
+ * the node's memory.
  */
 import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from 'node:perf_hooks'
 import v8 from 'node:v8'
 
 const LARGE_CHUNK_BYTES = 16 * 1024
-/** Both semi-spaces. With less, too many short-lived objects are promoted. */
+/** The limit for both semi-spaces together. With less, too many short-lived objects are promoted. */
 const YOUNG_BYTES_MAX = 8 * 1024 * 1024
-/** Of the distance to a heap limit of four times the live size. That is about as much growth as the limited heap is allowed. */
+/**
+ * Marking starts after this percentage of the growth that V8's default limit (four times the live size) allows. That
+ * roughly equals the growth that the reduced limit allows.
+ */
 const EARLY_MARKING_PERCENT = 15
 const QUIET_MS = 60_000
 
 let restoration: NodeJS.Timeout | null = null
 
-/** V8 reads both flags at each collection. These are their defaults. */
+/** Restores the defaults of both flags. V8 reads them at each collection. */
 const restore = (): void => {
   restoration = null
   v8.setFlagsFromString('--semi-space-growth-factor=2 --heap-growing-percent=0')
 }
 
-/** V8 computes the heap limit only after a major collection, so the first burst would still grow to the old one. This starts that collection early. */
+/**
+ * Triggers one major collection early. V8 recomputes the heap limit only after one, so the first burst would otherwise
+ * grow to the old limit.
+ */
 const collectEarlyOnce = (): void => {
   v8.setFlagsFromString(`--incremental-marking-hard-trigger=${EARLY_MARKING_PERCENT}`)
   new PerformanceObserver((list, observer) => {
@@ -31,7 +38,7 @@ const collectEarlyOnce = (): void => {
   }).observe({ type: 'gc' })
 }
 
-/** Call it for each chunk of a request's body. Small chunks change nothing. */
+/** Call this for each chunk of a request body. Small chunks have no effect. */
 export const limitHeapGrowth = (chunkBytes: number): void => {
   if (chunkBytes < LARGE_CHUNK_BYTES) return
   const young = v8.getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')

@@ -1,8 +1,8 @@
-/** Counts events by host address for a minute, in limited memory. */
+/** Counts events per client address in fixed one-minute windows, in bounded memory. Used for rate limits. */
 import type { Clock } from '../async/clock.ts'
 
 const WINDOW_MS = 60_000
-/** With more hosts, all counts start again at 0. */
+/** When this many hosts are tracked, all counters are reset. */
 const HOSTS_MAX = 10_000
 
 type Window = { readonly startedAtMs: number; count: number }
@@ -15,7 +15,7 @@ export class HostCounts {
     this.#clock = clock
   }
 
-  /** Adds one, and returns the count. */
+  /** Increments the host's counter and returns the new count. */
   add(host: string): number {
     if (this.#windows.size >= HOSTS_MAX) this.#windows.clear()
     const window = this.#fresh(host) ?? { startedAtMs: this.#clock.monotonicMs(), count: 0 }

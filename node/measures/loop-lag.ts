@@ -1,6 +1,6 @@
 /**
- * Measures the delay of the event loop, which also delays heartbeats. It uses the node's own timers, because a timer only for this would
- * wake an idle process.
+ * Measures event loop lag, which also delays heartbeats. It instruments the node's existing timers, because a dedicated
+ * timer would wake an idle process.
  */
 import type { Clock } from '../async/clock.ts'
 import { SlidingMax } from './sliding-max.ts'
@@ -8,7 +8,7 @@ import { SlidingMax } from './sliding-max.ts'
 const WINDOW_MS = 5_000
 
 export class LoopLag {
-  /** The given clock, with measured timers. */
+  /** A wrapper of the given clock that records how late each timer fires. */
   readonly clock: Clock
   readonly #delayMs = new SlidingMax(WINDOW_MS)
 

@@ -1,4 +1,4 @@
-/** The highest recent value: of the present time window and the previous one. */
+/** An approximate sliding-window maximum: the highest value of the current time window and the previous one. */
 export class SlidingMax {
   readonly #windowMs: number
   #sinceMs = 0
@@ -14,7 +14,7 @@ export class SlidingMax {
     this.#max = Math.max(this.#max, value)
   }
 
-  /** At least 0. */
+  /** Returns the maximum at `nowMs`, which is at least 0. */
   at(nowMs: number): number {
     this.#advance(nowMs)
     return Math.max(this.#previousMax, this.#max)

@@ -1,4 +1,7 @@
-/** The addresses of the peers on disk, so that a restarted node needs no seed. They are hints: the connection proves the identity. */
+/**
+ * Persists the peers' addresses, so that a restarted node needs no seed. Addresses are only hints: the connection's
+ * handshake authenticates the peer.
+ */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { messageOf } from '../diagnostics/errors.ts'
@@ -15,31 +18,31 @@ export type AddressBook = {
 }
 
 const FILE = 'addresses.json'
-/** The first format had only the peers, and is still read. */
+/** Format 1 was a bare map of peers, and is still read. */
 const FORMAT = 2
 const PEERS_MAX = 10_000
 
-/** A damaged file counts as empty: the seeds, the log and discovery have addresses too. */
+/**
+ * A corrupt file is treated as empty, because the seeds, the replicated state and multicast discovery also provide
+ * addresses.
+ */
 export const openAddressBook = async (options: {
   readonly directory: string
   readonly log: Log
 }): Promise<AddressBook> => {
   const path = join(options.directory, FILE)
   let peers = await load(path, options.log)
-  let written = textOf(peers)
+  let written = serialize(peers)
   let writing: Promise<void> = Promise.resolve()
 
   const save = async (): Promise<void> => {
-    const text = textOf(peers)
+    const text = serialize(peers)
     if (text === written) return
     try {
       await writeDurably(options.directory, FILE, text)
       written = text
     } catch (thrown) {
-      options.log.warn('addresses of the other nodes not saved', {
-        path,
-        error: messageOf(thrown),
-      })
+      options.log.warn('failed to save peer addresses', { path, error: messageOf(thrown) })
     }
   }
 
@@ -53,17 +56,17 @@ export const openAddressBook = async (options: {
   }
 }
 
-const textOf = (peers: PeerAddresses): string =>
+const serialize = (peers: PeerAddresses): string =>
   checksummedJson({ format: FORMAT, peers: Object.fromEntries(peers) })
 
 const load = async (path: string, log: Log): Promise<PeerAddresses> => {
   try {
     const peers = parsePeers(await readFile(path, 'utf8'))
     if (peers !== null) return peers
-    log.warn('damaged file of addresses ignored', { path })
+    log.warn('ignoring corrupt address file', { path })
   } catch (thrown) {
     const isMissing = (thrown as NodeJS.ErrnoException).code === 'ENOENT'
-    if (!isMissing) log.warn('file of addresses not readable', { path, error: messageOf(thrown) })
+    if (!isMissing) log.warn('failed to read address file', { path, error: messageOf(thrown) })
   }
   return new Map()
 }
@@ -74,8 +77,8 @@ const parsePeers = (text: string): PeerAddresses | null => {
   const peers = read.format === undefined ? read : read.peers
   if (typeof peers !== 'object' || peers === null) return null
   const entries = Object.entries(peers).slice(0, PEERS_MAX)
-  const isSound = entries.every(
+  const isValid = entries.every(
     ([, addresses]) => Array.isArray(addresses) && addresses.every(address => typeof address === 'string'),
   )
-  return isSound ? new Map(entries as [string, string[]][]) : null
+  return isValid ? new Map(entries as [string, string[]][]) : null
 }

@@ -1,6 +1,6 @@
 /**
- * Nodes announce their addresses by multicast, so that a cluster finds itself again after all addresses have changed. An announcement is
- * only a hint: the connection proves the identity.
+ * Multicast discovery. Nodes announce their addresses, so that a cluster can reconnect after all its addresses have
+ * changed. An announcement is only a hint: the connection's handshake authenticates the peer.
  */
 import { createHash } from 'node:crypto'
 import type { Clock } from '../async/clock.ts'
@@ -15,7 +15,7 @@ export type Discovery = { stop(): void }
 export type MulticastNetwork = {
   /** This machine's address on each network. */
   hosts(): readonly string[]
-  /** Opens a socket on one network. `failed` is called later, never during this call, and ends the use of the socket. */
+  /** Opens a socket on one network. `failed` is always called asynchronously, and the socket is not used after it. */
   open(host: string, on: { received(bytes: Uint8Array): void; failed(cause: unknown): void }): MulticastSocket
 }
 
@@ -25,11 +25,11 @@ export type DiscoveryOptions = {
   readonly clusterId: string
   readonly self: string
   readonly multicast: MulticastNetwork
-  /** The `host:port` of this node. Called for each announcement. */
+  /** Returns this node's `host:port` addresses. Called for each announcement. */
   readonly addresses: () => readonly string[]
-  /** Announcements of other nodes are ignored. */
+  /** Announcements from non-members are ignored. */
   readonly isMember: (id: string) => boolean
-  /** The known addresses of a member. They follow the announced ones. */
+  /** Returns a member's previously known addresses. They are tried after the announced ones. */
   readonly known: (id: string) => readonly string[]
   readonly transport: Pick<Transport, 'setAddresses' | 'connected'>
   readonly clock: Clock
@@ -38,27 +38,33 @@ export type DiscoveryOptions = {
 
 const ANNOUNCEMENT_BYTES_MAX = 1_024
 const ADDRESSES_MAX = 8
-/** Of these, only so many from an announcement, which any machine on the network could forge. */
+/**
+ * At most this many of a peer's addresses come from an announcement, because any machine on the network could forge
+ * one.
+ */
 const ANNOUNCED_MAX = 4
 const START_INTERVAL_MS = 500
 const START_COUNT = 20
 const IDLE_INTERVAL_MS = 5_000
-/** Each announcement wakes all nodes. Two announcing members are enough to find the connected ones. */
+/**
+ * An idle node skips its announcement if it has heard this many members. Each announcement wakes all nodes, and two
+ * announcers are enough to find the connected members.
+ */
 const ANNOUNCERS_MIN = 2
 
-/** Never fails. Without multicast the node only uses its seeds and its address book. */
+/** Never fails. Without multicast, the node relies on its seeds and its saved addresses. */
 export const startDiscovery = (options: DiscoveryOptions): Discovery => {
-  const mark = createHash('sha256').update(options.clusterId).digest('hex').slice(0, 16)
+  const clusterHash = createHash('sha256').update(options.clusterId).digest('hex').slice(0, 16)
   const sockets = new Map<string, MulticastSocket>()
   const heard = new Map<string, string>()
-  /** The members that have announced themselves on each network since the last own turn. */
+  /** The members heard on each network since this node's last announcement round. */
   const announcers = new Map<string, Set<string>>()
   const incidents = new ThrottledWarnings(options.log)
   let count = 0
   let cancel = () => {}
   let isStopped = false
 
-  /** Finds copied data directories, also if the two nodes could not reach each other when they started. */
+  /** Detects a copied data directory, even if the two processes could not reach each other when they started. */
   const receiveOwn = ({ addresses }: Announcement): void => {
     const own = options.addresses()
     if (addresses.length === 0 || addresses.some(address => own.includes(address))) return
@@ -70,7 +76,7 @@ export const startDiscovery = (options: DiscoveryOptions): Discovery => {
 
   const receive = (bytes: Uint8Array, host: string): void => {
     const found = parseAnnouncement(bytes)
-    if (found === null || found.cluster !== mark) return
+    if (found === null || found.cluster !== clusterHash) return
     if (found.id === options.self) return receiveOwn(found)
     if (!options.isMember(found.id)) return
     announcers.get(host)?.add(found.id)
@@ -89,7 +95,7 @@ export const startDiscovery = (options: DiscoveryOptions): Discovery => {
     for (const host of options.multicast.hosts()) if (!sockets.has(host)) openOn(host)
     const text = JSON.stringify({
       tutti: 1,
-      cluster: mark,
+      cluster: clusterHash,
       id: options.self,
       addresses: options.addresses().slice(0, ANNOUNCED_MAX),
     })

@@ -1,4 +1,4 @@
-/** Creates the identity of a new cluster: a readable name, and the key that its tokens pin. */
+/** Generates the identity of a new cluster: a readable name, and the key pair whose public key its tokens pin. */
 import { generateKeyPairSync, randomInt, randomUUID } from 'node:crypto'
 import type { Cluster } from '../../scheduler/index.ts'
 
@@ -12,7 +12,7 @@ const pick = (text: string): string => {
   return words[randomInt(words.length)] as string
 }
 
-/** Ed25519: the raw public key and the PKCS#8 private key, both base64. */
+/** The keys are Ed25519: a raw public key and a PKCS#8 private key, both in base64. */
 export const generateCluster = (nowMs: number): Cluster => {
   const { publicKey, privateKey } = generateKeyPairSync('ed25519')
   const { x } = publicKey.export({ format: 'jwk' })

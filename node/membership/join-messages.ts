@@ -1,4 +1,7 @@
-/** The messages of a join. One side is always a non-member. */
+/**
+ * The schemas of the join protocol's messages. One side is always a non-member, so every field is validated and
+ * bounded.
+ */
 import type { ClusterNetwork, NodeId } from '../../scheduler/index.ts'
 import {
   count,
@@ -15,7 +18,9 @@ import {
 } from '../peers/shape.ts'
 
 const TEXT_LENGTH_MAX = 256
-/** Chosen by the joining node. The log gets a longer text. */
+/**
+ * The joining node chooses the request id. The member prefixes it before submitting it to Raft, so it must be short.
+ */
 const REQUEST_ID_LENGTH_MAX = 64
 const LABELS_MAX = 64
 const MEMBERS_MAX = 10_000
@@ -31,7 +36,7 @@ const short = sized(1)
 const like = (pattern: RegExp): Shape<string> =>
   when((value): value is string => short(value) !== undefined && pattern.test(String(value)))
 
-/** Ids and nonces: without spaces and line breaks, because they are part of signed texts. */
+/** An id or nonce. Whitespace is not allowed, because these values are joined into signed strings. */
 const word = like(/^[\w+/=-]+$/)
 
 const labels = when((value): value is Readonly<Record<string, string>> => {
@@ -44,7 +49,7 @@ const portRange = when(
     list(count, 2)(value)?.filter(port => port <= 65_535).length === 2,
 )
 
-/** The row of the joining node. */
+/** The joining node's row for the replicated state. */
 const facts = fields(
   {
     id: short as Shape<NodeId>,
@@ -65,7 +70,8 @@ export const joinRequest = messages({
   hello: fields({ nonce: word }),
   admit: fields({ tokenId: word, proof: short, facts, requestId: sized(1, REQUEST_ID_LENGTH_MAX) }),
   /**
-   * From a node without contact: is it still a member? With `owner`: what is the address of that node? It has signed `textOfOwner`.
+   * A membership status query: a node without contact asks whether it is still a member. With `owner`, it also requests
+   * that node's recorded address, and proves that it holds the node's key by signing `ownerStatement`.
    */
   standing: fields({ nonce: word }, { owner: fields({ id: word, signature: word }) }),
 })
@@ -73,19 +79,28 @@ export const joinRequest = messages({
 export type JoinRequest = ShapeOf<typeof joinRequest>
 export type AdmitRequest = Extract<JoinRequest, { readonly type: 'admit' }>
 
-/** `asker`: the peer of the connection, so that no other one can use the signature. */
+/**
+ * The string that proves ownership of a node's key. `asker` is the requester's peer id, so that no other peer can reuse
+ * the signature.
+ */
 export const textOfOwner = ({ nonce, asker }: { readonly nonce: string; readonly asker: string }): string =>
   ['tutti owner 1', nonce, asker].join('\n')
 
 const ranges: Shape<ClusterNetwork> = fields({ pods: short, services: short }, { isEncrypted: only(true) })
 
-/** `nonce`: from the member, for the proof of the secret. `ranges`: null or absent where the cluster has none. */
+/**
+ * `nonce` is the member's challenge for the token proof. `ranges` are the pod and service CIDRs, null or absent if the
+ * cluster has none.
+ */
 export const helloReply = fields(
   { clusterPublicKey: short, signature: short, nonce: word },
   { ranges: orNull(ranges) },
 )
 
-/** `signature`: by the cluster's key, if the asker has left; else empty. `address`: of the owner. */
+/**
+ * `signature` is made with the cluster key if the requester has left, and is empty otherwise. `address` is the recorded
+ * address of `owner`.
+ */
 export const standingReply = fields({ isLeft: flag, signature: sized(0) }, { address: short })
 
 export const admitReply = fields({

@@ -1,6 +1,6 @@
 /**
- * The members' side of a join. Any member answers, and this is the only protocol for non-members. Malformed requests are refused, and
- * nothing is written to the log before the sender has proven a valid secret.
+ * The server side of the join protocol. Every member serves it, and it is the only protocol open to non-members.
+ * Malformed requests are rejected, and nothing is written to the Raft log before the sender has proven a valid token.
  */
 import {
   type Cluster,
@@ -33,17 +33,23 @@ import {
 import { type Handshake, isProof } from './join-proof.ts'
 
 const SUBMIT_TIMEOUT_MS = 15_000
-/** Wrong proofs for each address and minute. A typing error needs a few, and guessing a secret 2^159. */
+/**
+ * The rate limit for invalid token proofs per client address. A typo needs a few attempts, and guessing a secret needs
+ * 2^159.
+ */
 export const WRONG_PROOFS_PER_MINUTE = 10
-/** Nodes between `hello` and `admit`. With more, the oldest one must start again. */
-const GREETED_MAX = 1_024
+/**
+ * The most handshakes that may be pending between `hello` and `admit`. Beyond that the oldest is evicted, and its node
+ * must start over.
+ */
+const HANDSHAKES_MAX = 1_024
 
 export type JoinService = {
   readonly transport: Pick<Transport, 'onCall' | 'self'>
   readonly consensus: Pick<Consensus, 'state' | 'submit' | 'barrier'>
   readonly clock: Clock
   readonly log: Log
-  /** Called for each refusal, for the audit trail. `token` is the id of a known token, else null. */
+  /** Called for each rejected join, for the audit log. `token` is the token's id, or null if the token is unknown. */
   readonly onRefused?: (refused: RefusedJoin) => void
 }
 
@@ -58,16 +64,16 @@ type Nonces = { readonly joinerNonce: string; readonly memberNonce: string }
 
 export const serveJoins = (service: JoinService): void => {
   const { transport, consensus, clock } = service
-  const greeted = new Map<PeerId, Nonces>()
+  const handshakes = new Map<PeerId, Nonces>()
   const wrongProofs = new HostCounts(clock)
 
   const greet = (from: PeerId, joinerNonce: string): HelloReply => {
     const cluster = clusterOf(consensus.state())
     const memberNonce = freshNonce()
-    greeted.delete(from)
-    greeted.set(from, { joinerNonce, memberNonce })
-    const [oldest] = greeted.keys()
-    if (greeted.size > GREETED_MAX && oldest !== undefined) greeted.delete(oldest)
+    handshakes.delete(from)
+    handshakes.set(from, { joinerNonce, memberNonce })
+    const [oldest] = handshakes.keys()
+    if (handshakes.size > HANDSHAKES_MAX && oldest !== undefined) handshakes.delete(oldest)
     const statement = { says: 'join', nonce: joinerNonce, asker: from, member: transport.self } as const
     const signature = signAs(cluster, statement)
     return {
@@ -78,33 +84,36 @@ export const serveJoins = (service: JoinService): void => {
     }
   }
 
-  transport.onCall('join', async function* ({ from, host, request }) {
-    const asked = joinRequest(request)
-    if (asked === undefined) throw new Failure('E_INVALID', 'that is not a join request')
-    switch (asked.type) {
+  transport.onCall('join', async function* ({ from, host, request: payload }) {
+    const request = joinRequest(payload)
+    if (request === undefined) throw new Failure('E_INVALID', 'invalid join request')
+    switch (request.type) {
       case 'hello':
-        yield greet(from, asked.nonce)
+        yield greet(from, request.nonce)
         return
       case 'standing':
         yield {
-          ...removalAnswerOf(consensus.state(), { nonce: asked.nonce, asker: from, member: transport.self }),
-          ...(await addressOf(consensus.state(), asked, from)),
+          ...removalStatus(consensus.state(), { nonce: request.nonce, asker: from, member: transport.self }),
+          ...(await addressOf(consensus.state(), request, from)),
         }
         return
       case 'admit': {
-        const nonces = greeted.get(from)
+        const nonces = handshakes.get(from)
         // Each nonce is used only once, also for a failed attempt.
-        greeted.delete(from)
+        handshakes.delete(from)
         if (wrongProofs.of(host) >= WRONG_PROOFS_PER_MINUTE) throw tooMany()
         const onWrongProof = () => wrongProofs.add(host)
-        yield await admit(service, asked, { from, host, nonces, onWrongProof })
+        yield await admit(service, request, { from, host, nonces, onWrongProof })
       }
     }
   })
 }
 
-/** The answer `left` is signed with the cluster's key, because the asker then ends its pods. */
-const removalAnswerOf = (
+/**
+ * Reports whether the requester has left the cluster. A positive response is signed with the cluster key, because the
+ * requester then stops its pods.
+ */
+const removalStatus = (
   state: State,
   parts: { readonly nonce: string; readonly asker: PeerId; readonly member: PeerId },
 ): StandingReply => {
@@ -113,7 +122,10 @@ const removalAnswerOf = (
   return { isLeft: false, signature: '' }
 }
 
-/** Only for an asker with the node's own key, such as a second process of the same node (`duplicate.ts`). */
+/**
+ * Returns a node's recorded address, but only to a requester that holds that node's key, such as a second process of
+ * the same node (`duplicate.ts`).
+ */
 const addressOf = async (
   state: State,
   { owner, nonce }: Extract<JoinRequest, { type: 'standing' }>,
@@ -131,20 +143,20 @@ type Attempt = Pick<Call, 'from' | 'host'> & {
 
 const admit = async (
   { transport, consensus, clock, log, onRefused }: JoinService,
-  asked: AdmitRequest,
+  request: AdmitRequest,
   { from, host, nonces, onWrongProof }: Attempt,
 ): Promise<AdmitReply> => {
-  const { facts, tokenId, requestId } = asked
+  const { facts, tokenId, requestId } = request
   const cluster = clusterOf(consensus.state())
-  if (facts.id !== from) throw new Failure('E_INVALID', 'a node can only ask for itself')
+  if (facts.id !== from) throw new Failure('E_INVALID', 'a node can only request its own admission')
   if (nonces === undefined)
-    throw new Failure('E_INVALID', 'a proof needs a nonce, and this node has not asked for one')
+    throw new Failure('E_INVALID', 'a proof requires a nonce, and this node has not requested one')
   const commandNow = (): Join => ({
     type: 'node/Join',
     atMs: clock.wallMs(),
     node: facts,
     tokenId,
-    secretHash: provenHash(consensus.state().tokens.get(tokenId)?.secretHash, asked.proof, {
+    secretHash: provenHash(consensus.state().tokens.get(tokenId)?.secretHash, request.proof, {
       clusterPublicKey: cluster.publicKey,
       member: transport.self,
       joiner: from,
@@ -152,24 +164,25 @@ const admit = async (
       ...nonces,
     }),
   })
-  const refuse = ({ code, message }: Refusal): never => {
+  const reject = ({ code, message }: Refusal): never => {
     if (code === 'E_JOIN_TOKEN_UNKNOWN') onWrongProof()
-    log.warn('join refused', { peer: from, host, token: tokenId, code })
+    log.warn('join rejected', { peer: from, host, token: tokenId, code })
     onRefused?.({ peer: from, host, token: consensus.state().tokens.get(tokenId)?.id ?? null, code })
-    throw refusalOf(code, message)
+    throw joinFailure(code, message)
   }
-  // A non-member must not write to the log. The own replica may lack a new token, so a refusal is checked again after a barrier.
-  if (refusalBeforeLog(consensus.state(), commandNow()) !== null)
+  // Validates before submitting, because a non-member must not write to the Raft log. The local replica may lack a new
+  // token, so a rejection is checked again after a read barrier.
+  if (validateJoin(consensus.state(), commandNow()) !== null)
     await consensus.barrier({ timeoutMs: SUBMIT_TIMEOUT_MS })
   const command = commandNow()
-  const early = refusalBeforeLog(consensus.state(), command)
-  if (early !== null) refuse(early)
+  const early = validateJoin(consensus.state(), command)
+  if (early !== null) reject(early)
   const outcome = await consensus.submit(command, {
-    // The id from the node alone could be that of another request, whose result it would get.
+    // The id is scoped to the peer. Otherwise a node could reuse another request's id and receive its result.
     requestId: `join ${from} ${requestId}`,
     timeoutMs: SUBMIT_TIMEOUT_MS,
   })
-  if (!outcome.ok) refuse(outcome.refusal)
+  if (!outcome.ok) reject(outcome.refusal)
   log.info('node joined', { peer: from, host, name: facts.name, token: tokenId })
   return {
     clusterId: cluster.id,
@@ -178,14 +191,14 @@ const admit = async (
   }
 }
 
-/** The token's hash in the log, if the node has proven the secret; else a hash that no token has. */
-const provenHash = (keptHash: string | undefined, proof: string, handshake: Handshake): string =>
-  isProof(keptHash, proof, handshake) && keptHash !== undefined ? keptHash : ''
+/** Returns the token's stored hash if the proof is valid, or else the empty string, which matches no token. */
+const provenHash = (storedHash: string | undefined, proof: string, handshake: Handshake): string =>
+  isProof(storedHash, proof, handshake) && storedHash !== undefined ? storedHash : ''
 
 type Join = Extract<Command, { type: 'node/Join' }>
 
-/** Why the request must not get into the log; null: the sender has a valid token or is a member. */
-const refusalBeforeLog = (state: State, { node, tokenId, secretHash, atMs }: Join): Refusal | null => {
+/** Returns why the request must not reach the Raft log. Null if the sender has a valid token or is already a member. */
+const validateJoin = (state: State, { node, tokenId, secretHash, atMs }: Join): Refusal | null => {
   const departed = departedOf(state, node.id)
   if (departed !== null)
     return { code: 'E_NODE_LEFT', message: `node ${departed.name} has left the cluster`, facts: {} }
@@ -208,14 +221,14 @@ const membersOf = (state: State, joiner: string): AdmitReply['members'] =>
 
 const tooMany = (): Failure =>
   new Failure('E_BUSY', {
-    message: 'too many wrong tokens from this address',
+    message: 'too many invalid tokens from this address',
     why: 'the number of attempts is limited, so that no token can be guessed',
     try: 'wait a minute, then use a new token: on any member, tutti token create',
   })
 
-const refusalOf = (code: ErrorCode, message: string): Failure =>
+const joinFailure = (code: ErrorCode, message: string): Failure =>
   new Failure(code, {
-    message: `the cluster refused the join: ${message}`,
+    message: `the cluster rejected the join: ${message}`,
     ...(code.startsWith('E_JOIN_TOKEN') ? { try: 'on any member: tutti token create' } : {}),
     ...(code === 'E_NAME_TAKEN' ? { try: 'tutti start --name ANOTHER …' } : {}),
     ...(code === 'E_VERSION' ? { try: 'see the versions: tutti nodes -o wide' } : {}),
@@ -224,6 +237,6 @@ const refusalOf = (code: ErrorCode, message: string): Failure =>
   })
 
 const LOG_LOST = {
-  why: 'a node that has lost entries it confirmed must not vote again with the same key',
+  why: 'a node that has lost acknowledged entries must not vote again with the same key',
   try: 'tutti repair --join HOST:PORT --token TOKEN with the same --data, which fetches its state from that member',
 }

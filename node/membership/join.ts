@@ -1,6 +1,8 @@
 /**
- * The joining node's side of a join. First the member proves that it belongs to the cluster of the token. Only then the joining node
- * proves that it has the token's secret, without sending it (`join-proof.ts`). `join-service.ts` answers.
+ * The client side of the join protocol, with mutual authentication. First the member proves that it holds the cluster
+ * key that the token pins. Only then does the joining node prove that it has the token's secret, without sending it
+ * (`join-proof.ts`). The member then commits the new node to the Raft log, and returns the member list.
+ * `join-service.ts` is the server side.
  */
 import { randomBytes, randomUUID } from 'node:crypto'
 import type { ClusterNetwork, NodeRegistration } from '../../scheduler/index.ts'
@@ -14,13 +16,16 @@ import { type ParsedToken, parseToken, pinOf } from './token.ts'
 
 export type Joined = AdmitReply
 
-/** A host without a node refuses at once. A member may need seconds if fifty nodes start on its machine. */
+/**
+ * A host without a node refuses the connection at once. A member may need seconds if fifty nodes are starting on its
+ * machine.
+ */
 const HELLO_TIMEOUT_MS = 10_000
-/** The member writes to the log, which may need an election first. */
+/** The member commits to the Raft log, which may require an election first. */
 const ADMIT_TIMEOUT_MS = 20_000
 const NONCE_BYTES = 32
 
-/** Refusals that are the same for all seeds. */
+/** Errors that every seed would return, so no further seed is tried. */
 const FINAL: readonly ErrorCode[] = [
   'E_JOIN_TOKEN_UNKNOWN',
   'E_JOIN_TOKEN_EXPIRED',
@@ -34,9 +39,12 @@ const FINAL: readonly ErrorCode[] = [
   'E_CONFLICT',
 ]
 
-/** The cluster cannot write at the moment, for example during an election. The request is repeated with the same id. */
+/**
+ * Errors that mean the cluster cannot commit right now, for example during an election. The request is retried with the
+ * same id.
+ */
 const TEMPORARY: readonly ErrorCode[] = ['E_NO_LEADER', 'E_NO_QUORUM', 'E_TIMEOUT', 'E_BUSY']
-/** For temporary errors. */
+/** How long temporary errors are retried in total. */
 const RETRY_MS_MAX = 20_000
 const PAUSE_MS = 500
 
@@ -46,13 +54,19 @@ export type JoinOptions = {
   /** `host:port` of members, tried in this order. */
   readonly seeds: readonly string[]
   readonly token: string
-  /** The row of this node. */
+  /** This node's row for the replicated state. */
   readonly facts: NodeRegistration
-  /** Called before the token is used. Throws E_CONFLICT when this machine can't have the cluster's ranges. */
+  /**
+   * Called before the token is used. Throws E_CONFLICT if the cluster's pod or service CIDR cannot be used on this
+   * machine.
+   */
   readonly checkRanges?: (ranges: ClusterNetwork) => Promise<void>
 }
 
-/** Resolves once the log has this node. Throws Failure: E_JOIN_…, E_NAME_TAKEN, E_NODE_LEFT, E_LOG_LOST, or E_UNREACHABLE with all attempts. */
+/**
+ * Resolves once the join is committed. Throws Failure: E_JOIN_…, E_NAME_TAKEN, E_NODE_LEFT, E_LOG_LOST, or
+ * E_UNREACHABLE with the error of each seed.
+ */
 export const joinCluster = async (options: JoinOptions): Promise<Joined> => {
   const { transport, clock, seeds, facts } = options
   const token = parseToken(options.token)
@@ -87,25 +101,27 @@ export const joinCluster = async (options: JoinOptions): Promise<Joined> => {
   })
 }
 
-/** A member that closes the connection may be busy, or has let this node join at the previous attempt. */
+/**
+ * A closed connection is retried too: the member may be busy, or may have admitted this node on the previous attempt.
+ */
 const isTemporary = (thrown: unknown): boolean =>
   thrown instanceof Failure && (TEMPORARY.includes(thrown.code) || thrown.facts.isReached === true)
 
 export type ProvenCaller = Pick<Transport, 'callAddress' | 'self'>
 
-/** A member that has proven the cluster's key, and the nonces for the next request. */
+/** A member that has proven that it holds the cluster key, and the nonces for the next request. */
 export type CheckedMember = {
   readonly id: string
   readonly clusterPublicKey: string
   readonly joinerNonce: string
   readonly memberNonce: string
-  /** Of the cluster's pods and services. Null: it has none, or the member is older. */
+  /** The cluster's pod and service CIDRs. Null if it has none, or the member runs an older version. */
   readonly ranges: ClusterNetwork | null
 }
 
 export const freshNonce = (): string => randomBytes(NONCE_BYTES).toString('base64')
 
-/** Throws E_JOIN_WRONG_CLUSTER if the peer at the address cannot prove the cluster's key. */
+/** Authenticates the peer at `seed`. Throws E_JOIN_WRONG_CLUSTER if it cannot prove that it holds the cluster key. */
 export const checkMember = async (
   transport: ProvenCaller,
   seed: string,
@@ -129,7 +145,7 @@ export const checkMember = async (
 
 const requestAdmission = async (
   transport: ProvenCaller,
-  asked: {
+  attempt: {
     readonly seed: string
     readonly member: CheckedMember
     readonly token: ParsedToken
@@ -137,7 +153,7 @@ const requestAdmission = async (
     readonly requestId: string
   },
 ): Promise<Joined> => {
-  const { seed, member, token, facts, requestId } = asked
+  const { seed, member, token, facts, requestId } = attempt
   const { id, clusterPublicKey, joinerNonce, memberNonce } = member
   const proof = proofOf(token.secret, {
     clusterPublicKey,
@@ -150,14 +166,14 @@ const requestAdmission = async (
   const request = { type: 'admit', tokenId: token.id, proof, facts, requestId }
   const { answer } = await askAt(transport, seed, request, ADMIT_TIMEOUT_MS, id)
   const reply = admitReply(answer)
-  if (reply === undefined)
-    throw new Failure('E_UNREACHABLE', {
-      message: `${seed} sent an answer that this version does not understand`,
-    })
-  return reply
+  if (reply !== undefined) return reply
+  throw new Failure('E_UNREACHABLE', `${seed} sent a response that this version does not understand`)
 }
 
-/** Sends the request after the connection has proven its peer. With `expected`, only to that peer. */
+/**
+ * Sends a join protocol request once the connection has authenticated its peer. If `expected` is set, the peer must
+ * have that id.
+ */
 export const askAt = async (
   transport: ProvenCaller,
   address: string,
@@ -170,8 +186,8 @@ export const askAt = async (
     if (member !== null) return { member, answer: value }
     member = String(value)
     if (expected !== null && member !== expected)
-      throw new Failure('E_UNREACHABLE', `${address} is now another node than a moment ago`)
+      throw new Failure('E_UNREACHABLE', `the node at ${address} changed during the join`)
   }
-  const message = `${address} closed the connection without an answer`
-  throw new Failure('E_UNREACHABLE', { message }, { facts: { isReached: true } })
+  const message = `${address} closed the connection without a response`
+  throw new Failure('E_UNREACHABLE', { message, facts: { isReached: true } })
 }

@@ -4,13 +4,13 @@ import { isIPv4 } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import type { MulticastNetwork } from './discovery.ts'
 
-/** In the block for use within one organisation (RFC 2365). */
+/** The group is in the organization-local scope (RFC 2365). */
 const GROUP = '239.255.77.1'
 const PORT = 7702
-/** Stays on the local network. */
+/** A TTL of 1 keeps packets on the local network. */
 const HOPS = 1
 
-/** `listenHost`: the host that this node listens on. A wildcard means all networks. */
+/** `listenHost` is the host on which this node listens. A wildcard address selects all networks. */
 export const multicast = (listenHost: string): MulticastNetwork => ({
   hosts: () => interfacesFor(listenHost),
   open(host, on) {

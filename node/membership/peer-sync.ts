@@ -1,6 +1,6 @@
 /**
- * Copies the roster of the replicated state to the transport and to gossip: which peers may connect, at which addresses, and to
- * which of them this node stays connected.
+ * Syncs the roster (the member list in the replicated state) to the transport and to gossip: which peers may connect,
+ * at which addresses, and to which of them this node stays connected.
  */
 import type { Fact } from '../../gossip/index.ts'
 import { departedOf, type NodeId, type State } from '../../scheduler/index.ts'
@@ -18,22 +18,22 @@ export type PeerSyncDeps = {
   readonly gossip: () => GossipView | null
   readonly transport: Pick<Transport, 'admit' | 'setAddresses' | 'setPersistentPeers'>
   readonly clock: Clock
-  /** Addresses from the disk or a join reply, for the time before the roster is known. */
+  /** Addresses from disk or from a join response, used until the roster is known. */
   readonly knownPeers: PeerAddresses
   /** Called when members or their addresses may have changed, to save them. */
   readonly rememberPeers: (peers: PeerAddresses) => void
   /** Called when the roster or an address has changed. */
   readonly onRosterChanged: () => void
-  /** Called when the log says that this node is no longer a member. May be called again. */
+  /** Called when the replicated state shows that this node is no longer a member. May be called more than once. */
   readonly onRemoved: () => void
 }
 
 export type PeerSync = {
-  /** To be called after each change of the replicated state. */
+  /** Call this after each change of the replicated state. */
   stateChanged(): void
-  /** To be called after each change in gossip. */
+  /** Call this after each change in gossip. */
   gossipChanged(facts: readonly Fact[]): void
-  /** The voters may change without a change of the replicated state, so this must be called from time to time. */
+  /** Call this periodically, because the voters can change without a change of the replicated state. */
   updatePersistentPeers(): void
   stop(): void
 }
@@ -100,12 +100,12 @@ export const createPeerSync = (deps: PeerSyncDeps): PeerSync => {
   }
 }
 
-/** Several round trips and heartbeats. A removed node must be disconnected within 2 s. */
+/** How long a departed node stays connected: several round trips and heartbeats. It must be disconnected within 2 s. */
 export const LEAVE_PROPAGATE_MS = 500
 
 /**
- * Members of an earlier call that have left less than LEAVE_PROPAGATE_MS ago. The log entry of the leave ends their connections. But they wait
- * for this entry themselves, so they stay connected for a moment.
+ * Tracks the members that left less than LEAVE_PROPAGATE_MS ago. Applying a leave entry closes the node's connections,
+ * but the node itself is still waiting for that entry, so it stays connected briefly.
  */
 export const createRecentlyLeft = () => {
   let members: ReadonlySet<NodeId> = new Set()
@@ -126,14 +126,14 @@ export const createRecentlyLeft = () => {
   }
 }
 
-/** A report expires after this time. Views are compared more often. */
-const KEPT_MS = 60_000
-/** More reports than this are ignored. */
+/** A gossip report of an unconfirmed member expires after this time. Gossip's periodic full sync renews it sooner. */
+const REPORT_TTL_MS = 60_000
+/** Further reports are ignored. */
 const REPORTS_MAX = 64
 
 /**
- * Members that the own replica does not know yet, as gossip reports them. Without them, a node that was away while others joined could not
- * catch up under one of those as the leader, because it would refuse its connections.
+ * Tracks members that gossip reports but the local replica does not know yet. If this node was down while they joined
+ * and one of them is now the leader, it would otherwise reject the leader's connections and never catch up.
  */
 export const createUnconfirmedMembers = () => {
   const reports = new Map<string, { readonly addresses: readonly string[]; readonly atMs: number }>()
@@ -149,7 +149,7 @@ export const createUnconfirmedMembers = () => {
       const peers = new Map<string, readonly string[]>()
       for (const [id, { addresses, atMs }] of reports) {
         const isKnown = state.nodes.has(id as NodeId) || departedOf(state, id as NodeId) !== null
-        if (isKnown || nowMs - atMs > KEPT_MS) reports.delete(id)
+        if (isKnown || nowMs - atMs > REPORT_TTL_MS) reports.delete(id)
         else peers.set(id, addresses)
       }
       return peers

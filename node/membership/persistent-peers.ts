@@ -1,4 +1,7 @@
-/** Chooses the peers that a node stays connected to: all in a small cluster, else the neighbours in gossip and the voters. */
+/**
+ * Selects the peers to which a node stays connected: all of them (a full mesh) in a small cluster, or else its gossip
+ * neighbours and the Raft voters.
+ */
 import { FULL_MESH_MAX } from '../../gossip/index.ts'
 import type { GossipView } from './swim.actor.ts'
 
@@ -9,13 +12,17 @@ export type PeerSelection = {
   /** Null before gossip has started. */
   readonly membership: Pick<GossipView, 'members' | 'neighbours'> | null
   readonly voters: readonly string[]
-  /** New members of the log, which gossip will know in a moment. Their neighbours are only known then. */
+  /**
+   * Whether the peer is in the replicated state. Gossip will learn of such a new member shortly, and only then assigns
+   * its neighbours.
+   */
   readonly isInLog?: (peer: string) => boolean
 }
 
 /**
- * Null: all peers. Each voter may become the leader, which sends to all nodes. If it had to connect to them first, the next election would
- * start meanwhile. Connections to peers that gossip does not know are kept, because the own roster may lag behind.
+ * Returns the persistent peers, or null for all. A voter connects to all, because it may become the leader: if it had
+ * to dial everyone first, another election would start meanwhile. Connections to peers that gossip does not know are
+ * kept too, because the local member list may be stale.
  */
 export const persistentPeersOf = ({
   self,
@@ -30,8 +37,8 @@ export const persistentPeersOf = ({
   const { members, neighbours } = membership
   if (neighbours === null) return null
   const known = new Set(members.map(({ id }) => id))
-  const isWanted = (peer: string): boolean => neighbours.has(peer) || voters.includes(peer)
-  return new Set(all.filter(peer => isWanted(peer) || !(known.has(peer) || isInLog(peer))))
+  const isNeeded = (peer: string): boolean => neighbours.has(peer) || voters.includes(peer)
+  return new Set(all.filter(peer => isNeeded(peer) || !(known.has(peer) || isInLog(peer))))
 }
 
 export const isSame = (one: ReadonlySet<string> | null, other: ReadonlySet<string> | null): boolean =>

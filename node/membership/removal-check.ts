@@ -1,8 +1,8 @@
 /**
- * A node without a leader asks its peers whether it is still a member. A node that was removed while it was away would never learn of it
- * otherwise, because the members refuse its connections. The answer needs the cluster's signature, because the node ends its pods then.
+ * A node without a leader polls its peers to check whether it is still a member. A node that was removed while it was
+ * down could not learn that otherwise, because members reject its connections. The response must be signed with the
+ * cluster key, because the node then stops its pods.
  */
-import type { State } from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
 import type { Consensus } from '../consensus/consensus.ts'
 import { messageOf } from '../diagnostics/errors.ts'
@@ -12,21 +12,21 @@ import { askAt, freshNonce, type ProvenCaller } from './join.ts'
 import { standingReply } from './join-messages.ts'
 import type { PeerAddresses } from './roster.ts'
 
-/** Longer than elections and restarts take. */
+/** Polling starts after this long without a leader, which is longer than an election or a restart. */
 const NO_LEADER_MS = 3_000
-const ASK_EVERY_MS = 2_000
-const ASK_TIMEOUT_MS = 3_000
+const POLL_MS = 2_000
+const TIMEOUT_MS = 3_000
 
 export type RemovalAnswer = 'left' | 'unknown'
 
-/** Throws E_UNREACHABLE and E_TIMEOUT. Answers without a valid signature are `unknown`. */
+/** Throws E_UNREACHABLE or E_TIMEOUT. A response without a valid signature counts as `unknown`. */
 export const askIfRemoved = async (
   transport: ProvenCaller,
   address: string,
   clusterPublicKey: string,
 ): Promise<RemovalAnswer> => {
   const nonce = freshNonce()
-  const { member, answer } = await askAt(transport, address, { type: 'standing', nonce }, ASK_TIMEOUT_MS)
+  const { member, answer } = await askAt(transport, address, { type: 'standing', nonce }, TIMEOUT_MS)
   const reply = standingReply(answer)
   const statement = { says: 'left', nonce, asker: transport.self, member } as const
   return reply?.isLeft === true && isSignedBy(clusterPublicKey, statement, reply.signature)
@@ -36,7 +36,7 @@ export const askIfRemoved = async (
 
 export type RemovalWatch = { stop(): void }
 
-/** Asks one peer after the other while there is no leader. Calls `onLeft` at most once. */
+/** Polls the peers round-robin while there is no leader. Calls `onLeft` at most once. */
 export const watchForRemoval = (options: {
   readonly transport: ProvenCaller
   readonly consensus: Pick<Consensus, 'state' | 'status'>
@@ -49,32 +49,33 @@ export const watchForRemoval = (options: {
   const { transport, consensus, clock, log } = options
   let isStopped = false
   let noLeaderSinceMs = clock.monotonicMs()
-  let turn = 0
+  let position = 0
   let cancel = () => {}
 
   const check = async (): Promise<void> => {
     const nowMs = clock.monotonicMs()
     if (consensus.status().leader !== null) noLeaderSinceMs = nowMs
     if (nowMs - noLeaderSinceMs < NO_LEADER_MS) return
-    const key = clusterKeyOf(consensus.state())
+    // Without the cluster key in the local replica, no response can be verified.
+    const key = consensus.state().cluster?.publicKey
     const addresses = [...options.peers().values()].flatMap(list => list.slice(0, 1))
-    const address = addresses[turn++ % Math.max(1, addresses.length)]
-    if (key === null || address === undefined) return
+    const address = addresses[position++ % Math.max(1, addresses.length)]
+    if (key === undefined || address === undefined) return
     const answer = await askIfRemoved(transport, address, key).catch((thrown: unknown) => {
-      log.debug('no answer about the membership of this node', { address, error: messageOf(thrown) })
+      log.debug('membership check failed', { address, error: messageOf(thrown) })
       return 'unknown'
     })
     if (answer !== 'left' || isStopped) return
     isStopped = true
-    log.error('this node was removed from its cluster while it was away', { told: address })
+    log.error('this node was removed from its cluster while it was offline', { told: address })
     options.onLeft()
   }
 
-  const again = (): void => {
+  const scheduleCheck = (): void => {
     if (isStopped) return
-    cancel = clock.after(ASK_EVERY_MS, () => void check().then(again))
+    cancel = clock.after(POLL_MS, () => void check().then(scheduleCheck))
   }
-  again()
+  scheduleCheck()
   return {
     stop() {
       isStopped = true
@@ -82,6 +83,3 @@ export const watchForRemoval = (options: {
     },
   }
 }
-
-/** Null: the own log does not have the key, so no answer can be checked. */
-const clusterKeyOf = ({ cluster }: State): string | null => cluster?.publicKey ?? null

@@ -1,4 +1,7 @@
-/** The members in the replicated state, as gossip, the transport and the address book need them. */
+/**
+ * Derives the roster (the member list) from the replicated state, in the forms that gossip, the transport and the
+ * address book need.
+ */
 import type { Member } from '../../gossip/index.ts'
 import {
   departedOf,
@@ -9,7 +12,7 @@ import {
 } from '../../scheduler/index.ts'
 import type { RosterEntry } from './swim.actor.ts'
 
-/** Peer ids with their `host:port` addresses, best first. */
+/** Each peer's `host:port` addresses in order of preference, by peer id. */
 export type PeerAddresses = ReadonlyMap<string, readonly string[]>
 
 export const rosterOf = (state: State, self: string): readonly RosterEntry[] =>
@@ -22,15 +25,16 @@ export const rosterOf = (state: State, self: string): readonly RosterEntry[] =>
       isAdmitted: node.state !== 'left',
     }))
 
-/** Addresses from other sources than the log: `heard` from gossip, `known` from the disk or a join reply. */
+/** Addresses from outside the replicated state: `heard` from gossip, `known` from disk or a join response. */
 export type Hints = { readonly heard: PeerAddresses; readonly known: PeerAddresses }
 
-/** Of one member. Older addresses beyond this are dropped. */
+/** The most addresses per member. Older addresses are dropped. */
 const ADDRESSES_MAX = 8
 
 /**
- * The peers that may connect to this node: all members in the log, and known peers that the own log does not mention yet. A replica that
- * is far behind may not know the leader. Nodes that have left are excluded.
+ * Returns the peers that may connect to this node: all members in the replicated state, plus known peers that the local
+ * replica does not list yet, because a replica that is far behind may not know the leader. Nodes that have left are
+ * excluded.
  */
 export const peersOf = (state: State, { heard, known }: Hints, self: string): PeerAddresses => {
   const peers = new Map<string, readonly string[]>()
@@ -44,7 +48,7 @@ export const peersOf = (state: State, { heard, known }: Hints, self: string): Pe
   return peers
 }
 
-/** Changes exactly when a member or an address changes. */
+/** Returns a change-detection key, which changes exactly when a member or an address does. */
 export const rosterKeyOf = (state: State, heard: PeerAddresses): string =>
   [...state.nodes.values()]
     .map(node =>
@@ -54,7 +58,10 @@ export const rosterKeyOf = (state: State, heard: PeerAddresses): string =>
     )
     .join('\n')
 
-/** This node for gossip. Its incarnation starts at 0, and exceeds the old one once other members send it. */
+/**
+ * Builds this node's gossip record. Its incarnation starts at 0, and is raised above the previous run's once other
+ * members report that one.
+ */
 export const selfMember = (
   registration: NodeRegistration,
   addresses: readonly string[] = [registration.peerAddress],

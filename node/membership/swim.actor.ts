@@ -1,6 +1,10 @@
 /**
- * Runs the gossip core. Passes it the messages and events of the transport, carries out its effects, gives members' addresses to the
- * transport, and calls a listener. The roster in the log decides who is a member.
+ * Drives the pure SWIM core (`gossip/`). The actor feeds it the transport's messages and events, executes its effects,
+ * passes members' addresses to the transport, and notifies a listener.
+ *
+ * Membership has two layers. The roster, the member list in the Raft-replicated state, decides who is a member; nodes
+ * enter it through the join protocol (`join.ts`). Gossip only detects which members are reachable, and spreads their
+ * addresses and metadata.
  */
 import assert from 'node:assert'
 import {
@@ -21,7 +25,7 @@ import { unreachable } from '../diagnostics/errors.ts'
 import { ThrottledWarnings } from '../diagnostics/throttled-warnings.ts'
 import type { PeerEvent, Transport } from '../transport/transport.ts'
 
-/** One row of the roster in the log. Gossip forgets nodes that are not admitted, and keeps those without a row. */
+/** One node of the roster. Gossip drops nodes that are not admitted, and keeps nodes that the roster does not list. */
 export type RosterEntry = {
   readonly id: NodeId
   readonly addresses: readonly string[]
@@ -32,21 +36,21 @@ export type RosterEntry = {
 export type GossipView = {
   readonly members: readonly Member[]
   readonly status: SwimStatus
-  /** The members that gossip needs a connection to; null: all. */
+  /** The members to which gossip needs a connection. Null means all. */
   readonly neighbours: ReadonlySet<NodeId> | null
 }
 
-/** An input without its time, which is added when it is handled. */
+/** An input without its timestamp, which is added when the input is handled. */
 type TimelessInput = Input extends infer I ? (I extends Input ? Omit<I, 'nowMs'> : never) : never
 
 export type SwimMessage =
-  /** Members from a join reply. They are admitted and asked for their state. */
+  /** Admits the members from a join response, and requests their state. */
   | { readonly type: 'swim/Join'; readonly members: readonly Member[] }
   /** Announces that this node leaves, then replies. */
   | { readonly type: 'swim/Leave'; readonly replyTo: ActorRef<GossipView> | null }
   | { readonly type: 'swim/SetAddresses'; readonly addresses: readonly string[] }
   | { readonly type: 'swim/SetMetadata'; readonly metadata: Readonly<Record<string, string>> }
-  /** The roster in the log may have changed, so `SwimDeps.roster` is called again. */
+  /** The roster may have changed, so `SwimDeps.roster` is called again. */
   | { readonly type: 'swim/RosterChanged' }
   | { readonly type: 'swim/Members'; readonly replyTo: ActorRef<GossipView> }
   | Private
@@ -58,25 +62,31 @@ type Private =
   | { readonly type: 'swim/TimerFired'; readonly timer: Timer }
 
 export type SwimDeps = {
-  /** By the number of members, this node included. Called again when it changes. */
+  /** Returns the options for a cluster size, which includes this node. Called again when the size changes. */
   readonly options: (size: number) => Options
   readonly transport: Pick<Transport, 'send' | 'publish' | 'setAddresses'>
-  /** This node's own claim. Called at each start. Its incarnation may be outdated. */
+  /** Returns this node's own gossip record, whose incarnation may be outdated. Called each time the actor starts. */
   readonly self: () => Member
-  /** The roster of the own replica, which may be empty or outdated. */
+  /** Returns the local replica's roster, which may be empty or stale. */
   readonly roster: () => readonly RosterEntry[]
-  /** Members from an earlier run or a join reply. Called at each start. */
+  /** Returns the members known from an earlier run or a join response. Called each time the actor starts. */
   readonly known: () => readonly Member[]
-  /** The peers that have sent other messages since the last call, with the monotonic time. */
+  /**
+   * Returns the peers that have sent non-gossip messages since the last call, each with the monotonic time of the
+   * latest.
+   */
   readonly takeHeard: () => ReadonlyMap<NodeId, number>
   /** Called with the new view after each change. Must not throw. */
   readonly listener: (membership: GossipView, facts: readonly Fact[]) => void
 }
 
-/** Timers must not get lost, so an overflow is a bug. Messages from the network are limited before the mailbox. */
+/**
+ * A mailbox overflow is a bug, because timers must not be lost. Network messages are limited before they reach the
+ * mailbox.
+ */
 export const SWIM_SPAWN: SpawnOptions = { mailboxMax: 8_192, overflow: 'crash' }
 
-/** Waiting messages from the network. More are dropped, which the protocol tolerates. */
+/** The most network messages that may be queued. Further ones are dropped, which SWIM tolerates. */
 const NETWORK_WAITING_MAX = 2_048
 
 /** `listen` connects the transport to the spawned actor. Call it once, before the transport starts. */
@@ -103,7 +113,7 @@ export const swimActor = (deps: SwimDeps): SwimActor => {
         admit(swim, { type: 'swim/Published', from, message }),
       )
       transport.onPeer(event => {
-        // An idle connection that this node has closed says nothing about the peer.
+        // Closing an idle connection is no evidence about the peer's health.
         if (event.type === 'connected' || event.cause !== 'idle') swim.send({ type: 'swim/Peer', event })
       })
     },
@@ -117,13 +127,13 @@ class SwimBehavior implements Behavior<SwimMessage> {
   readonly #deps: SwimDeps
   readonly #queue: { waiting: number }
   #swim: Swim | null = null
-  /** The number of members that the options in use were chosen for. */
+  /** The cluster size for which the current options were chosen. */
   #size = 0
   #id: NodeId | null = null
-  /** The addresses that the transport has of each member. */
+  /** The addresses last passed to the transport for each member. */
   readonly #sentAddresses = new Map<NodeId, string>()
   #warnings: ThrottledWarnings | null = null
-  /** Cancels each running timer. */
+  /** The cancel function of each running timer. */
   readonly #timers = new Map<Timer, () => void>()
 
   constructor(deps: SwimDeps, queue: { waiting: number }) {
@@ -180,7 +190,10 @@ class SwimBehavior implements Behavior<SwimMessage> {
     }
   }
 
-  /** Called before each timer, because all decisions depend on timers. */
+  /**
+   * Passes on liveness evidence from other traffic. Called before each timer fires, because SWIM makes all its
+   * decisions on timers.
+   */
   #passHeard(ctx: ActorContext<SwimMessage>): void {
     const heardMs = this.#deps.takeHeard()
     if (heardMs.size > 0) this.#step(ctx, { type: 'peersHeard', heardMs })
@@ -202,10 +215,10 @@ class SwimBehavior implements Behavior<SwimMessage> {
       ...input,
       nowMs: ctx.monotonicMs(),
     } as Input)
-    // Addresses come first, so that the messages go to the new ones.
+    // Addresses are updated first, so that the messages go to the new ones.
     for (const fact of facts) {
       if ('member' in fact) this.#setAddresses(fact.member)
-      report(ctx, fact)
+      logFact(ctx, fact)
     }
     for (const { to, message } of send) this.#deps.transport.send(to, 'swim', message)
     for (const rumor of publish) this.#deps.transport.publish('rumors', rumor)
@@ -244,17 +257,20 @@ class SwimBehavior implements Behavior<SwimMessage> {
 const sizeOf = (roster: readonly RosterEntry[], self: NodeId | null): number =>
   1 + roster.filter(({ id, isAdmitted }) => isAdmitted && id !== self).length
 
-/** A published claim must come from its author. A node may only call itself alive or left, and another one suspect or dead. */
+/**
+ * Whether a rumor's sender is the member that it names as its origin. A node may declare only itself alive or left, but
+ * any node suspect or dead.
+ */
 const isOwnClaim = ({ member, by }: Rumor, author: NodeId): boolean =>
   by === author && (member.id === author || member.state === 'suspect' || member.state === 'dead')
 
-/** A refused connection shows that the process is gone. Any other end of a connection only causes a probe. */
+/** A refused connection shows that the peer's process is gone. Any other disconnect only triggers a probe. */
 const inputOf = (event: PeerEvent): TimelessInput => {
   if (event.type === 'connected') return { type: 'peerConnected', id: event.peer }
   return { type: event.cause === 'refused' ? 'peerUnreachable' : 'peerDisconnected', id: event.peer }
 }
 
-const report = (ctx: ActorContext<SwimMessage>, fact: Fact): void => {
+const logFact = (ctx: ActorContext<SwimMessage>, fact: Fact): void => {
   const { type, ...facts } = fact
   const member = 'member' in fact ? { member: fact.member.id, incarnation: fact.member.incarnation } : {}
   const fields = { ...facts, ...member }

@@ -1,6 +1,7 @@
 /**
- * Tokens as text: `tutti1_<id>_<pin>_<secret>`. The pin is the start of the hash of the cluster's key, so that a client can check the
- * cluster before it uses the secret. Secret scanners can find a leaked token by its prefix.
+ * The token format: `tutti1_<id>_<pin>_<secret>`. The pin is a prefix of the hash of the cluster's public key, so that
+ * a client can authenticate the cluster before it uses the secret. Secret scanners can find a leaked token by its
+ * prefix.
  */
 import { createHash, randomBytes } from 'node:crypto'
 import { Failure } from '../diagnostics/errors.ts'
@@ -34,24 +35,24 @@ const base32 = (bytes: Uint8Array): string => {
   return bits === 0 ? text : text + ALPHABET[(held << (5 - bits)) & 31]
 }
 
-/** `publicKey`: the cluster's raw Ed25519 key in base64, as in the state. */
+/** `publicKey` is the cluster's raw Ed25519 key in base64, as in the replicated state. */
 export const pinOf = (publicKey: string): string =>
   base32(createHash('sha256').update(Buffer.from(publicKey, 'base64')).digest()).slice(0, PIN_LENGTH)
 
-/** The hash of an API token's secret in the log, in hex. 160 random bits need no slow hash. */
+/** Returns the stored hash of an API token's secret, in hex. A secret of 160 random bits needs no slow hash. */
 export const hashSecret = (secret: string): string => createHash('sha256').update(secret).digest('hex')
 
 export type NewToken = {
   readonly id: string
-  /** Contains the secret, and is shown once. */
+  /** The full token. It contains the secret, and is displayed only once. */
   readonly text: string
-  /** For the log, if the token opens the API. */
+  /** The hash to store if this is an API token. */
   readonly secretHash: string
-  /** For the log, if the token admits nodes. A token has only one of these uses. */
+  /** The hash to store if this is a join token. A token is only ever one of the two. */
   readonly joinHash: string
 }
 
-/** A new token of the cluster with this key. */
+/** Generates a token for the cluster with this public key. */
 export const createToken = (publicKey: string): NewToken => {
   const id = base32(randomBytes(ID_BYTES))
   const secret = base32(randomBytes(SECRET_BYTES))
@@ -59,13 +60,13 @@ export const createToken = (publicKey: string): NewToken => {
   return { id, text, secretHash: hashSecret(secret), joinHash: joinHashOf(secret) }
 }
 
-/** Throws E_JOIN_TOKEN_MALFORMED, without repeating the text. */
+/** Throws E_JOIN_TOKEN_MALFORMED. The error does not echo the input, which may be a secret. */
 export const parseToken = (text: string): ParsedToken => {
   const match = PATTERN.exec(text)
   if (match === null) {
     throw new Failure('E_JOIN_TOKEN_MALFORMED', {
       message: 'that is not a join token',
-      why: 'a token has the form tutti1_<id>_<cluster>_<secret>; this text is incomplete, mistyped or something else',
+      why: 'a token has the form tutti1_<id>_<cluster>_<secret>; this value is incomplete, mistyped or something else',
       try: 'on any member: tutti token create',
     })
   }

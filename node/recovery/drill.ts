@@ -1,6 +1,7 @@
 /**
- * Tests a backup: checks the file, restores it into a temporary directory, starts Raft there and compares the resulting state. Without a
- * network and a runtime, no pod starts. The directory is removed afterwards.
+ * Verifies a backup by a trial restore: checks the file, restores it into a temporary directory, starts Raft there and
+ * compares the resulting state. There is no real network or runtime, so no pod starts. The directory is removed
+ * afterwards.
  */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -29,27 +30,28 @@ export type TestedRestore = {
 const NODE_ID = 'drill'
 const READY_WITHIN_MS = 20_000
 
-/** Throws E_DISK_DAMAGED or E_INVALID for the file, and the errors of a restore. */
+/** Throws E_DISK_DAMAGED or E_INVALID for a bad file, and any error that a real restore would throw. */
 export const testRestore = async (
   path: string,
   file: Buffer,
-  edges: { readonly clock: Clock; readonly random: () => number; readonly log: Log },
+  deps: { readonly clock: Clock; readonly random: () => number; readonly log: Log },
 ): Promise<TestedRestore> => {
   const backup = decodeBackup(path, file)
   const directory = await mkdtemp(join(tmpdir(), 'tutti-drill-'))
   try {
+    const { clock, log } = deps
     await writeRestoredLog({
       directory,
       nodeId: NODE_ID,
       backup,
       admission: null,
-      nowMs: edges.clock.wallMs(),
-      log: edges.log,
+      nowMs: clock.wallMs(),
+      log,
     })
-    const digest = await digestOfStarted(directory, backup.header, edges)
+    const digest = await startAndDigest(directory, backup.header, deps)
     if (digest !== backup.header.digest)
       throw new Failure('E_DISK_DAMAGED', {
-        message: `a node restored from ${path} has another state than the one that was backed up`,
+        message: `the state restored from ${path} differs from the state that was backed up`,
         why: `its digest is ${digest}, and should be ${backup.header.digest}`,
         try: 'take another backup: tutti backup FILE',
       })
@@ -66,8 +68,11 @@ export const testRestore = async (
   }
 }
 
-/** The digest of the state after a linearizable read, with the index and term of the backup. */
-const digestOfStarted = async (
+/**
+ * Starts Raft on the restored directory. Returns the digest of its state after a linearizable read, with the backup's
+ * index and term.
+ */
+const startAndDigest = async (
   directory: string,
   { index, term }: BackupHeader,
   { clock, random, log }: { readonly clock: Clock; readonly random: () => number; readonly log: Log },
@@ -88,7 +93,7 @@ const digestOfStarted = async (
       bootstrap: false,
     })
     await consensus.barrier({ timeoutMs: READY_WITHIN_MS })
-    // The first entry of the new term has only changed the index and the term.
+    // The no-op entry of the new term has changed only the index and the term.
     const digest = digestOf({ ...consensus.state(), index, term })
     await consensus.stop()
     return digest

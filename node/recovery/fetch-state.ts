@@ -1,4 +1,7 @@
-/** Asks one member to readmit this node. Returns the node's position in the cluster, and the whole state. */
+/**
+ * Requests readmission of this node from one member, for `tutti repair`. The response has the Raft leader, term and
+ * configuration, and a snapshot of the whole state.
+ */
 import { digestOf } from '../../scheduler/index.ts'
 import { decodeState } from '../consensus/store.ts'
 import { Failure } from '../diagnostics/errors.ts'
@@ -19,9 +22,9 @@ export type Fetching = {
   readonly requestId: string
 }
 
-const ANSWER_WITHIN_MS = 60_000
+const TIMEOUT_MS = 60_000
 
-/** Throws the error of the member. It is E_NO_LEADER if the member does not lead. */
+/** Throws the member's error, which is E_NO_LEADER if the member is not the leader. */
 export const fetchState = async ({ api, peer, self, requestId }: Fetching): Promise<Fetched> => {
   const reply = await api.forward(
     { id: peer, name: peer },
@@ -31,14 +34,14 @@ export const fetchState = async ({ api, peer, self, requestId }: Fetching): Prom
         path: '/tutti/v1/readmission',
         caller: { role: 'admin', name: 'repair', via: null, from: null, namespace: null, grants: [] },
         requestId,
-        signal: AbortSignal.timeout(ANSWER_WITHIN_MS),
+        signal: AbortSignal.timeout(TIMEOUT_MS),
       },
       { node: self },
     ),
   )
   const text = await replyText(reply)
-  if (reply.status >= 400) throw failureOf(text)
-  return assembled(
+  if (reply.status >= 400) throw parseFailure(text)
+  return assemble(
     text
       .split('\n')
       .filter(line => line !== '')
@@ -46,7 +49,7 @@ export const fetchState = async ({ api, peer, self, requestId }: Fetching): Prom
   )
 }
 
-const failureOf = (text: string): Failure => {
+const parseFailure = (text: string): Failure => {
   const { error } = JSON.parse(text) as ErrorBody
   const { code, message, why, try: hint } = error
   return new Failure(code, {
@@ -56,7 +59,7 @@ const failureOf = (text: string): Failure => {
   })
 }
 
-const assembled = (lines: readonly (BackupLine | Readmission)[]): Fetched => {
+const assemble = (lines: readonly (BackupLine | Readmission)[]): Fetched => {
   const standing = lines.find(line => line.type === 'readmission')
   const header = lines.find(line => line.type === 'head')
   const state = Buffer.concat(
@@ -68,6 +71,6 @@ const assembled = (lines: readonly (BackupLine | Readmission)[]): Fetched => {
     state.byteLength !== header.bytes ||
     digestOf(decodeState(state)) !== header.digest
   )
-    throw new Failure('E_UNREACHABLE', 'the answer was not complete')
+    throw new Failure('E_UNREACHABLE', 'the response was incomplete')
   return { standing, header, state }
 }

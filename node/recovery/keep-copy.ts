@@ -1,4 +1,4 @@
-/** Copies the log and the snapshots into a folder of the data directory, before the node replaces them. */
+/** Backs up the Raft log and the snapshots into a subdirectory of the data directory, before the node replaces them. */
 import { existsSync } from 'node:fs'
 import { cp, mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -6,7 +6,7 @@ import type { SqliteLog } from '../consensus/disk/sqlite-log.ts'
 import { classifyError, failureOfDiskError } from '../consensus/disk-failure.ts'
 import { Failure } from '../diagnostics/errors.ts'
 
-/** To go back to the copy, stop the node, remove its raft.db-wal, and move the copied files over the others. */
+/** To roll back to the copy, stop the node, remove its raft.db-wal, and move the copied files over the current ones. */
 export const backUpLogIn =
   (dataDirectory: string, log: SqliteLog) =>
   async (name: string): Promise<string> => {

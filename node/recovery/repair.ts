@@ -1,6 +1,7 @@
 /**
- * Repairs a stopped node whose log is damaged or gone. The leader readmits it (`api/operations/recovery/readmission.ts` has the reasons), and
- * it starts with the leader's state. The old files are moved to a folder. Its key, name and running containers stay.
+ * Repairs a stopped node whose Raft log is corrupt or missing. The leader readmits the node
+ * (`api/operations/recovery/readmission.ts` explains why that is safe), and the node restarts from the leader's state.
+ * The old files are moved to a subdirectory. The node keeps its key, its name and its running containers.
  */
 import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
@@ -27,9 +28,9 @@ import { type Fetched, fetchState } from './fetch-state.ts'
 
 export type RepairOptions = {
   readonly directory: string
-  /** Replaces an intact log too. */
+  /** If true, an intact log is replaced too. */
   readonly isForced: boolean
-  /** The `HOST:PORT` of a member, and a join token of its cluster; null: use the saved addresses. */
+  /** The `HOST:PORT` of a member, and a join token of its cluster. If null, the saved peer addresses are used. */
   readonly seed: { readonly address: string; readonly token: string } | null
   readonly clock: Clock
   readonly log: Log
@@ -43,12 +44,12 @@ export type Repaired = {
 }
 
 const FILES = ['raft.db', 'raft.db-wal', 'raft.db-shm', 'raft.tail', 'snapshots']
-const HERE = '0.0.0.0:0'
+const ANY_ADDRESS = '0.0.0.0:0'
 
-/** Throws Failure, without changes, except if the disk fails while the files are replaced. */
+/** Throws Failure. Nothing has changed then, unless the disk failed while the files were being replaced. */
 export const repairNode = async (options: RepairOptions): Promise<Repaired> => {
   if (readRecord(options.directory) === null) checkKey(options)
-  // Held for the whole repair. A node that starts meanwhile would lose its files.
+  // The lock is held for the whole repair, because a node that started meanwhile would lose its files.
   const lock = await lockDirectory(options.directory)
   try {
     return await repairLocked(options)
@@ -63,8 +64,8 @@ const repairLocked = async (options: RepairOptions): Promise<Repaired> => {
   const found =
     record === null
       ? 'nothing is left but its key'
-      : await damageIn(directory, { hadLog: record.hasLog, log })
-  if (found === null && !isForced) throw isIntact(directory)
+      : await findDamage(directory, { hadLog: record.hasLog, log })
+  if (found === null && !isForced) throw intactFailure(directory)
   const { fetched, self } = await fetchAsMember(options)
   const keptIn = join(
     directory,
@@ -76,7 +77,10 @@ const repairLocked = async (options: RepairOptions): Promise<Repaired> => {
   return { name, damage: found ?? 'nothing', index: fetched.header.index, keptIn }
 }
 
-/** A node that only has its key can still prove its identity to a given member. */
+/**
+ * Throws unless a repair without `node.json` is possible. That requires the node's key, which proves its identity, and
+ * an explicit seed.
+ */
 const checkKey = ({ directory, seed }: RepairOptions): void => {
   const hasKey = existsSync(join(directory, 'identity.key'))
   if (hasKey && seed !== null) return
@@ -105,8 +109,8 @@ const createRecord = async (
   return record
 }
 
-/** Null: the log is intact. Throws other errors than damage. */
-const damageIn = async (
+/** Describes the damage, or returns null if the log is intact. Errors other than corruption are thrown. */
+const findDamage = async (
   directory: string,
   { hadLog, log }: { readonly hadLog: boolean; readonly log: Log },
 ): Promise<string | null> => {
@@ -130,28 +134,23 @@ const damageIn = async (
   }
 }
 
-const isIntact = (directory: string): Failure =>
+const intactFailure = (directory: string): Failure =>
   new Failure('E_CONFLICT', {
     message: `the log in ${directory} is intact`,
     why: 'there is nothing to repair, and a repair replaces it',
     try: 'tutti start; to replace it anyway: tutti repair --force',
   })
 
-/** Connects with this node's key, but does not run Raft or gossip. */
+/** Fetches the state over a temporary transport with this node's key. Runs neither Raft nor gossip. */
 const fetchAsMember = async ({
   directory,
   seed,
   clock,
   log,
 }: RepairOptions): Promise<{ readonly fetched: Fetched; readonly self: string }> => {
-  const identity = await loadIdentity(directory)
+  const { privateKey, peerId: self } = await loadIdentity(directory)
   const known = (await openAddressBook({ directory, log })).peers()
-  const transport = await createLibp2pTransport({
-    privateKey: identity.privateKey,
-    listen: HERE,
-    clock,
-    log,
-  })
+  const transport = await createLibp2pTransport({ privateKey, listen: ANY_ADDRESS, clock, log })
   try {
     await transport.start()
     const peers = new Map(known)
@@ -159,8 +158,7 @@ const fetchAsMember = async ({
       peers.set((await checkMember(transport, seed.address, parseToken(seed.token))).id, [seed.address])
     transport.admit(new Set(peers.keys()))
     for (const [peer, addresses] of peers) transport.setAddresses(peer, addresses)
-    const self = identity.peerId
-    const fetched = await firstAnswer([...peers.keys()], peer =>
+    const fetched = await fetchFromAny([...peers.keys()], peer =>
       fetchState({ api: createPeerApi(transport, clock), peer, self, requestId: randomUUID() }),
     )
     return { fetched, self }
@@ -169,26 +167,26 @@ const fetchAsMember = async ({
   }
 }
 
-/** After these errors another member may still answer, because only the leader can. */
+/** After these errors the next member is tried, because only the leader can readmit a node. */
 const TRY_NEXT: readonly ErrorCode[] = ['E_NO_LEADER', 'E_UNREACHABLE', 'E_TIMEOUT', 'E_NO_QUORUM']
 
-const firstAnswer = async (
+const fetchFromAny = async (
   peers: readonly string[],
-  ask: (peer: string) => Promise<Fetched>,
+  fetchFrom: (peer: string) => Promise<Fetched>,
 ): Promise<Fetched> => {
-  const answers: string[] = []
+  const errors: string[] = []
   for (const peer of peers) {
     try {
-      return await ask(peer)
+      return await fetchFrom(peer)
     } catch (thrown) {
       if (!(thrown instanceof Failure) || !TRY_NEXT.includes(thrown.code)) throw thrown
-      answers.push(`${peer.slice(-6)}: ${thrown.message}`)
+      errors.push(`${peer.slice(-6)}: ${thrown.message}`)
     }
   }
   throw new Failure('E_NO_LEADER', {
     message: 'no leader of the cluster could be reached; nothing was changed',
-    why: answers.length === 0 ? 'this node has no saved addresses' : answers.join('; '),
-    try: 'start the other nodes, or name one: tutti repair --join HOST:PORT --token TOKEN; after a permanent loss of quorum: tutti recover there first',
+    why: errors.length === 0 ? 'this node has no saved addresses' : errors.join('; '),
+    try: 'start the other nodes, or specify one: tutti repair --join HOST:PORT --token TOKEN; after a permanent loss of quorum: tutti recover there first',
   })
 }
 
@@ -198,7 +196,10 @@ const moveAside = async (directory: string, keptIn: string): Promise<void> => {
     if (existsSync(join(directory, name))) await rename(join(directory, name), join(keptIn, name))
 }
 
-/** The node may have voted for the present leader in this term. So that vote is saved, and it votes for no other node. */
+/**
+ * Writes the snapshot and the hard state. The node may already have voted in this term, so a vote for the current
+ * leader is recorded to prevent a second one.
+ */
 const writeState = async (
   directory: string,
   { header, state, standing }: Fetched,

@@ -1,6 +1,7 @@
 /**
- * Creates a data directory from a backup. Its node becomes the only voter of the same cluster, in a new epoch. Old nodes that know this
- * node rejoin by themselves. The others need `tutti repair`.
+ * Restores a backup into a new data directory. Its node becomes the only voter of the same cluster, in a new epoch (a
+ * counter that fences off the old Raft configuration). Old nodes that know this node rejoin automatically. The others
+ * need `tutti repair`.
  */
 import { createHash, randomBytes, randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
@@ -20,7 +21,9 @@ import type { Backup } from './backup-file.ts'
 export type Restoration = {
   readonly directory: string
   readonly backup: Backup & { readonly restored: State }
-  /** For a node without a row in the backup; null: `nameOfMachine`, made unique. */
+  /**
+   * The name for a node that the backup does not list. If null, `nameOfMachine` is used, with a suffix if it is taken.
+   */
   readonly name: string | null
   readonly nameOfMachine: string
   readonly nowMs: number
@@ -30,16 +33,21 @@ export type Restoration = {
 export type Restored = {
   readonly nodeId: string
   readonly name: string
-  /** The directory has the key of a node in the backup. */
+  /** True if the directory holds the key of a node that the backup lists. */
   readonly isKnown: boolean
-  /** False: another old node or the recovery key has to give it their keys. */
+  /**
+   * False if the node cannot decrypt secrets until another old node, or the recovery key, provides the encryption keys.
+   */
   readonly readsSecrets: boolean
 }
 
 const ADMISSION_MS = 366 * 24 * 3_600_000
 const NAME = /^[a-z][a-z0-9-]{0,62}$/
 
-/** Throws E_CONFLICT for a directory that is in use, E_NAME_TAKEN or E_NODE_LEFT. Then at most an identity was created. */
+/**
+ * Throws E_CONFLICT for a directory that is in use, E_NAME_TAKEN or E_NODE_LEFT. In that case at most an identity key
+ * was created.
+ */
 export const restoreInto = async (restoration: Restoration): Promise<Restored> => {
   checkUnused(restoration.directory)
   makeDataDirectory(restoration.directory)
@@ -53,14 +61,14 @@ export const restoreInto = async (restoration: Restoration): Promise<Restored> =
 
 const restoreLocked = async (restoration: Restoration): Promise<Restored> => {
   const { directory, backup, nowMs, log } = restoration
-  // A node may have started in it meanwhile.
+  // Checks again under the lock, because a node may have started in the directory meanwhile.
   checkUnused(directory)
   const { peerId } = await loadIdentity(directory)
   const { restored: state, header } = backup
-  if (departedOf(state, peerId as NodeId) !== null) throw hasLeft(directory)
+  if (departedOf(state, peerId as NodeId) !== null) throw leftFailure(directory)
   const known = state.nodes.get(peerId as NodeId)
   const name = known?.name ?? freeName(restoration)
-  const admission = known === undefined ? admissionOf() : null
+  const admission = known === undefined ? createAdmission() : null
 
   const record: NodeRecord = {
     name,
@@ -68,23 +76,23 @@ const restoreLocked = async (restoration: Restoration): Promise<Restored> => {
     clusterName: header.clusterName,
     founded: null,
     admission,
-    // `fake` makes the start detect a runtime.
+    // With `fake`, the next start auto-detects the runtime.
     runtime: known?.runtime ?? 'fake',
     hasLog: true,
   }
   await writeRestoredLog({ directory, nodeId: peerId, backup, admission, nowMs, log })
-  // Comes last: without a record the directory has no node.
+  // The record is written last, because a directory without it does not count as a node.
   await writeRecord(directory, record)
   const readsSecrets = state.cluster?.secretKey === undefined || known?.sealedKeys !== undefined
   return { nodeId: peerId, name, isKnown: known !== undefined, readsSecrets }
 }
 
-/** The snapshot and the log of the only voter of the restored cluster. */
+/** Writes the snapshot and the Raft log for the only voter of the restored cluster. */
 export const writeRestoredLog = async (options: {
   readonly directory: string
   readonly nodeId: string
   readonly backup: Backup
-  /** Null: the node needs no new row. */
+  /** The join token for a new node. Null if the backup already lists the node. */
   readonly admission: Admission | null
   readonly nowMs: number
   readonly log: Log
@@ -105,7 +113,7 @@ export const writeRestoredLog = async (options: {
   try {
     await store.load()
     const { hardState } = recoveredState(snapshot, term)
-    const entries = admission === null ? [] : [admitting(admission, { ...hardState, nowMs })]
+    const entries = admission === null ? [] : [tokenEntry(admission, { ...hardState, nowMs })]
     const commit = hardState.commit + entries.length
     await store.write({
       hardState: { ...hardState, commit },
@@ -133,10 +141,10 @@ const freeName = ({ backup, name, nameOfMachine }: Restoration): string => {
   const taken = new Set(
     [...backup.restored.nodes.values()].filter(node => node.state !== 'left').map(node => node.name),
   )
-  const wanted = name ?? nameOfMachine
-  if (!NAME.test(wanted)) throw new Failure('E_INVALID', `${wanted} is not a node name`)
-  if (!taken.has(wanted)) return wanted
-  if (name === null) return `${wanted.slice(0, 56)}-${randomBytes(2).toString('hex')}`
+  const requested = name ?? nameOfMachine
+  if (!NAME.test(requested)) throw new Failure('E_INVALID', `${requested} is not a node name`)
+  if (!taken.has(requested)) return requested
+  if (name === null) return `${requested.slice(0, 56)}-${randomBytes(2).toString('hex')}`
   throw new Failure('E_NAME_TAKEN', {
     message: `the backup already has a node ${name}`,
     why: 'its key is not in this directory, so this would be another node',
@@ -144,7 +152,7 @@ const freeName = ({ backup, name, nameOfMachine }: Restoration): string => {
   })
 }
 
-const hasLeft = (directory: string): Failure =>
+const leftFailure = (directory: string): Failure =>
   new Failure('E_NODE_LEFT', {
     message: `the identity in ${directory} has left that cluster`,
     why: 'a node that has left is never admitted again',
@@ -153,14 +161,14 @@ const hasLeft = (directory: string): Failure =>
 
 type Admission = NonNullable<NodeRecord['admission']>
 
-/** A token for this node alone. Its secret is random and unknown, so no other node can use it. */
-const admissionOf = (): Admission => ({
+/** Creates a join token for this node alone. Its secret is random and discarded, so no other node can use it. */
+const createAdmission = (): Admission => ({
   tokenId: `restore-${randomUUID().slice(0, 8)}`,
   secretHash: createHash('sha256').update(randomBytes(32)).digest('hex'),
 })
 
-/** The log entry after the backup, which creates that token. */
-const admitting = (
+/** Builds the first Raft entry after the backup, which creates the join token. */
+const tokenEntry = (
   { tokenId: id, secretHash }: Admission,
   { commit, term, nowMs }: { readonly commit: number; readonly term: number; readonly nowMs: number },
 ): Entry => ({

@@ -1,5 +1,7 @@
 /**
- * The times of schedules. The packages that compute them take a few megabytes, so each is loaded with the first schedule that needs it.
+ * Computes the next run time of schedules, which are cron expressions (`cron.ts`) or ISO 8601 intervals
+ * (`interval.ts`). The packages behind them take a few megabytes, so each is loaded lazily, with the first schedule
+ * that needs it.
  */
 import type { NextTime, Schedule, ScheduleTime } from '../../scheduler/index.ts'
 
@@ -15,7 +17,7 @@ const loading: { [Name in Kind]?: Promise<void> } = {}
 const loaded: { [Name in Kind]?: Reader } = {}
 
 const kindOf = (time: ScheduleTime): Kind => ('cron' in time ? 'cron' : 'interval')
-const textOf = (time: ScheduleTime): string => ('cron' in time ? time.cron : time.interval)
+const expressionOf = (time: ScheduleTime): string => ('cron' in time ? time.cron : time.interval)
 
 const load = (kind: Kind): Promise<void> => {
   loading[kind] ??= LOAD[kind]().then(reader => {
@@ -24,7 +26,7 @@ const load = (kind: Kind): Promise<void> => {
   return loading[kind]
 }
 
-/** Afterwards `nextTime` answers at once for schedules like these. */
+/** Loads the packages that these schedules need, so that `nextTime` can evaluate them synchronously. */
 export const loadCalendar = async (schedules: Iterable<Schedule | undefined>): Promise<void> => {
   const kinds = new Set<Kind>()
   for (const schedule of schedules)
@@ -32,38 +34,46 @@ export const loadCalendar = async (schedules: Iterable<Schedule | undefined>): P
   await Promise.all([...kinds].map(load))
 }
 
-/** What is wrong with the time; null: nothing is. */
+/** Returns a validation error, or null if the schedule is valid. */
 export const whyWrongTime = async (time: ScheduleTime): Promise<string | null> => {
   const kind = kindOf(time)
   await load(kind)
-  return loaded[kind]!.whyWrong(textOf(time))
+  return loaded[kind]!.whyWrong(expressionOf(time))
 }
 
-/** The last answer for each schedule. It holds for all times between the question and the answer. */
-const answers = new WeakMap<object, { readonly afterMs: number; readonly nextMs: number | null }>()
+/** Caches the last result for each schedule. It is valid for any start time from `afterMs` up to `nextMs`. */
+const cache = new WeakMap<object, { readonly afterMs: number; readonly nextMs: number | null }>()
 
-const answerOf = (time: Parameters<NextTime>[0], reader: Reader, afterMs: number): number | null => {
-  const known = answers.get(time)
+const cachedNextTime = (time: Parameters<NextTime>[0], reader: Reader, afterMs: number): number | null => {
+  const known = cache.get(time)
   if (known && known.afterMs <= afterMs && (known.nextMs === null || afterMs < known.nextMs))
     return known.nextMs
-  const nextMs = read(time, reader, afterMs)
-  answers.set(time, { afterMs, nextMs })
+  const nextMs = computeNextTime(time, reader, afterMs)
+  cache.set(time, { afterMs, nextMs })
   return nextMs
 }
 
-/** A time beyond the calendar is none. The API refuses texts and time zones that cannot be read, and a restored state may have some. */
-const read = (time: Parameters<NextTime>[0], reader: Reader, afterMs: number): number | null => {
+/**
+ * Returns null for a time out of range, and for an invalid expression or time zone. The API rejects those, but a
+ * restored state may contain some.
+ */
+const computeNextTime = (time: Parameters<NextTime>[0], reader: Reader, afterMs: number): number | null => {
   try {
-    return reader.nextTime(textOf(time), time.timeZone ?? 'UTC', afterMs)
+    return reader.nextTime(expressionOf(time), time.timeZone ?? 'UTC', afterMs)
   } catch {
     return null
   }
 }
 
-/** Each takes about half a millisecond. A new leader may find thousands of schedules. */
-const NEW_ONES_MAX = 10
+/**
+ * The most uncached schedules that one plan evaluates. Each takes about 0.5 ms, and a new leader may find thousands.
+ */
+const UNCACHED_MAX = 10
 
-/** For one plan. It leaves out schedules while their package is loading, and all but a few that it has not seen before. */
+/**
+ * Returns a `nextTime` with a work budget for one scheduling plan. It skips schedules whose package is still loading,
+ * and uncached ones beyond the budget. `isComplete` returns false if any was skipped.
+ */
 export const planningTimes = (): { readonly nextTime: NextTime; isComplete(): boolean } => {
   let newCount = 0
   let isComplete = true
@@ -71,7 +81,8 @@ export const planningTimes = (): { readonly nextTime: NextTime; isComplete(): bo
     isComplete: () => isComplete,
     nextTime(time, afterMs) {
       const reader = loaded[kindOf(time)]
-      if (reader && (answers.has(time) || ++newCount <= NEW_ONES_MAX)) return answerOf(time, reader, afterMs)
+      if (reader && (cache.has(time) || ++newCount <= UNCACHED_MAX))
+        return cachedNextTime(time, reader, afterMs)
       if (!reader) void load(kindOf(time))
       isComplete = false
       return null
@@ -79,8 +90,8 @@ export const planningTimes = (): { readonly nextTime: NextTime; isComplete(): bo
   }
 }
 
-/** After `loadCalendar`. */
+/** Requires `loadCalendar` first, and returns null otherwise. */
 export const nextTime: NextTime = (time, afterMs) => {
   const reader = loaded[kindOf(time)]
-  return reader ? answerOf(time, reader, afterMs) : null
+  return reader ? cachedNextTime(time, reader, afterMs) : null
 }

@@ -1,12 +1,12 @@
 /**
- * The times of cron expressions with five fields, with seconds before them, and with years after those. When summer time begins or ends,
- * they follow Vixie cron: a time that is skipped comes right after the change, and one that is repeated comes once. With `*` or a step in
- * the seconds, minutes or hours, each real time counts.
+ * Evaluates cron expressions: five fields, optionally with seconds before them and then years after them. Daylight
+ * saving time is handled as in Vixie cron: a skipped time fires right after the change, and a repeated time fires once.
+ * With `*` or a step in the seconds, minutes or hours, the schedule follows elapsed time instead.
  */
 import { Cron } from 'croner'
 import { splitCron } from './expressions.ts'
 
-/** Each with the numbers that it takes. */
+/** Each field has a name and a description of its range, for error messages. */
 const SECOND = ['second', 'seconds go from 0 to 59'] as const
 const FIELDS = [
   ['minute', 'minutes go from 0 to 59'],
@@ -17,14 +17,14 @@ const FIELDS = [
 ] as const
 const YEAR = ['year', 'years have four digits'] as const
 
-/** By their number. */
+/** Returns the fields of an expression with `count` fields. */
 const fieldsOf = (count: number) =>
   count < 6 ? FIELDS : count === 6 ? [SECOND, ...FIELDS] : [SECOND, ...FIELDS, YEAR]
 
 const MODES = { 6: '6-part', 7: '7-part' } as const
 const EXAMPLE = 'Each day at 3: 0 3 * * *'
 const WEEK: readonly string[] = ['SUN', 'MON', 'TUE', 'WED', 'THU', 'FRI', 'SAT']
-/** Each month has so many days before its last one. */
+/** The largest n in `L-n` (n days before the last day of the month) that exists in every month. */
 const DAYS_BEFORE_LAST_MAX = 27
 
 export const nextTime = (text: string, timeZone: string, afterMs: number): number | null => {
@@ -35,31 +35,31 @@ export const nextTime = (text: string, timeZone: string, afterMs: number): numbe
   return times.length === 0 ? null : Math.min(...times)
 }
 
-/** What is wrong with the expressions; null: nothing is. */
+/** Returns the first validation error, or null if all expressions are valid. */
 export const whyWrong = (text: string): string | null => {
   for (const cron of splitCron(text)) {
-    const why = whyWrongOne(cron)
+    const why = validateOne(cron)
     if (why !== null) return why
   }
   return null
 }
 
-const whyWrongOne = (cron: string): string | null => {
-  if (isReadable(cron)) return nextTime(cron, 'UTC', 0) === null ? `never comes. ${EXAMPLE}` : null
+const validateOne = (cron: string): string | null => {
+  if (isParsable(cron)) return nextTime(cron, 'UTC', 0) === null ? `never fires. ${EXAMPLE}` : null
   const fields = cron === '' ? [] : cron.split(/\s+/)
   if (fields.length < 5 || fields.length > 7)
-    return `has ${fields.length} fields in place of 5: minute, hour, day, month and day of the week. A sixth one before them has seconds, and a seventh at the end years. ${EXAMPLE}`
+    return `has ${fields.length} fields instead of 5: minute, hour, day, month and day of the week. An optional sixth field at the start is seconds, and a seventh at the end is years. ${EXAMPLE}`
   const known = fieldsOf(fields.length)
   const wrong = fields.findIndex(
-    (field, at) => !isReadable(known.map((_, n) => (n === at ? field : '*')).join(' ')),
+    (field, at) => !isParsable(known.map((_, n) => (n === at ? field : '*')).join(' ')),
   )
   if (wrong < 0)
-    return 'counts days from the end of the month, and beside them a day of the week needs a plus: 0 3 L-2 * +MON'
+    return 'counts days from the end of the month, so its day of the week requires a plus: 0 3 L-2 * +MON'
   const [name, range] = known[wrong]!
   return `has "${fields[wrong]}" as its ${name}; ${range}. ${EXAMPLE}`
 }
 
-const isReadable = (cron: string): boolean => {
+const isParsable = (cron: string): boolean => {
   try {
     parse(cron, 'UTC')
     return true
@@ -68,7 +68,10 @@ const isReadable = (cron: string): boolean => {
   }
 }
 
-/** Throws for a text that is no expression. */
+/**
+ * Throws for an invalid expression. Each `L-n` day becomes a separate schedule: the last day of the month, offset by n
+ * days.
+ */
 const parse = (cron: string, timezone: string): readonly Cron[] => {
   const fields = cron.split(/\s+/)
   const read = (texts: readonly string[], dayOffset: number): Cron =>
@@ -89,13 +92,13 @@ const parse = (cron: string, timezone: string): readonly Cron[] => {
     ...beforeLast.map(count => {
       if (!(count > 0 && count <= DAYS_BEFORE_LAST_MAX))
         throw new RangeError(`no month has the day L-${count}`)
-      return read(fields.with(at, 'L').with(at + 2, laterInWeek(fields[at + 2] ?? '', count)), -count)
+      return read(fields.with(at, 'L').with(at + 2, shiftWeekdays(fields[at + 2] ?? '', count)), -count)
     }),
   ]
 }
 
-/** `+MON-WED`, so many days later. */
-const laterInWeek = (week: string, days: number): string => {
+/** Shifts a day-of-week field such as `+MON-WED` forward by `days`. */
+const shiftWeekdays = (week: string, days: number): string => {
   if (week === '*' || week === '?') return week
   if (!week.startsWith('+')) throw new TypeError('the day of the week needs a plus')
   const numbers = week
@@ -106,10 +109,10 @@ const laterInWeek = (week: string, days: number): string => {
         const named = WEEK.indexOf(name.toUpperCase())
         return named < 0 && /^[0-7]$/.test(name) ? Number(name) : named
       })
-      // A week may end with Sunday, too.
+      // Sunday (0) may also end a range.
       const to = end === 0 && from > 0 ? 7 : end
       if (!(from >= 0 && from <= to) || more.length > 0)
-        throw new TypeError(`${part} are no days of the week`)
+        throw new TypeError(`${part} is not a valid day of the week`)
       return Array.from({ length: to - from + 1 }, (_, more) => (from + more + days) % 7)
     })
   return `+${numbers.join(',')}`

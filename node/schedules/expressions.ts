@@ -1,4 +1,4 @@
-/** Several cron expressions in one text: `0 3 * * *; 30 7 * * SAT` has the times of both. */
+/** Joins and splits lists of cron expressions. `0 3 * * *; 30 7 * * SAT` fires at the times of both. */
 
 export const joinCron = (expressions: readonly string[]): string => expressions.join('; ')
 

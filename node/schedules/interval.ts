@@ -1,28 +1,32 @@
 /**
- * The times of ISO 8601 intervals: `R5/2026-12-24T18:00:00Z/P1D`, `PT15M`. Days, weeks, months and years follow the calendar of the time
- * zone, and hours, minutes and seconds are real ones. A time that summer time skips comes right after the change.
+ * Evaluates ISO 8601 repeating intervals, such as `R5/2026-12-24T18:00:00Z/P1D` or `PT15M`. Days, weeks, months and
+ * years follow the time zone's calendar, while hours, minutes and seconds are elapsed time. A time that daylight saving
+ * time skips fires right after the change.
  */
 import { Temporal } from 'temporal-polyfill'
 
 const SHAPE = /^(?:R(\d{0,9})\/)?(?:([^/[]+)\/)?(P[^/]+)$/
-/** A Monday, the first of its month and year. So without a start, `PT15M` is each quarter, `P1W` each Monday and `P1M` each first. */
+/**
+ * The default start: a Monday that is the first day of its year. So `PT15M` fires on each quarter hour, `P1W` on
+ * Mondays and `P1M` on the first of the month.
+ */
 const START = '2001-01-01T00:00'
 const HAS_OFFSET = /(?:Z|T.*[+-]\d\d(?::?\d\d)?)$/i
 /** A year has 365.2425 days. */
 const YEAR_MS = 31_556_952_000
 const SHORTEST_MS = 1_000
 
-const EXAMPLE = 'Each quarter of an hour: PT15M. On five days from then on: R5/2026-12-24T18:00:00Z/P1D'
+const EXAMPLE = 'Every 15 minutes: PT15M. Daily for five days: R5/2026-12-24T18:00:00Z/P1D'
 
 type Interval = {
-  /** In the time zone. */
+  /** The local start time in `timeZone`. */
   readonly start: Temporal.PlainDateTime
   readonly timeZone: string
-  /** Years, months, weeks and days. */
+  /** The calendar part of the period: years, months, weeks and days. */
   readonly dates: Temporal.Duration
-  /** The rest. */
+  /** The rest of the period: hours, minutes and seconds. */
   readonly timeMs: number
-  /** About. */
+  /** The approximate length of the whole period. */
   readonly lengthMs: number
   readonly count: number
 }
@@ -36,10 +40,10 @@ export const nextTime = (text: string, timeZone: string, afterMs: number): numbe
   return number < interval.count ? timeAt(interval, number) : null
 }
 
-/** What is wrong with the interval; null: nothing is. */
+/** Returns a validation error, or null if the interval is valid. */
 export const whyWrong = (text: string): string | null => {
   const [, count, start, duration] = SHAPE.exec(text) ?? []
-  if (duration === undefined) return `is no ISO 8601 interval. ${EXAMPLE}`
+  if (duration === undefined) return `is not an ISO 8601 interval. ${EXAMPLE}`
   if (count === '0' || (count && start === undefined))
     return `${count === '0' ? 'has no run' : 'needs a start to count from'}. ${EXAMPLE}`
   try {
@@ -77,16 +81,19 @@ const parse = (text: string, timeZone: string): Interval => {
   }
 }
 
-/** Counts from 0. Each is counted from the start, so that the 31st stays the 31st after a shorter month. */
+/**
+ * Returns the time of occurrence `number`, counted from 0. It is computed from the start, so that the 31st stays the
+ * 31st after a shorter month.
+ */
 const timeAt = ({ start, timeZone, dates, timeMs }: Interval, number: number): number => {
-  const wanted = start.add({
+  const local = start.add({
     years: dates.years * number,
     months: dates.months * number,
     weeks: dates.weeks * number,
     days: dates.days * number,
   })
-  const found = wanted.toZonedDateTime(timeZone)
-  const isSkipped = !found.toPlainDateTime().equals(wanted)
+  const found = local.toZonedDateTime(timeZone)
+  const isSkipped = !found.toPlainDateTime().equals(local)
   const day = (isSkipped && found.getTimeZoneTransition('previous')) || found
   return day.epochMilliseconds + timeMs * number
 }

@@ -1,4 +1,4 @@
-/** The time zones that schedules can have. */
+/** Validates and lists the time zones that schedules can use. */
 
 export const isTimeZone = (name: string): boolean => {
   try {
@@ -9,5 +9,5 @@ export const isTimeZone = (name: string): boolean => {
   }
 }
 
-/** `Europe/Berlin`, `UTC`, … */
+/** Returns IANA names such as `Europe/Berlin`, and `UTC`. */
 export const timeZones = (): readonly string[] => ['UTC', ...Intl.supportedValuesOf('timeZone')]

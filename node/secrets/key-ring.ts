@@ -1,6 +1,7 @@
 /**
- * The keys of secrets as this node has them. The log has a copy for each member, which only that member can read. So restarts and
- * recoveries keep the keys, and the log decides when two nodes create one at the same time.
+ * This node's access to the keys that encrypt secrets (envelope encryption). The replicated state has one copy of the
+ * keys per member, sealed to that member's identity key. So the keys survive restarts and recoveries, and Raft picks
+ * the winner when two nodes create a key concurrently.
  */
 import {
   type Author,
@@ -16,7 +17,7 @@ import { Failure } from '../diagnostics/errors.ts'
 import type { NodeKeys } from './node-keys.ts'
 import { KEY_BYTES, type Key, keyOf } from './sealed-value.ts'
 
-/** Newest first. Earlier ones read what they have encrypted. */
+/** The keys, newest first. Older keys are retained to decrypt older values. */
 export type Keys = readonly [Key, ...Key[]]
 
 export type KeyRingDeps = {
@@ -27,19 +28,22 @@ export type KeyRingDeps = {
 }
 
 export type Sharing = {
-  /** The newest key so far; null: there is none. */
+  /** The id of the key that is expected to be the newest, for compare-and-swap. Null if there is none yet. */
   readonly before: string | null
-  /** The id of a new recovery key. Absent: the present one stays. */
+  /** The id of a new recovery key. If absent, the current one stays. */
   readonly recoveryId?: string
   readonly by?: Author
 }
 
-/** Sealing a copy takes about half a millisecond. The others get theirs with the next entry. */
+/**
+ * The most copies per Raft entry, since sealing one takes about 0.5 ms. The remaining members get theirs in the next
+ * entry.
+ */
 const COPIES_MAX = 64
 /** A node that has just joined gets its copy within this time, if any member has one. */
 const WAIT_MS = 5_000
 const SUBMIT_MS = 10_000
-/** Another try is needed only when several nodes create a key at the same time. */
+/** A retry is needed only when several nodes create a key concurrently. */
 const TRIES_MAX = 3
 
 export const keysFrom = (bytes: Uint8Array): Keys | null => {
@@ -61,7 +65,7 @@ export class KeyRing {
     this.#deps = deps
   }
 
-  /** By this node's copy, which may lack the newest key for a moment. Null: it has none. */
+  /** Decrypts this node's copy of the keys, which may briefly lack the newest key. Null if the node has no copy. */
   async own(): Promise<Keys | null> {
     const copy = this.#state().nodes.get(this.#deps.self)?.sealedKeys
     if (copy === undefined) return null
@@ -74,18 +78,24 @@ export class KeyRing {
     return this.#opened.keys
   }
 
-  /** With the newest key. Waits for the copy of a node that has just joined. Throws E_CONFLICT. */
+  /**
+   * Returns the keys including the newest one. A node that has just joined waits for its copy. Throws E_CONFLICT on a
+   * timeout.
+   */
   async newest(): Promise<Keys> {
-    const keys = (await this.#newestCopy()) ? await this.own() : null
+    const keys = (await this.#waitForNewest()) ? await this.own() : null
     if (keys !== null) return keys
     throw new Failure('E_CONFLICT', {
       message: 'this node cannot read the secrets of its cluster',
-      why: 'no member that runs has given it their key, as after a restore from a backup on a new machine',
+      why: 'no running member has shared the encryption key with it, as after a restore on a new machine',
       try: 'tutti secret unlock, with the recovery key',
     })
   }
 
-  /** For new values. Creates a key when there is none, or when a node that had it has left. */
+  /**
+   * Returns the keys for encrypting new values. Creates a key if there is none, and rotates it if a node that held it
+   * has left.
+   */
   async forWriting(): Promise<Keys> {
     for (let attempt = 1; attempt <= TRIES_MAX; attempt++) {
       const { cluster } = this.#state()
@@ -97,7 +107,10 @@ export class KeyRing {
     return this.newest()
   }
 
-  /** Gives members their copies: at most COPIES_MAX, this node first. False: another node was faster. */
+  /**
+   * Seals and commits copies for up to COPIES_MAX members, this node first. Returns false if another node changed the
+   * key first.
+   */
   async share(keys: Keys, { before, recoveryId, by }: Sharing): Promise<boolean> {
     const { self, consensus, clock } = this.#deps
     const state = this.#state()
@@ -134,8 +147,8 @@ export class KeyRing {
     return own !== undefined && own.key === cluster?.secretKey
   }
 
-  /** False: it has not come in time. */
-  #newestCopy(): Promise<boolean> {
+  /** Waits until this node's copy has the newest key. Resolves with false on a timeout. */
+  #waitForNewest(): Promise<boolean> {
     const { consensus, clock } = this.#deps
     if (this.#hasNewest()) return Promise.resolve(true)
     return new Promise(resolve => {
@@ -152,7 +165,9 @@ export class KeyRing {
   }
 }
 
-/** A new key is also sealed to the recovery key that a person has. */
+/**
+ * Returns the recovery key's id if `key` is new, because a new key must also be sealed to the operator's recovery key.
+ */
 const staleRecoveryId = (cluster: Cluster | null, key: string): string | undefined =>
   cluster?.secretKey === key ? undefined : cluster?.recoveryKey?.id
 

@@ -1,6 +1,10 @@
 /**
- * Encrypts the values of secrets for the log, and reads the data of all configs. One member also gives the keys to members without them:
- * the leader, or another one while the leader has no copy itself.
+ * Encryption at rest for secrets. A value is encrypted before it enters the Raft log, so the log, snapshots and backups
+ * hold only ciphertext. The cluster's encryption keys are stored once per member, sealed to that member's identity
+ * (`key-ring.ts`).
+ *
+ * The vault encrypts secrets, and reads the data of both secrets and plain configs. It also distributes the keys to
+ * members that lack them: the leader does this, or another member while the leader has no copy itself.
  */
 import {
   type Author,
@@ -15,17 +19,29 @@ import type { Log } from '../diagnostics/log.ts'
 import { KeyRing, type KeyRingDeps, keysFrom } from './key-ring.ts'
 import { KEY_BYTES, type Key, keyIdOf, NONCE_BYTES, openValue, sealValue } from './sealed-value.ts'
 
-/** As the object in the state has it. */
+/** A config as it is stored in the replicated state, with its name. */
 export type NamedConfig = Config & { readonly name: string }
 
 export type Vault = {
-  /** The values for the log. `name`: of the config, with its namespace: the values can be read only there. */
+  /**
+   * Encrypts the values. `name` is the config's name including its namespace, and the values can be decrypted only
+   * under that name.
+   */
   seal(name: string, data: Readonly<Record<string, Uint8Array>>): Promise<Record<string, string>>
-  /** The values by their keys. Throws Failure: E_CONFLICT while this node has no key for secrets, E_DISK_DAMAGED for a value that was changed. */
+  /**
+   * Returns the plaintext values by key. Throws E_CONFLICT while this node lacks the encryption key, and E_DISK_DAMAGED
+   * for a tampered value.
+   */
   open(config: NamedConfig): Promise<ReadonlyMap<string, Uint8Array>>
-  /** A key that opens the secrets of backups, for a person to keep. It replaces the one before. */
+  /**
+   * Generates a key that decrypts the secrets in backups, for an operator to store. It replaces the previous recovery
+   * key.
+   */
   createRecoveryKey(by: Author): Promise<string>
-  /** Gives the members of a restored cluster the keys. Throws E_INVALID, or E_AUTH for another key. */
+  /**
+   * Uses the recovery key to give the members of a restored cluster the encryption keys. Throws E_INVALID, or E_AUTH
+   * for a wrong key.
+   */
   unlock(recoveryKey: string, by: Author): Promise<void>
 }
 
@@ -36,13 +52,13 @@ export type VaultDeps = KeyRingDeps & {
 
 export type RunningVault = Vault & { stop(): void }
 
-/** Easy to find for programs that search texts for secrets. */
+/** The prefix lets secret scanners find a leaked key. */
 const RECOVERY_PREFIX = 'tuttikey_'
 const RETRY_MS = 1_000
 
 export const createVault = (deps: VaultDeps): RunningVault => {
   const ring = new KeyRing(deps)
-  const endSharing = shareWithMembers(deps, ring)
+  const stopSharing = shareWithMembers(deps, ring)
   return {
     async seal(name, data) {
       const [key] = await ring.forWriting()
@@ -69,8 +85,8 @@ export const createVault = (deps: VaultDeps): RunningVault => {
       const { id, secret } = await deps.keys.createRecoveryKey()
       if (!(await ring.share(keys, { before: keys[0].id, recoveryId: id, by })))
         throw new Failure('E_CONFLICT', {
-          message: 'the key of secrets has just changed',
-          try: 'the same again',
+          message: 'the encryption key has just changed',
+          try: 'run the command again',
         })
       return `${RECOVERY_PREFIX}${Buffer.from(secret).toString('base64url')}`
     },
@@ -84,60 +100,66 @@ export const createVault = (deps: VaultDeps): RunningVault => {
       const keys = bytes === null ? null : keysFrom(bytes)
       if (keys === null)
         throw new Failure('E_AUTH', {
-          message: 'this recovery key does not open the secrets of this cluster',
-          why: 'a newer one was made before the backup was taken, or it belongs to another cluster',
+          message: 'this recovery key does not decrypt the secrets of this cluster',
+          why: 'a newer one was created before the backup was taken, or it belongs to another cluster',
         })
       await ring.share(keys, { before: keys[0].id, by })
     },
-    stop: endSharing,
+    stop: stopSharing,
   }
 }
 
-const opened = (value: string, place: Parameters<typeof openValue>[1], keys: readonly Key[]): Uint8Array => {
+const opened = (value: string, entry: Parameters<typeof openValue>[1], keys: readonly Key[]): Uint8Array => {
   const id = keyIdOf(value)
   const key = keys.find(known => known.id === id)
-  const bytes = key === undefined ? null : openValue(value, place, key)
+  const bytes = key === undefined ? null : openValue(value, entry, key)
   if (bytes !== null) return bytes
   throw new Failure('E_DISK_DAMAGED', {
-    message: `the value ${place.key} of the secret ${place.name} cannot be decrypted`,
+    message: `the value ${entry.key} of the secret ${entry.name} cannot be decrypted`,
     why:
-      key === undefined ? 'its key is not known any more' : 'it was changed, or written for another secret',
-    try: `tutti secret set ${place.name}, with the value`,
+      key === undefined
+        ? 'its encryption key is no longer available'
+        : 'it was changed, or written for another secret',
+    try: `tutti secret set ${entry.name}, with the value`,
   })
 }
 
-/** The returned function ends it. */
+/** Distributes the keys whenever a member lacks them. Returns a function that stops this. */
 const shareWithMembers = ({ self, consensus, clock, log }: VaultDeps, ring: KeyRing): (() => void) => {
   let isSharing = false
-  let isOver = false
+  let isStopped = false
   const share = async (): Promise<void> => {
     const keys = await ring.own()
-    if (keys === null) throw new Error('the copy of this node cannot be read')
-    if (!isOver) await ring.share(keys, { before: keys[0].id })
+    if (keys === null) throw new Error('this node cannot decrypt its copy of the keys')
+    if (!isStopped) await ring.share(keys, { before: keys[0].id })
   }
   const check = (): void => {
-    if (isSharing || isOver) return
+    if (isSharing || isStopped) return
     const state = consensus.state()
-    if (membersWithoutKeys(state).length === 0 || !isToShare(state, self, consensus.status().leader)) return
+    if (membersWithoutKeys(state).length === 0 || !isDistributor(state, self, consensus.status().leader))
+      return
     isSharing = true
     const again = (): void => {
       isSharing = false
       check()
     }
     share().then(again, (thrown: unknown) => {
-      log.warn('key of secrets not shared yet', { error: messageOf(thrown) })
+      log.warn('failed to share the encryption key', { error: messageOf(thrown) })
       clock.after(RETRY_MS, again)
     })
   }
   const unsubscribe = consensus.subscribe(check)
   return () => {
-    isOver = true
+    isStopped = true
     unsubscribe()
   }
 }
 
-/** The leader, if it has the keys. Else the living member with the lowest id that has them. */
-const isToShare = ({ cluster, nodes }: State, self: NodeId, leader: string | null): boolean => {
+/**
+ * Whether this node distributes the keys. The leader does if it has them, or else the live member with the lowest id
+ * that has them.
+ */
+const isDistributor = ({ cluster, nodes }: State, self: NodeId, leader: string | null): boolean => {
   const has = (id: string | null): boolean =>
     id !== null && nodes.get(id as NodeId)?.sealedKeys?.key === cluster?.secretKey
   if (!has(self)) return false

@@ -1,4 +1,7 @@
-/** What pods use: here for the API, and on all nodes for workloads that scale themselves. */
+/**
+ * Wires up resource usage metrics: this node's usage for the API, and pod usage across all nodes for workload
+ * autoscaling.
+ */
 import { statfs } from 'node:fs/promises'
 import { cpus, freemem, totalmem } from 'node:os'
 import type { NodeId, State } from '../../scheduler/index.ts'
@@ -40,7 +43,7 @@ export const connectStats = (
   return { stats, measure: createMeasure({ ...parts, peers, stats, ask: askPrometheus }) }
 }
 
-/** Of all programs together. */
+/** Reads the usage of the whole machine, including processes that Tutti does not manage. */
 const readMachineUse = async (dataDirectory: string): Promise<MachineReading> => {
   const disk = await statfs(dataDirectory).catch(() => null)
   const cores = cpus()

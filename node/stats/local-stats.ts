@@ -1,16 +1,22 @@
-/** What this node and its containers use now: one reading a second, however many ask. */
+/**
+ * Samples the current resource usage of this node and its containers. A sample is cached for a second, and shared by
+ * all callers.
+ */
 import type { Clock } from '../async/clock.ts'
 import type { ContainerUse, MachineUse, NodeUse } from '../peers/stats-message.ts'
 import type { ContainerStats, Runtime } from '../runtime/runtime.ts'
 
-/** `cpuMs`: of all cores since the start of the machine. */
+/** `cpuMs` is the CPU time of all cores since boot. */
 export type MachineReading = Omit<MachineUse, 'cpuMillis'> & { readonly cpuMs: number }
 
 export type StatsSource = {
   readonly runtime: Pick<Runtime, 'stats'>
   readonly clock: Clock
   machine(): Promise<MachineReading>
-  /** Gives the present pod for the one that a runtime names. Called for each reading. */
+  /**
+   * Returns a mapping from the pod id in a container's key to the pod that owns the container now, since a new pod may
+   * reuse a container. Called for each sample.
+   */
   holders(): (pod: string) => string
 }
 
@@ -21,10 +27,13 @@ type Reading = {
 }
 
 const FRESH_MS = 1_000
-/** Processor use is the difference of two readings. One that is older than this tells of the past. */
+/**
+ * CPU usage is the difference between two samples. A sample older than this is discarded, because it would not reflect
+ * current usage.
+ */
 const OLD_MS = 10_000
 const SAMPLE_MS = 500
-/** An engine that takes longer leaves its containers out this time. Others wait 4 s for the whole answer. */
+/** If the engine takes longer, this sample omits the containers. Peers wait 4 s for the whole response. */
 export const ENGINE_MS_MAX = 3_000
 
 export const createLocalStats = ({
@@ -37,10 +46,10 @@ export const createLocalStats = ({
   let current: { readonly untilMs: number; readonly use: Promise<NodeUse> } | null = null
 
   const containersNow = async (): Promise<readonly ContainerStats[]> => {
-    const late = Promise.withResolvers<readonly ContainerStats[]>()
-    const cancel = clock.after(ENGINE_MS_MAX, () => late.resolve([]))
+    const timeout = Promise.withResolvers<readonly ContainerStats[]>()
+    const cancel = clock.after(ENGINE_MS_MAX, () => timeout.resolve([]))
     try {
-      return await Promise.race([runtime.stats?.() ?? [], late.promise])
+      return await Promise.race([runtime.stats?.() ?? [], timeout.promise])
     } catch {
       return []
     } finally {
@@ -48,7 +57,7 @@ export const createLocalStats = ({
     }
   }
 
-  const take = async (): Promise<Reading> => {
+  const sample = async (): Promise<Reading> => {
     const [seen, containers] = await Promise.all([machine(), containersNow()])
     last = { atMs: clock.monotonicMs(), machine: seen, containers }
     return last
@@ -56,9 +65,9 @@ export const createLocalStats = ({
 
   const measure = async (): Promise<NodeUse> => {
     const isRecent = last !== null && clock.monotonicMs() - last.atMs <= OLD_MS
-    const before = isRecent && last !== null ? last : await take()
+    const before = isRecent && last !== null ? last : await sample()
     if (!isRecent) await new Promise<void>(done => clock.after(SAMPLE_MS, done))
-    return useBetween(before, await take(), holders())
+    return useBetween(before, await sample(), holders())
   }
 
   return () => {
@@ -71,7 +80,7 @@ export const createLocalStats = ({
 const useBetween = (before: Reading, after: Reading, holderOf: (pod: string) => string): NodeUse => {
   const tookMs = Math.max(1, after.atMs - before.atMs)
   const millisOf = (from: number | null | undefined, to: number | null): number | null =>
-    // A container that was restarted counts from 0.
+    // The CPU counter of a restarted container starts again at 0.
     from == null || to === null || to < from ? null : Math.round(((to - from) * 1_000) / tookMs)
   const earlier = new Map(before.containers.map(each => [nameOf(each), each.cpuMs]))
   const { cpuMs, ...machine } = after.machine

@@ -1,8 +1,8 @@
-/** Cuts a byte stream into frames: four bytes of length, big-endian, then that many bytes. Pure; knows no socket. */
+/** Length-prefixed framing of a byte stream: a 4-byte big-endian length, then the payload. This file does no IO. */
 
 const HEADER_BYTES = 4
 
-/** The frame as it travels. */
+/** Prepends the length header. */
 export const frameOf = (payload: Uint8Array): Uint8Array => {
   const frame = Buffer.allocUnsafe(HEADER_BYTES + payload.byteLength)
   frame.writeUInt32BE(payload.byteLength, 0)
@@ -11,15 +11,15 @@ export const frameOf = (payload: Uint8Array): Uint8Array => {
 }
 
 /**
- * Collects chunks of any size. Memory grows only with bytes that really came, never with what a header announces,
- * and stays below `bytesMax` plus one chunk.
+ * Reassembles frames from chunks of any size. Memory grows only with the bytes actually received, never with the length
+ * that a header claims, and stays below `bytesMax` plus one chunk.
  */
 export class FrameReader {
   readonly #onFrame: (payload: Uint8Array) => void
   readonly #bytesMax: number
   #chunks: Uint8Array[] = []
   #haveBytes = 0
-  /** Bytes that must be there before the next look: a header, or a whole frame. */
+  /** The bytes needed before parsing can continue: a header, or a whole frame. */
   #needBytes = HEADER_BYTES
   #isStopped = false
 
@@ -28,7 +28,7 @@ export class FrameReader {
     this.#bytesMax = bytesMax
   }
 
-  /** False when a header announces more than `bytesMax`: the stream is beyond repair. */
+  /** Returns false if a header claims more than `bytesMax`. The stream is unusable then. */
   feed(chunk: Uint8Array): boolean {
     if (this.#isStopped) return true
     this.#chunks.push(chunk)
@@ -54,7 +54,7 @@ export class FrameReader {
     return true
   }
 
-  /** Forgets what came and ignores what comes: its owner has given the stream up. */
+  /** Discards buffered bytes and ignores further input. Called when the owner abandons the stream. */
   stop(): void {
     this.#isStopped = true
     this.#chunks = []

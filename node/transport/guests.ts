@@ -1,43 +1,46 @@
-/** Limits for non-members. They may connect, because a joining node is one, but only few at a time, briefly and not often. */
+/**
+ * Connection limits for non-members. They must be able to connect in order to join, but their number, duration and rate
+ * are limited.
+ */
 import type { Clock } from '../async/clock.ts'
 import { HostCounts } from '../measures/host-counts.ts'
 
-/** Non-members connected at once, from all addresses. */
+/** The most concurrent non-member connections, over all addresses. */
 export const GUESTS_MAX = 64
-/** Connections of non-members per address and minute. Many nodes may start behind one address. */
+/** The most non-member connections per address and minute. Many nodes may start behind one NAT address. */
 export const GUEST_ATTEMPTS_PER_MINUTE = 120
-/** Closes a non-member's connection without a join call. */
+/** A non-member's connection without a running join call is closed at this age. */
 export const GUEST_IDLE_MS_MAX = 10_000
-/** A join waits for a commit. After this time it has failed. */
+/** A non-member's connection is closed at this age even during a join call, which waits for a Raft commit. */
 export const GUEST_JOIN_MS_MAX = 60_000
-/** A join needs two small requests. */
+/** The most bytes that a non-member may send. A join needs only two small requests. */
 export const GUEST_BYTES_MAX = 256 * 1024
 export const GUEST_FRAME_BYTES_MAX = 16 * 1024
 export const GUEST_STREAMS_MAX = 8
 
 export class GuestLimits {
   readonly #attempts: HostCounts
-  #present = 0
+  #openCount = 0
 
   constructor(clock: Clock) {
     this.#attempts = new HostCounts(clock)
   }
 
-  /** Counts one attempt from this host. False: too many attempts, or too many connections. */
+  /** Counts one attempt from this host. Returns false if there are too many attempts or connections. */
   mayEnter(host: string): boolean {
-    return this.#attempts.add(host) <= GUEST_ATTEMPTS_PER_MINUTE && this.#present < GUESTS_MAX
+    return this.#attempts.add(host) <= GUEST_ATTEMPTS_PER_MINUTE && this.#openCount < GUESTS_MAX
   }
 
-  /** The host has used up its attempts of this minute: refuse it before the handshake. */
+  /** Whether the host has exhausted this minute's attempts, and should be rejected before the handshake. */
   isFlooding(host: string): boolean {
     return this.#attempts.of(host) >= GUEST_ATTEMPTS_PER_MINUTE
   }
 
   entered(): void {
-    this.#present += 1
+    this.#openCount += 1
   }
 
   left(): void {
-    this.#present -= 1
+    this.#openCount -= 1
   }
 }

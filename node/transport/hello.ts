@@ -1,7 +1,7 @@
 /**
- * The first message on a connection between members. Its answer proves that the peer has admitted this node, and lets gossipsub
- * use the connection. libp2p's identify does the same, but both sides sign, verify and store what the roster knows already. The
- * stream stays open and carries the pings of `keep-alive.ts`.
+ * The first exchange on a connection between members. The response proves that the peer has admitted this node, and
+ * lets gossipsub use the connection. It replaces libp2p's identify protocol, in which both sides would sign, verify and
+ * store what the member list already says. The stream stays open and carries the pings of `keep-alive.ts`.
  */
 import {
   type Connection,
@@ -16,7 +16,7 @@ import { closeSoftly } from './streams.ts'
 
 export const HELLO = '/tutti/hello/1'
 const PING = Uint8Array.of(0)
-/** One per connection, and another while a broken one is replaced. */
+/** One stream per connection, and another while a broken one is replaced. */
 const STREAMS_MAX = 2
 
 export type Registrar = {
@@ -32,7 +32,7 @@ export class Hello {
   /** libp2p expects a service with this capability. */
   readonly [serviceCapabilities] = ['@libp2p/identify']
   readonly #components: HelloComponents
-  /** The protocols of members besides our own. */
+  /** The other libp2p protocols that every member speaks. They are reported to libp2p as if identify had found them. */
   readonly #protocols: readonly string[]
   readonly #streams = new WeakMap<Connection, Stream>()
 
@@ -44,21 +44,24 @@ export class Hello {
   /** Called by libp2p. */
   async start(): Promise<void> {
     const limits = { maxInboundStreams: STREAMS_MAX, maxOutboundStreams: STREAMS_MAX }
-    await this.#components.registrar.handle(HELLO, answer, limits)
+    await this.#components.registrar.handle(HELLO, respond, limits)
   }
 
   /** Called by libp2p. */
   stop(): void {}
 
-  /** Resolves when the peer has answered. Rejects when it refuses or disconnects, or `signal` aborts. */
+  /**
+   * Sends the first hello, or a ping if the stream is open. Resolves when the peer responds. Rejects if the peer
+   * rejects the stream or disconnects, or `signal` aborts.
+   */
   async greet(connection: Connection, signal: AbortSignal): Promise<void> {
     const known = this.#streams.get(connection)
     if (known?.status === 'open' && known.writeStatus === 'writable') {
       known.send(PING)
-      return nextAnswer(known, signal)
+      return nextResponse(known, signal)
     }
     const stream = await connection.newStream(HELLO, { signal })
-    await nextAnswer(stream, signal)
+    await nextResponse(stream, signal)
     this.#streams.set(connection, stream)
     stream.addEventListener('remoteCloseWrite', () => closeSoftly(stream))
     const detail = {
@@ -71,14 +74,14 @@ export class Hello {
   }
 }
 
-/** Sends the first answer without a request, which saves a message, and one for each ping. */
-const answer = (stream: Stream): void => {
+/** Sends the first response unprompted, which saves a message, and then one response for each ping. */
+const respond = (stream: Stream): void => {
   stream.addEventListener('message', () => stream.writeStatus === 'writable' && stream.send(PING))
   stream.addEventListener('remoteCloseWrite', () => closeSoftly(stream))
   stream.send(PING)
 }
 
-const nextAnswer = (stream: Stream, signal: AbortSignal): Promise<void> =>
+const nextResponse = (stream: Stream, signal: AbortSignal): Promise<void> =>
   new Promise((resolve, reject) => {
     signal.throwIfAborted()
     const settled = new AbortController()

@@ -1,11 +1,11 @@
-/** Addresses of peers: `host:port` in our words, multiaddrs in libp2p's. */
+/** Parses and formats peer addresses: `host:port` in Tutti, multiaddrs in libp2p. */
 import { isIP } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { type ErrorCode, Failure, messageOf } from '../diagnostics/errors.ts'
 
 export type HostPort = { readonly host: string; readonly port: number }
 
-/** `10.0.0.1:7701`, `[::1]:7701`, `ash.example:7701`; E_INVALID otherwise. */
+/** Parses `10.0.0.1:7701`, `[::1]:7701` or `ash.example:7701`. Throws E_INVALID for anything else. */
 export const hostPortOf = (text: string): HostPort => {
   const match = /^(?:\[([0-9a-fA-F:]+)\]|([A-Za-z0-9.-]{1,253})):(\d{1,5})$/.exec(text)
   const host = match?.[1] ?? match?.[2]
@@ -32,7 +32,7 @@ export const isHostPort = (text: string): boolean => {
   }
 }
 
-/** The form that libp2p dials and listens on. */
+/** Converts `host:port` to the multiaddr that libp2p dials or listens on. */
 export const multiaddrOf = (address: string): string => {
   const { host, port } = hostPortOf(address)
   const family = isIP(host)
@@ -41,7 +41,7 @@ export const multiaddrOf = (address: string): string => {
 
 export const isWildcard = (host: string): boolean => host === '0.0.0.0' || host === '::'
 
-/** In place of a wildcard address, one that other machines can reach. */
+/** Replaces a wildcard host with `address`, which other machines can reach. */
 export const reachable = ({ host, port }: HostPort, address: string): HostPort =>
   isWildcard(host) ? { host: address, port } : { host, port }
 
@@ -52,54 +52,53 @@ export const reachableUrl = (url: string | null, address: string): string | null
   return `${protocol}//${textOf(reachable({ host, port: Number(port) }, address))}`
 }
 
-/** Links of engines, hypervisors and pods: other machines have the same addresses, and cannot use this one. */
+/**
+ * Matches the virtual interfaces of container engines, hypervisors and pods. Their addresses are not reachable from
+ * other machines.
+ */
 const BRIDGE = /^(docker|br-|veth|cni|virbr|podman|tutti)/
 
 /**
- * Under which addresses others reach a node that listens on `host` with this port: that host, or, for a wildcard, the
- * machine's addresses on real interfaces; its loopback address when it has none.
+ * Returns the addresses to advertise for a listen address. For a wildcard host, these are the machine's addresses on
+ * physical interfaces, else on virtual ones, else the loopback address.
  */
 export const advertisedAddresses = (
   { host, port }: HostPort,
   interfaces: ReturnType<typeof networkInterfaces> = networkInterfaces(),
 ): readonly string[] => {
   if (!isWildcard(host)) return [textOf({ host: host === 'localhost' ? '127.0.0.1' : host, port })]
-  const outward = Object.entries(interfaces).flatMap(([name, entries]) =>
+  const external = Object.entries(interfaces).flatMap(([name, entries]) =>
     (entries ?? [])
       .filter(entry => !entry.internal && (entry.family === 'IPv4' || host === '::'))
       .filter(entry => !entry.address.toLowerCase().startsWith('fe80:'))
       .map(entry => ({ isBridge: BRIDGE.test(name), address: textOf({ host: entry.address, port }) })),
   )
-  const real = outward.filter(entry => !entry.isBridge)
-  const chosen = (real.length > 0 ? real : outward).map(entry => entry.address)
+  const real = external.filter(entry => !entry.isBridge)
+  const chosen = (real.length > 0 ? real : external).map(entry => entry.address)
   return chosen.length > 0 ? chosen : [textOf({ host: '127.0.0.1', port })]
 }
 
-/** Why the address for peers could not be bound, as the person who starts the node reads it. */
+/** Turns an error from binding the peer address into a Failure with advice for the operator. */
 export const listenFailure = (listen: string, cause: unknown): Failure => {
   const text = messageOf(cause)
   const found = /\b(EADDRINUSE|EADDRNOTAVAIL|EACCES)\b/.exec(text)?.[1]
   const { host, port } = hostPortOf(listen)
-  const told: Record<string, { code: ErrorCode; why: string; try: string }> = {
+  const advice: Record<string, { code: ErrorCode; why: string; try: string }> = {
     EADDRINUSE: {
       code: 'E_PORT_IN_USE',
-      why: `another program, perhaps another node, listens on port ${port}`,
+      why: `another process, perhaps another node, listens on port ${port}`,
       try: `tutti start --listen ${textOf({ host, port: port + 1 })}    or find it: ss -ltnp 'sport = :${port}'`,
     },
     EADDRNOTAVAIL: {
       code: 'E_INVALID',
-      why: `${host} is no address of this machine`,
+      why: `${host} is not an address of this machine`,
       try: 'ip address    lists them',
     },
-    EACCES: { code: 'E_INVALID', why: `port ${port} needs more rights`, try: 'use a port from 1024 up' },
+    EACCES: { code: 'E_INVALID', why: `port ${port} is privileged`, try: 'use a port from 1024 up' },
   }
-  const known = found === undefined ? undefined : told[found]
+  const known = found === undefined ? undefined : advice[found]
   const message = `cannot listen on ${listen} for peers`
   if (known === undefined)
     return new Failure('E_INTERNAL', { message, why: text.split('\n')[0] ?? '' }, { cause })
-  return new Failure(
-    known.code,
-    { message, why: known.why, try: known.try },
-    { facts: { listen, port }, cause },
-  )
+  return new Failure(known.code, { message, why: known.why, try: known.try, facts: { listen, port }, cause })
 }

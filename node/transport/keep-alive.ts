@@ -1,38 +1,40 @@
 /**
- * Finds connections that broke without a close: a cable was unplugged, a machine vanished, or TCP retries at growing intervals
- * after a partition. A peer that does not react to a message gets a ping, and loses the connection without an answer. Idle
- * connections get none: in a cluster of fifty nodes, regular pings would double the cost of an idle node. Shorter limits make
- * busy clusters lose healthy connections.
+ * Detects half-open connections: a cable was unplugged, a machine died, or TCP is in retransmission backoff after a
+ * partition. A peer that sends nothing after receiving a message is pinged, and disconnected if the ping times out.
+ * Idle connections are not pinged: in a cluster of fifty nodes, periodic pings would double an idle node's cost.
+ * Shorter timeouts make busy clusters drop healthy connections.
  */
 import type { Clock } from '../async/clock.ts'
 import type { PeerId } from './transport.ts'
 
-/** Since the first message without a reaction. */
+/** A peer is pinged this long after the first message that it has not responded to. */
 export const SILENT_MS_MAX = 2_000
 /**
- * A message sent this soon after one of the peer is a reply, and needs no reaction. Without this rule each ack of a neighbour's
- * probe would cause a ping in clusters that probe less often than every `SILENT_MS_MAX`.
+ * A message sent this soon after one from the peer counts as a reply, and expects no response. Otherwise each ack of a
+ * neighbour's probe would cause a ping in clusters that probe less often than every `SILENT_MS_MAX`.
  */
 export const ANSWERING_MS_MAX = 100
-/** For the answer to a ping. */
 export const ANSWER_MS_MAX = 3_000
-/** A timer that is this late means that this process stalled. The answer may still be unread. */
-const STANDSTILL_MS = 150
+/**
+ * A ping timeout that fires this late means that this process stalled. The response may still be unread, so the peer is
+ * pinged again.
+ */
+const STALL_MS = 150
 
 export type KeepAliveOptions = {
   readonly clock: Clock
-  /** Rejects when there is no answer within `ANSWER_MS_MAX`. */
+  /** Rejects if there is no response within `PING_TIMEOUT_MS`. */
   readonly ping: (peer: PeerId) => Promise<unknown>
   readonly disconnect: (peer: PeerId) => void
 }
 
 export class KeepAlive {
   readonly #options: KeepAliveOptions
-  /** Peers that have not reacted, with the time of the first unanswered message on the monotonic clock; oldest first. */
+  /** Peers that have not responded, with the monotonic time of the first unanswered message, oldest first. */
   readonly #unanswered = new Map<PeerId, { readonly sinceMs: number; isPinged: boolean }>()
-  /** When the last message of a peer came. Only recent times matter. */
+  /** When each peer's last message arrived. Only recent times matter. */
   readonly #receivedMs = new Map<PeerId, number>()
-  /** Runs only while a reaction is due: an idle process should not wake up for it. */
+  /** Cancels the timer. It runs only while a response is outstanding, so that an idle process is not woken. */
   #cancel: (() => void) | null = null
 
   constructor(options: KeepAliveOptions) {
@@ -42,7 +44,7 @@ export class KeepAlive {
   stop(): void {
     this.#unanswered.clear()
     this.#receivedMs.clear()
-    this.#plan()
+    this.#schedule()
   }
 
   sent(peer: PeerId): void {
@@ -50,22 +52,22 @@ export class KeepAlive {
     const nowMs = this.#options.clock.monotonicMs()
     if (nowMs - (this.#receivedMs.get(peer) ?? Number.NEGATIVE_INFINITY) < ANSWERING_MS_MAX) return
     this.#unanswered.set(peer, { sinceMs: nowMs, isPinged: false })
-    this.#plan()
+    this.#schedule()
   }
 
   received(peer: PeerId): void {
     this.#receivedMs.set(peer, this.#options.clock.monotonicMs())
-    if (this.#unanswered.delete(peer)) this.#plan()
+    if (this.#unanswered.delete(peer)) this.#schedule()
   }
 
-  /** The connection has closed. */
+  /** Forgets a peer whose connection has closed. */
   gone(peer: PeerId): void {
     this.#receivedMs.delete(peer)
-    if (this.#unanswered.delete(peer)) this.#plan()
+    if (this.#unanswered.delete(peer)) this.#schedule()
   }
 
-  /** One timer, for the oldest peer without a ping. The next check covers the younger ones. */
-  #plan(): void {
+  /** Schedules one timer, for the oldest peer that has not been pinged. Later checks cover the other peers. */
+  #schedule(): void {
     const { clock } = this.#options
     const oldest = this.#unanswered.values().find(entry => !entry.isPinged)
     if (oldest === undefined) {
@@ -75,7 +77,7 @@ export class KeepAlive {
       this.#cancel ??= clock.after(Math.max(1, oldest.sinceMs + SILENT_MS_MAX - clock.monotonicMs()), () => {
         this.#cancel = null
         this.#check()
-        this.#plan()
+        this.#schedule()
       })
   }
 
@@ -90,9 +92,9 @@ export class KeepAlive {
         () => isUnanswered() && this.received(peer),
         () => {
           if (!isUnanswered()) return
-          if (clock.monotonicMs() - pingedMs <= ANSWER_MS_MAX + STANDSTILL_MS) return disconnect(peer)
+          if (clock.monotonicMs() - pingedMs <= ANSWER_MS_MAX + STALL_MS) return disconnect(peer)
           entry.isPinged = false
-          this.#plan()
+          this.#schedule()
         },
       )
     }

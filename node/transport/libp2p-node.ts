@@ -1,6 +1,6 @@
 /**
- * libp2p put together for this project: which parts, which limits, and what of its defaults is unsafe here. Imported
- * lazily, since it costs a quarter of a second.
+ * Configures libp2p: its modules, its limits, and the defaults that are unsafe here. This file is imported lazily,
+ * because loading it takes a quarter of a second.
  */
 import { privateKeyFromProtobuf } from '@libp2p/crypto/keys'
 import type { GossipSub } from '@libp2p/gossipsub'
@@ -21,23 +21,30 @@ export { multiaddr }
 export const peerIdOf = (privateKey: Uint8Array): string =>
   peerIdFromPrivateKey(privateKeyFromProtobuf(privateKey)).toString()
 
-/** A leader has one to every node; libp2p would prune at 300. */
+/** A leader has a connection to every node, and libp2p would start pruning at 300. */
 const CONNECTIONS_MAX = 4_096
-/** The default of 5 per second and host makes nodes behind one address lose each other. */
+/** With the default of 5 per second and host, nodes behind one address lose their connections. */
 const INBOUND_PER_SECOND_AND_HOST = 10_000
 const PENDING_INBOUND_MAX = 1_000
 const UPGRADE_MS_MAX = 5_000
 const STREAMS_PER_CONNECTION_MAX = 512
-/** Opened by the other side before this one is done with the handshake: all that was opened in one turn comes at once. */
+/**
+ * Streams that the peer may open before this side has finished the handshake. All streams opened in one event loop turn
+ * arrive at once.
+ */
 const EARLY_STREAMS_MAX = 64
-/** A paused reader holds at most one window; the reader's own limit must be above it, or the stream is reset. */
+/**
+ * A paused reader buffers at most one flow-control window. The read buffer limit must be larger, or the stream is
+ * reset.
+ */
 const WINDOW_BYTES_MAX = 1024 * 1024
 const READ_BUFFER_BYTES_MAX = 8 * 1024 * 1024
 export const DIAL_MS_MAX = 4_000
 
 /**
- * The same components, whose registrar lets only members' streams reach a service. Middleware (`node.use`) would be
- * the place, but libp2p appends every stream's handler to it and so calls old handlers with new streams.
+ * Wraps libp2p's components with a registrar that passes only members' streams to a service. Middleware (`node.use`)
+ * would be the natural place, but libp2p appends every stream's handler to the middleware list, and so calls old
+ * handlers with new streams.
  */
 const forMembersOnly = <Components extends { registrar: Registrar }>(
   components: Components,
@@ -66,14 +73,14 @@ export type NodeOptions = {
   readonly isMember: (connection: Connection) => boolean
 }
 
-/** Not started. */
+/** Creates the libp2p node without starting it. */
 export const createNode = async ({ privateKey, listen, gater, isMember }: NodeOptions) =>
   createLibp2p<{ hello: Hello; gossip: GossipSub }>({
     start: false,
     privateKey: privateKeyFromProtobuf(privateKey),
     addresses: { listen: [listen] },
-    // `idle.ts` closes idle connections, and `links.ts` those of non-members. A time-out of the socket would need messages that
-    // only keep it open.
+    // Socket timeouts are off, because they would require keep-alive traffic. `idle.ts` closes idle connections, and
+    // `links.ts` closes those of non-members.
     transports: [tcp({ inboundSocketInactivityTimeout: 0, outboundSocketInactivityTimeout: 0 })],
     connectionEncrypters: [components => coalesceWrites(noise({ crypto: noiseCrypto })(components))],
     streamMuxers: [
@@ -98,9 +105,9 @@ export const createNode = async ({ privateKey, listen, gater, isMember }: NodeOp
       reconnectRetries: 0,
       inboundUpgradeTimeout: UPGRADE_MS_MAX,
     },
-    // The protocols of a peer are needed when its connection closes, however old the entry is.
+    // A peer's protocols are needed when its connection closes, however old the peer store entry is.
     peerStore: { maxPeerAge: Number.POSITIVE_INFINITY },
-    // It would ping every connection every few seconds. `keep-alive.ts` pings only peers that do not react.
+    // The monitor would ping every connection every few seconds. `keep-alive.ts` pings only unresponsive peers.
     connectionMonitor: { enabled: false },
     services: {
       hello: (components: HelloComponents) => new Hello(forMembersOnly(components, isMember), [GOSSIPSUB]),

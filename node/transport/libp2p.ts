@@ -17,18 +17,18 @@ import { Violations } from './violations.ts'
 
 export type Libp2pOptions = {
   readonly privateKey: Uint8Array
-  /** `HOST:PORT`; port 0 for any free one. */
+  /** The `HOST:PORT` to listen on. Port 0 selects any free port. */
   readonly listen: string
   readonly clock: Clock
   readonly log: Log
-  /** 0 ≤ x < 1; for back-off. */
+  /** Returns a number in [0, 1), for backoff jitter. */
   readonly random?: () => number
 }
 
 export type TransportCounters = {
   /** Malformed frames, requests and published messages. */
   readonly malformed: number
-  /** One-way messages that were dropped: the queue was full, or there was no connection. */
+  /** One-way messages that were dropped because the queue was full or there was no connection. */
   readonly dropped: number
   /** The size of all queued one-way messages. */
   readonly queuedBytes: number
@@ -36,7 +36,7 @@ export type TransportCounters = {
 
 type Parts = typeof import('./libp2p-node.ts') & Pick<typeof import('./pubsub.ts'), 'wirePubsub'>
 
-/** Loads libp2p (some 300 ms) and prepares the node; `start` binds. */
+/** Loads libp2p, which takes about 300 ms, and creates the transport. The port is bound later, by `start`. */
 export const createLibp2pTransport = async (options: Libp2pOptions): Promise<Libp2pTransport> => {
   const [node, { wirePubsub }] = await Promise.all([import('./libp2p-node.ts'), import('./pubsub.ts')])
   return new Libp2pTransport(options, { ...node, wirePubsub }, node.peerIdOf(options.privateKey))
@@ -46,13 +46,13 @@ export class Libp2pTransport implements Transport {
   readonly self: PeerId
   readonly #options: Libp2pOptions
   readonly #parts: Parts
-  readonly #budgets: RateLimits
+  readonly #limits: RateLimits
   readonly #links: Links
   readonly #violations: Violations
-  readonly #reach: PeerConnector<Link>
+  readonly #connector: PeerConnector<Link>
   readonly #keepAlive: KeepAlive
   readonly #idle: IdleConnections<Link>
-  readonly #mail: Mail
+  readonly #messenger: Mail
   readonly #calls: PeerCalls
   readonly #rumorHandlers = new Map<Topic, (from: PeerId, message: unknown) => void>()
   readonly #peerHandlers: ((event: PeerEvent) => void)[] = []
@@ -66,18 +66,18 @@ export class Libp2pTransport implements Transport {
     this.self = self
     this.#options = options
     this.#parts = parts
-    const budgets = new RateLimits(clock)
-    this.#budgets = budgets
+    const limits = new RateLimits(clock)
+    this.#limits = limits
     this.#links = new Links({
       self,
       clock,
       log,
       onOpened: link => link.kind === 'member' && this.#confirm(link),
       onClosed: (link, cause) => this.#closed(link, cause),
-      isMemberHost: host => this.#reach.isMemberHost(host),
-      isBarred: peer => budgets.isBarred(peer),
+      isMemberHost: host => this.#connector.isMemberHost(host),
+      isBarred: peer => limits.isBarred(peer),
     })
-    this.#reach = new PeerConnector({
+    this.#connector = new PeerConnector({
       self,
       clock,
       random: options.random ?? Math.random,
@@ -85,13 +85,15 @@ export class Libp2pTransport implements Transport {
       connectionTo: peer => this.#confirmed(peer),
       onRefused: peer => this.#emit({ type: 'disconnected', peer, cause: 'refused' }),
     })
-    this.#violations = new Violations({ clock, log, limits: budgets, links: this.#links })
+    this.#violations = new Violations({ clock, log, limits, links: this.#links })
     const { onMalformed, maySay, onNonMember } = this.#violations
     this.#keepAlive = new KeepAlive({
       clock,
       ping: peer => this.#ping(peer),
       disconnect: peer => {
-        this.#links.member(peer)?.connection.abort(new DOMException('the peer is silent', 'TimeoutError'))
+        this.#links
+          .member(peer)
+          ?.connection.abort(new DOMException('the peer is unresponsive', 'TimeoutError'))
       },
     })
     this.#idle = new IdleConnections({
@@ -99,7 +101,7 @@ export class Libp2pTransport implements Transport {
       connections: () => this.#confirmedLinks(),
       close: link => this.#links.retire(link),
     })
-    this.#mail = new Mail({
+    this.#messenger = new Mail({
       clock,
       log,
       linkTo: peer => this.#confirmed(peer),
@@ -122,8 +124,8 @@ export class Libp2pTransport implements Transport {
     this.#calls = new PeerCalls({
       clock,
       links: this.#links,
-      reach: (peer, signal) => this.#reach.wait(peer, signal),
-      visit: (address, signal) => this.#visit(address, signal),
+      reach: (peer, signal) => this.#connector.wait(peer, signal),
+      visit: (address, signal) => this.#dialAddress(address, signal),
       onMalformed,
     })
   }
@@ -137,7 +139,7 @@ export class Libp2pTransport implements Transport {
       isMember: connection => this.#links.of(connection)?.kind === 'member',
     })
     node.addEventListener('connection:open', event => this.#links.opened(event.detail))
-    for (const { name, streamsMax, handle } of [...this.#mail.inbound(), ...this.#calls.inbound()]) {
+    for (const { name, streamsMax, handle } of [...this.#messenger.inbound(), ...this.#calls.inbound()]) {
       await node.handle(name, handle, { maxInboundStreams: streamsMax, maxOutboundStreams: streamsMax })
     }
     try {
@@ -154,16 +156,16 @@ export class Libp2pTransport implements Transport {
       onMalformed: this.#violations.onMalformed,
       log,
     })
-    this.#reach.start()
+    this.#connector.start()
   }
 
   async stop(): Promise<void> {
     if (this.#isStopped) return
     this.#isStopped = true
-    this.#reach.stop()
+    this.#connector.stop()
     this.#keepAlive.stop()
     this.#idle.stop()
-    for (const peer of this.#links.admitted) this.#mail.reset(peer)
+    for (const peer of this.#links.admitted) this.#messenger.reset(peer)
     await this.#node?.stop()
   }
 
@@ -175,20 +177,20 @@ export class Libp2pTransport implements Transport {
 
   send(to: PeerId, channel: Channel, message: unknown): boolean {
     if (this.#node === null || this.#isStopped || !this.#links.admitted.has(to)) return false
-    if (this.#confirmed(to) !== null) return this.#mail.send(to, channel, message, 'now')
-    const isComing = this.#links.member(to) !== undefined || this.#reach.hurry(to)
-    return isComing && this.#mail.send(to, channel, message, 'hold')
+    if (this.#confirmed(to) !== null) return this.#messenger.send(to, channel, message, 'now')
+    const isComing = this.#links.member(to) !== undefined || this.#connector.hurry(to)
+    return isComing && this.#messenger.send(to, channel, message, 'hold')
   }
 
-  onMessage: Transport['onMessage'] = (...given) => this.#mail.onMessage(...given)
+  onMessage: Transport['onMessage'] = (...args) => this.#messenger.onMessage(...args)
   onPublished: Transport['onPublished'] = (topic, handler) => void this.#rumorHandlers.set(topic, handler)
-  call: Transport['call'] = (...asked) => this.#calls.call(...asked)
-  callAddress: Transport['callAddress'] = (...asked) => this.#calls.callAddress(...asked)
-  onCall: Transport['onCall'] = (...given) => this.#calls.onCall(...given)
-  open: Transport['open'] = (...asked) => this.#calls.open(...asked)
+  call: Transport['call'] = (...args) => this.#calls.call(...args)
+  callAddress: Transport['callAddress'] = (...args) => this.#calls.callAddress(...args)
+  onCall: Transport['onCall'] = (...args) => this.#calls.onCall(...args)
+  open: Transport['open'] = (...args) => this.#calls.open(...args)
   onOpen: Transport['onOpen'] = acceptor => this.#calls.onOpen(acceptor)
-  missing: Transport['missing'] = () => this.#reach.missing()
-  setAddresses: Transport['setAddresses'] = (...known) => this.#reach.setAddresses(...known)
+  missing: Transport['missing'] = () => this.#connector.missing()
+  setAddresses: Transport['setAddresses'] = (...known) => this.#connector.setAddresses(...known)
   onPeer: Transport['onPeer'] = handler => void this.#peerHandlers.push(handler)
 
   publish(topic: Topic, message: unknown): void {
@@ -197,13 +199,13 @@ export class Libp2pTransport implements Transport {
 
   admit(peers: ReadonlySet<PeerId>): void {
     this.#links.admit(peers)
-    this.#budgets.keepOnly(this.#links.admitted)
-    this.#reach.admit(this.#links.admitted)
+    this.#limits.keepOnly(this.#links.admitted)
+    this.#connector.admit(this.#links.admitted)
   }
 
   setPersistentPeers(peers: ReadonlySet<PeerId> | null): void {
     this.#idle.keep(peers)
-    this.#reach.keep(peers)
+    this.#connector.keep(peers)
   }
 
   near(): ReadonlySet<PeerId> {
@@ -218,7 +220,7 @@ export class Libp2pTransport implements Transport {
     return {
       malformed: this.#violations.malformedCount,
       dropped: this.#droppedCount,
-      queuedBytes: this.#mail.queuedBytes(),
+      queuedBytes: this.#messenger.queuedBytes(),
     }
   }
 
@@ -237,7 +239,10 @@ export class Libp2pTransport implements Transport {
     return link?.isConfirmed === true ? link : null
   }
 
-  /** Only a node that has admitted this one answers. After a refusal it does so later, or disconnects. */
+  /**
+   * Confirms a connection with a hello, to which only a peer that has admitted this node responds. A peer that rejects
+   * the hello either admits this node later or disconnects.
+   */
   #confirm(link: Link): void {
     this.#node?.services.hello.greet(link.connection, AbortSignal.timeout(CONFIRM_MS_MAX)).then(
       () => {
@@ -245,8 +250,8 @@ export class Libp2pTransport implements Transport {
         link.isConfirmed = true
         this.#idle.used(link.peer)
         this.#emit({ type: 'connected', peer: link.peer })
-        this.#mail.flush(link.peer)
-        this.#reach.connected(link.peer, link)
+        this.#messenger.flush(link.peer)
+        this.#connector.connected(link.peer, link)
       },
       (error: unknown) =>
         this.#options.log.debug('a peer has not admitted this node yet', {
@@ -263,19 +268,21 @@ export class Libp2pTransport implements Transport {
   }
 
   #closed(link: Link, cause: CloseCause): void {
-    if (link.kind === 'guest' || this.#isStopped) return
-    this.#mail.reset(link.peer)
+    if (link.kind === 'non-member' || this.#isStopped) return
+    this.#messenger.reset(link.peer)
     this.#keepAlive.gone(link.peer)
     if (link.isConfirmed) {
       const isIdle = this.#idle.isResting(link)
       this.#emit({ type: 'disconnected', peer: link.peer, cause: isIdle ? 'idle' : cause })
-      this.#reach.lost(link.peer, isIdle ? 'expected' : 'broken')
+      this.#connector.lost(link.peer, isIdle ? 'expected' : 'broken')
     } else {
-      this.#reach.missed(link.peer, 'failed')
+      this.#connector.missed(link.peer, 'failed')
     }
   }
 
-  /** Tries the addresses in order. The events of an open connection report whether it is confirmed or lost. */
+  /**
+   * Tries the addresses in order. Once a connection is open, its own events report whether it was confirmed or lost.
+   */
   async #dial(peer: PeerId, addresses: readonly string[]): Promise<void> {
     let refusals = 0
     for (const address of addresses) {
@@ -283,7 +290,7 @@ export class Libp2pTransport implements Transport {
       const target = this.#parts.multiaddr(`${multiaddrOf(address)}/p2p/${peer}`)
       try {
         await this.#node.dial(target, { force: true, signal: AbortSignal.timeout(this.#parts.DIAL_MS_MAX) })
-        this.#reach.reachedAt(peer, address)
+        this.#connector.reachedAt(peer, address)
         return
       } catch (error) {
         if (isRefusal(error)) refusals += 1
@@ -293,30 +300,31 @@ export class Libp2pTransport implements Transport {
       }
     }
     if (this.#isStopped || this.#links.member(peer) !== undefined) return
-    this.#mail.reset(peer)
-    this.#reach.missed(peer, refusals > 0 && refusals === addresses.length ? 'refused' : 'failed')
+    this.#messenger.reset(peer)
+    this.#connector.missed(peer, refusals > 0 && refusals === addresses.length ? 'refused' : 'failed')
   }
 
-  async #visit(address: string, signal: AbortSignal): Promise<Connection> {
+  async #dialAddress(address: string, signal: AbortSignal): Promise<Connection> {
     const link = this.#memberLinkAt(address)
     if (link !== undefined) return link.connection
     if (this.#node === null) throw new Failure('E_UNREACHABLE', 'the transport is not started')
     const target = this.#parts.multiaddr(multiaddrOf(address))
     return this.#node.dial(target, { force: true, signal }).catch((cause: unknown) => {
-      // An own dial to the member at this address was faster, and a pair has one connection.
+      // A concurrent dial to the member at this address may have won, and a pair of members has only one connection.
       const crossed = this.#memberLinkAt(address)
       if (crossed !== undefined) return crossed.connection
-      throw new Failure(
-        'E_UNREACHABLE',
-        { message: `no Tutti node answers at ${address}`, why: messageOf(cause) },
-        { facts: { address, isRefused: isRefusal(cause) }, cause },
-      )
+      const message = `no Tutti node responds at ${address}`
+      const facts = { address, isRefused: isRefusal(cause) }
+      throw new Failure('E_UNREACHABLE', { message, why: messageOf(cause), facts, cause })
     })
   }
 
-  /** Also a member that has not admitted this node yet: it may be asked, too. */
+  /**
+   * Returns the connection to the member at this address, even if that member has not admitted this node yet: it still
+   * serves join calls.
+   */
   #memberLinkAt(address: string): Link | undefined {
-    const member = this.#reach.memberAt(address)
+    const member = this.#connector.memberAt(address)
     return member === null ? undefined : this.#links.member(member)
   }
 }

@@ -1,7 +1,7 @@
 /**
- * The table of connections, and the rules for accepting one. A connection belongs to a member or a guest until it closes. A
- * guest that becomes a member connects again, because gossipsub checks a connection only once. A pair of members has one
- * connection; the gater decides which of two survives.
+ * The connection table, and the rules for accepting a connection. A connection is classified as member or non-member
+ * for its whole life. A non-member that becomes a member reconnects, because gossipsub checks a connection only once. A
+ * pair of members has one connection, and libp2p's connection gater decides which of two survives.
  */
 import type { Connection, ConnectionGater, MultiaddrConnection, StreamMessageEvent } from '@libp2p/interface'
 import type { Clock } from '../async/clock.ts'
@@ -16,11 +16,11 @@ import {
 } from './guests.ts'
 import type { PeerId } from './transport.ts'
 
-/** The other side must treat us as a member within this. */
+/** The peer must confirm within this time that it has admitted this node. */
 export const CONFIRM_MS_MAX = 5_000
-const GUEST_CHECK_MS = 250
-const VISIT_IDLE_MS_MAX = 2_000
-/** Expelled peers that are not dialled any more. */
+const NON_MEMBER_CHECK_MS = 250
+const LINGER_MS = 2_000
+/** How many removed members are remembered, so that outbound connections to them are denied. */
 const EXPELLED_MAX = 4_096
 
 export type CloseCause = 'closed' | 'timeout'
@@ -28,13 +28,16 @@ export type CloseCause = 'closed' | 'timeout'
 export type Link = {
   readonly connection: Connection
   readonly peer: PeerId
-  readonly kind: 'member' | 'guest'
+  readonly kind: 'member' | 'non-member'
   readonly openedAtMs: number
   /** Cancels the timer for this connection. */
   cancelWatch: () => void
-  /** Both sides have admitted each other: the peer has answered as it answers members only. */
+  /** True once both sides have admitted each other, which the peer's response to the hello proves. */
   isConfirmed: boolean
-  /** Running calls. The connection of a guest that was admitted meanwhile closes with the last one. */
+  /**
+   * The number of running calls. A retiring connection, such as that of a newly admitted non-member, closes when the
+   * last one finishes.
+   */
   callCount: number
   isRetiring: boolean
 }
@@ -45,9 +48,9 @@ export type LinksOptions = {
   readonly log: Log
   readonly onOpened: (link: Link) => void
   readonly onClosed: (link: Link, cause: CloseCause) => void
-  /** Hosts of members. They are never refused before the handshake. */
+  /** Whether a member has an address on this host. Such hosts are never rejected before the handshake. */
   readonly isMemberHost: (host: string) => boolean
-  /** Whether a member is barred for a while. */
+  /** Whether a member is temporarily banned for exceeding its rate limit. */
   readonly isBarred: (peer: PeerId) => boolean
 }
 
@@ -65,19 +68,19 @@ const causeOf = (error: (Error & { code?: unknown }) | undefined): CloseCause =>
 
 export class Links {
   readonly #options: LinksOptions
-  readonly #guests: GuestLimits
+  readonly #nonMembers: GuestLimits
   readonly #byConnection = new Map<string, Link>()
   readonly #members = new Map<PeerId, Link>()
-  /** Own dials in their handshake, with the time of the TCP connection. */
+  /** Outbound dials that are in their handshake, with the time at which each began. */
   readonly #crossing = new Map<PeerId, number>()
-  /** Members whose connection was accepted and is not open yet, with the time. */
+  /** Members whose inbound connection was accepted but is not open yet, with the time of acceptance. */
   readonly #arriving = new Map<PeerId, number>()
   readonly #expelled = new Set<PeerId>()
   #admitted: ReadonlySet<PeerId> = new Set()
 
   constructor(options: LinksOptions) {
     this.#options = options
-    this.#guests = new GuestLimits(options.clock)
+    this.#nonMembers = new GuestLimits(options.clock)
   }
 
   get admitted(): ReadonlySet<PeerId> {
@@ -104,11 +107,11 @@ export class Links {
     for (const link of this.all()) {
       if (link.kind === 'member' && !peers.has(link.peer))
         link.connection.abort(new Error('no longer a member'))
-      if (link.kind === 'guest' && peers.has(link.peer)) this.retire(link)
+      if (link.kind === 'non-member' && peers.has(link.peer)) this.retire(link)
     }
   }
 
-  /** An own dial has ended, with or without success. */
+  /** Called when an outbound dial has finished, successfully or not. */
   dialEnded(peer: PeerId): void {
     this.#crossing.delete(peer)
   }
@@ -121,13 +124,13 @@ export class Links {
     link.callCount -= 1
     if (link.isRetiring) return this.retire(link)
     if (link.kind === 'member' || link.connection.direction === 'inbound' || link.callCount > 0) return
-    // An own connection to a non-member stays open for a moment, for a second call.
-    this.#options.clock.after(VISIT_IDLE_MS_MAX, () => {
+    // An outbound connection to a non-member stays open briefly, for a second call.
+    this.#options.clock.after(LINGER_MS, () => {
       if (link.callCount === 0 && this.#byConnection.has(link.connection.id)) this.retire(link)
     })
   }
 
-  /** Closes a connection after its calls have ended and its data is sent. */
+  /** Closes a connection gracefully, after its calls have finished and its data is sent. */
   retire(link: Link): void {
     link.isRetiring = true
     if (link.callCount > 0) return
@@ -140,14 +143,14 @@ export class Links {
     if (this.#expelled.size > EXPELLED_MAX && oldest !== undefined) this.#expelled.delete(oldest)
   }
 
-  /** From libp2p's `connection:open`. */
+  /** Handles libp2p's `connection:open` event. */
   opened(connection: Connection): void {
     const { clock, onOpened, onClosed } = this.#options
     const peer = connection.remotePeer.toString()
     const link: Link = {
       connection,
       peer,
-      kind: this.#admitted.has(peer) ? 'member' : 'guest',
+      kind: this.#admitted.has(peer) ? 'member' : 'non-member',
       openedAtMs: clock.monotonicMs(),
       cancelWatch: () => {},
       isConfirmed: false,
@@ -161,12 +164,12 @@ export class Links {
       if (!this.#byConnection.delete(connection.id)) return
       link.cancelWatch()
       if (this.#members.get(peer) === link) this.#members.delete(peer)
-      if (link.kind === 'guest') this.#guests.left()
+      if (link.kind === 'non-member') this.#nonMembers.left()
       onClosed(link, causeOf(event.error))
     })
-    if (link.kind === 'guest') {
-      this.#guests.entered()
-      this.#watchGuest(link)
+    if (link.kind === 'non-member') {
+      this.#nonMembers.entered()
+      this.#watchNonMember(link)
     } else {
       const older = this.#members.get(peer)
       this.#members.set(peer, link)
@@ -183,28 +186,28 @@ export class Links {
     })
   }
 
-  #watchGuest(link: Link): void {
+  #watchNonMember(link: Link): void {
     const { clock, log } = this.#options
-    link.cancelWatch = clock.after(GUEST_CHECK_MS, () => {
+    link.cancelWatch = clock.after(NON_MEMBER_CHECK_MS, () => {
       const ageMs = clock.monotonicMs() - link.openedAtMs
       const isTooOld = ageMs > (link.callCount > 0 ? GUEST_JOIN_MS_MAX : GUEST_IDLE_MS_MAX)
-      if (!isTooOld && link.connection.streams.length <= GUEST_STREAMS_MAX) return this.#watchGuest(link)
+      if (!isTooOld && link.connection.streams.length <= GUEST_STREAMS_MAX) return this.#watchNonMember(link)
       log.debug('connection of a non-member closed', {
         peer: link.peer,
         ageMs,
         streams: link.connection.streams.length,
       })
-      link.connection.abort(new Error('the time of a non-member is over'))
+      link.connection.abort(new Error('non-member connection limit exceeded'))
     })
   }
 
-  /** libp2p accepts every connection by default. */
+  /** Returns the connection gater. Without one, libp2p accepts every connection. */
   gater(): ConnectionGater {
     const { isMemberHost } = this.#options
     return {
       denyInboundConnection: connection => {
         const host = hostOf(connection)
-        return this.#guests.isFlooding(host) && !isMemberHost(host)
+        return this.#nonMembers.isFlooding(host) && !isMemberHost(host)
       },
       denyOutboundConnection: peer => this.#deniesDial(peer.toString()),
       denyInboundEncryptedConnection: (peer, connection) => this.#deniesInbound(peer.toString(), connection),
@@ -213,8 +216,8 @@ export class Links {
   }
 
   /**
-   * Called before the first packet. When the peer has just opened a connection, it would take a further dial for a sign that
-   * this connection is dead.
+   * Called before the first packet. Denies a dial if the peer has just opened a connection, because the peer would take
+   * the dial as a sign that this connection is dead.
    */
   #deniesDial(peer: PeerId): boolean {
     if (this.#options.isBarred(peer)) return true
@@ -226,10 +229,11 @@ export class Links {
   }
 
   #deniesInbound(peer: PeerId, connection: MultiaddrConnection): boolean {
-    // A removed member may still call join, and learns there that it was removed.
-    if (!this.#admitted.has(peer)) return this.#deniesGuest(peer, connection)
+    // A removed member may still use the join protocol, which is how it learns of its removal.
+    if (!this.#admitted.has(peer)) return this.#deniesNonMember(peer, connection)
     if (this.#options.isBarred(peer)) return true
     const nowMs = this.#options.clock.monotonicMs()
+    // When both sides dial simultaneously, the dial of the lower id wins.
     const isLower = this.#options.self < peer
     const crossingMs = this.#crossing.get(peer)
     if (isLower && crossingMs !== undefined && nowMs - crossingMs < CROSSING_MS) return true
@@ -237,7 +241,7 @@ export class Links {
     const isYoung = older !== undefined && nowMs - older.openedAtMs < CROSSING_MS
     if (isLower && isYoung && older.connection.direction === 'outbound') return true
     this.#arriving.set(peer, nowMs)
-    // The peer dials only without a connection, so it has lost this one.
+    // A peer dials only when it has no connection, so it must have lost the older one.
     older?.connection.abort(new Error('replaced by a newer connection'))
     return false
   }
@@ -246,19 +250,17 @@ export class Links {
     return this.#expelled.has(peer) || this.#members.has(peer)
   }
 
-  #deniesGuest(peer: PeerId, connection: MultiaddrConnection): boolean {
-    if (!this.#guests.mayEnter(hostOf(connection))) {
-      this.#options.log.debug('connection of a non-member refused: too many', {
-        peer,
-        host: hostOf(connection),
-      })
+  #deniesNonMember(peer: PeerId, connection: MultiaddrConnection): boolean {
+    const host = hostOf(connection)
+    if (!this.#nonMembers.mayEnter(host)) {
+      this.#options.log.debug('non-member connection rejected: too many', { peer, host })
       return true
     }
     let bytes = 0
     connection.addEventListener('message', (event: StreamMessageEvent) => {
       bytes += event.data.byteLength
       if (bytes > GUEST_BYTES_MAX && !this.#admitted.has(peer))
-        connection.abort(new Error('a non-member sends too much'))
+        connection.abort(new Error('a non-member sent too much data'))
     })
     return false
   }

@@ -1,4 +1,7 @@
-/** One-way messages over libp2p: an outbox per peer and channel outward, decoded frames to one handler inward. */
+/**
+ * One-way messages over libp2p. Outbound messages go through one outbox per peer and channel. Inbound frames are
+ * decoded and passed to the channel's handler.
+ */
 import type { Connection, Stream } from '@libp2p/interface'
 import type { Clock } from '../async/clock.ts'
 import { Failure, messageOf } from '../diagnostics/errors.ts'
@@ -24,10 +27,13 @@ export type MailOptions = {
   readonly linkTo: (peer: PeerId) => Link | null
   readonly isMember: (connection: Connection) => boolean
   readonly onNonMember: (from: PeerId) => void
-  /** A message was sent to the peer, or came from it. */
+  /** Called when a message was sent to the peer. `onHeard` is called when one was received from it. */
   readonly onSent: (to: PeerId) => void
   readonly onHeard: (from: PeerId) => void
-  /** False: the peer is above its rate limit, and its connection closes. */
+  /**
+   * Charges a message to the peer's rate limit. Returns false if the limit is exceeded, in which case the connection is
+   * closed.
+   */
   readonly maySay: (from: PeerId, channel: Channel, bytes: number) => boolean
   readonly onMalformed: (from: PeerId, reason: string) => void
   readonly onDropped: (to: PeerId, channel: Channel) => void
@@ -46,7 +52,7 @@ export class Mail {
     this.#handlers.set(channel, handler)
   }
 
-  /** `hold` keeps the message until the connection is open. False: dropped. */
+  /** Queues a message. With `hold`, it waits until the connection is open. Returns false if the message was dropped. */
   send(to: PeerId, channel: Channel, message: unknown, how: 'now' | 'hold'): boolean {
     const payload = encode(message)
     if (payload.byteLength > FRAME_BYTES_MAX) {
@@ -69,12 +75,12 @@ export class Mail {
     return false
   }
 
-  /** The connection is open: sends what was held. */
+  /** Sends the held messages. Called when the connection has opened. */
   flush(peer: PeerId): void {
     for (const outbox of this.#outboxes.get(peer)?.values() ?? []) outbox.flushSoon()
   }
 
-  /** The connection has closed: drops the streams and queues. */
+  /** Discards the peer's streams and queues. Called when the connection has closed. */
   reset(peer: PeerId): void {
     for (const outbox of this.#outboxes.get(peer)?.values() ?? []) outbox.reset()
     this.#outboxes.delete(peer)
@@ -102,7 +108,7 @@ export class Mail {
     return outbox
   }
 
-  /** libp2p's handlers, one per channel. Only members may open these streams. */
+  /** Returns the libp2p stream handlers, one per channel. Only members may open these streams. */
   inbound(): readonly StreamHandler[] {
     return CHANNELS.map(channel => ({
       name: wireChannel(channel),
@@ -124,7 +130,7 @@ export class Mail {
         if (!maySay(from, channel, payload.byteLength)) return stop()
         onHeard(from)
         try {
-          // A copy: an entry that stays in the log must not keep the whole packet in memory.
+          // Copies the payload, so that an entry retained in the Raft log does not pin the whole packet in memory.
           this.#handlers.get(channel)?.(from, decode(new Uint8Array(payload)))
         } catch (thrown) {
           if (!(thrown instanceof Failure)) {

@@ -1,6 +1,6 @@
 /**
- * Seals data to a node, whose public key is its peer id: an ephemeral X25519 exchange, then AES-256-GCM. The Ed25519 keys of the nodes
- * are converted for it, as age does with SSH keys.
+ * Public-key encryption to a node, whose peer id contains its public key: an ephemeral X25519 exchange, then
+ * AES-256-GCM. The nodes' Ed25519 keys are converted to X25519, as the age tool does with SSH keys.
  */
 import {
   createCipheriv,
@@ -22,13 +22,13 @@ const TAG_BYTES = 16
 /** Each message has a key of its own, so the nonce may be constant. */
 const NONCE = Buffer.alloc(12)
 
-/** Loaded with the first secret only. */
+/** Loaded lazily, when the first secret is used. */
 const curve = async () => (await import('@noble/curves/ed25519.js')).ed25519.utils
 
-const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64url')
+const base64url = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64url')
 
 const publicKeyOf = (raw: Uint8Array): KeyObject =>
-  createPublicKey({ format: 'jwk', key: { kty: 'OKP', crv: 'X25519', x: text(raw) } })
+  createPublicKey({ format: 'jwk', key: { kty: 'OKP', crv: 'X25519', x: base64url(raw) } })
 
 const rawOf = (key: KeyObject): Buffer => Buffer.from(key.export({ format: 'jwk' }).x as string, 'base64url')
 
@@ -43,7 +43,7 @@ const openAs = async (own: Ed25519PrivateKey, sealed: Uint8Array): Promise<Uint8
   const recipient = toMontgomery(own.publicKey.raw)
   // libp2p's private key is the seed, then the public key.
   const secret = toMontgomerySecret(own.raw.subarray(0, KEY_BYTES))
-  const key = { kty: 'OKP', crv: 'X25519', x: text(recipient), d: text(secret) }
+  const key = { kty: 'OKP', crv: 'X25519', x: base64url(recipient), d: base64url(secret) }
   const sender = sealed.subarray(0, KEY_BYTES)
   try {
     const shared = diffieHellman({
@@ -61,7 +61,7 @@ const openAs = async (own: Ed25519PrivateKey, sealed: Uint8Array): Promise<Uint8
 const recoveryKeyOf = async (seed: Uint8Array): Promise<Ed25519PrivateKey> =>
   (await import('@libp2p/crypto/keys')).generateKeyPairFromSeed('Ed25519', seed)
 
-/** Has the type `NodeKeys` of `node/secrets/`. */
+/** Implements `NodeKeys` of `node/secrets/`. */
 export const createNodeKeys = ({ privateKey }: Pick<Identity, 'privateKey'>) => ({
   async seal(to: string, data: Uint8Array): Promise<Uint8Array> {
     const { peerIdFromString } = await import('@libp2p/peer-id')

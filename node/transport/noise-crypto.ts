@@ -1,6 +1,6 @@
 /**
- * Noise's cryptography with its keys prepared once for each connection. By itself it hands the bytes of the key to
- * node:crypto for every record, where finding out what they are takes longer than sealing ten kilobytes.
+ * Crypto for the Noise protocol that caches one KeyObject per session key. The default implementation passes raw key
+ * bytes to node:crypto for every record, and importing them takes longer than encrypting 10 KB.
  */
 import { createCipheriv, createDecipheriv, createSecretKey, type KeyObject } from 'node:crypto'
 import type { ICryptoInterface } from '@libp2p/noise'
@@ -8,10 +8,10 @@ import { defaultCrypto } from '@libp2p/noise/crypto'
 
 const CIPHER = 'chacha20-poly1305'
 const TAG_BYTES = 16
-/** Below it the default, which is WebAssembly then, is faster. */
+/** Below this size the default implementation, which then uses WebAssembly, is faster. */
 const NATIVE_BYTES_MIN = 512
 
-/** A session keeps the array of its key for as long as it lives, and never writes into it. */
+/** Keyed by the key's byte array, which a Noise session retains for its whole life and never mutates. */
 const prepared = new WeakMap<Uint8Array, KeyObject>()
 
 const keyOf = (bytes: Uint8Array): KeyObject => {
@@ -41,7 +41,7 @@ export const noiseCrypto: ICryptoInterface = {
     decipher.setAAD(ad, { plaintextLength: length })
     decipher.setAuthTag(bytes.subarray(length))
     const opened = decipher.update(bytes.subarray(0, length))
-    // Throws when the tag does not fit; a stream cipher holds nothing back until here.
+    // Throws if the authentication tag is wrong. A stream cipher buffers nothing, so `final` returns no data.
     decipher.final()
     return opened
   },

@@ -1,19 +1,23 @@
 /**
- * One-way messages to one peer on one channel: frames queued in one round of the event loop leave in one write, over one
- * long-lived stream that is opened when first needed. What does not fit is dropped: Raft and SWIM send again.
+ * The send queue for one peer and channel. Frames queued in one event loop turn are batched into one write, over a
+ * long-lived stream that is opened on first use. Frames that overflow the queue are dropped, because Raft and SWIM
+ * retransmit.
  */
 import type { Clock } from '../async/clock.ts'
 
-/** Queued for one peer on one channel. libp2p does not limit its write buffer. */
+/** The queue limit per peer and channel. It is needed because libp2p does not limit its write buffer. */
 export const QUEUE_BYTES_MAX = 8 * 1024 * 1024
-/** One write; a larger frame travels alone. */
+/** The largest batch per write. A larger frame is written on its own. */
 const BATCH_BYTES_MAX = 256 * 1024
-/** After a stream failed or was refused, the next one opens after this delay. */
+/** The delay before a failed or rejected stream is reopened. */
 const REOPEN_DELAY_MS = 100
 
 /** The writing half of a stream. */
 export type Writable = {
-  /** False: full until the `onDrain` given at opening. Throws when closed. */
+  /**
+   * Returns false if the caller should wait for the `onDrain` callback that it passed when opening. Throws if the
+   * stream is closed.
+   */
   write(bytes: Uint8Array): boolean
   close(): void
 }
@@ -30,7 +34,7 @@ export class Outbox {
   #isFull = false
   #isFlushPlanned = false
   #openNotBeforeMs = 0
-  /** Raised by every reset, so that events of older streams are ignored. */
+  /** Incremented by every reset, so that events from older streams are ignored. */
   #generation = 0
 
   constructor(open: OpenWritable, clock: Clock) {
@@ -42,7 +46,10 @@ export class Outbox {
     return this.#queuedBytes
   }
 
-  /** Queues without opening anything: for frames that wait for a connection. False: dropped. */
+  /**
+   * Queues a frame without opening a stream, while the connection is being established. Returns false if the frame was
+   * dropped.
+   */
   hold(frame: Uint8Array): boolean {
     const isFull = this.#frames.length > 0 && this.#queuedBytes + frame.byteLength > QUEUE_BYTES_MAX
     if (isFull) return false
@@ -51,7 +58,7 @@ export class Outbox {
     return true
   }
 
-  /** Queues and writes at the end of this round of the event loop. False: dropped. */
+  /** Queues a frame, to be written at the end of this event loop turn. Returns false if the frame was dropped. */
   send(frame: Uint8Array): boolean {
     const mustWait = this.#stream === null && !this.#isOpening
     if (mustWait && this.#clock.monotonicMs() < this.#openNotBeforeMs) return false
@@ -60,7 +67,7 @@ export class Outbox {
     return true
   }
 
-  /** Writes at the end of this turn of the event loop: the messages of a hundred clients are one packet then. */
+  /** Flushes at the end of this event loop turn, so that the messages for many clients share one packet. */
   flushSoon(): void {
     if (this.#isFlushPlanned) return
     this.#isFlushPlanned = true
@@ -70,7 +77,7 @@ export class Outbox {
     })
   }
 
-  /** The connection has closed, so the queue is stale. */
+  /** Discards the queue and the stream. Called when the connection has closed, which makes the queue stale. */
   reset(): void {
     this.#generation += 1
     this.#frames = []

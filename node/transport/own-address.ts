@@ -1,4 +1,4 @@
-/** Which IP addresses a host name stands for here, and which of this machine's own addresses others come in at. */
+/** Resolves this node's hostnames to IP addresses, and finds the local address to bind for an advertised one. */
 import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
 import { networkInterfaces } from 'node:os'
@@ -13,12 +13,14 @@ export type LookUp = (name: string) => Promise<readonly string[]>
 export const lookUpName: LookUp = async name =>
   (await lookup(name, { all: true })).map(found => found.address)
 
-/** What Debian's installer writes into /etc/hosts for the machine's own name (Debian Reference, 5.1.1). */
+/**
+ * The loopback address to which Debian's installer maps the machine's hostname in /etc/hosts (Debian Reference, 5.1.1).
+ */
 const DEBIAN_OWN_NAME = '127.0.1.1'
 
 /**
- * The one IP address to use for `host`, IPv4 if it has one. Throws E_INVALID when the name stands for none, and E_UNREACHABLE
- * when that cannot be found out now, as at the start of a machine: a service then tries again.
+ * Resolves `host` to one IP address, preferring IPv4. Throws E_INVALID if the name has no address. Throws E_UNREACHABLE
+ * if DNS is temporarily unavailable, as during boot, so that the service manager retries.
  */
 export const ipAddressOf = async (
   host: string,
@@ -35,12 +37,12 @@ export const ipAddressOf = async (
   const chosen = others.find(address => isIP(address) === 4) ?? others[0]
   if (chosen !== undefined) return chosen
   if (found.length === 0) throw unknownName(host, flag, 'the name has no address')
-  return outwardAddress({ host: '0.0.0.0', port: 0 }, interfaces)
+  return externalAddress({ host: '0.0.0.0', port: 0 }, interfaces)
 }
 
 /**
- * Where programs of this machine can listen so that callers of `address` reach them: that address, or, when a router
- * translates it, the machine's own.
+ * Returns the address to bind in order to be reachable at `address`: that address itself, or the machine's own address
+ * if it is behind NAT.
  */
 export const bindAddressFor = (
   address: string,
@@ -49,24 +51,24 @@ export const bindAddressFor = (
 ): string => {
   const own = Object.values(interfaces).flatMap(entries => (entries ?? []).map(entry => entry.address))
   const isOwn = isWildcard(address) || isLoopback(address) || own.includes(address)
-  // Without any network yet, the address may still come.
+  // If the machine has no network yet, the address may still be assigned later.
   if (isOwn || own.every(isLoopback)) return address
-  return outwardAddress(listen, interfaces)
+  return externalAddress(listen, interfaces)
 }
 
-const outwardAddress = (listen: HostPort, interfaces: Interfaces): string =>
+const externalAddress = (listen: HostPort, interfaces: Interfaces): string =>
   hostPortOf(advertisedAddresses(listen, interfaces)[0] as string).host
 
 const noNameServer = (host: string, flag: string): Failure =>
   new Failure('E_UNREACHABLE', {
     message: `${flag} ${host} cannot be resolved now`,
-    why: 'no name server answers',
-    try: 'start the node again when one does, add the name to /etc/hosts, or name an IP address',
+    why: 'no DNS server responds',
+    try: 'start the node again when one does, add the name to /etc/hosts, or specify an IP address',
   })
 
 const unknownName = (host: string, flag: string, why: string): Failure =>
   new Failure('E_INVALID', {
     message: `${flag} ${host} is not a name that this machine can resolve`,
     why,
-    try: `name an IP address: ${flag} ${flag === '--listen' ? '10.0.0.11:7701' : '10.0.0.11'}`,
+    try: `specify an IP address: ${flag} ${flag === '--listen' ? '10.0.0.11:7701' : '10.0.0.11'}`,
   })

@@ -1,23 +1,25 @@
-/** Connects to members: keeps their addresses, plans dials, and wakes those that wait for a connection. */
+/**
+ * Connects to members: stores their addresses, schedules dials, and wakes callers that are waiting for a connection.
+ */
 import type { Clock } from '../async/clock.ts'
 import { Failure } from '../diagnostics/errors.ts'
 import { DialLoop, type DialOutcome } from './dial-loop.ts'
 import { hostPortOf, isHostPort } from './host-port.ts'
 import type { PeerId } from './transport.ts'
 
-/** Addresses kept per peer. */
+/** The most addresses stored per peer. */
 export const ADDRESSES_MAX = 8
 
 export type PeerConnectorOptions<Connection> = {
   readonly self: PeerId
   readonly clock: Clock
-  /** 0 ≤ x < 1. */
+  /** Returns a number in [0, 1). */
   readonly random: () => number
-  /** Starts one attempt at these addresses, best first. Its end is reported with `connected` or `missed`. */
+  /** Starts one attempt over these addresses, in order. The caller reports its outcome with `connected` or `missed`. */
   readonly dial: (peer: PeerId, addresses: readonly string[]) => void
-  /** The connection to a member, when both sides have admitted each other. */
+  /** Returns the connection to a member, or null until both sides have admitted each other. */
   readonly connectionTo: (peer: PeerId) => Connection | null
-  /** A dial was refused. Called once until the next connection. */
+  /** Called when a dial is refused, at most once until the next connection. */
   readonly onRefused: (peer: PeerId) => void
 }
 
@@ -26,11 +28,11 @@ export class PeerConnector<Connection> {
   readonly #dialLoop: DialLoop
   readonly #addresses = new Map<PeerId, readonly string[]>()
   /** The address of the last successful dial to each peer. */
-  readonly #worked = new Map<PeerId, string>()
+  readonly #lastGood = new Map<PeerId, string>()
   readonly #waiting = new Map<PeerId, Set<(connection: Connection | null) => void>>()
   readonly #refused = new Set<PeerId>()
   #admitted: ReadonlySet<PeerId> = new Set()
-  #kept: ReadonlySet<PeerId> | null = null
+  #persistent: ReadonlySet<PeerId> | null = null
   #isRunning = false
 
   constructor(options: PeerConnectorOptions<Connection>) {
@@ -53,22 +55,22 @@ export class PeerConnector<Connection> {
   admit(peers: ReadonlySet<PeerId>): void {
     this.#admitted = peers
     for (const peer of this.#refused) if (!peers.has(peer)) this.#refused.delete(peer)
-    for (const peer of this.#worked.keys()) if (!peers.has(peer)) this.#worked.delete(peer)
+    for (const peer of this.#lastGood.keys()) if (!peers.has(peer)) this.#lastGood.delete(peer)
     this.#updateTargets()
   }
 
-  /** Sets the persistent peers; null: all. */
+  /** Sets the peers to keep connected. Null means all. */
   keep(peers: ReadonlySet<PeerId> | null): void {
-    this.#kept = peers
+    this.#persistent = peers
     this.#updateTargets()
   }
 
   /** Persistent peers without a connection. */
   missing(): ReadonlySet<PeerId> {
     const { self, connectionTo } = this.#options
-    const wanted = [...(this.#kept ?? this.#admitted)]
+    const persistent = [...(this.#persistent ?? this.#admitted)]
     return new Set(
-      wanted.filter(peer => peer !== self && this.#admitted.has(peer) && connectionTo(peer) === null),
+      persistent.filter(peer => peer !== self && this.#admitted.has(peer) && connectionTo(peer) === null),
     )
   }
 
@@ -83,9 +85,9 @@ export class PeerConnector<Connection> {
     this.#dialLoop.refresh(peer)
   }
 
-  /** A dial to this address succeeded: the next one begins with it. */
+  /** Records a successful dial, so that the next dial tries this address first. */
   reachedAt(peer: PeerId, address: string): void {
-    this.#worked.set(peer, address)
+    this.#lastGood.set(peer, address)
   }
 
   /** Whether a member has an address on this host. */
@@ -102,11 +104,11 @@ export class PeerConnector<Connection> {
     return null
   }
 
-  /** Whether a dial from the peer would cross an own one. */
+  /** Whether an inbound dial from the peer would be simultaneous with an outbound one. */
   isHandshaking = (peer: PeerId): boolean => this.#dialLoop.isHandshaking(peer)
-  /** A message waits: true when a dial runs or is about to start. */
+  /** Dials for a pending one-way message. Returns true if a dial is running or about to start. */
   hurry = (peer: PeerId): boolean => this.#dialLoop.hurry(peer)
-  /** The peer can probably be reached now. */
+  /** Resets the backoff, because the peer is probably reachable now. */
   refresh = (peer: PeerId): void => this.#dialLoop.refresh(peer)
   lost = (peer: PeerId, how: 'broken' | 'expected'): void => this.#dialLoop.lost(peer, how)
 
@@ -125,14 +127,17 @@ export class PeerConnector<Connection> {
     this.#options.onRefused(peer)
   }
 
-  /** The connection to a member, dialled when needed; E_UNREACHABLE when that fails or the signal aborts. */
+  /**
+   * Returns the connection to a member, and dials it if needed. Throws E_UNREACHABLE if that fails or the signal
+   * aborts.
+   */
   async wait(peer: PeerId, signal: AbortSignal): Promise<Connection> {
     const connection = this.#options.connectionTo(peer)
     if (connection !== null) return connection
     const isMember = this.#admitted.has(peer)
     const isPossible = this.#addressesOf(peer).length > 0 || this.#dialLoop.isDialing(peer)
     if (!this.#isRunning || !isMember || !isPossible) {
-      const why = isMember ? 'no address of it is known' : 'it is not a member'
+      const why = isMember ? 'it has no known address' : 'it is not a member'
       throw new Failure('E_UNREACHABLE', { message: `node ${peer} cannot be reached`, why })
     }
     this.#dialLoop.nudge(peer)
@@ -144,7 +149,7 @@ export class PeerConnector<Connection> {
     if (reached !== null) return reached
     throw new Failure('E_UNREACHABLE', {
       message: `node ${peer} cannot be reached`,
-      why: `nothing answers at ${this.#addressesOf(peer).join(', ')}`,
+      why: `no response from ${this.#addressesOf(peer).join(', ')}`,
     })
   }
 
@@ -155,15 +160,15 @@ export class PeerConnector<Connection> {
   /** The address that worked last, then the others in their order. */
   #inOrder(peer: PeerId): readonly string[] {
     const all = this.#addressesOf(peer)
-    const worked = this.#worked.get(peer)
-    return worked === undefined || !all.includes(worked) ? all : [...new Set([worked, ...all])]
+    const lastGood = this.#lastGood.get(peer)
+    return lastGood === undefined || !all.includes(lastGood) ? all : [...new Set([lastGood, ...all])]
   }
 
   #updateTargets(): void {
     if (!this.#isRunning) return
     const { self, connectionTo } = this.#options
     const reachable = [...this.#admitted].filter(peer => peer !== self && this.#addressesOf(peer).length > 0)
-    this.#dialLoop.want(new Set(reachable), this.#kept)
+    this.#dialLoop.want(new Set(reachable), this.#persistent)
     for (const peer of reachable) if (connectionTo(peer) !== null) this.#dialLoop.connected(peer)
   }
 

@@ -1,4 +1,7 @@
-/** Gossipsub for small, rare rumours: signed by the author, relayed by members, and only of admitted authors. */
+/**
+ * Broadcasts small, rare messages (rumors) with gossipsub. A rumor is signed by its author, relayed by members, and
+ * accepted only if the author is a member.
+ */
 import {
   type GossipSub,
   type GossipSubComponents,
@@ -11,10 +14,10 @@ import type { Log } from '../diagnostics/log.ts'
 import { decode, encode } from '../encoding/codec.ts'
 import type { PeerId, Topic } from './transport.ts'
 
-/** A rumour is a few hundred bytes; what is larger belongs on a stream. */
+/** A rumor is normally a few hundred bytes. Larger data belongs on a stream. */
 export const RUMOR_BYTES_MAX = 64 * 1024
 const OUTBOUND_BYTES_MAX = 4 * 1024 * 1024
-/** The interval for unused scores. Each run wakes the process. */
+/** The decay interval of peer scores. It is long because scores are unused, and each run wakes the process. */
 const SCORES_MS = 30_000
 
 /** The version of the protocol that all members speak. */
@@ -23,33 +26,36 @@ export const GOSSIPSUB = '/meshsub/1.2.0'
 const TOPICS: readonly Topic[] = ['rumors']
 const wireTopic = (topic: Topic): string => `/tutti/${topic}/1`
 
-/** The id of a message. Each one arrives from several peers, and only its first copy is verified. */
-const knownById = ({ from, seqno }: { from?: Uint8Array; seqno?: Uint8Array }): string =>
+/**
+ * A cheap message id for deduplication. Each message arrives from several peers, and only the first copy's signature is
+ * verified.
+ */
+const fastMessageId = ({ from, seqno }: { from?: Uint8Array; seqno?: Uint8Array }): string =>
   latin1(from) + latin1(seqno)
 
 const latin1 = (bytes: Uint8Array = new Uint8Array()): string => Buffer.from(bytes).toString('latin1')
 
 /**
- * Peer scoring is off, because only members take part. Its default punishes more than ten peers on one address
- * so hard that twenty nodes on one machine lose every subscription without an error.
+ * Peer scoring is off, because only members take part. By default it penalizes more than ten peers per address so
+ * heavily that twenty nodes on one machine silently lose every subscription.
  */
 export const gossipService = (): ((components: GossipSubComponents) => GossipSub) =>
   gossipsub({
     globalSignaturePolicy: StrictSign,
-    fastMsgIdFn: knownById,
+    fastMsgIdFn: fastMessageId,
     scoreParams: { IPColocationFactorWeight: 0, behaviourPenaltyWeight: 0, decayInterval: SCORES_MS },
     allowPublishToZeroTopicPeers: true,
     ignoreDuplicatePublishError: true,
     fallbackToFloodsub: false,
-    // A voter of a large cluster is connected to all members.
+    // Flood publishing would send to every connected peer, and a voter of a large cluster is connected to all members.
     floodPublish: false,
     emitSelf: false,
-    // A member that misses a message learns its content from SWIM, so no announcements are needed. Each heartbeat wakes the
-    // process.
+    // IHAVE gossip is off, because a member that misses a message learns its content from SWIM. Heartbeats are slow,
+    // because each one wakes the process.
     Dlazy: 0,
     gossipFactor: 0,
     heartbeatInterval: 2_000,
-    // Each further peer brings every message to every member once more.
+    // The mesh degree is low, because each additional peer delivers one more copy of every message to every member.
     D: 3,
     Dlo: 2,
     Dhi: 5,
@@ -63,14 +69,14 @@ export const gossipService = (): ((components: GossipSubComponents) => GossipSub
 
 export type PubsubOptions = {
   readonly isAdmitted: (peer: PeerId) => boolean
-  /** False: the author is above its rate limit. */
+  /** Charges a message to the author's rate limit. Returns false if the limit is exceeded. */
   readonly maySay: (author: PeerId, topic: Topic, bytes: number) => boolean
   readonly handlers: ReadonlyMap<Topic, (from: PeerId, message: unknown) => void>
   readonly onMalformed: (from: PeerId, reason: string) => void
   readonly log: Log
 }
 
-/** Subscribes to every topic that has a handler; the service must be started. Returns how to publish. */
+/** Subscribes to all topics, and returns the publish function. The service must already be started. */
 export const wirePubsub = (
   service: GossipSub,
   { isAdmitted, maySay, handlers, onMalformed, log }: PubsubOptions,
@@ -84,7 +90,7 @@ export const wirePubsub = (
       const bytes = message.data.byteLength
       if (author === null || !isAdmitted(author) || bytes > RUMOR_BYTES_MAX)
         return TopicValidatorResult.Reject
-      // The relay is not punished for it.
+      // `Ignore` rather than `Reject`, so that the relaying peer is not penalized for the author's rate.
       return maySay(author, topic, bytes) ? TopicValidatorResult.Accept : TopicValidatorResult.Ignore
     })
     service.subscribe(wireTopic(topic))
@@ -99,7 +105,7 @@ export const wirePubsub = (
     try {
       message = decode(event.detail.data)
     } catch {
-      return onMalformed(author, 'a rumour is no message')
+      return onMalformed(author, 'a rumor cannot be decoded')
     }
     handler(author, message)
   })
@@ -107,11 +113,11 @@ export const wirePubsub = (
   return (topic, message) => {
     const bytes = encode(message)
     if (bytes.byteLength > RUMOR_BYTES_MAX) {
-      log.warn('a rumour is too large and was not published', { topic, bytes: bytes.byteLength })
+      log.warn('a rumor is too large and was not published', { topic, bytes: bytes.byteLength })
       return
     }
     service
       .publish(wireTopic(topic), bytes)
-      .catch((error: Error) => log.debug('a rumour was not published', { topic, error: error.message }))
+      .catch((error: Error) => log.debug('a rumor was not published', { topic, error: error.message }))
   }
 }

@@ -1,20 +1,23 @@
 /**
- * libp2p streams as framed pipes and writables. Back-pressure goes by the `drain` event only (`onDrain()` works once
- * per stream), reading by `message` events (iterating buffers without bound).
+ * Adapts libp2p streams to framed pipes and writables. Backpressure uses only the `drain` event, because libp2p's
+ * `onDrain()` works once per stream. Reading uses `message` events, because async iteration buffers without bound.
  */
 import type { Connection, Stream, StreamMessageEvent } from '@libp2p/interface'
 import type { Pipe, PipeSink } from './calls/pipe.ts'
 import { FrameReader, frameOf } from './frames.ts'
 import type { Writable } from './outbox.ts'
 
-/** Handles the inbound streams of one libp2p protocol. `streamsMax`: concurrent streams per connection and direction. */
+/**
+ * Handles the inbound streams of one libp2p protocol. `streamsMax` limits the concurrent streams per connection and
+ * direction.
+ */
 export type StreamHandler = {
   readonly name: string
   readonly streamsMax: number
   readonly handle: (stream: Stream, connection: Connection) => void
 }
 
-/** A stream that the other side does not close is aborted after this. */
+/** A stream is aborted if a graceful close takes longer than this. */
 const CLOSE_MS_MAX = 10_000
 
 export const closeSoftly = (stream: Stream): void => {
@@ -23,7 +26,7 @@ export const closeSoftly = (stream: Stream): void => {
 
 export type FrameSink = {
   onFrame(payload: Uint8Array): void
-  /** The peer broke the framing; the stream was aborted. */
+  /** Called when the peer has violated the framing. The stream is aborted. */
   onMalformed(reason: string): void
 }
 
@@ -43,7 +46,7 @@ export const readFrames = (stream: Stream, bytesMax: number, sink: FrameSink): (
   return () => reader.stop()
 }
 
-/** For one-way streams: the other side never writes, and its close is ours. */
+/** Wraps a one-way stream. The peer never writes, and when it closes its side, this side closes too. */
 export const writableOf = (stream: Stream, on: { onDrain(): void; onClose(): void }): Writable => {
   stream.addEventListener('drain', on.onDrain)
   stream.addEventListener('close', on.onClose)

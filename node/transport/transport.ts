@@ -1,6 +1,11 @@
 /**
- * How nodes talk. Two implementations with one contract suite: libp2p (TCP, Noise, Yamux, gossipsub) and memory
- * (simulation, tests). A peer's identity is its key. An address is only a hint.
+ * The interface for communication between nodes. It offers one-way messages (Raft, SWIM), publish/subscribe, streaming
+ * RPCs and bidirectional streams, all multiplexed over one authenticated connection per pair of nodes. A peer is
+ * identified by its key, and an address is only a hint. Only admitted peers (cluster members) may use anything but the
+ * join protocol.
+ *
+ * Two implementations share one contract test suite: libp2p (TCP, Noise, Yamux, gossipsub), and an in-memory one for
+ * simulation and tests.
  */
 import type { Pipe } from './calls/pipe.ts'
 
@@ -9,24 +14,24 @@ export type { Pipe } from './calls/pipe.ts'
 /** The libp2p peer id as a string. */
 export type PeerId = string
 
-/** One-way messages. Each channel rides one long-lived framed stream per pair of nodes. */
+/** A channel of one-way messages. Each channel uses one long-lived framed stream per pair of nodes. */
 export type Channel = 'raft' | 'swim' | 'propose'
 
-/** Gossipsub topics: few and static. */
+/** The gossipsub topics, which are few and static. */
 export type Topic = 'rumors'
 
 /** Request/response protocols. `join` is the only one that non-members may open. */
 export type Protocol = 'join' | 'api'
 
-/** What a pipe between two nodes is opened for. */
+/** The purpose of a pipe between two nodes: an RPC protocol, or an exec or attach session. */
 export type PipeKind = Protocol | 'session'
 
 export type PeerEvent =
   /** A connection is up in either direction and the peer is admitted. */
   | { readonly type: 'connected'; readonly peer: PeerId }
   /**
-   * The last connection closed. `refused`: a dial was refused, so the host runs and the process does not.
-   * `idle`: one side closed it after a long time without traffic. The peer may be healthy.
+   * The last connection closed. `refused` means that a dial was refused, so the host is up but the process is not.
+   * `idle` means that one side closed the connection after a long time without traffic, and the peer may be healthy.
    */
   | {
       readonly type: 'disconnected'
@@ -34,55 +39,65 @@ export type PeerEvent =
       readonly cause: 'closed' | 'refused' | 'timeout' | 'idle'
     }
 
-/** What a responder gets. */
+/** An inbound RPC, as its handler receives it. */
 export type Call = {
   readonly from: PeerId
-  /** The caller's address. It proves nothing; use it for rate limits only. */
+  /** The caller's IP address. It is not authenticated, so use it only for rate limits. */
   readonly host: string
   readonly request: unknown
-  /** Aborts when the caller has gone. */
+  /** Aborts when the caller cancels or disconnects. */
   readonly signal: AbortSignal
 }
 
-/** Answers a call with one or more values; a thrown Failure reaches the caller as the same code and text. */
+/**
+ * An RPC handler, which yields one or more values. A thrown Failure reaches the caller with the same code and message.
+ */
 export type Responder = (call: Call) => AsyncIterable<unknown>
 
 /**
- * Answers the opening of a two-way stream. What it resolves with takes the pipe over, once the caller has been told. A thrown
- * Failure reaches the caller as the same code and text. The signal counts until then.
+ * The handler for an inbound bidirectional stream. It accepts by resolving with a function, which receives the pipe
+ * once the acceptance is sent. A thrown Failure reaches the caller with the same code and message. The call's signal
+ * applies only until then.
  */
 export type Acceptor = (opening: Call) => Promise<(pipe: Pipe) => void>
 
 export type CallOptions = {
-  /** Until the first value arrives, or a pipe is accepted; E_TIMEOUT afterwards. */
+  /** The time limit for the first value to arrive, or for a pipe to be accepted. Exceeding it throws E_TIMEOUT. */
   readonly timeoutMs: number
   readonly signal?: AbortSignal
 }
 
 export type Transport = {
   readonly self: PeerId
-  /** Binds the listen address; E_PORT_IN_USE when taken. */
+  /** Binds the listen address. Throws E_PORT_IN_USE if it is taken. */
   start(): Promise<void>
   /** Closes all connections and streams; idempotent. */
   stop(): Promise<void>
-  /** `host:port` addresses under which others may reach this node, once started. */
+  /** Returns the `host:port` addresses at which peers can reach this node, once it has started. */
   addresses(): readonly string[]
 
   /**
-   * Queues a one-way message, in order per peer and channel, and dials when needed. Never blocks and never throws:
-   * false means dropped (queue full beyond QUEUE_BYTES_MAX, peer not admitted, address unknown). A true is no promise of delivery.
+   * Queues a one-way message, ordered per peer and channel, and dials if needed. Never blocks or throws. Returns false
+   * if the message was dropped: the queue exceeds QUEUE_BYTES_MAX, the peer is not admitted, or its address is unknown.
+   * True does not guarantee delivery.
    */
   send(to: PeerId, channel: Channel, message: unknown): boolean
-  /** One handler per channel, set before `start`. Only admitted peers reach it. The connection proves `from`. */
+  /**
+   * Sets the channel's one handler; call it before `start`. Only admitted peers reach the handler, and `from` is
+   * authenticated.
+   */
   onMessage(channel: Channel, handler: (from: PeerId, message: unknown) => void): void
 
   publish(topic: Topic, message: unknown): void
-  /** `from` is the author, proven by a signature, not the relay. Own messages are not delivered. */
+  /**
+   * `from` is the author, authenticated by a signature, and not the relaying peer. A node does not receive its own
+   * messages.
+   */
   onPublished(topic: Topic, handler: (from: PeerId, message: unknown) => void): void
 
   /** Calls an admitted peer. The iterator throws Failure: E_UNREACHABLE, E_TIMEOUT, or the responder's own. Ending it early aborts the responder. */
   call(to: PeerId, protocol: Protocol, request: unknown, options: CallOptions): AsyncIterable<unknown>
-  /** Calls a node by `host:port`; for `join` only. The first value of the result is the peer id that the connection has proven. */
+  /** Calls a node by `host:port`, for `join` only. The first value yielded is the authenticated peer id. */
   callAddress(
     address: string,
     protocol: 'join',
@@ -92,31 +107,37 @@ export type Transport = {
   onCall(protocol: Protocol, responder: Responder): void
 
   /**
-   * Opens a two-way stream to an admitted peer. Throws Failure: E_UNREACHABLE, E_TIMEOUT, E_VERSION when the peer's program
-   * knows no such streams, E_BUSY when too many are open, or the acceptor's own.
+   * Opens a bidirectional stream to an admitted peer. Throws Failure: E_UNREACHABLE, E_TIMEOUT, E_VERSION if the peer's
+   * version does not support such streams, E_BUSY if too many are open, or the acceptor's own.
    */
   open(to: PeerId, request: unknown, options: CallOptions): Promise<Pipe>
   onOpen(acceptor: Acceptor): void
 
-  /** Sets the members, from the roster in the log. Connections of other peers are closed at once. */
+  /**
+   * Sets the admitted peers, from the member list in the replicated state. Connections of removed peers are closed at
+   * once.
+   */
   admit(peers: ReadonlySet<PeerId>): void
   /**
-   * Sets which admitted peers stay connected; `null`, the default: all. Other peers are dialled when there is something to
-   * send, and their connections close when idle.
+   * Sets which admitted peers stay connected. The default, null, means all. Other peers are dialled on demand, and
+   * their connections close when idle.
    */
   setPersistentPeers(peers: ReadonlySet<PeerId> | null): void
-  /** Replaces what is known of a peer's addresses (`host:port`, best first). */
+  /** Replaces a peer's known addresses (`host:port`, in order of preference). */
   setAddresses(peer: PeerId, addresses: readonly string[]): void
   onPeer(handler: (event: PeerEvent) => void): void
   /** Admitted peers with a live connection. */
   connected(): ReadonlySet<PeerId>
-  /** Of these, the persistent peers. Ask them what any member can answer: then no other connection stays open for it. */
+  /**
+   * Connected peers that are also persistent. Prefer them for requests that any member can serve, so that no other
+   * connection is kept open.
+   */
   near(): ReadonlySet<PeerId>
   /** Persistent peers without a live connection. */
   missing(): ReadonlySet<PeerId>
 }
 
-/** First value of a call. */
+/** Returns the first value of a call. */
 export const firstOf = async (values: AsyncIterable<unknown>): Promise<unknown> => {
   for await (const value of values) return value
   return undefined

@@ -25,16 +25,16 @@ export class Violations {
 
   onMalformed = (from: PeerId, reason: string): void => {
     this.malformedCount += 1
-    this.#deps.log.debug('a peer broke the protocol', { from, reason })
-    this.#warn('a peer broke the protocol', from)
+    this.#deps.log.debug('a peer violated the protocol', { from, reason })
+    this.#warn('a peer violated the protocol', from)
   }
 
-  onNonMember = (from: PeerId): void => this.#warn('a non-member tried a protocol of members', from)
+  onNonMember = (from: PeerId): void => this.#warn('a non-member tried a members-only protocol', from)
 
   /** Charges a message to the member's rate limit. Above the limit, closes the connection and returns false. */
   maySay = (from: PeerId, kind: Channel | Topic, bytes: number): boolean => {
     if (this.#deps.limits.spend(from, kind, bytes)) return true
-    this.#warn('a member is above its rate limit and disconnected for a while', from)
+    this.#warn('a member is above its rate limit and temporarily disconnected', from)
     this.#deps.links.member(from)?.connection.abort(new Error('above the rate limit'))
     return false
   }

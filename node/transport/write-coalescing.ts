@@ -1,13 +1,16 @@
 /**
- * Sends fewer and larger packets below libp2p's streams. Yamux sends a window update for every frame that it receives, and Noise writes
- * the length of a record apart from its bytes. That makes four system calls and packets instead of one. Here all frames of one turn of
- * the event loop are encrypted and written together, and window updates wait for other frames.
+ * Write coalescing below libp2p's streams. Yamux sends a window update for every frame that it receives, and Noise
+ * writes a record's length separately from its bytes. That makes four system calls and packets instead of one. Here all
+ * frames of one event loop turn are encrypted and written together, and window updates are piggybacked on other frames.
  */
 import type { ConnectionEncrypter, MessageStream, SecuredConnection } from '@libp2p/interface'
 
 type Bytes = Parameters<MessageStream['send']>[0]
 
-/** Window updates wait up to this sum. Yamux gives each stream a window of 256 KiB, so the sender never waits. */
+/**
+ * Window updates are held back until they add up to this. Yamux gives each stream a window of 256 KiB, so the sender
+ * never stalls.
+ */
 export const WINDOW_UPDATE_BYTES_MAX = 64 * 1024
 
 /** Yamux's frame header: version, type, flags (2), stream (4), length (4). With flags, a window update opens or ends a stream. */
@@ -16,16 +19,16 @@ const WINDOW_UPDATE = [0, 1, 0, 0] as const
 
 const flat = (data: Bytes): Uint8Array => (data instanceof Uint8Array ? data : data.subarray())
 
-/** The bytes that a window update without flags adds; null for all other frames. */
+/** Returns the increment of a window update without flags, or null for any other frame. */
 const windowUpdateOf = (frame: Uint8Array): number | null => {
   if (frame.byteLength !== HEADER_BYTES || WINDOW_UPDATE.some((byte, at) => frame[at] !== byte)) return null
   return new DataView(frame.buffer, frame.byteOffset).getUint32(8)
 }
 
-/** After all microtasks of this turn, and before the next event. */
+/** Runs the action after all microtasks of this turn, and before the next event. */
 const atEndOfTurn = (action: () => void): void => queueMicrotask(() => process.nextTick(action))
 
-/** Replaces `send` of a secured connection over `raw`. Waiting frames are sent before `raw` closes. */
+/** Patches `send` of the encrypted connection that runs over `raw`. Pending frames are flushed before `raw` closes. */
 const coalesce = (secured: MessageStream, raw: MessageStream): void => {
   const sendSecured = secured.send.bind(secured)
   const sendRaw = raw.send.bind(raw)
@@ -62,7 +65,7 @@ const coalesce = (secured: MessageStream, raw: MessageStream): void => {
   }
 }
 
-/** The same encryption with coalesced writes. */
+/** Wraps a connection encrypter so that its connections coalesce their writes. */
 export const coalesceWrites = <Extension>(
   encrypter: ConnectionEncrypter<Extension>,
 ): ConnectionEncrypter<Extension> => {

@@ -1,4 +1,8 @@
-/** Connects the volumes of a node's runtime with the other nodes. */
+/**
+ * Wires up volume migration. A volume lives on one node. To move it, the replicated state names a target node
+ * (`movingTo`). The target pulls the files (`mover.ts`) from the source (`responder.ts`), and then commits itself as
+ * the owner. The source deletes its copy only after the target confirms that it has the files (`copies.ts`).
+ */
 import type { NodeId } from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
 import type { Consensus } from '../consensus/consensus.ts'
@@ -21,7 +25,7 @@ export type VolumeParts = {
   readonly log: Log
 }
 
-/** `answer`: null when the runtime has no volumes. */
+/** `answer` handles volume requests from peers. It is null if the runtime has no volumes. */
 export const connectVolumes = async ({
   runtime: { volumes: store },
   dataDirectory,

@@ -1,12 +1,13 @@
 /**
- * Where the volumes on this node's disk came from. A node removes its old copy only when the new node proves by this that its
- * files replace it. The cluster's state alone is no proof: a restored backup may name a node of long ago.
+ * Records the provenance of the volumes on this node's disk. A node deletes its old copy only when the new owner's
+ * history proves that its files descend from that copy. The replicated state alone is no proof, because a restored
+ * backup may name an outdated owner.
  */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { checksummedJson, parseChecksummedJson, writeDurably } from '../files/atomic-write.ts'
 
-/** In the data directory. */
+/** The file name within the data directory. */
 const FILE = 'volumes.json'
 const FORMAT = 2
 const HISTORY_MAX = 32
@@ -14,12 +15,12 @@ const HISTORY_MAX = 32
 type Copy = { readonly history: readonly string[]; readonly isSettled: boolean }
 
 export type Copies = {
-  /** The nodes that had the volume before this one, the latest first. */
+  /** Returns the volume's previous owners, most recent first. */
   historyOf(name: string): readonly string[]
-  /** The files have come, but the volume is still the one of the node that sent them. Durable when it resolves. */
+  /** Durably records that the files have arrived, while the sending node is still the owner. */
   received(name: string, history: readonly string[]): Promise<void>
   isReceived(name: string): boolean
-  /** This node has the volume now. */
+  /** Records that this node has become the owner. */
   settle(name: string): Promise<void>
   forget(name: string): Promise<void>
 }
@@ -32,7 +33,7 @@ export const openCopies = async (directory: string): Promise<Copies> => {
   return copiesFrom(text, next => writeDurably(directory, FILE, next))
 }
 
-/** `text`: what `write` was last given, or nothing. */
+/** `text` is the content last passed to `write`, or empty if there is none. */
 export const copiesFrom = (text: string, write: (text: string) => Promise<void>): Copies => {
   const { copies = [] } = (parseChecksummedJson(text) ?? {}) as {
     readonly copies?: readonly [string, Copy][]

@@ -1,22 +1,23 @@
 /**
- * Takes the volumes that move to this node, and removes those that have moved away. Each step begins again after an interruption: until
- * the state names the new node, the old one has the valid copy.
+ * The volume migration loop. It pulls volumes that are moving to this node, and deletes local copies of volumes that
+ * have moved away. An interrupted step restarts from the beginning: until the replicated state names the new owner, the
+ * old owner's copy is authoritative.
  */
-import { createHash } from 'node:crypto'
-import { type Command, isUnnamedVolume, type NodeId, VOLUME_KIND, volumeKey } from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
+import { type Command, type NodeId, VOLUME_KIND, isUnnamedVolume, volumeKey } from '../../scheduler/index.ts'
 import type { Consensus } from '../consensus/consensus.ts'
+import type { Copies } from './copies.ts'
 import { Failure, messageOf } from '../diagnostics/errors.ts'
 import type { Log } from '../diagnostics/log.ts'
 import type { Peer } from '../peers/peer.ts'
 import type { PeerApi } from '../peers/peer-api.ts'
 import type { PeerReply } from '../peers/peer-message.ts'
 import type { VolumeStore } from '../runtime/pod-sandbox.ts'
-import type { Copies } from './copies.ts'
+import { createHash } from 'node:crypto'
 import { userOnNode } from './volumes-here.ts'
 
 const CHECK_MS = 1_000
-/** After a failure, and for old copies whose new node did not answer. */
+/** The retry delay after a failure, and for an old copy whose new owner did not respond. */
 const RETRY_MS = 30_000
 const SUBMIT_TIMEOUT_MS = 30_000
 
@@ -32,11 +33,11 @@ export type MoverDeps = {
 
 export const startVolumeMover = (deps: MoverDeps): (() => void) => {
   const { self, store, copies, consensus, peers, clock, log } = deps
-  const ended = new AbortController()
-  /** When each volume may be acted on again. */
+  const stopped = new AbortController()
+  /** The earliest time of the next operation on each volume. */
   const dueMs = new Map<string, number>()
-  /** Names of the volumes that may have files here: those of before this start, and those that were here since. */
-  let present: Set<string> | null = null
+  /** The volumes that may have files on this node: those found at startup, and those assigned here since. */
+  let localVolumes: Set<string> | null = null
   let cancel = (): void => undefined
 
   const peerOf = (id: NodeId): Peer | null => {
@@ -44,33 +45,35 @@ export const startVolumeMover = (deps: MoverDeps): (() => void) => {
     return node?.state === 'alive' ? { id: node.id, name: node.name } : null
   }
 
-  /** One act at a time for each volume. */
-  const act = async (name: string, what: string, work: () => Promise<boolean>): Promise<void> => {
+  /**
+   * Runs one operation at a time per volume. If `work` returns false or throws, the volume is retried after RETRY_MS.
+   */
+  const attempt = async (name: string, what: string, work: () => Promise<boolean>): Promise<void> => {
     if ((dueMs.get(name) ?? 0) > clock.monotonicMs()) return
     dueMs.set(name, Number.POSITIVE_INFINITY)
     let isDone = false
     try {
       isDone = await work()
     } catch (thrown) {
-      if (!ended.signal.aborted)
+      if (!stopped.signal.aborted)
         log.warn(`a volume could not be ${what}`, { volume: name, error: messageOf(thrown) })
     }
     dueMs.set(name, isDone ? 0 : clock.monotonicMs() + RETRY_MS)
   }
 
-  /** False: not now. */
-  const take = async (name: string, node: NodeId, source: Peer): Promise<boolean> => {
+  /** Copies the volume from its owner `node`, and commits this node as the new owner. */
+  const pull = async (name: string, node: NodeId, source: Peer): Promise<boolean> => {
     const beganMs = clock.monotonicMs()
     let history: readonly string[] = []
-    const answers = peers.volume(source, { action: 'read', name }, ended.signal)
-    const files = whole(name, answers, told => {
-      history = told
+    const responses = peers.volume(source, { action: 'read', name }, stopped.signal)
+    const files = verifiedStream(name, responses, previous => {
+      history = previous
     })
     await store.write(name, files)
-    // Before the state names this node: from then on the old copy may go.
+    // Recorded before the ownership change is committed, because from then on the old copy may be deleted.
     await copies.received(name, history)
     const object = consensus.state().objects.get(volumeKey(name))
-    // It was stopped, or changed its direction.
+    // The move was cancelled or redirected meanwhile.
     if (object?.spec.type !== 'volume' || object.spec.movingTo !== self || object.spec.node !== node)
       return true
     const { movingTo: _, ...rest } = object.spec
@@ -88,58 +91,58 @@ export const startVolumeMover = (deps: MoverDeps): (() => void) => {
     return true
   }
 
-  /** Files of a volume that is on another node. */
-  const drop = async (name: string, home: NodeId): Promise<boolean> => {
-    const peer = peerOf(home)
+  /** Deletes the local copy of a volume that another node owns. Returns false if that is not safe yet. */
+  const drop = async (name: string, owner: NodeId): Promise<boolean> => {
+    const peer = peerOf(owner)
     if (peer === null || userOnNode(consensus.state(), name, self) !== null) return false
-    // A copy that never became the volume goes at once: its source still has the files.
-    const isNeedless = copies.isReceived(name) && copies.historyOf(name)[0] === home
+    // A copy from an unfinished move is deleted at once, because its source still has the files.
+    const isNeedless = copies.isReceived(name) && copies.historyOf(name)[0] === owner
     if (!isNeedless && !(await isReplaced(name, peer))) return false
     await store.remove(name)
     await copies.forget(name)
-    present?.delete(name)
+    localVolumes?.delete(name)
     log.info('the old copy of a volume was removed', { volume: name, node: peer.name })
     return true
   }
 
-  /** A volume without a name has gone with its container. */
+  /** Deletes an anonymous volume that was removed from the state together with its container. */
   const forget = async (name: string): Promise<boolean> => {
-    // The state here may be older than the volume.
+    // A read barrier first, because the local replica may predate the volume.
     await consensus.barrier({ timeoutMs: SUBMIT_TIMEOUT_MS })
     const state = consensus.state()
     if (userOnNode(state, name, self) !== null) return false
     if (state.objects.has(volumeKey(name))) return true
     await store.remove(name)
     await copies.forget(name)
-    present?.delete(name)
+    localVolumes?.delete(name)
     return true
   }
 
-  const isReplaced = async (name: string, home: Peer): Promise<boolean> => {
-    for await (const answer of peers.volume(home, { action: 'confirm', name }, ended.signal))
-      if (answer.type === 'volume') return answer.isDone
+  const isReplaced = async (name: string, owner: Peer): Promise<boolean> => {
+    for await (const response of peers.volume(owner, { action: 'confirm', name }, stopped.signal))
+      if (response.type === 'volume') return response.isDone
     return false
   }
 
   const check = async (): Promise<void> => {
     const { objects } = consensus.state()
-    present ??= new Set((await store.list({ isQuick: true })).map(({ name }) => name))
-    for (const name of present)
+    localVolumes ??= new Set((await store.list({ isQuick: true })).map(({ name }) => name))
+    for (const name of localVolumes)
       if (isUnnamedVolume(name) && !objects.has(volumeKey(name)))
-        void act(name, 'removed', () => forget(name))
+        void attempt(name, 'removed', () => forget(name))
     for (const { spec } of VOLUME_KIND.list({ objects })) {
-      if (spec.shared === true || ended.signal.aborted) continue
+      if (spec.shared === true || stopped.signal.aborted) continue
       const { name, node, movingTo } = spec
-      if (node === self || movingTo === self) present.add(name)
-      // The program ended between the last two steps of a move.
+      if (node === self || movingTo === self) localVolumes.add(name)
+      // The daemon exited between committing the move and recording that locally.
       if (node === self && copies.isReceived(name))
-        void act(name, 'noted', () => copies.settle(name).then(() => true))
+        void attempt(name, 'noted', () => copies.settle(name).then(() => true))
       if (movingTo === self && node !== null) {
         const source = peerOf(node)
         if (source !== null && userOnNode(consensus.state(), name, node) === null)
-          void act(name, 'copied to this node', () => take(name, node, source))
-      } else if (node !== null && node !== self && movingTo === undefined && present.has(name))
-        void act(name, 'removed', () => drop(name, node))
+          void attempt(name, 'copied to this node', () => pull(name, node, source))
+      } else if (node !== null && node !== self && movingTo === undefined && localVolumes.has(name))
+        void attempt(name, 'removed', () => drop(name, node))
     }
   }
 
@@ -148,35 +151,35 @@ export const startVolumeMover = (deps: MoverDeps): (() => void) => {
       void check()
         .then(() => CHECK_MS)
         .catch(thrown => {
-          // Such as an engine that does not answer.
-          log.warn('volumes not looked at', { error: messageOf(thrown) })
+          // For example, the container engine does not respond.
+          log.warn('failed to check volumes', { error: messageOf(thrown) })
           return RETRY_MS
         })
-        .then(nextMs => ended.signal.aborted || schedule(nextMs))
+        .then(nextMs => stopped.signal.aborted || schedule(nextMs))
     })
   }
   schedule()
   return () => {
     cancel()
-    ended.abort()
+    stopped.abort()
   }
 }
 
-/** The tar, if it arrives as it was sent. `told` gets the nodes that had the volume before. */
-async function* whole(
+/** Yields the tar stream, and throws unless its digest matches. `onHistory` receives the volume's previous owners. */
+async function* verifiedStream(
   name: string,
-  answers: AsyncIterable<PeerReply>,
-  told: (history: readonly string[]) => void,
+  responses: AsyncIterable<PeerReply>,
+  onHistory: (history: readonly string[]) => void,
 ): AsyncGenerator<Uint8Array> {
   const hash = createHash('sha256')
-  for await (const answer of answers) {
-    if (answer.type === 'bytes') {
-      hash.update(answer.bytes)
-      yield answer.bytes
-    } else if (answer.type === 'volume') {
-      if (answer.digest === hash.digest('hex')) return told(answer.history)
+  for await (const response of responses) {
+    if (response.type === 'bytes') {
+      hash.update(response.bytes)
+      yield response.bytes
+    } else if (response.type === 'volume') {
+      if (response.digest === hash.digest('hex')) return onHistory(response.history)
       break
     }
   }
-  throw new Failure('E_UNREACHABLE', `the files of volume ${name} did not arrive whole`)
+  throw new Failure('E_UNREACHABLE', `the files of volume ${name} arrived incomplete`)
 }

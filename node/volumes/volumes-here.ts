@@ -1,12 +1,15 @@
-/** What other nodes may ask of the volumes on this one. The state decides who may read or remove them. */
-import { createHash } from 'node:crypto'
-import { isEnded, type NodeId, type State, volumeKey } from '../../scheduler/index.ts'
-import { Failure } from '../diagnostics/errors.ts'
-import { piecesOf } from '../peers/answer-forward.ts'
+/**
+ * Serves peers' requests for this node's volumes: list, read, remove and confirm. The replicated state decides which
+ * peer may read or remove a volume.
+ */
 import type { AnswerVolume } from '../peers/answer-volume.ts'
+import type { Copies } from './copies.ts'
+import { Failure } from '../diagnostics/errors.ts'
+import { type NodeId, type State, isEnded, volumeKey } from '../../scheduler/index.ts'
 import type { PeerReply } from '../peers/peer-message.ts'
 import type { VolumeStore } from '../runtime/pod-sandbox.ts'
-import type { Copies } from './copies.ts'
+import { createHash } from 'node:crypto'
+import { piecesOf } from '../peers/answer-forward.ts'
 
 const BARRIER_TIMEOUT_MS = 10_000
 
@@ -15,11 +18,11 @@ export type VolumesHereDeps = {
   readonly store: VolumeStore
   readonly copies: Copies
   state(): State
-  /** Resolves when the state here has all that was acknowledged before. */
+  /** A read barrier: resolves when the local replica has every previously acknowledged write. */
   refresh(timeoutMs: number): Promise<unknown>
 }
 
-/** A pod on the node that may still write to the volume. */
+/** Returns the id of a pod on the node that may still write to the volume, or null. */
 export const userOnNode = ({ pods }: Pick<State, 'pods'>, name: string, node: NodeId): string | null => {
   for (const pod of pods.values())
     if (pod.node === node && !isEnded(pod.state) && pod.volumes?.includes(name)) return pod.id
@@ -35,12 +38,13 @@ export const createAnswerVolume = (deps: VolumesHereDeps): AnswerVolume => {
   const { self, store, copies } = deps
 
   const refuse = (name: string, why: string): Failure =>
-    new Failure('E_CONFLICT', { message: `volume ${name} cannot be taken from this node`, why })
+    new Failure('E_CONFLICT', { message: `volume ${name} cannot be moved from this node`, why })
 
-  /** For one that the state sends here. */
+  /** Streams the volume as a tar archive, but only to the node that it is moving to. */
   async function* read(name: string, from: string): AsyncGenerator<PeerReply> {
     const volume = volumeOf(deps.state(), name)
-    if (volume?.node !== self || volume.movingTo !== from) throw refuse(name, 'it does not move there')
+    if (volume?.node !== self || volume.movingTo !== from)
+      throw refuse(name, 'it is not moving to the requesting node')
     if (userOnNode(deps.state(), name, self) !== null) throw refuse(name, 'a pod still uses it')
     // A volume that no pod has written to may have no files yet.
     await store.create(name)
@@ -53,7 +57,7 @@ export const createAnswerVolume = (deps: VolumesHereDeps): AnswerVolume => {
     yield { type: 'volume', isDone: true, digest: hash.digest('hex'), history }
   }
 
-  /** Only when no volume of that name is in the cluster. */
+  /** Deletes the volume's files, unless the cluster still has a volume of that name or a local pod uses it. */
   const remove = async (name: string): Promise<boolean> => {
     if (volumeOf(deps.state(), name) !== null || userOnNode(deps.state(), name, self) !== null) return false
     await store.remove(name)

@@ -1,6 +1,7 @@
 /**
- * Chooses the unhealthy node that the cluster drains, if any. It drains one node at a time, and only after the node has been
- * unhealthy for a while and if the others can take its work. A drained node stays drained until an operator activates it.
+ * Selects the unhealthy node to drain automatically, if any. Nodes are drained one at a time, only after they have been
+ * unhealthy for a while, and only if the other nodes have capacity for their pods. A node stays drained until an
+ * operator activates it.
  */
 
 export type NodeCondition = {
@@ -9,39 +10,48 @@ export type NodeCondition = {
   readonly ailments: readonly string[]
   readonly isAlive: boolean
   readonly isDrained: boolean
-  /** The cluster has drained it for its health. */
+  /** True if the node was drained automatically for poor health. */
   readonly isAutoDrained: boolean
-  /** An operator has activated it again, whatever its health. */
+  /** True if an operator has reactivated the node despite its health. */
   readonly isOverridden: boolean
   readonly podCount: number
-  /** Time since the cluster drained it for its health, by the log; null: never, or by a program that did not log the time. */
+  /**
+   * The time since the last automatic drain, according to the Raft log. Null if there was none, or an older version did
+   * not record the time.
+   */
   readonly drainedAgoMs: number | null
 }
 
 export type Drain = { readonly id: string; readonly reason: string }
 
-/** A node with a lower score becomes unhealthy … */
+/** A node becomes unhealthy when its health score (0 to 100) falls below this. */
 export const UNHEALTHY_BELOW = 50
-/** … and stays so until its score is at least this. */
+/** Hysteresis: an unhealthy node counts as healthy again only from this score. */
 const HEALTHY_FROM = 70
-/** How long a node must be unhealthy without a break. */
+/** How long a node must be continuously unhealthy before it is drained. */
 export const UNHEALTHY_MS = 60_000
-/** Between two drains, so that pods and measurements can settle. */
+/** The cooldown between two drains, so that pods and metrics can settle. */
 export const DRAIN_PAUSE_MS = 300_000
-/** Of the living nodes; one is always allowed. */
+/** The largest fraction of live nodes that may be auto-drained. One node is always allowed. */
 const DRAINED_SHARE_MAX = 0.1
-/** When more nodes than this are unhealthy at once, the cause is not in the machines. */
+/** If a larger fraction of nodes is unhealthy at once, the cause is not the machines, and nothing is drained. */
 const UNHEALTHY_SHARE_MAX = 1 / 3
-/** Nodes that must remain for the work. */
+/** The number of undrained nodes that must remain. */
 const ACTIVE_MIN = 2
 
 export class AutoDrain {
-  /** By node id, since when it is unhealthy. */
+  /** When each unhealthy node became unhealthy, by node id. */
   readonly #since = new Map<string, number>()
-  /** Of this leader. Older programs do not write the time to the log. */
+  /**
+   * When this leader last drained a node. It is tracked here too, because older versions do not record the time in the
+   * Raft log.
+   */
   #drainedAtMs = Number.NEGATIVE_INFINITY
 
-  /** `whyNot`: why the other nodes cannot take its work; null when they can. Called for one node at most, and rarely. */
+  /**
+   * Returns the node to drain now, or null. `whyNot` returns why the other nodes cannot take over a node's pods, or
+   * null if they can; it is called rarely, and for one node at most.
+   */
   check(
     nodes: readonly NodeCondition[],
     { nowMs, whyNot }: { readonly nowMs: number; readonly whyNot: (id: string) => string | null },
@@ -54,16 +64,16 @@ export class AutoDrain {
       .filter(({ id }) => nowMs - (this.#since.get(id) ?? nowMs) >= UNHEALTHY_MS)
       .sort((left, right) => left.score - right.score || (left.id < right.id ? -1 : 1))
     if (worst === undefined || unhealthy.length > Math.max(1, alive.length * UNHEALTHY_SHARE_MAX)) return null
-    if (!nodes.every(isPauseOver) || !this.#mayDrain(alive, nowMs) || whyNot(worst.id) !== null) return null
+    if (!nodes.every(isCooledDown) || !this.#mayDrain(alive, nowMs) || whyNot(worst.id) !== null) return null
     this.#drainedAtMs = nowMs
     return { id: worst.id, reason: `health ${worst.score} of 100: ${worst.ailments.join('; ')}` }
   }
 
   #note(nodes: readonly NodeCondition[], nowMs: number): void {
-    const present = new Set(nodes.map(({ id }) => id))
-    for (const id of this.#since.keys()) if (!present.has(id)) this.#since.delete(id)
+    const ids = new Set(nodes.map(({ id }) => id))
+    for (const id of this.#since.keys()) if (!ids.has(id)) this.#since.delete(id)
     for (const { id, score, isAlive } of nodes) {
-      // The score of a silent node is old.
+      // An unreachable node's score is stale.
       if (score >= HEALTHY_FROM || !isAlive) this.#since.delete(id)
       else if (score < UNHEALTHY_BELOW && !this.#since.has(id)) this.#since.set(id, nowMs)
     }
@@ -80,6 +90,9 @@ export class AutoDrain {
   }
 }
 
-/** A drain further in the future than the pause has a time from a wrong clock. */
-const isPauseOver = ({ drainedAgoMs }: NodeCondition): boolean =>
+/**
+ * Whether the cooldown has passed. A drain dated further in the future than the cooldown came from a wrong clock, and
+ * is ignored.
+ */
+const isCooledDown = ({ drainedAgoMs }: NodeCondition): boolean =>
   drainedAgoMs === null || Math.abs(drainedAgoMs) >= DRAIN_PAUSE_MS

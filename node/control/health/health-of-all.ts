@@ -1,24 +1,24 @@
-/** The health of all nodes, from the log and gossip. */
+/** Computes the health score of every node from the replicated state and gossip metadata. */
 import type { Member } from '../../../gossip/index.ts'
 import { isEnded, isReady, lossesOf, type NodeId, type Pod, type State } from '../../../scheduler/index.ts'
 import { skewMsOf } from '../../membership/metadata/clock-skew.ts'
 import { diskMsOf } from '../../membership/metadata/disk-latency.ts'
 import { type NodeHealth, nodeHealthOf } from './health.ts'
 
-/** When two clocks differ, neither shows which one is wrong. */
+/** Clock skew counts only with this many live nodes. With two clocks, there is no telling which one is wrong. */
 const CLOCKS_MIN = 3
 
-/** Of every node that has not left. All nodes compute the same, apart from the age of their view. */
+/** Scores every node that has not left. All nodes compute the same result, except where their views are stale. */
 export const healthOfAll = (
   state: State,
   members: ReadonlyMap<string, Member>,
   nowMs: number,
 ): ReadonlyMap<NodeId, NodeHealth> => {
   const failures = startFailuresOf(state, nowMs)
-  const present = [...state.nodes.values()].filter(node => node.state !== 'left')
-  const hasClocks = present.filter(node => node.state === 'alive').length >= CLOCKS_MIN
+  const nodes = [...state.nodes.values()].filter(node => node.state !== 'left')
+  const hasClocks = nodes.filter(node => node.state === 'alive').length >= CLOCKS_MIN
   return new Map(
-    present.map(node => [
+    nodes.map(node => [
       node.id,
       nodeHealthOf({
         losses: lossesOf(node, nowMs),
@@ -30,22 +30,28 @@ export const healthOfAll = (
   )
 }
 
-/** Older failures no longer count. */
-const COUNTED_MS = 600_000
-/** A pod that ended this soon after its placement never ran properly. The two times come from clocks of two machines. */
+/** Pod failures older than this are ignored. */
+const WINDOW_MS = 600_000
+/**
+ * A pod that failed this soon after its placement counts as a failed start. The two timestamps come from different
+ * machines' clocks.
+ */
 const NEVER_RAN_MS = 60_000
 const RESTARTS_MIN = 3
 
-/** Names of workloads whose pods fail on a node and run on others, by node: then the node is at fault. */
+/**
+ * Lists, by node, the workloads whose pods fail on that node but are ready on others. Such failures are blamed on the
+ * node.
+ */
 export const startFailuresOf = (state: State, nowMs: number): ReadonlyMap<NodeId, readonly string[]> => {
   const failures = new Map<NodeId, string[]>()
   for (const [name, workload] of state.workloads) {
     const pods: Pod[] = []
     for (const id of state.podsByWorkload.get(name) ?? []) pods.push(state.pods.get(id)!)
-    const present = pods.filter(({ generation }) => generation === workload.generation)
-    const healthy = new Set(present.filter(isReady).map(({ node }) => node))
+    const current = pods.filter(({ generation }) => generation === workload.generation)
+    const healthy = new Set(current.filter(isReady).map(({ node }) => node))
     if (healthy.size === 0) continue
-    const failing = new Set(present.filter(pod => isFailing(pod, nowMs)).map(({ node }) => node))
+    const failing = new Set(current.filter(pod => isFailing(pod, nowMs)).map(({ node }) => node))
     for (const node of failing)
       if (!healthy.has(node)) failures.set(node, [...(failures.get(node) ?? []), name])
   }
@@ -58,6 +64,6 @@ const isFailing = (pod: Pod, nowMs: number): boolean => {
   return (
     pod.state === 'failed' &&
     Math.abs(ranMs) < NEVER_RAN_MS &&
-    Math.abs(nowMs - pod.stateChangedAtMs) < COUNTED_MS
+    Math.abs(nowMs - pod.stateChangedAtMs) < WINDOW_MS
   )
 }

@@ -1,59 +1,65 @@
-/** The health of a machine as one number, with the reasons. */
+/** Computes a node's health score from 0 to 100, with the reasons for each penalty. */
 
 export type HealthFacts = {
-  /** How often it was lost; losses expire. */
+  /** How often the node was recently declared dead. Old losses expire. */
   readonly losses: number
-  /** Duration of a write to its log; null: unknown. */
+  /** The write latency of the node's Raft log. Null if unknown. */
   readonly diskMs: number | null
-  /** By how much its clock is ahead of its peers'; null: unknown, or too few clocks to tell which one is wrong. */
+  /**
+   * How far the node's clock is ahead of its peers'. Null if unknown, or if there are too few nodes to identify the
+   * wrong clock.
+   */
   readonly skewMs: number | null
-  /** Workloads whose pods fail to start here and run elsewhere. */
+  /** Workloads whose pods fail to start on this node but run on others. */
   readonly startFailures: readonly string[]
 }
 
 export type NodeHealth = {
-  /** 100 is healthy. */
+  /** 100 means fully healthy. */
   readonly score: number
-  /** What lowers the score, as phrases, the worst first. */
+  /** The reasons for a lowered score, as phrases for users, worst first. */
   readonly ailments: readonly string[]
 }
 
-/** One cause alone can make a node unhealthy (`auto-drain.ts`), but never lowers its score to 0. */
+/**
+ * The largest penalty for one cause. It is enough to make a node unhealthy (`auto-drain.ts`), but not to lower its
+ * score to 0.
+ */
 const COST_MAX = 60
-/** For each loss after the first, which may be a restart. */
+/** The penalty for each loss after the first, which may be just a restart. */
 const LOSS_COST = 15
-/** For each doubling of the duration above `DISK_GOOD_MS`. */
+/** The penalty for each doubling of the write latency above `DISK_GOOD_MS`. */
 const DISK_COST = 12
 const DISK_GOOD_MS = 32
 const SKEW_MS = 1_000
 const SKEW_COST = 25
-/** With such a clock the node misjudges whether tokens and certificates have expired. */
+/** With this much clock skew, the node misjudges whether tokens and certificates have expired. */
 const SKEW_BAD_MS = 60_000
 const START_COST = 20
 const NAMES_MAX = 3
 
-type Ailment = { readonly cost: number; readonly text: string }
+type Penalty = { readonly cost: number; readonly text: string }
 
 export const nodeHealthOf = (facts: HealthFacts): NodeHealth => {
-  const all = [lossAilment(facts), diskAilment(facts), clockAilment(facts), startAilment(facts)]
+  const all = [lossPenalty(facts), diskPenalty(facts), clockPenalty(facts), startPenalty(facts)]
   const real = all.filter(({ cost }) => cost > 0).sort((left, right) => right.cost - left.cost)
-  const cost = real.reduce((sum, ailment) => sum + ailment.cost, 0)
+  const cost = real.reduce((sum, penalty) => sum + penalty.cost, 0)
   return { score: Math.max(0, 100 - Math.round(cost)), ailments: real.map(({ text }) => text) }
 }
 
-const bounded = (cost: number): number => Math.min(COST_MAX, Math.max(0, cost))
+const clamp = (cost: number): number => Math.min(COST_MAX, Math.max(0, cost))
 
-const lossAilment = ({ losses }: HealthFacts): Ailment => ({
-  cost: bounded(LOSS_COST * (losses - 1)),
+const lossPenalty = ({ losses }: HealthFacts): Penalty => ({
+  cost: clamp(LOSS_COST * (losses - 1)),
   text: `it was lost ${losses} times recently`,
 })
 
-const diskAilment = ({ diskMs }: HealthFacts): Ailment => ({
-  cost: bounded(DISK_COST * Math.log2(Math.max(1, diskMs ?? 0) / DISK_GOOD_MS)),
+const diskPenalty = ({ diskMs }: HealthFacts): Penalty => ({
+  cost: clamp(DISK_COST * Math.log2(Math.max(1, diskMs ?? 0) / DISK_GOOD_MS)),
   text: `its disk takes ${diskMs} ms for a write`,
 })
 
-const clockAilment = ({ skewMs }: HealthFacts): Ailment => {
+const clockPenalty = ({ skewMs }: HealthFacts): Penalty => {
   const size = Math.abs(skewMs ?? 0)
   return {
     cost: size >= SKEW_BAD_MS ? COST_MAX : size >= SKEW_MS ? SKEW_COST : 0,
@@ -61,11 +67,11 @@ const clockAilment = ({ skewMs }: HealthFacts): Ailment => {
   }
 }
 
-const startAilment = ({ startFailures }: HealthFacts): Ailment => {
+const startPenalty = ({ startFailures }: HealthFacts): Penalty => {
   const names = startFailures.slice(0, NAMES_MAX).join(', ')
   const more = startFailures.length > NAMES_MAX ? ` and ${startFailures.length - NAMES_MAX} more` : ''
   return {
-    cost: bounded(START_COST * startFailures.length),
-    text: `pods of ${names}${more} do not start here and run elsewhere`,
+    cost: clamp(START_COST * startFailures.length),
+    text: `pods of ${names}${more} fail to start here but run elsewhere`,
   }
 }

@@ -1,6 +1,7 @@
 /**
- * The clock's skew in the gossip metadata: nothing up to a quarter of a second, else a power of two milliseconds. It changes only
- * when it is wrong by more than a factor of two. So updates are rare.
+ * Encodes a node's clock skew as gossip metadata. Skew up to 250 ms is omitted, and larger values are rounded to a
+ * power of two. With hysteresis, the value changes only when it is off by more than a factor of two, so updates are
+ * rare.
  */
 import type { Member } from '../../../gossip/index.ts'
 
@@ -8,7 +9,7 @@ const TOLERATED_MS = 250
 /** About 139 years. */
 const SKEW_MS_MAX = 2 ** 42
 
-/** The value to publish after `published`; 0: none. */
+/** Returns the next value to publish, given the currently `published` one. 0 means no skew. */
 export const roundSkewMs = (published: number, skewMs: number | null): number => {
   if (skewMs === null) return published
   const size = Math.min(SKEW_MS_MAX, Math.abs(skewMs))
@@ -23,7 +24,7 @@ export const roundSkewMs = (published: number, skewMs: number | null): number =>
 export const clockMetadata = (skewMs: number): Readonly<Record<string, string>> =>
   skewMs === 0 ? {} : { skewMs: String(skewMs) }
 
-/** By how much its clock is ahead (negative: behind); 0: it has published none, or something else than a number. */
+/** Returns how far the member's clock is ahead (negative if behind). 0 if the value is missing or malformed. */
 export const skewMsOf = (member: Member | undefined): number => {
   const text = member?.metadata.skewMs ?? ''
   return /^-?\d{1,13}$/.test(text) ? Number(text) : 0

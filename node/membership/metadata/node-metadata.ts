@@ -1,7 +1,7 @@
 /**
- * The state of a node's disk and clock, as it publishes it in gossip. The leader uses it to choose voters and to drain nodes. Each
- * change goes to every member, so a node publishes only large changes, and the more nodes there are, the less often. All nodes
- * together publish about two changes a second at most, whatever the size of the cluster.
+ * The health metadata (disk, clock, pressure) that a node publishes by gossip. The leader uses it to select voters and
+ * to drain nodes. Each update reaches every member, so a node publishes only large changes, and less often in larger
+ * clusters. The whole cluster publishes at most about two updates per second, whatever its size.
  */
 import { FULL_MESH_MAX } from '../../../gossip/index.ts'
 import type { DiskProblem } from '../../../scheduler/index.ts'
@@ -9,23 +9,26 @@ import { clockMetadata, roundSkewMs } from './clock-skew.ts'
 import { diskMetadata, diskProblemMetadata, roundDiskMs } from './disk-latency.ts'
 import { type Pressure, pressureMetadata } from './pressure.ts'
 
-/** Between two checks for a change. */
+/** The interval at which the metadata is measured. */
 export const UPDATE_MS = 10_000
 
-/** At least this long between two changes. The first change after a long time is published at once. */
+/**
+ * The minimum interval between two updates in a cluster of `size` members. The first change after a quiet period is
+ * published at once.
+ */
 export const pauseMsOf = (size: number): number => UPDATE_MS * Math.max(1, size / FULL_MESH_MAX)
 
 export type Measurements = {
   readonly nowMs: number
   /** The number of members, this one included. */
   readonly size: number
-  /** Duration of a write to the log; null: there was none. */
+  /** The write latency of the Raft log. Null before the first write. */
   readonly diskMs: number | null
-  /** By how much the clock is ahead of the peers' clocks; null: unknown. */
+  /** How far the clock is ahead of the peers' clocks. Null if unknown. */
   readonly skewMs: number | null
-  /** Why its disks can take no more pods. Published at once. */
+  /** A disk problem that prevents new pods. A change is published at once, regardless of the rate limit. */
   readonly diskProblem?: DiskProblem | null
-  /** What the machine runs short of. */
+  /** The resources of which the machine is running low. */
   readonly pressures?: readonly Pressure[]
 }
 
@@ -46,7 +49,7 @@ export class NodeMetadata {
     }
   }
 
-  /** True: the metadata has changed and must be published. */
+  /** Returns true if the metadata has changed and must be published. */
   update({ nowMs, size, diskMs, skewMs, diskProblem = null, pressures = [] }: Measurements): boolean {
     const roundedDiskMs = roundDiskMs(this.#diskMs, diskMs)
     const roundedSkewMs = roundSkewMs(this.#skewMs, skewMs)

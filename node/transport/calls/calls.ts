@@ -1,6 +1,6 @@
 /**
- * Request and streamed answer over a pipe: one frame with the request, then value frames, then an end or an error
- * frame. A pipe that closes before its end frame is a broken call, never a complete one.
+ * Server-streaming RPC over a pipe: one request frame, then value frames, then an end frame or an error frame. A pipe
+ * that closes before its end frame is a failed call, never a complete one.
  */
 import type { Clock } from '../../async/clock.ts'
 import { createNotifier } from '../../async/stream.ts'
@@ -13,21 +13,18 @@ const VALUE = 0
 const ERROR = 1
 const END = 2
 
-/** Received and not yet read values. Beyond it the responder has to wait. */
+/** Backpressure: the pipe is paused while more than this many received bytes are unread. */
 const UNREAD_BYTES_MAX = 1024 * 1024
 
-/** The encoded value. Throws E_TOO_LARGE when it does not fit a frame. */
+/** Encodes a value. Throws E_TOO_LARGE if it does not fit in a frame. */
 export const encoded = (value: unknown): Uint8Array => {
   const payload = encode(value)
   if (payload.byteLength <= FRAME_BYTES_MAX) return payload
-  throw new Failure(
-    'E_TOO_LARGE',
-    {
-      message: `a value of ${payload.byteLength} bytes does not fit a frame`,
-      why: `a frame holds ${FRAME_BYTES_MAX} bytes`,
-    },
-    { facts: { bytes: payload.byteLength, bytesMax: FRAME_BYTES_MAX } },
-  )
+  throw new Failure('E_TOO_LARGE', {
+    message: `a value of ${payload.byteLength} bytes does not fit a frame`,
+    why: `a frame holds ${FRAME_BYTES_MAX} bytes`,
+    facts: { bytes: payload.byteLength, bytesMax: FRAME_BYTES_MAX },
+  })
 }
 
 /** Serves an inbound pipe: `serveCall` or `acceptPipe`, bound to its handler. */
@@ -37,7 +34,10 @@ export type PipeServer = (
   on: { onMalformed(reason: string): void },
 ) => void
 
-/** Answers one call. A second frame from the caller, or one that is no message, breaks it and is reported. */
+/**
+ * Serves one call. A second frame from the caller, or a frame that cannot be decoded, aborts the call and is reported
+ * as malformed.
+ */
 export const serveCall = (
   pipe: Pipe,
   caller: Pick<Call, 'from' | 'host'>,
@@ -57,13 +57,13 @@ export const serveCall = (
     change.notify()
   }
 
-  /** The responder's next value, or null when the caller has gone first. */
-  const nextOf = async (values: AsyncIterator<unknown>): Promise<IteratorResult<unknown> | null> => {
-    let came: IteratorResult<unknown> | null = null
+  /** Returns the responder's next value, or null if the caller disconnects first. */
+  const awaitNext = async (values: AsyncIterator<unknown>): Promise<IteratorResult<unknown> | null> => {
+    let settled: IteratorResult<unknown> | null = null
     let thrown: { readonly error: unknown } | null = null
     values.next().then(
       result => {
-        came = result
+        settled = result
         change.notify()
       },
       error => {
@@ -71,17 +71,17 @@ export const serveCall = (
         change.notify()
       },
     )
-    while (came === null && thrown === null && !isClosed) await change.next()
+    while (settled === null && thrown === null && !isClosed) await change.next()
     if (thrown !== null) throw (thrown as { readonly error: unknown }).error
-    return came
+    return settled
   }
 
-  const answer = async (request: unknown): Promise<void> => {
+  const respond = async (request: unknown): Promise<void> => {
     let values: AsyncIterator<unknown> | null = null
     try {
       values = responder({ ...caller, request, signal: controller.signal })[Symbol.asyncIterator]()
       while (!isClosed) {
-        const next = await nextOf(values)
+        const next = await awaitNext(values)
         if (next === null || isClosed) break
         if (next.done === true) {
           pipe.send(encode([END]))
@@ -93,7 +93,7 @@ export const serveCall = (
     } catch (thrown) {
       if (!isClosed) pipe.send(encode([ERROR, failureMessageOf(failureOf(thrown))]))
     }
-    // The signal ends a responder that still waits for something. This call does not wait for that.
+    // The signal cancels a responder that is still waiting. Its cleanup is not awaited.
     controller.abort()
     void Promise.resolve(values?.return?.()).catch(() => {})
     pipe.end()
@@ -102,14 +102,14 @@ export const serveCall = (
   pipe.attach({
     onFrame(payload) {
       if (isStarted) {
-        on.onMalformed('a caller sends one frame')
+        on.onMalformed('a caller must send only one frame')
         pipe.abort()
         return close()
       }
       isStarted = true
       const request = requestIn(payload, pipe, on)
       if (request === null) return close()
-      void answer(request.value)
+      void respond(request.value)
     },
     onDrain() {
       isFull = false
@@ -119,7 +119,7 @@ export const serveCall = (
   })
 }
 
-/** Null: it is no message, which is reported and ends the pipe. */
+/** Decodes a request. If it is malformed, reports that, aborts the pipe and returns null. */
 export const requestIn = (
   payload: Uint8Array,
   pipe: Pipe,
@@ -128,14 +128,14 @@ export const requestIn = (
   try {
     return { value: decode(payload) }
   } catch {
-    onMalformed('the request is no message')
+    onMalformed('the request cannot be decoded')
     pipe.abort()
     return null
   }
 }
 
-/** Null once the signal aborts. */
-const abortOf = (signal: AbortSignal): Promise<null> =>
+/** Resolves with null when the signal aborts. */
+const whenAborted = (signal: AbortSignal): Promise<null> =>
   new Promise(resolve => {
     if (signal.aborted) return resolve(null)
     signal.addEventListener('abort', () => resolve(null), { once: true })
@@ -147,12 +147,12 @@ export type PlacedCall = {
   readonly request: unknown
   readonly options: CallOptions
   readonly clock: Clock
-  /** Names the other side in errors: a peer or an address. */
+  /** The peer id or address of the callee, for error messages. */
   readonly whom: string
 }
 
 export const lateAnswer = ({ whom, options: { timeoutMs } }: PlacedCall): Failure =>
-  new Failure('E_TIMEOUT', `${whom} did not answer within ${timeoutMs} ms`, { facts: { timeoutMs } })
+  new Failure('E_TIMEOUT', `${whom} did not respond within ${timeoutMs} ms`, { facts: { timeoutMs } })
 
 /** Opens a pipe, sends the request and yields the values in order. Ending the iteration early aborts the responder. */
 export async function* placeCall(call: PlacedCall): AsyncGenerator<unknown, void> {
@@ -163,24 +163,24 @@ export async function* placeCall(call: PlacedCall): AsyncGenerator<unknown, void
   let unreadBytes = 0
   let isPaused = false
   let isClosed = false
-  let isLate = false
+  let isTimedOut = false
   let pipe: Pipe | null = null
   const cancelTimer = clock.after(options.timeoutMs, () => {
-    isLate = true
+    isTimedOut = true
     cancelled.abort()
     change.notify()
   })
   const onAbort = () => {
     cancelled.abort()
     change.notify()
-    // A caller that has gone may never ask for the next value.
+    // Aborts the pipe now, because a cancelled caller may never request the next value.
     pipe?.abort()
   }
   options.signal?.addEventListener('abort', onAbort, { once: true })
 
   const throwIfCancelled = () => {
     if (options.signal?.aborted) throw new Failure('E_UNREACHABLE', `the call to ${whom} was cancelled`)
-    if (isLate) throw lateAnswer(call)
+    if (isTimedOut) throw lateAnswer(call)
   }
 
   let isEnded = false
@@ -239,13 +239,13 @@ export async function* placeCall(call: PlacedCall): AsyncGenerator<unknown, void
   }
 }
 
-/** A pipe that opens after the call was cancelled is closed again. */
+/** Waits for the pipe to open. A pipe that opens after the call was cancelled is aborted. */
 const openUnlessCancelled = async (
   opening: Promise<Pipe>,
   signal: AbortSignal,
   throwIfCancelled: () => void,
 ): Promise<Pipe> => {
-  const pipe = await Promise.race([opening, abortOf(signal)]).catch(thrown => {
+  const pipe = await Promise.race([opening, whenAborted(signal)]).catch(thrown => {
     throwIfCancelled()
     throw failureOf(thrown, 'E_UNREACHABLE')
   })

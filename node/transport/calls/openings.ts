@@ -1,6 +1,6 @@
 /**
- * How a two-way stream begins: one frame with the request, one that accepts or refuses it. After that both sides send what
- * they like. A pipe knows no half-close: who needs one sends it as a frame.
+ * The handshake of a bidirectional stream: one request frame, then one frame that accepts or rejects it. After that
+ * both sides send freely. A pipe has no half-close, so a protocol that needs one sends it as a frame.
  */
 
 import { Failure, failureFrom, failureMessageOf, failureOf } from '../../diagnostics/errors.ts'
@@ -10,9 +10,9 @@ import { encoded, lateAnswer, type PlacedCall, requestIn } from './calls.ts'
 import type { Pipe, PipeSink } from './pipe.ts'
 
 const ACCEPTED = 0
-const REFUSED = 1
+const REJECTED = 1
 
-/** Answers one opening. */
+/** Serves the handshake of one inbound stream. */
 export const acceptPipe = (
   pipe: Pipe,
   caller: Pick<Call, 'from' | 'host'>,
@@ -20,7 +20,7 @@ export const acceptPipe = (
   on: { onMalformed(reason: string): void },
 ): void => {
   const controller = new AbortController()
-  const answer = async (payload: Uint8Array, rest: Pipe): Promise<void> => {
+  const respond = async (payload: Uint8Array, rest: Pipe): Promise<void> => {
     const request = requestIn(payload, pipe, on)
     if (request === null) return
     try {
@@ -28,17 +28,20 @@ export const acceptPipe = (
       pipe.send(encoded([ACCEPTED]))
       use(rest)
     } catch (thrown) {
-      pipe.send(encoded([REFUSED, failureMessageOf(failureOf(thrown))]))
+      pipe.send(encoded([REJECTED, failureMessageOf(failureOf(thrown))]))
       pipe.end()
     }
   }
   takeFirst(pipe, {
-    onFirst: (payload, rest) => void answer(payload, rest),
+    onFirst: (payload, rest) => void respond(payload, rest),
     onClose: () => controller.abort(),
   })
 }
 
-/** Opens and asks. Throws Failure: E_TIMEOUT, E_UNREACHABLE, or what the other side refuses with. */
+/**
+ * Opens a pipe and performs the handshake. Throws Failure: E_TIMEOUT, E_UNREACHABLE, or the error with which the peer
+ * rejects the stream.
+ */
 export const openPipe = async (call: PlacedCall): Promise<Pipe> => {
   const { open, request, options, clock, whom } = call
   const cancelled = new AbortController()
@@ -52,7 +55,7 @@ export const openPipe = async (call: PlacedCall): Promise<Pipe> => {
     const payload = encoded(request)
     const opening = open(cancelled.signal)
     const pipe = await unlessAborted(opening, cancelled.signal, tooLate => tooLate.abort())
-    const accepted = acceptance(pipe, payload, whom)
+    const accepted = awaitAccept(pipe, payload, whom)
     return await unlessAborted(accepted, cancelled.signal, () => {}).catch(thrown => {
       pipe.abort()
       throw thrown
@@ -65,7 +68,7 @@ export const openPipe = async (call: PlacedCall): Promise<Pipe> => {
   }
 }
 
-const acceptance = (pipe: Pipe, request: Uint8Array, whom: string): Promise<Pipe> =>
+const awaitAccept = (pipe: Pipe, request: Uint8Array, whom: string): Promise<Pipe> =>
   new Promise((resolve, reject) => {
     takeFirst(pipe, {
       onFirst(payload, rest) {
@@ -78,12 +81,15 @@ const acceptance = (pipe: Pipe, request: Uint8Array, whom: string): Promise<Pipe
           reject(thrown)
         }
       },
-      onClose: () => reject(new Failure('E_UNREACHABLE', `${whom} closed the connection without an answer`)),
+      onClose: () => reject(new Failure('E_UNREACHABLE', `${whom} closed the connection without a response`)),
     })
     pipe.send(request)
   })
 
-/** The result of the work, or the signal's reason. `drop` gets a result that comes too late. */
+/**
+ * Resolves with the result of `work`, or rejects with the signal's reason. `drop` receives a result that arrives after
+ * the abort.
+ */
 const unlessAborted = <T>(work: Promise<T>, signal: AbortSignal, drop: (late: T) => void): Promise<T> =>
   new Promise((resolve, reject) => {
     const onAbort = () => {
@@ -103,7 +109,7 @@ type FirstSink = {
 }
 
 const takeFirst = (pipe: Pipe, first: FirstSink): void => {
-  /** What came in one piece with the first frame: pausing does not hold it back. */
+  /** Buffers frames that arrived in the same chunk as the first frame, because pausing does not hold those back. */
   const early: Uint8Array[] = []
   let sink: PipeSink | null = null
   let hasBegun = false

@@ -1,4 +1,7 @@
-/** Calls and two-way streams over libp2p: a stream for each, to members by peer id and to others by address. */
+/**
+ * RPCs and bidirectional streams over libp2p, with one libp2p stream for each. Members are called by peer id, and
+ * non-members by address.
+ */
 import type { Connection, Stream } from '@libp2p/interface'
 import type { Clock } from '../../async/clock.ts'
 import { type ErrorCode, Failure, messageOf } from '../../diagnostics/errors.ts'
@@ -11,10 +14,10 @@ import { type PipeServer, placeCall, serveCall } from './calls.ts'
 import { acceptPipe, openPipe } from './openings.ts'
 import type { Pipe } from './pipe.ts'
 
-/** At once, per connection and direction. */
+/** The most concurrent calls per connection and direction. */
 const CALLS_MAX = 128
 const JOINS_MAX = 4
-/** Each may hold a window of bytes in either direction. */
+/** The most concurrent exec or attach sessions. Each may buffer one flow-control window in either direction. */
 const SESSIONS_MAX = 64
 
 const PIPE_KINDS: readonly PipeKind[] = ['join', 'api', 'session']
@@ -25,8 +28,8 @@ const STREAMS_MAX: Readonly<Record<PipeKind, number>> = {
   session: SESSIONS_MAX,
 }
 
-/** By the name of libp2p's error. */
-const REFUSALS: Readonly<Record<string, ErrorCode>> = {
+/** Maps the names of libp2p's errors to error codes. */
+const ERROR_CODES: Readonly<Record<string, ErrorCode>> = {
   UnsupportedProtocolError: 'E_VERSION',
   TooManyOutboundProtocolStreamsError: 'E_BUSY',
 }
@@ -34,7 +37,7 @@ const REFUSALS: Readonly<Record<string, ErrorCode>> = {
 export type PeerCallsOptions = {
   readonly clock: Clock
   readonly links: Links
-  /** The confirmed connection to a member, dialled when needed. Throws E_UNREACHABLE. */
+  /** Returns the confirmed connection to a member, and dials it if needed. Throws E_UNREACHABLE. */
   readonly reach: (peer: PeerId, signal: AbortSignal) => Promise<Link>
   /** Connects to the node that listens at the address. */
   readonly visit: (address: string, signal: AbortSignal) => Promise<Connection>
@@ -44,8 +47,8 @@ export type PeerCallsOptions = {
 export class PeerCalls {
   readonly #options: PeerCallsOptions
   readonly #servers = new Map<PipeKind, PipeServer>()
-  /** Open connections to non-members by address, so that a second call reaches the same peer. */
-  readonly #visits = new Map<string, Connection>()
+  /** Caches connections that were dialled by address, so that a second call reaches the same peer. */
+  readonly #byAddress = new Map<string, Connection>()
 
   constructor(options: PeerCallsOptions) {
     this.#options = options
@@ -75,13 +78,14 @@ export class PeerCalls {
     const { reach } = this.#options
     const { connection } = await reach(to, signal)
     return this.#open(connection, kind, signal, to).catch(async (thrown: unknown) => {
-      // The connection closed as idle just before this call needed it. Nothing was sent yet.
+      // Retries once if the connection was closed as idle just before this call. That is safe, because nothing was sent
+      // yet.
       if (connection.status === 'open') throw thrown
       return this.#open((await reach(to, signal)).connection, kind, signal, to)
     })
   }
 
-  /** Sends the request only when the value after the peer id is read. */
+  /** Yields the authenticated peer id first. The request is sent only when the caller reads the next value. */
   async *callAddress(
     address: string,
     protocol: 'join',
@@ -90,7 +94,7 @@ export class PeerCalls {
   ): AsyncGenerator<unknown, void> {
     const { clock } = this.#options
     const startedAtMs = clock.monotonicMs()
-    const connection = await this.#visit(address, options)
+    const connection = await this.#connectTo(address, options)
     yield connection.remotePeer.toString()
     const elapsedMs = clock.monotonicMs() - startedAtMs
     yield* placeCall({
@@ -102,14 +106,14 @@ export class PeerCalls {
     })
   }
 
-  async #visit(address: string, { timeoutMs, signal }: CallOptions): Promise<Connection> {
-    const known = this.#visits.get(address)
+  async #connectTo(address: string, { timeoutMs, signal }: CallOptions): Promise<Connection> {
+    const known = this.#byAddress.get(address)
     if (known?.status === 'open') return known
     const signals = [AbortSignal.timeout(timeoutMs), ...(signal === undefined ? [] : [signal])]
     const connection = await this.#options.visit(address, AbortSignal.any(signals))
-    this.#visits.set(address, connection)
+    this.#byAddress.set(address, connection)
     connection.addEventListener('close', () => {
-      if (this.#visits.get(address) === connection) this.#visits.delete(address)
+      if (this.#byAddress.get(address) === connection) this.#byAddress.delete(address)
     })
     return connection
   }
@@ -119,11 +123,9 @@ export class PeerCalls {
     const stream = await connection
       .newStream(wireProtocol(kind), { signal, maxOutboundStreams: STREAMS_MAX[kind] })
       .catch((cause: unknown) => {
-        throw new Failure(
-          REFUSALS[(cause as Error).name] ?? 'E_UNREACHABLE',
-          { message: `${whom} did not take the call`, why: messageOf(cause) },
-          { facts: { isReached: true }, cause },
-        )
+        const code = ERROR_CODES[(cause as Error).name] ?? 'E_UNREACHABLE'
+        const message = `${whom} did not accept the call`
+        throw new Failure(code, { message, why: messageOf(cause), facts: { isReached: true }, cause })
       })
     this.#holdWhileOpen(links.of(connection), stream)
     return pipeOf(stream, FRAME_BYTES_MAX, reason => onMalformed(connection.remotePeer.toString(), reason))
@@ -136,7 +138,7 @@ export class PeerCalls {
     if (stream.status !== 'open') this.#options.links.callEnded(link)
   }
 
-  /** libp2p's handlers, one per protocol. Non-members may only open `join`. */
+  /** Returns the libp2p stream handlers, one per protocol. Non-members may only open `join`. */
   inbound(): readonly StreamHandler[] {
     return PIPE_KINDS.map(kind => ({
       name: wireProtocol(kind),

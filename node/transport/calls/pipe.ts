@@ -1,23 +1,26 @@
-/** A two-way sequence of frames between two nodes, as calls and sessions need it: a libp2p stream or a pair of arrays in memory. */
+/**
+ * A bidirectional stream of frames between two nodes, on which calls and sessions run. It is backed by a libp2p stream,
+ * or by in-memory queues.
+ */
 
 export type PipeSink = {
   onFrame(payload: Uint8Array): void
-  /** After `send` returned false: there is room again. */
+  /** Called when the send buffer has space again, after `send` returned false. */
   onDrain(): void
-  /** Called once. No more frames come: the other side ended, aborted or disconnected. */
+  /** Called once, when no more frames will arrive because the peer ended the pipe, aborted it or disconnected. */
   onClose(): void
 }
 
 export type Pipe = {
-  /** Queues a frame. False: stop until `onDrain`. Does nothing once the pipe is closed. */
+  /** Queues a frame. Returns false if the caller should wait for `onDrain`. Does nothing once the pipe is closed. */
   send(payload: Uint8Array): boolean
-  /** Sends what is queued and then nothing more. */
+  /** Flushes the queued frames, then closes the sending side. */
   end(): void
-  /** Ends both directions at once; the other side sees a close. */
+  /** Closes both directions at once. The peer sees a close. */
   abort(): void
-  /** Holds frames back until `resume`. The other side has to wait, in bounded memory. */
+  /** Stops delivering frames until `resume`. Backpressure makes the peer wait, so memory stays bounded. */
   pause(): void
   resume(): void
-  /** Starts the flow. Called once. */
+  /** Starts delivering frames to the sink. Call it once. */
   attach(sink: PipeSink): void
 }

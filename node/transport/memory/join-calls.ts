@@ -1,4 +1,7 @@
-/** Calls by address on the in-memory network, as a joining node makes them. A second call reuses the connection, so it reaches the same peer. */
+/**
+ * Calls by address on the in-memory network, as a joining node uses them. A second call reuses the connection, so it
+ * reaches the same peer.
+ */
 import type { Clock } from '../../async/clock.ts'
 import { Failure } from '../../diagnostics/errors.ts'
 import { placeCall } from '../calls/calls.ts'
@@ -31,7 +34,7 @@ export class JoinCalls {
     for (const [address, known] of this.#byAddress) if (known === end) this.#byAddress.delete(address)
   }
 
-  /** Sends the request only when the value after the peer id is read. */
+  /** Yields the peer id first. The request is sent only when the caller reads the next value. */
   async *call(
     address: string,
     protocol: 'join',
@@ -63,18 +66,18 @@ export class JoinCalls {
     if (known?.isOpen === true) return Promise.resolve(known)
     return new Promise((resolve, reject) => {
       const fail = (why: string, isRefused = false): void => {
-        const message = `no Tutti node answers at ${address}`
+        const message = `no Tutti node responds at ${address}`
         reject(new Failure('E_UNREACHABLE', { message, why }, { facts: { address, isRefused } }))
       }
-      const cancel = this.#deps.clock.after(timeoutMs, () => fail('no answer in time'))
+      const cancel = this.#deps.clock.after(timeoutMs, () => fail('timed out'))
       signal?.addEventListener('abort', () => fail('the call was cancelled'), { once: true })
-      this.#deps.dial(address, answer => {
+      this.#deps.dial(address, result => {
         cancel()
-        if (answer.type === 'refused') return fail('connection refused', true)
-        if (answer.type === 'failed') return fail('no answer')
-        if (this.#deps.isStopped()) answer.end.close()
-        else this.#byAddress.set(address, answer.end)
-        resolve(answer.end)
+        if (result.type === 'refused') return fail('connection refused', true)
+        if (result.type === 'failed') return fail('no response')
+        if (this.#deps.isStopped()) result.end.close()
+        else this.#byAddress.set(address, result.end)
+        resolve(result.end)
       })
     })
   }

@@ -1,6 +1,7 @@
 /**
- * A network in memory, for tests and simulation. Admission, dialling, order, limits and events follow the same rules as over
- * libp2p, with an injected clock and injected faults. The same clock, faults and random numbers give the same events.
+ * An in-memory network for tests and simulation. Admission, dialling, ordering, limits and events follow the same rules
+ * as over libp2p, with an injected clock and injected faults. It is deterministic: the same clock, faults and random
+ * numbers give the same events.
  */
 import type { Clock } from '../../async/clock.ts'
 import { Failure } from '../../diagnostics/errors.ts'
@@ -15,18 +16,21 @@ const FREE_PORT_FIRST = 40_000
 
 export type MemoryNetworkOptions = {
   readonly clock: Clock
-  /** Default: every message arrives once, without delay. */
+  /** By default, every message arrives once and without delay. */
   readonly faults?: MemoryFaults
-  /** 0 ≤ x < 1; for back-off. */
+  /** Returns a number in [0, 1), for backoff jitter. */
   readonly random?: () => number
 }
 
-/** The nodes by listen address. One network is one simulated world. */
+/** One simulated network, which maps listen addresses to nodes. */
 export class MemoryNetwork implements Switchboard<MemoryTransport> {
   readonly air: MemoryWire
   readonly random: () => number
   readonly #bound = new Map<string, MemoryTransport>()
-  /** The last node at each address. A dial to a dead node still crosses the network to its host. */
+  /**
+   * The node that last bound each address. A dial to a dead node still travels to its host, subject to that link's
+   * faults.
+   */
   readonly #owners = new Map<string, PeerId>()
   #nextPort = FREE_PORT_FIRST
 
@@ -43,15 +47,12 @@ export class MemoryNetwork implements Switchboard<MemoryTransport> {
     const { host, port } = hostPortOf(listen)
     const address = port === 0 ? `${host}:${this.#nextPort++}` : listen
     if (this.#bound.has(address)) {
-      throw new Failure(
-        'E_PORT_IN_USE',
-        {
-          message: `cannot listen on ${address} for peers`,
-          why: `another program, perhaps another node, listens on port ${port}`,
-          try: `tutti start --listen ${host}:${port + 1}`,
-        },
-        { facts: { listen: address, port } },
-      )
+      throw new Failure('E_PORT_IN_USE', {
+        message: `cannot listen on ${address} for peers`,
+        why: `another process, perhaps another node, listens on port ${port}`,
+        try: `tutti start --listen ${host}:${port + 1}`,
+        facts: { listen: address, port },
+      })
     }
     this.#bound.set(address, transport)
     this.#owners.set(address, transport.self)
@@ -66,34 +67,29 @@ export class MemoryNetwork implements Switchboard<MemoryTransport> {
     from: MemoryTransport,
     address: string,
     expected: PeerId | null,
-    answer: (answer: DialAnswer) => void,
+    onResult: (onResult: DialAnswer) => void,
   ): void {
     const { air } = this
     const to = this.#bound.get(address)?.self ?? this.#owners.get(address) ?? expected ?? address
-    let isAnswered = false
-    const answerOnce = (given: () => DialAnswer) => {
-      if (isAnswered) return
-      isAnswered = true
+    let isSettled = false
+    const settle = (given: () => DialAnswer) => {
+      if (isSettled) return
+      isSettled = true
       cancel()
-      answer(given())
+      onResult(given())
     }
-    const cancel = air.clock.after(DIAL_MS_MAX, () => answerOnce(() => ({ type: 'failed' })))
-    const reply = (given: () => DialAnswer) => air.transmit(to, from.self, 'dial', () => answerOnce(given))
+    const cancel = air.clock.after(DIAL_MS_MAX, () => settle(() => ({ type: 'failed' })))
+    const reply = (given: () => DialAnswer) => air.transmit(to, from.self, 'dial', () => settle(given))
     let hasArrived = false
     air.transmit(from.self, to, 'dial', () => {
       if (hasArrived) return
       hasArrived = true
       const host = this.#bound.get(address)
-      if (host === undefined || air.faults.refuses?.(from.self, host.self) === true) {
-        reply(() => ({ type: 'refused' }))
-        return
-      }
+      if (host === undefined || air.faults.refuses?.(from.self, host.self) === true)
+        return void reply(() => ({ type: 'refused' }))
       const isExpected = expected === null || host.self === expected
-      const kind = isExpected ? host.accept(from, expected === null ? 'guest' : 'member') : null
-      if (kind === null) {
-        reply(() => ({ type: 'failed' }))
-        return
-      }
+      const kind = isExpected ? host.accept(from, expected === null ? 'non-member' : 'member') : null
+      if (kind === null) return void reply(() => ({ type: 'failed' }))
       reply(() => {
         const dialer = { air, owner: from, peer: host.self, kind, isDialer: true }
         return {

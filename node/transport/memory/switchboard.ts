@@ -1,4 +1,4 @@
-/** The network in memory, as a node sees it. */
+/** The interface between an in-memory transport and its network. It is separate from both to avoid an import cycle. */
 import type { Log } from '../../diagnostics/log.ts'
 import type { PeerId } from '../transport.ts'
 import type { MemoryConnection, MemoryWire } from './wire.ts'
@@ -8,20 +8,23 @@ export type DialAnswer =
   | { readonly type: 'refused' }
   | { readonly type: 'failed' }
 
-/** The network as a node sees it. */
+/** The in-memory network as one node sees it: the node can bind an address and dial others. */
 export type Switchboard<Node> = {
   readonly air: MemoryWire
   readonly random: () => number
-  /** The address that was bound; E_PORT_IN_USE. */
+  /** Returns the address that was bound. Throws E_PORT_IN_USE. */
   bind(listen: string, transport: Node): string
   unbind(address: string, transport: Node): void
-  /** One attempt; `answer` is called once. `expected`: the node that must listen there; null: any. */
-  dial(from: Node, address: string, expected: PeerId | null, answer: (answer: DialAnswer) => void): void
+  /**
+   * Makes one attempt, and calls `onResult` once. `expected` is the peer that must listen at the address, or null for
+   * any.
+   */
+  dial(from: Node, address: string, expected: PeerId | null, onResult: (result: DialAnswer) => void): void
 }
 
 export type MemoryTransportOptions = {
   readonly self: PeerId
-  /** `HOST:PORT`; port 0 for any free one. */
+  /** The `HOST:PORT` to listen on. Port 0 selects any free port. */
   readonly listen: string
   readonly log: Log
 }

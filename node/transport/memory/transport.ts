@@ -1,4 +1,7 @@
-/** A node on a network in memory. It shares its limits, calls and dial rules with the transport over libp2p. */
+/**
+ * The transport of one node on the in-memory network. It shares its limits, RPC code and dial rules with the libp2p
+ * transport.
+ */
 
 import { Failure } from '../../diagnostics/errors.ts'
 import { decode, encode, FRAME_BYTES_MAX } from '../../encoding/codec.ts'
@@ -34,14 +37,17 @@ export class MemoryTransport implements Transport, EndOwner {
   readonly self: PeerId
   readonly #network: Switchboard<MemoryTransport>
   readonly #options: MemoryTransportOptions
-  readonly #reach: PeerConnector<MemoryConnection>
+  readonly #connector: PeerConnector<MemoryConnection>
   readonly #idle: IdleConnections<MemoryConnection>
-  readonly #guests: GuestLimits
-  readonly #budgets: RateLimits
+  readonly #nonMemberLimits: GuestLimits
+  readonly #limits: RateLimits
   readonly #members = new Map<PeerId, MemoryConnection>()
-  readonly #visitors = new Set<MemoryConnection>()
+  readonly #nonMembers = new Set<MemoryConnection>()
   readonly #joinCalls: JoinCalls
-  /** Non-members that have dialled as members. They dial again when they are admitted. */
+  /**
+   * Peers that dialled as members before this node had admitted them. They are prompted to redial once they are
+   * admitted.
+   */
   readonly #earlyDialers = new Map<PeerId, MemoryTransport>()
   readonly #held = new Map<PeerId, { readonly channel: Channel; readonly payload: Uint8Array }[]>()
   readonly #messageHandlers = new Map<Channel, (from: PeerId, message: unknown) => void>()
@@ -58,19 +64,19 @@ export class MemoryTransport implements Transport, EndOwner {
     this.#network = network
     this.#options = options
     this.self = options.self
-    this.#guests = new GuestLimits(network.air.clock)
+    this.#nonMemberLimits = new GuestLimits(network.air.clock)
     this.#idle = new IdleConnections({
       clock: network.air.clock,
       connections: () => this.#members.values(),
       close: end => end.close(),
     })
-    this.#budgets = new RateLimits(network.air.clock)
+    this.#limits = new RateLimits(network.air.clock)
     this.#joinCalls = new JoinCalls({
       clock: network.air.clock,
-      dial: (address, answer) => network.dial(this, address, null, answer),
+      dial: (address, result) => network.dial(this, address, null, result),
       isStopped: () => this.#isStopped,
     })
-    this.#reach = new PeerConnector({
+    this.#connector = new PeerConnector({
       self: options.self,
       clock: network.air.clock,
       random: network.random,
@@ -82,21 +88,21 @@ export class MemoryTransport implements Transport, EndOwner {
 
   async start(): Promise<void> {
     this.#address = this.#network.bind(this.#options.listen, this)
-    this.#reach.start()
+    this.#connector.start()
   }
 
   async stop(): Promise<void> {
     this.kill()
   }
 
-  /** The process dies: its host closes every connection, and refuses new ones. */
+  /** Simulates a crash of the process: its host closes every connection, and refuses new ones. */
   kill(): void {
     if (this.#isStopped) return
     this.#isStopped = true
     if (this.#address !== null) this.#network.unbind(this.#address, this)
-    this.#reach.stop()
+    this.#connector.stop()
     this.#idle.stop()
-    for (const end of [...this.#members.values(), ...this.#visitors, ...this.#joinCalls.connections()])
+    for (const end of [...this.#members.values(), ...this.#nonMembers, ...this.#joinCalls.connections()])
       end.close()
   }
 
@@ -109,7 +115,7 @@ export class MemoryTransport implements Transport, EndOwner {
     const payload = encode(message).slice()
     if (payload.byteLength > FRAME_BYTES_MAX) return false
     const end = this.#members.get(to)
-    if (end === undefined) return this.#reach.hurry(to) && this.#hold(to, channel, payload)
+    if (end === undefined) return this.#connector.hurry(to) && this.#hold(to, channel, payload)
     const queuedBytes = end.bytesUnderWay(channel)
     if (queuedBytes > 0 && queuedBytes + payload.byteLength > QUEUE_BYTES_MAX) return false
     this.#idle.used(to)
@@ -133,8 +139,8 @@ export class MemoryTransport implements Transport, EndOwner {
   onPublished: Transport['onPublished'] = (topic, handler) => void this.#rumorHandlers.set(topic, handler)
   onCall: Transport['onCall'] = (protocol, responder) =>
     void this.#servers.set(protocol, (pipe, caller, on) => serveCall(pipe, caller, responder, on))
-  missing: Transport['missing'] = () => this.#reach.missing()
-  setAddresses: Transport['setAddresses'] = (...known) => this.#reach.setAddresses(...known)
+  missing: Transport['missing'] = () => this.#connector.missing()
+  setAddresses: Transport['setAddresses'] = (...known) => this.#connector.setAddresses(...known)
   onPeer: Transport['onPeer'] = handler => void this.#peerHandlers.push(handler)
   onOpen: Transport['onOpen'] = acceptor =>
     void this.#servers.set('session', (pipe, caller, on) => acceptPipe(pipe, caller, acceptor, on))
@@ -147,7 +153,10 @@ export class MemoryTransport implements Transport, EndOwner {
     this.#relay({ id, author: this.self, topic, payload: encode(message).slice() }, null)
   }
 
-  /** Every member relays a message once, so it also reaches members without a connection to the author. */
+  /**
+   * Floods a published message. Every member relays it once, so it also reaches members without a connection to the
+   * author.
+   */
   #relay(rumor: Rumor, source: MemoryConnection | null): void {
     this.#seen.add(rumor.id)
     const [oldest] = this.#seen
@@ -157,7 +166,7 @@ export class MemoryTransport implements Transport, EndOwner {
 
   onRumor(source: MemoryConnection, rumor: Rumor): void {
     if (this.#isStopped || this.#seen.has(rumor.id) || !this.#admitted.has(rumor.author)) return
-    if (!this.#budgets.spend(rumor.author, rumor.topic, rumor.payload.byteLength)) {
+    if (!this.#limits.spend(rumor.author, rumor.topic, rumor.payload.byteLength)) {
       this.#members.get(rumor.author)?.close()
       return
     }
@@ -171,30 +180,30 @@ export class MemoryTransport implements Transport, EndOwner {
       options,
       request,
       whom: to,
-      open: async signal => (await this.#reach.wait(to, signal)).openPipe(protocol),
+      open: async signal => (await this.#connector.wait(to, signal)).openPipe(protocol),
     })
   }
 
   open(to: PeerId, request: unknown, options: CallOptions): Promise<Pipe> {
-    const open = async (signal: AbortSignal) => (await this.#reach.wait(to, signal)).openPipe('session')
+    const open = async (signal: AbortSignal) => (await this.#connector.wait(to, signal)).openPipe('session')
     return openPipe({ clock: this.#network.air.clock, options, request, whom: to, open })
   }
 
   admit(peers: ReadonlySet<PeerId>): void {
     this.#admitted = new Set(peers)
-    this.#budgets.keepOnly(this.#admitted)
+    this.#limits.keepOnly(this.#admitted)
     for (const end of [...this.#members.values()]) if (!peers.has(end.peer)) end.close()
     for (const [peer, dialer] of this.#earlyDialers) {
       if (!peers.has(peer)) continue
       this.#earlyDialers.delete(peer)
-      this.#network.air.transmit(this.self, peer, 'close', () => dialer.#reach.refresh(this.self))
+      this.#network.air.transmit(this.self, peer, 'close', () => dialer.#connector.refresh(this.self))
     }
-    this.#reach.admit(this.#admitted)
+    this.#connector.admit(this.#admitted)
   }
 
   setPersistentPeers(peers: ReadonlySet<PeerId> | null): void {
     this.#idle.keep(peers)
-    this.#reach.keep(peers)
+    this.#connector.keep(peers)
   }
 
   near(): ReadonlySet<PeerId> {
@@ -205,37 +214,40 @@ export class MemoryTransport implements Transport, EndOwner {
     return new Set(this.#members.keys())
   }
 
-  /** Decides on a dial; null refuses it. Of two crossing dials, the one of the lower id survives. */
-  accept(from: MemoryTransport, as: 'member' | 'guest'): 'member' | 'guest' | null {
+  /**
+   * Classifies an inbound dial, or returns null to reject it. Of two simultaneous dials, the one from the lower id
+   * wins.
+   */
+  accept(from: MemoryTransport, as: 'member' | 'non-member'): 'member' | 'non-member' | null {
     const peer = from.self
-    if (as === 'guest') return this.#guests.mayEnter(peer) ? 'guest' : null
+    if (as === 'non-member') return this.#nonMemberLimits.mayEnter(peer) ? 'non-member' : null
     if (!this.#admitted.has(peer)) {
       if (this.#earlyDialers.size >= EARLY_DIALERS_MAX) this.#earlyDialers.clear()
       this.#earlyDialers.set(peer, from)
       return null
     }
-    if (this.#budgets.isBarred(peer)) return null
+    if (this.#limits.isBarred(peer)) return null
     const older = this.#members.get(peer)
     const isFresh =
       older !== undefined && this.#network.air.clock.monotonicMs() - older.openedAtMs < CROSSING_MS
-    const isCrossing = this.#reach.isHandshaking(peer) || (isFresh && older.options.isDialer)
+    const isCrossing = this.#connector.isHandshaking(peer) || (isFresh && older.options.isDialer)
     return this.self < peer && isCrossing ? null : 'member'
   }
 
   onEstablished(end: MemoryConnection): boolean {
     if (this.#isStopped) return false
-    if (end.options.kind === 'guest') {
-      this.#guests.entered()
-      this.#visitors.add(end)
+    if (end.options.kind === 'non-member') {
+      this.#nonMemberLimits.entered()
+      this.#nonMembers.add(end)
       return true
     }
     return this.#join(end)
   }
 
-  /** A connection to a member is open. It replaces an older one, which the peer has lost. */
+  /** Registers an open connection to a member. It replaces an older connection, which the peer must have lost. */
   #join(end: MemoryConnection): boolean {
     const { peer } = end
-    if (!this.#admitted.has(peer) || this.#budgets.isBarred(peer)) return false
+    if (!this.#admitted.has(peer) || this.#limits.isBarred(peer)) return false
     this.#members.get(peer)?.close()
     this.#members.set(peer, end)
     this.#idle.used(peer)
@@ -244,7 +256,7 @@ export class MemoryTransport implements Transport, EndOwner {
     const held = this.#held.get(peer) ?? []
     this.#held.delete(peer)
     for (const { channel, payload } of held) end.send(channel, payload)
-    this.#reach.connected(peer, end)
+    this.#connector.connected(peer, end)
     return true
   }
 
@@ -253,33 +265,33 @@ export class MemoryTransport implements Transport, EndOwner {
     const { clock } = this.#network.air
     clock.after(PING_INTERVAL_MS, () => {
       if (!end.isOpen) return
-      const answer = end.ping()
-      if (answer === true) return this.#watch(end)
-      if (answer === false) return end.close()
+      const result = end.ping()
+      if (result === true) return this.#watch(end)
+      if (result === false) return end.close()
       clock.after(PING_TIMEOUT_MS, () => end.close('timeout'))
     })
   }
 
   onClosed(end: MemoryConnection, cause: 'closed' | 'timeout'): void {
     const { peer } = end
-    if (this.#visitors.delete(end)) this.#guests.left()
+    if (this.#nonMembers.delete(end)) this.#nonMemberLimits.left()
     this.#joinCalls.closed(end)
     if (this.#members.get(peer) !== end) return
     this.#members.delete(peer)
     const isIdle = this.#idle.isResting(end)
     this.#emit({ type: 'disconnected', peer, cause: isIdle ? 'idle' : cause })
-    this.#reach.lost(peer, isIdle ? 'expected' : 'broken')
+    this.#connector.lost(peer, isIdle ? 'expected' : 'broken')
   }
 
   onPayload(end: MemoryConnection, channel: Channel, payload: Uint8Array): void {
     if (this.#isStopped || end.options.kind !== 'member') return
-    if (!this.#budgets.spend(end.peer, channel, payload.byteLength)) return end.close()
+    if (!this.#limits.spend(end.peer, channel, payload.byteLength)) return end.close()
     this.#idle.used(end.peer)
     try {
       this.#messageHandlers.get(channel)?.(end.peer, decode(payload))
     } catch (thrown) {
       if (!(thrown instanceof Failure)) throw thrown
-      this.#options.log.warn('a peer broke the protocol', { from: end.peer, reason: thrown.message })
+      this.#options.log.warn('a peer violated the protocol', { from: end.peer, reason: thrown.message })
     }
   }
 
@@ -289,7 +301,7 @@ export class MemoryTransport implements Transport, EndOwner {
     const serve = this.#servers.get(protocol)
     if (this.#isStopped || !isAllowed || serve === undefined) return pipe.abort()
     const onMalformed = (reason: string) =>
-      this.#options.log.warn('a peer broke the protocol', { from: end.peer, reason })
+      this.#options.log.warn('a peer violated the protocol', { from: end.peer, reason })
     serve(pipe, { from: end.peer, host: end.peer }, { onMalformed })
   }
 
@@ -298,27 +310,27 @@ export class MemoryTransport implements Transport, EndOwner {
     for (const handler of this.#peerHandlers) handler(event)
   }
 
-  /** Tries the addresses in order; refused only when every one of them refused. */
+  /** Tries the addresses in order. The outcome is `refused` only if every address refused the connection. */
   #dial(peer: PeerId, addresses: readonly string[], refusals: number, position = 0): void {
     const address = addresses[position]
     const known = this.#members.get(peer)
-    if (known !== undefined) return this.#reach.connected(peer, known)
+    if (known !== undefined) return this.#connector.connected(peer, known)
     if (this.#isStopped) return
     if (address === undefined) {
       return this.#missed(peer, refusals > 0 && refusals === addresses.length ? 'refused' : 'failed')
     }
-    this.#network.dial(this, address, peer, answer => {
-      if (answer.type !== 'connected') {
-        return this.#dial(peer, addresses, refusals + (answer.type === 'refused' ? 1 : 0), position + 1)
+    this.#network.dial(this, address, peer, result => {
+      if (result.type !== 'connected') {
+        return this.#dial(peer, addresses, refusals + (result.type === 'refused' ? 1 : 0), position + 1)
       }
-      this.#reach.reachedAt(peer, address)
-      if (this.#isStopped || this.#members.has(peer) || !this.#join(answer.end)) answer.end.close()
+      this.#connector.reachedAt(peer, address)
+      if (this.#isStopped || this.#members.has(peer) || !this.#join(result.end)) result.end.close()
       if (!this.#members.has(peer)) this.#missed(peer, 'failed')
     })
   }
 
   #missed(peer: PeerId, outcome: 'refused' | 'failed'): void {
     this.#held.delete(peer)
-    this.#reach.missed(peer, outcome)
+    this.#connector.missed(peer, outcome)
   }
 }

@@ -1,6 +1,6 @@
 /**
- * A connection in memory: two ends, ordered one-way channels that may lose messages, and pipes that retransmit like TCP.
- * Messages cross as bytes, with the delay that the faults give them, on the injected clock.
+ * A simulated connection. It has two ends, ordered one-way channels that may lose messages, and pipes that retransmit
+ * like TCP. Messages travel as bytes, on the injected clock, with the delays that the fault model assigns.
  */
 import { backoffMs } from '../../../scheduler/index.ts'
 import type { Clock } from '../../async/clock.ts'
@@ -9,20 +9,21 @@ import type { Channel, PeerId, PipeKind, Topic } from '../transport.ts'
 
 export type TrafficKind = Channel | 'dial' | 'close' | 'ping' | 'gossip' | 'call'
 
-/** What the network does to a message. Asked once per message, in a fixed order. */
+/** The network's fault model. It is consulted once per message, in a deterministic order. */
 export type MemoryFaults = {
   /**
-   * Milliseconds until each copy arrives. `[]`: lost; two entries: duplicated. Only one-way and published messages can
-   * arrive twice. Lost parts of a call are sent again, like over TCP, until the connection breaks.
+   * Returns the delay in milliseconds of each copy of a message: none if it is lost, two if it is duplicated. Only
+   * one-way and published messages can arrive twice. Lost frames of a call are retransmitted, as over TCP, until the
+   * connection breaks.
    */
   deliver(from: PeerId, to: PeerId, kind: TrafficKind): readonly number[]
-  /** True: a dial is refused although the node listens. */
+  /** Returns true to refuse a dial even though the node is listening. */
   refuses?(from: PeerId, to: PeerId): boolean
 }
 
 const RETRANSMIT_MS_MIN = 200
 const RETRANSMIT_MS_MAX = 5_000
-/** Sent and not yet read by the other side of a pipe. */
+/** The flow-control window: the most bytes that may be sent on a pipe but not yet read. */
 const PIPE_WINDOW_BYTES = 256 * 1024
 
 export class MemoryWire {
@@ -34,7 +35,7 @@ export class MemoryWire {
     this.faults = faults
   }
 
-  /** Runs the action for each copy that arrives; false when none does. */
+  /** Runs the action for each copy that arrives. Returns false if the message is lost. */
   transmit(from: PeerId, to: PeerId, kind: TrafficKind, action: () => void): boolean {
     const delaysMs = this.faults.deliver(from, to, kind)
     for (const delayMs of delaysMs) this.clock.after(delayMs, action)
@@ -49,10 +50,10 @@ export type Rumor = {
   readonly payload: Uint8Array
 }
 
-/** The node that a side of a connection belongs to. */
+/** The callbacks of the node that owns one end of a connection. */
 export type EndOwner = {
   readonly self: PeerId
-  /** The connection is open on the dialled side; false refuses it. */
+  /** Called when the connection opens on the listening side. Returning false rejects it. */
   onEstablished(end: MemoryConnection): boolean
   onClosed(end: MemoryConnection, cause: 'closed' | 'timeout'): void
   onPayload(end: MemoryConnection, channel: Channel, payload: Uint8Array): void
@@ -64,13 +65,16 @@ export type EndOptions = {
   readonly air: MemoryWire
   readonly owner: EndOwner
   readonly peer: PeerId
-  readonly kind: 'member' | 'guest'
+  readonly kind: 'member' | 'non-member'
   readonly isDialer: boolean
 }
 
 type Lane = { readonly queue: Uint8Array[]; bytes: number; lastArrivalMs: number }
 
-/** Both ends of a new connection. The dialler's end is open, the other one opens with the first message. */
+/**
+ * Creates both ends of a connection and returns the dialler's, which is open. The other end opens when the first
+ * message arrives.
+ */
 export const connect = (dialer: EndOptions, dialed: EndOptions): MemoryConnection => {
   const [near, far] = [new MemoryConnection(dialer, 'open'), new MemoryConnection(dialed, 'pending')]
   near.other = far
@@ -107,7 +111,10 @@ export class MemoryConnection {
     return this.options.owner.self
   }
 
-  /** Runs the action at the other end once, after as many attempts as needed. Stops when `isOver`. */
+  /**
+   * Delivers reliably: retransmits with backoff until `action` runs once at the other end, or until `isOver` returns
+   * true.
+   */
   insist({ isOver }: { isOver(): boolean }, action: () => void, retries = 0): void {
     const { air, peer } = this.options
     const [delayMs] = air.faults.deliver(this.#self, peer, 'call')
@@ -117,7 +124,7 @@ export class MemoryConnection {
     })
   }
 
-  /** A message has arrived. True when this end is open. */
+  /** Called when a message arrives, and opens a pending end. Returns true if this end is open. */
   wake(): boolean {
     if (this.#state !== 'pending') return this.isOpen
     this.#state = 'open'
@@ -131,7 +138,7 @@ export class MemoryConnection {
     return this.#lanes.get(channel)?.bytes ?? 0
   }
 
-  /** First copies arrive in order, a second copy at any time. */
+  /** Sends a one-way message. Originals arrive in order, but a duplicate may arrive at any time. */
   send(channel: Channel, payload: Uint8Array): void {
     const { air, peer } = this.options
     const self = this.#self
@@ -144,7 +151,7 @@ export class MemoryConnection {
     lane.queue.push(payload)
     lane.bytes += payload.byteLength
     air.clock.after(lane.lastArrivalMs - nowMs, () => {
-      // The first timer takes the oldest message, so equal delays keep the order.
+      // Each timer delivers the oldest queued message, so that equal delays preserve the order.
       const oldest = lane.queue.shift() as Uint8Array
       lane.bytes -= oldest.byteLength
       this.#arrive(channel, oldest)
@@ -166,13 +173,13 @@ export class MemoryConnection {
     })
   }
 
-  /** A message has reached an end that does not know this connection. It answers with a reset. */
+  /** Simulates a TCP reset from the other end, which has received a message for a connection that it does not know. */
   #reset(): void {
     const { air, peer } = this.options
     air.transmit(peer, this.#self, 'close', () => this.drop('closed'))
   }
 
-  /** Whether the other end is still open; null: no answer. */
+  /** Returns whether the other end is still open, or null if the ping or its response is lost. */
   ping(): boolean | null {
     const { air, peer } = this.options
     const self = this.#self
@@ -209,7 +216,7 @@ export class MemoryConnection {
     })
   }
 
-  /** Closes this end, and the other one if the message arrives. */
+  /** Closes this end, and the other end too if the close message arrives. */
   close(cause: 'closed' | 'timeout' = 'closed'): void {
     if (!this.isOpen) return
     const { air, peer } = this.options
@@ -232,7 +239,7 @@ class MemoryPipe implements Pipe {
   isClosed = false
   readonly #end: MemoryConnection
   #sink: PipeSink | null = null
-  /** In flight to this end, oldest first; null: the end of the pipe. */
+  /** The frames in flight to this end, oldest first. A null entry marks the end of the stream. */
   readonly #inbound: (Uint8Array | null)[] = []
   #arrivedCount = 0
   #unreadBytes = 0
