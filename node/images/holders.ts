@@ -1,9 +1,10 @@
 /** Selects the node from which to copy an image: the first one that responds, has the image and is not busy. */
-import type { Clock } from '../async/clock.ts'
-import type { ImagePeers } from '../runtime/image-store.ts'
+
 import type { Node, NodeId, State } from '../../scheduler/index.ts'
+import type { Clock } from '../async/clock.ts'
 import type { Peer } from '../peers/peer.ts'
 import type { PeerApi } from '../peers/peer-api.ts'
+import type { ImagePeers } from '../runtime/image-store.ts'
 import { namedImages } from './names.ts'
 
 /** How many nodes are queried for an image that a registry has too. */

@@ -3,17 +3,18 @@
  * have moved away. An interrupted step restarts from the beginning: until the replicated state names the new owner, the
  * old owner's copy is authoritative.
  */
+
+import { createHash } from 'node:crypto'
+import { type Command, isUnnamedVolume, type NodeId, VOLUME_KIND, volumeKey } from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
-import { type Command, type NodeId, VOLUME_KIND, isUnnamedVolume, volumeKey } from '../../scheduler/index.ts'
 import type { Consensus } from '../consensus/consensus.ts'
-import type { Copies } from './copies.ts'
 import { Failure, messageOf } from '../diagnostics/errors.ts'
 import type { Log } from '../diagnostics/log.ts'
 import type { Peer } from '../peers/peer.ts'
 import type { PeerApi } from '../peers/peer-api.ts'
 import type { PeerReply } from '../peers/peer-message.ts'
 import type { VolumeStore } from '../runtime/pod-sandbox.ts'
-import { createHash } from 'node:crypto'
+import type { Copies } from './copies.ts'
 import { userOnNode } from './volumes-here.ts'
 
 const CHECK_MS = 1_000

@@ -2,14 +2,15 @@
  * Serves peers' requests for this node's volumes: list, read, remove and confirm. The replicated state decides which
  * peer may read or remove a volume.
  */
-import type { AnswerVolume } from '../peers/answer-volume.ts'
-import type { Copies } from './copies.ts'
+
+import { createHash } from 'node:crypto'
+import { isEnded, type NodeId, type State, volumeKey } from '../../scheduler/index.ts'
 import { Failure } from '../diagnostics/errors.ts'
-import { type NodeId, type State, isEnded, volumeKey } from '../../scheduler/index.ts'
+import { piecesOf } from '../peers/answer-forward.ts'
+import type { AnswerVolume } from '../peers/answer-volume.ts'
 import type { PeerReply } from '../peers/peer-message.ts'
 import type { VolumeStore } from '../runtime/pod-sandbox.ts'
-import { createHash } from 'node:crypto'
-import { piecesOf } from '../peers/answer-forward.ts'
+import type { Copies } from './copies.ts'
 
 const BARRIER_TIMEOUT_MS = 10_000
 

@@ -80,7 +80,7 @@ test('a flipped byte anywhere, a cut and a foreign version are found, and nothin
   }
   await verify(flipped(good.length - 40), /is damaged: wrong checksum at byte/, 1)
   await verify(flipped(30), /is damaged: wrong checksum at byte/, 1)
-  await verify(good.subarray(0, good.length - 7), /is damaged: it is cut off/, 1)
+  await verify(good.subarray(0, good.length - 7), /is damaged: it is truncated/, 1)
   await verify(good.subarray(0, 200), /is damaged/, 1)
   const foreign = Buffer.from(good)
   foreign[8] = 2

@@ -28,12 +28,12 @@ test('one number is an answer', async () => {
 
 test('an answer without an end is not read for longer than it may be', async () => {
   const endless: RequestListener = (_, reply) => void reply.write('x'.repeat(200_000))
-  assert.is(await askServer(endless), 'its answer is too long')
+  assert.is(await askServer(endless), 'the response is too large')
 })
 
 test('a status that means an error is the reason', async () => {
   const failing: RequestListener = (_, reply) => void reply.writeHead(422).end('{}')
-  assert.is(await askServer(failing), 'it answers with the status 422')
+  assert.is(await askServer(failing), 'it responded with status 422')
 })
 
 test('a connection that breaks is named', async () => {

@@ -109,7 +109,7 @@ story('a stranger gets nothing but join, and the node says that it tried', async
     }
     assert.is(stream.status === 'open' ? await answered : false, false, protocol)
   }
-  assert.match(logOf(cluster, ash), 'a non-member tried a protocol of members')
+  assert.match(logOf(cluster, ash), 'a non-member tried a members-only protocol')
   assert.equal(await members(), before)
 })
 

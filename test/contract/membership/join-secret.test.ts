@@ -83,7 +83,7 @@ const stories = tellOfJoining('tokens', (story, { open, joinAs }) => {
       assert.not(bytes.includes(Buffer.from(secret).toString('base64')))
       const again = await failureOf(askAt(joiner, seed.addresses()[0] as string, said[1], 5_000))
       assert.is(again.code, 'E_INVALID')
-      assert.match(again.message, 'this node has not asked for one')
+      assert.match(again.message, 'this node has not requested one')
       assert.is(ledger.state.nodes.size, 2)
     },
   )

@@ -132,7 +132,7 @@ story(
     await until('its pods are ended', SOON_MS, () => (pids.some(isRunning) ? null : true))
     await until('it ends', SOON_MS, () => (cedar.hasEnded() ? true : null))
     const said = logOf(cluster, cedar).slice(before)
-    assert.match(said, 'was removed from its cluster while it was away')
+    assert.match(said, 'was removed from its cluster while it was offline')
     assert.match(said, 'is no longer a member of its cluster')
   },
 )

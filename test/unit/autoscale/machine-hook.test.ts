@@ -52,7 +52,7 @@ test('a webhook gets the call as JSON, and refuses by its status', async () => {
   status = 500
   assert.is(await refusal({ type: 'webhook', url }), 'the webhook answers with the status 500')
   status = 302
-  assert.match(await refusal({ type: 'webhook', url }), /gives no answer/, 'it is not followed elsewhere')
+  assert.match(await refusal({ type: 'webhook', url }), /did not respond/, 'it is not followed elsewhere')
 })
 
 test('a command gets the same on its input, and no variables of the node', async () => {

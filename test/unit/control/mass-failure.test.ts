@@ -84,7 +84,7 @@ test('up to a third of the nodes is declared dead at once', () => {
 test('with more than a third the leader checks itself first', () => {
   const roster = plain(5).silence(1, 2)
   assert.is(roster.check(), '')
-  assert.is(roster.reasons, '2 of 5 nodes vanished at once, so the leader checks itself first, for 5 s more')
+  assert.is(roster.reasons, '2 of 5 nodes failed at once, so the leader checks itself first, for 5 s more')
   assert.is(roster.wait(MASS_DELAY_MS - 1).check(), '')
   assert.is(roster.wait(1).check(), '1,2')
 })
@@ -127,7 +127,7 @@ test('a node that returns during the delay is not declared dead', () => {
 test('the nodes of a lost zone are declared dead when the zone’s time is over', () => {
   const roster = inThree().silence(1, 4, 7)
   assert.is(roster.check(), '')
-  assert.is(roster.reasons, 'zone b is lost as a whole: its work moves in 10 s unless it is back')
+  assert.is(roster.reasons, 'zone b is down: its pods fail over in 10 s unless it recovers')
   assert.is(roster.wait(9_999).check(), '')
   assert.is(roster.wait(1).check(), '1,4,7')
 })
@@ -137,13 +137,13 @@ test('with the policy `never` a lost zone is never declared dead', () => {
   roster.zoneLossMs = null
   assert.is(roster.check(), '')
   assert.is(roster.wait(86_400_000).check(), '')
-  assert.is(roster.reasons, 'zone b is lost as a whole: its work waits until it is back')
+  assert.is(roster.reasons, 'zone b is down: its pods wait until it recovers')
 })
 
 test('a zone that vanishes together with another node is a mass failure, and keeps its own delay', () => {
   const roster = inThree().silence(1, 4, 7, 2)
   assert.is(roster.check(), '')
-  assert.match(roster.reasons, /4 of 9 nodes vanished at once/)
+  assert.match(roster.reasons, /4 of 9 nodes failed at once/)
   assert.is(roster.wait(MASS_DELAY_MS).check(), '2')
   assert.is(roster.wait(5_000).check(), '1,4,7')
 })
@@ -167,7 +167,7 @@ test('after the first node of a group has returned, the others get five more sec
   zone.check()
   zone.wait(3_000).set([7], { contactMs: 10, gossip: 'alive' })
   assert.is(zone.check(), '')
-  assert.is(zone.reasons, 'nodes that vanished with it are back: it has 5 s more')
+  assert.is(zone.reasons, 'nodes that failed with it have recovered: waiting 5 s more')
   zone.wait(1_000).set([4], { contactMs: 10, gossip: 'alive' })
   assert.is(zone.check(), '')
   assert.is(zone.wait(RETURN_MS - 1_001).check(), '')
@@ -186,7 +186,7 @@ test('a return counts as soon as gossip reports it, before Raft does', () => {
   assert.is(zone.check(), '')
   zone.wait(5).set([7], { contactMs: 10 })
   assert.is(zone.check(), '')
-  assert.is(zone.reasons, 'nodes that vanished with it are back: it has 5 s more')
+  assert.is(zone.reasons, 'nodes that failed with it have recovered: waiting 5 s more')
   assert.is(zone.wait(RETURN_MS).check(), '1,4')
 })
 
@@ -225,14 +225,14 @@ const inRegions = (): Roster => {
 test('the nodes of a lost region are declared dead when the region’s time is over, not that of its zones', () => {
   const roster = inRegions().silence(4, 5, 6, 7)
   assert.is(roster.check(), '')
-  assert.is(roster.reasons, 'region s is lost as a whole: its work moves in 5 s unless it is back')
+  assert.is(roster.reasons, 'region s is down: its pods fail over in 5 s unless it recovers')
   assert.is(roster.wait(4_999).check(), '')
   assert.is(roster.wait(1).check(), '4,5,6,7')
   const waiting = inRegions().silence(4, 5, 6, 7)
   waiting.regionLossMs = null
   waiting.check()
   assert.is(waiting.wait(86_400_000).check(), '')
-  assert.is(waiting.reasons, 'region s is lost as a whole: its work waits until it is back')
+  assert.is(waiting.reasons, 'region s is down: its pods wait until it recovers')
 })
 
 test('a new leader counts the time of a lost region from when the last of its nodes fell silent', () => {
@@ -249,7 +249,7 @@ test('a new leader counts the time of a lost region from when the last of its no
 test('a lost zone of a region that runs has the zone’s time, and zones of other regions are other zones', () => {
   const roster = inRegions().silence(4, 6)
   assert.is(roster.check(), '')
-  assert.is(roster.reasons, 'zone 1 of region s is lost as a whole: its work moves in 10 s unless it is back')
+  assert.is(roster.reasons, 'zone 1 of region s is down: its pods fail over in 10 s unless it recovers')
   assert.is(roster.wait(5_000).check(), '')
   assert.is(roster.wait(5_000).check(), '4,6')
 })

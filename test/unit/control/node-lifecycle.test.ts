@@ -39,7 +39,7 @@ test('a node is dead when gossip, Raft and another node agree', () => {
   assert.is(newStateOf({ gossip: 'dead', contactMs: null }), 'dead')
   assert.is(
     changesFor(accused({ gossip: 'dead', contactMs: null }))[0]?.reason,
-    'it answers neither node-o nor the leader',
+    'it is unreachable from node-o and the leader',
   )
 })
 

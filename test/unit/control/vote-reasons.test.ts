@@ -32,22 +32,22 @@ test('the reason of a voter says whether it will be replaced', () => {
   assert.is(reason('voter', {}), 'votes')
   assert.is(
     reason('voter', { isAlive: false, sinceMs: NOW_MS - 2_000 }),
-    'silent for 2 s: replaced after 5 s',
+    'unreachable for 2 s: replaced after 5 s',
   )
   assert.is(
     reason('voter', { isAlive: false, sinceMs: NOW_MS - 60_000 }),
-    'silent for 60 s: replaced as soon as another node can vote',
+    'unreachable for 60 s: replaced as soon as another node can vote',
   )
-  assert.is(reason('voter', { isDrained: true }), 'votes, and gives way to a better node: it is drained')
-  assert.is(reason('voter', { diskMs: 64 }), 'votes, and gives way to a better node: its disk takes 64 ms')
+  assert.is(reason('voter', { isDrained: true }), 'votes until a better node is available: it is drained')
+  assert.is(reason('voter', { diskMs: 64 }), 'votes until a better node is available: its disk takes 64 ms')
 })
 
 test('the reason of a learner says why it does not vote', () => {
   assert.is(reason('learner', {}), 'in reserve')
   assert.is(reason('learner', { isDrained: true }), 'in reserve, behind others: it is drained')
-  assert.is(reason('learner', { isAlive: false, sinceMs: NOW_MS - 9_000 }), 'silent for 9 s')
-  assert.is(reason('learner', { lag: Number.POSITIVE_INFINITY }), 'has not answered this leader yet')
-  assert.is(reason('learner', { lag: 4_000 }), 'lacks 4000 entries: 1000 are allowed')
+  assert.is(reason('learner', { isAlive: false, sinceMs: NOW_MS - 9_000 }), 'unreachable for 9 s')
+  assert.is(reason('learner', { lag: Number.POSITIVE_INFINITY }), 'has not responded to this leader yet')
+  assert.is(reason('learner', { lag: 4_000 }), 'lags by 4000 entries: 1000 are allowed')
   assert.is(
     reason('learner', { sinceMs: NOW_MS - 3_000, probationMs: 10_000 }),
     'was lost before: on probation for 7 s more',

@@ -33,7 +33,7 @@ test('a write waits a short time for a silent registry, and the next one does no
         ['ghcr.io/a', 'sha256:new'],
         ['away.example/here', 'sha256:old'],
       ],
-      [['away.example/a', 'its registry does not answer']],
+      [['away.example/a', 'its registry does not respond']],
     ],
   )
   const second = await find('web', containers(...images))

@@ -56,7 +56,7 @@ test('every changed bit is detected', () => {
 test('every truncated file is detected', () => {
   const file = Buffer.from(encodeBackup(backup()))
   for (let length = 0; length < file.length; length += 7) refusalOf(file.subarray(0, length))
-  assert.match(refusalOf(Buffer.concat([file, Buffer.from([0])])).message, /it is cut off/)
+  assert.match(refusalOf(Buffer.concat([file, Buffer.from([0])])).message, /it is truncated/)
 })
 
 test('an unknown format is refused with both versions', () => {

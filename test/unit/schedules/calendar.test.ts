@@ -7,16 +7,16 @@ test('a wrong time is refused with what is wrong', async () => {
     ['0 25 * * *', /"25" as its hour; hours go from 0 to 23/],
     ['60 3 * * *', /minutes go from 0 to 59/],
     ['0 3 * * FOO', /days of the week go from 0 to 7/],
-    ['0 3 * *', /has 4 fields in place of 5/],
+    ['0 3 * *', /has 4 fields instead of 5/],
     ['', /has 0 fields/],
-    ['0 0 31 2 *', /never comes/],
+    ['0 0 31 2 *', /never fires/],
     ['0 3 * * *; 0 25 * * *', /"25" as its hour/],
     ['0 3 * * *;', /has 0 fields/],
     ['60 0 3 * * *', /"60" as its second; seconds go from 0 to 59/],
     ['0 0 3 * * * 20x', /"20x" as its year/],
     ['0 0 3 * * * 2027 1', /has 8 fields/],
     ['0 3 L-28 * *', /"L-28" as its day/],
-    ['0 3 L-2 * MON', /needs a plus.*\+MON/],
+    ['0 3 L-2 * MON', /requires a plus.*\+MON/],
   ]
   for (const [cron, why] of wrong) assert.match((await whyWrongTime({ cron })) ?? 'right', why, cron)
   const intervals: readonly (readonly [string, RegExp])[] = [

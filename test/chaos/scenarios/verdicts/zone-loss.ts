@@ -64,7 +64,7 @@ const blip = async (cluster: LabCluster): Promise<void> => {
   assert.equal(doubted.sort(), lost.map(({ name }) => name).sort(), 'they are missed, and not given up')
   const leader = await cluster.leader(witness)
   const told = await leader.tutti(['members'])
-  assert.match(told.stdout, /zone \w+ is lost as a whole: its work moves in \d+ s/)
+  assert.match(told.stdout, /zone \w+ is down: its pods fail over in \d+ s/)
   for (const host of lost) host.plug()
   for (const host of lost) await heldToBe(cluster, host, { state: 'alive', witness })
   assert.is(await layout(cluster, witness), before)
@@ -82,7 +82,7 @@ const dies = async (cluster: LabCluster, isLeading: boolean): Promise<void> => {
     `  given up after ${text(deadMs)}, all work elsewhere after ${text(performance.now() - startedMs)}`,
   )
   const events = await witness.tutti(['events'])
-  assert.match(events.stdout, new RegExp(`${first?.name}.*dead.*zone \\w+ is lost as a whole`))
+  assert.match(events.stdout, new RegExp(`${first?.name}.*dead.*zone \\w+ is down`))
   await bringBack(cluster, lost, witness)
 }
 

@@ -48,7 +48,7 @@ test('each problem is named, the worst first', () => {
   })
   assert.equal(ailments, [
     'its disk takes 1024 ms for a write',
-    'pods of web, db, feed and 2 more do not start here and run elsewhere',
+    'pods of web, db, feed and 2 more fail to start here but run elsewhere',
     'its clock is about 2 s behind',
     'it was lost 2 times recently',
   ])
