@@ -17,7 +17,7 @@ import { coalescingClock, systemClock } from './async/clock.ts'
 import { resolveConfig, type StartOptions } from './config.ts'
 import { archivingLogs } from './data-directory/archived-logs.ts'
 import { lockDirectory } from './data-directory/lock.ts'
-import { forgetMembership, makeDataDirectory } from './data-directory/node-record.ts'
+import { createDataDirectory, forgetMembership } from './data-directory/node-record.ts'
 import { untilWritable } from './data-directory/read-only.ts'
 import { messageOf } from './diagnostics/errors.ts'
 import { createLog } from './diagnostics/log.ts'
@@ -83,7 +83,7 @@ const clock = coalescingClock(lag.clock)
  */
 export const startNode = async (options: StartOptions, detect = detectRuntime): Promise<RunningNode> => {
   const config = await resolveConfig(options)
-  makeDataDirectory(config.dataDirectory)
+  createDataDirectory(config.dataDirectory)
   const file = config.logFile === null ? {} : { file: config.logFile }
   const log = createLog({ level: config.logLevel, ...file })
   await untilWritable({ directory: config.dataDirectory, clock, log })

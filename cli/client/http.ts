@@ -4,7 +4,7 @@
 import type { IncomingMessage, RequestOptions } from 'node:http'
 import type { Duplex, Readable } from 'node:stream'
 import { ERRORS, type ErrorCode, Failure } from '../../node/diagnostics/errors.ts'
-import { type HostPort, textOf } from '../../node/transport/host-port.ts'
+import { formatHostPort, type HostPort } from '../../node/transport/host-port.ts'
 import { isLoopback } from '../../scheduler/rules/network/ranges.ts'
 
 export type Address =
@@ -177,9 +177,9 @@ const closedEarly = (error: Error): Failure =>
 
 const insecure = (server: HostPort): Failure =>
   new Failure('E_USAGE', {
-    message: `http://${textOf(server)} would send the token unencrypted`,
+    message: `http://${formatHostPort(server)} would send the token unencrypted`,
     why: 'without TLS, only loopback addresses are allowed',
-    try: `https://${textOf(server)}`,
+    try: `https://${formatHostPort(server)}`,
   })
 
 /** A cache of CA certificates, so that a command fetches each one only once. */
@@ -199,9 +199,9 @@ const resolveTls = async (
   if (authority !== null) return { ca: authority, checkServerIdentity }
   if (token === null)
     throw new Failure('E_AUTH', {
-      message: `https://${textOf({ host, port })} requires a token`,
+      message: `https://${formatHostPort({ host, port })} requires a token`,
       why: 'a token is only valid for its own cluster',
-      try: `tutti login https://${textOf({ host, port })}`,
+      try: `tutti login https://${formatHostPort({ host, port })}`,
     })
   const { parseToken } = await import('../../node/membership/token.ts')
   const { fetchPinnedCa } = await import('./trust.ts')

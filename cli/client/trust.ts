@@ -7,7 +7,7 @@ import { isIP } from 'node:net'
 import { connect, type DetailedPeerCertificate, type TLSSocket } from 'node:tls'
 import { isEndorsed } from '../../node/ca/endorsement.ts'
 import { Failure } from '../../node/diagnostics/errors.ts'
-import { textOf } from '../../node/transport/host-port.ts'
+import { formatHostPort } from '../../node/transport/host-port.ts'
 
 export type Server = { readonly host: string; readonly port: number }
 
@@ -30,7 +30,7 @@ export const fetchPinnedCa = async (server: Server, pin: string, signal: AbortSi
     socket.destroy()
   }
   throw new Failure('E_JOIN_WRONG_CLUSTER', {
-    message: `${textOf(server)} does not belong to the cluster of the token`,
+    message: `${formatHostPort(server)} does not belong to the cluster of the token`,
     why: 'its certificate is not signed by that cluster, so the token was not sent',
     try: 'check the address, or create a token on that cluster: tutti token create --role viewer',
   })

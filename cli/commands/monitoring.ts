@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { messageOf } from '../../node/diagnostics/errors.ts'
-import { textOf } from '../../node/transport/host-port.ts'
+import { formatHostPort } from '../../node/transport/host-port.ts'
 import { findApiAddress, unexposedNodes } from '../client/api-address.ts'
 import { fetchPinnedCa } from '../client/trust.ts'
 import { argument, type Command, option, usage } from '../command.ts'
@@ -75,7 +75,7 @@ export const command: Command = {
     const { token } = await client.createToken({ kind: 'api', role: 'viewer', name: 'prometheus', ttlMs })
     const nodes = (await client.nodes()).filter(({ state }) => state === 'alive')
     // // The node that this command is connected to comes first.
-    const servers = new Set([textOf(server), ...nodes.flatMap(({ apiAddress }) => apiAddress ?? [])])
+    const servers = new Set([formatHostPort(server), ...nodes.flatMap(({ apiAddress }) => apiAddress ?? [])])
     write('prometheus.yml', prometheusConfig([...servers]))
     write('token', token)
     write('authority.crt', authority)

@@ -1,6 +1,6 @@
 /** `tutti ps`: lists pods with their node, state and health. */
 import type { PodView } from '../../node/dialects/native/schema.ts'
-import { textOf } from '../../node/transport/host-port.ts'
+import { formatHostPort } from '../../node/transport/host-port.ts'
 import type { PodPort } from '../../scheduler/index.ts'
 import { pointToRuns } from '../batch/runs-text.ts'
 import { argument, type Command, option } from '../command.ts'
@@ -12,7 +12,7 @@ import { checkTargets, podFilter, resolveTargets } from '../target.ts'
 
 const portText = (address: string | null, port: PodPort): string => {
   const inner = port.container === 0 ? '' : `->${port.container}`
-  const outer = textOf({ host: address ?? '*', port: port.host })
+  const outer = formatHostPort({ host: address ?? '*', port: port.host })
   return `${outer}${inner}${port.protocol === 'udp' ? '/udp' : ''}`
 }
 

@@ -1,7 +1,7 @@
 /** Opens the local listening ports for port forwarding to a pod. */
 import { createServer, type Server, type Socket } from 'node:net'
 import { Failure, messageOf } from '../../node/diagnostics/errors.ts'
-import { textOf } from '../../node/transport/host-port.ts'
+import { formatHostPort } from '../../node/transport/host-port.ts'
 
 /** `localhost` listens on both loopback addresses, because clients may resolve it to either. */
 const LOOPBACK = ['127.0.0.1', '::1']
@@ -40,7 +40,7 @@ export const listenOn = async (
       throw listenError(thrown, host, port)
     }
   }
-  return { address: textOf({ host, port: chosen }), port: chosen, close }
+  return { address: formatHostPort({ host, port: chosen }), port: chosen, close }
 }
 
 const bind = (server: Server, host: string, port: number): Promise<number> =>
@@ -57,7 +57,7 @@ const bind = (server: Server, host: string, port: number): Promise<number> =>
 const codeOf = (thrown: unknown): string | undefined => (thrown as NodeJS.ErrnoException).code
 
 const listenError = (thrown: unknown, host: string, port: number): Failure => {
-  const address = textOf({ host, port })
+  const address = formatHostPort({ host, port })
   const message = `${address} cannot be listened on`
   if (codeOf(thrown) === 'EADDRINUSE')
     return new Failure('E_PORT_IN_USE', {

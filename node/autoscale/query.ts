@@ -6,7 +6,7 @@ const TIMEOUT_MS = 4_000
 const BODY_BYTES_MAX = 64 * 1024
 
 /** Throws a Failure that omits the response body: the author of the query may not be authorized to read it. */
-export const askPrometheus = async (url: string, query: string): Promise<number> => {
+export const queryPrometheus = async (url: string, query: string): Promise<number> => {
   const target = new URL(url)
   // Appends to the parsed path, so that a `#` or `?` in the URL cannot cut off the suffix.
   target.pathname = `${target.pathname.replace(/\/$/, '')}/api/v1/query`

@@ -7,7 +7,7 @@ import type { DiskProblem } from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
 import type { NodeConfig } from '../config.ts'
 import type { Log } from '../diagnostics/log.ts'
-import { textOf } from '../transport/host-port.ts'
+import { formatHostPort } from '../transport/host-port.ts'
 import type { Identity } from '../transport/identity.ts'
 import { createLibp2pTransport } from '../transport/libp2p.ts'
 import type { PeerId, Transport } from '../transport/transport.ts'
@@ -122,7 +122,7 @@ export const openTransport = async (
   { privateKey }: Identity,
   { clock, log }: { readonly clock: Clock; readonly log: Log },
 ): Promise<OpenedTransport> => {
-  const transport = await createLibp2pTransport({ privateKey, listen: textOf(listen), clock, log })
+  const transport = await createLibp2pTransport({ privateKey, listen: formatHostPort(listen), clock, log })
   const chaos = labels.chaos === 'allowed' ? createChaos({ clock, log }) : null
   return { transport: chaos?.breakTransport(transport) ?? transport, chaos }
 }

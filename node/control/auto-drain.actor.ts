@@ -16,7 +16,7 @@ import { pipeEnd } from '../actor/pipe-end.ts'
 import type { Consensus } from '../consensus/consensus.ts'
 import { diskProblemOf } from '../membership/metadata/disk-latency.ts'
 import { AutoDrain, type NodeCondition } from './health/auto-drain.ts'
-import { healthOfAll } from './health/health-of-all.ts'
+import { scoreAllNodes } from './health/cluster-health.ts'
 
 export type AutoDrainDeps = {
   readonly consensus: Pick<Consensus, 'state' | 'status' | 'submit'>
@@ -101,7 +101,7 @@ const listConditions = (
   nowMs: number,
 ): readonly NodeCondition[] => {
   const known = new Map(members.map(member => [member.id, member]))
-  return [...healthOfAll(state, known, nowMs)].map(([id, health]) => {
+  return [...scoreAllNodes(state, known, nowMs)].map(([id, health]) => {
     const node = state.nodes.get(id)!
     return {
       id,

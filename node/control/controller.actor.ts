@@ -12,14 +12,14 @@ import type { ActorContext, ActorRef, Behavior } from '../actor/actor.ts'
 import type { Consensus } from '../consensus/consensus.ts'
 import { autoDrainActor } from './auto-drain.actor.ts'
 import { type AutoscalerDeps, autoscalerActor } from './autoscaler.actor.ts'
-import { silenceActor } from './fencing.actor.ts'
-import { type MachinesDeps, machinesActor } from './machines.actor.ts'
+import { type MachinesDeps, machinesActor } from './cluster-autoscaler.actor.ts'
+import { fencingActor } from './fencing.actor.ts'
 import { type NodeLifecycleMessage, nodeLifecycleActor } from './node-lifecycle.actor.ts'
 import { plannerActor } from './planner.actor.ts'
-import { quorumKeeperActor } from './quorum-keeper.actor.ts'
-import type { KeeperPolicy } from './quorum-keeper.ts'
-import { vanishingActor } from './vanishing.actor.ts'
+import { terminationActor } from './termination-notice.actor.ts'
 import type { VoteReasons } from './vote-reasons.ts'
+import { voterActor } from './voter-selection.actor.ts'
+import type { VoterPolicy } from './voter-selection.ts'
 
 /** Lets a dialect (an API such as Marathon's or Mesos') run its own actors on the leader. */
 export type LeaderHooks = {
@@ -40,7 +40,7 @@ export type ControllerDeps = {
   /** Resource offers for Mesos frameworks. If absent, no offers are made. */
   readonly offers?: OfferBook
   readonly leaderHooks?: readonly LeaderHooks[]
-  readonly policy?: Partial<KeeperPolicy>
+  readonly policy?: Partial<VoterPolicy>
   /** If absent, workload autoscaling is disabled. */
   readonly autoscaling?: Omit<AutoscalerDeps, 'consensus'>
   /** Calls the cluster autoscaler's hook. If absent, cluster autoscaling is disabled. */
@@ -83,11 +83,11 @@ export const controllerActor = (deps: ControllerDeps): Behavior<ControllerMessag
 const startAll = (deps: ControllerDeps, ctx: ActorContext<ControllerMessage>): LeaderActors => {
   // The actor names appear in the node's status, so they stay the same across versions.
   const planner = ctx.spawn('planner', () => plannerActor(deps))
-  const quorumKeeper = ctx.spawn('quorum-keeper', () => quorumKeeperActor(deps))
-  const nodeLifecycle = ctx.spawn('node-lifecycle', () => nodeLifecycleActor({ ...deps, quorumKeeper }))
+  const voterSelector = ctx.spawn('quorum-keeper', () => voterActor(deps))
+  const nodeLifecycle = ctx.spawn('node-lifecycle', () => nodeLifecycleActor({ ...deps, voterSelector }))
   const autoDrain = ctx.spawn('auto-drain', () => autoDrainActor(deps))
-  const fencing = ctx.spawn('silence', () => silenceActor(deps))
-  const termination = ctx.spawn('vanishing', () => vanishingActor(deps))
+  const fencing = ctx.spawn('silence', () => fencingActor(deps))
+  const termination = ctx.spawn('vanishing', () => terminationActor(deps))
   const { id, consensus, autoscaling, callHook, leaderHooks = [] } = deps
   const contributed = leaderHooks
     .flatMap(({ leaderActors = {} }) => Object.entries(leaderActors))
@@ -98,7 +98,7 @@ const startAll = (deps: ControllerDeps, ctx: ActorContext<ControllerMessage>): L
       : [ctx.spawn('autoscaler', () => autoscalerActor({ consensus, ...autoscaling }))]
   const machines =
     callHook === undefined ? [] : [ctx.spawn('machines', () => machinesActor({ id, consensus, callHook }))]
-  const always = [planner, quorumKeeper, nodeLifecycle, autoDrain, fencing, termination]
+  const always = [planner, voterSelector, nodeLifecycle, autoDrain, fencing, termination]
   return {
     all: [...always, ...contributed, ...autoscalers, ...machines],
     nodeLifecycle,

@@ -39,7 +39,7 @@ const countByDomain = (nodes: readonly DomainMember[], domainOf: DomainOf): Read
  * If there is none, as with two regions, the same rule is applied to zones. Failing that, it is the largest odd number
  * that `votersMax` and the node count allow.
  */
-export const countWanted = (roster: readonly DomainMember[], votersMax: number): number => {
+export const desiredVoterCount = (roster: readonly DomainMember[], votersMax: number): number => {
   const most = Math.max(1, largestOdd(Math.min(votersMax, roster.length)))
   for (const domainOf of DOMAINS) {
     const sizes = [...countByDomain(roster, domainOf).values()]

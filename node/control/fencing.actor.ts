@@ -8,9 +8,9 @@ import type { ActorContext, Behavior } from '../actor/actor.ts'
 import { pipeEnd } from '../actor/pipe-end.ts'
 import type { Consensus } from '../consensus/consensus.ts'
 
-export type SilenceDeps = { readonly consensus: Pick<Consensus, 'state' | 'submit' | 'subscribe'> }
+export type FencingDeps = { readonly consensus: Pick<Consensus, 'state' | 'submit' | 'subscribe'> }
 
-export type SilenceMessage =
+export type FencingMessage =
   | { readonly type: 'fencing/NodesChanged' }
   | { readonly type: 'fencing/Check' }
   | { readonly type: 'fencing/Submitted'; readonly id: string }
@@ -27,7 +27,7 @@ const SUBMIT_TIMEOUT_MS = 5_000
  */
 type Outage = { readonly changedAtMs: number; readonly sinceMs: number; readonly savedMs: number }
 
-export const silenceActor = ({ consensus }: SilenceDeps): Behavior<SilenceMessage> => {
+export const fencingActor = ({ consensus }: FencingDeps): Behavior<FencingMessage> => {
   let outages: ReadonlyMap<string, Outage> = new Map()
   const submitting = new Set<string>()
   let nodesVersion = -1
@@ -47,7 +47,7 @@ export const silenceActor = ({ consensus }: SilenceDeps): Behavior<SilenceMessag
     outages = next
   }
 
-  const save = (node: Node, silentMs: number, ctx: ActorContext<SilenceMessage>): void => {
+  const save = (node: Node, silentMs: number, ctx: ActorContext<FencingMessage>): void => {
     const { id, name, stateChangedAtMs: sinceMs } = node
     submitting.add(id)
     ctx.log.info('node unreachable', { id, name, silentMs })
@@ -56,7 +56,7 @@ export const silenceActor = ({ consensus }: SilenceDeps): Behavior<SilenceMessag
     pipeEnd(ctx, work, { type: 'fencing/Submitted', id }, 'failed to commit node fencing', { id })
   }
 
-  const check = (ctx: ActorContext<SilenceMessage>): void => {
+  const check = (ctx: ActorContext<FencingMessage>): void => {
     const state = consensus.state()
     const nowMs = ctx.monotonicMs()
     observe(state, nowMs)

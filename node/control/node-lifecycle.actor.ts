@@ -19,7 +19,7 @@ import { pipeEnd } from '../actor/pipe-end.ts'
 import type { Consensus, ConsensusStatus } from '../consensus/consensus.ts'
 import { MassFailureDelay } from './mass-failure.ts'
 import { type NodeObservation, type NodeStateChange, nodeStateChanges, zoneOf } from './node-lifecycle.ts'
-import type { QuorumKeeperMessage } from './quorum-keeper.actor.ts'
+import type { VoterMessage } from './voter-selection.actor.ts'
 
 export type NodeLifecycleDeps = {
   readonly id: string
@@ -27,7 +27,7 @@ export type NodeLifecycleDeps = {
   readonly members: () => readonly Member[]
   readonly suspicions: () => readonly SuspicionStatus[]
   /** The actor that selects the voters. It is triggered after each check of the nodes. */
-  readonly quorumKeeper: ActorRef<QuorumKeeperMessage>
+  readonly voterSelector: ActorRef<VoterMessage>
 }
 
 export type NodeLifecycleMessage =
@@ -157,7 +157,7 @@ export const nodeLifecycleActor = (deps: NodeLifecycleDeps): Behavior<NodeLifecy
     delayReasons = new Map([...delayed, ...delayReasonsOf(graceLeftMs)])
     for (const change of due) submit(change, ctx)
     const stopped = new Set(graceLeftMs.keys())
-    deps.quorumKeeper.send({ type: 'voterSelection/Check', stopped, delayReasons })
+    deps.voterSelector.send({ type: 'voterSelection/Check', stopped, delayReasons })
   }
 
   return {

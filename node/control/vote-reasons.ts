@@ -1,19 +1,19 @@
 /** Explains to users why each node is or is not a Raft voter, by the rules of `voter-selection.ts`. */
-import type { KeeperInput, VoterCandidate } from './quorum-keeper.ts'
+import type { VoterCandidate, VoterInput } from './voter-selection.ts'
 
 /** A phrase without a final period for each node, by node id. */
 export type VoteReasons = ReadonlyMap<string, string>
 
-export const voteReasonsOf = (input: KeeperInput): VoteReasons =>
+export const voteReasonsOf = (input: VoterInput): VoteReasons =>
   new Map(input.roster.map(one => [one.id, reasonOf(input, one)]))
 
-const reasonOf = (input: KeeperInput, one: VoterCandidate): string => {
+const reasonOf = (input: VoterInput, one: VoterCandidate): string => {
   const { self, configuration } = input
   if (one.id === self) return 'leads'
   return configuration.voters.includes(one.id) ? voterReason(input, one) : learnerReason(input, one)
 }
 
-const voterReason = ({ policy, nowMs }: KeeperInput, one: VoterCandidate): string => {
+const voterReason = ({ policy, nowMs }: VoterInput, one: VoterCandidate): string => {
   const forMs = nowMs - one.sinceMs
   if (!one.isAlive && forMs < policy.stabilisationMs)
     return `unreachable for ${seconds(forMs)}: replaced after ${seconds(policy.stabilisationMs)}`
@@ -22,7 +22,7 @@ const voterReason = ({ policy, nowMs }: KeeperInput, one: VoterCandidate): strin
   return flaw === null ? 'votes' : `votes until a better node is available: ${flaw}`
 }
 
-const learnerReason = ({ policy, nowMs }: KeeperInput, one: VoterCandidate): string => {
+const learnerReason = ({ policy, nowMs }: VoterInput, one: VoterCandidate): string => {
   const forMs = nowMs - one.sinceMs
   if (!one.isAlive) return `unreachable for ${seconds(forMs)}`
   if (!Number.isFinite(one.lag)) return 'has not responded to this leader yet'

@@ -8,7 +8,7 @@ import { DatabaseSync } from 'node:sqlite'
 import { classifyError, failureOfDiskError } from '../consensus/disk-failure.ts'
 import { Failure } from '../diagnostics/errors.ts'
 import { socketPath } from '../files/paths.ts'
-import { isAnswering } from '../files/unix-socket.ts'
+import { isSocketLive } from '../files/unix-socket.ts'
 
 /**
  * The lock file. It is always empty, and never removed, because a new file with the same name would have a separate
@@ -27,8 +27,8 @@ export type DirectoryLock = {
 export const lockDirectory = async (directory: string): Promise<DirectoryLock> => {
   const path = join(directory, FILE)
   const isTaken =
-    OLD_LOCKED_FILES.some(name => holderOf(join(directory, name)) !== null) ||
-    (await isAnswering(socketPath(directory)))
+    OLD_LOCKED_FILES.some(name => findLockHolder(join(directory, name)) !== null) ||
+    (await isSocketLive(socketPath(directory)))
   if (isTaken) throw inUse(directory)
   let file: DatabaseSync | null = null
   try {
@@ -48,7 +48,7 @@ export const lockDirectory = async (directory: string): Promise<DirectoryLock> =
 
 const inUse = (directory: string): Failure => {
   const pid = [FILE, ...OLD_LOCKED_FILES]
-    .map(name => holderOf(join(directory, name)))
+    .map(name => findLockHolder(join(directory, name)))
     .find(one => one !== null)
   const holder = pid === undefined ? 'another process' : `process ${pid}`
   return new Failure('E_CONFLICT', {
@@ -63,7 +63,7 @@ const inUse = (directory: string): Failure => {
  * Returns the PID that holds a lock on the file, from proc_locks(5) on Linux. Null if there is none or it is unknown.
  * Does not open the file.
  */
-export const holderOf = (path: string): number | null => {
+export const findLockHolder = (path: string): number | null => {
   const file = statSync(path, { throwIfNoEntry: false })
   if (file === undefined) return null
   let locks: string

@@ -47,7 +47,7 @@ const MEMBER_FILES = [
   'snapshots',
 ]
 
-export const makeDataDirectory = (directory: string): void => {
+export const createDataDirectory = (directory: string): void => {
   try {
     mkdirSync(directory, { recursive: true, mode: 0o700 })
   } catch (thrown) {
@@ -106,7 +106,7 @@ export const checkRecord = (
  * container engine that is temporarily down, and the pods still running in it would be lost. An explicit engine socket
  * selects that engine.
  */
-export const wantedRuntime = (
+export const selectRuntime = (
   { runtime: choice, dockerSocket }: { runtime: RuntimeChoice; dockerSocket: string | null },
   record: NodeRecord | null,
 ): RuntimeChoice => {

@@ -53,7 +53,7 @@ export const numberAt = (parts: readonly Part[], field: number): number => {
 }
 
 /** Decodes a packed repeated field of varints (wire type 0). */
-export const wholeNumbersOf = (bytes: Uint8Array, countValue: CountValue): readonly number[] => {
+export const decodeVarints = (bytes: Uint8Array, countValue: CountValue): readonly number[] => {
   const source = reader(bytes)
   const numbers: number[] = []
   while (source.pos < source.len) {

@@ -2,12 +2,12 @@
 import { createConnection } from 'node:net'
 
 /** Whether a process listens on the unix socket. */
-export const isAnswering = (path: string): Promise<boolean> =>
+export const isSocketLive = (path: string): Promise<boolean> =>
   new Promise(resolve => {
     const probe = createConnection({ path })
-    const settle = (isAnswering: boolean): void => {
+    const settle = (isSocketLive: boolean): void => {
       probe.destroy()
-      resolve(isAnswering)
+      resolve(isSocketLive)
     }
     probe.once('connect', () => settle(true))
     probe.once('error', () => settle(false))

@@ -11,9 +11,9 @@ import type { Log } from '../diagnostics/log.ts'
 import { createPeerApi } from '../peers/peer-api.ts'
 import type { Runtime } from '../runtime/runtime.ts'
 import type { Transport } from '../transport/transport.ts'
-import { createCopyOf } from './holders.ts'
+import { createImageGc, type ImageGc } from './garbage-collector.ts'
 import { imageNamed, isBuilt, listImageUses, namedImages } from './names.ts'
-import { createImageRoom, type ImageRoom } from './room.ts'
+import { createCopyOf } from './sources.ts'
 
 export type ImageParts = {
   readonly self: NodeId
@@ -32,7 +32,7 @@ export const connectImages = ({ runtime, directory, transport, ...parts }: Image
   if (images === undefined) return () => undefined
   const peers = createPeerApi(transport, parts.clock)
   const copyOf = createCopyOf({ ...parts, peers, random: Math.random })
-  const gc = directory === null ? null : createImageRoom({ ...parts, images, directory })
+  const gc = directory === null ? null : createImageGc({ ...parts, images, directory })
   images.connect({
     copyOf,
     makeRoom: gc?.makeRoom ?? (async () => false),
@@ -43,7 +43,7 @@ export const connectImages = ({ runtime, directory, transport, ...parts }: Image
       return (named?.id === id && named.variants) || null
     },
   })
-  const stopReplication = keepImages({ ...parts, images, room: gc })
+  const stopReplication = replicateImages({ ...parts, images, room: gc })
   return () => {
     stopReplication()
     gc?.stop()
@@ -63,7 +63,7 @@ type ReplicationDeps = {
   readonly self: NodeId
   state(): Pick<State, 'index' | 'objects' | 'workloads'>
   readonly images: Pick<NonNullable<Runtime['images']>, 'copyHere'>
-  readonly room: Pick<ImageRoom, 'hasEvicted' | 'measureDisk'> | null
+  readonly room: Pick<ImageGc, 'hasEvicted' | 'measureDisk'> | null
   readonly clock: Clock
   readonly log: Log
 }
@@ -72,7 +72,7 @@ type ReplicationDeps = {
  * Copies each image that no registry has to this node if it is one of the image's `keepers`, so that the image outlives
  * the node that built it. Returns a function that stops the loop.
  */
-export const keepImages = ({ self, state, images, room, clock, log }: ReplicationDeps): (() => void) => {
+export const replicateImages = ({ self, state, images, room, clock, log }: ReplicationDeps): (() => void) => {
   const stopped = new AbortController()
   let checkedIndex = -1
   let nextCheckMs = 0

@@ -46,11 +46,11 @@ const IMAGE_KIND = defineKind('image')
 const LABELS = { id: 'id', digest: 'digest', keepers: 'keepers', variants: 'variants' } as const
 
 /** Returns Docker's familiar form: `app:latest` for `docker.io/library/app`. */
-export const shownName = (image: string): string =>
+export const familiarName = (image: string): string =>
   `${repositoryOf(image).replace(/^docker\.io\/(library\/)?/, '')}:${tagOf(image)}`
 
 /** Escapes slashes, because the part of an object name before a slash is its namespace. */
-const objectName = (image: string): string => shownName(image).replaceAll('/', '@')
+const objectName = (image: string): string => familiarName(image).replaceAll('/', '@')
 
 export const specOfName = ({ name, id, digest, keepers, variants }: NamedImage): ObjectSpec => ({
   type: 'stored',
@@ -105,15 +105,15 @@ const FORMER = 'former@'
  * Builds a tombstone, which records that the tag once referred to this built image while a workload version still pins
  * it. It has no `id` label, so no version of Tutti mistakes it for a tag.
  */
-export const specOfFormer = (image: string, id: string): ObjectSpec => ({
+export const tombstoneSpec = (image: string, id: string): ObjectSpec => ({
   type: 'stored',
   kind: IMAGE_KIND.name,
-  name: `${FORMER}${hash('sha256', `${shownName(image)} ${id}`)}`,
+  name: `${FORMER}${hash('sha256', `${familiarName(image)} ${id}`)}`,
 })
 
-export const keyOfFormer = (image: string, id: string): string => objectKey(specOfFormer(image, id))
+export const tombstoneKey = (image: string, id: string): string => objectKey(tombstoneSpec(image, id))
 
-export const listFormerKeys = (state: Objects): readonly string[] =>
+export const listTombstones = (state: Objects): readonly string[] =>
   IMAGE_KIND.list(state).flatMap(({ spec }) =>
     spec.name.startsWith(FORMER) && !spec.name.includes(':') ? objectKey(spec) : [],
   )
@@ -127,7 +127,7 @@ export const isBuilt = (state: Objects, image: string, id: string | undefined): 
   if (id === undefined) return false
   const named = imageNamed(state, image)
   if (named?.digest === id) return false
-  return (named !== null && idsOfName(named).includes(id)) || state.objects.has(keyOfFormer(image, id))
+  return (named !== null && idsOfName(named).includes(id)) || state.objects.has(tombstoneKey(image, id))
 }
 
 export type ImageUse = {
@@ -176,5 +176,5 @@ export const isMeantBy = (
   { id, names }: { readonly id: string; readonly names: readonly string[] },
 ): boolean =>
   ids.length === 0
-    ? names.includes(shownName(image))
+    ? names.includes(familiarName(image))
     : ids.includes(id) || names.some(name => ids.includes(digestIn(name) ?? ''))

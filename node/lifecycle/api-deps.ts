@@ -15,7 +15,7 @@ import { createFindDigests } from '../images/digests.ts'
 import { createOpenSession } from '../peers/session-open.ts'
 import type { DetectedRuntime } from '../runtime/detect.ts'
 import type { Runtime } from '../runtime/runtime.ts'
-import { textOf } from '../transport/host-port.ts'
+import { formatHostPort } from '../transport/host-port.ts'
 import type { Transport } from '../transport/transport.ts'
 import { createApi } from './create-api.ts'
 import type { AssembledNode } from './node-parts.ts'
@@ -37,7 +37,7 @@ export const createNodeApi = (config: NodeConfig, parts: ApiParts): ApiServer =>
   createApi(
     {
       socketPath: socketPath(config.dataDirectory),
-      listen: config.api === null ? null : textOf(config.api),
+      listen: config.api === null ? null : formatHostPort(config.api),
       hostNames: [parts.registration.name, parts.registration.address, ...config.addresses],
     },
     buildDeps(config, parts),

@@ -5,22 +5,22 @@ import { type OpenedTransport, openTransport } from '../chaos/chaos.ts'
 import type { NodeConfig } from '../config.ts'
 import { openSqliteLog } from '../consensus/disk/sqlite-log.ts'
 import type { LogStore } from '../consensus/storage.ts'
-import { checkAlone } from '../data-directory/check-alone.ts'
 import {
   checkRecord,
   keepRecord,
   readRecord,
-  wantedRuntime,
+  selectRuntime,
   writeRecord,
 } from '../data-directory/node-record.ts'
 import { startingWith } from '../data-directory/recorded-log.ts'
+import { rejectDuplicate } from '../data-directory/reject-duplicate.ts'
 import type { Log } from '../diagnostics/log.ts'
 import { dropStartGarbage } from '../measures/memory-use.ts'
 import { type AddressBook, openAddressBook } from '../membership/address-book.ts'
 import { type Network, openNetwork } from '../network/network.ts'
 import { measureDisk } from '../presence/disk-watch.ts'
 import { factsOf, peerAddressesOf } from '../presence/facts.ts'
-import { backUpLogIn } from '../recovery/keep-copy.ts'
+import { backUpLogIn } from '../recovery/log-backup.ts'
 import { publishingOn } from '../runtime/advertised-address.ts'
 import { type DetectedRuntime, detectRuntime } from '../runtime/detect.ts'
 import type { Runtime } from '../runtime/runtime.ts'
@@ -69,7 +69,7 @@ export const openResources = async (
   checkRecord(dataDirectory, record, { hasLog: saved !== null })
   const identity = await loadIdentity(dataDirectory)
   const detected = await detect({
-    wanted: wantedRuntime(config, record),
+    wanted: selectRuntime(config, record),
     wantsCommands: config.runtime !== 'docker',
     dockerSocket: config.dockerSocket,
     environment: process.env,
@@ -110,7 +110,7 @@ export const openResources = async (
     await writeRecord(dataDirectory, entry.record)
   }
   if (entry.how === 'resumed')
-    await checkAlone({
+    await rejectDuplicate({
       identity,
       peers: book.peers(),
       addresses: peerAddressesOf(config, facts),

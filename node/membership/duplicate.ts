@@ -6,8 +6,8 @@
  * would close the other process's connection.
  */
 import { type Identity, signedBy } from '../transport/identity.ts'
-import { askAt, freshNonce, type ProvenCaller } from './join.ts'
-import { helloReply, standingReply, textOfOwner } from './join-messages.ts'
+import { callAt, freshNonce, type ProvenCaller } from './join.ts'
+import { helloReply, ownerStatement, standingReply } from './join-messages.ts'
 import type { PeerAddresses } from './roster.ts'
 
 /** Peers are queried in parallel and the first response wins, so nodes that are down cost no time. */
@@ -18,7 +18,7 @@ const FANOUT_MAX = 5
  */
 const TIMEOUT_MS = 5_000
 
-export type Returning = {
+export type DuplicateCheck = {
   readonly identity: Identity
   readonly peers: PeerAddresses
   /** This node's `HOST:PORT` addresses for the new run. */
@@ -30,7 +30,7 @@ export type Returning = {
 }
 
 /** Returns the address of another process with this node's key, or null if none was found. */
-export const findDuplicate = async (check: Returning): Promise<string | null> => {
+export const findDuplicate = async (check: DuplicateCheck): Promise<string | null> => {
   const { identity, peers, addresses, formerAddress, openTemporary } = check
   const isElsewhere = (address: string | null): address is string =>
     address !== null && !addresses.includes(address)
@@ -62,9 +62,9 @@ const fetchOwnAddress = async (
   const targets = [...peers.values()].flatMap(list => list.slice(0, 1)).slice(0, FANOUT_MAX)
   const replies = targets.map(async address => {
     const nonce = freshNonce()
-    const signature = await signedBy(identity, textOfOwner({ nonce, asker: temporary.self }))
+    const signature = await signedBy(identity, ownerStatement({ nonce, asker: temporary.self }))
     const request = { type: 'standing', nonce, owner: { id: identity.peerId, signature } }
-    const { answer } = await askAt(temporary, address, request, TIMEOUT_MS)
+    const { answer } = await callAt(temporary, address, request, TIMEOUT_MS)
     return standingReply(answer)?.address ?? null
   })
   return Promise.any(replies).catch(() => null)
@@ -77,7 +77,7 @@ const fetchOwnAddress = async (
 const isRunningAt = async (temporary: ProvenCaller, address: string, self: string): Promise<boolean> => {
   try {
     const hello = { type: 'hello', nonce: freshNonce() }
-    const { member, answer } = await askAt(temporary, address, hello, TIMEOUT_MS)
+    const { member, answer } = await callAt(temporary, address, hello, TIMEOUT_MS)
     return member === self && helloReply(answer) !== undefined
   } catch {
     return false

@@ -83,8 +83,13 @@ export type AdmitRequest = Extract<JoinRequest, { readonly type: 'admit' }>
  * The string that proves ownership of a node's key. `asker` is the requester's peer id, so that no other peer can reuse
  * the signature.
  */
-export const textOfOwner = ({ nonce, asker }: { readonly nonce: string; readonly asker: string }): string =>
-  ['tutti owner 1', nonce, asker].join('\n')
+export const ownerStatement = ({
+  nonce,
+  asker,
+}: {
+  readonly nonce: string
+  readonly asker: string
+}): string => ['tutti owner 1', nonce, asker].join('\n')
 
 const ranges: Shape<ClusterNetwork> = fields({ pods: short, services: short }, { isEncrypted: only(true) })
 

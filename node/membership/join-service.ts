@@ -27,8 +27,8 @@ import {
   type HelloReply,
   type JoinRequest,
   joinRequest,
+  ownerStatement,
   type StandingReply,
-  textOfOwner,
 } from './join-messages.ts'
 import { type Handshake, isProof } from './join-proof.ts'
 
@@ -133,7 +133,7 @@ const addressOf = async (
 ): Promise<Pick<StandingReply, 'address'>> => {
   const address = state.nodes.get(owner?.id as NodeId)?.peerAddress
   if (owner === undefined || address === undefined) return {}
-  return (await isSignedBy(owner.id, textOfOwner({ nonce, asker }), owner.signature)) ? { address } : {}
+  return (await isSignedBy(owner.id, ownerStatement({ nonce, asker }), owner.signature)) ? { address } : {}
 }
 
 type Attempt = Pick<Call, 'from' | 'host'> & {

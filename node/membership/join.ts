@@ -128,7 +128,7 @@ export const checkMember = async (
   token: ParsedToken,
 ): Promise<CheckedMember> => {
   const nonce = freshNonce()
-  const { member, answer } = await askAt(transport, seed, { type: 'hello', nonce }, HELLO_TIMEOUT_MS)
+  const { member, answer } = await callAt(transport, seed, { type: 'hello', nonce }, HELLO_TIMEOUT_MS)
   const reply = helloReply(answer)
   if (reply !== undefined && pinOf(reply.clusterPublicKey) === token.pin) {
     const { clusterPublicKey, signature, nonce: memberNonce, ranges = null } = reply
@@ -164,7 +164,7 @@ const requestAdmission = async (
     joinerNonce,
   })
   const request = { type: 'admit', tokenId: token.id, proof, facts, requestId }
-  const { answer } = await askAt(transport, seed, request, ADMIT_TIMEOUT_MS, id)
+  const { answer } = await callAt(transport, seed, request, ADMIT_TIMEOUT_MS, id)
   const reply = admitReply(answer)
   if (reply !== undefined) return reply
   throw new Failure('E_UNREACHABLE', `${seed} sent a response that this version does not understand`)
@@ -174,7 +174,7 @@ const requestAdmission = async (
  * Sends a join protocol request once the connection has authenticated its peer. If `expected` is set, the peer must
  * have that id.
  */
-export const askAt = async (
+export const callAt = async (
   transport: ProvenCaller,
   address: string,
   request: unknown,

@@ -8,7 +8,7 @@ import type { Consensus } from '../consensus/consensus.ts'
 import { messageOf } from '../diagnostics/errors.ts'
 import type { Log } from '../diagnostics/log.ts'
 import { isSignedBy } from './cluster-proof.ts'
-import { askAt, freshNonce, type ProvenCaller } from './join.ts'
+import { callAt, freshNonce, type ProvenCaller } from './join.ts'
 import { standingReply } from './join-messages.ts'
 import type { PeerAddresses } from './roster.ts'
 
@@ -17,16 +17,16 @@ const NO_LEADER_MS = 3_000
 const POLL_MS = 2_000
 const TIMEOUT_MS = 3_000
 
-export type RemovalAnswer = 'left' | 'unknown'
+export type RemovalStatus = 'left' | 'unknown'
 
 /** Throws E_UNREACHABLE or E_TIMEOUT. A response without a valid signature counts as `unknown`. */
-export const askIfRemoved = async (
+export const checkRemoval = async (
   transport: ProvenCaller,
   address: string,
   clusterPublicKey: string,
-): Promise<RemovalAnswer> => {
+): Promise<RemovalStatus> => {
   const nonce = freshNonce()
-  const { member, answer } = await askAt(transport, address, { type: 'standing', nonce }, TIMEOUT_MS)
+  const { member, answer } = await callAt(transport, address, { type: 'standing', nonce }, TIMEOUT_MS)
   const reply = standingReply(answer)
   const statement = { says: 'left', nonce, asker: transport.self, member } as const
   return reply?.isLeft === true && isSignedBy(clusterPublicKey, statement, reply.signature)
@@ -61,7 +61,7 @@ export const watchForRemoval = (options: {
     const addresses = [...options.peers().values()].flatMap(list => list.slice(0, 1))
     const address = addresses[position++ % Math.max(1, addresses.length)]
     if (key === undefined || address === undefined) return
-    const answer = await askIfRemoved(transport, address, key).catch((thrown: unknown) => {
+    const answer = await checkRemoval(transport, address, key).catch((thrown: unknown) => {
       log.debug('membership check failed', { address, error: messageOf(thrown) })
       return 'unknown'
     })

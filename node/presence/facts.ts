@@ -2,7 +2,7 @@
 import { type NodeId, type NodeNetwork, type NodeRegistration, PROTOCOL } from '../../scheduler/index.ts'
 import type { NodeConfig } from '../config.ts'
 import type { DetectedRuntime } from '../runtime/detect.ts'
-import { hostPortOf, reachable, textOf } from '../transport/host-port.ts'
+import { formatHostPort, hostPortOf, reachable } from '../transport/host-port.ts'
 
 /**
  * All `HOST:PORT` addresses at which peers can reach this node, in order of preference. They all have the same port.
@@ -12,7 +12,7 @@ export const peerAddressesOf = (
   { peerAddress }: NodeRegistration,
 ): readonly string[] => {
   const { port } = hostPortOf(peerAddress)
-  return addresses.map(host => textOf({ host, port }))
+  return addresses.map(host => formatHostPort({ host, port }))
 }
 
 /** The advertised host, which may be a hostname or an IP address. */
@@ -45,11 +45,11 @@ export const factsOf = ({
   name: config.name,
   address: config.address,
   // Combines the advertised host with the port that was actually bound.
-  peerAddress: textOf({
+  peerAddress: formatHostPort({
     host: hostOf(config),
     port: Number(listening[0]?.split(':').at(-1) ?? config.listen.port),
   }),
-  apiAddress: config.api === null ? null : textOf(reachable(config.api, hostOf(config))),
+  apiAddress: config.api === null ? null : formatHostPort(reachable(config.api, hostOf(config))),
   labels: config.labels,
   attributes: {
     ...detected.attributes,

@@ -12,7 +12,7 @@ import { openSqliteLog } from '../consensus/disk/sqlite-log.ts'
 import { encodeRequest } from '../consensus/request.ts'
 import { openSnapshots } from '../consensus/snapshots.ts'
 import { lockDirectory } from '../data-directory/lock.ts'
-import { makeDataDirectory, type NodeRecord, writeRecord } from '../data-directory/node-record.ts'
+import { createDataDirectory, type NodeRecord, writeRecord } from '../data-directory/node-record.ts'
 import { Failure } from '../diagnostics/errors.ts'
 import type { Log } from '../diagnostics/log.ts'
 import { loadIdentity } from '../transport/identity.ts'
@@ -50,7 +50,7 @@ const NAME = /^[a-z][a-z0-9-]{0,62}$/
  */
 export const restoreInto = async (restoration: Restoration): Promise<Restored> => {
   checkUnused(restoration.directory)
-  makeDataDirectory(restoration.directory)
+  createDataDirectory(restoration.directory)
   const lock = await lockDirectory(restoration.directory)
   try {
     return await restoreLocked(restoration)

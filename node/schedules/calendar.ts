@@ -7,7 +7,7 @@ import type { NextTime, Schedule, ScheduleTime } from '../../scheduler/index.ts'
 
 type Reader = {
   nextTime(text: string, timeZone: string, afterMs: number): number | null
-  whyWrong(text: string): string | null
+  validate(text: string): string | null
 }
 
 const LOAD = { cron: () => import('./cron.ts'), interval: () => import('./interval.ts') }
@@ -35,10 +35,10 @@ export const loadCalendar = async (schedules: Iterable<Schedule | undefined>): P
 }
 
 /** Returns a validation error, or null if the schedule is valid. */
-export const whyWrongTime = async (time: ScheduleTime): Promise<string | null> => {
+export const validateTime = async (time: ScheduleTime): Promise<string | null> => {
   const kind = kindOf(time)
   await load(kind)
-  return loaded[kind]!.whyWrong(expressionOf(time))
+  return loaded[kind]!.validate(expressionOf(time))
 }
 
 /** Caches the last result for each schedule. It is valid for any start time from `afterMs` up to `nextMs`. */

@@ -36,7 +36,7 @@ export const nextTime = (text: string, timeZone: string, afterMs: number): numbe
 }
 
 /** Returns the first validation error, or null if all expressions are valid. */
-export const whyWrong = (text: string): string | null => {
+export const validate = (text: string): string | null => {
   for (const cron of splitCron(text)) {
     const why = validateOne(cron)
     if (why !== null) return why

@@ -41,7 +41,7 @@ export const nextTime = (text: string, timeZone: string, afterMs: number): numbe
 }
 
 /** Returns a validation error, or null if the interval is valid. */
-export const whyWrong = (text: string): string | null => {
+export const validate = (text: string): string | null => {
   const [, count, start, duration] = SHAPE.exec(text) ?? []
   if (duration === undefined) return `is not an ISO 8601 interval. ${EXAMPLE}`
   if (count === '0' || (count && start === undefined))

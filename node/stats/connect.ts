@@ -8,7 +8,7 @@ import type { NodeId, State } from '../../scheduler/index.ts'
 import { holdersIn } from '../agent/assignments/holders.ts'
 import type { Clock } from '../async/clock.ts'
 import { createMeasure } from '../autoscale/measure.ts'
-import { askPrometheus } from '../autoscale/query.ts'
+import { queryPrometheus } from '../autoscale/query.ts'
 import type { Log } from '../diagnostics/log.ts'
 import { createPeerApi } from '../peers/peer-api.ts'
 import type { NodeUse } from '../peers/stats-message.ts'
@@ -40,7 +40,7 @@ export const connectStats = (
     },
   })
   const peers = createPeerApi(transport, clock)
-  return { stats, measure: createMeasure({ ...parts, peers, stats, ask: askPrometheus }) }
+  return { stats, measure: createMeasure({ ...parts, peers, stats, ask: queryPrometheus }) }
 }
 
 /** Reads the usage of the whole machine, including processes that Tutti does not manage. */

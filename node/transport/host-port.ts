@@ -20,7 +20,7 @@ export const hostPortOf = (text: string): HostPort => {
   return { host, port }
 }
 
-export const textOf = ({ host, port }: HostPort): string =>
+export const formatHostPort = ({ host, port }: HostPort): string =>
   host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
 
 export const isHostPort = (text: string): boolean => {
@@ -49,7 +49,7 @@ export const reachableUrl = (url: string | null, address: string): string | null
   if (url === null) return null
   const { protocol, hostname, port } = new URL(url)
   const host = hostname.replace(/^\[|\]$/g, '')
-  return `${protocol}//${textOf(reachable({ host, port: Number(port) }, address))}`
+  return `${protocol}//${formatHostPort(reachable({ host, port: Number(port) }, address))}`
 }
 
 /**
@@ -66,16 +66,19 @@ export const advertisedAddresses = (
   { host, port }: HostPort,
   interfaces: ReturnType<typeof networkInterfaces> = networkInterfaces(),
 ): readonly string[] => {
-  if (!isWildcard(host)) return [textOf({ host: host === 'localhost' ? '127.0.0.1' : host, port })]
+  if (!isWildcard(host)) return [formatHostPort({ host: host === 'localhost' ? '127.0.0.1' : host, port })]
   const external = Object.entries(interfaces).flatMap(([name, entries]) =>
     (entries ?? [])
       .filter(entry => !entry.internal && (entry.family === 'IPv4' || host === '::'))
       .filter(entry => !entry.address.toLowerCase().startsWith('fe80:'))
-      .map(entry => ({ isBridge: BRIDGE.test(name), address: textOf({ host: entry.address, port }) })),
+      .map(entry => ({
+        isBridge: BRIDGE.test(name),
+        address: formatHostPort({ host: entry.address, port }),
+      })),
   )
   const real = external.filter(entry => !entry.isBridge)
   const chosen = (real.length > 0 ? real : external).map(entry => entry.address)
-  return chosen.length > 0 ? chosen : [textOf({ host: '127.0.0.1', port })]
+  return chosen.length > 0 ? chosen : [formatHostPort({ host: '127.0.0.1', port })]
 }
 
 /** Turns an error from binding the peer address into a Failure with advice for the operator. */
@@ -87,7 +90,7 @@ export const listenFailure = (listen: string, cause: unknown): Failure => {
     EADDRINUSE: {
       code: 'E_PORT_IN_USE',
       why: `another process, perhaps another node, listens on port ${port}`,
-      try: `tutti start --listen ${textOf({ host, port: port + 1 })}    or find it: ss -ltnp 'sport = :${port}'`,
+      try: `tutti start --listen ${formatHostPort({ host, port: port + 1 })}    or find it: ss -ltnp 'sport = :${port}'`,
     },
     EADDRNOTAVAIL: {
       code: 'E_INVALID',

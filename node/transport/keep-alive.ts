@@ -13,8 +13,8 @@ export const SILENT_MS_MAX = 2_000
  * A message sent this soon after one from the peer counts as a reply, and expects no response. Otherwise each ack of a
  * neighbour's probe would cause a ping in clusters that probe less often than every `SILENT_MS_MAX`.
  */
-export const ANSWERING_MS_MAX = 100
-export const ANSWER_MS_MAX = 3_000
+export const REPLY_WINDOW_MS = 100
+export const PING_TIMEOUT_MS = 3_000
 /**
  * A ping timeout that fires this late means that this process stalled. The response may still be unread, so the peer is
  * pinged again.
@@ -50,7 +50,7 @@ export class KeepAlive {
   sent(peer: PeerId): void {
     if (this.#unanswered.has(peer)) return
     const nowMs = this.#options.clock.monotonicMs()
-    if (nowMs - (this.#receivedMs.get(peer) ?? Number.NEGATIVE_INFINITY) < ANSWERING_MS_MAX) return
+    if (nowMs - (this.#receivedMs.get(peer) ?? Number.NEGATIVE_INFINITY) < REPLY_WINDOW_MS) return
     this.#unanswered.set(peer, { sinceMs: nowMs, isPinged: false })
     this.#schedule()
   }
@@ -92,7 +92,7 @@ export class KeepAlive {
         () => isUnanswered() && this.received(peer),
         () => {
           if (!isUnanswered()) return
-          if (clock.monotonicMs() - pingedMs <= ANSWER_MS_MAX + STALL_MS) return disconnect(peer)
+          if (clock.monotonicMs() - pingedMs <= PING_TIMEOUT_MS + STALL_MS) return disconnect(peer)
           entry.isPinged = false
           this.#schedule()
         },

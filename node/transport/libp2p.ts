@@ -6,10 +6,10 @@ import type { Log } from '../diagnostics/log.ts'
 import { PeerCalls } from './calls/peer-calls.ts'
 import { advertisedAddresses, hostPortOf, listenFailure, multiaddrOf } from './host-port.ts'
 import { IdleConnections } from './idle.ts'
-import { ANSWER_MS_MAX, KeepAlive } from './keep-alive.ts'
+import { KeepAlive, PING_TIMEOUT_MS } from './keep-alive.ts'
 import type { Node } from './libp2p-node.ts'
 import { type CloseCause, CONFIRM_MS_MAX, type Link, Links } from './links.ts'
-import { Mail } from './mail.ts'
+import { Messenger } from './messenger.ts'
 import { PeerConnector } from './peer-connector.ts'
 import { RateLimits } from './rate-limits.ts'
 import type { Channel, PeerEvent, PeerId, Topic, Transport } from './transport.ts'
@@ -52,7 +52,7 @@ export class Libp2pTransport implements Transport {
   readonly #connector: PeerConnector<Link>
   readonly #keepAlive: KeepAlive
   readonly #idle: IdleConnections<Link>
-  readonly #messenger: Mail
+  readonly #messenger: Messenger
   readonly #calls: PeerCalls
   readonly #rumorHandlers = new Map<Topic, (from: PeerId, message: unknown) => void>()
   readonly #peerHandlers: ((event: PeerEvent) => void)[] = []
@@ -75,7 +75,7 @@ export class Libp2pTransport implements Transport {
       onOpened: link => link.kind === 'member' && this.#confirm(link),
       onClosed: (link, cause) => this.#closed(link, cause),
       isMemberHost: host => this.#connector.isMemberHost(host),
-      isBarred: peer => limits.isBarred(peer),
+      isBanned: peer => limits.isBanned(peer),
     })
     this.#connector = new PeerConnector({
       self,
@@ -86,7 +86,7 @@ export class Libp2pTransport implements Transport {
       onRefused: peer => this.#emit({ type: 'disconnected', peer, cause: 'refused' }),
     })
     this.#violations = new Violations({ clock, log, limits, links: this.#links })
-    const { onMalformed, maySay, onNonMember } = this.#violations
+    const { onMalformed, charge, onNonMember } = this.#violations
     this.#keepAlive = new KeepAlive({
       clock,
       ping: peer => this.#ping(peer),
@@ -101,7 +101,7 @@ export class Libp2pTransport implements Transport {
       connections: () => this.#confirmedLinks(),
       close: link => this.#links.retire(link),
     })
-    this.#messenger = new Mail({
+    this.#messenger = new Messenger({
       clock,
       log,
       linkTo: peer => this.#confirmed(peer),
@@ -115,7 +115,7 @@ export class Libp2pTransport implements Transport {
       },
       isMember: connection => this.#links.of(connection)?.kind === 'member',
       onNonMember,
-      maySay,
+      charge,
       onMalformed,
       onDropped: () => {
         this.#droppedCount += 1
@@ -151,7 +151,7 @@ export class Libp2pTransport implements Transport {
     this.#node = node
     this.#publish = this.#parts.wirePubsub(node.services.gossip, {
       isAdmitted: peer => this.#links.admitted.has(peer),
-      maySay: this.#violations.maySay,
+      charge: this.#violations.charge,
       handlers: this.#rumorHandlers,
       onMalformed: this.#violations.onMalformed,
       log,
@@ -264,7 +264,7 @@ export class Libp2pTransport implements Transport {
   async #ping(peer: PeerId): Promise<void> {
     const link = this.#confirmed(peer)
     if (link !== null)
-      await this.#node?.services.hello.greet(link.connection, AbortSignal.timeout(ANSWER_MS_MAX))
+      await this.#node?.services.hello.greet(link.connection, AbortSignal.timeout(PING_TIMEOUT_MS))
   }
 
   #closed(link: Link, cause: CloseCause): void {

@@ -8,12 +8,12 @@ import type { Clock } from '../async/clock.ts'
 import type { Log } from '../diagnostics/log.ts'
 import { CROSSING_MS } from './dial-loop.ts'
 import {
-  GUEST_BYTES_MAX,
-  GUEST_IDLE_MS_MAX,
-  GUEST_JOIN_MS_MAX,
-  GUEST_STREAMS_MAX,
-  GuestLimits,
-} from './guests.ts'
+  JOIN_BYTES_MAX,
+  JOIN_IDLE_MS_MAX,
+  JOIN_MS_MAX,
+  JOIN_STREAMS_MAX,
+  NonMemberLimits,
+} from './non-member-limits.ts'
 import type { PeerId } from './transport.ts'
 
 /** The peer must confirm within this time that it has admitted this node. */
@@ -51,7 +51,7 @@ export type LinksOptions = {
   /** Whether a member has an address on this host. Such hosts are never rejected before the handshake. */
   readonly isMemberHost: (host: string) => boolean
   /** Whether a member is temporarily banned for exceeding its rate limit. */
-  readonly isBarred: (peer: PeerId) => boolean
+  readonly isBanned: (peer: PeerId) => boolean
 }
 
 /** The remote address of a connection. */
@@ -68,7 +68,7 @@ const causeOf = (error: (Error & { code?: unknown }) | undefined): CloseCause =>
 
 export class Links {
   readonly #options: LinksOptions
-  readonly #nonMembers: GuestLimits
+  readonly #nonMembers: NonMemberLimits
   readonly #byConnection = new Map<string, Link>()
   readonly #members = new Map<PeerId, Link>()
   /** Outbound dials that are in their handshake, with the time at which each began. */
@@ -80,7 +80,7 @@ export class Links {
 
   constructor(options: LinksOptions) {
     this.#options = options
-    this.#nonMembers = new GuestLimits(options.clock)
+    this.#nonMembers = new NonMemberLimits(options.clock)
   }
 
   get admitted(): ReadonlySet<PeerId> {
@@ -190,8 +190,8 @@ export class Links {
     const { clock, log } = this.#options
     link.cancelWatch = clock.after(NON_MEMBER_CHECK_MS, () => {
       const ageMs = clock.monotonicMs() - link.openedAtMs
-      const isTooOld = ageMs > (link.callCount > 0 ? GUEST_JOIN_MS_MAX : GUEST_IDLE_MS_MAX)
-      if (!isTooOld && link.connection.streams.length <= GUEST_STREAMS_MAX) return this.#watchNonMember(link)
+      const isTooOld = ageMs > (link.callCount > 0 ? JOIN_MS_MAX : JOIN_IDLE_MS_MAX)
+      if (!isTooOld && link.connection.streams.length <= JOIN_STREAMS_MAX) return this.#watchNonMember(link)
       log.debug('connection of a non-member closed', {
         peer: link.peer,
         ageMs,
@@ -220,7 +220,7 @@ export class Links {
    * the dial as a sign that this connection is dead.
    */
   #deniesDial(peer: PeerId): boolean {
-    if (this.#options.isBarred(peer)) return true
+    if (this.#options.isBanned(peer)) return true
     const nowMs = this.#options.clock.monotonicMs()
     const arrivingMs = this.#arriving.get(peer)
     if (this.#members.has(peer) || (arrivingMs !== undefined && nowMs - arrivingMs < CROSSING_MS)) return true
@@ -231,7 +231,7 @@ export class Links {
   #deniesInbound(peer: PeerId, connection: MultiaddrConnection): boolean {
     // A removed member may still use the join protocol, which is how it learns of its removal.
     if (!this.#admitted.has(peer)) return this.#deniesNonMember(peer, connection)
-    if (this.#options.isBarred(peer)) return true
+    if (this.#options.isBanned(peer)) return true
     const nowMs = this.#options.clock.monotonicMs()
     // When both sides dial simultaneously, the dial of the lower id wins.
     const isLower = this.#options.self < peer
@@ -259,7 +259,7 @@ export class Links {
     let bytes = 0
     connection.addEventListener('message', (event: StreamMessageEvent) => {
       bytes += event.data.byteLength
-      if (bytes > GUEST_BYTES_MAX && !this.#admitted.has(peer))
+      if (bytes > JOIN_BYTES_MAX && !this.#admitted.has(peer))
         connection.abort(new Error('a non-member sent too much data'))
     })
     return false

@@ -70,7 +70,7 @@ export const gossipService = (): ((components: GossipSubComponents) => GossipSub
 export type PubsubOptions = {
   readonly isAdmitted: (peer: PeerId) => boolean
   /** Charges a message to the author's rate limit. Returns false if the limit is exceeded. */
-  readonly maySay: (author: PeerId, topic: Topic, bytes: number) => boolean
+  readonly charge: (author: PeerId, topic: Topic, bytes: number) => boolean
   readonly handlers: ReadonlyMap<Topic, (from: PeerId, message: unknown) => void>
   readonly onMalformed: (from: PeerId, reason: string) => void
   readonly log: Log
@@ -79,7 +79,7 @@ export type PubsubOptions = {
 /** Subscribes to all topics, and returns the publish function. The service must already be started. */
 export const wirePubsub = (
   service: GossipSub,
-  { isAdmitted, maySay, handlers, onMalformed, log }: PubsubOptions,
+  { isAdmitted, charge, handlers, onMalformed, log }: PubsubOptions,
 ): ((topic: Topic, message: unknown) => void) => {
   const authorOf = (message: Message): PeerId | null =>
     message.type === 'signed' ? message.from.toString() : null
@@ -91,7 +91,7 @@ export const wirePubsub = (
       if (author === null || !isAdmitted(author) || bytes > RUMOR_BYTES_MAX)
         return TopicValidatorResult.Reject
       // `Ignore` rather than `Reject`, so that the relaying peer is not penalized for the author's rate.
-      return maySay(author, topic, bytes) ? TopicValidatorResult.Accept : TopicValidatorResult.Ignore
+      return charge(author, topic, bytes) ? TopicValidatorResult.Accept : TopicValidatorResult.Ignore
     })
     service.subscribe(wireTopic(topic))
   }

@@ -78,11 +78,11 @@ export class RateLimits {
     const account = this.#accountOf(peer, kind, nowMs)
     const isFew = account.messages.take(1, nowMs)
     const isWithin = account.bytes.take(bytes, nowMs) && isFew
-    if (!isWithin && !this.isBarred(peer)) this.#ban(peer, nowMs)
+    if (!isWithin && !this.isBanned(peer)) this.#ban(peer, nowMs)
     return isWithin
   }
 
-  isBarred(peer: PeerId): boolean {
+  isBanned(peer: PeerId): boolean {
     const ban = this.#bans.get(peer)
     return ban !== undefined && this.#clock.monotonicMs() < ban.untilMs
   }

@@ -32,7 +32,7 @@ export class Violations {
   onNonMember = (from: PeerId): void => this.#warn('a non-member tried a members-only protocol', from)
 
   /** Charges a message to the member's rate limit. Above the limit, closes the connection and returns false. */
-  maySay = (from: PeerId, kind: Channel | Topic, bytes: number): boolean => {
+  charge = (from: PeerId, kind: Channel | Topic, bytes: number): boolean => {
     if (this.#deps.limits.spend(from, kind, bytes)) return true
     this.#warn('a member is above its rate limit and temporarily disconnected', from)
     this.#deps.links.member(from)?.connection.abort(new Error('above the rate limit'))

@@ -13,7 +13,7 @@ import type { Runtime } from '../runtime/runtime.ts'
 import type { Transport } from '../transport/transport.ts'
 import { openCopies } from './copies.ts'
 import { startVolumeMover } from './mover.ts'
-import { createAnswerVolume } from './volumes-here.ts'
+import { createAnswerVolume } from './responder.ts'
 
 export type VolumeParts = {
   readonly self: NodeId

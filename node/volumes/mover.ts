@@ -15,7 +15,7 @@ import type { PeerApi } from '../peers/peer-api.ts'
 import type { PeerReply } from '../peers/peer-message.ts'
 import type { VolumeStore } from '../runtime/pod-sandbox.ts'
 import type { Copies } from './copies.ts'
-import { userOnNode } from './volumes-here.ts'
+import { userOnNode } from './responder.ts'
 
 const CHECK_MS = 1_000
 /** The retry delay after a failure, and for an old copy whose new owner did not respond. */

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../cli/demo/demo-node.ts'
-import { holderOf } from '../../node/data-directory/lock.ts'
+import { findLockHolder } from '../../node/data-directory/lock.ts'
 import type { PodView, RecoveryView } from '../../node/dialects/native/schema.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
 import { until } from '../harness/run-command.ts'
@@ -99,7 +99,11 @@ test('a second start by mistake is refused, and kill -9 after it loses no acknow
 }) => {
   const cedar = cluster.node(2)
   const { pid } = cedar
-  assert.is(holderOf(join(cedar.directory, 'raft.db')), pid, 'the recovery left the lock on the log alone')
+  assert.is(
+    findLockHolder(join(cedar.directory, 'raft.db')),
+    pid,
+    'the recovery left the lock on the log alone',
+  )
   for (const name of ['one', 'two', 'three']) assert.is((await write(cluster, cedar, name)).code, 0)
   const again = await cluster.tutti(cedar, [
     'start',

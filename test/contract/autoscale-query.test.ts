@@ -3,7 +3,7 @@ import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { askPrometheus } from '../../node/autoscale/query.ts'
+import { queryPrometheus } from '../../node/autoscale/query.ts'
 import { failureOf } from '../../node/diagnostics/errors.ts'
 
 /** The number, or why there is none. */
@@ -12,7 +12,7 @@ const askServer = async (answer: RequestListener, path = '/'): Promise<number | 
   await new Promise<void>(done => server.listen(0, '127.0.0.1', done))
   try {
     const { port } = server.address() as AddressInfo
-    return await askPrometheus(`http://127.0.0.1:${port}${path}`, 'sum(jobs)').catch(
+    return await queryPrometheus(`http://127.0.0.1:${port}${path}`, 'sum(jobs)').catch(
       thrown => failureOf(thrown).why,
     )
   } finally {

@@ -7,9 +7,9 @@ import * as assert from 'uvu/assert'
 import { openSqliteLog } from '../../node/consensus/disk/sqlite-log.ts'
 import { openSnapshots } from '../../node/consensus/snapshots.ts'
 import {
+  createDataDirectory,
   forgetMembership,
   keepRecord,
-  makeDataDirectory,
   readRecord,
   writeRecord,
 } from '../../node/data-directory/node-record.ts'
@@ -52,7 +52,7 @@ test('a node that left leaves an empty data directory', async () => {
   const parent = mkdtempSync(join(tmpdir(), 'tutti-record-'))
   const directory = join(parent, 'node')
   try {
-    makeDataDirectory(directory)
+    createDataDirectory(directory)
     await loadIdentity(directory)
     await writeRecord(directory, RECORD)
     const book = await openAddressBook({ directory, log: silentLog })

@@ -1,5 +1,5 @@
 /** `tutti kubeconfig`: writes a kubeconfig context for kubectl, helm and other Kubernetes clients. */
-import { textOf } from '../../../node/transport/host-port.ts'
+import { formatHostPort } from '../../../node/transport/host-port.ts'
 import type { Grant } from '../../../scheduler/index.ts'
 import { findApiAddress } from '../../client/api-address.ts'
 import { kubeconfigPath, readKubeconfig, withContext, writeKubeconfig } from '../../client/kubeconfig.ts'
@@ -61,7 +61,7 @@ export const command: Command = {
     const name = flags.text('name') ?? `tutti-${cluster}`
     const context = {
       name,
-      server: `https://${textOf(server)}`,
+      server: `https://${formatHostPort(server)}`,
       authority,
       token,
       namespace: flags.text('namespace'),

@@ -4,7 +4,7 @@
  */
 import { Failure } from '../../../node/diagnostics/errors.ts'
 import { parseToken } from '../../../node/membership/token.ts'
-import { textOf } from '../../../node/transport/host-port.ts'
+import { formatHostPort } from '../../../node/transport/host-port.ts'
 import { isLoopback } from '../../../scheduler/rules/network/ranges.ts'
 import { clientFor } from '../../client/client-for.ts'
 import {
@@ -48,12 +48,12 @@ const parseRemote = (text: string): Remote => {
   if (address.type === 'http' && !isLoopback(address.host))
     throw usage(`${text} would send the token unencrypted`, {
       why: 'without TLS, only loopback addresses are allowed',
-      try: `tutti login https://${textOf(address)}`,
+      try: `tutti login https://${formatHostPort(address)}`,
     })
   return address
 }
 
-const urlOf = (address: Remote): string => `${address.type}://${textOf(address)}`
+const urlOf = (address: Remote): string => `${address.type}://${formatHostPort(address)}`
 
 /**
  * Fetches the CA certificate of the cluster that the token pins, after checking the pin against `--fingerprint`. Null
@@ -88,7 +88,7 @@ const unreachable = (address: Remote, thrown: unknown): Failure =>
     why: reasonOf(thrown, urlOf(address)),
     try:
       isLoopback(address.host) && isNotTls(thrown)
-        ? `tutti login http://${textOf(address)}`
+        ? `tutti login http://${formatHostPort(address)}`
         : 'tutti start --api 0.0.0.0:7700    on that node, which opens its API to other machines, over TLS',
   })
 

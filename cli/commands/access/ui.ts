@@ -1,6 +1,6 @@
 /** `tutti ui`: opens the dashboard with a one-time login link. */
 import { spawn } from 'node:child_process'
-import { textOf } from '../../../node/transport/host-port.ts'
+import { formatHostPort } from '../../../node/transport/host-port.ts'
 import { isLoopback } from '../../../scheduler/rules/network/ranges.ts'
 import { findApiAddress } from '../../client/api-address.ts'
 import { type Command, option } from '../../command.ts'
@@ -24,7 +24,7 @@ export const command: Command = {
     const address = await findApiAddress(session, 'a browser')
     const { path, validMs } = await client.createLoginLink()
     // // Uses plain HTTP on loopback, because browsers do not trust the cluster's CA.
-    const url = `${isLoopback(address.host) ? 'http' : address.type}://${textOf(address)}${path}`
+    const url = `${isLoopback(address.host) ? 'http' : address.type}://${formatHostPort(address)}${path}`
     await terminal.write(format === 'json' ? `${JSON.stringify({ url, validMs })}\n` : `${url}\n`)
     terminal.note(`the link works once, within ${span(validMs)}\n`)
     if (flags.is('open')) openBrowser(url)

@@ -18,13 +18,13 @@ const read = (path: string): Promise<Buffer> =>
   })
 
 const verify = async (path: string, file: Buffer, session: CommandContext): Promise<number> => {
-  const [{ testRestore }, { systemClock }, { silentLog }] = await Promise.all([
-    import('../../../node/recovery/drill.ts'),
+  const [{ verifyBackup }, { systemClock }, { silentLog }] = await Promise.all([
+    import('../../../node/recovery/verify-backup.ts'),
     import('../../../node/async/clock.ts'),
     import('../../../node/diagnostics/log.ts'),
   ])
   const startedMs = performance.now()
-  const verified = await testRestore(path, file, {
+  const verified = await verifyBackup(path, file, {
     clock: systemClock(),
     random: Math.random,
     log: silentLog,

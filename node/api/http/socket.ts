@@ -4,8 +4,8 @@ import type { ListenOptions, Server } from 'node:net'
 import { basename, join } from 'node:path'
 import { conflict, Failure, invalid } from '../../diagnostics/errors.ts'
 import { sharedSocketFolder } from '../../files/paths.ts'
-import { isAnswering } from '../../files/unix-socket.ts'
-import { textOf } from '../../transport/host-port.ts'
+import { isSocketLive } from '../../files/unix-socket.ts'
+import { formatHostPort } from '../../transport/host-port.ts'
 
 /** On Linux `sun_path` has 108 bytes with the final zero. */
 const SOCKET_PATH_BYTES_MAX = 107
@@ -63,7 +63,7 @@ const removeStale = async (path: string): Promise<void> => {
       try: `move it away: mv ${path} ${path}.old`,
       facts: { path },
     })
-  if (await isAnswering(path))
+  if (await isSocketLive(path))
     throw conflict({
       message: 'another node already runs in this data directory',
       why: `it answers on ${path}`,
@@ -102,13 +102,13 @@ const bindFailure = ({ host, port }: TcpAddress, cause: NodeJS.ErrnoException): 
   const options = { facts: { host, port }, cause }
   if (cause.code === 'EADDRINUSE')
     return new Failure('E_PORT_IN_USE', {
-      message: `the API address ${textOf({ host, port })} is in use`,
+      message: `the API address ${formatHostPort({ host, port })} is in use`,
       why: 'another program, maybe another node, listens there',
       try: `see who: ss -ltnp 'sport = :${port}', or choose another address with --api HOST:PORT`,
       ...options,
     })
   return invalid({
-    message: `the node cannot listen on ${textOf({ host, port })}`,
+    message: `the node cannot listen on ${formatHostPort({ host, port })}`,
     why: cause.message,
     try: 'choose an address of this machine with --api HOST:PORT',
     ...options,

@@ -14,8 +14,8 @@ import { roundOrNull, writesOf } from '../../api/operations/raft-view.ts'
 import type { ViewInput } from '../../api/operations/view-input.ts'
 import { nameOfNode } from '../../api/requests/names.ts'
 import type { Clock } from '../../async/clock.ts'
+import { scoreAllNodes } from '../../control/health/cluster-health.ts'
 import type { NodeHealth } from '../../control/health/health.ts'
-import { healthOfAll } from '../../control/health/health-of-all.ts'
 import { skewMsOf } from '../../membership/metadata/clock-skew.ts'
 import { diskMsOf, diskProblemOf } from '../../membership/metadata/disk-latency.ts'
 import { stateDigest } from '../../peers/state-digest.ts'
@@ -36,7 +36,7 @@ const roleOf = ({ status }: ViewInput, id: string): NodeView['role'] => {
 
 /** By name; nodes that have left come last. */
 export const nodesView = (picture: ViewInput): readonly NodeView[] => {
-  const health = healthOfAll(picture.state, picture.members, picture.nowMs)
+  const health = scoreAllNodes(picture.state, picture.members, picture.nowMs)
   return [...picture.state.nodes.values()]
     .sort((a, b) => Number(a.state === 'left') - Number(b.state === 'left') || compareText(a.name, b.name))
     .map(node => nodeView(picture, node, health.get(node.id)))

@@ -7,7 +7,7 @@ import {
   constants,
   type ServerOptions,
 } from 'node:http2'
-import { textOf } from '../../transport/host-port.ts'
+import { formatHostPort } from '../../transport/host-port.ts'
 import type { Resolver, Target } from '../proxy/balancer.ts'
 import { BackendPicker } from './backend-picker.ts'
 import type { ExchangeParts, Routed } from './exchange.ts'
@@ -45,7 +45,7 @@ export class GrpcSessions {
     { address, port }: Pick<Target, 'address' | 'port'>,
     resolver?: Resolver,
   ): Promise<ClientHttp2Session> {
-    const authority = textOf({ host: address, port })
+    const authority = formatHostPort({ host: address, port })
     const key = sharingKeyOf(authority, resolver)
     const known = this.#sessions.get(key)
     const isUsable = known !== undefined && !known.session.closed && !known.session.destroyed

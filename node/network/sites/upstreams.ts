@@ -1,6 +1,6 @@
 /** Pools of keep-alive HTTP/1.1 connections to pods. */
 import { Pool } from 'undici'
-import { textOf } from '../../transport/host-port.ts'
+import { formatHostPort } from '../../transport/host-port.ts'
 import type { Resolver, Target } from '../proxy/balancer.ts'
 
 /** The connect timeout. It allows for one lost SYN, which is retransmitted after 1 s. */
@@ -63,4 +63,5 @@ export class Upstreams {
 export const sharingKeyOf = (host: string, resolver: Resolver | undefined): string =>
   resolver === undefined ? host : `${host} ${resolver.namespace}`
 
-const keyOf = ({ address, port }: Pick<Target, 'address' | 'port'>): string => textOf({ host: address, port })
+const keyOf = ({ address, port }: Pick<Target, 'address' | 'port'>): string =>
+  formatHostPort({ host: address, port })

@@ -107,7 +107,7 @@ export const serveCall = (
         return close()
       }
       isStarted = true
-      const request = requestIn(payload, pipe, on)
+      const request = decodeRequest(payload, pipe, on)
       if (request === null) return close()
       void respond(request.value)
     },
@@ -120,7 +120,7 @@ export const serveCall = (
 }
 
 /** Decodes a request. If it is malformed, reports that, aborts the pipe and returns null. */
-export const requestIn = (
+export const decodeRequest = (
   payload: Uint8Array,
   pipe: Pipe,
   { onMalformed }: { onMalformed(reason: string): void },
@@ -148,15 +148,15 @@ export type PlacedCall = {
   readonly options: CallOptions
   readonly clock: Clock
   /** The peer id or address of the callee, for error messages. */
-  readonly whom: string
+  readonly callee: string
 }
 
-export const lateAnswer = ({ whom, options: { timeoutMs } }: PlacedCall): Failure =>
-  new Failure('E_TIMEOUT', `${whom} did not respond within ${timeoutMs} ms`, { facts: { timeoutMs } })
+export const timeoutFailure = ({ callee, options: { timeoutMs } }: PlacedCall): Failure =>
+  new Failure('E_TIMEOUT', `${callee} did not respond within ${timeoutMs} ms`, { facts: { timeoutMs } })
 
 /** Opens a pipe, sends the request and yields the values in order. Ending the iteration early aborts the responder. */
 export async function* placeCall(call: PlacedCall): AsyncGenerator<unknown, void> {
-  const { clock, options, whom } = call
+  const { clock, options, callee } = call
   const cancelled = new AbortController()
   const change = createNotifier()
   const unread: Uint8Array[] = []
@@ -179,8 +179,8 @@ export async function* placeCall(call: PlacedCall): AsyncGenerator<unknown, void
   options.signal?.addEventListener('abort', onAbort, { once: true })
 
   const throwIfCancelled = () => {
-    if (options.signal?.aborted) throw new Failure('E_UNREACHABLE', `the call to ${whom} was cancelled`)
-    if (isTimedOut) throw lateAnswer(call)
+    if (options.signal?.aborted) throw new Failure('E_UNREACHABLE', `the call to ${callee} was cancelled`)
+    if (isTimedOut) throw timeoutFailure(call)
   }
 
   let isEnded = false
@@ -211,7 +211,7 @@ export async function* placeCall(call: PlacedCall): AsyncGenerator<unknown, void
       throwIfCancelled()
       const payload = unread.shift()
       if (payload === undefined) {
-        if (isClosed) throw new Failure('E_UNREACHABLE', `the connection to ${whom} broke during the call`)
+        if (isClosed) throw new Failure('E_UNREACHABLE', `the connection to ${callee} broke during the call`)
         await change.next()
         continue
       }

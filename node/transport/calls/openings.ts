@@ -6,7 +6,7 @@
 import { Failure, failureFrom, failureMessageOf, failureOf } from '../../diagnostics/errors.ts'
 import { decode } from '../../encoding/codec.ts'
 import type { Acceptor, Call } from '../transport.ts'
-import { encoded, lateAnswer, type PlacedCall, requestIn } from './calls.ts'
+import { decodeRequest, encoded, type PlacedCall, timeoutFailure } from './calls.ts'
 import type { Pipe, PipeSink } from './pipe.ts'
 
 const ACCEPTED = 0
@@ -21,7 +21,7 @@ export const acceptPipe = (
 ): void => {
   const controller = new AbortController()
   const respond = async (payload: Uint8Array, rest: Pipe): Promise<void> => {
-    const request = requestIn(payload, pipe, on)
+    const request = decodeRequest(payload, pipe, on)
     if (request === null) return
     try {
       const use = await acceptor({ ...caller, request: request.value, signal: controller.signal })
@@ -43,11 +43,11 @@ export const acceptPipe = (
  * rejects the stream.
  */
 export const openPipe = async (call: PlacedCall): Promise<Pipe> => {
-  const { open, request, options, clock, whom } = call
+  const { open, request, options, clock, callee } = call
   const cancelled = new AbortController()
   const { timeoutMs, signal } = options
-  const cancelTimer = clock.after(timeoutMs, () => cancelled.abort(lateAnswer(call)))
-  const onAbort = () => cancelled.abort(new Failure('E_UNREACHABLE', `the call to ${whom} was cancelled`))
+  const cancelTimer = clock.after(timeoutMs, () => cancelled.abort(timeoutFailure(call)))
+  const onAbort = () => cancelled.abort(new Failure('E_UNREACHABLE', `the call to ${callee} was cancelled`))
   signal?.addEventListener('abort', onAbort, { once: true })
   if (signal?.aborted === true) onAbort()
   try {
@@ -55,7 +55,7 @@ export const openPipe = async (call: PlacedCall): Promise<Pipe> => {
     const payload = encoded(request)
     const opening = open(cancelled.signal)
     const pipe = await unlessAborted(opening, cancelled.signal, tooLate => tooLate.abort())
-    const accepted = awaitAccept(pipe, payload, whom)
+    const accepted = awaitAccept(pipe, payload, callee)
     return await unlessAborted(accepted, cancelled.signal, () => {}).catch(thrown => {
       pipe.abort()
       throw thrown
@@ -68,7 +68,7 @@ export const openPipe = async (call: PlacedCall): Promise<Pipe> => {
   }
 }
 
-const awaitAccept = (pipe: Pipe, request: Uint8Array, whom: string): Promise<Pipe> =>
+const awaitAccept = (pipe: Pipe, request: Uint8Array, callee: string): Promise<Pipe> =>
   new Promise((resolve, reject) => {
     takeFirst(pipe, {
       onFirst(payload, rest) {
@@ -81,7 +81,8 @@ const awaitAccept = (pipe: Pipe, request: Uint8Array, whom: string): Promise<Pip
           reject(thrown)
         }
       },
-      onClose: () => reject(new Failure('E_UNREACHABLE', `${whom} closed the connection without a response`)),
+      onClose: () =>
+        reject(new Failure('E_UNREACHABLE', `${callee} closed the connection without a response`)),
     })
     pipe.send(request)
   })

@@ -6,8 +6,8 @@ import type { Connection, Stream } from '@libp2p/interface'
 import type { Clock } from '../../async/clock.ts'
 import { type ErrorCode, Failure, messageOf } from '../../diagnostics/errors.ts'
 import { FRAME_BYTES_MAX } from '../../encoding/codec.ts'
-import { GUEST_FRAME_BYTES_MAX } from '../guests.ts'
 import { hostOf, type Link, type Links } from '../links.ts'
+import { JOIN_FRAME_BYTES_MAX } from '../non-member-limits.ts'
 import { pipeOf, type StreamHandler } from '../streams.ts'
 import type { Acceptor, CallOptions, PeerId, PipeKind, Protocol, Responder } from '../transport.ts'
 import { type PipeServer, placeCall, serveCall } from './calls.ts'
@@ -65,13 +65,13 @@ export class PeerCalls {
   call(to: PeerId, protocol: Protocol, request: unknown, options: CallOptions): AsyncIterable<unknown> {
     const { clock } = this.#options
     const open = (signal: AbortSignal) => this.#openTo(to, protocol, signal)
-    return placeCall({ clock, options, request, whom: to, open })
+    return placeCall({ clock, options, request, callee: to, open })
   }
 
   open(to: PeerId, request: unknown, options: CallOptions): Promise<Pipe> {
     const { clock } = this.#options
     const open = (signal: AbortSignal) => this.#openTo(to, 'session', signal)
-    return openPipe({ clock, options, request, whom: to, open })
+    return openPipe({ clock, options, request, callee: to, open })
   }
 
   async #openTo(to: PeerId, kind: PipeKind, signal: AbortSignal): Promise<Pipe> {
@@ -101,7 +101,7 @@ export class PeerCalls {
       clock,
       options: { ...options, timeoutMs: Math.max(1, options.timeoutMs - elapsedMs) },
       request,
-      whom: address,
+      callee: address,
       open: signal => this.#open(connection, protocol, signal, address),
     })
   }
@@ -118,13 +118,13 @@ export class PeerCalls {
     return connection
   }
 
-  async #open(connection: Connection, kind: PipeKind, signal: AbortSignal, whom: string): Promise<Pipe> {
+  async #open(connection: Connection, kind: PipeKind, signal: AbortSignal, callee: string): Promise<Pipe> {
     const { links, onMalformed } = this.#options
     const stream = await connection
       .newStream(wireProtocol(kind), { signal, maxOutboundStreams: STREAMS_MAX[kind] })
       .catch((cause: unknown) => {
         const code = ERROR_CODES[(cause as Error).name] ?? 'E_UNREACHABLE'
-        const message = `${whom} did not accept the call`
+        const message = `${callee} did not accept the call`
         throw new Failure(code, { message, why: messageOf(cause), facts: { isReached: true }, cause })
       })
     this.#holdWhileOpen(links.of(connection), stream)
@@ -154,7 +154,7 @@ export class PeerCalls {
     const isAllowed = link !== undefined && (link.kind === 'member' || kind === 'join')
     if (!isAllowed || serve === undefined) return stream.abort(new Error('not served'))
     const onMalformed = (reason: string): void => this.#options.onMalformed(from, reason)
-    const pipe = pipeOf(stream, kind === 'join' ? GUEST_FRAME_BYTES_MAX : FRAME_BYTES_MAX, onMalformed)
+    const pipe = pipeOf(stream, kind === 'join' ? JOIN_FRAME_BYTES_MAX : FRAME_BYTES_MAX, onMalformed)
     this.#holdWhileOpen(link, stream)
     serve(pipe, { from, host: hostOf(connection) }, { onMalformed })
   }

@@ -6,7 +6,7 @@ import type { Clock } from '../../async/clock.ts'
 import { Failure } from '../../diagnostics/errors.ts'
 import { placeCall } from '../calls/calls.ts'
 import type { CallOptions } from '../transport.ts'
-import type { DialAnswer } from './switchboard.ts'
+import type { DialResult } from './switchboard.ts'
 import type { MemoryConnection } from './wire.ts'
 
 /** A connection closes this long after its last call. */
@@ -14,7 +14,7 @@ const IDLE_MS_MAX = 2_000
 
 type JoinCallsDeps = {
   readonly clock: Clock
-  readonly dial: (address: string, answer: (answer: DialAnswer) => void) => void
+  readonly dial: (address: string, answer: (answer: DialResult) => void) => void
   readonly isStopped: () => boolean
 }
 
@@ -51,7 +51,7 @@ export class JoinCalls {
         clock,
         options: { ...options, timeoutMs },
         request,
-        whom: address,
+        callee: address,
         open: async () => end.openPipe(protocol),
       })
     } finally {

@@ -7,7 +7,7 @@ import type { Clock } from '../../async/clock.ts'
 import { Failure } from '../../diagnostics/errors.ts'
 import { hostPortOf } from '../host-port.ts'
 import type { PeerId } from '../transport.ts'
-import type { DialAnswer, MemoryTransportOptions, Switchboard } from './switchboard.ts'
+import type { DialResult, MemoryTransportOptions, Switchboard } from './switchboard.ts'
 import { MemoryTransport } from './transport.ts'
 import { connect, type MemoryFaults, MemoryWire } from './wire.ts'
 
@@ -24,7 +24,7 @@ export type MemoryNetworkOptions = {
 
 /** One simulated network, which maps listen addresses to nodes. */
 export class MemoryNetwork implements Switchboard<MemoryTransport> {
-  readonly air: MemoryWire
+  readonly wire: MemoryWire
   readonly random: () => number
   readonly #bound = new Map<string, MemoryTransport>()
   /**
@@ -35,7 +35,7 @@ export class MemoryNetwork implements Switchboard<MemoryTransport> {
   #nextPort = FREE_PORT_FIRST
 
   constructor({ clock, faults, random }: MemoryNetworkOptions) {
-    this.air = new MemoryWire(clock, faults ?? { deliver: () => [0] })
+    this.wire = new MemoryWire(clock, faults ?? { deliver: () => [0] })
     this.random = random ?? (() => 0.5)
   }
 
@@ -67,34 +67,34 @@ export class MemoryNetwork implements Switchboard<MemoryTransport> {
     from: MemoryTransport,
     address: string,
     expected: PeerId | null,
-    onResult: (onResult: DialAnswer) => void,
+    onResult: (onResult: DialResult) => void,
   ): void {
-    const { air } = this
+    const { wire } = this
     const to = this.#bound.get(address)?.self ?? this.#owners.get(address) ?? expected ?? address
     let isSettled = false
-    const settle = (given: () => DialAnswer) => {
+    const settle = (given: () => DialResult) => {
       if (isSettled) return
       isSettled = true
       cancel()
       onResult(given())
     }
-    const cancel = air.clock.after(DIAL_MS_MAX, () => settle(() => ({ type: 'failed' })))
-    const reply = (given: () => DialAnswer) => air.transmit(to, from.self, 'dial', () => settle(given))
+    const cancel = wire.clock.after(DIAL_MS_MAX, () => settle(() => ({ type: 'failed' })))
+    const reply = (given: () => DialResult) => wire.transmit(to, from.self, 'dial', () => settle(given))
     let hasArrived = false
-    air.transmit(from.self, to, 'dial', () => {
+    wire.transmit(from.self, to, 'dial', () => {
       if (hasArrived) return
       hasArrived = true
       const host = this.#bound.get(address)
-      if (host === undefined || air.faults.refuses?.(from.self, host.self) === true)
+      if (host === undefined || wire.faults.refuses?.(from.self, host.self) === true)
         return void reply(() => ({ type: 'refused' }))
       const isExpected = expected === null || host.self === expected
       const kind = isExpected ? host.accept(from, expected === null ? 'non-member' : 'member') : null
       if (kind === null) return void reply(() => ({ type: 'failed' }))
       reply(() => {
-        const dialer = { air, owner: from, peer: host.self, kind, isDialer: true }
+        const dialer = { wire, owner: from, peer: host.self, kind, isDialer: true }
         return {
           type: 'connected',
-          end: connect(dialer, { air, owner: host, peer: from.self, kind, isDialer: false }),
+          end: connect(dialer, { wire, owner: host, peer: from.self, kind, isDialer: false }),
         }
       })
     })

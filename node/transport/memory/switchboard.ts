@@ -3,14 +3,14 @@ import type { Log } from '../../diagnostics/log.ts'
 import type { PeerId } from '../transport.ts'
 import type { MemoryConnection, MemoryWire } from './wire.ts'
 
-export type DialAnswer =
+export type DialResult =
   | { readonly type: 'connected'; readonly end: MemoryConnection }
   | { readonly type: 'refused' }
   | { readonly type: 'failed' }
 
 /** The in-memory network as one node sees it: the node can bind an address and dial others. */
 export type Switchboard<Node> = {
-  readonly air: MemoryWire
+  readonly wire: MemoryWire
   readonly random: () => number
   /** Returns the address that was bound. Throws E_PORT_IN_USE. */
   bind(listen: string, transport: Node): string
@@ -19,7 +19,7 @@ export type Switchboard<Node> = {
    * Makes one attempt, and calls `onResult` once. `expected` is the peer that must listen at the address, or null for
    * any.
    */
-  dial(from: Node, address: string, expected: PeerId | null, onResult: (result: DialAnswer) => void): void
+  dial(from: Node, address: string, expected: PeerId | null, onResult: (result: DialResult) => void): void
 }
 
 export type MemoryTransportOptions = {

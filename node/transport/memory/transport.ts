@@ -9,8 +9,8 @@ import { type PipeServer, placeCall, serveCall } from '../calls/calls.ts'
 import { acceptPipe, openPipe } from '../calls/openings.ts'
 import type { Pipe } from '../calls/pipe.ts'
 import { CROSSING_MS } from '../dial-loop.ts'
-import { GuestLimits } from '../guests.ts'
 import { IdleConnections } from '../idle.ts'
+import { NonMemberLimits } from '../non-member-limits.ts'
 import { QUEUE_BYTES_MAX } from '../outbox.ts'
 import { PeerConnector } from '../peer-connector.ts'
 import { RateLimits } from '../rate-limits.ts'
@@ -39,7 +39,7 @@ export class MemoryTransport implements Transport, EndOwner {
   readonly #options: MemoryTransportOptions
   readonly #connector: PeerConnector<MemoryConnection>
   readonly #idle: IdleConnections<MemoryConnection>
-  readonly #nonMemberLimits: GuestLimits
+  readonly #nonMemberLimits: NonMemberLimits
   readonly #limits: RateLimits
   readonly #members = new Map<PeerId, MemoryConnection>()
   readonly #nonMembers = new Set<MemoryConnection>()
@@ -64,21 +64,21 @@ export class MemoryTransport implements Transport, EndOwner {
     this.#network = network
     this.#options = options
     this.self = options.self
-    this.#nonMemberLimits = new GuestLimits(network.air.clock)
+    this.#nonMemberLimits = new NonMemberLimits(network.wire.clock)
     this.#idle = new IdleConnections({
-      clock: network.air.clock,
+      clock: network.wire.clock,
       connections: () => this.#members.values(),
       close: end => end.close(),
     })
-    this.#limits = new RateLimits(network.air.clock)
+    this.#limits = new RateLimits(network.wire.clock)
     this.#joinCalls = new JoinCalls({
-      clock: network.air.clock,
+      clock: network.wire.clock,
       dial: (address, result) => network.dial(this, address, null, result),
       isStopped: () => this.#isStopped,
     })
     this.#connector = new PeerConnector({
       self: options.self,
-      clock: network.air.clock,
+      clock: network.wire.clock,
       random: network.random,
       dial: (peer, addresses) => this.#dial(peer, addresses, 0),
       connectionTo: peer => this.#members.get(peer) ?? null,
@@ -116,7 +116,7 @@ export class MemoryTransport implements Transport, EndOwner {
     if (payload.byteLength > FRAME_BYTES_MAX) return false
     const end = this.#members.get(to)
     if (end === undefined) return this.#connector.hurry(to) && this.#hold(to, channel, payload)
-    const queuedBytes = end.bytesUnderWay(channel)
+    const queuedBytes = end.bytesInFlight(channel)
     if (queuedBytes > 0 && queuedBytes + payload.byteLength > QUEUE_BYTES_MAX) return false
     this.#idle.used(to)
     end.send(channel, payload)
@@ -149,7 +149,7 @@ export class MemoryTransport implements Transport, EndOwner {
   publish(topic: Topic, message: unknown): void {
     if (this.#address === null || this.#isStopped) return
     this.#rumorCount += 1
-    const id = `${this.self}/${this.#network.air.clock.monotonicMs()}/${this.#rumorCount}`
+    const id = `${this.self}/${this.#network.wire.clock.monotonicMs()}/${this.#rumorCount}`
     this.#relay({ id, author: this.self, topic, payload: encode(message).slice() }, null)
   }
 
@@ -176,17 +176,17 @@ export class MemoryTransport implements Transport, EndOwner {
 
   call(to: PeerId, protocol: Protocol, request: unknown, options: CallOptions): AsyncIterable<unknown> {
     return placeCall({
-      clock: this.#network.air.clock,
+      clock: this.#network.wire.clock,
       options,
       request,
-      whom: to,
+      callee: to,
       open: async signal => (await this.#connector.wait(to, signal)).openPipe(protocol),
     })
   }
 
   open(to: PeerId, request: unknown, options: CallOptions): Promise<Pipe> {
     const open = async (signal: AbortSignal) => (await this.#connector.wait(to, signal)).openPipe('session')
-    return openPipe({ clock: this.#network.air.clock, options, request, whom: to, open })
+    return openPipe({ clock: this.#network.wire.clock, options, request, callee: to, open })
   }
 
   admit(peers: ReadonlySet<PeerId>): void {
@@ -196,7 +196,7 @@ export class MemoryTransport implements Transport, EndOwner {
     for (const [peer, dialer] of this.#earlyDialers) {
       if (!peers.has(peer)) continue
       this.#earlyDialers.delete(peer)
-      this.#network.air.transmit(this.self, peer, 'close', () => dialer.#connector.refresh(this.self))
+      this.#network.wire.transmit(this.self, peer, 'close', () => dialer.#connector.refresh(this.self))
     }
     this.#connector.admit(this.#admitted)
   }
@@ -226,10 +226,10 @@ export class MemoryTransport implements Transport, EndOwner {
       this.#earlyDialers.set(peer, from)
       return null
     }
-    if (this.#limits.isBarred(peer)) return null
+    if (this.#limits.isBanned(peer)) return null
     const older = this.#members.get(peer)
     const isFresh =
-      older !== undefined && this.#network.air.clock.monotonicMs() - older.openedAtMs < CROSSING_MS
+      older !== undefined && this.#network.wire.clock.monotonicMs() - older.openedAtMs < CROSSING_MS
     const isCrossing = this.#connector.isHandshaking(peer) || (isFresh && older.options.isDialer)
     return this.self < peer && isCrossing ? null : 'member'
   }
@@ -247,7 +247,7 @@ export class MemoryTransport implements Transport, EndOwner {
   /** Registers an open connection to a member. It replaces an older connection, which the peer must have lost. */
   #join(end: MemoryConnection): boolean {
     const { peer } = end
-    if (!this.#admitted.has(peer) || this.#limits.isBarred(peer)) return false
+    if (!this.#admitted.has(peer) || this.#limits.isBanned(peer)) return false
     this.#members.get(peer)?.close()
     this.#members.set(peer, end)
     this.#idle.used(peer)
@@ -262,7 +262,7 @@ export class MemoryTransport implements Transport, EndOwner {
 
   /** Like `keep-alive.ts`: disconnects a peer after one unanswered ping. */
   #watch(end: MemoryConnection): void {
-    const { clock } = this.#network.air
+    const { clock } = this.#network.wire
     clock.after(PING_INTERVAL_MS, () => {
       if (!end.isOpen) return
       const result = end.ping()

@@ -62,7 +62,7 @@ export type EndOwner = {
 }
 
 export type EndOptions = {
-  readonly air: MemoryWire
+  readonly wire: MemoryWire
   readonly owner: EndOwner
   readonly peer: PeerId
   readonly kind: 'member' | 'non-member'
@@ -79,7 +79,7 @@ export const connect = (dialer: EndOptions, dialed: EndOptions): MemoryConnectio
   const [near, far] = [new MemoryConnection(dialer, 'open'), new MemoryConnection(dialed, 'pending')]
   near.other = far
   far.other = near
-  near.insist({ isOver: () => !near.isOpen }, () => far.wake())
+  near.deliver({ isOver: () => !near.isOpen }, () => far.wake())
   return near
 }
 
@@ -96,7 +96,7 @@ export class MemoryConnection {
   constructor(options: EndOptions, state: 'pending' | 'open') {
     this.options = options
     this.#state = state
-    this.openedAtMs = options.air.clock.monotonicMs()
+    this.openedAtMs = options.wire.clock.monotonicMs()
   }
 
   get isOpen(): boolean {
@@ -115,12 +115,12 @@ export class MemoryConnection {
    * Delivers reliably: retransmits with backoff until `action` runs once at the other end, or until `isOver` returns
    * true.
    */
-  insist({ isOver }: { isOver(): boolean }, action: () => void, retries = 0): void {
-    const { air, peer } = this.options
-    const [delayMs] = air.faults.deliver(this.#self, peer, 'call')
-    if (delayMs !== undefined) return void air.clock.after(delayMs, action)
-    air.clock.after(backoffMs(RETRANSMIT_MS_MIN, RETRANSMIT_MS_MAX, retries), () => {
-      if (!isOver()) this.insist({ isOver }, action, retries + 1)
+  deliver({ isOver }: { isOver(): boolean }, action: () => void, retries = 0): void {
+    const { wire, peer } = this.options
+    const [delayMs] = wire.faults.deliver(this.#self, peer, 'call')
+    if (delayMs !== undefined) return void wire.clock.after(delayMs, action)
+    wire.clock.after(backoffMs(RETRANSMIT_MS_MIN, RETRANSMIT_MS_MAX, retries), () => {
+      if (!isOver()) this.deliver({ isOver }, action, retries + 1)
     })
   }
 
@@ -134,29 +134,29 @@ export class MemoryConnection {
   }
 
   /** Bytes of one channel in flight to the other end. */
-  bytesUnderWay(channel: Channel): number {
+  bytesInFlight(channel: Channel): number {
     return this.#lanes.get(channel)?.bytes ?? 0
   }
 
   /** Sends a one-way message. Originals arrive in order, but a duplicate may arrive at any time. */
   send(channel: Channel, payload: Uint8Array): void {
-    const { air, peer } = this.options
+    const { wire, peer } = this.options
     const self = this.#self
-    const [firstMs, ...againMs] = air.faults.deliver(self, peer, channel)
+    const [firstMs, ...againMs] = wire.faults.deliver(self, peer, channel)
     if (firstMs === undefined) return
     const lane = this.#lanes.get(channel) ?? { queue: [], bytes: 0, lastArrivalMs: 0 }
     this.#lanes.set(channel, lane)
-    const nowMs = air.clock.monotonicMs()
+    const nowMs = wire.clock.monotonicMs()
     lane.lastArrivalMs = Math.max(lane.lastArrivalMs, nowMs + firstMs)
     lane.queue.push(payload)
     lane.bytes += payload.byteLength
-    air.clock.after(lane.lastArrivalMs - nowMs, () => {
+    wire.clock.after(lane.lastArrivalMs - nowMs, () => {
       // Each timer delivers the oldest queued message, so that equal delays preserve the order.
       const oldest = lane.queue.shift() as Uint8Array
       lane.bytes -= oldest.byteLength
       this.#arrive(channel, oldest)
     })
-    for (const delayMs of againMs) air.clock.after(delayMs, () => this.#arrive(channel, payload))
+    for (const delayMs of againMs) wire.clock.after(delayMs, () => this.#arrive(channel, payload))
   }
 
   #arrive(channel: Channel, payload: Uint8Array): void {
@@ -166,8 +166,8 @@ export class MemoryConnection {
   }
 
   tell(rumor: Rumor): void {
-    const { air, peer } = this.options
-    air.transmit(this.#self, peer, 'gossip', () => {
+    const { wire, peer } = this.options
+    wire.transmit(this.#self, peer, 'gossip', () => {
       const { other } = this
       if (other?.wake() === true) other.options.owner.onRumor(other, rumor)
     })
@@ -175,16 +175,16 @@ export class MemoryConnection {
 
   /** Simulates a TCP reset from the other end, which has received a message for a connection that it does not know. */
   #reset(): void {
-    const { air, peer } = this.options
-    air.transmit(peer, this.#self, 'close', () => this.drop('closed'))
+    const { wire, peer } = this.options
+    wire.transmit(peer, this.#self, 'close', () => this.drop('closed'))
   }
 
   /** Returns whether the other end is still open, or null if the ping or its response is lost. */
   ping(): boolean | null {
-    const { air, peer } = this.options
+    const { wire, peer } = this.options
     const self = this.#self
-    const isThere = air.faults.deliver(self, peer, 'ping').length > 0
-    const isBack = isThere && air.faults.deliver(peer, self, 'ping').length > 0
+    const isThere = wire.faults.deliver(self, peer, 'ping').length > 0
+    const isBack = isThere && wire.faults.deliver(peer, self, 'ping').length > 0
     return isBack ? this.other?.isOpen === true : null
   }
 
@@ -199,7 +199,7 @@ export class MemoryConnection {
     const far = new MemoryPipe(other)
     near.other = far
     far.other = near
-    this.insist({ isOver: () => near.isClosed }, () => {
+    this.deliver({ isOver: () => near.isClosed }, () => {
       if (!other.wake()) return this.#reset()
       if (near.isClosed) return
       other.#hold(far)
@@ -219,8 +219,8 @@ export class MemoryConnection {
   /** Closes this end, and the other end too if the close message arrives. */
   close(cause: 'closed' | 'timeout' = 'closed'): void {
     if (!this.isOpen) return
-    const { air, peer } = this.options
-    air.transmit(this.#self, peer, 'close', () => this.other?.drop('closed'))
+    const { wire, peer } = this.options
+    wire.transmit(this.#self, peer, 'close', () => this.other?.drop('closed'))
     this.drop(cause)
   }
 
@@ -273,7 +273,7 @@ class MemoryPipe implements Pipe {
 
   #push(other: MemoryPipe, item: Uint8Array | null): void {
     other.#inbound.push(item)
-    this.#end.insist({ isOver: () => this.isClosed && !this.#isEnded }, () => {
+    this.#end.deliver({ isOver: () => this.isClosed && !this.#isEnded }, () => {
       other.#arrivedCount += 1
       other.#read()
     })
@@ -282,7 +282,7 @@ class MemoryPipe implements Pipe {
   abort(): void {
     const { other } = this
     if (this.isClosed) return
-    if (other !== null) this.#end.insist({ isOver: () => other.isClosed }, () => other.drop())
+    if (other !== null) this.#end.deliver({ isOver: () => other.isClosed }, () => other.drop())
     this.drop()
   }
 
@@ -322,7 +322,7 @@ class MemoryPipe implements Pipe {
   #acknowledge(bytes: number): void {
     const { other } = this
     if (other === null) return
-    this.#end.insist({ isOver: () => other.isClosed }, () => {
+    this.#end.deliver({ isOver: () => other.isClosed }, () => {
       other.#unreadBytes -= bytes
       if (!other.#isFull || other.#unreadBytes > PIPE_WINDOW_BYTES / 2) return
       other.#isFull = false

@@ -3,9 +3,9 @@ import * as assert from 'uvu/assert'
 import type { Log } from '../../../node/diagnostics/log.ts'
 import { encode } from '../../../node/encoding/codec.ts'
 import { generateCluster } from '../../../node/membership/generate-cluster.ts'
-import { askAt } from '../../../node/membership/join.ts'
+import { callAt } from '../../../node/membership/join.ts'
 import { WRONG_PROOFS_PER_MINUTE } from '../../../node/membership/join-service.ts'
-import { askIfRemoved } from '../../../node/membership/removal-check.ts'
+import { checkRemoval } from '../../../node/membership/removal-check.ts'
 import { createToken } from '../../../node/membership/token.ts'
 import type { Transport } from '../../../node/transport/transport.ts'
 import type { NodeId } from '../../../scheduler/index.ts'
@@ -81,7 +81,7 @@ const stories = tellOfJoining('tokens', (story, { open, joinAs }) => {
       const bytes = Buffer.from(encode(said))
       assert.not(bytes.includes(secret))
       assert.not(bytes.includes(Buffer.from(secret).toString('base64')))
-      const again = await failureOf(askAt(joiner, seed.addresses()[0] as string, said[1], 5_000))
+      const again = await failureOf(callAt(joiner, seed.addresses()[0] as string, said[1], 5_000))
       assert.is(again.code, 'E_INVALID')
       assert.match(again.message, 'this node has not requested one')
       assert.is(ledger.state.nodes.size, 2)
@@ -104,13 +104,13 @@ const stories = tellOfJoining('tokens', (story, { open, joinAs }) => {
     const { cluster, ledger, token } = foundOn(seed)
     await joinAs(joiner, [seed], token().text)
     const address = seed.addresses()[0] as string
-    const standing = (who: Transport) => askIfRemoved(who, address, cluster.publicKey)
+    const standing = (who: Transport) => checkRemoval(who, address, cluster.publicKey)
     assert.is(await standing(joiner), 'unknown')
     ledger.commit({ type: 'node/Leave', atMs: clock.wallMs(), id: joiner.self as NodeId })
     assert.is(await standing(joiner), 'left')
     assert.is(await standing(thief), 'unknown')
     assert.is(
-      await askIfRemoved(joiner, address, generateCluster(0).publicKey),
+      await checkRemoval(joiner, address, generateCluster(0).publicKey),
       'unknown',
       'another cluster says so',
     )

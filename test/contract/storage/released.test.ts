@@ -13,7 +13,7 @@ import { systemClock } from '../../../node/async/clock.ts'
 import { openSqliteLog } from '../../../node/consensus/disk/sqlite-log.ts'
 import { createStore } from '../../../node/consensus/store.ts'
 import { silentLog } from '../../../node/diagnostics/log.ts'
-import { testRestore } from '../../../node/recovery/drill.ts'
+import { verifyBackup } from '../../../node/recovery/verify-backup.ts'
 import { snapshotOf } from '../../../scheduler/index.ts'
 
 const RELEASED = fileURLToPath(new URL('./fixtures/released/', import.meta.url))
@@ -41,7 +41,7 @@ test('its log leads to the state that it computed', async ({ directory }) => {
 
 test('its backup restores whole', async () => {
   const file = readFileSync(join(RELEASED, 'backup.tutti'))
-  const found = await testRestore('backup.tutti', file, {
+  const found = await verifyBackup('backup.tutti', file, {
     clock: systemClock(),
     random: Math.random,
     log: silentLog,

@@ -19,7 +19,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { openSqliteLog } from '../../../node/consensus/disk/sqlite-log.ts'
 import { openSnapshots } from '../../../node/consensus/snapshots.ts'
-import { holderOf, lockDirectory } from '../../../node/data-directory/lock.ts'
+import { findLockHolder, lockDirectory } from '../../../node/data-directory/lock.ts'
 import { Failure } from '../../../node/diagnostics/errors.ts'
 import { silentLog } from '../../../node/diagnostics/log.ts'
 import type { SavedState } from '../../../raft/index.ts'
@@ -212,10 +212,10 @@ files('nothing that the log does gives up the lock on its file', async ({ direct
   ]
   for (const [what, step] of steps) {
     await step()
-    assert.is(holderOf(path), process.pid, `after: ${what}`)
+    assert.is(findLockHolder(path), process.pid, `after: ${what}`)
   }
   await log.close()
-  assert.is(holderOf(path), null)
+  assert.is(findLockHolder(path), null)
 })
 
 files('a copy is a log of its own, with all that was written', async ({ directory }) => {

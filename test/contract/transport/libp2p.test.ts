@@ -11,7 +11,7 @@ import { encode } from '../../../node/encoding/codec.ts'
 import { frameOf } from '../../../node/transport/frames.ts'
 import { HELLO } from '../../../node/transport/hello.ts'
 import { generateIdentity, type Identity } from '../../../node/transport/identity.ts'
-import { ANSWER_MS_MAX, SILENT_MS_MAX } from '../../../node/transport/keep-alive.ts'
+import { PING_TIMEOUT_MS, SILENT_MS_MAX } from '../../../node/transport/keep-alive.ts'
 import { createLibp2pTransport, type Libp2pTransport } from '../../../node/transport/libp2p.ts'
 import { createNode, multiaddr, type Node } from '../../../node/transport/libp2p-node.ts'
 import { QUEUE_BYTES_MAX } from '../../../node/transport/outbox.ts'
@@ -60,7 +60,7 @@ const openRaw = async (identity: Identity): Promise<Node> => {
 const dialRaw = (from: Node, to: Ours) =>
   from.dial(multiaddr(`/ip4/127.0.0.1/tcp/${to.addresses()[0]?.split(':')[1]}`))
 
-const soon = (): AbortSignal => AbortSignal.timeout(ANSWER_MS_MAX)
+const soon = (): AbortSignal => AbortSignal.timeout(PING_TIMEOUT_MS)
 
 const portOf = (peer: Ours): number => Number(peer.addresses()[0]?.split(':')[1])
 
@@ -303,7 +303,7 @@ story('a frozen process is disconnected only after an unanswered message', async
   const ours = await open()
   const { id, child } = await withChild(ours)
   child.kill('SIGSTOP')
-  await new Promise(resolve => setTimeout(resolve, SILENT_MS_MAX + ANSWER_MS_MAX + 2_000))
+  await new Promise(resolve => setTimeout(resolve, SILENT_MS_MAX + PING_TIMEOUT_MS + 2_000))
   assert.equal(causesOf(ours), [])
   ours.send(id, 'raft', 'are you there?')
   await until('the end', () => causesOf(ours).length > 0)

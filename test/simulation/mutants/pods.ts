@@ -13,7 +13,7 @@ export const POD_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'volume-copied-in-use',
-    file: 'node/volumes/volumes-here.ts',
+    file: 'node/volumes/responder.ts',
     find: 'if (pod.node === node && !isEnded(pod.state) && pod.volumes?.includes(name)) return pod.id',
     replace: 'void [pod, name, node, isEnded]',
     why: 'a volume that is copied while a pod writes to it arrives without the last writes',
@@ -67,7 +67,7 @@ export const POD_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'needed-images-removed',
-    file: 'node/images/room.ts',
+    file: 'node/images/garbage-collector.ts',
     find: 'isWanted: name => wantedImages(state(), self).has(name)',
     replace: 'isWanted: () => false',
     why: 'a pull that makes room removes the image that another pod has just pulled',

@@ -4,7 +4,7 @@ import type { Clock } from '../../../node/async/clock.ts'
 import type { ConsensusOptions } from '../../../node/consensus/create.ts'
 import type { LogWrite } from '../../../node/consensus/storage.ts'
 import type { Log } from '../../../node/diagnostics/log.ts'
-import { createImageRoom } from '../../../node/images/room.ts'
+import { createImageGc } from '../../../node/images/garbage-collector.ts'
 import type { AssembledNode, Origin } from '../../../node/lifecycle/node-parts.ts'
 import { type Discovery, startDiscovery } from '../../../node/membership/discovery.ts'
 import { createFakeRuntime } from '../../../node/runtime/fake/fake.ts'
@@ -229,7 +229,7 @@ export class Machine {
     const measure = async () => images.room()
     const state = () => consensus.state()
     const self = this.id as NodeId
-    const room = createImageRoom({ self, images, directory: '', state, clock: this.clock, log, measure })
+    const room = createImageGc({ self, images, directory: '', state, clock: this.clock, log, measure })
     images.makeRoom = room.makeRoom
     return room.stop
   }

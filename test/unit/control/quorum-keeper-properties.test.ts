@@ -2,14 +2,14 @@ import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { ContactHistory } from '../../../node/control/contact.ts'
-import { countWanted, imbalanceOf } from '../../../node/control/failure-domains.ts'
+import { desiredVoterCount, imbalanceOf } from '../../../node/control/failure-domains.ts'
 import {
   chooseVoters,
-  KEEPER_POLICY,
-  type KeeperInput,
+  VOTER_POLICY,
   type VoterCandidate,
+  type VoterInput,
   type VoterSet,
-} from '../../../node/control/quorum-keeper.ts'
+} from '../../../node/control/voter-selection.ts'
 import { majorityOf } from '../../../raft/index.ts'
 
 const NOW_MS = 100_000
@@ -35,7 +35,7 @@ const states = fc.record({
   isDrained: fc.integer({ min: 0, max: 9 }).map(dice => dice === 0),
 })
 
-const inputs: fc.Arbitrary<KeeperInput> = fc
+const inputs: fc.Arbitrary<VoterInput> = fc
   .record({
     count: fc.integer({ min: 1, max: IDS.length }),
     isInRoster: always(fc.integer({ min: 0, max: 9 }).map(dice => dice > 0)),
@@ -51,14 +51,14 @@ const inputs: fc.Arbitrary<KeeperInput> = fc
       .map(one => (one.id === 'a' ? { ...one, isAlive: true, lag: 0 } : one))
     const voters = ids.filter(id => id === 'a' || roles[IDS.indexOf(id)] === 'voter')
     const learners = ids.filter(id => !voters.includes(id) && roles[IDS.indexOf(id)] === 'learner')
-    const policy = { ...KEEPER_POLICY, votersMax }
+    const policy = { ...VOTER_POLICY, votersMax }
     return { self: 'a', roster, configuration: { voters, learners }, policy, nowMs: NOW_MS }
   })
 
-const after = (input: KeeperInput, target: VoterSet): KeeperInput => ({ ...input, configuration: target })
+const after = (input: VoterInput, target: VoterSet): VoterInput => ({ ...input, configuration: target })
 
 /** Carries out the choices until there are no more. */
-const finalOf = (input: KeeperInput): KeeperInput => {
+const finalOf = (input: VoterInput): VoterInput => {
   let current = input
   for (let steps = 0; steps < STEPS_MAX; steps++) {
     const target = chooseVoters(current)
@@ -68,7 +68,7 @@ const finalOf = (input: KeeperInput): KeeperInput => {
   return assert.unreachable('the choices never end') as never
 }
 
-const aliveIn = (input: KeeperInput): ReadonlySet<string> =>
+const aliveIn = (input: VoterInput): ReadonlySet<string> =>
   new Set(input.roster.filter(one => one.isAlive).map(one => one.id)).add(input.self)
 
 const countIn = (ids: readonly string[], set: ReadonlySet<string>): number =>
@@ -97,7 +97,7 @@ test('property: the number of voters changes by one step at most, and never exce
       if (target === null) return
       const before = input.configuration.voters.length
       const after = target.voters.length
-      const wanted = countWanted(input.roster, input.policy.votersMax)
+      const wanted = desiredVoterCount(input.roster, input.policy.votersMax)
       assert.ok(after <= before + 2 && (after <= wanted || after < before), `${before} → ${after}`)
       const canStay =
         before - 2 <= input.roster.length &&
@@ -198,7 +198,7 @@ const healthy = fc
     diskMs: always(fc.constantFrom(null, 1, 64)),
     voterCount: fc.constantFrom(1, 3, 5),
   })
-  .map(({ zones, regions, diskMs, voterCount }): KeeperInput => {
+  .map(({ zones, regions, diskMs, voterCount }): VoterInput => {
     const roster = zones.map((zone, position) => ({
       id: IDS[position]!,
       region: regions[position]!,
@@ -212,7 +212,7 @@ const healthy = fc
     }))
     const ids = roster.map(one => one.id)
     const configuration = { voters: ids.slice(0, voterCount), learners: ids.slice(voterCount) }
-    return { self: 'a', roster, configuration, policy: KEEPER_POLICY, nowMs: NOW_MS }
+    return { self: 'a', roster, configuration, policy: VOTER_POLICY, nowMs: NOW_MS }
   })
 
 test('property: the final choice has the best spread over regions and zones', () => {
@@ -272,7 +272,7 @@ const PROMOTIONS_MAX = 6
 test('property: a flapping node stops getting votes if there are steady ones', () => {
   fc.assert(
     fc.property(flaps, ({ steadyCount, flappers }) => {
-      const contacts = new ContactHistory(KEEPER_POLICY)
+      const contacts = new ContactHistory(VOTER_POLICY)
       const ids = IDS.slice(0, steadyCount + flappers.length)
       const promotions = new Map<string, number>()
       let configuration: VoterSet = { voters: ['a'], learners: ids.slice(1) }
@@ -287,7 +287,7 @@ test('property: a flapping node stops getting votes if there are steady ones', (
           ...{ id, region: null, zone: null, lag: 0, diskMs: null, isDrained: false },
           ...contacts.note(id, { isAlive: isUp(id), silentMs: 0, nowMs }),
         }))
-        const target = chooseVoters({ self: 'a', roster, configuration, policy: KEEPER_POLICY, nowMs })
+        const target = chooseVoters({ self: 'a', roster, configuration, policy: VOTER_POLICY, nowMs })
         for (const id of target?.voters ?? [])
           if (!configuration.voters.includes(id)) promotions.set(id, (promotions.get(id) ?? 0) + 1)
         configuration = target ?? configuration

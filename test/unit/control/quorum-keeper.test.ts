@@ -2,18 +2,18 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
   chooseVoters,
-  KEEPER_POLICY,
-  type KeeperPolicy,
+  VOTER_POLICY,
   type VoterCandidate,
+  type VoterPolicy,
   type VoterSet,
-} from '../../../node/control/quorum-keeper.ts'
+} from '../../../node/control/voter-selection.ts'
 import { majorityOf } from '../../../raft/index.ts'
 
 const NOW_MS = 100_000
 const LONG_AGO_MS = 0
 const JUST_NOW_MS = NOW_MS - 100
 
-const SEVEN: KeeperPolicy = { ...KEEPER_POLICY, votersMax: 7 }
+const SEVEN: VoterPolicy = { ...VOTER_POLICY, votersMax: 7 }
 
 const node = (id: string, parts: Partial<VoterCandidate> = {}): VoterCandidate => ({
   id,
@@ -36,7 +36,7 @@ const choose = (
   voters: string,
   learners = '',
   self = voters[0]!,
-  policy: KeeperPolicy = KEEPER_POLICY,
+  policy: VoterPolicy = VOTER_POLICY,
 ): VoterSet | null =>
   chooseVoters({
     self,
@@ -153,7 +153,7 @@ test('new voters are spread over the zones, and existing ones are moved one by o
       self: 'a',
       roster: zoned,
       configuration: membership,
-      policy: KEEPER_POLICY,
+      policy: VOTER_POLICY,
       nowMs: NOW_MS,
     })
     if (next === null) break
@@ -180,7 +180,7 @@ test('nodes may die one at a time until two are left', () => {
     const roster = [...'abcdefghi'].map(id => (alive.includes(id) ? node(id) : dead(id)))
     for (let steps = 0; steps < 5; steps++)
       membership =
-        chooseVoters({ self, roster, configuration: membership, policy: KEEPER_POLICY, nowMs: NOW_MS }) ??
+        chooseVoters({ self, roster, configuration: membership, policy: VOTER_POLICY, nowMs: NOW_MS }) ??
         membership
   }
   assert.is(membership.voters.length, 3, 'never a single disk because of deaths')

@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createActorSystem } from '../../../node/actor/system.ts'
-import { silenceActor } from '../../../node/control/fencing.actor.ts'
+import { fencingActor } from '../../../node/control/fencing.actor.ts'
 import { silentLog } from '../../../node/diagnostics/log.ts'
 import type { Command, State, UnreachablePolicy } from '../../../scheduler/index.ts'
 import { prng } from '../../harness/prng.ts'
@@ -24,7 +24,7 @@ const led = (unreachable: UnreachablePolicy) => {
   const elect = () => {
     const system = createActorSystem({ clock, random: prng(1).random, log: silentLog })
     system.spawn('silence', () =>
-      silenceActor({ consensus: { state: () => world.state, submit, subscribe } }),
+      fencingActor({ consensus: { state: () => world.state, submit, subscribe } }),
     )
     return system
   }

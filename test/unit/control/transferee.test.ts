@@ -1,7 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { chooseTransferee } from '../../../node/control/quorum-keeper.actor.ts'
-import type { VoterCandidate } from '../../../node/control/quorum-keeper.ts'
+import { chooseTransferee } from '../../../node/control/voter-selection.actor.ts'
+import type { VoterCandidate } from '../../../node/control/voter-selection.ts'
 
 const node = (id: string, parts: Partial<VoterCandidate> = {}): VoterCandidate => ({
   ...{

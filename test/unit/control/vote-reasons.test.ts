@@ -1,7 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { KEEPER_POLICY, type VoterCandidate } from '../../../node/control/quorum-keeper.ts'
 import { voteReasonsOf } from '../../../node/control/vote-reasons.ts'
+import { VOTER_POLICY, type VoterCandidate } from '../../../node/control/voter-selection.ts'
 
 const NOW_MS = 100_000
 
@@ -23,7 +23,7 @@ const reason = (part: 'voter' | 'learner', facts: Partial<VoterCandidate>): stri
   const roster = [node('a'), { ...node('b'), ...facts }]
   const configuration =
     part === 'voter' ? { voters: ['a', 'b'], learners: [] } : { voters: ['a'], learners: ['b'] }
-  const reasons = voteReasonsOf({ self: 'a', roster, configuration, policy: KEEPER_POLICY, nowMs: NOW_MS })
+  const reasons = voteReasonsOf({ self: 'a', roster, configuration, policy: VOTER_POLICY, nowMs: NOW_MS })
   assert.is(reasons.get('a'), 'leads')
   return reasons.get('b')
 }

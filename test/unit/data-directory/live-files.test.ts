@@ -34,7 +34,7 @@ test('the files of the log are named where sqlite opens them, and where nobody h
 test('nothing copies files but what is known to copy others', () => {
   assert.equal(sourcesWith(/\b(copyFile|copyFileSync|cp|cpSync)\(/), [
     // The snapshots.
-    'node/recovery/keep-copy.ts',
+    'node/recovery/log-backup.ts',
   ])
 })
 

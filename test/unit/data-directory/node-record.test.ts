@@ -6,7 +6,7 @@ import * as assert from 'uvu/assert'
 import {
   type NodeRecord,
   readRecord,
-  wantedRuntime,
+  selectRuntime,
   writeRecord,
 } from '../../../node/data-directory/node-record.ts'
 import { Failure } from '../../../node/diagnostics/errors.ts'
@@ -21,21 +21,21 @@ const record: NodeRecord = {
 }
 
 test('a node starts again with its previous runtime, even if another one answers now', () => {
-  assert.is(wantedRuntime({ runtime: 'auto', dockerSocket: null }, record), 'docker')
+  assert.is(selectRuntime({ runtime: 'auto', dockerSocket: null }, record), 'docker')
   assert.is(
-    wantedRuntime({ runtime: 'auto', dockerSocket: null }, { ...record, runtime: 'process', hasLog: true }),
+    selectRuntime({ runtime: 'auto', dockerSocket: null }, { ...record, runtime: 'process', hasLog: true }),
     'process',
   )
 })
 
 test('a new node detects its runtime, and the choice of the user comes first', () => {
-  assert.is(wantedRuntime({ runtime: 'auto', dockerSocket: null }, null), 'auto')
-  assert.is(wantedRuntime({ runtime: 'process', dockerSocket: null }, record), 'process')
+  assert.is(selectRuntime({ runtime: 'auto', dockerSocket: null }, null), 'auto')
+  assert.is(selectRuntime({ runtime: 'process', dockerSocket: null }, record), 'process')
 })
 
 test('a node that ran without an engine uses the engine whose socket the user names', () => {
   const choice = { runtime: 'auto', dockerSocket: '/run/docker.sock' } as const
-  assert.is(wantedRuntime(choice, { ...record, runtime: 'process' }), 'docker')
+  assert.is(selectRuntime(choice, { ...record, runtime: 'process' }), 'docker')
 })
 
 test('a damaged record is refused, for any changed bit', async () => {

@@ -3,9 +3,9 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { silentLog } from '../../../node/diagnostics/log.ts'
-import { keepImages } from '../../../node/images/connect.ts'
+import { replicateImages } from '../../../node/images/connect.ts'
+import { createImageGc } from '../../../node/images/garbage-collector.ts'
 import { specOfName } from '../../../node/images/names.ts'
-import { createImageRoom } from '../../../node/images/room.ts'
 import type { HeldBuild } from '../../../node/runtime/image-store.ts'
 import { copyNameOf } from '../../../node/runtime/images/name.ts'
 import type { NodeId, State } from '../../../scheduler/index.ts'
@@ -56,7 +56,7 @@ const createDisk = (freeBytes: number, totalBytes: number, { areCopies = false }
       createdAtMs: version,
     }),
   )
-  const made = createImageRoom({
+  const made = createImageGc({
     self,
     images: {
       removeUnused: async () => [],
@@ -114,7 +114,7 @@ test('a keeper copies no evicted build again, and a lost image delays no other c
   const asked: string[] = []
   const copyHere = async (_name: string, id: string): Promise<boolean> => asked.push(id) > 0 && id !== idOf(2)
   let index = 0
-  const stop = keepImages({
+  const stop = replicateImages({
     self,
     state: () => ({ ...state, index }),
     images: { copyHere },

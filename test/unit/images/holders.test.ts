@@ -1,7 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { Failure } from '../../../node/diagnostics/errors.ts'
-import { createCopyOf } from '../../../node/images/holders.ts'
+import { createCopyOf } from '../../../node/images/sources.ts'
 import type { PeerApi } from '../../../node/peers/peer-api.ts'
 import type { Node, NodeId } from '../../../scheduler/index.ts'
 import { nodeFacts } from '../../harness/api/world.ts'

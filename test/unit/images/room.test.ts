@@ -1,7 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { silentLog } from '../../../node/diagnostics/log.ts'
-import { createImageRoom } from '../../../node/images/room.ts'
+import { createImageGc } from '../../../node/images/garbage-collector.ts'
 import type { NodeId } from '../../../scheduler/index.ts'
 import { apiWorld, spec } from '../../harness/api/world.ts'
 import { virtualClock } from '../../harness/virtual-clock.ts'
@@ -18,7 +18,7 @@ test('unused images go when the disk has less than 15 % or 10 GB of room', async
   world.log.commit({ type: 'workload/Stop', atMs: 0, name: 'old' })
   const room = { freeBytes: 16 * GIGABYTE, totalBytes: 100 * GIGABYTE, freeFiles: 1, totalFiles: 0 }
   const offered: string[][] = []
-  const { makeRoom, stop } = createImageRoom({
+  const { makeRoom, stop } = createImageGc({
     self: 'peer-ash' as NodeId,
     images: {
       async removeUnused({ isWanted, isEnough }) {

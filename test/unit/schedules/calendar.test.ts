@@ -1,6 +1,6 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { loadCalendar, nextTime, planningTimes, whyWrongTime } from '../../../node/schedules/calendar.ts'
+import { loadCalendar, nextTime, planningTimes, validateTime } from '../../../node/schedules/calendar.ts'
 
 test('a wrong time is refused with what is wrong', async () => {
   const wrong: readonly (readonly [string, RegExp])[] = [
@@ -18,7 +18,7 @@ test('a wrong time is refused with what is wrong', async () => {
     ['0 3 L-28 * *', /"L-28" as its day/],
     ['0 3 L-2 * MON', /requires a plus.*\+MON/],
   ]
-  for (const [cron, why] of wrong) assert.match((await whyWrongTime({ cron })) ?? 'right', why, cron)
+  for (const [cron, why] of wrong) assert.match((await validateTime({ cron })) ?? 'right', why, cron)
   const intervals: readonly (readonly [string, RegExp])[] = [
     ['P1X', /"P1X" as its duration/],
     ['R/2026-13-01/P1D', /"2026-13-01" as its start/],
@@ -27,12 +27,12 @@ test('a wrong time is refused with what is wrong', async () => {
     ['PT0S', /shorter than a second/],
   ]
   for (const [interval, why] of intervals)
-    assert.match((await whyWrongTime({ interval })) ?? 'right', why, interval)
+    assert.match((await validateTime({ interval })) ?? 'right', why, interval)
 })
 
 test('usual times are accepted', async () => {
   for (const cron of ['@daily', '*/15 8-18 * * MON-FRI', '0 0 L * *', '0 0 29 2 *'])
-    assert.is(await whyWrongTime({ cron }), null, cron)
+    assert.is(await validateTime({ cron }), null, cron)
   for (const interval of [
     'PT15M',
     'P1W',
@@ -40,7 +40,7 @@ test('usual times are accepted', async () => {
     'R5/2026-12-24T18:00:00+01:00/P1DT12H',
     '2026-12-24/P1D',
   ])
-    assert.is(await whyWrongTime({ interval }), null, interval)
+    assert.is(await validateTime({ interval }), null, interval)
 })
 
 const FIRST_MS = Date.parse('2028-01-31T12:00Z')
@@ -61,7 +61,7 @@ const TIMES = [
 test('seconds, years, days before the end of the month and several expressions have their times', async () => {
   await loadCalendar([{ cron: '' }])
   for (const [cron, ...times] of TIMES) {
-    assert.is(await whyWrongTime({ cron }), null, cron)
+    assert.is(await validateTime({ cron }), null, cron)
     let atMs = FIRST_MS
     const found = times.map(() => {
       atMs = nextTime({ cron }, atMs) ?? Number.NaN

@@ -55,7 +55,7 @@ const place = (hand: ReturnType<typeof handPipe>) =>
     clock: virtualClock(),
     open: async () => hand.pipe,
     request: 'ask',
-    whom: 'oak',
+    callee: 'oak',
     options: { timeoutMs: 1_000 },
   })
 
@@ -117,7 +117,7 @@ test('a pipe that opens after the call was cancelled is closed', async () => {
     clock,
     open: () => opening.promise,
     request: 1,
-    whom: 'oak',
+    callee: 'oak',
     options: { timeoutMs: 50 },
   })
   const code = codeOf(values.next())

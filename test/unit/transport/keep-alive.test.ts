@@ -1,9 +1,9 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
-  ANSWER_MS_MAX,
-  ANSWERING_MS_MAX,
   KeepAlive,
+  PING_TIMEOUT_MS,
+  REPLY_WINDOW_MS,
   SILENT_MS_MAX,
 } from '../../../node/transport/keep-alive.ts'
 import { virtualClock } from '../../harness/virtual-clock.ts'
@@ -68,7 +68,7 @@ test('a peer that reacts to each message gets no ping', () => {
 test('a reply needs no reaction', () => {
   const { clock, pings, keepAlive } = world()
   keepAlive.received('a')
-  clock.advance(ANSWERING_MS_MAX / 2)
+  clock.advance(REPLY_WINDOW_MS / 2)
   keepAlive.sent('a')
   clock.advance(10 * SILENT_MS_MAX)
   assert.equal(pings, [])
@@ -108,7 +108,7 @@ test('after a stall of its own, a node pings again before it disconnects', async
   const { clock, pings, disconnected, keepAlive } = world()
   keepAlive.sent('a')
   clock.advance(SILENT_MS_MAX)
-  clock.advance(2 * ANSWER_MS_MAX)
+  clock.advance(2 * PING_TIMEOUT_MS)
   pings[0]?.fail()
   await settled()
   assert.equal(disconnected, [])
@@ -123,7 +123,7 @@ test('a failed ping counts only while the peer has sent nothing since', async ()
   keepAlive.sent('a')
   clock.advance(2 * SILENT_MS_MAX)
   keepAlive.received('a')
-  clock.advance(ANSWERING_MS_MAX)
+  clock.advance(REPLY_WINDOW_MS)
   keepAlive.sent('a')
   pings[0]?.fail()
   await settled()

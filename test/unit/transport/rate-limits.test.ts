@@ -36,15 +36,15 @@ test('a peer above its limit is barred, longer each time, until it has behaved f
   for (const lastsMs of [1_000, 2_000, 4_000, 8_000, 16_000, 32_000, 60_000, 60_000]) {
     flood(budgets, 'ash')
     clock.advance(lastsMs - 1)
-    assert.ok(budgets.isBarred('ash'), `${lastsMs} ms`)
+    assert.ok(budgets.isBanned('ash'), `${lastsMs} ms`)
     clock.advance(1)
-    assert.not(budgets.isBarred('ash'))
-    assert.not(budgets.isBarred('oak'))
+    assert.not(budgets.isBanned('ash'))
+    assert.not(budgets.isBanned('oak'))
   }
   clock.advance(600_001)
   flood(budgets, 'ash')
   clock.advance(1_000)
-  assert.not(budgets.isBarred('ash'))
+  assert.not(budgets.isBanned('ash'))
 })
 
 test('messages that queue up while this process stalls are within the burst', () => {
@@ -59,7 +59,7 @@ test('former members take no memory', () => {
   const budgets = new RateLimits(virtualClock())
   flood(budgets, 'ash')
   budgets.keepOnly(new Set(['oak']))
-  assert.not(budgets.isBarred('ash'))
+  assert.not(budgets.isBanned('ash'))
 })
 
 test.run()

@@ -1,6 +1,6 @@
 /** Images as all nodes see them: the names that engines show, corrected by those that the cluster knows. Pure. */
 import type { State } from '../../../../scheduler/index.ts'
-import { imageNamed, type NamedImage, namedImages, shownName } from '../../../images/names.ts'
+import { familiarName, imageNamed, type NamedImage, namedImages } from '../../../images/names.ts'
 import { clusterIdOf, digestFor, isCopyName } from '../../../runtime/images/name.ts'
 import { visibleLabels } from './own-labels.ts'
 
@@ -113,7 +113,7 @@ export const pinOf = (state: Objects, name: string, image: ImageDocument): strin
   const named = imageNamed(state, name)
   // containerd's image store shows a digest for a built image, too.
   const digest = named !== null && isOf(image, named) ? (named.digest ?? named.id) : null
-  return digest ?? digestFor(shownName(name), image.RepoDigests ?? []) ?? image.Id
+  return digest ?? digestFor(familiarName(name), image.RepoDigests ?? []) ?? image.Id
 }
 
 /** No name leads to it. Another image that has the same name on another node is no reason to lose it. */

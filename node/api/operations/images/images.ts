@@ -1,17 +1,17 @@
 /** Images: those of all nodes, and what each name means in the whole cluster. */
 import { hashText } from '../../../../scheduler/index.ts'
 import {
+  familiarName,
   idsOfName,
   imageNamed,
   isBuilt,
-  keyOfFormer,
   keyOfName,
-  listFormerKeys,
   listImageUses,
+  listTombstones,
   type NamedImage,
-  shownName,
-  specOfFormer,
   specOfName,
+  tombstoneKey,
+  tombstoneSpec,
 } from '../../../images/names.ts'
 import {
   type Call,
@@ -52,19 +52,19 @@ export const imageOperations = (deps: OperationDeps) => {
     next: ReadonlyMap<string, NamedImage | null>,
   ): Promise<void> => {
     const state = gateway.state()
-    const unneeded = new Set(listFormerKeys(state))
+    const unneeded = new Set(listTombstones(state))
     const added = new Set<string>()
     for (const { image, imageDigest: id } of listImageUses(state)) {
       if (id === undefined || !isBuilt(state, image, id)) continue
-      const key = keyOfFormer(image, id)
+      const key = tombstoneKey(image, id)
       unneeded.delete(key)
-      const named = next.get(shownName(image))
+      const named = next.get(familiarName(image))
       if (named === undefined || (named !== null && idsOfName(named).includes(id))) continue
       if (state.objects.has(key) || added.has(key)) continue
       added.add(key)
       await submit(deps, call, {
         type: 'object/Put',
-        spec: specOfFormer(image, id),
+        spec: tombstoneSpec(image, id),
         checkIndex: null,
       })
     }
@@ -115,7 +115,7 @@ export const imageOperations = (deps: OperationDeps) => {
       checkOwnNames(call.caller, names)
       const own = callFor(call, names.join())
       await transaction(deps, own, async () => {
-        await updateTombstones(own, new Map(names.map(name => [shownName(name), null])))
+        await updateTombstones(own, new Map(names.map(name => [familiarName(name), null])))
         for (const name of names)
           if (imageNamed(gateway.state(), name) !== null)
             await submit(deps, own, {

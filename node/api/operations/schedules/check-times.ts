@@ -1,7 +1,7 @@
 /** Refuses schedules whose time or time zone cannot be read. The state machine knows no calendar. */
 import { isSame, type Schedule, type WorkloadSpec } from '../../../../scheduler/index.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
-import { whyWrongTime } from '../../../schedules/calendar.ts'
+import { validateTime } from '../../../schedules/calendar.ts'
 import { isTimeZone, timeZones } from '../../../schedules/time-zones.ts'
 import { nearest } from '../../manifests/nearest.ts'
 
@@ -17,7 +17,7 @@ export const checkScheduleTimes = async (
 
 const whyWrongText = async (schedule: Schedule): Promise<string | null> => {
   if (!('cron' in schedule || 'interval' in schedule)) return null
-  const why = await whyWrongTime(schedule)
+  const why = await validateTime(schedule)
   return why && `schedule: "${'cron' in schedule ? schedule.cron : schedule.interval}" ${why}`
 }
 

@@ -4,7 +4,7 @@ import type { ImageDocument } from '../../../api/operations/images/documents.ts'
 import { engineError } from '../../../api/operations/images/engines.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
-import { shownName } from '../../../images/names.ts'
+import { familiarName } from '../../../images/names.ts'
 import type { Act, DockerDeps } from '../deps.ts'
 import { askNode, thisNode } from './engines.ts'
 import { imageOf } from './find.ts'
@@ -12,7 +12,7 @@ import { imageOf } from './find.ts'
 /** Clients shorten ids to any length. */
 const isIdOf = ({ Id, RepoTags }: ImageDocument, name: string): boolean =>
   Id.replace('sha256:', '').startsWith(name.replace('sha256:', '')) &&
-  !(RepoTags ?? []).includes(shownName(name))
+  !(RepoTags ?? []).includes(familiarName(name))
 
 /** Takes a copy from another node if need be. Returns the ID in this node's engine. Throws E_NOT_FOUND. */
 export const bringHere = async (deps: DockerDeps, request: ApiRequest, name: string): Promise<string> => {
@@ -31,7 +31,7 @@ export const bringHere = async (deps: DockerDeps, request: ApiRequest, name: str
 
 /** The engine may have an older image under the name, or none. */
 export const tagHere: Act<[localId: string, name: string], void> = async (deps, request, localId, name) => {
-  const [, repo = '', tag = ''] = /^(.*):([^:/]*)$/.exec(shownName(name)) ?? []
+  const [, repo = '', tag = ''] = /^(.*):([^:/]*)$/.exec(familiarName(name)) ?? []
   const answer = await askNode(deps, request, thisNode(deps), {
     method: 'POST',
     path: `/images/${localId}/tag`,

@@ -5,7 +5,7 @@ import { engineNodes, localEngine } from '../../../api/operations/images/engines
 import type { Reply } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { messageOf } from '../../../diagnostics/errors.ts'
-import { type NamedImage, shownName } from '../../../images/names.ts'
+import { familiarName, type NamedImage } from '../../../images/names.ts'
 import type { EngineResponse } from '../../../runtime/engine-proxy.ts'
 import { digestFor } from '../../../runtime/images/name.ts'
 import type { Act, DockerDeps } from '../deps.ts'
@@ -50,7 +50,7 @@ export const giveNames: Act<[readonly string[], Origin?], readonly NamedImage[]>
   localEngine(deps, 'naming an image')
   const self = thisNode(deps)
   const images: NamedImage[] = []
-  for (const name of new Set(names.map(shownName))) {
+  for (const name of new Set(names.map(familiarName))) {
     const { status, document } = await askNode(deps, request, self, {
       method: 'GET',
       path: `/images/${name}/json`,

@@ -3,7 +3,7 @@
 import { localEngine, queryOf } from '../../../api/operations/images/engines.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import type { Answer } from '../../../api/requests/route.ts'
-import { shownName } from '../../../images/names.ts'
+import { familiarName } from '../../../images/names.ts'
 import { repositoryOf } from '../../../runtime/images/name.ts'
 import type { Act, DockerDeps } from '../deps.ts'
 import { askEngine } from '../engine.ts'
@@ -39,7 +39,7 @@ export const pushImage = async (deps: DockerDeps, request: ApiRequest, name: str
       answer,
       () => undefined,
       async () => {
-        for (const name of names) await recordImage(deps, request, 'push', { name: shownName(name) })
+        for (const name of names) await recordImage(deps, request, 'push', { name: familiarName(name) })
         await giveNames(deps, request, names, { isInRegistry: true })
       },
     )
@@ -55,12 +55,12 @@ const missing = (name: string): Answer => ({
 
 async function* linesOfMissing(name: string): AsyncGenerator<Uint8Array> {
   yield lineOf({ status: `The push refers to repository [${repositoryOf(name)}]` })
-  yield errorLine(`An image does not exist locally with the tag: ${shownName(name).replace(TAG, '')}`)
+  yield errorLine(`An image does not exist locally with the tag: ${familiarName(name).replace(TAG, '')}`)
 }
 
 /** `docker push --all-tags` */
 const namesIn: Act<[repository: string], readonly string[]> = async (deps, request, repository) => {
   const images = await allImages(deps, { ...request, isForwarded: false, query: {} })
-  const isIn = (name: string): boolean => repositoryOf(name) === repositoryOf(shownName(repository))
+  const isIn = (name: string): boolean => repositoryOf(name) === repositoryOf(familiarName(repository))
   return images.flatMap(({ RepoTags }) => RepoTags ?? []).filter(isIn)
 }

@@ -12,7 +12,7 @@ import { checkOwnNames } from '../../../api/operations/images/ownership.ts'
 import { json, type Reply } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { conflict, Failure } from '../../../diagnostics/errors.ts'
-import { namedImages, shownName } from '../../../images/names.ts'
+import { familiarName, namedImages } from '../../../images/names.ts'
 import { copyNameOf, isCopyName, isOfNamespace } from '../../../runtime/images/name.ts'
 import { isShownByDefault, stateOf } from '../containers/state.ts'
 import type { Act, DockerDeps } from '../deps.ts'
@@ -50,7 +50,7 @@ export const removeImage = async (deps: DockerDeps, request: ApiRequest, name: s
   const state = deps.gateway.state()
   const known = mergedImages(state, answers.map(imagesIn)).find(({ Id }) => Id === image.Id) ?? image
   const tags = namesIn(known)
-  const tag = tags.find(each => each === shownName(name)) ?? null
+  const tag = tags.find(each => each === familiarName(name)) ?? null
   // A tenant must not remove an image by its ID, with the names that others have given it.
   if (tag === null) checkOwnNames(request.caller, [known.Id])
   const isLast = tag === null || tags.length === 1

@@ -12,7 +12,7 @@ import { empty, json, type Reply } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import type { Method, Route } from '../../../api/requests/route.ts'
 import { Failure, invalid, notFound } from '../../../diagnostics/errors.ts'
-import { shownName } from '../../../images/names.ts'
+import { familiarName } from '../../../images/names.ts'
 import type { Act, DockerDeps } from '../deps.ts'
 import { askEngine, replyOf } from '../engine.ts'
 import { answerOn } from '../other-node.ts'
@@ -45,7 +45,7 @@ const tag: Verb = async (deps, request, name) => {
     const given = text === '' ? repo : `${repo}:${text}`
     await tagHere(deps, request, localId, given)
     await giveNames(deps, request, [given])
-    await recordImage(deps, request, 'tag', { name: shownName(given), id: image.Id })
+    await recordImage(deps, request, 'tag', { name: familiarName(given), id: image.Id })
     return empty(201)
   })
 }

@@ -9,7 +9,7 @@ import { checkCaller } from '../../../api/requests/access.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import type { Method, Route } from '../../../api/requests/route.ts'
 import { notFound } from '../../../diagnostics/errors.ts'
-import { namedImages, shownName } from '../../../images/names.ts'
+import { familiarName, namedImages } from '../../../images/names.ts'
 import { isClusterName, repositoryOf } from '../../../runtime/images/name.ts'
 import type { DockerDeps } from '../deps.ts'
 import { askEngine, replyOf } from '../engine.ts'
@@ -90,7 +90,7 @@ const createImage = (deps: DockerDeps, request: ApiRequest): ReturnType<Route['h
         await giveNames(deps, request, names, { isInRegistry: !isImport })
         if (isImport) return recordImage(deps, request, 'import', { id: imported })
         const { fromImage = '', tag = '' } = request.query
-        const pulled = names.length > 0 ? names.map(shownName) : [`${fromImage}${tag && `@${tag}`}`]
+        const pulled = names.length > 0 ? names.map(familiarName) : [`${fromImage}${tag && `@${tag}`}`]
         for (const name of pulled) await recordImage(deps, request, 'pull', { name })
       },
     )
@@ -120,7 +120,7 @@ const namesOf = async (deps: DockerDeps, request: ApiRequest): Promise<readonly 
   if (tag.includes(':') || fromImage.includes('@')) return []
   if (tag !== '') return [`${fromImage}:${tag}`]
   if (/:[^:/]*$/.test(fromImage)) return [fromImage]
-  const reference = [shownName(fromImage).replace(/:[^:/]*$/, '')]
+  const reference = [familiarName(fromImage).replace(/:[^:/]*$/, '')]
   const parameters = { filters: [JSON.stringify({ reference })] }
   const { document } = await askNode(deps, request, thisNode(deps), {
     method: 'GET',

@@ -1,7 +1,7 @@
 /** Which containers and workloads need an image. Pure. */
 import type { ContainerSpec, State } from '../../../../scheduler/index.ts'
 import type { ImageDocument } from '../../../api/operations/images/documents.ts'
-import { isBuilt, listImageUses, shownName } from '../../../images/names.ts'
+import { familiarName, isBuilt, listImageUses } from '../../../images/names.ts'
 import { allContainers, type Container } from '../containers/containers.ts'
 
 const isOf =
@@ -9,7 +9,7 @@ const isOf =
   ({ image, imageDigest }: Pick<ContainerSpec, 'image' | 'imageDigest'>): boolean => {
     if (image === null) return false
     const digest = imageDigest ?? /@(.*)$/.exec(image)?.[1]
-    if (digest === undefined) return (RepoTags ?? []).includes(shownName(image))
+    if (digest === undefined) return (RepoTags ?? []).includes(familiarName(image))
     return digest === Id || (RepoDigests ?? []).some(each => each.endsWith(`@${digest}`))
   }
 

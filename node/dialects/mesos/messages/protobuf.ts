@@ -6,11 +6,11 @@ import {
   bytesAt,
   type CountValue,
   createValueCounter,
+  decodeVarints,
   messageOf,
   type Part,
   partsOf,
   type WrittenPart,
-  wholeNumbersOf,
 } from '../../../encoding/protobuf.ts'
 import { DEPTH_MAX, tooDeep } from './json.ts'
 import { exceedsLimit } from './limits.ts'
@@ -89,7 +89,7 @@ const decodeField = (
   if (form === 'list')
     return parts
       .flatMap(({ value }) =>
-        isNumeric(type) && typeof value !== 'number' ? wholeNumbersOf(value, countValue) : value,
+        isNumeric(type) && typeof value !== 'number' ? decodeVarints(value, countValue) : value,
       )
       .map(value => decodeValue(type, [value], progress))
       .filter(item => item !== undefined)

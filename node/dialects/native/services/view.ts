@@ -14,7 +14,7 @@ import {
   type Workload,
 } from '../../../../scheduler/index.ts'
 import { nameOfNode } from '../../../api/requests/names.ts'
-import { textOf } from '../../../transport/host-port.ts'
+import { formatHostPort } from '../../../transport/host-port.ts'
 import type { ServiceTargetView, ServiceView } from './schema.ts'
 
 /** Batches have one only when they ask for it. */
@@ -124,7 +124,7 @@ const outsideOf = ({ ports }: Service): readonly ServiceTargetView[] => {
 
 const endpointOf = (port: string, { own, host }: Endpoint): ServiceTargetView['endpoints'][number] => {
   const place = own ?? host!
-  return { port, address: textOf({ host: place.address, port: place.port }) }
+  return { port, address: formatHostPort({ host: place.address, port: place.port }) }
 }
 
 const whyNotReady = (state: State, pod: Pod): string => {

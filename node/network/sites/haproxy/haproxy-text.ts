@@ -5,7 +5,7 @@
  */
 import { isIP } from 'node:net'
 import type { SiteView } from '../../../../scheduler/index.ts'
-import { textOf } from '../../../transport/host-port.ts'
+import { formatHostPort } from '../../../transport/host-port.ts'
 import type { Target } from '../../proxy/balancer.ts'
 import { markOf } from '../backend-picker.ts'
 import { hostRankOf } from '../denials.ts'
@@ -211,7 +211,7 @@ const backendText = (
     targets
       .map(
         (target, number) =>
-          `  server pod-${number} ${textOf({ host: target.address, port: target.port })}${isSticky ? ` cookie ${markOf(target)}` : ''}${more}\n`,
+          `  server pod-${number} ${formatHostPort({ host: target.address, port: target.port })}${isSticky ? ` cookie ${markOf(target)}` : ''}${more}\n`,
       )
       .join('')
   const head = `  balance ${isLeastConnections ? 'leastconn' : 'roundrobin'}\n${redirect}${FORWARDING}${strip}${cookie}`

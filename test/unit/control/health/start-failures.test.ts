@@ -1,7 +1,7 @@
 // A pod that fails on all nodes is the fault of its workload. One that fails on a single node is the fault of the node.
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { startFailuresOf } from '../../../../node/control/health/health-of-all.ts'
+import { startFailuresOf } from '../../../../node/control/health/cluster-health.ts'
 import { id, World } from '../../scheduler/fixtures.ts'
 
 const failuresOn = (world: World, name = 'ash'): readonly string[] =>

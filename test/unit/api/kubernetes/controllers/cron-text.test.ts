@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { readTime } from '../../../../../node/dialects/kubernetes/kinds/controllers/cronjobs/cron-text.ts'
-import { loadCalendar, nextTime, whyWrongTime } from '../../../../../node/schedules/calendar.ts'
+import { loadCalendar, nextTime, validateTime } from '../../../../../node/schedules/calendar.ts'
 
 /** A Monday. */
 const START_MS = Date.UTC(2026, 5, 1)
@@ -57,7 +57,7 @@ for (const [text, ...times] of TIMES)
   test(`${text}: ${times.join(', ') || 'never'}`, async () => {
     assert.equal(timesOf(text), times)
     const read = readTime(text)
-    assert.is(read && (await whyWrongTime(read)), null, 'the cluster takes it')
+    assert.is(read && (await validateTime(read)), null, 'the cluster takes it')
   })
 
 for (const text of [

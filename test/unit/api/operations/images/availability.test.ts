@@ -5,7 +5,7 @@ import { createGateway } from '../../../../../node/api/gateway/gateway.ts'
 import { imageOperations } from '../../../../../node/api/operations/images/images.ts'
 import type { Call, OperationDeps } from '../../../../../node/api/operations/operation.ts'
 import { workloadOperations } from '../../../../../node/api/operations/workloads.ts'
-import { listFormerKeys } from '../../../../../node/images/names.ts'
+import { listTombstones } from '../../../../../node/images/names.ts'
 import { AT_MS, apiWorld, nodeFacts, spec } from '../../../../harness/api/world.ts'
 
 const test = suite('built images of updates')
@@ -73,7 +73,7 @@ test('a rollback to a lost image is refused, also after its name has moved on or
     )
     await workloads.remove.run(call(), { name: 'web' })
     await build('web:4', 4)
-    assert.equal(listFormerKeys(log.state), [], 'the tombstone goes with its last version')
+    assert.equal(listTombstones(log.state), [], 'the tombstone goes with its last version')
   }
 })
 

@@ -19,7 +19,7 @@ import type { BackupHeader } from './backup-file.ts'
 import { decodeBackup } from './backup-file.ts'
 import { writeRestoredLog } from './restore.ts'
 
-export type TestedRestore = {
+export type VerifiedBackup = {
   readonly header: BackupHeader
   readonly nodes: readonly string[]
   readonly workloads: readonly string[]
@@ -31,11 +31,11 @@ const NODE_ID = 'drill'
 const READY_WITHIN_MS = 20_000
 
 /** Throws E_DISK_DAMAGED or E_INVALID for a bad file, and any error that a real restore would throw. */
-export const testRestore = async (
+export const verifyBackup = async (
   path: string,
   file: Buffer,
   deps: { readonly clock: Clock; readonly random: () => number; readonly log: Log },
-): Promise<TestedRestore> => {
+): Promise<VerifiedBackup> => {
   const backup = decodeBackup(path, file)
   const directory = await mkdtemp(join(tmpdir(), 'tutti-drill-'))
   try {

@@ -48,7 +48,7 @@ const STALE_CACHE_MS = 24 * 3_600_000
  */
 const EVICTED_MAX = 1_000
 
-export type RoomDeps = {
+export type ImageGcDeps = {
   readonly self: NodeId
   /** `builds` is absent if the runtime can only pull images. */
   readonly images: Pick<ImageStore, 'removeUnused'> & { readonly builds?: BuildStore }
@@ -60,7 +60,7 @@ export type RoomDeps = {
   readonly measure?: typeof measureDisk
 }
 
-export type ImageRoom = Pick<ImagePeers, 'makeRoom' | 'measureDisk'> & {
+export type ImageGc = Pick<ImagePeers, 'makeRoom' | 'measureDisk'> & {
   hasEvicted(id: string): boolean
   stop(): void
 }
@@ -68,7 +68,7 @@ export type ImageRoom = Pick<ImagePeers, 'makeRoom' | 'measureDisk'> & {
 const hasLess = ({ freeBytes, totalBytes }: Space, level: Level, neededBytes = 0): boolean =>
   freeBytes < Math.max(neededBytes, Math.min(level.bytes, level.share * totalBytes))
 
-export const createImageRoom = (deps: RoomDeps): ImageRoom => {
+export const createImageGc = (deps: ImageGcDeps): ImageGc => {
   const { self, images, directory, state, clock, log, measure = measureDisk } = deps
   const { builds } = images
   const evicted = new Set<string>()
@@ -179,7 +179,7 @@ export const createImageRoom = (deps: RoomDeps): ImageRoom => {
  * replaced, and the replicas that this node holds. A built image cannot be pulled again, so it is also retained for a
  * stopped workload and for a rollback.
  */
-const wantedImages = (state: ReturnType<RoomDeps['state']>, self: NodeId): ReadonlySet<string> => {
+const wantedImages = (state: ReturnType<ImageGcDeps['state']>, self: NodeId): ReadonlySet<string> => {
   const replicas = namedImages(state).filter(({ keepers }) => keepers.includes(self))
   const retained = new Set(replicas.map(({ name, id }) => exactName(name, id)))
   for (const { workload, image, imageDigest, role } of listImageUses(state)) {

@@ -5,13 +5,13 @@
 import type { Clock } from '../async/clock.ts'
 import { Failure } from '../diagnostics/errors.ts'
 import type { Log } from '../diagnostics/log.ts'
-import { findDuplicate, type Returning } from '../membership/duplicate.ts'
+import { type DuplicateCheck, findDuplicate } from '../membership/duplicate.ts'
 import { generateIdentity } from '../transport/identity.ts'
 import { createLibp2pTransport } from '../transport/libp2p.ts'
 
 /** Throws E_CONFLICT, with the address of the running process. */
-export const checkAlone = async (
-  options: Omit<Returning, 'openTemporary'> & {
+export const rejectDuplicate = async (
+  options: Omit<DuplicateCheck, 'openTemporary'> & {
     readonly name: string
     readonly directory: string
     readonly clock: Clock

@@ -10,25 +10,25 @@ import type { Consensus, ConsensusStatus, Follower } from '../consensus/consensu
 import { diskMsOf } from '../membership/metadata/disk-latency.ts'
 import { ContactHistory } from './contact.ts'
 import { staleAfterMs, zoneOf } from './node-lifecycle.ts'
+import { type VoteReasons, voteReasonsOf } from './vote-reasons.ts'
 import {
   chooseVoters,
-  KEEPER_POLICY,
-  type KeeperInput,
-  type KeeperPolicy,
+  VOTER_POLICY,
   type VoterCandidate,
-} from './quorum-keeper.ts'
-import { type VoteReasons, voteReasonsOf } from './vote-reasons.ts'
+  type VoterInput,
+  type VoterPolicy,
+} from './voter-selection.ts'
 
-export type QuorumKeeperDeps = {
+export type VoterDeps = {
   readonly id: string
   readonly consensus: Pick<Consensus, 'state' | 'status' | 'changeConfiguration' | 'transferLeadership'>
   readonly members: () => readonly Member[]
-  readonly policy?: Partial<KeeperPolicy>
+  readonly policy?: Partial<VoterPolicy>
   /** Called at each check with a function that explains why each node is or is not a voter. */
   readonly onVoteReasons?: (reasons: () => VoteReasons) => void
 }
 
-export type QuorumKeeperMessage =
+export type VoterMessage =
   | {
       readonly type: 'voterSelection/Check'
       /** Gracefully stopped nodes whose pods stay assigned to them. */
@@ -38,7 +38,7 @@ export type QuorumKeeperMessage =
     }
   | { readonly type: 'voterSelection/Changed' }
 
-type CheckMessage = Extract<QuorumKeeperMessage, { readonly type: 'voterSelection/Check' }>
+type CheckMessage = Extract<VoterMessage, { readonly type: 'voterSelection/Check' }>
 
 /** A voter without Raft contact for this long counts as unreachable, even if gossip reaches it. */
 const CONTACT_LOST_MS = 1_000
@@ -51,9 +51,9 @@ const TRANSFER_TIMEOUT_MS = 2_000
 /** The cooldown after a leadership transfer attempt, because writes are blocked during a transfer. */
 const TRANSFER_RETRY_MS = 10_000
 
-export const quorumKeeperActor = (deps: QuorumKeeperDeps): Behavior<QuorumKeeperMessage> => {
+export const voterActor = (deps: VoterDeps): Behavior<VoterMessage> => {
   const { id, consensus } = deps
-  const policy = { ...KEEPER_POLICY, ...deps.policy }
+  const policy = { ...VOTER_POLICY, ...deps.policy }
   const contacts = new ContactHistory(policy)
   let isChanging = false
   let leadingSinceMs = 0
@@ -87,12 +87,12 @@ export const quorumKeeperActor = (deps: QuorumKeeperDeps): Behavior<QuorumKeeper
   }
 
   /** Allows one change at a time. The first check after `work` has settled may start the next. */
-  const change = (work: Promise<void>, ctx: ActorContext<QuorumKeeperMessage>): void => {
+  const change = (work: Promise<void>, ctx: ActorContext<VoterMessage>): void => {
     isChanging = true
     pipeEnd(ctx, work, { type: 'voterSelection/Changed' }, 'failed to change voters')
   }
 
-  const check = ({ stopped, delayReasons }: CheckMessage, ctx: ActorContext<QuorumKeeperMessage>): void => {
+  const check = ({ stopped, delayReasons }: CheckMessage, ctx: ActorContext<VoterMessage>): void => {
     const status = consensus.status()
     if (status.role !== 'leader') return
     const nowMs = ctx.monotonicMs()
@@ -100,7 +100,7 @@ export const quorumKeeperActor = (deps: QuorumKeeperDeps): Behavior<QuorumKeeper
     const { voters, learners } = status
     const roster = listCandidates(status, { members, stopped, nowMs })
     const votersMax = consensus.state().cluster?.votersMax ?? policy.votersMax
-    const input: KeeperInput = {
+    const input: VoterInput = {
       self: id,
       roster,
       configuration: { voters, learners },

@@ -6,19 +6,19 @@ import type { Clock } from '../async/clock.ts'
 import { HostCounts } from '../measures/host-counts.ts'
 
 /** The most concurrent non-member connections, over all addresses. */
-export const GUESTS_MAX = 64
+export const NON_MEMBERS_MAX = 64
 /** The most non-member connections per address and minute. Many nodes may start behind one NAT address. */
-export const GUEST_ATTEMPTS_PER_MINUTE = 120
+export const JOIN_DIALS_PER_MINUTE = 120
 /** A non-member's connection without a running join call is closed at this age. */
-export const GUEST_IDLE_MS_MAX = 10_000
+export const JOIN_IDLE_MS_MAX = 10_000
 /** A non-member's connection is closed at this age even during a join call, which waits for a Raft commit. */
-export const GUEST_JOIN_MS_MAX = 60_000
+export const JOIN_MS_MAX = 60_000
 /** The most bytes that a non-member may send. A join needs only two small requests. */
-export const GUEST_BYTES_MAX = 256 * 1024
-export const GUEST_FRAME_BYTES_MAX = 16 * 1024
-export const GUEST_STREAMS_MAX = 8
+export const JOIN_BYTES_MAX = 256 * 1024
+export const JOIN_FRAME_BYTES_MAX = 16 * 1024
+export const JOIN_STREAMS_MAX = 8
 
-export class GuestLimits {
+export class NonMemberLimits {
   readonly #attempts: HostCounts
   #openCount = 0
 
@@ -28,12 +28,12 @@ export class GuestLimits {
 
   /** Counts one attempt from this host. Returns false if there are too many attempts or connections. */
   mayEnter(host: string): boolean {
-    return this.#attempts.add(host) <= GUEST_ATTEMPTS_PER_MINUTE && this.#openCount < GUESTS_MAX
+    return this.#attempts.add(host) <= JOIN_DIALS_PER_MINUTE && this.#openCount < NON_MEMBERS_MAX
   }
 
   /** Whether the host has exhausted this minute's attempts, and should be rejected before the handshake. */
   isFlooding(host: string): boolean {
-    return this.#attempts.of(host) >= GUEST_ATTEMPTS_PER_MINUTE
+    return this.#attempts.of(host) >= JOIN_DIALS_PER_MINUTE
   }
 
   entered(): void {

@@ -9,7 +9,7 @@ import { type NodeHealth, nodeHealthOf } from './health.ts'
 const CLOCKS_MIN = 3
 
 /** Scores every node that has not left. All nodes compute the same result, except where their views are stale. */
-export const healthOfAll = (
+export const scoreAllNodes = (
   state: State,
   members: ReadonlyMap<string, Member>,
   nowMs: number,

@@ -20,7 +20,7 @@ const CHANNEL_STREAMS_MAX = 4
 
 const wireChannel = (channel: Channel): string => `/tutti/${channel}/1`
 
-export type MailOptions = {
+export type MessengerOptions = {
   readonly clock: Clock
   readonly log: Log
   /** The confirmed connection to a member. */
@@ -34,17 +34,17 @@ export type MailOptions = {
    * Charges a message to the peer's rate limit. Returns false if the limit is exceeded, in which case the connection is
    * closed.
    */
-  readonly maySay: (from: PeerId, channel: Channel, bytes: number) => boolean
+  readonly charge: (from: PeerId, channel: Channel, bytes: number) => boolean
   readonly onMalformed: (from: PeerId, reason: string) => void
   readonly onDropped: (to: PeerId, channel: Channel) => void
 }
 
-export class Mail {
-  readonly #options: MailOptions
+export class Messenger {
+  readonly #options: MessengerOptions
   readonly #outboxes = new Map<PeerId, Map<Channel, Outbox>>()
   readonly #handlers = new Map<Channel, (from: PeerId, message: unknown) => void>()
 
-  constructor(options: MailOptions) {
+  constructor(options: MessengerOptions) {
     this.#options = options
   }
 
@@ -118,7 +118,7 @@ export class Mail {
   }
 
   #receive(channel: Channel, stream: Stream, connection: Connection): void {
-    const { log, isMember, onNonMember, onHeard, maySay, onMalformed } = this.#options
+    const { log, isMember, onNonMember, onHeard, charge, onMalformed } = this.#options
     const from = connection.remotePeer.toString()
     if (!isMember(connection)) {
       onNonMember(from)
@@ -127,7 +127,7 @@ export class Mail {
     const stop = readFrames(stream, FRAME_BYTES_MAX, {
       onMalformed: reason => onMalformed(from, reason),
       onFrame: payload => {
-        if (!maySay(from, channel, payload.byteLength)) return stop()
+        if (!charge(from, channel, payload.byteLength)) return stop()
         onHeard(from)
         try {
           // Copies the payload, so that an entry retained in the Raft log does not pin the whole packet in memory.

@@ -24,8 +24,8 @@ import { majorityOf } from '../../raft/index.ts'
 import { VOTERS_MAX_DEFAULT } from '../../scheduler/index.ts'
 import {
   comparingSpread,
-  countWanted,
   type DomainMember,
+  desiredVoterCount,
   imbalanceOf,
   largestOdd,
   regionDomain,
@@ -46,7 +46,7 @@ export type VoterCandidate = DomainMember & {
   readonly isDrained: boolean
 }
 
-export type KeeperPolicy = {
+export type VoterPolicy = {
   /** Must be odd. */
   readonly votersMax: number
   /** A voter that is unreachable for this long is replaced. A node that is alive for this long may replace a voter. */
@@ -60,7 +60,7 @@ export type KeeperPolicy = {
   readonly diskSlowMs: number
 }
 
-export const KEEPER_POLICY: KeeperPolicy = {
+export const VOTER_POLICY: VoterPolicy = {
   votersMax: VOTERS_MAX_DEFAULT,
   stabilisationMs: 5_000,
   lagMax: 1_000,
@@ -69,18 +69,18 @@ export const KEEPER_POLICY: KeeperPolicy = {
 
 export type VoterSet = { readonly voters: readonly string[]; readonly learners: readonly string[] }
 
-export type KeeperInput = {
+export type VoterInput = {
   /** The leader's id. The leader always counts as alive. */
   readonly self: string
   readonly roster: readonly VoterCandidate[]
   /** The current configuration, which must not be a joint one. */
   readonly configuration: VoterSet
-  readonly policy: KeeperPolicy
+  readonly policy: VoterPolicy
   readonly nowMs: number
 }
 
 /** Returns the next configuration, with sorted lists. Null if no change is needed or possible now. */
-export const chooseVoters = (input: KeeperInput): VoterSet | null => {
+export const chooseVoters = (input: VoterInput): VoterSet | null => {
   const { self, roster, configuration } = input
   const alive = new Set(roster.filter(one => one.isAlive).map(one => one.id)).add(self)
   if (!isMajority(alive, configuration.voters)) return null
@@ -108,7 +108,7 @@ type Ranks = {
   readonly spares: readonly VoterCandidate[]
 }
 
-const classify = ({ self, roster, configuration, policy, nowMs }: KeeperInput): Ranks => {
+const classify = ({ self, roster, configuration, policy, nowMs }: VoterInput): Ranks => {
   const isVoter = (one: VoterCandidate): boolean => configuration.voters.includes(one.id)
   const isGone = (one: VoterCandidate): boolean =>
     !one.isAlive && one.id !== self && nowMs - one.sinceMs >= policy.stabilisationMs
@@ -123,10 +123,10 @@ const classify = ({ self, roster, configuration, policy, nowMs }: KeeperInput): 
   }
 }
 
-const choose = (input: KeeperInput): readonly VoterCandidate[] => {
+const choose = (input: VoterInput): readonly VoterCandidate[] => {
   const { self, roster, configuration, policy } = input
   const { good, gone, spares } = classify(input)
-  const desired = countWanted(roster, policy.votersMax)
+  const desired = desiredVoterCount(roster, policy.votersMax)
   const current = configuration.voters.length
   const count = voterCount({ current, desired, healthy: good.length + spares.length, gone: gone.length })
   const compare = comparing(self)
@@ -201,7 +201,7 @@ const pick = (options: {
 
 /** Makes the one swap of a voter for a stable spare that helps most. Returns `voters` unchanged if no swap helps. */
 const bestSwap = (
-  { self, policy, nowMs }: KeeperInput,
+  { self, policy, nowMs }: VoterInput,
   voters: readonly VoterCandidate[],
   spares: readonly VoterCandidate[],
 ): readonly VoterCandidate[] => {

@@ -7,9 +7,9 @@ import type { ActorContext, Behavior } from '../actor/actor.ts'
 import { pipeEnd } from '../actor/pipe-end.ts'
 import type { Consensus } from '../consensus/consensus.ts'
 
-export type VanishingDeps = { readonly consensus: Pick<Consensus, 'state' | 'submit' | 'subscribe'> }
+export type TerminationDeps = { readonly consensus: Pick<Consensus, 'state' | 'submit' | 'subscribe'> }
 
-export type VanishingMessage =
+export type TerminationMessage =
   | { readonly type: 'termination/Check' }
   | { readonly type: 'termination/Submitted'; readonly id: string }
 
@@ -20,13 +20,13 @@ const SUBMIT_TIMEOUT_MS = 5_000
 const terminatingNodes = ({ nodes }: State): readonly Node[] =>
   [...nodes.values()].filter(({ state, vanishes }) => state === 'alive' && vanishes !== undefined)
 
-export const vanishingActor = ({ consensus }: VanishingDeps): Behavior<VanishingMessage> => {
+export const terminationActor = ({ consensus }: TerminationDeps): Behavior<TerminationMessage> => {
   const submitting = new Set<string>()
   let isChecking = false
   let nodesVersion = -1
   let unsubscribe = (): void => undefined
 
-  const check = (ctx: ActorContext<VanishingMessage>): void => {
+  const check = (ctx: ActorContext<TerminationMessage>): void => {
     const atMs = ctx.wallMs()
     const terminating = terminatingNodes(consensus.state())
     isChecking = terminating.length > 0
