@@ -159,7 +159,7 @@ export const createPodLinks = ({ run, ports, log, subnet, guard, onAddress }: Po
       const opened = ports
         .openPod(pod, address, podPorts, hostAddress)
         .catch(thrown =>
-          log.warn('cannot bind a resumed pod's ports', { pod, error: messageOf(thrown) }),
+          log.warn('cannot bind the ports of a resumed pod', { pod, error: messageOf(thrown) }),
         )
       pods.set(pod, { address, opened, attached: null })
       onAddress(pod)
