@@ -6,7 +6,7 @@ import { readCalendar, writeCalendar } from '../../../../node/dialects/fleet/uni
 import { translateUnits, type Unit, unitOf } from '../../../../node/dialects/fleet/units/files.ts'
 import { parseUnitName } from '../../../../node/dialects/fleet/units/names.ts'
 import { writeTimer } from '../../../../node/dialects/fleet/units/timers.ts'
-import { nextTime, whyWrong } from '../../../../node/schedules/cron.ts'
+import { nextTime, validate } from '../../../../node/schedules/cron.ts'
 
 const triggered = (...units: Parameters<typeof translateUnits>) => translateUnits(...units).spec
 
@@ -46,7 +46,7 @@ const CALENDAR = [
 for (const [text, ...times] of CALENDAR)
   test(`OnCalendar=${text} comes when systemd says`, () => {
     const { cron } = readCalendar(text)
-    assert.is(whyWrong(cron), null)
+    assert.is(validate(cron), null)
     let atMs = Date.parse('2026-01-01T12:00Z')
     const found = times.map(() => {
       atMs = nextTime(cron, 'UTC', atMs)!

@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert'
 import { DocumentReader } from '../../../../node/api/manifests/document-reader.ts'
 import { hasCode } from '../../../../node/diagnostics/errors.ts'
 import { readSchedule, writeSchedule } from '../../../../node/dialects/marathon/jobs/times.ts'
-import { nextTime, whyWrong } from '../../../../node/schedules/interval.ts'
+import { nextTime, validate } from '../../../../node/schedules/interval.ts'
 
 const CPU_MS_MAX = 250
 const NOW_MS = Date.UTC(2026, 0, 1)
@@ -51,7 +51,7 @@ test('any schedule or epsilon is read or rejected within the CPU limit, and what
       try {
         const read = readSchedule(new DocumentReader(fields))
         assert.ok(read !== null && 'interval' in read, 'the job has an interval')
-        if (whyWrong(read.interval) === null) {
+        if (validate(read.interval) === null) {
           assert.equal(readSchedule(new DocumentReader(writeSchedule(read))), read)
           nextTime(read.interval, read.timeZone ?? 'UTC', NOW_MS)
         }
