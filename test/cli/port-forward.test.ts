@@ -119,7 +119,7 @@ test('what cannot be forwarded is refused before a port opens', async () => {
   for (const [words, code, why] of [
     [['web', `${taken}:80`], 1, /another program listens there/],
     [['web', ':80', '--address', '192.0.2.1'], 2, /192\.0\.2\.1:0 cannot be listened on/],
-    [['web', '80:80:80'], 2, /written \[LOCAL:\]REMOTE/],
+    [['web', '80:80:80'], 2, /format is \[LOCAL:\]REMOTE/],
     [['web', '70000'], 2, /is not a valid port mapping/],
     [['web', 'https'], 3, /no port "https"[\s\S]*http/],
     [['wbe', '80'], 3, /did you mean "web"/],

@@ -117,14 +117,14 @@ story('an acknowledged write that no node has is told', async () => {
   const server = await lyingNode()
   const nodes = [{ name: 'liar', client: clientOf('http://127.0.0.1:7799', 30_000) }]
   await nodes[0]!.client.putConfig('config', { name: CONFIG, create: true })
-  const judge = new Checker(performance.now())
+  const checker = new Checker(performance.now())
   const over = new AbortController()
-  const watching = watchAll({ nodes, judge, assertions: [], load: null, signal: over.signal })
-  while (judge.verdict(new Set(), performance.now()).writes.tries < 6)
+  const watching = watchAll({ nodes, checker, assertions: [], load: null, signal: over.signal })
+  while (checker.verdict(new Set(), performance.now()).writes.tries < 6)
     await new Promise(done => setTimeout(done, 50))
   over.abort()
   await watching
-  const verdict = judge.verdict((await recordedWrites(nodes)) ?? new Set(), performance.now())
+  const verdict = checker.verdict((await recordedWrites(nodes)) ?? new Set(), performance.now())
   assert.equal([verdict.writes.lost.length, verdict.isGood], [1, false])
   server.closeAllConnections()
   server.close()

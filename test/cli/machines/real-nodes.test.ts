@@ -85,7 +85,7 @@ story(
     })
     await running(3)
     await until('the end of the request', WITHIN_MS, async () =>
-      /requests .* back: done/.test(await tutti('machines')) ? true : null,
+      /requests .* remove \S+: done/.test(await tutti('machines')) ? true : null,
     )
   },
 )

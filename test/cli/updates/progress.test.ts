@@ -114,7 +114,7 @@ test('lists say in a phrase what an update does', async ({ api }) => {
     assert.match((await tutti(api.socket, ['workloads'])).out, expected)
   }
   api.workloads = [updating({ state: 'rolled back', undone: 4, reason }, { isConverged: true })]
-  const text = 'went back from version 4: web.1 has failed'
+  const text = 'rolled back from version 4: web.1 has failed'
   assert.ok((await tutti(api.socket, ['workloads'])).out.includes(text), 'workloads')
   assert.ok((await tutti(api.socket, ['status'])).out.includes(`updates  web: ${text}`), 'status')
   assert.ok((await tutti(api.socket, ['top'])).out.includes(`3/3    ${text}`), 'top')

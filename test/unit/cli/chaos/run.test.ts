@@ -94,7 +94,7 @@ test('a run without a fault proves nothing', async () => {
 test('a flag of another fault is refused', async () => {
   const { code, err } = await tutti('', ['chaos', 'break', 'kill', 'ash', '--from', 'birch'])
   assert.is(code, 2)
-  assert.match(err, /kill has no --from/)
+  assert.match(err, /kill does not accept --from/)
 })
 
 test('nodes whose API is open on their own loopback are not taken for the one on this machine', async () => {
