@@ -240,14 +240,21 @@ export const RULES: readonly Rule[] = [
   },
   {
     from: 'node/network/sites/',
-    may: [...CORES, ...EDGES, 'node/config.ts', 'node/network/', 'node/transport/host-port.ts'],
+    may: [
+      ...CORES,
+      ...EDGES,
+      'node/async/in-flight.ts',
+      'node/config.ts',
+      'node/network/',
+      'node/transport/host-port.ts',
+    ],
     node: 'all',
     npm: ['undici', 're2js', 'bcryptjs', 'apache-md5', 'ipaddr.js'],
     why: 'requests for web sites pass through here only',
   },
   {
     from: 'node/network/dns/',
-    may: [...CORES, ...EDGES, 'node/network/view.ts'],
+    may: [...CORES, ...EDGES, 'node/async/in-flight.ts', 'node/network/view.ts'],
     node: 'all',
     npm: ['dns-packet'],
     why: 'dns-packet has one home',
