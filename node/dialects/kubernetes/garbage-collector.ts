@@ -1,6 +1,7 @@
 /**
- * Removes objects whose owners have all gone. Clients of this API remove dependents with their owner (remover.ts), but `tutti rm` and clients
- * of Docker know no such owners. Only nodes that have loaded this API do it. The next one to load it finds what is left.
+ * The garbage collector, which deletes objects whose owners no longer exist. A DELETE through this API cascades at once
+ * (requests/remover.ts), but `tutti rm` and Docker's clients ignore owner references. The collector runs only on nodes
+ * that have loaded this API. Garbage that is left over is collected when the next node loads it.
  */
 import type { State } from '../../../scheduler/index.ts'
 import { WRITE_TIMEOUT_MS } from '../../api/operations/operation.ts'
@@ -14,7 +15,7 @@ import { DEBUGGERS } from './kinds/pods/view/debuggers.ts'
 import { ownedObjects, ownedRows } from './requests/dependents.ts'
 import { createRemover } from './requests/remover.ts'
 
-/** A client that has removed the owner removes its dependents meanwhile. */
+/** The delay before a collection, which lets a cascading DELETE remove the dependents itself. */
 const WAIT_MS = 2_000
 
 const CALLER: Caller = {
@@ -26,8 +27,10 @@ const CALLER: Caller = {
   grants: [],
 }
 
-/** Unknown kinds may belong to a controller of the user, so they count as present. */
-const isPresent = (
+/**
+ * Whether an owner exists. An owner of an unknown kind may belong to a user's controller, so it is assumed to exist.
+ */
+const ownerExists = (
   state: State,
   kinds: readonly Kind[],
   namespace: string,
@@ -36,7 +39,7 @@ const isPresent = (
   const group = apiVersion.includes('/') ? apiVersion.split('/')[0] : ''
   const kind = kinds.find(each => each.kind === name && each.group === group)
   if (kind === undefined || kind.get(state, namespace, owner)?.metadata.uid === uid) return true
-  // It may have another name, or be of another kind since.
+  // The workload with this uid may since have changed its object name or its kind.
   return [...state.workloads.values()].some(workload => uidOf(state, workload, kind.plural) === uid)
 }
 
@@ -54,32 +57,33 @@ const request = (): ApiRequest => ({
   async *bytes() {},
 })
 
-/** Goes on for as long as the node runs. */
+/** Starts the collector, which runs until the node stops. */
 export const collectGarbage = (deps: KubernetesDeps, kinds: readonly Kind[]): void => {
   const { gateway, clock, log, operations } = deps
   const remover = createRemover(deps, kinds)
 
-  /** The next removal of anything is another try. */
-  const tell = (error: unknown): void => {
-    // Another node may have been faster.
+  /** Logs a failed deletion. The next deletion of any row triggers a retry. */
+  const logFailure = (error: unknown): void => {
+    // Another node may have deleted the object first.
     const isGone = error instanceof Failure && error.code === 'E_NOT_FOUND'
-    if (!isGone) log.warn('an object whose owners have gone is still there', { error })
+    if (!isGone)
+      log.warn('garbage collection failed to delete an object whose owners no longer exist', { error })
   }
 
   const removeAll = async (): Promise<void> => {
     const isGarbageIn =
       (state: State) =>
       (owners: readonly OwnerReference[], namespace: string): boolean =>
-        !owners.some(owner => isPresent(state, kinds, namespace, owner))
+        !owners.some(owner => ownerExists(state, kinds, namespace, owner))
     if (ownedRows(gateway.state(), isGarbageIn(gateway.state())).length === 0) return
     const state = await gateway.read('linear', WRITE_TIMEOUT_MS)
     const isGarbage = isGarbageIn(state)
     for (const { spec } of ownedRows(state, isGarbage))
       if ('type' in spec && spec.type === 'stored' && spec.kind === DEBUGGERS)
-        await operations.objects.remove.run(request(), { kind: spec.kind, name: spec.name }).catch(tell)
-    const how = { graceSeconds: null, propagation: 'Background', isDryRun: false } as const
+        await operations.objects.remove.run(request(), { kind: spec.kind, name: spec.name }).catch(logFailure)
+    const options = { graceSeconds: null, propagation: 'Background', isDryRun: false } as const
     for (const { kind, object } of await ownedObjects(deps, kinds, isGarbage))
-      await remover(request(), how)(kind, object).catch(tell)
+      await remover(request(), options)(kind, object).catch(logFailure)
   }
 
   let isDue = false
@@ -88,7 +92,7 @@ export const collectGarbage = (deps: KubernetesDeps, kinds: readonly Kind[]): vo
     isDue = true
     clock.after(WAIT_MS, () => {
       isDue = false
-      removeAll().catch(tell)
+      removeAll().catch(logFailure)
     })
   }
 
@@ -98,7 +102,5 @@ export const collectGarbage = (deps: KubernetesDeps, kinds: readonly Kind[]): vo
       if ('type' in entry || entry.changes.some(({ after }) => after === null)) collectSoon()
   }
   collectSoon()
-  void follow().catch(error =>
-    log.warn('objects without an owner stay until this node starts again', { error }),
-  )
+  void follow().catch(error => log.warn('garbage collection has stopped until this node restarts', { error }))
 }

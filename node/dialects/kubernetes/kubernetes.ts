@@ -1,4 +1,14 @@
-/** Kubernetes' API, so that kubectl and the tools around it manage the workloads of the cluster on any node. */
+/**
+ * The Kubernetes API, served by every node, so that kubectl, Helm and client libraries can manage the cluster.
+ *
+ * There is no separate object store: a Deployment, Service or Secret is a view of the rows that Tutti's other APIs use
+ * too. Each resource implements `Kind` (core/kind.ts) in kinds/. A write is translated into Tutti's operations, and the
+ * client's document is stored with the row, so that reads return what was written. A resourceVersion is an index of the
+ * Raft log, and watches replay the log's changes. requests/ implements the verbs once for all kinds, on top of body
+ * decoding, validation, patches, server-side apply, admission and RBAC.
+ *
+ * Only this file's imports are loaded at startup. The kinds and their routes are loaded on first use (routes.ts).
+ */
 
 import type { Dialect } from '../../api/dialect.ts'
 import type { RequestHead } from '../../api/requests/route.ts'
@@ -11,14 +21,20 @@ import type { KubernetesDeps } from './core/deps.ts'
 import { kubernetesError, StatusFailure } from './core/errors.ts'
 import { serverRoutes } from './discovery/server.ts'
 
-/** Of clients that ask for `/version`, which Docker has, too. Kubernetes' clients want JSON. Of Docker's, only those in Java do. */
+/**
+ * Whether a request for `/version`, a path that Docker's API has too, comes from a Kubernetes client. Those send
+ * `Accept: application/json`. Among Docker's clients only the Java ones do, and their user agents identify them.
+ */
 const isOwnClient = ({ accept = '', 'user-agent': agent = '' }: RequestHead['headers']): boolean =>
   /^application\/json\b/.test(accept) && !/docker|^tc-java|^Apache-HttpClient|^okhttp/i.test(agent)
 
 const OWN_PATH = /^\/(api|apis|openapi|healthz|livez|readyz)(\/|$)/
 
-/** The server refuses callers without the role before a route is asked. Only of tokens, their users can find out more. */
-const inOwnWords = (failure: Failure, request: RequestHead): Failure => {
+/**
+ * Rewords a 403 as kube-apiserver would. The server denies a caller that lacks the role before any route runs. Only
+ * callers with a Tutti role of their own also get the reason.
+ */
+const rewordForbidden = (failure: Failure, request: RequestHead): Failure => {
   const { caller } = failure.facts
   if (failure instanceof StatusFailure || failure.code !== 'E_FORBIDDEN' || typeof caller !== 'string')
     return failure
@@ -30,7 +46,7 @@ export const kubernetesDialect = (deps: KubernetesDeps): Dialect => ({
   owns: ({ path, headers }) => OWN_PATH.test(path) || (path === '/version' && isOwnClient(headers)),
   authenticate: accountAuthenticator(() => deps.gateway.state(), deps.clock),
   impersonate: impersonator({ state: () => deps.gateway.state(), clock: deps.clock, note: deps.note }),
-  errorReply: (failure, request, status) => kubernetesError(inOwnWords(failure, request), status),
+  errorReply: (failure, request, status) => kubernetesError(rewordForbidden(failure, request), status),
   mount(routes) {
     for (const route of serverRoutes(deps)) routes.add(route)
   },

@@ -1,6 +1,6 @@
 /**
- * All routes but those of the server itself. With them come the kinds, which are most of this API. They are loaded in parts, with pauses,
- * because the node has other work meanwhile.
+ * Generates all routes except version and health. This loads the kinds, which are most of this API's code. Modules are
+ * imported in steps, yielding in between, so that the node's other work is not delayed.
  */
 import type { Route } from '../../api/requests/route.ts'
 import type { KubernetesDeps } from './core/deps.ts'

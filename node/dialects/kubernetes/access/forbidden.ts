@@ -1,11 +1,11 @@
-/** What a caller may not do, in the words of the original server. */
+/** Builds the 403 error for a denied request, with kube-apiserver's wording. */
 import { type JsonMap, omitUnset } from '../../../api/manifests/json.ts'
 import type { RequestHead } from '../../../api/requests/route.ts'
 import { StatusFailure } from '../core/errors.ts'
 
 type RequestedObject = {
   readonly group: string
-  /** `pods`, `pods/exec` */
+  /** A resource or subresource, such as `pods` or `pods/exec`. */
   readonly resource: string
   readonly namespace: string | null
   readonly name: string | null
@@ -13,12 +13,12 @@ type RequestedObject = {
 
 const NAMESPACE_SUBRESOURCES = ['status', 'finalize']
 
-/** Null: the path is about no object, as that of a version. */
-const requestedIn = (path: string): RequestedObject | null => {
+/** Parses a request path. Returns null if the path names no resource, as with `/version`. */
+const parsePath = (path: string): RequestedObject | null => {
   const [, root, ...parts] = path.split('/').map(decoded)
   const group = root === 'apis' ? (parts.shift() ?? '') : ''
   const [, ...below] = parts
-  // A namespace counts as being in itself.
+  // A Namespace object is treated as being inside that namespace.
   const namespace = below[0] === 'namespaces' ? (below[1] ?? null) : null
   const isInside = namespace !== null && below.length > 2 && !NAMESPACE_SUBRESOURCES.includes(below[2]!)
   const [plural, name = null, subresource] = isInside ? below.slice(2) : below
@@ -27,7 +27,7 @@ const requestedIn = (path: string): RequestedObject | null => {
   return { group, resource, namespace, name }
 }
 
-/** A text that is wrongly encoded stays as it is. */
+/** Decodes percent-encoding. A malformed string is returned unchanged. */
 export const decoded = (text: string): string => {
   try {
     return decodeURIComponent(text)
@@ -45,19 +45,19 @@ const verbOf = ({ method, query }: Pick<RequestHead, 'method' | 'query'>, name: 
   return query.watch === 'true' || query.watch === '1' ? 'watch' : 'list'
 }
 
-/** `why`: empty: the original server says no more either. Null: the path is about no object. */
+/** `why` is appended to kube-apiserver's message unless it is empty. Returns null if the path names no resource. */
 export const refusalOf = (
   request: Pick<RequestHead, 'method' | 'path' | 'query'>,
   user: string,
   why = '',
 ): StatusFailure | null => {
-  const asked = requestedIn(request.path)
-  if (asked === null) return null
-  const { group, resource, namespace, name } = asked
+  const target = parsePath(request.path)
+  if (target === null) return null
+  const { group, resource, namespace, name } = target
   const [plural = ''] = resource.split('/')
-  const place = namespace === null ? 'at the cluster scope' : `in the namespace "${namespace}"`
+  const scope = namespace === null ? 'at the cluster scope' : `in the namespace "${namespace}"`
   const head = `${plural}${group === '' ? '' : `.${group}`}${name === null ? '' : ` "${name}"`}`
-  const text = `User "${user}" cannot ${verbOf(request, name)} resource "${resource}" in API group "${group}" ${place}`
+  const text = `User "${user}" cannot ${verbOf(request, name)} resource "${resource}" in API group "${group}" ${scope}`
   return new StatusFailure(403, `${head} is forbidden: ${text}${why === '' ? '' : `: ${why}`}`, {
     details: omitUnset({ name, group, kind: plural }) as JsonMap,
   })

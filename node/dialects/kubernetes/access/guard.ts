@@ -1,4 +1,7 @@
-/** Checks each request for a kind against the caller's ClusterRole, after the server has checked the role of Tutti that comes with it. */
+/**
+ * RBAC authorization. Checks each request for a kind against the caller's ClusterRole, after the server has checked the
+ * corresponding Tutti role.
+ */
 import type { Handler, Route } from '../../../api/requests/route.ts'
 import type { KubernetesDeps } from '../core/deps.ts'
 import { forbidden } from '../core/errors.ts'
@@ -7,11 +10,14 @@ import { refusalOf } from './forbidden.ts'
 import { callerIn, hasOwnRole } from './permissions.ts'
 import { includesRole, leastRoleFor } from './role-rules.ts'
 
-/** Reading a namespace counts as being in it, so its members may read it. */
+/**
+ * A GET of a Namespace is authorized as a request inside that namespace, so callers that are bound to the namespace may
+ * read it.
+ */
 export const isOwnNamespaceRead = ({ group, plural }: Kind, isGet: boolean): boolean =>
   isGet && group === '' && plural === 'namespaces'
 
-/** `subresource`: null for the routes of the kind itself. */
+/** Wraps a route with the RBAC check. `subresource` is null for the routes of the kind itself. */
 export const guarded = (
   { gateway, clock }: Pick<KubernetesDeps, 'gateway' | 'clock'>,
   kind: Kind,
@@ -22,35 +28,33 @@ export const guarded = (
   const isRead = route.method === 'GET'
   const resource = subresource === null ? kind.plural : `${kind.plural}/${subresource}`
   const least = leastRoleFor({ group: kind.group, resource, isRead })
-  const isAboutNamespaces = isOwnNamespaceRead(kind, isRead)
+  const isNamespaceRead = isOwnNamespaceRead(kind, isRead)
 
   const handler: Handler = (request, params) => {
     const { name, namespace } = params
-    const asked = (isAboutNamespaces ? name : namespace) ?? null
-    // Bindings are looked up again, because the server confines their subjects to one namespace.
+    const asked = (isNamespaceRead ? name : namespace) ?? null
+    // Resolve the bindings again, because the caller that the server sees is confined to one namespace (`confined`).
     const { clusterRole, ...caller } = callerIn(gateway.state(), request.caller, {
       asked,
       nowMs: clock.wallMs(),
     })
-    const refuse = (why: string): Error =>
+    const deny = (why: string): Error =>
       refusalOf(request, caller.name, hasOwnRole(caller.name) ? why : '') ?? forbidden(kind, name ?? '', why)
     if (clusterRole !== undefined && !includesRole(clusterRole, least))
-      throw refuse(`it takes the ClusterRole ${least}`)
-    if (isAboutNamespaces && caller.namespace !== null && caller.namespace !== asked)
-      throw refuse(
-        `it is about the whole cluster; ${caller.name} is bound to the namespace ${caller.namespace}`,
-      )
+      throw deny(`it requires the ClusterRole ${least}`)
+    if (isNamespaceRead && caller.namespace !== null && caller.namespace !== asked)
+      throw deny(`it is cluster-scoped; ${caller.name} is bound to the namespace ${caller.namespace}`)
     if (
       name !== undefined &&
       caller.namespace === namespace &&
       kind.isHiddenFrom?.(caller, { name, namespace })
     )
-      throw refuse("the name is reserved for the cluster's own settings")
+      throw deny("the name is reserved for the cluster's own settings")
     return route.handler({ ...request, caller }, params)
   }
   return {
     ...route,
     handler,
-    ...(isAboutNamespaces ? { access: { ...route.access, scope: 'namespace' } } : {}),
+    ...(isNamespaceRead ? { access: { ...route.access, scope: 'namespace' } } : {}),
   }
 }

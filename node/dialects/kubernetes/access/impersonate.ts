@@ -1,4 +1,4 @@
-/** `kubectl --as`: an admin acts as another user, with the rights of that user. */
+/** User impersonation (`kubectl --as`): an admin acts as another user, with that user's permissions. */
 import type { State } from '../../../../scheduler/index.ts'
 import type { AuditEvent } from '../../../api/audit-writer.ts'
 import type { Impersonate } from '../../../api/dialect.ts'
@@ -31,11 +31,14 @@ const KIND = kindNames('v1', 'User', { isNamespaced: false })
 type Deps = {
   state(): State
   readonly clock: Pick<Clock, 'wallMs'>
-  /** Records each refusal. */
+  /** Records a denied attempt in the audit log. */
   note(event: AuditEvent): void
 }
 
-/** Every authenticated user is in one group more, and an account without given groups in those of all accounts. */
+/**
+ * Adds the implicit groups: `system:authenticated` (or `system:unauthenticated`), and the service account groups for an
+ * account without explicit groups.
+ */
 const userFrom = (name: string, given: readonly string[]): User => {
   const account = accountOfCaller({ name })
   const groups = given.length === 0 && account !== null ? userOf(account).groups : given
@@ -45,17 +48,17 @@ const userFrom = (name: string, given: readonly string[]): User => {
 
 const check = (caller: Caller, name: string): void => {
   if (name === '')
-    throw badRequest('the headers Impersonate-… need an Impersonate-User, which is missing or empty')
-  // Some operations are for the unix socket only, and know its caller by the name.
+    throw badRequest('Impersonate-… headers require Impersonate-User, which is missing or empty')
+  // Some operations are restricted to the unix socket, and recognize its caller by this name.
   if (name === LOCAL_ADMIN)
-    throw forbidden(KIND, name, 'it is the caller on the unix socket of a node, so nobody else acts as it')
+    throw forbidden(KIND, name, "it is the caller on a node's unix socket, and cannot be impersonated")
   const account = accountOfCaller({ name })
   const plural = account === null ? KIND.plural : 'serviceaccounts'
-  const place = account === null ? 'at the cluster scope' : `in the namespace "${account.namespace}"`
+  const scope = account === null ? 'at the cluster scope' : `in the namespace "${account.namespace}"`
   try {
     checkCaller(caller, 'act as another user', { role: 'admin', scope: 'cluster' })
   } catch {
-    const why = `User "${caller.name}" cannot impersonate resource "${plural}" in API group "" ${place}`
+    const why = `User "${caller.name}" cannot impersonate resource "${plural}" in API group "" ${scope}`
     throw forbidden({ ...KIND, plural }, account?.account ?? name, why)
   }
 }
@@ -80,7 +83,7 @@ export const impersonator =
     return { ...rights, name, via, from, impersonation: { by, groups: user.groups } }
   }
 
-/** What a client says of the user beside its name and groups. Only the user itself asks for it. */
+/** Parses the `Impersonate-Uid` and `Impersonate-Extra-*` headers. Only SelfSubjectReview uses them. */
 export const sentIdentity = (
   headers: Readonly<Record<string, string>>,
 ): { readonly uid?: string; readonly extra?: Readonly<Record<string, readonly string[]>> } => {

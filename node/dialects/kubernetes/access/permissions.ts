@@ -1,6 +1,7 @@
 /**
- * What a service account may do, and a user that another caller acts as: bindings to the roles that Kubernetes has from the start give them the
- * roles of Tutti, which role-rules.ts narrows. All other roles have no effect. Pure.
+ * Resolves the permissions of service accounts and impersonated users. A binding to one of Kubernetes' built-in
+ * ClusterRoles grants the corresponding Tutti role, which role-rules.ts narrows by resource. Bindings to any other role
+ * have no effect. Pure.
  */
 import {
   type ClusterObject,
@@ -18,17 +19,17 @@ import { CLUSTER_ROLES, type ClusterRole } from './role-rules.ts'
 
 export type Account = { readonly namespace: string; readonly account: string }
 
-/** As bindings name it. */
+/** A user name and groups, as the subjects of bindings refer to them. */
 export type User = { readonly name: string; readonly groups: readonly string[] }
 
 export type Rights = Pick<Caller, 'role' | 'namespace' | 'grants'> & {
-  /** The binding's role. Absent: the rights are from no binding. */
+  /** The ClusterRole of the binding. Absent if the permissions do not come from a binding. */
   readonly clusterRole?: ClusterRole
 }
 
 export type BoundCaller = Caller & Pick<Rights, 'clusterRole'>
 
-/** No namespace has this name, so such a caller sees nothing, on nodes of all versions. */
+/** A name that no namespace can have. A caller that is confined to it sees nothing, on nodes of any version. */
 export const NOWHERE = '-'
 const NONE: Rights = { role: 'viewer', namespace: NOWHERE, grants: [] }
 
@@ -44,7 +45,7 @@ export type Subject = { readonly kind: string; readonly name: string; readonly n
 
 type Binding = { readonly rights: Rights; readonly subjects: readonly Subject[] }
 
-/** Null: it has no effect. */
+/** Returns the permissions that a binding grants, or null if the binding has no effect. */
 export const rightsOfBinding = ({ kind, metadata, roleRef }: KubernetesObject): Rights | null => {
   const { kind: roleKind, name } = (roleRef ?? {}) as { readonly kind?: string; readonly name?: string }
   const clusterRole = CLUSTER_ROLES.find(each => each === name)
@@ -52,7 +53,7 @@ export const rightsOfBinding = ({ kind, metadata, roleRef }: KubernetesObject): 
   const given = { ...ROLES[clusterRole], clusterRole }
   if (kind === 'ClusterRoleBinding') return { ...given, namespace: null }
   const namespace = metadata.namespace ?? 'default'
-  // An admin of Tutti is one of the whole cluster.
+  // Tutti's admin role is always cluster-wide, so `cluster-admin` within a namespace maps to operator.
   return given.role === 'admin'
     ? { role: 'operator', grants: EDIT_GRANTS, namespace, clusterRole }
     : { ...given, namespace }
@@ -79,7 +80,7 @@ export const userOf = (account: Account): User => ({
   groups: ['system:serviceaccounts', `system:serviceaccounts:${account.namespace}`, AUTHENTICATED],
 })
 
-const isMeant = (
+const matchesSubject = (
   { name, groups }: User,
   subject: Subject,
   { namespace: own }: Pick<Rights, 'namespace'>,
@@ -92,7 +93,10 @@ const isMeant = (
 
 const rankOf = ({ clusterRole = 'view' }: Rights): number => CLUSTER_ROLES.indexOf(clusterRole)
 
-/** By bindings. `asked`: the namespace that a request is about; null: all, or none. */
+/**
+ * Returns the highest permissions that bindings grant to a user. `target` is the namespace of the request, or null if
+ * the request spans all namespaces or is cluster-scoped.
+ */
 export const boundRights = (state: Pick<State, 'objects'>, user: User, asked: string | null): Rights => {
   let best: Rights | null = null
   const local = asked === null ? [] : ROLE_BINDINGS.list(state, asked)
@@ -100,17 +104,18 @@ export const boundRights = (state: Pick<State, 'objects'>, user: User, asked: st
     const binding = bindingOf(row)
     if (binding === null) continue
     const { rights, subjects } = binding
-    if (!subjects.some(subject => isMeant(user, subject, rights))) continue
+    if (!subjects.some(subject => matchesSubject(user, subject, rights))) continue
     const lead = best === null ? 1 : rankOf(rights) - rankOf(best)
-    // Of two equal ones, that for the whole cluster includes the other.
+    // Between equal roles, prefer the cluster-wide binding, which includes the namespaced one.
     if (lead > 0 || (lead === 0 && rights.namespace === null)) best = rights
   }
   return best ?? NONE
 }
 
 /**
- * For the server, which knows only the roles of Tutti. `view`, `edit` and `admin` give nothing about the cluster itself, such as its nodes, in any
- * API. So they count for one namespace at a time, and only guard.ts widens them to lists of all namespaces.
+ * Converts permissions for the server, which knows only Tutti's roles. `view`, `edit` and `admin` grant nothing
+ * cluster-scoped, such as nodes, in any API. So they are confined to one namespace per request, and only guard.ts
+ * widens them for lists across all namespaces.
  */
 export const confined = (
   { clusterRole, ...rights }: Rights,
@@ -122,14 +127,20 @@ export const confined = (
 
 const ADMIN: Rights = { role: 'admin', namespace: null, grants: [] }
 export const ADMINS = 'system:masters'
-/** The caller on the unix socket of a node. */
+/** The name of the caller on a node's unix socket. */
 export const LOCAL_ADMIN = 'local'
 
-/** Tokens of Tutti and local admins have a role, and no binding is about them. */
+/**
+ * Whether the caller is a Tutti token or a local admin. Those have a role of their own, and bindings do not apply to
+ * them.
+ */
 export const hasOwnRole = (name: string): boolean =>
   name.startsWith('token/') || name.split('/')[0] === LOCAL_ADMIN
 
-/** What a user may do that another caller acts as, or asks about. Tokens of Tutti are users too. */
+/**
+ * Returns the permissions of a user who is impersonated, or is the subject of an access review. Tutti's tokens are the
+ * users `token/NAME`.
+ */
 export const rightsOfUser = (
   state: Pick<State, 'objects' | 'tokens'>,
   user: User,
@@ -142,27 +153,30 @@ export const rightsOfUser = (
   return { role: token.role, namespace: token.namespace ?? null, grants: token.grants ?? [] }
 }
 
-/** Each namespace has an account `default`, whether or not a client has written it. */
+/** Returns the stored ServiceAccount, or null. The account `default` exists in every namespace even without a row. */
 export const accountRow = (
   { objects }: Pick<State, 'objects'>,
   { namespace, account }: Account,
 ): ClusterObject | null => objects.get(`serviceaccounts/${inNamespace(namespace, account)}`) ?? null
 
-/** Null: the caller is no service account. */
+/** Returns null if the caller is not a service account. */
 export const accountOfCaller = ({ name }: Pick<Caller, 'name'>): Account | null => {
   const [, namespace, account] = /^system:serviceaccount:([^:]+):([^:]+)$/.exec(name) ?? []
   return namespace === undefined || account === undefined ? null : { namespace, account }
 }
 
-/** With the rights that the caller has in this namespace. Those of a token are the same everywhere. */
+/**
+ * Returns the caller with its permissions in the target namespace. A Tutti token has the same permissions in every
+ * namespace.
+ */
 export const callerIn = (
   state: Pick<State, 'objects' | 'tokens'>,
   caller: Caller,
-  place: { readonly asked: string | null; readonly nowMs: number },
+  context: { readonly asked: string | null; readonly nowMs: number },
 ): BoundCaller => {
   const { name, impersonation } = caller
   if (impersonation !== undefined)
-    return { ...caller, ...rightsOfUser(state, { name, groups: impersonation.groups }, place) }
+    return { ...caller, ...rightsOfUser(state, { name, groups: impersonation.groups }, context) }
   const account = accountOfCaller(caller)
-  return account === null ? caller : { ...caller, ...boundRights(state, userOf(account), place.asked) }
+  return account === null ? caller : { ...caller, ...boundRights(state, userOf(account), context.asked) }
 }

@@ -1,20 +1,21 @@
 /**
- * What the ClusterRoles `view`, `edit` and `admin` allow, resource by resource, as in the bootstrap policy of Kubernetes 1.32
- * (plugin/pkg/auth/authorizer/rbac/bootstrappolicy). Whatever is not listed takes `cluster-admin`. Pure.
+ * The resources that the ClusterRoles `view`, `edit` and `admin` may read and write, as in the bootstrap policy of
+ * Kubernetes 1.32 (plugin/pkg/auth/authorizer/rbac/bootstrappolicy). Any resource that is not listed requires
+ * `cluster-admin`. Pure.
  */
 
-/** Each includes those before it. */
+/** The built-in ClusterRoles in ascending order: each includes the permissions of the earlier ones. */
 export const CLUSTER_ROLES = ['view', 'edit', 'admin', 'cluster-admin'] as const
 
 export type ClusterRole = (typeof CLUSTER_ROLES)[number]
 
-export const includesRole = (held: ClusterRole, wanted: ClusterRole): boolean =>
-  CLUSTER_ROLES.indexOf(held) >= CLUSTER_ROLES.indexOf(wanted)
+export const includesRole = (held: ClusterRole, required: ClusterRole): boolean =>
+  CLUSTER_ROLES.indexOf(held) >= CLUSTER_ROLES.indexOf(required)
 
 type Rule = {
   readonly read: ClusterRole
   readonly write: ClusterRole
-  /** By API group. */
+  /** Resource names by API group. */
   readonly resources: Readonly<Record<string, readonly string[]>>
 }
 
@@ -39,13 +40,13 @@ const RULES: readonly Rule[] = [
   },
   {
     read: 'view',
-    // Written endpoints can lead a Service into another namespace (CVE-2021-25740).
+    // Writable endpoints could route a Service into another namespace (CVE-2021-25740).
     write: 'cluster-admin',
     resources: {
       '': ['endpoints', 'limitranges', 'namespaces', 'pods/log', 'resourcequotas'],
       apps: ['controllerrevisions'],
       'discovery.k8s.io': ['endpointslices'],
-      // The metrics server adds this to `view`.
+      // In Kubernetes, metrics-server aggregates this rule into `view`.
       'metrics.k8s.io': ['pods'],
     },
   },
@@ -69,12 +70,15 @@ const RULES: readonly Rule[] = [
 
 export type RoleQuestion = {
   readonly group: string
-  /** `pods`, `pods/exec` */
+  /** A resource or subresource, such as `pods` or `pods/exec`. */
   readonly resource: string
   readonly isRead: boolean
 }
 
-/** The status of an object is read with the object, and only controllers write it. */
+/**
+ * Returns the lowest ClusterRole that allows a request. Reading `status` requires the same role as reading the object.
+ * Writing it requires `cluster-admin`, because only controllers do so.
+ */
 export const leastRoleFor = ({ group, resource, isRead }: RoleQuestion): ClusterRole => {
   const name = isRead ? resource.replace(/\/status$/, '') : resource
   const rule = RULES.find(

@@ -1,4 +1,7 @@
-/** Protective settings of Kubernetes objects that no field table covers: labels, annotations, and fields of kinds that are no workloads. Pure. */
+/**
+ * Finds security settings that Tutti cannot enforce, so that admission can reject them or warn. It covers what the
+ * field tables of workloads do not: labels, annotations, and the fields of other kinds. Pure.
+ */
 import { reviewSettings, type SettingsReview, type UnsupportedSetting } from '../../../../scheduler/index.ts'
 import { type Json, type JsonMap, listOf, mapOf } from '../../../api/manifests/json.ts'
 import type { KubernetesObject } from '../core/object.ts'
@@ -10,7 +13,7 @@ const PUBLIC_PORT = {
     'every node opens the port to all addresses; restrict the port in the firewall of the machines, or use the type ClusterIP',
 } as const
 const SOURCE_RANGES = 'service.beta.kubernetes.io/load-balancer-source-ranges'
-/** How the large cloud providers are asked for a load balancer on a private network. */
+/** Matches the annotations that request an internal load balancer from the large cloud providers. */
 const INTERNAL_BALANCER = /(?:load-balancer|lb)-(?:internal|scheme|type)$|internal-load-balancer$/
 
 const isRestricted = (ranges: readonly Json[]): boolean =>
@@ -21,7 +24,7 @@ const restrictsBalancer = (name: string, value: string): boolean => {
   return INTERNAL_BALANCER.test(name) && /^(?:true|internal|0\.0\.0\.0\/0)$/i.test(value)
 }
 
-/** Kubernetes applies these to the type LoadBalancer only. */
+/** Kubernetes applies source ranges and these annotations only to the type LoadBalancer. */
 function* serviceSettings(service: JsonMap): Generator<Setting> {
   const { type, loadBalancerSourceRanges } = mapOf(service, 'spec')
   if (type !== 'LoadBalancer') return

@@ -1,4 +1,8 @@
-/** Server-side apply: a client sends all that it wants of an object, and owns these fields from then on. */
+/**
+ * Server-side apply. A field manager sends its full intent for an object, and then owns the fields that it sent. Fields
+ * that it owned before and now omits are removed, unless another manager owns them. Changing another manager's field is
+ * a conflict, unless the apply is forced.
+ */
 import { compareText } from '../../../../scheduler/index.ts'
 import { isMap, type Json, type JsonMap } from '../../../api/manifests/json.ts'
 import { badRequest, StatusFailure } from '../core/errors.ts'
@@ -25,7 +29,7 @@ import {
   withManagers,
 } from './managers.ts'
 
-/** `schema` null: unknown, then the value is replaced. */
+/** Merges an applied value into the live value. An atomic value, or one without a schema, is replaced. */
 const mergeApplied = (present: Json | undefined, applied: Json, schema: Schema | null): Json => {
   if (schema === null || schema.ownership === 'atomic') return applied
   if (isMap(present) && isMap(applied)) {
@@ -38,33 +42,36 @@ const mergeApplied = (present: Json | undefined, applied: Json, schema: Schema |
   return mergeItems(present, applied, schema)
 }
 
-/** Items of others come first, and those that the client applies stand in its order. */
+/**
+ * Merges an associative list. Applied items appear in the applied order. Every other item stays ahead of the applied
+ * items that followed it.
+ */
 const mergeItems = (present: readonly Json[], applied: readonly Json[], schema: Schema): readonly Json[] => {
   const keyOf = (item: Json): string => itemKey(item, schema)
   const keys = present.map(keyOf)
   const old = new Map(present.map((item, at) => [keys[at]!, item]))
-  const wanted = new Set(applied.map(keyOf))
+  const appliedKeys = new Set(applied.map(keyOf))
   const merged = new Set<string>()
   let next = 0
   const result: Json[] = []
-  const takeOthers = (): void => {
+  const appendOthers = (): void => {
     for (; next < present.length; next++) {
       const key = keys[next]!
-      if (!wanted.has(key)) result.push(present[next]!)
+      if (!appliedKeys.has(key)) result.push(present[next]!)
       else if (!merged.has(key)) return
     }
   }
   for (const item of applied) {
-    takeOthers()
+    appendOthers()
     const key = keyOf(item)
     merged.add(key)
     result.push(mergeApplied(old.get(key), item, isMap(item) ? schema.items : null))
   }
-  takeOthers()
+  appendOthers()
   return result
 }
 
-/** Maps and lists that lose all they had go too. */
+/** Removes fields. A map or list that becomes empty is removed too. */
 const withoutFields = (object: JsonMap, gone: ReadonlySet<FieldPath>, schema: Schema): JsonMap =>
   (withoutParts(object, gone, schema, '') ?? {}) as JsonMap
 
@@ -79,13 +86,13 @@ const withoutParts = (
   const below = (key: string): FieldPath => (path === '' ? key : `${path}${SEPARATOR}${key}`)
   if (isMap(value)) {
     const parts = Object.entries(value)
-    const kept = parts
+    const remaining = parts
       .map(([name, part]) => {
         const own = schema.properties.get(name) ?? schema.items
         return [name, withoutParts(part, gone, own, below(`f:${name}`))] as const
       })
       .filter((entry): entry is readonly [string, Json] => entry[1] !== undefined)
-    return kept.length === 0 && parts.length > 0 ? undefined : Object.fromEntries(kept)
+    return remaining.length === 0 && parts.length > 0 ? undefined : Object.fromEntries(remaining)
   }
   if (!Array.isArray(value)) return value
   const items = (value as readonly Json[])
@@ -95,23 +102,23 @@ const withoutParts = (
   return items.length === 0 && value.length > 0 ? undefined : items
 }
 
-/** Where `kubectl apply` without `--server-side` keeps what it has sent. */
+/** The annotation in which client-side `kubectl apply` records its last configuration. */
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration'
-/** The manager of `kubectl apply --server-side`. */
+/** The field manager of `kubectl apply --server-side`. */
 const KUBECTL = 'kubectl'
 
 export type Applied = {
-  /** Null: the object is new. */
+  /** The live object, or null if the apply creates it. */
   readonly present: KubernetesObject | null
-  /** Only what the client wants. */
+  /** The applied configuration: only the fields that the client has an opinion on. */
   readonly wanted: KubernetesObject
   readonly schema: Schema
   readonly writer: Writer
-  /** Takes fields from other managers. */
+  /** Takes ownership of conflicting fields from other managers. */
   readonly force: boolean
 }
 
-/** The object with the new fields and their owners. Throws 400 and 409. */
+/** Returns the merged object with updated `managedFields`. Throws 400, and 409 on conflicts. */
 export const applied = ({ present, wanted, schema, writer, force }: Applied): KubernetesObject => {
   if (wanted.metadata.managedFields !== undefined) throw badRequest('metadata.managedFields must be nil')
   const live = present === null ? null : withFirstManager(present, schema, writer)
@@ -136,7 +143,7 @@ export const applied = ({ present, wanted, schema, writer, force }: Applied): Ku
     const real = conflicts
       .map(conflict => ({ ...conflict, paths: conflict.paths.filter(path => !allowed.has(path)) }))
       .filter(conflict => conflict.paths.length > 0)
-    if (real.length > 0) throw conflicting(real)
+    if (real.length > 0) throw conflictError(real)
   }
   const isChange =
     difference.changed.size > 0 || difference.removed.size > 0 || !isSameSet(paths, last?.paths)
@@ -145,7 +152,10 @@ export const applied = ({ present, wanted, schema, writer, force }: Applied): Ku
   return withManagers(writer.name === KUBECTL ? withLastApplied(result, wanted) : result, managers)
 }
 
-/** Objects from before the first apply belong to somebody, so that a conflict shows. */
+/**
+ * Assigns the fields of an object without `managedFields` to the manager `before-first-apply`, so that conflicts are
+ * detected.
+ */
 const withFirstManager = (object: KubernetesObject, schema: Schema, writer: Writer): KubernetesObject =>
   managersOf(object).length > 0
     ? object
@@ -154,7 +164,10 @@ const withFirstManager = (object: KubernetesObject, schema: Schema, writer: Writ
 const appliedPaths = (fields: Fields): ReadonlySet<FieldPath> =>
   new Set([...fields].filter(([, { type }]) => type !== 'group').map(([path]) => path))
 
-/** What this manager had applied, and nobody owns now, nor anything below it. */
+/**
+ * Returns the fields to prune: the manager applied them last time, and now no manager owns them or any field below
+ * them.
+ */
 const abandoned = (last: ReadonlySet<FieldPath>, owned: readonly FieldPath[]): ReadonlySet<FieldPath> => {
   const needed = new Set<FieldPath>()
   for (const path of owned)
@@ -169,7 +182,10 @@ const abandoned = (last: ReadonlySet<FieldPath>, owned: readonly FieldPath[]): R
 const isSameSet = (a: ReadonlySet<string>, b: ReadonlySet<string> | undefined): boolean =>
   b !== undefined && a.size === b.size && a.isSubsetOf(b)
 
-/** Fields that still have the values of the last `kubectl apply` without `--server-side`. They move to the new manager. */
+/**
+ * Returns the fields that still have the values of the last client-side `kubectl apply`. They move to the new manager
+ * without a conflict.
+ */
 const unchangedSinceApply = (live: KubernetesObject, schema: Schema): ReadonlySet<FieldPath> => {
   try {
     const last = JSON.parse(live.metadata.annotations?.[LAST_APPLIED] ?? '{}') as JsonMap
@@ -177,12 +193,12 @@ const unchangedSinceApply = (live: KubernetesObject, schema: Schema): ReadonlySe
     const { changed, removed } = differenceOf(fields, fieldsIn(live as JsonMap, schema))
     return appliedPaths(fields).difference(changed).difference(removed)
   } catch {
-    // Any client may write the annotation.
+    // Any client can write the annotation, so it may be invalid JSON.
     return new Set()
   }
 }
 
-/** Keeps the annotation right, so that `kubectl apply` without `--server-side` goes on working. */
+/** Updates the last-applied annotation, if the object has one, so that client-side `kubectl apply` keeps working. */
 const withLastApplied = (object: KubernetesObject, wanted: KubernetesObject): KubernetesObject => {
   if (!object.metadata.annotations?.[LAST_APPLIED]) return object
   const { [LAST_APPLIED]: _, ...annotations } = wanted.metadata.annotations ?? {}
@@ -193,9 +209,9 @@ const withLastApplied = (object: KubernetesObject, wanted: KubernetesObject): Ku
 
 type Conflict = { readonly manager: Manager; readonly paths: readonly FieldPath[] }
 
-const conflicting = (found: readonly Conflict[]): Error => {
+const conflictError = (found: readonly Conflict[]): Error => {
   const conflicts = found
-    .map(({ manager, paths }) => ({ owner: managerText(manager), fields: paths.map(pathText) }))
+    .map(({ manager, paths }) => ({ owner: formatManager(manager), fields: paths.map(pathText) }))
     .toSorted((a, b) => compareText(a.owner, b.owner))
   const causes = conflicts.flatMap(({ owner, fields }) =>
     fields.map(field => ({ reason: 'FieldManagerConflict', message: `conflict with ${owner}`, field })),
@@ -211,7 +227,7 @@ const conflicting = (found: readonly Conflict[]): Error => {
   return new StatusFailure(409, `Apply failed with ${text}`, { details: { causes } })
 }
 
-const managerText = ({ name, operation, apiVersion, subresource }: Manager): string =>
+const formatManager = ({ name, operation, apiVersion, subresource }: Manager): string =>
   [
     JSON.stringify(name),
     ...(subresource === '' ? [] : [`with subresource ${JSON.stringify(subresource)}`]),

@@ -1,11 +1,14 @@
-/** The fields of an object as clients own them: each has a path, and atomic lists and maps are one field. */
+/**
+ * Field sets for server-side apply: flattens an object into the field paths that managers can own. An atomic list or
+ * map is a single field.
+ */
 import { isSame } from '../../../../scheduler/index.ts'
 import { isMap, type Json, type JsonMap } from '../../../api/manifests/json.ts'
 import type { Schema } from '../schema/schema.ts'
 
 /**
- * Parts as `fieldsV1` writes them, joined by SEPARATOR: `f:spec`, `k:{"name":"web"}` for an item with that key, `v:"a"` for an item of a
- * set.
+ * Path elements in the `fieldsV1` format, joined by SEPARATOR: `f:spec` for a field, `k:{"name":"web"}` for a list item
+ * with that key, `v:"a"` for an item of a set.
  */
 export type FieldPath = string
 
@@ -13,8 +16,8 @@ export const SEPARATOR = '\n'
 
 export type Field = {
   /**
-   * `value`: owned as a whole. `item`: of a list or map, with fields of its own. `group`: only has fields. `empty`: a map without fields,
-   * owned as a value until it has some.
+   * `value` is owned as a whole. `item` is an entry of a list or map, and has fields of its own. `group` only contains
+   * fields. `empty` is a map without fields, which is owned like a value until it has some.
    */
   readonly type: 'value' | 'item' | 'group' | 'empty'
   readonly value: Json
@@ -22,7 +25,7 @@ export type Field = {
 
 export type Fields = ReadonlyMap<FieldPath, Field>
 
-/** Never owned: they belong to the server, or say which object it is. */
+/** Fields that no manager owns: the server sets them, or they identify the object. */
 const OWNERLESS = new Set([
   'f:apiVersion',
   'f:kind',
@@ -42,7 +45,7 @@ const OWNERLESS = new Set([
   ].map(name => `f:metadata${SEPARATOR}f:${name}`),
 ])
 
-/** `schema`: of the object. */
+/** Flattens an object, except its status, into fields. `schema` is the object's schema. */
 export const fieldsIn = ({ status, ...object }: JsonMap, schema: Schema): Fields => {
   const fields = new Map<FieldPath, Field>()
   const add = (path: FieldPath, value: Json, schema: Schema | null, isItem: boolean): void => {
@@ -65,7 +68,7 @@ type Part = {
   readonly isItem: boolean
 }
 
-/** Null: it is owned as a whole. */
+/** Returns the direct children of a value, or null if the value is atomic or a scalar. */
 const partsOf = (value: Json, schema: Schema): readonly Part[] | null => {
   if (schema.ownership === 'atomic') return null
   if (isMap(value)) {
@@ -78,17 +81,17 @@ const partsOf = (value: Json, schema: Schema): readonly Part[] | null => {
   return (value as readonly Json[]).map(item => itemPart(item, schema))
 }
 
-/** An item with a longer key is owned as a whole, because the path of every field below it would repeat the key. */
+/** An item with a longer key is treated as atomic, because the path of every field below it would repeat the key. */
 const ITEM_KEY_LENGTH_MAX = 512
 
-/** `schema`: of the list. */
+/** Describes a list item as a child of its list. `schema` is the list's schema. */
 export const itemPart = (item: Json, schema: Schema): Part => {
   const key = itemKey(item, schema)
   const hasParts = isMap(item) && key.length <= ITEM_KEY_LENGTH_MAX
   return { key, value: item, schema: hasParts ? schema.items : null, isItem: true }
 }
 
-/** What makes an item of this list the same in another version of the list. `schema`: of the list. */
+/** Returns the path element that identifies an item across versions of a list. `schema` is the list's schema. */
 export const itemKey = (item: Json, { mapKeys, items }: Schema): string => {
   if (!isMap(item)) return `v:${JSON.stringify(item)}`
   const keys = mapKeys
@@ -98,7 +101,7 @@ export const itemKey = (item: Json, { mapKeys, items }: Schema): string => {
   return `k:${JSON.stringify(Object.fromEntries(keys))}`
 }
 
-/** The parts that the original server writes into every object. They belong to nobody. */
+/** The fields that kube-apiserver serializes even for an empty object. No manager owns them. */
 export const emptyFields = (schema: Schema): Fields => {
   const empty = ({ properties, required }: Schema): JsonMap =>
     Object.fromEntries(
@@ -110,7 +113,9 @@ export const emptyFields = (schema: Schema): Fields => {
   return fieldsIn(empty(schema), schema)
 }
 
-/** A list that has two items with one key, as the original server names it. Null: none has. */
+/**
+ * Finds a list with two items of the same key. Returns kube-apiserver's error message for it, or null if there is none.
+ */
 export const duplicateIn = (value: Json, schema: Schema, path: readonly string[] = []): string | null => {
   const keys = new Set<string>()
   for (const part of partsOf(value, schema) ?? []) {
@@ -124,7 +129,7 @@ export const duplicateIn = (value: Json, schema: Schema, path: readonly string[]
 }
 
 export type Difference = {
-  /** Added, or with another value. */
+  /** Fields that were added, or whose value changed. */
   readonly changed: ReadonlySet<FieldPath>
   readonly removed: ReadonlySet<FieldPath>
 }
@@ -141,7 +146,7 @@ export const differenceOf = (before: Fields, after: Fields): Difference => {
   }
 }
 
-/** `.spec.containers[name="web"].image`, for people. */
+/** Formats a path for messages, such as `.spec.containers[name="web"].image`. */
 export const pathText = (path: FieldPath): string =>
   path
     .split(SEPARATOR)

@@ -1,11 +1,13 @@
-/** Who has written which fields of an object: `metadata.managedFields`. */
+/**
+ * Field managers: reads and writes `metadata.managedFields`, which records which client owns which fields of an object.
+ */
 import { compareText } from '../../../../scheduler/index.ts'
 import { isMap, type Json, type JsonMap } from '../../../api/manifests/json.ts'
 import type { KubernetesObject, ManagedFields } from '../core/object.ts'
 import type { Schema } from '../schema/schema.ts'
 import { type Difference, differenceOf, emptyFields, type FieldPath, fieldsIn, SEPARATOR } from './fields.ts'
 
-/** A field that others lie below. */
+/** The `fieldsV1` key that marks a field as owned when it also has owned children. */
 const SELF = '.'
 
 type Tree = { [key: string]: Tree }
@@ -19,7 +21,7 @@ const treeOf = (paths: ReadonlySet<FieldPath>): JsonMap => {
     const end = path.lastIndexOf(SEPARATOR)
     const above = path.slice(0, Math.max(end, 0))
     const parent = nodeAt(above)
-    // Before the others, as in the original server.
+    // The marker precedes the children, as in kube-apiserver.
     if (paths.has(above)) parent[SELF] = {}
     const node: Tree = {}
     parent[path.slice(end + 1)] = node
@@ -44,7 +46,7 @@ const pathsIn = (tree: Json | undefined): ReadonlySet<FieldPath> => {
 
 export type Manager = {
   readonly name: string
-  /** `Apply`: it gave the whole of what it wants. `Update`: it changed something. */
+  /** `Apply` for server-side apply, and `Update` for any other write. */
   readonly operation: 'Apply' | 'Update'
   readonly apiVersion: string
   readonly subresource: string
@@ -52,7 +54,7 @@ export type Manager = {
   readonly paths: ReadonlySet<FieldPath>
 }
 
-/** The oldest ones become one. */
+/** The limit on `Update` managers. Beyond it, the oldest are merged into one. */
 const UPDATERS_MAX = 10
 const OLD_UPDATERS = 'ancient-changes'
 
@@ -84,18 +86,21 @@ export const isSameManager = (a: Manager, b: Omit<Manager, 'paths' | 'time'>): b
 
 export const withManagers = (object: KubernetesObject, managers: readonly Manager[]): KubernetesObject => {
   const { managedFields, ...metadata } = object.metadata
-  const kept = managers.filter(({ paths }) => paths.size > 0)
-  if (kept.length === 0) return { ...object, metadata }
-  return { ...object, metadata: { ...metadata, managedFields: limited(kept).toSorted(inOrder).map(entryOf) } }
+  const owners = managers.filter(({ paths }) => paths.size > 0)
+  if (owners.length === 0) return { ...object, metadata }
+  return {
+    ...object,
+    metadata: { ...metadata, managedFields: capUpdaters(owners).toSorted(compareManagers).map(entryOf) },
+  }
 }
 
-/** Those that apply come first, then the oldest. */
-const inOrder = (a: Manager, b: Manager): number => compareText(keyOf(a), keyOf(b))
+/** Sorts `Apply` managers first, then by time, oldest first. */
+const compareManagers = (a: Manager, b: Manager): number => compareText(keyOf(a), keyOf(b))
 
 const keyOf = ({ operation, time = '', name, apiVersion, subresource }: Manager): string =>
   [operation, time, name, apiVersion, subresource].join(' ')
 
-const limited = (managers: readonly Manager[]): readonly Manager[] => {
+const capUpdaters = (managers: readonly Manager[]): readonly Manager[] => {
   const updaters = managers.filter(({ operation }) => operation === 'Update')
   if (updaters.length <= UPDATERS_MAX) return managers
   const sorted = updaters.toSorted((a, b) => ((a.time ?? '') < (b.time ?? '') ? -1 : 1))
@@ -105,7 +110,7 @@ const limited = (managers: readonly Manager[]): readonly Manager[] => {
   return [...managers.filter(manager => !old.has(manager)), { ...last, name: OLD_UPDATERS, paths }]
 }
 
-/** Others no longer own what this write has changed or removed. */
+/** Removes from a manager the fields that another manager's write changed or removed. */
 export const dispossessed = (manager: Manager, { changed, removed }: Difference): Manager => {
   const paths = manager.paths.difference(changed).difference(removed)
   return paths.size === manager.paths.size ? manager : { ...manager, paths }
@@ -114,11 +119,13 @@ export const dispossessed = (manager: Manager, { changed, removed }: Difference)
 export type Writer = {
   readonly name: string
   readonly time: string
-  /** `scale`: the write went there. Absent: to the object itself. */
+  /** The subresource that was written, such as `scale`. Absent for a write to the object itself. */
   readonly subresource?: string
 }
 
-/** The object with the fields that a create, update or patch has changed in the name of their writer. */
+/**
+ * Updates `managedFields` after a create, update or patch: the writer becomes the owner of the fields that it changed.
+ */
 export const trackUpdate = (
   before: KubernetesObject | null,
   after: KubernetesObject,
@@ -126,23 +133,23 @@ export const trackUpdate = (
   { name, time, subresource = '' }: Writer,
 ): KubernetesObject => {
   const sent = after.metadata.managedFields
-  // A client may reset them with an empty list, or edit them.
+  // A client may edit `managedFields`, or reset it by sending an empty list or one empty entry.
   const isReset = sent !== undefined && (sent.length === 0 || (sent.length === 1 && !sent[0]!.operation))
   const known = isReset ? [] : managersOf(sent === undefined && before !== null ? before : after)
-  // Nobody asked for managed fields yet.
+  // An existing object without managers is not tracked until its first apply.
   if (known.length === 0 && before !== null) return withManagers(after, [])
   const old = before === null ? emptyFields(schema) : fieldsIn(before as JsonMap, schema)
   const difference = differenceOf(old, fieldsIn(after as JsonMap, schema))
   if (difference.changed.size === 0 && difference.removed.size === 0) return withManagers(after, known)
   const { apiVersion } = after
   const own = { name: name || 'unknown', operation: 'Update', apiVersion, subresource } as const
-  const present = known.find(manager => isSameManager(manager, own))
+  const existing = known.find(manager => isSameManager(manager, own))
   const others = known
-    .filter(manager => manager !== present)
+    .filter(manager => manager !== existing)
     .map(manager => dispossessed(manager, difference))
-  const paths = (present?.paths ?? new Set<FieldPath>())
+  const paths = (existing?.paths ?? new Set<FieldPath>())
     .difference(difference.removed)
     .union(difference.changed)
   const isWriter = difference.changed.size > 0
-  return withManagers(after, [...others, { ...own, paths, time: isWriter ? time : present?.time }])
+  return withManagers(after, [...others, { ...own, paths, time: isWriter ? time : existing?.time }])
 }

@@ -1,4 +1,4 @@
-/** Reads the body of a write: the bytes within a limit, and the document in them. */
+/** Reads a request body within a size limit, and decodes it as JSON, YAML or protobuf. */
 
 import { setImmediate } from 'node:timers/promises'
 import { memoized } from '../../../../scheduler/index.ts'
@@ -9,40 +9,46 @@ import { apiVersionOf, type KindNames } from '../core/kind.ts'
 import { schemaOf } from '../schema/schema.ts'
 import { assertWithinLimits, decodeJson, duplicatesIn, parseJson } from './json.ts'
 
-/** As the original server has it. */
+/** The same limit as in kube-apiserver. */
 const BODY_BYTES_MAX = 3 * 1024 * 1024
 
-/** The same for each attempt to answer a request. Throws 413. */
+/** Reads the body. A retry of the same request gets the same bytes. Throws 413. */
 export const bytesOf = async ({ headers, bytes }: Pick<ApiRequest, 'headers' | 'bytes'>): Promise<Buffer> => {
   if (Number(headers['content-length'] ?? 0) > BODY_BYTES_MAX) throw tooLarge(BODY_BYTES_MAX)
   return collect(bytes)
 }
 
-/** By the reader, because each attempt may have its own copy of the request. */
+/** Memoized by the request's `bytes` function, because each retry may have its own copy of the request. */
 const collect = memoized(async (bytes: ApiRequest['bytes']): Promise<Buffer> => {
-  const pieces: Uint8Array[] = []
+  const chunks: Uint8Array[] = []
   let count = 0
-  for await (const piece of bytes()) {
-    count += piece.byteLength
+  for await (const chunk of bytes()) {
+    count += chunk.byteLength
     if (count > BODY_BYTES_MAX) throw tooLarge(BODY_BYTES_MAX)
-    pieces.push(piece)
+    chunks.push(chunk)
   }
-  return Buffer.concat(pieces)
+  return Buffer.concat(chunks)
 })
 
 /** Decoding a larger body may take tens of milliseconds. */
 const LARGE_BODY_BYTES = 16 * 1024
 
-/** Call it after a pass over the body. For a large one, it lets heartbeats go out before the next pass. */
+/**
+ * Call this after each pass over a body. For a large body it yields to the event loop, so that heartbeats are not
+ * delayed.
+ */
 export const pauseAfter = async ({ byteLength }: Buffer): Promise<void> => {
   if (byteLength > LARGE_BODY_BYTES) await setImmediate()
 }
 
-/** `application/json` of `application/json; charset=utf-8`. */
+/** The Content-Type without its parameters, such as `application/json`. */
 export const mediaTypeOf = ({ headers }: ApiRequest): string =>
   (headers['content-type'] ?? '').split(';', 1)[0]!.trim().toLowerCase()
 
-/** JSON is YAML, and kubectl sends it for server-side apply. Its own parser is a hundred times faster. Throws an Error. */
+/**
+ * Tries the JSON parser first, which is a hundred times faster: JSON is valid YAML, and kubectl sends JSON for
+ * server-side apply. Throws an Error.
+ */
 export const parseYamlOrJson = async (bytes: Buffer): Promise<unknown> => {
   let value: unknown
   try {
@@ -58,7 +64,7 @@ export const parseYamlOrJson = async (bytes: Buffer): Promise<unknown> => {
 
 const PARSE_ERROR = "couldn't get version/kind; json parse error"
 
-/** Nearly all clients send JSON. The others are loaded when one needs them. */
+/** Parsers by media type. Nearly all clients send JSON, so the other parsers are loaded on first use. */
 const PARSERS: Readonly<Record<string, (bytes: Buffer) => unknown>> = {
   'application/json': bytes => {
     try {
@@ -72,7 +78,9 @@ const PARSERS: Readonly<Record<string, (bytes: Buffer) => unknown>> = {
     assertWithinLimits(await (await import('./protobuf/protobuf.ts')).parseProtobuf(bytes)),
 }
 
-/** The object in a body. Its `apiVersion` and `kind` may be absent. Throws 400 and 415. */
+/**
+ * Decodes the body as an object of the given kind. An absent `apiVersion` or `kind` is filled in. Throws 400 and 415.
+ */
 export const documentIn = async (request: ApiRequest, bytes: Buffer, names: KindNames): Promise<JsonMap> => {
   const map = await mapIn(request, bytes, names)
   const { apiVersion = apiVersionOf(names), kind = names.kind } = map
@@ -85,7 +93,10 @@ export const documentIn = async (request: ApiRequest, bytes: Buffer, names: Kind
   throw badRequest(`${kind} in version "${version}" cannot be handled as a ${names.kind}: ${why}`)
 }
 
-/** The same of any `apiVersion`: each group has options of its own with the same fields. */
+/**
+ * Decodes the body without checking `apiVersion` and `kind`. Options such as DeleteOptions exist in every API group
+ * with the same fields.
+ */
 export const mapIn = async (request: ApiRequest, bytes: Buffer, { kind }: KindNames): Promise<JsonMap> => {
   const parse = PARSERS[mediaTypeOf(request) || 'application/json']
   if (parse === undefined) throw unsupportedMediaType(Object.keys(PARSERS))

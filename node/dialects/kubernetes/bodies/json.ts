@@ -1,15 +1,15 @@
-/** JSON as clients send it. */
+/** Parses JSON bodies within limits, with the error messages of Go's decoder, and finds duplicate keys. */
 import { findExcess, findJsonExcess } from '../../../api/requests/body-limits.ts'
 
-/** Deeper than any object. A recursive reader could take much more. */
+/** The nesting limit: deeper than any real object, and far below what would overflow a recursive reader. */
 export const DEPTH_MAX = 200
 
 const UTF8 = new TextDecoder('utf-8', { fatal: true })
 
-/** Throws an Error that says what is wrong, in the words of the original server where they are known. */
+/** Throws an Error, with kube-apiserver's message where that is known. */
 export const parseJson = (bytes: Uint8Array): unknown => assertWithinLimits(decodeJson(bytes))
 
-/** As `parseJson`, without the limits on single lists and keys. */
+/** Like `parseJson`, but without the limits on individual lists and keys. */
 export const decodeJson = (bytes: Uint8Array): unknown => {
   const text = UTF8.decode(bytes)
   const excess = findJsonExcess(text, DEPTH_MAX)
@@ -17,7 +17,7 @@ export const decodeJson = (bytes: Uint8Array): unknown => {
   return parsed(text)
 }
 
-/** Throws an Error that names the limit. */
+/** Throws an Error that names the exceeded limit. */
 export const assertWithinLimits = <Document>(document: Document): Document => {
   const excess = findExcess(document, DEPTH_MAX)
   if (excess !== null) throw new Error(excess)
@@ -29,11 +29,11 @@ const parsed = (text: string): unknown => {
     return JSON.parse(text)
   } catch (thrown) {
     const { message } = thrown as Error
-    throw new Error(originalWords(text, message) ?? message, { cause: thrown })
+    throw new Error(toGoMessage(text, message) ?? message, { cause: thrown })
   }
 }
 
-/** What the engine expected, and how Go says it. */
+/** Maps V8's syntax errors to the wording of Go's encoding/json. */
 const EXPECTATIONS: readonly (readonly [RegExp, string])[] = [
   [/^Expected ',' or '}' after property/, 'after object key:value pair'],
   [/^Expected (double-quoted )?property name/, 'looking for beginning of object key string'],
@@ -43,7 +43,7 @@ const EXPECTATIONS: readonly (readonly [RegExp, string])[] = [
   [/^Unexpected token/, 'looking for beginning of value'],
 ]
 
-const originalWords = (text: string, message: string): string | null => {
+const toGoMessage = (text: string, message: string): string | null => {
   if (/^Unexpected end|^Unterminated/.test(message)) return 'unexpected end of JSON input'
   const expected = EXPECTATIONS.find(([pattern]) => pattern.test(message))?.[1]
   const position = /at position (\d+)/.exec(message)?.[1]
@@ -57,33 +57,33 @@ const originalWords = (text: string, message: string): string | null => {
 
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],:]/g
 
-/** `spec.containers[0].image`. The text is valid JSON. */
+/** Returns the paths of duplicate keys, such as `spec.containers[0].image`. The text must be valid JSON. */
 export const duplicatesIn = (text: string): readonly string[] => {
   const duplicates: string[] = []
-  /** The objects and lists around the present place. `names` null: a list. */
-  const around: { readonly names: Set<string> | null; readonly path: string; place: string | number }[] = []
+  /** The stack of enclosing objects and lists. `names` is null for a list, and `key` is the current key or index. */
+  const stack: { readonly names: Set<string> | null; readonly path: string; key: string | number }[] = []
   const pathHere = (): string => {
-    const inner = around.at(-1)
+    const inner = stack.at(-1)
     if (inner === undefined) return ''
-    if (inner.names === null) return `${inner.path}[${inner.place}]`
-    return inner.path === '' ? String(inner.place) : `${inner.path}.${inner.place}`
+    if (inner.names === null) return `${inner.path}[${inner.key}]`
+    return inner.path === '' ? String(inner.key) : `${inner.path}.${inner.key}`
   }
   let isName = false
   for (const [token] of text.matchAll(TOKEN)) {
-    const inner = around.at(-1)
+    const inner = stack.at(-1)
     if (token === '{' || token === '[') {
       isName = token === '{'
-      around.push({ names: isName ? new Set() : null, path: pathHere(), place: 0 })
+      stack.push({ names: isName ? new Set() : null, path: pathHere(), key: 0 })
     } else if (token === '}' || token === ']') {
-      around.pop()
+      stack.pop()
       isName = false
     } else if (token === ',') {
       isName = inner!.names !== null
-      if (!isName) (inner!.place as number)++
+      if (!isName) (inner!.key as number)++
     } else if (token === ':') isName = false
     else if (isName) {
       const name = JSON.parse(token) as string
-      inner!.place = name
+      inner!.key = name
       if (inner!.names!.has(name)) duplicates.push(pathHere())
       inner!.names!.add(name)
     }

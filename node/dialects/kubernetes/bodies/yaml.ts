@@ -1,4 +1,7 @@
-/** YAML as the original server reads it: `yes` and `on` are true, dates and times are texts. The parser is slow, so limits come first. */
+/**
+ * Parses YAML as kube-apiserver does: `yes` and `on` are booleans, and dates and times are strings. The parser is slow,
+ * so limits are checked before and during parsing.
+ */
 import {
   Composer,
   CST,
@@ -15,15 +18,20 @@ import {
 import { BODY_VALUES_MAX, TOO_MANY_VALUES } from '../../../api/requests/body-limits.ts'
 import { assertWithinLimits, DEPTH_MAX } from './json.ts'
 
-/** Room for a Secret of 1 MiB in base64. It also bounds the text of all scalars with their aliases expanded. */
+/**
+ * Large enough for a Secret of 1 MiB in base64. It also bounds the total length of all scalars after alias expansion.
+ */
 const LENGTH_MAX = 1.5 * 1024 * 1024
-/** Words, signs and line ends. Each costs the parser several microseconds and an object. */
+/**
+ * The limit on lexer tokens: scalars, indicators and line breaks. Each costs the parser several microseconds and an
+ * allocation.
+ */
 const TOKENS_MAX = 20_000
-/** The lines of a block scalar are one token, but the parser makes objects for each. */
+/** A block scalar is one token, but the parser allocates objects for each of its lines. */
 const LINES_MAX = 50_000
-/** Of all double-quoted scalars. The parser makes an object for each of their characters. */
+/** The total length of double-quoted scalars. The parser allocates an object for each of their characters. */
 const QUOTED_LENGTH_MAX = 256 * 1024
-/** Anchors and aliases together. The parser searches all of them for each alias. */
+/** The limit on anchors plus aliases. The parser searches all of them for each alias. */
 const REFERENCES_MAX = 1_000
 
 const UTF8 = new TextDecoder('utf-8', { fatal: true })
@@ -40,7 +48,7 @@ const OPTIONS = {
       tag => typeof tag === 'string' || !(TYPED.has(tag.tag) || ('format' in tag && tag.format === 'TIME')),
     ),
   stringKeys: true,
-  // The parser would compare each key with every other.
+  // The parser's own check is quadratic. `checkUniqueKeys` replaces it.
   uniqueKeys: false,
   logLevel: 'error',
 } as const
@@ -55,7 +63,7 @@ class Malformed extends Error {
   }
 }
 
-/** Throws an Error that says what is wrong. */
+/** Throws an Error if the text is malformed or exceeds a limit. */
 export const parseYaml = (bytes: Uint8Array): unknown => {
   const text = UTF8.decode(bytes)
   try {
@@ -65,15 +73,15 @@ export const parseYaml = (bytes: Uint8Array): unknown => {
     checkExpansion(document)
     return assertWithinLimits(document.toJS({ maxAliasCount: -1 }))
   } catch (cause) {
-    const place = cause instanceof Malformed ? formatPlace(text, cause.offset) : ''
-    throw new Error(`yaml: ${(cause as Error).message}${place}`, { cause })
+    const position = cause instanceof Malformed ? formatPosition(text, cause.offset) : ''
+    throw new Error(`yaml: ${(cause as Error).message}${position}`, { cause })
   }
 }
 
 const tooMany = (max: number, things: string): string =>
   `the body has more than ${max} ${things}; send larger documents as JSON`
 
-const formatPlace = (text: string, offset: number): string => {
+const formatPosition = (text: string, offset: number): string => {
   const lines = text.slice(0, offset).split('\n')
   return ` at line ${lines.length}, column ${lines.at(-1)!.length + 1}`
 }
@@ -83,7 +91,8 @@ type Source = number | readonly [number, number] | { readonly offset: number }
 const compose = (text: string): Document.Parsed => {
   const composer = new Composer(OPTIONS)
   let first: Malformed | null = null
-  // The parser has no option for this. Its own listener creates an Error with a stack trace for every mistake.
+  // Replace the composer's error listener, for which it has no option. The default one creates an Error with a stack
+  // trace for every mistake.
   Object.assign(composer, {
     onError: (source: Source, _code: string, message: string, isWarning?: boolean): void => {
       const offset = typeof source === 'number' ? source : 'offset' in source ? source.offset : source[0]
@@ -105,7 +114,7 @@ function* tokenize(text: string): Generator<CST.Token> {
   }
   let [count, quotedLength] = [0, 0]
   for (const lexeme of new Lexer().lex(text)) {
-    // The lexer announces each scalar with a marker.
+    // The lexer emits a marker before each scalar, which is not counted.
     if (lexeme !== CST.SCALAR && ++count > TOKENS_MAX) throw new Error(tooMany(TOKENS_MAX, 'tokens'))
     if (lexeme.startsWith('"')) quotedLength += lexeme.length
     if (quotedLength > QUOTED_LENGTH_MAX)
@@ -121,7 +130,7 @@ type Size = { readonly values: number; readonly length: number }
 
 /** Rejects duplicate keys, and documents that are too large with their aliases expanded ("billion laughs"), without expanding any. */
 const checkExpansion = (document: Document.Parsed): void => {
-  /** Null: the anchor's own content is being measured. */
+  /** The expanded size of each anchor, or null while the anchor's own content is being measured. */
   const anchors = new Map<string, Size | null>()
   let [values, length, references] = [0, 0, 0]
   const add = (size: Size): void => {

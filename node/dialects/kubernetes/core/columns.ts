@@ -1,4 +1,4 @@
-/** The columns that nearly every kind has in `kubectl get`, and how its tables write a span of time. */
+/** The table columns that nearly every kind has in `kubectl get`, and formatters for cells such as durations. */
 import { mapOf } from '../../../api/manifests/json.ts'
 import type { Column } from './kind.ts'
 
@@ -9,31 +9,36 @@ export const AGE: Column = {
   cell: ({ metadata }, nowMs) => ageOf(metadata.creationTimestamp, nowMs),
 }
 
-/** Kinds list only their own columns. A list that has `NAME` is complete, because some kinds put it elsewhere. */
+/**
+ * Adds `NAME` and `AGE` to a kind's own columns. Columns that already include `NAME` are returned unchanged, because
+ * some kinds have another order.
+ */
 export const withCommonColumns = (columns: readonly Column[]): readonly Column[] => {
   if (columns.some(({ name }) => name === NAME.name)) return columns
   const [narrow, wide] = [columns.filter(({ isWide }) => !isWide), columns.filter(({ isWide }) => isWide)]
   return [NAME, ...narrow, AGE, ...wide]
 }
 
-/** `a,b,c + 2 more...` Empty: there is none. */
+/** Formats a truncated list, such as `a,b,c + 2 more...`. Returns an empty string for an empty list. */
 export const shortList = (texts: readonly string[], max: number, separator = ','): string =>
   texts.slice(0, max).join(separator) + (texts.length > max ? ` + ${texts.length - max} more...` : '')
 
-/** `app=web,tier=front` */
+/** Formats labels as `app=web,tier=front`. */
 export const labelsText = (labels: unknown): string =>
   Object.entries(mapOf(labels))
     .map(([key, value]) => `${key}=${value}`)
     .sort()
     .join(',') || '<none>'
 
-/** How long ago `time` was, as `kubectl get` writes it: `5m12s`. */
+/** Formats the time since `time` as `kubectl get` does, such as `5m12s`. */
 export const ageOf = (time: string | null | undefined, nowMs: number): string =>
   time == null ? '<unknown>' : spanOf(nowMs - Date.parse(time))
 
 const [MINUTE, HOUR, DAY, YEAR] = [60, 3_600, 86_400, 31_536_000]
 
-/** Its two largest units while the first is small: `90s`, `5m12s`, `47h`, `3d4h`. */
+/**
+ * Formats a duration in one unit, or in two while the count of the larger unit is small: `90s`, `5m12s`, `47h`, `3d4h`.
+ */
 export const spanOf = (ms: number): string => {
   const seconds = Math.trunc(ms / 1_000)
   if (seconds < -1) return '<invalid>'

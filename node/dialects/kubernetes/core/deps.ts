@@ -1,4 +1,4 @@
-/** What the routes of Kubernetes' API need from the node. */
+/** The dependencies that the node injects into the Kubernetes API. */
 import type { DialectDeps } from '../../../api/dialect.ts'
 
 export type KubernetesDeps = DialectDeps

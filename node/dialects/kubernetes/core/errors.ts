@@ -1,4 +1,4 @@
-/** Kubernetes' form of an error: a `Status`, whose message its clients print. */
+/** Errors in Kubernetes' format: a `Status` object, whose message clients print. */
 
 import { type JsonMap, omitUnset } from '../../../api/manifests/json.ts'
 import { InvalidDocument } from '../../../api/manifests/shared-workload.ts'
@@ -6,23 +6,23 @@ import { json, type Reply } from '../../../api/requests/reply.ts'
 import { type ErrorCode, Failure } from '../../../diagnostics/errors.ts'
 import { type FieldProblem, type KindNames, resourceName } from './kind.ts'
 
-type StatusText = {
+type StatusFields = {
   readonly code: number
-  /** `NotFound`: clients compare it. */
+  /** The machine-readable reason, such as `NotFound`, which clients compare. */
   readonly reason: string
   readonly message: string
   readonly details?: JsonMap
   readonly metadata?: JsonMap
 }
 
-/** An error with a status of its own. `code`: of HTTP. */
+/** A failure that carries its own `Status`. `code` is the HTTP status code. */
 export class StatusFailure extends Failure {
-  readonly status: StatusText
+  readonly status: StatusFields
 
   constructor(
     code: keyof typeof CODES,
     message: string,
-    more: Partial<Pick<StatusText, 'reason' | 'details' | 'metadata'>> = {},
+    more: Partial<Pick<StatusFields, 'reason' | 'details' | 'metadata'>> = {},
   ) {
     super(CODES[code], message)
     this.status = { code, reason: REASONS[code]!, message, ...more }
@@ -44,7 +44,7 @@ const CODES = {
   504: 'E_TIMEOUT',
 } as const satisfies Readonly<Record<number, ErrorCode>>
 
-export const statusOf = ({ code, reason, message, details, metadata = {} }: StatusText): JsonMap => ({
+export const statusOf = ({ code, reason, message, details, metadata = {} }: StatusFields): JsonMap => ({
   kind: 'Status',
   apiVersion: 'v1',
   metadata,
@@ -65,7 +65,7 @@ export const kubernetesError = (failure: Failure, status: number): Reply => {
   return json(statusOf({ code: status, reason: REASONS[status] ?? 'InternalError', message: text }), status)
 }
 
-/** Of a path that the server does not have, or not for this method. */
+/** kube-apiserver's messages for an unknown path, and for an unsupported method. */
 const UNKNOWN_PATHS: Readonly<Record<number, string>> = {
   404: 'the server could not find the requested resource',
   405: 'the server does not allow this method on the requested resource',
@@ -95,7 +95,7 @@ const detailsOf = ({ group, plural }: Pick<KindNames, 'group' | 'plural'>, name:
 export const notFound = (kind: KindNames, name: string): Failure =>
   new StatusFailure(404, `${resourceName(kind)} "${name}" not found`, { details: detailsOf(kind, name) })
 
-/** The kind has no such verb. */
+/** The 405 for a verb that the kind does not support. */
 export const notAllowed = (kind: KindNames): Failure =>
   new StatusFailure(405, UNKNOWN_PATHS[405]!, { details: detailsOf(kind, '') })
 
@@ -105,13 +105,13 @@ export const alreadyExists = (kind: KindNames, name: string): Failure =>
     details: detailsOf(kind, name),
   })
 
-/** `why`: a sentence without a full stop. */
+/** `why` is a sentence without a final period. */
 export const conflict = (kind: KindNames, name: string, why: string): Failure =>
   new StatusFailure(409, `Operation cannot be fulfilled on ${resourceName(kind)} "${name}": ${why}`, {
     details: detailsOf(kind, name),
   })
 
-/** Another client has written the object first. */
+/** The 409 of optimistic concurrency control: another client wrote the object first. */
 export const modified = (kind: KindNames, name: string): Failure =>
   conflict(
     kind,
@@ -130,7 +130,7 @@ export const unsupportedMediaType = (accepted: readonly string[]): Failure =>
     `the body of the request was in an unknown format - accepted media types include: ${accepted.join(', ')}`,
   )
 
-/** `why`: a sentence without a full stop. */
+/** `why` is a sentence without a final period. */
 export const forbidden = (kind: KindNames, name: string, why: string): Failure =>
   new StatusFailure(403, `${resourceName(kind)}${name === '' ? '' : ` "${name}"`} is forbidden: ${why}`, {
     details: detailsOf(kind, name),
@@ -149,7 +149,10 @@ export const invalid = (
   })
 }
 
-/** For `catch`: what a namespace does not allow, and what the common check of specs finds, as clients know it. Other errors stay as they are. */
+/**
+ * Creates a `catch` handler that converts Tutti's validation errors to 422, and violations of a namespace's limits to
+ * 403. It rethrows other errors unchanged.
+ */
 export const asStatus =
   (kind: KindNames, name: string) =>
   (thrown: unknown): never => {

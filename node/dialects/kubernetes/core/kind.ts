@@ -1,6 +1,7 @@
 /**
- * A kind of objects: how they are made from the rows of the state, and what changes them. The verbs, such as list, watch and patch, are
- * the same for all kinds (requests/).
+ * The `Kind` interface, which every resource of the API implements: how its objects are rendered from the rows of the
+ * cluster state, and how writes change those rows. The verbs, such as list, watch and patch, are implemented once for
+ * all kinds, in requests/.
  */
 import type { EntryChanges, State } from '../../../../scheduler/index.ts'
 import { omitUndefined } from '../../../api/manifests/json.ts'
@@ -10,54 +11,60 @@ import type { Handler, Method } from '../../../api/requests/route.ts'
 import type { KubernetesDeps } from './deps.ts'
 import type { KubernetesObject } from './object.ts'
 
-/** How clients name it. */
+/** The group, version, kind and resource names by which clients address a kind. */
 export type KindNames = {
-  /** `apps`; empty: the core group. */
+  /** The API group, such as `apps`. Empty for the core group. */
   readonly group: string
   readonly version: string
-  /** `Deployment` */
+  /** For example `Deployment`. */
   readonly kind: string
-  /** `deployments` */
+  /** The resource name, such as `deployments`. */
   readonly plural: string
   readonly shortNames?: readonly string[]
-  /** `all`: `kubectl get all` shows it. */
+  /** With the category `all`, `kubectl get all` lists the kind. */
   readonly categories?: readonly string[]
-  /** False: its objects belong to the cluster. */
+  /** False for a cluster-scoped kind. */
   readonly isNamespaced: boolean
 }
 
 /** A column of `kubectl get`. */
 export type Column = {
   readonly name: string
-  /** Absent: a text. */
+  /** Defaults to string. */
   readonly type?: 'integer' | 'boolean'
-  /** `name`: what it holds can be named in other commands. */
+  /** The format `name` marks the column that holds the object's name. */
   readonly format?: 'name'
-  /** Only `-o wide` shows it. */
+  /** The column appears only with `-o wide`. */
   readonly isWide?: true
   cell(object: KubernetesObject, nowMs: number): string | number | boolean
 }
 
-/** Null: the object does not exist before or after. Both may be null: then the change means no client. */
+/**
+ * `before` is null for a created object, and `after` for a deleted one. If both are null, clients do not see the
+ * change.
+ */
 export type ObjectChange = {
   readonly before: KubernetesObject | null
   readonly after: KubernetesObject | null
 }
 
-/** Objects of the same name are the same one. */
+/** Pairs the objects of two lists by name. */
 export function* changesBetween(
   before: readonly KubernetesObject[],
   after: readonly KubernetesObject[],
 ): Generator<ObjectChange> {
-  const former = new Map(before.map(object => [object.metadata.name, object]))
+  const previous = new Map(before.map(object => [object.metadata.name, object]))
   for (const object of after) {
-    yield { before: former.get(object.metadata.name) ?? null, after: object }
-    former.delete(object.metadata.name)
+    yield { before: previous.get(object.metadata.name) ?? null, after: object }
+    previous.delete(object.metadata.name)
   }
-  for (const object of former.values()) yield { before: object, after: null }
+  for (const object of previous.values()) yield { before: object, after: null }
 }
 
-/** What an entry has done to objects that are made of one row each. `objectOf` null: the row shows no object. */
+/**
+ * Lists the changes that a log entry made to objects that are rendered from one row each. `objectOf` returns null for a
+ * row that has no object.
+ */
 export function* changesOfRows<Name extends TableName>(
   { changes }: EntryChanges,
   table: Name,
@@ -79,39 +86,47 @@ type RowOf<Name extends TableName> = NonNullable<
 
 export type WriteInput = {
   readonly request: ApiRequest
-  /** The whole object as the client wants it: checked against the schema, with defaults, without output such as `status`. */
+  /**
+   * The complete desired object: checked against the schema, with defaults, and without server output such as `status`.
+   */
   readonly document: KubernetesObject
-  /** As clients read it now; null: it is new. */
+  /** The current object as clients read it, or null for a create. */
   readonly before: KubernetesObject | null
-  /** The client's `resourceVersion`, for `checkIndex`. 0: it must not exist. Null: any. */
+  /**
+   * The optimistic lock: the log index of the expected `resourceVersion`. 0 requires that the object does not exist,
+   * and null disables the check.
+   */
   readonly lock: number | null
-  /** All checks are made, and nothing is written. */
+  /** Runs all checks, but writes nothing. */
   readonly isDryRun: boolean
 }
 
 export type RemoveInput = {
   readonly request: ApiRequest
   readonly object: KubernetesObject
-  /** Null: as the object says. */
+  /** Null to use the object's own grace period. */
   readonly graceSeconds: number | null
-  /** What it owns goes too; `Orphan`: it stays. */
+  /** Dependents are deleted too, unless the policy is `Orphan`. */
   readonly propagation: 'Background' | 'Foreground' | 'Orphan'
   readonly isDryRun: boolean
 }
 
 export type Subresource = {
-  /** `scale`, `log`: below the object's own path. */
+  /** The path segment after the object's name, such as `scale` or `log`. */
   readonly name: string
   readonly method: Method
-  /** For discovery: the verb, and the kind of the document that it takes or returns. */
+  /** For discovery: the verb, and the kind of the request and response bodies if it differs from the object's kind. */
   readonly verb: 'get' | 'create' | 'update' | 'patch'
   readonly answers?: { readonly group: string; readonly version: string; readonly kind: string }
   readonly access: Access
-  /** `params`: `namespace`, `name`. */
+  /** The handler gets the path parameters `namespace` and `name`. */
   readonly handler: Handler
 }
 
-/** GET, PUT and PATCH of a part of objects. `answers`: the kind of its documents, if it has one of its own. */
+/**
+ * Creates the GET, PUT and PATCH routes of a subresource. `bodyKind` is the kind of its documents, if it has one of its
+ * own.
+ */
 export const partVerbs = (
   name: string,
   access: Kind['access'],
@@ -131,44 +146,48 @@ const METHODS = { get: 'GET', update: 'PUT', patch: 'PATCH' } as const
 
 export type Kind = KindNames & {
   readonly access: { readonly read: Access; readonly write: Access }
-  /** Beside `NAME` and `AGE` (columns.ts). */
+  /** The table columns besides `NAME` and `AGE` (columns.ts). */
   readonly columns: readonly Column[]
   /**
-   * In any order. `namespace` null: all. A long list is read with pauses, in which the state may change: take all rows before the
-   * first object, and leave out an object whose other rows have gone.
+   * Lists the objects in any order. `namespace` is null for all namespaces. The caller yields to the event loop during
+   * a long list, so the state may change meanwhile. So collect all rows before producing the first object, and skip an
+   * object whose related rows were deleted.
    */
   list(state: State, namespace: string | null): Iterable<KubernetesObject>
   get(state: State, namespace: string, name: string): KubernetesObject | null
   /**
-   * Its objects are made for each request, by asking nodes: what `list` and `get` find then. No watch tells of changes. `namespace` null: all.
-   * Absent: the state says it all.
+   * For kinds that are not derived from the state, such as metrics: queries the nodes for one request, and returns
+   * `list` and `get` over the result. Such kinds cannot be watched. `namespace` is null for all namespaces.
    */
   measure?(request: ApiRequest, namespace: string | null): Promise<Pick<Kind, 'list' | 'get'>>
-  /** What an entry of the log has done to its objects. `state` is that entry's or a newer one. */
+  /** Lists the changes that a log entry made to objects of this kind. `state` is at that entry or later. */
   changes(state: State, entry: EntryChanges): Iterable<ObjectChange>
-  /** Objects of the caller's namespace that it may neither see nor change. Absent: there are none. */
+  /**
+   * Whether the caller may neither read nor write an object, although it is in the caller's namespace. Defaults to
+   * false.
+   */
   isHiddenFrom?(
     caller: ApiRequest['caller'],
     object: { readonly name: string; readonly namespace?: string },
   ): boolean
-  /** Adds what only some callers may read, such as the values of a secret. Absent: nothing. */
+  /** Adds the fields that only some callers may read, such as the values of a Secret. */
   reveal?(request: ApiRequest, object: KubernetesObject): Promise<KubernetesObject>
-  /** The columns show it too. */
+  /** Set if table cells depend on the fields that `reveal` adds. */
   readonly revealsCells?: true
-  /** What the original server fills in. Absent: nothing beyond the schema. */
+  /** Applies kube-apiserver's defaults, beyond those in the schema. */
   withDefaults?(document: KubernetesObject, before?: KubernetesObject | null): KubernetesObject
-  /** In the words of the original server. Absent: the schema says it all. */
+  /** Validates a document beyond its schema, with kube-apiserver's messages. */
   problemsOf?(document: KubernetesObject, before: KubernetesObject | null): readonly FieldProblem[]
-  /** Creates or changes it, and returns warnings for the client. Absent: only the cluster does. */
+  /** Creates or updates an object, and returns warnings for the client. Absent if clients cannot write the kind. */
   put?(input: WriteInput): Promise<readonly string[]>
-  /** Absent: only the cluster does. */
+  /** Absent if clients cannot delete objects of the kind. */
   remove?(input: RemoveInput): Promise<void>
-  /** Of a question, which clients only POST: nothing is kept of it. Absent: it is no question. */
-  answer?(request: ApiRequest, question: KubernetesObject): KubernetesObject | Promise<KubernetesObject>
+  /** For create-only kinds that are never stored, such as access reviews: computes the response to a POST. */
+  answer?(request: ApiRequest, object: KubernetesObject): KubernetesObject | Promise<KubernetesObject>
   readonly subresources?: readonly Subresource[]
 }
 
-/** `spec.replicas: Invalid value: -1: must be greater than or equal to 0` */
+/** A field error, such as `spec.replicas: Invalid value: -1: must be greater than or equal to 0`. */
 export type FieldProblem = {
   readonly reason:
     | 'FieldValueRequired'
@@ -181,20 +200,23 @@ export type FieldProblem = {
     | 'FieldValueTypeInvalid'
     | 'FieldValueTooMany'
   readonly field: string
-  /** Without the field: `Required value: must specify …`. */
+  /** The message without the field, such as `Required value: must specify …`. */
   readonly message: string
 }
 
 export type KindFactory = (deps: KubernetesDeps) => readonly Kind[]
 
-/** `deployments.apps`, `pods`: as errors name it. */
+/** The group-qualified resource name that errors use, such as `deployments.apps` or `pods`. */
 export const resourceName = ({ group, plural }: KindNames): string =>
   group === '' ? plural : `${plural}.${group}`
 
 export const apiVersionOf = ({ group, version }: KindNames): string =>
   group === '' ? version : `${group}/${version}`
 
-/** `apps/v1`, `Deployment`. */
+/**
+ * Builds the names from an apiVersion such as `apps/v1` and a kind such as `Deployment`. The kind is namespaced by
+ * default.
+ */
 export const kindNames = (apiVersion: string, kind: string, more: Partial<KindNames> = {}): KindNames => {
   const [version = '', group = ''] = apiVersion.split('/').reverse()
   const plural = `${kind.toLowerCase()}${kind.endsWith('s') ? 'es' : 's'}`

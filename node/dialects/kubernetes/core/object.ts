@@ -1,13 +1,16 @@
-/** Documents of the API: what objects of every kind have in common. */
+/** The types and accessors that Kubernetes objects of every kind share. */
 import { defineKind, type Manifest, type Manifests, type ObjectKind } from '../../../../scheduler/index.ts'
 import { type Json, type JsonMap, mapOf, omitEmpty } from '../../../api/manifests/json.ts'
 
-/** The name of this dialect in manifests. A row has one manifest of it, whose `kind` says what it is. */
+/**
+ * The key of this dialect in a row's `manifests`, which hold the documents that clients wrote. A row has at most one
+ * Kubernetes document, whose `kind` field gives its kind.
+ */
 export const DIALECT = 'kubernetes'
 
 export type Metadata = {
   readonly name: string
-  /** Absent: the kind has no namespaces. */
+  /** Absent for a cluster-scoped kind. */
   readonly namespace?: string
   readonly generateName?: string
   readonly labels?: Readonly<Record<string, string>>
@@ -15,7 +18,7 @@ export type Metadata = {
   readonly ownerReferences?: readonly OwnerReference[]
   readonly finalizers?: readonly string[]
   readonly managedFields?: readonly ManagedFields[]
-  // Output of the server.
+  // The server sets the remaining fields.
   readonly uid?: string
   readonly resourceVersion?: string
   readonly generation?: number
@@ -47,15 +50,21 @@ export type KubernetesObject = {
   readonly apiVersion: string
   readonly kind: string
   readonly metadata: Metadata
-  /** `spec`, `status`, `data`, … */
+  /** Other top-level fields, such as `spec`, `status` and `data`. */
   readonly [field: string]: Json | Metadata
 }
 
-/** What clients of this API have last written into a row. Empty: nothing. */
+/**
+ * Parses the document that a Kubernetes client last wrote to a row, or returns `{}`. It parses on every call, so prefer
+ * `documentOf` of `defineRows`, which caches.
+ */
 export const writtenIn = (row: { readonly manifests?: Manifests } | undefined): Partial<KubernetesObject> =>
   JSON.parse(row?.manifests?.[DIALECT] ?? '{}') as Partial<KubernetesObject>
 
-/** A kind whose rows have documents of this API. `name`: its plural. */
+/**
+ * Defines typed access to the rows of one stored kind, and to their Kubernetes documents. `name` is the kind's name in
+ * the state, usually its plural.
+ */
 export const defineRows = <Document = KubernetesObject>(name: string): ObjectKind<Document> =>
   defineKind(name, DIALECT)
 
@@ -64,7 +73,10 @@ export const manifestOf = (document: object): Manifest => ({
   text: JSON.stringify(document),
 })
 
-/** What a client has written, with what belongs to the row: clients of other APIs change that too. */
+/**
+ * Combines the stored metadata with the row's name, namespace and labels. The row takes precedence, because clients of
+ * other APIs change it too.
+ */
 export const namedMetadata = (
   { labels: _, ...written }: Partial<Metadata>,
   {
@@ -81,7 +93,7 @@ export const withSpec = (object: KubernetesObject, change: (spec: JsonMap) => Js
   spec: change(mapOf(object, 'spec')),
 })
 
-/** For annotations that the cluster writes: no client's document needs them. */
+/** Removes an annotation that the cluster generates, so that it is not stored with a client's document. */
 export const withoutAnnotation = (
   { metadata: { annotations = {}, ...metadata }, ...object }: KubernetesObject,
   name: string,
@@ -100,5 +112,5 @@ export const withAnnotation = (
     metadata: { ...metadata, annotations: { ...metadata.annotations, [name]: value } },
   }) as KubernetesObject
 
-/** `default/web` */
+/** The key of an object within its kind, such as `default/web`. */
 export const pathOf = ({ namespace = '', name = '' }: Partial<Metadata>): string => `${namespace}/${name}`

@@ -1,13 +1,13 @@
-/** What the server says about an object: its identity, version and age, from the row behind it. */
+/** Derives an object's `uid`, `resourceVersion` and `creationTimestamp` from its row in the cluster state. */
 import { hash } from 'node:crypto'
 import { type Meta, memoized, type State } from '../../../../scheduler/index.ts'
 import { badRequest } from './errors.ts'
 import type { Metadata } from './object.ts'
 
-/** Rows of before version times have no time of creation. */
+/** Rows that an early version of Tutti wrote have no `createdAtMs`. */
 type Row = Pick<Meta, 'createdIndex' | 'modifiedIndex' | 'createdAtMs'> & { readonly statusIndex?: number }
 
-/** Documents of one object, and those of a list, mostly name the same time again. */
+/** A cache of the last formatted time, because consecutive calls mostly format the same time. */
 let lastTime = { ms: 0, text: '1970-01-01T00:00:00Z' }
 
 export const timeOf = (ms: number): string => {
@@ -15,12 +15,12 @@ export const timeOf = (ms: number): string => {
   return lastTime.text
 }
 
-/** By row and part: lists name the same ones again and again. */
+/** A cache of uids by row and part, because every list computes the same ones again. */
 const uidsOf = memoized((_: object) => new Map<string, string>())
 
 /**
- * The same on every node, and another one for each object. `part` tells objects of the same row apart, and rows of
- * one table that the same entry of the log has made.
+ * Derives an object's uid, which is the same on every node. `part` distinguishes the objects that are rendered from one
+ * row, and the rows that one log entry created.
  */
 export const uidOf = (state: State, row: Pick<Row, 'createdIndex' | 'createdAtMs'>, part: string): string => {
   const known = uidsOf(row)
@@ -32,7 +32,7 @@ export const uidOf = (state: State, row: Pick<Row, 'createdIndex' | 'createdAtMs
   return uid
 }
 
-/** `hex`: 32 digits or more. */
+/** Formats at least 32 hex digits as a version 4 UUID. */
 const uidFrom = (hex: string): string => {
   const variant = ((Number.parseInt(hex[16]!, 16) & 3) | 8).toString(16)
   return [
@@ -44,26 +44,28 @@ const uidFrom = (hex: string): string => {
   ].join('-')
 }
 
-/** The last change of the row, also by the cluster. */
+/** The resourceVersion of a row: the log index of its last change, including changes of its status. */
 export const versionOf = ({ modifiedIndex, statusIndex = 0 }: Row): string =>
   String(Math.max(modifiedIndex, statusIndex))
 
-/** Marks a version that does not cover its whole entry of the log. */
+/** Added to a log index to mark a resourceVersion that covers only part of that log entry. */
 const PART = 10 ** 15
 
 /**
- * Of an object in a watch, when the same entry has changed more objects. A client that loses its connection after this one watches on from
- * here, and gets the entry again.
+ * The resourceVersion of a watch event that is not the last one of its log entry. A client that resumes from this
+ * version receives the whole entry again.
  */
 export const versionWithin = (index: number): string => String(PART + index)
 
-/** The newest entry of the log that an object with this version shows. Throws 400. */
+/** Returns the log index of a resourceVersion. Throws 400. */
 export const indexOfVersion = (version: string): number => numberOf(version) % PART
 
-/** A watch may show a version in another form than a list does. Throws 400. */
+/**
+ * Compares resourceVersions by log index, because a watch may return the partial form (`versionWithin`). Throws 400.
+ */
 export const isSameVersion = (a: string, b: string): boolean => indexOfVersion(a) === indexOfVersion(b)
 
-/** The first entry of the log that a client with this version does not know. Throws 400. */
+/** Returns the first log index to send to a watch that resumes from this resourceVersion. Throws 400. */
 export const nextIndexOf = (version: string): number => {
   const number = numberOf(version)
   return number < PART ? number + 1 : number % PART
@@ -77,7 +79,7 @@ const numberOf = (version: string): number => {
   )
 }
 
-/** Replaces what a stored document may say about these fields. */
+/** Sets `uid`, `resourceVersion` and `creationTimestamp` from the row, overriding any values in the stored document. */
 export const withOutput = (state: State, metadata: Metadata, row: Row, part: string): Metadata => ({
   ...metadata,
   uid: uidOf(state, row, part),

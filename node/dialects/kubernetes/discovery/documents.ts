@@ -1,4 +1,6 @@
-/** Documents that stay the same while the program runs. Clients keep them, and ask only whether there are new ones. */
+/**
+ * Serves documents that are constant while the daemon runs, with ETags, so that clients can cache and revalidate them.
+ */
 import { createHash } from 'node:crypto'
 import { compressed } from '../../../api/http/compression.ts'
 import type { Reply } from '../../../api/requests/reply.ts'
@@ -6,9 +8,9 @@ import type { ApiRequest } from '../../../api/requests/request.ts'
 
 export type Document = {
   readonly contentType: string
-  /** Made when a client has no copy yet. */
+  /** Builds the body. It is called only if the client has no current copy. */
   make(): Promise<string | Uint8Array>
-  /** Of what it is made of. */
+  /** Identifies the content. The ETag is derived from it. */
   readonly version: string
 }
 

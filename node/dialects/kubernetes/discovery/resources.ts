@@ -1,17 +1,17 @@
-/** The kinds as clients discover them: the paths of each group, with the verbs that they take. */
+/** Builds the discovery documents: the resources of each API group, with the verbs that they support. */
 import { omitEmpty } from '../../../api/manifests/json.ts'
 import { apiVersionOf, type Kind, type Subresource } from '../core/kind.ts'
 
 export type Resource = {
-  /** `deployments`, or `deployments/scale`. */
+  /** A resource or subresource, such as `deployments` or `deployments/scale`. */
   readonly name: string
   readonly kind: Kind
   readonly verbs: readonly string[]
-  /** What another document it takes or returns. Null: the kind itself. */
+  /** The kind of the request and response bodies, or null if it is `kind` itself. */
   readonly answers: NonNullable<Subresource['answers']> | null
 }
 
-/** With their subresources, each of which may have several verbs. */
+/** Lists the kind's resource and its subresources, each with all of its verbs. */
 export const resourcesOf = (kind: Kind): readonly Resource[] => {
   const subresources = Map.groupBy(kind.subresources ?? [], ({ name }) => name)
   return [
@@ -25,7 +25,7 @@ export const resourcesOf = (kind: Kind): readonly Resource[] => {
   ]
 }
 
-/** In alphabetical order. */
+/** The verbs that a kind supports, in alphabetical order. */
 export const verbsOf = ({ put, remove, answer, measure }: Kind): readonly string[] =>
   answer
     ? ['create']
@@ -39,10 +39,10 @@ export const verbsOf = ({ put, remove, answer, measure }: Kind): readonly string
       ]
 
 export type GroupVersion = { readonly version: string; readonly kinds: readonly Kind[] }
-/** Its preferred version comes first. */
+/** An API group. Its preferred version comes first. */
 export type Group = { readonly name: string; readonly versions: readonly GroupVersion[] }
 
-/** The core group, whose name is empty, included. */
+/** Groups kinds by API group and version. The core group has an empty name. */
 export const groupsOf = (kinds: readonly Kind[]): readonly Group[] =>
   [...Map.groupBy(kinds, ({ group }) => group)].map(([name, members]) => ({
     name,
@@ -53,7 +53,7 @@ export const groupsOf = (kinds: readonly Kind[]): readonly Group[] =>
 
 const commonFieldsOf = ({ shortNames, categories }: Kind) => omitEmpty({ shortNames, categories })
 
-/** `APIResourceList`: the first form that there was. */
+/** The `APIResourceList` of one group version, for legacy (unaggregated) discovery. */
 export const resourceList = ({ kinds }: GroupVersion): object => ({
   kind: 'APIResourceList',
   apiVersion: 'v1',
@@ -69,7 +69,7 @@ export const resourceList = ({ kinds }: GroupVersion): object => ({
   })),
 })
 
-/** All groups in one answer. */
+/** The aggregated discovery document, which has all groups in one response. */
 export const aggregatedGroups = (groups: readonly Group[], apiVersion: string): object => ({
   kind: 'APIGroupDiscoveryList',
   apiVersion,

@@ -1,4 +1,6 @@
-/** What the server has: clients ask before they send anything else. */
+/**
+ * The discovery endpoints, from which clients learn the API's groups, versions and resources before any other request.
+ */
 
 import type { Reply } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
@@ -14,14 +16,14 @@ export const discoveryRoutes = (kinds: readonly Kind[]): readonly Route[] => {
   const core = groups.filter(({ name }) => name === '')
   const named = groups.filter(({ name }) => name !== '')
   const fixed = (path: string, value: object): Route =>
-    publicRoute(path, request => discovered(request, value))
+    publicRoute(path, request => discoveryReply(request, value))
   const addresses = { serverAddressByClientCIDRs: [] }
   return [
     publicRoute('/api', request =>
-      discoveredWithAll(request, core, { kind: 'APIVersions', versions: ['v1'], ...addresses }),
+      negotiateReply(request, core, { kind: 'APIVersions', versions: ['v1'], ...addresses }),
     ),
     publicRoute('/apis', request =>
-      discoveredWithAll(request, named, {
+      negotiateReply(request, named, {
         kind: 'APIGroupList',
         apiVersion: 'v1',
         groups: named.map(groupDocument),
@@ -36,7 +38,7 @@ export const discoveryRoutes = (kinds: readonly Kind[]): readonly Route[] => {
   ]
 }
 
-/** `/api/v1`, `/apis/apps/v1` */
+/** The base path of a group version, such as `/api/v1` or `/apis/apps/v1`. */
 export const pathOfVersion = ({ kinds }: GroupVersion): string => {
   const { group } = kinds[0]!
   return `${group === '' ? '/api' : '/apis'}/${apiVersionOf(kinds[0]!)}`
@@ -47,23 +49,27 @@ const groupDocument = ({ name, versions }: Group): object => {
   return { name, versions: own, preferredVersion: own[0] }
 }
 
-const discovered = (request: ApiRequest, value: object, contentType = 'application/json'): Promise<Reply> => {
+const discoveryReply = (
+  request: ApiRequest,
+  value: object,
+  contentType = 'application/json',
+): Promise<Reply> => {
   const text = `${JSON.stringify(value)}\n`
   return documentReply(request, { contentType, make: async () => text, version: text })
 }
 
-/** With the resources of all groups, if the client takes that. */
-const discoveredWithAll = (request: ApiRequest, groups: readonly Group[], plain: object): Promise<Reply> => {
+/** Serves aggregated discovery if the Accept header requests it, and otherwise the legacy document `plain`. */
+const negotiateReply = (request: ApiRequest, groups: readonly Group[], plain: object): Promise<Reply> => {
   for (const { type, parameters } of acceptedTypesOf(request.headers.accept ?? '')) {
     const [as, group, version = ''] = ['as', 'g', 'v'].map(name => parameters.get(name))
     if (type === 'application/json' && as === undefined) break
     if (as !== 'APIGroupDiscoveryList' || group !== 'apidiscovery.k8s.io') continue
     if (type !== 'application/json' || !['v2', 'v2beta1'].includes(version)) continue
-    return discovered(
+    return discoveryReply(
       request,
       aggregatedGroups(groups, `${group}/${version}`),
       `application/json;g=${group};v=${version};as=${as}`,
     )
   }
-  return discovered(request, plain)
+  return discoveryReply(request, plain)
 }

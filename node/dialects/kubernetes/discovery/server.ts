@@ -1,4 +1,4 @@
-/** What clients ask of the server itself: its version, and whether it works. */
+/** The endpoints about the server itself: its version and its health checks. */
 import { machine } from 'node:os'
 import { goArchOf } from '../../../api/manifests/architectures.ts'
 import { json } from '../../../api/requests/reply.ts'
@@ -17,9 +17,9 @@ export const publicRoute = (path: string, handler: Route['handler']): Route => (
 
 export const serverRoutes = ({ node, gateway }: KubernetesDeps): readonly Route[] => {
   const [major, minor] = KUBERNETES_VERSION.split('.')
-  const health = (path: string, isWell: () => boolean): Route =>
+  const health = (path: string, isHealthy: () => boolean): Route =>
     publicRoute(path, ({ query }) => {
-      const isOk = isWell()
+      const isOk = isHealthy()
       const name = path.slice(1)
       const all = isOk
         ? `[+]state ok\n${name} check passed\n`

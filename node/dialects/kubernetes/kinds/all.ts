@@ -1,11 +1,11 @@
-/** All kinds that the API has. A new one is a line here. */
+/** The registry of all kinds that the API serves. To add a kind, add its factory here. */
 import type { KubernetesDeps } from '../core/deps.ts'
 import type { Kind, KindFactory } from '../core/kind.ts'
 import type { Yielder } from '../core/yielder.ts'
 
 /**
- * Removing a namespace takes the kinds in this order: first what uses others. Each folder is loaded by itself, because loading all at once
- * would hold up the node.
+ * Deleting a namespace processes the kinds in this order, so kinds come before those that they use. Each folder is
+ * imported separately, because importing all at once would block the event loop.
  */
 const FACTORIES: readonly (() => Promise<KindFactory>)[] = [
   async () => (await import('./controllers/kinds.ts')).controllerKinds,
@@ -20,7 +20,7 @@ const FACTORIES: readonly (() => Promise<KindFactory>)[] = [
   async () => (await import('./custom-resources.ts')).customKinds,
 ]
 
-/** What most kinds need of pods is the largest part. */
+/** The pod modules, which most kinds import, are the largest part. So they are loaded first, in steps of their own. */
 const SHARED: readonly (() => Promise<unknown>)[] = [
   () => import('./pod-spec/template.ts'),
   () => import('./pods/view/seen-pods.ts'),

@@ -1,4 +1,4 @@
-/** Kinds about the cluster as a whole, and about what its namespaces may do. */
+/** Lists the kinds that describe the cluster, and those that constrain its namespaces. */
 
 import type { KubernetesDeps } from '../core/deps.ts'
 import type { Kind } from '../core/kind.ts'
@@ -11,7 +11,7 @@ import { quotaKind } from './limits/quotas.ts'
 import { rangeKind } from './limits/ranges.ts'
 import { serviceAccountKind } from './rbac/service-accounts.ts'
 
-/** `all`: every kind of the API, once they are made. */
+/** `all` returns every kind of the API. It may be called only after all kinds are created. */
 export const clusterKinds = (deps: KubernetesDeps, all: () => readonly Kind[]): readonly Kind[] => {
   const events = eventKind(deps)
   return [

@@ -1,4 +1,7 @@
-/** Definitions of further kinds. There are none, but clients look for them when they don't know a kind. */
+/**
+ * The CustomResourceDefinition kind, which is always empty. Clients list it when they meet a kind that they do not
+ * know.
+ */
 import { CLUSTER_OPERATOR, CLUSTER_VIEWER } from '../../../api/operations/operation.ts'
 import { type KindFactory, kindNames } from '../core/kind.ts'
 

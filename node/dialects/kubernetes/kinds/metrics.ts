@@ -1,4 +1,6 @@
-/** What pods and nodes use now, for `kubectl top`. */
+/**
+ * The resource metrics API (`metrics.k8s.io`): the current CPU and memory usage of pods and nodes, for `kubectl top`.
+ */
 import { namespaceOf } from '../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import { formatBytes, formatCpu, parseQuantity } from '../../../api/manifests/kubernetes-quantity.ts'
@@ -22,19 +24,19 @@ const API = 'metrics.k8s.io/v1beta1'
 const PODS = kindNames(API, 'PodMetrics', { plural: 'pods' })
 const NODES = kindNames(API, 'NodeMetrics', { plural: 'nodes', isNamespaced: false })
 
-/** Figures are at most about this old. */
+/** The reported sampling window. Measurements are at most about this old. */
 const WINDOW = '1s'
 
 type Use = { readonly cpuMillis: number | null; readonly memoryBytes: number | null }
 type Usage = { readonly cpu?: string; readonly memory?: string }
 
-/** What is unknown is left out. */
+/** Omits the values that are unknown. */
 const usageOf = ({ cpuMillis, memoryBytes }: Use): Usage => ({
   ...(cpuMillis === null ? {} : { cpu: formatCpu(Math.round(cpuMillis)) }),
   ...(memoryBytes === null ? {} : { memory: formatBytes(Math.ceil(memoryBytes / 1_024) * 1_024) }),
 })
 
-/** Of a node, or of all containers of a pod. */
+/** The usage of a node, or the sum over a pod's containers. Null if it is unknown. */
 const sumOf = ({ usage, containers }: KubernetesObject, name: keyof Usage): number | null => {
   const parts = (containers ?? [{ usage }]) as unknown as readonly { readonly usage: Usage }[]
   const known = parts.map(part => parseQuantity(part.usage[name])).filter(amount => amount !== null)
@@ -54,14 +56,14 @@ const COLUMNS: readonly Column[] = [
   { name: 'Window', cell: ({ window }) => String(window) },
 ]
 
-/** Objects of one moment. */
-const listed = (objects: readonly KubernetesObject[]): Pick<Kind, 'list' | 'get'> => {
-  const isMeant = ({ metadata }: KubernetesObject, namespace: string | null): boolean =>
+/** Implements `list` and `get` over a fixed set of objects. */
+const snapshotOf = (objects: readonly KubernetesObject[]): Pick<Kind, 'list' | 'get'> => {
+  const isIn = ({ metadata }: KubernetesObject, namespace: string | null): boolean =>
     namespace === null || (metadata.namespace ?? '') === namespace
   return {
-    list: (_state, namespace) => objects.filter(object => isMeant(object, namespace)),
+    list: (_state, namespace) => objects.filter(object => isIn(object, namespace)),
     get: (_state, namespace, name) =>
-      objects.find(object => object.metadata.name === name && isMeant(object, namespace)) ?? null,
+      objects.find(object => object.metadata.name === name && isIn(object, namespace)) ?? null,
   }
 }
 
@@ -98,7 +100,7 @@ export const metricsKinds: KindFactory = ({ gateway, operations, clock }) => {
           const metadata = { name, namespace: own, labels, creationTimestamp } as Metadata
           return objectOf(PODS, metadata, { containers: known })
         })
-        return listed(objects)
+        return snapshotOf(objects)
       },
     },
     {
@@ -112,7 +114,7 @@ export const metricsKinds: KindFactory = ({ gateway, operations, clock }) => {
           const metadata = { name: node.name, labels: labelsOfNode(node) }
           return machine === null ? [] : objectOf(NODES, metadata, { usage: usageOf(machine) })
         })
-        return listed(objects)
+        return snapshotOf(objects)
       },
     },
   ]

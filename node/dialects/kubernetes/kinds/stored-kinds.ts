@@ -1,4 +1,4 @@
-/** Kinds that are kept for their clients. */
+/** Lists the kinds that are stored as plain documents: the networking kinds, Lease and PriorityClass. */
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import { AGE, NAME } from '../core/columns.ts'
 import { type KindFactory, kindNames } from '../core/kind.ts'
@@ -26,8 +26,8 @@ const PRIORITY_CLASSES: StoredKind = {
   withDefaults: document => ({ preemptionPolicy: 'PreemptLowerPriority', ...document }),
 }
 
-/** They go higher than those of clients may. */
-const OF_THE_SYSTEM: readonly BuiltIn[] = [
+/** The built-in priority classes, whose values are above the maximum for user-defined classes. */
+const SYSTEM_CLASSES: readonly BuiltIn[] = [
   ['system-cluster-critical', 2_000_000_000, 'pods that the cluster cannot do without'],
   ['system-node-critical', 2_000_001_000, 'pods that their node cannot do without'],
 ].map(([name, value, purpose]) => ({
@@ -40,5 +40,5 @@ const OF_THE_SYSTEM: readonly BuiltIn[] = [
 export const storedKinds: KindFactory = deps => [
   ...NETWORKING_KINDS.map(kind => storedKind(deps, kind)),
   withNodeLeases(deps, storedKind(deps, LEASES)),
-  withBuiltIn(deps, storedKind(deps, PRIORITY_CLASSES), () => OF_THE_SYSTEM),
+  withBuiltIn(deps, storedKind(deps, PRIORITY_CLASSES), () => SYSTEM_CLASSES),
 ]

@@ -1,4 +1,7 @@
-/** OpenAPI 2: one document for all groups, which clients before Kubernetes 1.24 know. They take it as protobuf only. */
+/**
+ * Builds the OpenAPI 2 document, which covers all groups. Clients older than Kubernetes 1.24 use it, and accept it only
+ * as protobuf.
+ */
 import { isMap, type Json, type JsonMap, mapOf } from '../../../api/manifests/json.ts'
 import type { Kind } from '../core/kind.ts'
 import type { Yielder } from '../core/yielder.ts'
@@ -20,7 +23,7 @@ const field = (number: number, bytes: Uint8Array): Uint8Array =>
 
 const text = (number: number, value: string): Uint8Array => field(number, Buffer.from(value))
 
-/** One field for each text of a list, and none for an absent value. */
+/** Encodes a string, or a list of strings as a repeated field. An absent value yields no field. */
 const texts = (number: number, value: Json | undefined): readonly Uint8Array[] =>
   (Array.isArray(value) ? (value as readonly string[]) : typeof value === 'string' ? [value] : []).map(each =>
     text(number, each),
@@ -44,7 +47,7 @@ const partsOf = ({ definitions, kinds }: Input): Parts => {
   return { paths, names: withReferences(definitions, references) }
 }
 
-/** Version 2 allows other fields beside a reference, and has no `oneOf`. */
+/** Converts a definition to OpenAPI 2, which allows other fields next to `$ref` and has no `oneOf`. */
 const definitionText = ({ texts: known }: Definitions, name: string): string =>
   known
     .get(name)!
@@ -68,8 +71,8 @@ const META_TYPES = ['application/json', 'application/yaml']
 const operationOf = (definitions: Definitions, operation: Operation): JsonMap => {
   const { parameters, takes } = operation
   const schema = (name: string | null): JsonMap => (name === null ? {} : { $ref: `#/definitions/${name}` })
-  const taken = schema(nameOfTaken(definitions, operation))
-  const body = { name: 'body', in: 'body', required: takes !== 'options', schema: taken }
+  const bodySchema = schema(nameOfTaken(definitions, operation))
+  const body = { name: 'body', in: 'body', required: takes !== 'options', schema: bodySchema }
   return {
     ...commonFieldsOf(operation),
     produces: META_TYPES,
@@ -82,18 +85,18 @@ const operationOf = (definitions: Definitions, operation: Operation): JsonMap =>
   }
 }
 
-const parameterOf = ({ name, in: place, type, description }: Parameter): JsonMap => ({
+const parameterOf = ({ name, in: location, type, description }: Parameter): JsonMap => ({
   name,
-  in: place,
+  in: location,
   description,
   type,
   uniqueItems: true,
-  ...(place === 'path' ? { required: true } : {}),
+  ...(location === 'path' ? { required: true } : {}),
 })
 
 /**
- * The same as protobuf, by the message `Document` of github.com/google/gnostic-models, openapiv2/OpenAPIv2.proto. Of the operations it has
- * what clients look for: kinds and parameters.
+ * Builds the document as protobuf: the message `Document` in openapiv2/OpenAPIv2.proto of
+ * github.com/google/gnostic-models. Operations have only what clients read: their kinds and parameters.
  */
 export const openapi2Protobuf = async (input: Input): Promise<Uint8Array> => {
   const { paths, names } = partsOf(input)
@@ -116,7 +119,7 @@ export const openapi2Protobuf = async (input: Input): Promise<Uint8Array> => {
   ])
 }
 
-/** `Any`, whose YAML may be JSON. */
+/** Encodes gnostic's `Any` message. Its `yaml` field is given JSON, which is valid YAML. */
 const any = (field: number, value: Json): Uint8Array => message(field, text(2, JSON.stringify(value)))
 
 const extensions = (field: number, fields: JsonMap): readonly Uint8Array[] =>
@@ -146,7 +149,10 @@ const schemaFields = (schema: JsonMap): readonly Uint8Array[] => {
 
 const METHOD_FIELDS: Readonly<Record<string, number>> = { get: 2, put: 3, post: 4, delete: 5, patch: 8 }
 
-/** ParametersItem, Parameter, NonBodyParameter, QueryParameterSubSchema */
+/**
+ * Encodes a query parameter as the nested messages ParametersItem, Parameter, NonBodyParameter and
+ * QueryParameterSubSchema.
+ */
 const parameterMessage = ({ name, type }: JsonMap): Uint8Array =>
   message(8, message(1, message(2, message(3, text(2, 'query'), ...texts(4, name), ...texts(6, type)))))
 
@@ -155,7 +161,7 @@ const pathFields = (item: JsonMap): readonly Uint8Array[] =>
     const operation = item[method]
     if (!isMap(operation)) return []
     const parameters = (operation.parameters as readonly JsonMap[]).filter(
-      ({ in: place }) => place === 'query',
+      ({ in: location }) => location === 'query',
     )
     return [
       message(

@@ -1,4 +1,7 @@
-/** OpenAPI 3: one document for each group and version. kubectl checks manifests with it, and explains fields. */
+/**
+ * Builds the OpenAPI 3 documents, one per group version. kubectl uses them to validate manifests, and for
+ * `kubectl explain`.
+ */
 import type { Json, JsonMap } from '../../../api/manifests/json.ts'
 import type { Kind } from '../core/kind.ts'
 import type { Definitions } from '../schema/definitions.ts'
@@ -7,7 +10,10 @@ import { type Operation, type Parameter, pathsOf } from './operations.ts'
 const DEFINITIONS = '#/components/schemas/'
 const META = 'io.k8s.apimachinery.pkg.apis.meta.v1'
 
-/** The two versions of OpenAPI write operations and parameters in other forms. */
+/**
+ * Builds the `paths` object. The callbacks render operations and parameters, whose format differs between OpenAPI 2 and
+ * 3.
+ */
 export const pathItems = (
   kinds: readonly Kind[],
   operationOf: (operation: Operation) => JsonMap,
@@ -35,7 +41,7 @@ export const openapi3 = (definitions: Definitions, kinds: readonly Kind[], versi
 
 const REFERENCE = /#\/components\/schemas\/([\w.-]+)"/g
 
-/** The names of all definitions that a text needs, in order. */
+/** Returns the sorted names of all definitions that a JSON text references, directly or transitively. */
 export const withReferences = (definitions: Definitions, text: string): readonly string[] => {
   const found = new Set<string>()
   const search = (part: string): void => {
@@ -49,7 +55,7 @@ export const withReferences = (definitions: Definitions, text: string): readonly
   return [...found].sort()
 }
 
-/** What both versions say of an operation. */
+/** The fields of an operation that OpenAPI 2 and 3 share. */
 export const commonFieldsOf = ({ description, id, tag, action, kind }: Operation): JsonMap => ({
   tags: [tag],
   description,
@@ -61,11 +67,11 @@ export const commonFieldsOf = ({ description, id, tag, action, kind }: Operation
 const operationOf = (definitions: Definitions, operation: Operation): JsonMap => {
   const { parameters, takes } = operation
   const schema = (name: string | null): JsonMap => (name === null ? {} : { $ref: `${DEFINITIONS}${name}` })
-  const taken = takes === null ? null : schema(nameOfTaken(definitions, operation))
+  const body = takes === null ? null : schema(nameOfTaken(definitions, operation))
   return {
     ...commonFieldsOf(operation),
     parameters: parameters.map(parameterOf),
-    ...(taken === null ? {} : { requestBody: { content: contentOf(takes, taken) } }),
+    ...(body === null ? {} : { requestBody: { content: contentOf(takes, body) } }),
     responses: {
       200: {
         description: 'OK',
@@ -93,10 +99,10 @@ export const nameOfReturned = (definitions: Definitions, { returns, kind }: Oper
   return definitions.nameOf(returns === 'list' ? { ...kind, kind: `${kind.kind}List` } : kind)
 }
 
-const parameterOf = ({ name, in: place, type, description }: Parameter): JsonMap => ({
+const parameterOf = ({ name, in: location, type, description }: Parameter): JsonMap => ({
   name,
-  in: place,
+  in: location,
   description,
   schema: { type, uniqueItems: true },
-  ...(place === 'path' ? { required: true } : {}),
+  ...(location === 'path' ? { required: true } : {}),
 })

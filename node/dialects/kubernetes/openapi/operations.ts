@@ -1,17 +1,17 @@
-/** The paths of the API with their operations, in the terms that OpenAPI 2 and 3 share. */
+/** Describes the paths and operations of each kind, in a form that is rendered as both OpenAPI 2 and OpenAPI 3. */
 import { apiVersionOf, type Kind, type Subresource } from '../core/kind.ts'
 
 export type Operation = {
-  /** `get` */
+  /** The HTTP method in lower case. */
   readonly method: string
   readonly description: string
   readonly id: string
-  /** `apps_v1` */
+  /** The group and version, such as `apps_v1`. */
   readonly tag: string
   readonly action: string
   readonly kind: { readonly group: string; readonly version: string; readonly kind: string }
   readonly parameters: readonly Parameter[]
-  /** What the client sends. Null: nothing. */
+  /** The type of the request body, or null if there is none. */
   readonly takes: 'object' | 'patch' | 'options' | null
   readonly returns: 'object' | 'list' | 'status'
 }
@@ -36,48 +36,48 @@ const query = (name: string, description: string, type: Parameter['type'] = 'str
   description,
 })
 
-const CHOICE = [
+const LIST = [
   query('labelSelector', 'only objects with these labels'),
   query('fieldSelector', 'only objects with these fields'),
-  query('limit', 'at most so many objects; `continue` of the answer leads to the next', 'integer'),
-  query('continue', 'where the last answer ended'),
-  query('resourceVersion', 'how new the objects must be'),
+  query('limit', 'the page size; `continue` in the response requests the next page', 'integer'),
+  query('continue', 'the continue token of the previous page'),
+  query('resourceVersion', 'the minimum or exact version of the result'),
   query('resourceVersionMatch', '`Exact` or `NotOlderThan`'),
-  query('timeoutSeconds', 'how long the answer may take', 'integer'),
+  query('timeoutSeconds', 'the timeout of the request', 'integer'),
 ]
 const WATCH = [
-  query('watch', 'go on with each change', 'boolean'),
-  query('allowWatchBookmarks', 'name the newest version now and then', 'boolean'),
-  query('sendInitialEvents', 'begin with the present objects', 'boolean'),
+  query('watch', 'stream changes as events', 'boolean'),
+  query('allowWatchBookmarks', 'send BOOKMARK events with the latest resourceVersion', 'boolean'),
+  query('sendInitialEvents', 'start with events for the existing objects', 'boolean'),
 ]
 const WRITE = [
-  query('dryRun', '`All`: make all checks, and write nothing'),
-  query('fieldManager', 'who writes, for the ownership of fields'),
+  query('dryRun', '`All`: run all checks, and write nothing'),
+  query('fieldManager', 'the name of the field manager'),
   query('fieldValidation', 'what to do about unknown fields: `Ignore`, `Warn` or `Strict`'),
 ]
 const FORCE = query('force', 'take over the fields of other managers', 'boolean')
 const REMOVE = [
-  query('dryRun', '`All`: make all checks, and remove nothing'),
-  query('gracePeriodSeconds', 'how long it may take to stop', 'integer'),
-  query('propagationPolicy', '`Orphan`, `Background` or `Foreground`: what happens to what it owns'),
+  query('dryRun', '`All`: run all checks, and delete nothing'),
+  query('gracePeriodSeconds', 'the grace period before the object is deleted', 'integer'),
+  query('propagationPolicy', '`Orphan`, `Background` or `Foreground`: how dependents are deleted'),
 ]
 
 type Details = Partial<Pick<Operation, 'takes' | 'returns' | 'parameters' | 'kind'>>
 type Verb = Details & {
   readonly method: string
   readonly verb: string
-  /** Only kinds that have it take the verb. Absent: all. */
+  /** The method that a kind must implement to support the verb. Absent if every kind supports it. */
   readonly needs?: 'put' | 'remove'
 }
 
 const CREATE: Verb = { method: 'post', verb: 'create', needs: 'put', takes: 'object', parameters: WRITE }
 const DELETE = { method: 'delete', needs: 'remove', takes: 'options', returns: 'status' } as const
-const OF_ALL: readonly Verb[] = [
-  { method: 'get', verb: 'list', returns: 'list', parameters: [...CHOICE, ...WATCH] },
+const COLLECTION_VERBS: readonly Verb[] = [
+  { method: 'get', verb: 'list', returns: 'list', parameters: [...LIST, ...WATCH] },
   CREATE,
-  { ...DELETE, verb: 'deletecollection', parameters: [...CHOICE, ...REMOVE] },
+  { ...DELETE, verb: 'deletecollection', parameters: [...LIST, ...REMOVE] },
 ]
-const OF_ONE: readonly Verb[] = [
+const OBJECT_VERBS: readonly Verb[] = [
   { method: 'get', verb: 'read' },
   { method: 'put', verb: 'replace', needs: 'put', takes: 'object', parameters: WRITE },
   { method: 'patch', verb: 'patch', needs: 'put', takes: 'patch', parameters: [...WRITE, FORCE] },
@@ -89,9 +89,9 @@ export const pathsOf = (kind: Kind): readonly PathOperations[] => {
   const path = `${base}${kind.isNamespaced ? '/namespaces/{namespace}' : ''}/${kind.plural}`
   const parameters: readonly Parameter[] = kind.isNamespaced ? [inPath('namespace')] : []
   if (kind.answer) return [{ path, parameters, operations: [operationOf(kind, CREATE)] }]
-  const taken = (verbs: readonly Verb[]): readonly Operation[] =>
+  const supported = (verbs: readonly Verb[]): readonly Operation[] =>
     verbs.filter(({ needs }) => needs === undefined || kind[needs]).map(verb => operationOf(kind, verb))
-  const ofAll = taken(OF_ALL)
+  const ofAll = supported(COLLECTION_VERBS)
   const everywhere = { ...ofAll[0]!, id: `${ofAll[0]!.id}ForAllNamespaces` }
   const ofOne = [inPath('name'), ...parameters]
   const subresources = Map.groupBy(kind.subresources ?? [], ({ name }) => name)
@@ -100,7 +100,7 @@ export const pathsOf = (kind: Kind): readonly PathOperations[] => {
       ? [{ path: `${base}/${kind.plural}`, parameters: [], operations: [everywhere] }]
       : []),
     { path, parameters, operations: ofAll },
-    { path: `${path}/{name}`, parameters: ofOne, operations: taken(OF_ONE) },
+    { path: `${path}/{name}`, parameters: ofOne, operations: supported(OBJECT_VERBS) },
     ...[...subresources].map(([name, routes]) => ({
       path: `${path}/{name}/${name}`,
       parameters: ofOne,
@@ -111,7 +111,7 @@ export const pathsOf = (kind: Kind): readonly PathOperations[] => {
 
 const inPath = (name: string): Parameter => ({ name, in: 'path', type: 'string', description: '' })
 
-/** The names of actions differ from those of operations. */
+/** The `x-kubernetes-action` of the verbs whose action has another name. */
 const ACTIONS: Readonly<Record<string, string>> = { read: 'get', create: 'post', replace: 'put' }
 
 const operationOf = (
@@ -135,7 +135,8 @@ const operationOf = (
 
 const ofSubresource = (kind: Kind, { name, method, verb, answers }: Subresource): Operation => {
   const takes = verb === 'patch' ? 'patch' : verb === 'get' ? null : 'object'
-  // kubectl looks at any one PATCH of a kind to learn whether the server checks fields.
+  // kubectl inspects an arbitrary PATCH operation of a kind to detect support for `fieldValidation`, so every PATCH
+  // must list it.
   const parameters = takes === null ? [] : takes === 'patch' ? [...WRITE, FORCE] : WRITE
   const details = { takes, parameters, ...(answers ? { kind: answers } : {}) } as const
   const operation = operationOf(kind, { method: method.toLowerCase(), verb, ...details })

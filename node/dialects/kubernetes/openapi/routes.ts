@@ -16,7 +16,7 @@ import { openapi3 } from './openapi-3.ts'
 import { pathsOf } from './operations.ts'
 
 const VERSION = `v${KUBERNETES_VERSION}`
-/** Clients write it with `@` or with a dot. */
+/** Clients spell this media type with either `@` or a dot. */
 const PROTOBUF = /application\/com\.github\.proto-openapi\.spec\.v2[@.]v1\.0\+protobuf/
 const PROTOBUF_TYPE = 'application/com.github.proto-openapi.spec.v2.v1.0+protobuf'
 

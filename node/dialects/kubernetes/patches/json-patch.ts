@@ -1,4 +1,7 @@
-/** JSON patches: RFC 6902. The one home of rfc6902. Few clients send such patches, so it is loaded with the first one. */
+/**
+ * JSON Patch (RFC 6902). This is the only file that imports the package rfc6902. Few clients send JSON patches, so it
+ * is loaded on first use.
+ */
 import { applyPatch, type Operation, Pointer } from 'rfc6902'
 import { isSame } from '../../../../scheduler/index.ts'
 import { isMap, type JsonMap } from '../../../api/manifests/json.ts'
@@ -6,9 +9,9 @@ import { BODY_VALUES_MAX, measureJson } from '../../../api/requests/body-limits.
 import { DEPTH_MAX } from '../bodies/json.ts'
 import { badRequest, StatusFailure } from '../core/errors.ts'
 
-/** As the original server has them. */
+/** The same limit as in kube-apiserver. */
 const STEPS_MAX = 10_000
-/** Of all that the steps copy. Copies of copies would grow without end. */
+/** The limit on the total size of `copy` operations. Copies of copies would grow exponentially. */
 const COPIED_CHARACTERS_MAX = 3 * 1024 * 1024
 
 /** Throws 400 and 413. */
@@ -27,13 +30,13 @@ export const jsonPatchOf = (patch: unknown): readonly Operation[] => {
   return patch as unknown as readonly Operation[]
 }
 
-/** Throws 422 when a step does not fit. */
+/** Throws 422 if an operation fails. */
 export const applyJsonPatch = (object: JsonMap, steps: readonly Operation[]): JsonMap => {
   const root: unknown = structuredClone(object)
   const valueAt = (path: unknown): unknown => Pointer.fromJSON(String(path)).get(root)
   const copied = { length: 0, values: 0 }
   const isApplied = (step: Operation): boolean => {
-    // The library's test computes an edit distance, which is quadratic for lists.
+    // The library's `test` computes an edit distance, which is quadratic for lists.
     if (step.op === 'test') return isSame(valueAt(step.path), step.value)
     if (step.op === 'copy') {
       const text = JSON.stringify(valueAt(step.from)) ?? ''
@@ -44,15 +47,15 @@ export const applyJsonPatch = (object: JsonMap, steps: readonly Operation[]): Js
     return applyPatch(root, [step])[0] === null
   }
   try {
-    // Moves can nest values deeper than any body.
+    // `move` operations can nest values deeper than a request body may.
     if (structuredClone(steps).every(isApplied) && measureJson(JSON.stringify(root)).depth <= DEPTH_MAX)
       return root as JsonMap
   } catch {
     // A malformed pointer, or a value that is too deep to copy.
   }
-  throw unfit()
+  throw patchFailed()
 }
 
-/** The original server does not tell which step it was either. */
-const unfit = (): Error =>
+/** Like kube-apiserver's, the error does not name the operation that failed. */
+const patchFailed = (): Error =>
   new StatusFailure(422, 'the server rejected our request due to an error in our request', { details: {} })

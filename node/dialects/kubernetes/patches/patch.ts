@@ -1,4 +1,7 @@
-/** Patches in the forms that clients send. Each is applied to the object that clients read. */
+/**
+ * Parses PATCH bodies: JSON Patch, JSON merge patch, strategic merge patch and server-side apply. A patch is applied to
+ * the object as clients read it.
+ */
 
 import { isMap, type Json, type JsonMap } from '../../../api/manifests/json.ts'
 import { findExcess, measureJson } from '../../../api/requests/body-limits.ts'
@@ -15,7 +18,7 @@ import { TypeMismatch, typed } from '../validation/decode.ts'
 import { checkPodSize } from '../validation/pod-size.ts'
 import { strategicMerge } from './strategic-merge.ts'
 
-/** Null removes a field, maps are merged, and all else is replaced. */
+/** JSON merge patch (RFC 7386): null removes a field, maps are merged, and any other value is replaced. */
 const mergePatch = (object: Json | undefined, patch: Json): Json => {
   if (!isMap(patch)) return patch
   const merged = new Map<string, Json>(isMap(object) ? Object.entries(object) : [])
@@ -25,25 +28,25 @@ const mergePatch = (object: Json | undefined, patch: Json): Json => {
   return Object.fromEntries(merged) as JsonMap
 }
 
-/** Makes the object that the client wants from the one that it knows. Null: there is none. Throws 400, 409 and 422. */
+/** Computes the desired object from the current one, which is null if it does not exist. Throws 400, 409 and 422. */
 export type Patch = (object: KubernetesObject | null) => JsonMap
 
 type Context = {
   readonly kind: Kind
   readonly schema: Schema | null
   readonly options: { readonly manager: string; readonly force: boolean | null }
-  /** For `managedFields`. */
+  /** The timestamp for `managedFields`. */
   readonly time: string
 }
 
-type Form = (bytes: Buffer, context: Context) => Patch | Promise<Patch>
+type PatchParser = (bytes: Buffer, context: Context) => Patch | Promise<Patch>
 
-/** Server-side apply, which also creates objects. */
+/** The media type of server-side apply, the only patch that can also create an object. */
 const APPLY = 'application/apply-patch+yaml'
 
 export const isApply = (request: ApiRequest): boolean => mediaTypeOf(request) === APPLY
 
-const FORMS: Readonly<Record<string, Form>> = {
+const PARSERS: Readonly<Record<string, PatchParser>> = {
   'application/json-patch+json': async bytes => {
     const { applyJsonPatch, jsonPatchOf } = await import('./json-patch.ts')
     const steps = jsonPatchOf(parsed(bytes, { parse: decodeJson }))
@@ -58,8 +61,9 @@ const FORMS: Readonly<Record<string, Form>> = {
     return object => strategicMerge(object!, map, schema)
   },
   [APPLY]: async (bytes, { kind, schema, options: { manager, force }, time }) => {
-    if (schema === null) throw badRequest(`${kind.kind} has no schema, so it can't be applied by the server`)
-    const wanted = appliedObject(await yamlIn(bytes), kind, schema)
+    if (schema === null)
+      throw badRequest(`${kind.kind} has no schema, so it does not support server-side apply`)
+    const wanted = appliedObject(await decodeYaml(bytes), kind, schema)
     const writer = { name: manager, time }
     return present => applied({ present, wanted, schema, writer, force: force === true })
   },
@@ -70,15 +74,18 @@ export const patchOf = async (
   request: ApiRequest,
   { kind, ...context }: Omit<Context, 'schema'>,
 ): Promise<Patch> => {
-  const form = FORMS[mediaTypeOf(request)]
-  if (form === undefined) throw unsupportedMediaType(Object.keys(FORMS))
+  const parser = PARSERS[mediaTypeOf(request)]
+  if (parser === undefined) throw unsupportedMediaType(Object.keys(PARSERS))
   const bytes = await bytesOf(request)
-  const patch = await form(bytes, { ...context, kind, schema: await schemaOf(kind) })
+  const patch = await parser(bytes, { ...context, kind, schema: await schemaOf(kind) })
   await pauseAfter(bytes)
   return object => checkGrowth(object, patch(object))
 }
 
-/** A series of patches must not build what one body may not hold. An object that is over a limit already may still shrink. Throws 400. */
+/**
+ * Keeps a series of patches from building an object that exceeds the limits of a request body. An object that is
+ * already over a limit may still shrink. Throws 400.
+ */
 const checkGrowth = (before: KubernetesObject | null, after: JsonMap): JsonMap => {
   checkPodSize(after, before as JsonMap | null)
   const excess = findExcess(after, DEPTH_MAX)
@@ -91,7 +98,7 @@ const checkGrowth = (before: KubernetesObject | null, after: JsonMap): JsonMap =
 
 const measure = (object: unknown): ReturnType<typeof measureJson> => measureJson(JSON.stringify(object))
 
-/** `prefix`: of the error, which the original server leaves out for a strategic merge. */
+/** `prefix` starts the error message. kube-apiserver omits it for a strategic merge patch. */
 const parsed = (bytes: Buffer, { prefix = 'error decoding patch: ', parse = parseJson } = {}): unknown => {
   try {
     return parse(bytes)
@@ -108,25 +115,25 @@ const mapOf = (patch: unknown): JsonMap => {
   )
 }
 
-const yamlIn = async (bytes: Buffer): Promise<JsonMap> => {
+const decodeYaml = async (bytes: Buffer): Promise<JsonMap> => {
   try {
     const value = await parseYamlOrJson(bytes)
     if (isMap(value)) return value
   } catch (thrown) {
     throw badRequest(`error decoding YAML: ${(thrown as Error).message}`)
   }
-  throw badRequest('error decoding YAML: it is no object')
+  throw badRequest('error decoding YAML: the document is not an object')
 }
 
-/** What a client applies has no unknown fields: it would own them. */
+/** Decodes an applied configuration. Unknown fields are rejected, because the manager would own them. */
 const appliedObject = (map: JsonMap, kind: Kind, schema: Schema): KubernetesObject => {
   const { apiVersion = '', kind: name = '' } = map
   const type = `${String(apiVersion).includes('/') ? '' : '/'}${apiVersion}, Kind=${name}`
   if (apiVersion !== apiVersionOf(kind) || name !== kind.kind)
     throw badRequest(`invalid object type: ${type}`)
   const metadata = isMap(map.metadata) ? map.metadata : {}
-  const refused = (why: string): Error =>
-    // Without a reason, as the original server has none either: clients print only the message.
+  const reject = (why: string): Error =>
+    // The reason is empty, as in kube-apiserver, so clients print only the message.
     new StatusFailure(
       400,
       `failed to create typed patch object (${metadata.namespace ?? ''}/${metadata.name ?? ''}; ${type}): ${why}`,
@@ -135,11 +142,11 @@ const appliedObject = (map: JsonMap, kind: Kind, schema: Schema): KubernetesObje
   try {
     const { document, unknown } = typed({ ...map, apiVersion, kind: name, metadata }, schema)
     if (unknown.length > 0)
-      throw refused(unknown.map(path => `.${path}: field not declared in schema`).join(', '))
+      throw reject(unknown.map(path => `.${path}: field not declared in schema`).join(', '))
     const duplicate = duplicateIn(document, schema)
     if (duplicate === null) return document as KubernetesObject
-    throw refused(duplicate)
+    throw reject(duplicate)
   } catch (thrown) {
-    throw thrown instanceof TypeMismatch ? refused(thrown.message) : thrown
+    throw thrown instanceof TypeMismatch ? reject(thrown.message) : thrown
   }
 }

@@ -1,52 +1,60 @@
 /**
- * Strategic merge patches: as merge patches, but the schema says which lists are merged item by item, and by which key. Fields that begin
- * with `$` say more: what to remove, to keep, and in which order.
+ * Strategic merge patch. It works like a JSON merge patch, but the schema defines which lists are merged item by item,
+ * and by which merge key. Fields that start with `$` are directives, which delete items, retain keys or set the order
+ * of a list.
  */
 import { isMap, type Json, type JsonMap } from '../../../api/manifests/json.ts'
 import { formatValue } from '../../../api/manifests/quantities.ts'
 import { badRequest } from '../core/errors.ts'
 import type { Schema } from '../schema/schema.ts'
 
-/** What makes two items the same one. */
+/** Returns the merge key of an item, which identifies it within its list. */
 type KeyOf = (item: Json) => Json
 
 /**
- * Items that `wanted` has stand in its order, the others in that of `before`. An item of the others comes in front of the next wanted
- * one that stood behind it before.
+ * Orders a merged list. Items that appear in `order` follow that order, and the other items keep their order in
+ * `before`. Each other item is placed ahead of the next ordered item that followed it in `before`.
  */
 const inOrder = (
   items: readonly Json[],
-  wanted: readonly Json[],
+  order: readonly Json[],
   before: readonly Json[],
   keyOf: KeyOf,
 ): readonly Json[] => {
-  const places = placesOf(wanted, keyOf)
-  const oldPlaces = placesOf(before, keyOf)
+  const indexes = indexByKey(order, keyOf)
+  const oldIndexes = indexByKey(before, keyOf)
   const sorted = (list: readonly Json[], by: ReadonlyMap<Json, number>): Json[] =>
     list.toSorted((a, b) => (by.get(keyOf(a)) ?? by.size) - (by.get(keyOf(b)) ?? by.size))
   const named = sorted(
-    items.filter(item => places.has(keyOf(item))),
-    places,
+    items.filter(item => indexes.has(keyOf(item))),
+    indexes,
   )
   const others = sorted(
-    items.filter(item => !places.has(keyOf(item))),
-    oldPlaces,
+    items.filter(item => !indexes.has(keyOf(item))),
+    oldIndexes,
   )
   const result: Json[] = []
   for (const item of named) {
-    const place = oldPlaces.get(keyOf(item))
-    while (others.length > 0 && place !== undefined && (oldPlaces.get(keyOf(others[0]!)) ?? Infinity) < place)
+    const index = oldIndexes.get(keyOf(item))
+    while (
+      others.length > 0 &&
+      index !== undefined &&
+      (oldIndexes.get(keyOf(others[0]!)) ?? Infinity) < index
+    )
       result.push(others.shift()!)
     result.push(item)
   }
   return [...result, ...others]
 }
 
-/** Of several items with one key, the first counts. */
-const placesOf = (list: readonly Json[], keyOf: KeyOf): ReadonlyMap<Json, number> =>
-  new Map(list.map((item, place) => [keyOf(item), place] as const).reverse())
+/** Maps each key to the index of its first item. */
+const indexByKey = (list: readonly Json[], keyOf: KeyOf): ReadonlyMap<Json, number> =>
+  new Map(list.map((item, index) => [keyOf(item), index] as const).reverse())
 
-/** Each repeat merges the whole item again. Real lists have two, such as one port for TCP and UDP. */
+/**
+ * The limit on patch items with the same merge key, because each repeat merges the whole item again. Real lists have at
+ * most two, such as one port for TCP and UDP.
+ */
 const KEY_REPEATS_MAX = 8
 
 const DIRECTIVE = '$patch'
@@ -54,7 +62,7 @@ const RETAINED = '$retainKeys'
 const ORDER = '$setElementOrder/'
 const REMOVED = '$deleteFromPrimitiveList/'
 
-/** `schema`: of the object; null: unknown, then its lists are replaced. Throws 400. */
+/** `schema` is the object's schema. If it is null, lists are replaced. Throws 400. */
 export const strategicMerge = (object: JsonMap, patch: JsonMap, schema: Schema | null): JsonMap => {
   const directive = patch[DIRECTIVE]
   if (directive === 'delete') return {}
@@ -87,7 +95,7 @@ const mergeValue = (before: Json | undefined, value: Json, schema: Schema | null
   return schema?.mergeStrategies.includes('replace') ? value : strategicMerge(before, value, schema)
 }
 
-/** Undefined: there is no such list. */
+/** Returns undefined if neither the object nor the patch has the list. */
 const mergeList = (
   before: Json | undefined,
   patch: JsonMap,
@@ -143,18 +151,18 @@ const mergeItems = (
       throw badRequest(
         `a list of the patch has more than ${KEY_REPEATS_MAX} items with the merge key ${formatValue(key)}`,
       )
-    const present = merged.get(key)
+    const current = merged.get(key)
     merged.set(
       key,
-      isMap(present) && isMap(item)
-        ? strategicMerge(present, item, schema.items)
+      isMap(current) && isMap(item)
+        ? strategicMerge(current, item, schema.items)
         : (withoutDirectives(item) as Json),
     )
   }
   return inOrder([...merged.values()], changes, old, keyOf)
 }
 
-/** Items that are no maps are their own keys. */
+/** Creates the key function of a list. A primitive item is its own key. */
 const keyBy =
   (mergeKey: string | null): KeyOf =>
   item => {
@@ -164,18 +172,21 @@ const keyBy =
     throw badRequest(`map: ${JSON.stringify(item)} does not contain declared merge key: ${mergeKey}`)
   }
 
-/** Without the fields that `$retainKeys` does not name. */
+/** Applies `$retainKeys`: drops the fields that it does not list. */
 const retained = (object: JsonMap, patch: JsonMap): JsonMap => {
   const names = patch[RETAINED]
   if (names === undefined) return object
-  const kept = new Set<Json>(Array.isArray(names) ? names : [])
-  const isKnown = (name: string): boolean => kept.has(name) || patch[name] === null || name.startsWith('$')
+  const keys = new Set<Json>(Array.isArray(names) ? names : [])
+  const isKnown = (name: string): boolean => keys.has(name) || patch[name] === null || name.startsWith('$')
   if (!Array.isArray(names) || !Object.keys(patch).every(isKnown))
     throw badRequest('invalid patch format of retainKeys')
-  return Object.fromEntries(Object.entries(object).filter(([name]) => kept.has(name)))
+  return Object.fromEntries(Object.entries(object).filter(([name]) => keys.has(name)))
 }
 
-/** What a patch adds: nulls and removals mean nothing there. Undefined: nothing is left. */
+/**
+ * Strips nulls and directives from a value that the patch adds, where there is nothing for them to remove. Returns
+ * undefined for a map with `$patch`.
+ */
 const withoutDirectives = (value: Json): Json | undefined => {
   if (Array.isArray(value))
     return value.map(withoutDirectives).filter((item): item is Json => item !== undefined)

@@ -1,4 +1,7 @@
-/** From the body of a request to an object whose fields have the right types. */
+/**
+ * Decodes a request body or a patch result into an object that matches its schema, and applies the `fieldValidation`
+ * mode.
+ */
 
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
@@ -14,7 +17,7 @@ import type { WriteOptions } from './options.ts'
 
 export type ReadDocument = {
   readonly object: KubernetesObject
-  /** For the client. */
+  /** The warnings to return to the client. */
   readonly warnings: readonly string[]
 }
 
@@ -31,18 +34,18 @@ export const readDocument = async (
   checkPodSize(document)
   const isJson = ['', 'application/json'].includes(mediaTypeOf(request))
   const duplicates = validation === 'Ignore' || !isJson ? [] : duplicatesIn(bytes.toString())
-  return checked(document, names, { validation, duplicates }, why =>
+  return decode(document, names, { validation, duplicates }, why =>
     badRequest(`${names.kind} in version "${names.version}" cannot be handled as a ${names.kind}: ${why}`),
   )
 }
 
-/** The result of a patch. Throws 422. */
+/** Checks the result of a patch against the schema. Throws 422. */
 export const checkPatched = (
   document: JsonMap,
   names: KindNames,
   validation: Validation,
 ): Promise<ReadDocument> =>
-  checked(document, names, { validation, duplicates: [] }, why =>
+  decode(document, names, { validation, duplicates: [] }, why =>
     invalid({ ...names, group: '', kind: '' }, '', [
       { reason: 'FieldValueInvalid', field: 'patch', message: `Invalid value: ${why}` },
     ]),
@@ -53,12 +56,12 @@ type CheckOptions = {
   readonly duplicates: readonly string[]
 }
 
-/** Without the status: it is output, and may say more than the schema knows. */
-const checked = async (
+/** Drops the status first: it is server output, and may have fields that the schema lacks. */
+const decode = async (
   { status, ...document }: JsonMap,
   names: KindNames,
   { validation, duplicates }: CheckOptions,
-  refusal: (why: string) => Error,
+  toError: (why: string) => Error,
 ): Promise<ReadDocument> => {
   const schema = await schemaOf(names)
   if (schema === null) return { object: objectOf(document), warnings: [] }
@@ -69,10 +72,10 @@ const checked = async (
       ...unknown.map(path => `unknown field "${path}"`),
     ].slice(0, FIELDS_NAMED_MAX)
     if (validation === 'Strict' && problems.length > 0)
-      throw refusal(`strict decoding error: ${problems.join(', ')}`)
+      throw toError(`strict decoding error: ${problems.join(', ')}`)
     return { object: objectOf(fit), warnings: validation === 'Warn' ? problems : [] }
   } catch (thrown) {
-    throw thrown instanceof TypeMismatch ? refusal(thrown.message) : thrown
+    throw thrown instanceof TypeMismatch ? toError(thrown.message) : thrown
   }
 }
 

@@ -1,7 +1,7 @@
-/** How the original server treats objects of some kinds: facts that its schema does not tell. */
+/** Per-kind behaviour of kube-apiserver that the schema does not describe. */
 import { type KindNames, resourceName } from '../core/kind.ts'
 
-/** `metadata.generation` counts the changes of all but metadata and status. */
+/** Kinds with `metadata.generation`, which counts changes outside of metadata and status. */
 const WITH_GENERATION = new Set([
   'cronjobs.batch',
   'daemonsets.apps',
@@ -18,8 +18,8 @@ const WITH_GENERATION = new Set([
   'statefulsets.apps',
 ])
 
-/** DELETE answers with the object. Others answer with a Status. */
-const SHOWN_WHEN_REMOVED = new Set([
+/** Kinds for which DELETE returns the object. For other kinds it returns a Status. */
+const RETURNED_ON_DELETE = new Set([
   'namespaces',
   'persistentvolumeclaims',
   'persistentvolumes',
@@ -30,7 +30,7 @@ const SHOWN_WHEN_REMOVED = new Set([
   'storageclasses.storage.k8s.io',
 ])
 
-/** PUT creates a missing object. */
+/** Kinds for which PUT creates a missing object. */
 const CREATED_BY_UPDATE = new Set([
   'clusterrolebindings.rbac.authorization.k8s.io',
   'clusterroles.rbac.authorization.k8s.io',
@@ -43,7 +43,7 @@ const CREATED_BY_UPDATE = new Set([
   'services',
 ])
 
-/** PUT must say which version it replaces. */
+/** Kinds for which PUT requires a `resourceVersion`. */
 const UPDATED_WITH_VERSION = new Set(['leases.coordination.k8s.io', 'poddisruptionbudgets.policy'])
 
 export type KindFacts = {
@@ -57,7 +57,7 @@ export const factsOf = (names: KindNames): KindFacts => {
   const resource = resourceName(names)
   return {
     hasGeneration: WITH_GENERATION.has(resource),
-    isShownWhenRemoved: SHOWN_WHEN_REMOVED.has(resource),
+    isShownWhenRemoved: RETURNED_ON_DELETE.has(resource),
     isCreatedByUpdate: CREATED_BY_UPDATE.has(resource),
     isUpdatedWithVersion: UPDATED_WITH_VERSION.has(resource),
   }

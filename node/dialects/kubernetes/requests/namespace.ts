@@ -1,4 +1,6 @@
-/** Which objects a request is about, and whether its caller may see them. */
+/**
+ * Resolves the namespace and the object that a request targets, and checks that the caller may access the namespace.
+ */
 
 import type { State } from '../../../../scheduler/index.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
@@ -8,19 +10,22 @@ import { forbidden, notFound } from '../core/errors.ts'
 import type { Kind, KindNames } from '../core/kind.ts'
 import type { KubernetesObject } from '../core/object.ts'
 
-/** Null: all namespaces, or none because the kind has none. Throws 403 for callers that are bound to another one. */
+/**
+ * Returns null for a request across all namespaces, or for a cluster-scoped kind. Throws 403 if the caller is bound to
+ * another namespace.
+ */
 export const namespaceOfRequest = (
   request: ApiRequest,
   kind: KindNames,
   { namespace }: Params,
 ): string | null => {
   const { caller } = request
-  const asked = namespace ?? null
-  if (caller.namespace === null || !kind.isNamespaced || asked === caller.namespace) return asked
+  const target = namespace ?? null
+  if (caller.namespace === null || !kind.isNamespaced || target === caller.namespace) return target
   throw refusalOf(request, caller.name) ?? forbidden(kind, '', `it is in another namespace`)
 }
 
-/** Throws 404. */
+/** Returns the object, or throws 404. */
 export const existing = (
   state: State,
   kind: Kind,

@@ -1,4 +1,4 @@
-/** What a write's query says about how to write. */
+/** Parses the query parameters of a write: CreateOptions, UpdateOptions and PatchOptions. */
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { invalid } from '../core/errors.ts'
 import type { FieldProblem } from '../core/kind.ts'
@@ -12,20 +12,20 @@ import {
 } from '../validation/problems.ts'
 
 export type WriteOptions = {
-  /** All is checked, and nothing is written. */
+  /** Runs all checks, but writes nothing. */
   readonly isDryRun: boolean
-  /** Who writes: `kubectl-client-side-apply`. */
+  /** The field manager, such as `kubectl-client-side-apply`. */
   readonly manager: string
-  /** What becomes of fields that the kind does not have. */
+  /** How to handle unknown and duplicate fields. */
   readonly fieldValidation: 'Ignore' | 'Warn' | 'Strict'
-  /** Only for server-side apply: takes the fields of other managers. Null: not given. */
+  /** Whether server-side apply takes over conflicting fields. Null if the parameter is absent. */
   readonly force: boolean | null
 }
 
 const MANAGER_BYTES_MAX = 128
 const FIELD_VALIDATIONS = ['Ignore', 'Warn', 'Strict'] as const
 
-/** `kind`: `CreateOptions`. `isApply`: of a server-side apply. Throws 422. */
+/** `kind` names the options in errors. `isApply` is true for server-side apply. Throws 422. */
 export const writeOptionsOf = (
   request: ApiRequest,
   kind: 'CreateOptions' | 'UpdateOptions' | 'PatchOptions',
@@ -67,7 +67,7 @@ const managerProblems = (manager: string): readonly FieldProblem[] => {
   return [invalidValue('fieldManager', manager, `invalid character U+${code} (at position ${found.index})`)]
 }
 
-/** A client without a name of its own is known by its program: `kubectl` of `kubectl/v1.32.4 (linux/amd64)`. */
+/** The default field manager is the product in the User-Agent: `kubectl` for `kubectl/v1.32.4 (linux/amd64)`. */
 const managerOf = (userAgent: string): string =>
   [...userAgent.split('/', 1)[0]!]
     .filter(character => !UNPRINTABLE.test(character))

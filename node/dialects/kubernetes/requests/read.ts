@@ -1,4 +1,4 @@
-/** Reading objects: one, a list, and a list that goes on with each change. */
+/** The handlers for get, list and watch. */
 
 import { compressed } from '../../../api/http/compression.ts'
 import type { Reply } from '../../../api/requests/reply.ts'
@@ -17,8 +17,8 @@ import { createKeptList } from './reading/list-cache.ts'
 import { listOptionsOf } from './reading/options.ts'
 import { watchLines } from './reading/watch.ts'
 
-/** Longer lists are sent while they are written. */
-const PIECE_CHARACTERS = 1024 * 1024
+/** A list response that is longer than this is streamed in chunks of this size. */
+const CHUNK_CHARACTERS = 1024 * 1024
 
 export const readHandlers = (
   deps: KubernetesDeps,
@@ -27,7 +27,7 @@ export const readHandlers = (
   const { gateway, clock } = deps
   const kept = createKeptList()
 
-  const writing = (request: ApiRequest) => {
+  const negotiate = (request: ApiRequest) => {
     const form = formOf(request)
     const { includeObject } = request.query
     const writer = createWriter(kind, form, { includeObject, nowMs: () => clock.wallMs() })
@@ -48,13 +48,13 @@ export const readHandlers = (
   const list = async (request: ApiRequest, params: Params): Promise<Reply> => {
     const namespace = namespaceOfRequest(request, kind, params)
     const options = listOptionsOf(request, kind)
-    const { writer, reveal, reply } = writing(request)
+    const { writer, reveal, reply } = negotiate(request)
     const pace = createYielder(clock)
     const input = { kind, namespace, options, signal: request.signal, pace }
     if (options.isWatch && kind.measure) throw notAllowed(kind)
     if (options.isWatch) return reply(watchLines(deps, { ...input, writer, reveal }))
-    const present = await measured(request, namespace)
-    const found = await readList(deps, { ...input, kind: present, ...(kind.measure ? {} : { kept }) })
+    const source = await measured(request, namespace)
+    const found = await readList(deps, { ...input, kind: source, ...(kind.measure ? {} : { kept }) })
     const next = found.continue
     const metadata = {
       resourceVersion: String(found.index),
@@ -67,26 +67,26 @@ export const readHandlers = (
         await pace()
       }
     }
-    const pieces = listPieces(writer.list(metadata), items())
-    const first = await pieces.next()
-    const second = await pieces.next()
+    const chunks = listChunks(writer.list(metadata), items())
+    const first = await chunks.next()
+    const second = await chunks.next()
     const isShort = second.done === true
-    return compressed(request, reply(isShort ? first.value! : chained([first.value!, second.value], pieces)))
+    return compressed(request, reply(isShort ? first.value! : chained([first.value!, second.value], chunks)))
   }
 
   return {
     async get(request, params) {
       const namespace = namespaceOfRequest(request, kind, params)
-      const { writer, reveal, reply } = writing(request)
-      const present = await measured(request, namespace)
-      const object = existing(gateway.state(), present, namespace, params.name!)
+      const { writer, reveal, reply } = negotiate(request)
+      const source = await measured(request, namespace)
+      const object = existing(gateway.state(), source, namespace, params.name!)
       return reply(`${JSON.stringify(writer.one(await reveal(object)))}\n`)
     },
     list,
   }
 }
 
-async function* listPieces(
+async function* listChunks(
   { fields, key }: ReturnType<Writer['list']>,
   items: AsyncIterable<unknown>,
 ): AsyncGenerator<string, undefined> {
@@ -95,7 +95,7 @@ async function* listPieces(
   for await (const item of items) {
     text += `${separator}${JSON.stringify(item)}`
     separator = ','
-    if (text.length < PIECE_CHARACTERS) continue
+    if (text.length < CHUNK_CHARACTERS) continue
     yield text
     text = ''
   }

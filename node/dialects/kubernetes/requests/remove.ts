@@ -1,4 +1,4 @@
-/** Removing one object, or all that a list would show, with what belongs to them. */
+/** The handlers for delete and deletecollection. */
 
 import { omitUnset } from '../../../api/manifests/json.ts'
 import { WRITE_TIMEOUT_MS } from '../../../api/operations/operation.ts'
@@ -23,7 +23,7 @@ import { listOptionsOf } from './reading/options.ts'
 import { createRemover } from './remover.ts'
 
 type RemoveOptions = Pick<RemoveInput, 'graceSeconds' | 'propagation' | 'isDryRun'> & {
-  /** What the object must be. Absent: any. */
+  /** The uid and resourceVersion that the object must have. An absent field is not checked. */
   readonly preconditions: { readonly uid?: string; readonly resourceVersion?: string }
 }
 
@@ -39,9 +39,9 @@ type Sent = {
 }
 
 /** Throws 400, 413, 415 and 422. */
-const removeOptionsOf = async (request: ApiRequest): Promise<RemoveOptions> => {
+const parseOptions = async (request: ApiRequest): Promise<RemoveOptions> => {
   const bytes = await bytesOf(request)
-  const sent: Sent = bytes.byteLength > 0 ? await inBody(request, bytes) : inQuery(request)
+  const sent: Sent = bytes.byteLength > 0 ? await parseBody(request, bytes) : parseQuery(request)
   const { gracePeriodSeconds, propagationPolicy, orphanDependents, preconditions, dryRun } = sent
   const propagation = PROPAGATIONS.find(name => name === propagationPolicy)
   const isTwice = orphanDependents != null && propagationPolicy != null
@@ -56,7 +56,7 @@ const removeOptionsOf = async (request: ApiRequest): Promise<RemoveOptions> => {
   if (problems.length > 0) throw invalidOptions('DeleteOptions', problems)
   const { uid, resourceVersion } = preconditions ?? {}
   return {
-    // The original server takes negative values for one second.
+    // kube-apiserver treats a negative grace period as one second.
     graceSeconds: gracePeriodSeconds == null ? null : gracePeriodSeconds < 0 ? 1 : gracePeriodSeconds,
     propagation: propagation ?? (orphanDependents === true ? 'Orphan' : 'Background'),
     isDryRun: (dryRun ?? []).length > 0,
@@ -64,7 +64,7 @@ const removeOptionsOf = async (request: ApiRequest): Promise<RemoveOptions> => {
   }
 }
 
-const inBody = async (request: ApiRequest, bytes: Buffer): Promise<Sent> => {
+const parseBody = async (request: ApiRequest, bytes: Buffer): Promise<Sent> => {
   const map = await mapIn(request, bytes, NAMES)
   const { kind = NAMES.kind, apiVersion = 'v1' } = map
   if (kind !== NAMES.kind) throw badRequest(`no kind "${kind}" is registered for version "${apiVersion}"`)
@@ -75,7 +75,7 @@ const inBody = async (request: ApiRequest, bytes: Buffer): Promise<Sent> => {
   }
 }
 
-const inQuery = ({ query, parameters }: ApiRequest): Sent => {
+const parseQuery = ({ query, parameters }: ApiRequest): Sent => {
   const { gracePeriodSeconds: grace, propagationPolicy, orphanDependents } = query
   if (grace !== undefined && !/^-?\d{1,15}$/.test(grace))
     throw badRequest(`strconv.ParseInt: parsing ${JSON.stringify(grace)}: invalid syntax`)
@@ -93,14 +93,14 @@ const checkPreconditions = (
   { metadata }: KubernetesObject,
   { preconditions: { uid, resourceVersion } }: RemoveOptions,
 ): void => {
-  const misfit = (word: string, asked: string, present: string | undefined, reason: string): Error => {
-    const why = `the ${word} in the precondition (${asked}) does not match the ${word} in record (${present}). The object might have been ${reason}`
+  const mismatch = (field: string, expected: string, current: string | undefined, reason: string): Error => {
+    const why = `the ${field} in the precondition (${expected}) does not match the ${field} in record (${current}). The object might have been ${reason}`
     return conflict({ ...kind, plural: kind.kind }, metadata.name, why)
   }
   if (uid !== undefined && uid !== metadata.uid)
-    throw misfit('UID', uid, metadata.uid, 'deleted and then recreated')
+    throw mismatch('UID', uid, metadata.uid, 'deleted and then recreated')
   if (resourceVersion !== undefined && !isSameVersion(resourceVersion, metadata.resourceVersion!))
-    throw misfit('ResourceVersion', resourceVersion, metadata.resourceVersion, 'modified')
+    throw mismatch('ResourceVersion', resourceVersion, metadata.resourceVersion, 'modified')
 }
 
 export const removeHandlers = (
@@ -114,27 +114,28 @@ export const removeHandlers = (
   return {
     async one(request, params) {
       const namespace = namespaceOfRequest(request, kind, params)
-      const options = await removeOptionsOf(request)
+      const options = await parseOptions(request)
       const object = existing(await gateway.read('linear', WRITE_TIMEOUT_MS), kind, namespace, params.name!)
       checkPreconditions(kind, object, options)
       await remover(request, options)(kind, object)
       const { uid = '', ...metadata } = object.metadata
       const { name } = metadata
-      const present = options.isDryRun ? null : kind.get(gateway.state(), namespace ?? '', name)
-      // Another one may have its name already.
-      const isSame = present?.metadata.uid === object.metadata.uid
-      // It is the cluster's own, and stays. Without the uid, clients take it for another one and don't wait for its end.
-      const isBack = isSame && present?.metadata.deletionTimestamp === undefined
-      const left = isSame && !isBack ? present : null
+      const current = options.isDryRun ? null : kind.get(gateway.state(), namespace ?? '', name)
+      // A new object may already have taken the name.
+      const isSame = current?.metadata.uid === object.metadata.uid
+      // A built-in object remains after its deletion. The response omits its uid, so that clients treat it as a new
+      // object and do not wait for it to disappear.
+      const isBuiltIn = isSame && current?.metadata.deletionTimestamp === undefined
+      const left = isSame && !isBuiltIn ? current : null
       if (left !== null || factsOf(kind).isShownWhenRemoved)
-        return json(left ?? (isBack ? { ...object, metadata } : object))
-      const details = { name, kind: kind.plural, ...omitUnset({ uid: !isBack && uid, group: kind.group }) }
+        return json(left ?? (isBuiltIn ? { ...object, metadata } : object))
+      const details = { name, kind: kind.plural, ...omitUnset({ uid: !isBuiltIn && uid, group: kind.group }) }
       return json({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', details })
     },
     async all(request, params) {
       const namespace = namespaceOfRequest(request, kind, params)
       const selected = listOptionsOf(request, kind)
-      const options = await removeOptionsOf(request)
+      const options = await parseOptions(request)
       await gateway.read('linear', WRITE_TIMEOUT_MS)
       const { signal } = request
       const pace = createYielder(clock)

@@ -1,4 +1,4 @@
-/** The answer to a write: the object in the form that the client wants. */
+/** Builds the response to a write: the object in the format that the client accepts. */
 import type { Reply } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import { warningHeader } from '../../../api/requests/warnings.ts'
@@ -13,7 +13,7 @@ export type Answer = (
   options: { readonly status: number; readonly warnings: readonly string[] },
 ) => Reply
 
-/** Call it before the write: a form that the server does not have is refused with 406. */
+/** Call this before the write, because it throws 406 for an unsupported Accept header. */
 export const answerTo = (
   request: ApiRequest,
   kind: Kind,

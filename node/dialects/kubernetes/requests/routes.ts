@@ -1,4 +1,4 @@
-/** The paths of a kind, and the verb behind each. */
+/** Builds the routes of a kind: its paths, and the handler for each verb. */
 
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import { json } from '../../../api/requests/reply.ts'
@@ -13,20 +13,20 @@ import { readHandlers } from './read.ts'
 import { removeHandlers } from './remove.ts'
 import { writeHandlers } from './write.ts'
 
-const answerHandler =
+const reviewHandler =
   (kind: Kind): Handler =>
   async (request, params) => {
     const namespace = namespaceOfRequest(request, kind, params)
-    const { metadata = {}, ...question } = await documentIn(request, await bytesOf(request), kind)
-    const place = namespace === null ? {} : { namespace }
+    const { metadata = {}, ...fields } = await documentIn(request, await bytesOf(request), kind)
+    const scope = namespace === null ? {} : { namespace }
     const object = {
-      ...question,
-      metadata: { ...(metadata as JsonMap), ...place },
+      ...fields,
+      metadata: { ...(metadata as JsonMap), ...scope },
     } as unknown as KubernetesObject
     return json(await kind.answer!(request, object), 201)
   }
 
-/** `kinds`: all of the API. */
+/** `kinds` are all kinds of the API. */
 export const kindRoutes = (deps: KubernetesDeps, kind: Kind, kinds: readonly Kind[]): readonly Route[] => {
   const base = `${kind.group === '' ? '/api' : '/apis'}/${apiVersionOf(kind)}`
   const every = `${base}/${kind.plural}`
@@ -48,7 +48,7 @@ export const kindRoutes = (deps: KubernetesDeps, kind: Kind, kinds: readonly Kin
     ...route(method, path, handler),
     isOptimistic: true,
   })
-  if (kind.answer) return [route('POST', all, answerHandler(kind))]
+  if (kind.answer) return [route('POST', all, reviewHandler(kind))]
   return [
     ...(every === all ? [] : [route('GET', every, read.list)]),
     route('GET', all, read.list),

@@ -1,4 +1,7 @@
-/** Writes one object: the rules for every kind, the lock, and the answer. */
+/**
+ * The write path that create, update and patch share: defaulting, field management, validation, admission, and a write
+ * with optimistic locking that is retried on conflicts.
+ */
 import { DEFAULT_NAMESPACE, isSame, type State } from '../../../../scheduler/index.ts'
 import { assertEnforceable, findNewRejections } from '../../../api/manifests/fields.ts'
 import { isMap, type Json, omitUndefined } from '../../../api/manifests/json.ts'
@@ -48,25 +51,28 @@ const withSchemaDefaults = (value: Json, schema: Schema | null): Json => {
   return Object.fromEntries([...parts, ...missing])
 }
 
-/** Empty values only say that the original server never leaves the field out. */
+/**
+ * A zero value as the schema's default only means that kube-apiserver always serializes the field, so it is not
+ * applied.
+ */
 const isUseful = (value: Json | undefined): boolean =>
   typeof value === 'string' || typeof value === 'number' ? Boolean(value) : value === true
 
-/** Writes of others between reading the object and writing it. */
+/** The limit on attempts when other clients keep writing the object between our read and our write. */
 const ATTEMPTS_MAX = 8
 
 export type SaveInput = {
   readonly request: ApiRequest
   readonly options: WriteOptions
-  /** Null: the kind has none. */
+  /** Null for a cluster-scoped kind. */
   readonly namespace: string | null
-  /** Null: `revise` gives the object a name that may be taken. */
+  /** Null if `revise` generates the name, which may collide with an existing one. */
   readonly name: string | null
-  /** `create`: it must not exist. `update`: it must. */
+  /** With `create` the object must not exist, and with `update` it must exist. */
   readonly way: 'create' | 'update' | 'either'
-  /** The object that the client wants, from the one that clients read now. Called again when another write came first. */
+  /** Computes the desired object from the current one. It is called again after a conflict. */
   revise(before: KubernetesObject | null): ReadDocument | Promise<ReadDocument>
-  /** `revise` gives the managers of the fields too. */
+  /** Set if `revise` also computes `managedFields`, as server-side apply does. */
   readonly hasManagers?: boolean
 }
 
@@ -82,21 +88,21 @@ export const createSave = ({ gateway, clock }: KubernetesDeps, kind: Kind, kinds
   const attempt = async (
     input: SaveInput & { readonly answer: Answer },
     request: ApiRequest,
-    present: KubernetesObject | null,
+    current: KubernetesObject | null,
   ): Promise<Reply> => {
     const { namespace, way, options } = input
-    const before = present === null ? null : ((await kind.reveal?.(request, present)) ?? present)
+    const before = current === null ? null : ((await kind.reveal?.(request, current)) ?? current)
     if (before === null && way === 'update') throw notFound(kind, input.name!)
     if (before === null) checkNamespace(gateway.state(), kinds, kind, namespace)
     // Each pass over a large object takes long enough to delay a heartbeat.
     const pause = createYielder(clock)
-    const { object: wanted, warnings: earlier } = await input.revise(before)
+    const { object: desired, warnings: earlier } = await input.revise(before)
     await pause()
-    const { name } = wanted.metadata
+    const { name } = desired.metadata
     if (way === 'create' && read(namespace, name) !== null) throw alreadyExists(kind, name)
-    if (before !== null) checkVersion(kind, facts.isUpdatedWithVersion, wanted, before)
+    if (before !== null) checkVersion(kind, facts.isUpdatedWithVersion, desired, before)
     const schema = await schemaOf(kind)
-    const filled = withSchemaDefaults(wanted as Json, schema) as KubernetesObject
+    const filled = withSchemaDefaults(desired as Json, schema) as KubernetesObject
     const whole = kind.withDefaults?.(filled, before) ?? filled
     const complete = withServerFields(whole, before, facts.hasGeneration)
     await pause()
@@ -104,7 +110,7 @@ export const createSave = ({ gateway, clock }: KubernetesDeps, kind: Kind, kinds
     const final =
       schema === null || input.hasManagers ? complete : trackUpdate(before, complete, schema, writer)
     await pause()
-    const metadata = { ...final.metadata, ...omitUndefined({ uid: wanted.metadata.uid }) }
+    const metadata = { ...final.metadata, ...omitUndefined({ uid: desired.metadata.uid }) }
     const problems = [
       ...metadataProblems(kind, { ...final, metadata }, before),
       ...newProblems(kind, final, before),
@@ -119,19 +125,19 @@ export const createSave = ({ gateway, clock }: KubernetesDeps, kind: Kind, kinds
       })
     const lock = before === null ? 0 : indexOfVersion(before.metadata.resourceVersion!)
     const { isDryRun } = options
-    const shown = () =>
+    const preview = () =>
       withOutputOf(final, before, { uid: crypto.randomUUID(), creationTimestamp: timeOf(clock.wallMs()) })
-    if (before !== null && isGone(final)) {
+    if (before !== null && isFinalized(final)) {
       const how = { graceSeconds: null, propagation: 'Background', isDryRun } as const
       await kind.remove?.({ request, object: before, ...how })
-      return answer(shown(), [])
+      return answer(preview(), [])
     }
     if (before !== null && isSame(final, withServerFields(before, before, facts.hasGeneration))) {
-      // The object of an old state may hide that there is something to change.
+      // The write looks like a no-op, but the local state may be stale. Confirm with a linearizable read.
       await gateway.read('linear', WRITE_TIMEOUT_MS)
       if (read(namespace, name)?.metadata.resourceVersion === before.metadata.resourceVersion)
         return answer(before, [])
-      throw new Failure('E_CONFLICT', `${name} was changed meanwhile`)
+      throw new Failure('E_CONFLICT', `${name} was modified concurrently`)
     }
     checkClaimRange(gateway.state(), kind, { before, after: final })
     checkCounts(gateway.state(), kinds, kind, { before, after: final })
@@ -139,23 +145,23 @@ export const createSave = ({ gateway, clock }: KubernetesDeps, kind: Kind, kinds
       asStatus(kind, name),
     )
     const after = isDryRun ? null : read(namespace, name)
-    return answer(after === null ? shown() : ((await kind.reveal?.(request, after)) ?? after), warnings)
+    return answer(after === null ? preview() : ((await kind.reveal?.(request, after)) ?? after), warnings)
   }
 
   return async input => {
     const { request, namespace, name } = input
     const answer = answerTo(request, kind, { clock })
-    const present = () => (name === null ? null : read(namespace, name))
-    let before = present()
+    const current = () => (name === null ? null : read(namespace, name))
+    let before = current()
     for (let count = 1; ; count++) {
-      // Each attempt is another write.
+      // Each attempt is a separate write, and needs its own request id.
       const requestId = count === 1 ? request.requestId : `${request.requestId}.${count}`
       try {
         return await attempt({ ...input, answer }, { ...request, requestId }, before)
       } catch (thrown) {
         if (!isConflict(thrown)) throw thrown
-        const now = present()
-        // Then it has another reason, such as an object that is in use.
+        const now = current()
+        // The object is unchanged, so the conflict has another cause, such as the object being in use.
         if (now?.metadata.resourceVersion === before?.metadata.resourceVersion) throw thrown
         if (count === ATTEMPTS_MAX) throw modified(kind, name ?? '')
         before = now
@@ -164,7 +170,10 @@ export const createSave = ({ gateway, clock }: KubernetesDeps, kind: Kind, kinds
   }
 }
 
-/** New objects need a namespace that exists and stays. Throws 403 and 404. */
+/**
+ * Namespace lifecycle admission: a new object requires a namespace that exists and is not terminating. Throws 403 and
+ * 404.
+ */
 const checkNamespace = (state: State, kinds: readonly Kind[], kind: Kind, namespace: string | null): void => {
   if (!kind.isNamespaced || namespace === null || namespace === DEFAULT_NAMESPACE) return
   const namespaces = kinds.find(({ group, plural }) => group === '' && plural === 'namespaces')!
@@ -174,51 +183,58 @@ const checkNamespace = (state: State, kinds: readonly Kind[], kind: Kind, namesp
   if (object.metadata.deletionTimestamp !== undefined) throw forbidden(kind, '', why)
 }
 
-/** Not one that is for the client already. */
+/** Whether an error is a conflict from the state, which may be retried. A StatusFailure is final. */
 const isConflict = (thrown: unknown): boolean =>
   thrown instanceof Failure && thrown.code === 'E_CONFLICT' && !(thrown instanceof StatusFailure)
 
 /**
- * Without those that the object has already: other APIs make workloads that this one cannot describe, such as a command without an image.
- * Whoever changes another field must not answer for them.
+ * Validates the object, but ignores errors that it already had (validation ratcheting). Other APIs create workloads
+ * that are invalid in Kubernetes, such as a command without an image, and a client must still be able to change their
+ * other fields.
  */
 const newProblems = (
   { problemsOf }: Kind,
-  wanted: KubernetesObject,
+  desired: KubernetesObject,
   before: KubernetesObject | null,
 ): readonly FieldProblem[] => {
-  const problems = problemsOf?.(wanted, before) ?? []
+  const problems = problemsOf?.(desired, before) ?? []
   if (problems.length === 0 || before === null) return problems
   const old = problemsOf!(before, before)
   return problems.filter(problem => !old.some(each => isSame(each, problem)))
 }
 
-/** Rejects new protective settings. Returns warnings for harmless ones, and for protective ones that an earlier version stored. */
+/**
+ * Rejects new security settings that Tutti cannot enforce. Returns warnings for harmless settings, and for unenforced
+ * ones that an earlier version stored.
+ */
 const checkProtections = async (
   { kind }: Kind,
-  wanted: KubernetesObject,
+  desired: KubernetesObject,
   before: KubernetesObject | null,
 ): Promise<readonly string[]> => {
-  const { warnings, rejections } = reviewObject(kind, wanted)
+  const { warnings, rejections } = reviewObject(kind, desired)
   const readStored = () => (before === null ? [] : reviewObject(kind, before).rejections)
   assertEnforceable({ rejections: findNewRejections(rejections, readStored) })
   return [...rejections, ...warnings]
 }
 
-/** It was removed, and the last one that had to agree has done so. */
-const isGone = ({ metadata }: KubernetesObject): boolean =>
+/** Whether the object is marked for deletion, and has no finalizers and no grace period left. */
+const isFinalized = ({ metadata }: KubernetesObject): boolean =>
   metadata.deletionTimestamp !== undefined &&
   (metadata.finalizers ?? []).length === 0 &&
   (metadata.deletionGracePeriodSeconds ?? 0) === 0
 
-/** The client's `resourceVersion` must be that of the object that it read. */
+/**
+ * Optimistic concurrency control: a `resourceVersion` that the client sent must match the current object's. Throws 409
+ * and 422.
+ */
 const checkVersion = (
   kind: Kind,
   isVersionNeeded: boolean,
   { metadata: { resourceVersion = '' } }: KubernetesObject,
   { metadata: before }: KubernetesObject,
 ): void => {
-  // Zero means any, as in the original server.
+  // The resourceVersion 0 matches any version, as in kube-apiserver.
   const sent = resourceVersion === '0' ? '' : resourceVersion
   if (sent === '' && isVersionNeeded)
     throw invalid({ ...kind, kind: kind.plural }, before.name, [

@@ -1,9 +1,12 @@
-/** The fields of an object that the server decides, whatever a client sends. */
+/** The metadata fields that the server sets, regardless of what a client sends. */
 import { isSame } from '../../../../scheduler/index.ts'
 import { omitUndefined } from '../../../api/manifests/json.ts'
 import type { KubernetesObject, Metadata } from '../core/object.ts'
 
-/** What is kept of a document: without output, and with what earlier writes have decided. */
+/**
+ * Prepares a document for storage: drops status and server output, computes `generation`, and carries over the deletion
+ * fields of `before`.
+ */
 export const withServerFields = (
   { status, ...document }: KubernetesObject,
   before: KubernetesObject | null,
@@ -31,10 +34,10 @@ const generationOf = (document: KubernetesObject, before: KubernetesObject | nul
   return (before.metadata.generation ?? 1) + (isChanged ? 1 : 0)
 }
 
-/** All but metadata and status. */
+/** The fields whose changes increment `generation`: all except metadata and status. */
 const writtenPartOf = ({ metadata, status, ...written }: KubernetesObject): object => written
 
-/** As the object would be shown after the write: the answer to a dry run. */
+/** Renders the object as it would look after the write, for the response to a dry run. */
 export const withOutputOf = (
   document: KubernetesObject,
   before: KubernetesObject | null,

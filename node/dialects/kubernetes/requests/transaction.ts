@@ -1,9 +1,9 @@
-/** For kinds whose objects are several rows: each request changes all of them, or none. */
+/** Makes the writes of a kind atomic, for kinds whose objects span several rows. */
 import { transaction } from '../../../api/operations/operation.ts'
 import type { KubernetesDeps } from '../core/deps.ts'
 import type { Kind, WriteInput } from '../core/kind.ts'
 
-/** `isOneRow`: the write changes a single row, which needs no further care. */
+/** `isOneRow` returns true for a write that changes a single row, and so needs no transaction. */
 export const transactional = (
   deps: Pick<KubernetesDeps, 'gateway'>,
   kind: Kind,

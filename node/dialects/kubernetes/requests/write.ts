@@ -1,4 +1,4 @@
-/** Creating and changing objects. */
+/** The handlers for create, update and patch. */
 
 import { randomInt } from 'node:crypto'
 import type { Handler } from '../../../api/requests/route.ts'
@@ -14,7 +14,7 @@ import { namespaceOfRequest } from './namespace.ts'
 import { writeOptionsOf } from './options.ts'
 import { createSave } from './save.ts'
 
-/** Without vowels and what looks alike, so that no words come out. */
+/** The alphabet of `generateName` suffixes. It has no vowels or similar-looking digits, so that no words are formed. */
 const LETTERS = 'bcdfghjklmnpqrstvwxz2456789'
 const LETTER_COUNT = 5
 const LENGTH_MAX = 63
@@ -61,14 +61,14 @@ export const writeHandlers = (
       const sent = named(inNamespace(object, kind, namespace), name)
       const way = isCreatedByUpdate ? 'either' : 'update'
       const revise = (before: KubernetesObject | null): ReadDocument => {
-        const [uid = '', present = ''] = [sent.metadata.uid, before?.metadata.uid]
-        if (uid === '' || uid === present) return { object: sent, warnings }
-        // The original server tells the key of its own store. Clients know the text.
+        const [uid = '', current = ''] = [sent.metadata.uid, before?.metadata.uid]
+        if (uid === '' || uid === current) return { object: sent, warnings }
+        // kube-apiserver's message includes its etcd key. Clients match the message, so it is reproduced here.
         const key = ['/registry', kind.plural, ...(namespace === null ? [] : [namespace]), name].join('/')
         throw conflict(
           kind,
           name,
-          `StorageError: invalid object, Code: 4, Key: ${key}, ResourceVersion: 0, AdditionalErrorMsg: Precondition failed: UID in precondition: ${uid}, UID in object meta: ${present}`,
+          `StorageError: invalid object, Code: 4, Key: ${key}, ResourceVersion: 0, AdditionalErrorMsg: Precondition failed: UID in precondition: ${uid}, UID in object meta: ${current}`,
         )
       }
       return save({ request, options, namespace, name, way, revise })
@@ -89,7 +89,7 @@ export const writeHandlers = (
   }
 }
 
-/** The path and the body must mean the same namespace. */
+/** Sets the namespace from the path. Throws 400 if the body names another namespace. */
 const inNamespace = (
   document: KubernetesObject,
   { isNamespaced }: Kind,
@@ -102,7 +102,7 @@ const inNamespace = (
   return { ...document, metadata: { ...metadata, namespace: namespace! } }
 }
 
-/** The path and the body must mean the same name. */
+/** Throws 400 if the name in the body differs from the name in the path. */
 const named = (document: KubernetesObject, name: string): KubernetesObject => {
   const own = document.metadata.name
   if (own === name) return document

@@ -1,4 +1,7 @@
-/** The published definitions of Kubernetes' documents. They are read at the first use, so that a node without such clients pays nothing. */
+/**
+ * Loads Kubernetes' published OpenAPI definitions. They are read on first use, so a node without Kubernetes clients
+ * never loads them.
+ */
 import { createHash } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { promisify } from 'node:util'
@@ -7,15 +10,21 @@ import type { KindNames } from '../core/kind.ts'
 import { loadedOnce } from '../core/loaded-once.ts'
 
 export type Definitions = {
-  /** By name, such as `io.k8s.api.core.v1.PodSpec`: JSON text, so that only those in use are parsed. */
+  /**
+   * The definitions by name, such as `io.k8s.api.core.v1.PodSpec`. They stay JSON strings, so that only those in use
+   * are parsed.
+   */
   readonly texts: ReadonlyMap<string, string>
-  /** Null: Kubernetes publishes none for this kind. */
+  /** Returns the name of a kind's definition, or null if Kubernetes publishes none. */
   nameOf(kind: Pick<KindNames, 'group' | 'version' | 'kind'>): string | null
-  /** Another one after each change of the definitions. */
+  /** A hash of all definitions, for ETags. */
   readonly hash: string
 }
 
-/** Lines such as `"io.k8s.api.core.v1.PodSpec":{…}`. `CREDITS.txt` says where they are from. */
+/**
+ * One definition per line, such as `"io.k8s.api.core.v1.PodSpec":{…}`. pack.ts generates the file, and `CREDITS.txt`
+ * names the source.
+ */
 const FILE = new URL('definitions.jsonl.br', import.meta.url)
 const KINDS = /"x-kubernetes-group-version-kind":(\[.*?\])/
 

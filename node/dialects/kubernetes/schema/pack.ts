@@ -1,7 +1,8 @@
 /**
- * Makes `definitions.jsonl.br` from the OpenAPI documents of a kube-apiserver, which name the values of more fields than those in the sources
- * of Kubernetes. Its argument is a folder with the answers to `/openapi/v3/api/v1` as `api_v1.json`, `/openapi/v3/apis/apps/v1` as
- * `apis_apps_v1.json`, and so on. Kinds in alpha and beta versions are left out, and so are all description texts.
+ * A script that generates `definitions.jsonl.br` from the OpenAPI documents of a running kube-apiserver, which list
+ * enum values for more fields than the documents in Kubernetes' repository. Its argument is a directory with the
+ * response to `/openapi/v3/api/v1` as `api_v1.json`, the response to `/openapi/v3/apis/apps/v1` as `apis_apps_v1.json`,
+ * and so on. Alpha and beta versions are omitted, as are all descriptions.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -17,7 +18,10 @@ type Schema = {
   readonly additionalProperties?: Schema
 }
 
-/** A key of `properties` is the name of a field, so a field called `description` stays. */
+/**
+ * Strips descriptions recursively. The keys of `properties` are field names, so a field named `description` is
+ * preserved.
+ */
 const withoutDescriptions = ({ description: _, ...schema }: Schema): Schema => {
   const { properties, items, additionalProperties } = schema
   const fields = Object.entries(properties ?? {}).map(([name, field]) => [name, withoutDescriptions(field)])
@@ -30,7 +34,7 @@ const withoutDescriptions = ({ description: _, ...schema }: Schema): Schema => {
 }
 
 const folder = process.argv[2]
-if (folder === undefined) throw new Error('name the folder with the documents')
+if (folder === undefined) throw new Error('pass the directory with the OpenAPI documents')
 
 const definitions = new Map<string, string>()
 for (const file of readdirSync(folder).filter(name => STABLE.test(name))) {
@@ -44,7 +48,7 @@ for (const file of readdirSync(folder).filter(name => STABLE.test(name))) {
 const lines = [...definitions.entries()]
   .sort(([a], [b]) => (a < b ? -1 : 1))
   .map(([name, schema]) => `${JSON.stringify(name)}:${schema}`)
-/** One byte a character, so that a node holds half as much. */
+/** Non-ASCII characters are escaped, so that V8 stores the strings with one byte per character instead of two. */
 const text = lines
   .join('\n')
   .replace(/[^\0-\x7f]/g, char => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`)

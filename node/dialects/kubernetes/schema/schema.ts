@@ -1,48 +1,54 @@
-/** The schema of a kind's documents: which fields there are, and how lists and maps in them are merged. */
+/** The schema of a kind: its fields and their types, and the merge strategies of its lists and maps. */
 import { memoized } from '../../../../scheduler/index.ts'
 import type { Json } from '../../../api/manifests/json.ts'
 import type { KindNames } from '../core/kind.ts'
 import { type Definitions, loadDefinitions } from './definitions.ts'
 
 export type SchemaType =
-  /** With the fields in `properties`. */
+  /** A struct, whose fields are in `properties`. */
   | 'object'
-  /** Any names; `items` is the schema of its values. */
+  /** A map with arbitrary keys. `items` is the schema of its values. */
   | 'map'
   | 'list'
   | 'string'
   | 'integer'
   | 'number'
   | 'boolean'
-  /** `80`, `http`, `25%` */
+  /** For example `80`, `http` or `25%`. */
   | 'integer-or-string'
-  /** `500m`, `1Gi`, or a number */
+  /** For example `500m`, `1Gi` or a number. */
   | 'quantity'
   | 'any'
 
-/** What may stand at one place of a document. Parts are made when they are first asked for, because some schemas hold themselves. */
+/** The schema of one value in a document. Child schemas are built lazily, because some schemas are recursive. */
 export type Schema = {
-  /** `io.k8s.api.core.v1.PodSpec`; null: it has no definition of its own. */
+  /** The name of the definition, such as `io.k8s.api.core.v1.PodSpec`. Null for an inline schema. */
   readonly name: string | null
   readonly type: SchemaType
   readonly format: 'int32' | 'int64' | 'double' | 'byte' | 'date-time' | null
-  /** Undefined: none. Empty values (`{}`, `''`, `0`, `false`) only say that the original server never leaves the field out. */
+  /**
+   * Undefined if there is no default. A zero value (`{}`, `''`, `0`, `false`) only means that kube-apiserver always
+   * serializes the field.
+   */
   readonly default: Json | undefined
-  /** Of an object. Other types have none. */
+  /** The fields of an object. Empty for other types. */
   readonly properties: ReadonlyMap<string, Schema>
   readonly required: readonly string[]
-  /** Of a list or map. Other types have none. */
+  /** The schema of the items of a list, or of the values of a map. Null for other types. */
   readonly items: Schema | null
-  /** For strategic merge patches. Null: the list is replaced. */
+  /** The merge key for strategic merge patches. Null if the list has none. */
   readonly mergeKey: string | null
   readonly mergeStrategies: readonly ('merge' | 'replace' | 'retainKeys')[]
-  /** For server-side apply: which items of a list are the same, and whether a list or map has one owner. */
+  /**
+   * The list or map type for server-side apply. It defines how items are identified, and whether the whole value has a
+   * single owner.
+   */
   readonly ownership: 'atomic' | 'set' | 'map' | 'granular'
-  /** Of a list with the ownership `map`. */
+  /** The key fields of a list whose `ownership` is `map`. */
   readonly mapKeys: readonly string[]
 }
 
-/** Null: Kubernetes publishes none for this kind. */
+/** Returns null if Kubernetes publishes no schema for the kind. */
 export const schemaOf = async (
   names: Pick<KindNames, 'group' | 'version' | 'kind'>,
 ): Promise<Schema | null> => {
@@ -51,7 +57,7 @@ export const schemaOf = async (
   return name === null ? null : schemaNamed(definitions, name)
 }
 
-/** A schema as OpenAPI 3 writes it. */
+/** A schema in the format of OpenAPI 3. */
 type Published = {
   readonly type?: 'object' | 'array' | 'string' | 'integer' | 'number' | 'boolean'
   readonly format?: string
@@ -61,7 +67,7 @@ type Published = {
   readonly items?: Published
   readonly additionalProperties?: Published
   readonly $ref?: string
-  /** A reference, because nothing may stand beside `$ref`. */
+  /** Wraps a reference, because OpenAPI 3 allows no other fields next to `$ref`. */
   readonly allOf?: readonly Published[]
   readonly 'x-kubernetes-patch-merge-key'?: string
   readonly 'x-kubernetes-patch-strategy'?: string
@@ -73,7 +79,7 @@ type Published = {
 const QUANTITY = 'io.k8s.apimachinery.pkg.api.resource.Quantity'
 const REFERENCE = '#/components/schemas/'
 
-/** Each definition is parsed once. */
+/** A cache, so that each definition is parsed once. */
 const schemasIn = memoized((_: Definitions) => new Map<string, Schema>())
 
 const schemaNamed = (definitions: Definitions, name: string): Schema => {
@@ -155,7 +161,7 @@ class PublishedSchema implements Schema {
     return this.#published['x-kubernetes-list-map-keys'] ?? []
   }
 
-  /** What stands beside a reference is added to the definition. */
+  /** Resolves a child schema. Fields next to a reference override those of the referenced definition. */
   #schemaOf(part: Published): Schema {
     const { allOf = [], $ref, ...own } = part
     const reference = $ref ?? allOf[0]?.$ref

@@ -1,11 +1,14 @@
-/** Field selectors, `status.phase=Running,metadata.name!=web`. Each kind supports a few fields, those of the original server. */
+/**
+ * Parses field selectors, such as `status.phase=Running,metadata.name!=web`. Each kind supports the same few fields as
+ * in kube-apiserver.
+ */
 import type { Json, JsonMap } from '../../../api/manifests/json.ts'
 import { type KindNames, resourceName } from '../core/kind.ts'
 import type { KubernetesObject } from '../core/object.ts'
 
 export type FieldSelector = (object: KubernetesObject) => boolean
 
-/** The path of a field's value, and the value of an absent field. */
+/** The path of a selectable field, and the value to assume if the field is absent. */
 type Field = { readonly path: string; readonly absent?: string }
 type Fields = Readonly<Record<string, Field>>
 
@@ -49,9 +52,9 @@ const FIELDS: Readonly<Record<string, Fields>> = {
 
 type Term = { readonly field: Field; readonly isEqual: boolean; readonly value: string }
 
-/** Throws an `Error` with the reason. */
+/** Throws an `Error` if the selector is invalid. */
 export const parseFieldSelector = (text: string, kind: KindNames): FieldSelector => {
-  const terms = termsOf(text).map(term => termOf(term, text, kind))
+  const terms = splitTerms(text).map(term => parseTerm(term, text, kind))
   return object =>
     terms.every(
       ({ field: { path, absent = '' }, isEqual, value }) =>
@@ -59,15 +62,15 @@ export const parseFieldSelector = (text: string, kind: KindNames): FieldSelector
     )
 }
 
-const termOf = (term: string, text: string, kind: KindNames): Term => {
+const parseTerm = (term: string, text: string, kind: KindNames): Term => {
   const match = /^(.*?)(!=|==|=)(.*)$/s.exec(term)
   if (match === null) throw new Error(`invalid selector: '${text}'; can't understand '${term}'`)
   const [, name, operator, value] = match as unknown as readonly [string, string, string, string]
   return { field: fieldOf(name, kind), isEqual: operator !== '!=', value: unescaped(value) }
 }
 
-/** At each comma without a backslash before it. */
-const termsOf = (text: string): readonly string[] =>
+/** Splits a selector at each unescaped comma. */
+const splitTerms = (text: string): readonly string[] =>
   (text.match(/(?:\\.|[^\\,])+/gs) ?? []).filter(term => term !== '')
 
 const unescaped = (value: string): string =>

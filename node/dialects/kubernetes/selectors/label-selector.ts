@@ -1,4 +1,4 @@
-/** Label selectors, `app=web,tier in (a, b),!old`. Errors are in the words of the original server. */
+/** Parses label selectors, such as `app=web,tier in (a, b),!old`. Errors use kube-apiserver's wording. */
 
 import type { KubernetesObject } from '../core/object.ts'
 import { labelValue, qualifiedName } from '../validation/names.ts'
@@ -18,7 +18,7 @@ const TOKEN = /[ \t\r\n]*(==|!=|[=!(),<>]|[^=!(),<>\s]+)/y
 const SIGN = /^[=!(),<>]/
 const INTEGER = /^[-+]?\d+$/
 
-/** Throws an `Error` with the reason. */
+/** Throws an `Error` if the selector is invalid. */
 export const parseLabelSelector = (text: string): LabelSelector => {
   const requirements = new Parser(text).requirements()
   return labels => requirements.every(requirement => isMet(requirement, labels))
@@ -56,7 +56,7 @@ class Parser {
     this.#tokens = tokens
   }
 
-  /** Empty at the end. */
+  /** The next token, or an empty string at the end of the input. */
   get #next(): string {
     return this.#tokens[this.#at] ?? ''
   }
@@ -109,7 +109,7 @@ class Parser {
     throw new Error(`found '${value}', expected: identifier`)
   }
 
-  /** An empty place between commas is an empty value. */
+  /** Parses `(a, b)`. Nothing between two commas is the empty value. */
   #list(): readonly string[] {
     const open = this.#take()
     if (open !== '(') throw new Error(`found '${open}' expected: '('`)
@@ -137,7 +137,7 @@ const checkValue = (
 ): void => {
   const isNumber = operator === '<' || operator === '>'
   if (isNumber && !INTEGER.test(value))
-    throw new Error(`values[${position}]: Invalid value: ${JSON.stringify(value)}: must be a whole number`)
+    throw new Error(`values[${position}]: Invalid value: ${JSON.stringify(value)}: must be an integer`)
   const [why] = labelValue(value)
   if (why !== undefined)
     throw new Error(`values[${position}][${key}]: Invalid value: ${JSON.stringify(value)}: ${why}`)

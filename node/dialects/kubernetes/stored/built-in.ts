@@ -1,4 +1,7 @@
-/** Objects that the cluster has by itself. They have no row in the state until a client writes one. */
+/**
+ * Built-in objects, such as the default ServiceAccounts and ClusterRoles. They have no row in the state until a client
+ * writes them.
+ */
 import type { State } from '../../../../scheduler/index.ts'
 import type { Json } from '../../../api/manifests/json.ts'
 import type { KubernetesDeps } from '../core/deps.ts'
@@ -8,7 +11,7 @@ import { timeOf, uidOf } from '../core/row-metadata.ts'
 
 export type BuiltIn = {
   readonly metadata: Metadata
-  /** What tells it from others of its kind. Absent: its name. */
+  /** The string from which the uid is derived, unique within the kind. Defaults to the name. */
   readonly identity?: string
   readonly [field: string]: Json | Metadata | undefined
 }
@@ -33,14 +36,15 @@ export const builtInObject = (
 }
 
 /**
- * `objectsOf`: called for each answer, because some tell of kinds that are made later. `namespace` null: of all. `isMadeAgain`: whether the
- * cluster writes one that a client has removed: clients wait for its next `uid`.
+ * Adds built-in objects to a kind. `objectsOf` is called on every request, because some objects describe kinds that are
+ * created later. Its `namespace` is null for all namespaces. `isRecreated` says whether a deleted built-in object is
+ * written again, because clients wait for it to reappear with a new `uid`.
  */
 export const withBuiltIn = (
   { gateway }: Pick<KubernetesDeps, 'gateway'>,
   kind: Kind,
   objectsOf: (state: State, namespace: string | null) => readonly BuiltIn[],
-  isMadeAgain: (state: State, namespace: string) => boolean = () => false,
+  isRecreated: (state: State, namespace: string) => boolean = () => false,
 ): Kind => {
   const find = (state: State, { namespace = '', name }: Metadata): BuiltIn | undefined =>
     objectsOf(state, namespace).find(({ metadata }) => metadata.name === name)
@@ -59,14 +63,14 @@ export const withBuiltIn = (
       const own = written === null ? find(state, { namespace, name }) : undefined
       return own === undefined ? written : builtInObject(state, kind, own)
     },
-    // One without a row has no version that a lock could be about.
+    // A built-in object has no row to lock, so its first write is a create.
     put: input => kind.put!(isWritten(input.document.metadata) ? input : { ...input, before: null, lock: 0 }),
     async remove(input) {
       const { request, object, isDryRun } = input
       const { name, namespace = '' } = object.metadata
       const own = find(gateway.state(), object.metadata)
       if (own === undefined || isWritten(object.metadata)) await kind.remove!(input)
-      if (own === undefined || isDryRun || !isMadeAgain(gateway.state(), namespace)) return
+      if (own === undefined || isDryRun || !isRecreated(gateway.state(), namespace)) return
       const document = { ...builtInObject(gateway.state(), kind, own), metadata: { name, namespace } }
       const again = { ...request, requestId: `${request.requestId}.again` }
       await kind.put!({ request: again, document, before: null, lock: 0, isDryRun })

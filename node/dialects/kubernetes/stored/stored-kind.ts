@@ -1,4 +1,7 @@
-/** Kinds whose objects Tutti only keeps. The document of the client is all there is. */
+/**
+ * A generic implementation of `Kind` for objects that are stored as the client's document, one row each. Optional hooks
+ * add defaults, validation, admission and a status.
+ */
 
 import {
   type ClusterObject,
@@ -40,7 +43,10 @@ import { writeOptionsOf } from '../requests/options.ts'
 import { readHandlers } from '../requests/read.ts'
 import { answerTo } from '../requests/response.ts'
 
-/** `implied`: what the cluster has said for want of a status. A patch leaves that in. */
+/**
+ * Removes from a status the fields that equal `implied`, the status that the server computed because none was stored. A
+ * patch leaves those fields in its result, and they must not be stored.
+ */
 const withoutImplied = (status: JsonMap, implied: Json = {}): JsonMap =>
   Object.fromEntries(
     Object.entries(status).filter(([name, value]) => !isSame(value, (implied as JsonMap)[name])),
@@ -96,40 +102,46 @@ const statusSubresources = (
   return partVerbs('status', kind.access, { get: readHandlers(deps, kind).get, update, patch })
 }
 
-/** The document whose status the client wants. */
+/** Computes the document whose status is to be written. */
 type Revise = (before: KubernetesObject) => JsonMap
 
 export type StoredKind = KindNames & {
   readonly columns?: readonly Column[]
-  /** For the client that writes one: why it has no effect. Absent: it has one, or needs none. */
+  /** A warning for every write, which explains why the object has no effect. */
   readonly warning?: string
-  /** Absent: nothing beyond the schema. */
+  /** Defaulting and validation beyond the schema, as in `Kind`. */
   readonly withDefaults?: NonNullable<Kind['withDefaults']>
   readonly problemsOf?: NonNullable<Kind['problemsOf']>
-  /** Clients write its status by itself. */
+  /** Set if the kind has a `status` subresource that clients write. */
   readonly hasStatus?: true
-  /** Until a client has written one. Absent: none. */
+  /** Computes the status, unless a client has written one. */
   statusOf?(object: KubernetesObject, state: State): KubernetesObject['status'] | undefined
-  /** What the document means for the cluster. Absent: nothing. */
+  /** Translates the document into the row's fields that the cluster acts on. */
   meaningOf?(document: JsonMap): Meaning
-  /** For the client that writes one. Absent: nothing. */
+  /** Returns warnings for the client that writes the document. */
   warningsOf?(document: JsonMap, state: State): readonly string[]
-  /** Fields that the row has apart from the document. Absent: none. */
+  /** Renders object fields that the row holds outside the document. */
   fieldsOf?(row: ClusterObject): JsonMap
-  /** Rejects the document, or calls `write`, which is null in a dry run. Absent: every document is written. */
+  /**
+   * The admission hook: throws to reject the document, or calls `write`, which is null in a dry run. By default, every
+   * document is admitted.
+   */
   admit?(
     deps: KubernetesDeps,
     input: { readonly request: ApiRequest; readonly row: StoredRow; readonly document: JsonMap },
     write: (() => Promise<unknown>) | null,
   ): Promise<void>
-  /** Absent: `objects.put`. */
+  /** Defaults to the operation `objects.put`. */
   write?(request: ApiRequest, row: StoredRow, document: KubernetesObject): Promise<unknown>
 }
 
 type Meaning = Pick<StoredRow, 'sites' | 'siteClass' | 'policy'>
 type StoredRow = StoredInput & { readonly manifest: Manifest }
 
-/** Objects without a namespace have a plain name in the state, as those of the default one. */
+/**
+ * The name of an object's row. Cluster-scoped objects have no namespace prefix, like the objects of the default
+ * namespace.
+ */
 export const rowNameOf = (kind: KindNames, namespace: string, name: string): string =>
   kind.isNamespaced ? inNamespace(namespace, name) : name
 
@@ -146,7 +158,7 @@ export const storedKind = (deps: KubernetesDeps, stored: StoredKind): Kind => {
     const status = (hasStatus ? document.status : undefined) ?? statusOf?.(object, state)
     return { ...object, metadata, ...omitUndefined({ status }) } as KubernetesObject
   }
-  /** Of one that a client of another API has written. */
+  /** The metadata for a row without a Kubernetes document, which a client of another API has written. */
   const metadataIn = ({ spec: { name, labels } }: ClusterObject): Metadata => ({
     name: name.slice(name.indexOf('/') + 1),
     ...(isNamespaced ? { namespace: namespaceOf(name) } : {}),
@@ -172,7 +184,7 @@ export const storedKind = (deps: KubernetesDeps, stored: StoredKind): Kind => {
     async put({ request, document, lock, isDryRun }) {
       const { name, namespace = DEFAULT_NAMESPACE, labels = {} } = document.metadata
       const rowName = rowNameOf(names, namespace, name)
-      // Clients write the status by itself.
+      // Keep the stored status, which only the `status` subresource changes.
       const { status } = hasStatus ? writtenIn(rows.get(gateway.state(), rowName)) : {}
       const manifest = manifestOf({ ...document, ...omitUndefined({ status }) })
       const row = { kind: plural, name: rowName, labels, manifest, lock, ...meaningOf?.(document) }
@@ -182,9 +194,9 @@ export const storedKind = (deps: KubernetesDeps, stored: StoredKind): Kind => {
     },
     async remove({ request, object: { metadata }, isDryRun }) {
       const name = rowNameOf(names, metadata.namespace ?? DEFAULT_NAMESPACE, metadata.name)
-      // Some kinds also show objects that nobody has written.
-      const isKept = gateway.state().objects.has(rows.key(name))
-      if (!isDryRun && isKept) await operations.objects.remove.run(request, { kind: plural, name })
+      // Some kinds also serve implicit objects, which have no row.
+      const isStored = gateway.state().objects.has(rows.key(name))
+      if (!isDryRun && isStored) await operations.objects.remove.run(request, { kind: plural, name })
     },
   }
   return hasStatus ? { ...kind, subresources: statusSubresources(deps, kind, meaningOf) } : kind

@@ -1,4 +1,7 @@
-/** Makes a document fit its schema, as the original server does when it reads one: types are checked, and unknown fields fall away. */
+/**
+ * Decodes a document against its schema, as kube-apiserver does: checks types, canonicalizes quantities, and drops
+ * unknown fields.
+ */
 import { isMap, type Json, type JsonMap } from '../../../api/manifests/json.ts'
 import { formatValue } from '../../../api/manifests/quantities.ts'
 import type { Schema } from '../schema/schema.ts'
@@ -6,14 +9,16 @@ import type { Schema } from '../schema/schema.ts'
 const PATTERN = /^([+-]?)(\d*)(?:\.(\d*))?(?:([numkMGTPE]?)|([KMGTPE]i)|[eE]([+-]?\d{1,3}))$/
 const DECIMAL = ['n', 'u', 'm', '', 'k', 'M', 'G', 'T', 'P', 'E']
 const BINARY = ['', 'Ki', 'Mi', 'Gi', 'Ti', 'Pi', 'Ei']
-/** Parts of one. Smaller parts are rounded up. */
+/** Quantities are computed as integers in nano units. Anything finer is rounded up. */
 const DIGITS = 9
 const ONE = 10n ** BigInt(DIGITS)
-/** Arithmetic on long numbers takes super-linear time. */
+/** BigInt arithmetic on long numbers takes super-linear time. */
 const QUANTITY_LENGTH_MAX = 100
 const MAX = (2n ** 63n - 1n) * ONE
 
-/** `0.5` → `500m`, `1024Mi` → `1Gi`. Null: it is no amount. */
+/**
+ * Returns the canonical form of a quantity (`0.5` → `500m`, `1024Mi` → `1Gi`), or null if the value is not a quantity.
+ */
 export const canonicalQuantity = (value: Json): string | null => {
   const written = typeof value === 'number' ? String(value) : typeof value === 'string' ? value.trim() : ''
   const match = written.length > QUANTITY_LENGTH_MAX ? null : PATTERN.exec(written)
@@ -32,7 +37,7 @@ export const canonicalQuantity = (value: Json): string | null => {
 
 const roundedUp = (value: bigint, divisor: bigint): bigint => (value + divisor - 1n) / divisor
 
-/** Divides by `base` for as long as nothing is lost. */
+/** Divides by `base` as often as that leaves no remainder, at most `timesMax` times. */
 const divided = (value: bigint, base: bigint, timesMax: number): readonly [count: bigint, times: number] => {
   let [count, times] = [value, 0]
   for (; count % base === 0n && times < timesMax; times++) count /= base
@@ -51,16 +56,16 @@ const inDecimal = (parts: bigint, hasExponent: boolean): string => {
   return exponent === 0 ? String(count) : `${count}e${exponent}`
 }
 
-/** In errors and warnings about unknown and duplicate fields, as in the original server. */
+/** The most unknown or duplicate fields that an error or warning lists, as in kube-apiserver. */
 export const FIELDS_NAMED_MAX = 100
 
 export type Typed = {
   readonly document: JsonMap
-  /** `spec.containers[0].foo`: fields that the kind does not have. */
+  /** The paths of fields that the schema lacks, such as `spec.containers[0].foo`. */
   readonly unknown: readonly string[]
 }
 
-/** A value has another type than the schema. */
+/** Thrown when the type of a value differs from its schema. */
 export class TypeMismatch extends Error {}
 
 /** Throws TypeMismatch. */
@@ -107,10 +112,10 @@ class Reader {
       const at = path === '' ? name : `${path}.${name}`
       const own = schema.properties.get(name)
       if (own === undefined) this.unknown.push(at)
-      // Null is the same as no value.
+      // A null field is treated as absent.
       else if (part !== null) {
         const fit = this.value(part, own, at)
-        if (!isLeftOut(fit, own) || schema.required.includes(name)) entries.push([name, fit])
+        if (!isOmitted(fit, own) || schema.required.includes(name)) entries.push([name, fit])
       }
     }
     return Object.fromEntries(entries)
@@ -136,8 +141,8 @@ class Reader {
   }
 }
 
-/** The original server does not keep empty lists and maps. */
-const isLeftOut = (value: Json, { type }: Schema): boolean =>
+/** kube-apiserver omits empty lists and maps. */
+const isOmitted = (value: Json, { type }: Schema): boolean =>
   (type === 'list' || type === 'map') && Object.keys(value as object).length === 0
 
 const emptyOf = ({ type }: Schema): Json => {
@@ -158,29 +163,31 @@ const TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/
 const BASE64 = /^[A-Za-z0-9+/\r\n]*(?:={1,2}[\r\n]*)?$/
 
 const text = (value: Json, schema: Schema, path: string): Json => {
-  const isRight =
+  const isValid =
     typeof value === 'string' &&
     (schema.format !== 'date-time' || (TIME.test(value) && Number.isFinite(Date.parse(value)))) &&
     (schema.format !== 'byte' || (BASE64.test(value) && value.replace(/[\r\n]/g, '').length % 4 === 0))
-  return isRight ? value : mismatch(value, schema, path)
+  return isValid ? value : mismatch(value, schema, path)
 }
 
-const WORDS: Readonly<Record<string, string>> = {
+const TYPE_NAMES: Readonly<Record<string, string>> = {
   object: 'a map',
   map: 'a map',
   list: 'a list',
-  string: 'text',
-  integer: 'a whole number',
+  string: 'a string',
+  integer: 'an integer',
   number: 'a number',
   boolean: 'true or false',
-  'integer-or-string': 'a whole number or text',
-  quantity: 'an amount such as 500m or 1Gi',
+  'integer-or-string': 'an integer or a string',
+  quantity: 'a quantity such as 500m or 1Gi',
   'date-time': 'a time such as 2026-01-31T12:00:00Z',
   byte: 'base64',
 }
 
-/** Values of secrets are never shown. */
+/** Throws TypeMismatch. The message never quotes a base64 value, which may be a secret. */
 const mismatch = (value: Json, { type, format }: Schema, path: string): never => {
   const got = format === 'byte' ? '' : `, got ${formatValue(value)}`
-  throw new TypeMismatch(`${path || 'the object'} must be ${WORDS[format ?? type] ?? WORDS[type]}${got}`)
+  throw new TypeMismatch(
+    `${path || 'the object'} must be ${TYPE_NAMES[format ?? type] ?? TYPE_NAMES[type]}${got}`,
+  )
 }

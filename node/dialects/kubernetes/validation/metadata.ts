@@ -1,4 +1,4 @@
-/** The rules for the metadata of every object. */
+/** Validates the metadata that objects of every kind have. */
 import type { FieldProblem, KindNames } from '../core/kind.ts'
 import type { KubernetesObject, Metadata, OwnerReference } from '../core/object.ts'
 import {
@@ -12,7 +12,7 @@ import {
 } from './names.ts'
 import { forbiddenField, immutable, invalidValue, problemsIn, required, tooLong } from './problems.ts'
 
-/** Keys and values together. */
+/** The limit on the total size of keys and values. */
 const ANNOTATIONS_BYTES_MAX = 256 * 1024
 
 const nameCheckOf = ({ group, plural }: KindNames): NameCheck => {
@@ -21,7 +21,7 @@ const nameCheckOf = ({ group, plural }: KindNames): NameCheck => {
   return group === '' && plural === 'services' ? dnsLabelWithLetter : dnsSubdomain
 }
 
-/** `before`: null for a new object. */
+/** `before` is null for a new object. */
 export const metadataProblems = (
   names: KindNames,
   { metadata }: KubernetesObject,
@@ -36,7 +36,7 @@ export const metadataProblems = (
 
 const nameProblems = (names: KindNames, { name, generateName = '' }: Metadata): readonly FieldProblem[] => {
   const check = nameCheckOf(names)
-  // The end of a generated name follows, so a prefix may end with a dash.
+  // A random suffix follows `generateName`, so it may end with a dash.
   const prefix = generateName === '' ? [] : check(generateName.replace(/.-$/, 'a'))
   return problemsIn(
     prefix.map(why => invalidValue('metadata.generateName', generateName, why)),
@@ -83,18 +83,18 @@ const ownerProblems = (owners: readonly OwnerReference[]): readonly FieldProblem
   const controllers = owners.filter(({ controller }) => controller === true)
   const [first, second] = controllers.map(({ kind, name }) => `${kind}/${name}`)
   const why = `Only one reference can have Controller set to true. Found "true" in references for ${first} and ${second}`
-  const wordOf = { apiVersion: 'version', kind: 'kind', name: 'name', uid: 'uid' }
+  const fieldNames = { apiVersion: 'version', kind: 'kind', name: 'name', uid: 'uid' }
   return problemsIn(
     owners.flatMap(owner =>
       (['apiVersion', 'kind', 'name', 'uid'] as const)
         .filter(part => !owner[part])
-        .map(part => invalidValue(`${field}.${part}`, '', `${wordOf[part]} must not be empty`)),
+        .map(part => invalidValue(`${field}.${part}`, '', `${fieldNames[part]} must not be empty`)),
     ),
     second !== undefined && invalidValue(field, owners, why),
   )
 }
 
-/** Without a slash, only these are names of finalizers. */
+/** The only finalizer names that are valid without a domain prefix. */
 const STANDARD_FINALIZERS = ['kubernetes', 'orphan', 'foregroundDeletion']
 
 const finalizerProblems = (finalizers: readonly string[]): readonly FieldProblem[] => {

@@ -1,4 +1,7 @@
-/** What names may look like, in the words of the original server. Each check returns what is wrong, or nothing. */
+/**
+ * Validates names, label keys and label values, with kube-apiserver's messages. Each check returns its errors, or an
+ * empty list.
+ */
 
 export type NameCheck = (name: string) => readonly string[]
 
@@ -13,62 +16,62 @@ const SUBDOMAIN_LENGTH_MAX = 253
 
 const matches = (pattern: string, text: string): boolean => new RegExp(`^${pattern}$`).test(text)
 
-/** `MyName`, … are valid examples. */
-const misfit = (rule: string, pattern: string, examples: readonly string[]): string =>
+/** Formats the error for a name that does not match `pattern`, with valid examples. */
+const regexError = (rule: string, pattern: string, examples: readonly string[]): string =>
   `${rule} (e.g. ${examples.map(example => `'${example}', `).join(' or ')}regex used for validation is '${pattern}')`
 
 const tooLongBy = (text: string, lengthMax: number): readonly string[] =>
   text.length > lengthMax ? [`must be no more than ${lengthMax} characters`] : []
 
-/** `rule`: what a name must be, with examples. */
-const namesOf =
+/** Creates a check for a length and a pattern. `rule` describes the pattern in the error. */
+const nameCheck =
   (pattern: string, lengthMax: number, rule: string, examples: readonly string[]): NameCheck =>
   name => [
     ...tooLongBy(name, lengthMax),
-    ...(matches(pattern, name) ? [] : [misfit(rule, pattern, examples)]),
+    ...(matches(pattern, name) ? [] : [regexError(rule, pattern, examples)]),
   ]
 
-const usualLabel = namesOf(
+const rfc1123Label = nameCheck(
   LABEL,
   LABEL_LENGTH_MAX,
   "a lowercase RFC 1123 label must consist of lower case alphanumeric characters or '-', and must start and end with an alphanumeric character",
   ['my-name', '123-abc'],
 )
 
-/** `my-name`: of namespaces, ports and pods' hosts. */
+/** An RFC 1123 label, such as `my-name`. Namespaces, ports and pod hostnames use it. */
 export const dnsLabel: NameCheck = name =>
   matches(SUBDOMAIN, name) && !matches(LABEL, name)
     ? [...tooLongBy(name, LABEL_LENGTH_MAX), 'must not contain dots']
-    : usualLabel(name)
+    : rfc1123Label(name)
 
-/** `my-name.example.com`: of most objects. */
-export const dnsSubdomain = namesOf(
+/** An RFC 1123 subdomain, such as `my-name.example.com`. Most object names use it. */
+export const dnsSubdomain = nameCheck(
   SUBDOMAIN,
   SUBDOMAIN_LENGTH_MAX,
   "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', and must start and end with an alphanumeric character",
   ['example.com'],
 )
 
-/** As `dnsLabel`, and it begins with a letter: of services. */
-export const dnsLabelWithLetter = namesOf(
+/** An RFC 1035 label: like `dnsLabel`, but it starts with a letter. Service names use it. */
+export const dnsLabelWithLetter = nameCheck(
   LABEL_1035,
   LABEL_LENGTH_MAX,
   "a DNS-1035 label must consist of lower case alphanumeric characters or '-', start with an alphabetic character, and end with an alphanumeric character",
   ['my-name', 'abc-123'],
 )
 
-/** Fits between two slashes of a path: all that roles need. */
+/** Any name that is usable as one segment of a URL path. RBAC objects require no more. */
 export const pathSegment: NameCheck = name => {
   if (name === '.' || name === '..') return [`may not be '${name}'`]
-  return ['/', '%'].filter(sign => name.includes(sign)).map(sign => `may not contain '${sign}'`)
+  return ['/', '%'].filter(char => name.includes(char)).map(char => `may not contain '${char}'`)
 }
 
-/** `example.com/MyName`: keys of labels and annotations, and finalizers. */
+/** A qualified name, such as `example.com/MyName`. Label keys, annotation keys and finalizers use it. */
 export const qualifiedName: NameCheck = text => {
   const parts = text.split('/')
   const rule =
     "must consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character"
-  const ruleText = misfit(rule, QUALIFIED, ['MyName', 'my.name', '123-abc'])
+  const ruleText = regexError(rule, QUALIFIED, ['MyName', 'my.name', '123-abc'])
   if (parts.length > 2)
     return [
       `a qualified name ${ruleText} with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')`,
@@ -83,7 +86,7 @@ export const qualifiedName: NameCheck = text => {
   ]
 }
 
-export const labelValue = namesOf(
+export const labelValue = nameCheck(
   LABEL_VALUE,
   LABEL_LENGTH_MAX,
   "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character",

@@ -1,25 +1,25 @@
-/** Problems of fields in the words of the original server. */
+/** Constructors for field errors, with the wording of Kubernetes' `field.Error`. */
 import type { FieldProblem } from '../core/kind.ts'
 
-/** As Go quotes a text. */
+/** Quotes a string as Go's `%q` does. */
 const quoted = (text: string): string => JSON.stringify(text).replace(/\\u00([01][0-9a-f])/g, '\\x$1')
 
-/** As Go prints a value. */
-const shown = (value: unknown): string =>
+/** Formats a value as Kubernetes does in field errors. */
+const formatValue = (value: unknown): string =>
   typeof value === 'string'
     ? quoted(value)
     : value === undefined || value === null
       ? 'null'
-      : isTexts(value)
+      : isStrings(value)
         ? `[]string{${value.map(quoted).join(', ')}}`
         : typeof value === 'object'
           ? JSON.stringify(value)
           : String(value)
 
-const isTexts = (value: unknown): value is readonly string[] =>
+const isStrings = (value: unknown): value is readonly string[] =>
   Array.isArray(value) && value.every(item => typeof item === 'string')
 
-/** Those whose condition holds. */
+/** Flattens field errors and drops false entries, so that callers can write `condition && problem`. */
 export const problemsIn = (
   ...problems: readonly (FieldProblem | readonly FieldProblem[] | false | undefined)[]
 ): readonly FieldProblem[] => problems.flatMap(problem => problem || [])
@@ -34,13 +34,13 @@ export const required = (field: string, why = ''): FieldProblem => ({
 export const invalidValue = (field: string, value: unknown, why: string): FieldProblem => ({
   reason: 'FieldValueInvalid',
   field,
-  message: `Invalid value: ${shown(value)}: ${why}`,
+  message: `Invalid value: ${formatValue(value)}: ${why}`,
 })
 
 export const notSupported = (field: string, value: unknown, supported: readonly string[]): FieldProblem => ({
   reason: 'FieldValueNotSupported',
   field,
-  message: `Unsupported value: ${shown(value)}: supported values: ${supported.map(shown).join(', ')}`,
+  message: `Unsupported value: ${formatValue(value)}: supported values: ${supported.map(formatValue).join(', ')}`,
 })
 
 export const forbiddenField = (field: string, why: string): FieldProblem => ({
@@ -61,12 +61,12 @@ export const immutable = (field: string, value: unknown): FieldProblem =>
 export const duplicate = (field: string, value: unknown): FieldProblem => ({
   reason: 'FieldValueDuplicate',
   field,
-  message: `Duplicate value: ${shown(value)}`,
+  message: `Duplicate value: ${formatValue(value)}`,
 })
 
-/** It names something that the object does not have. */
+/** The error for a field that refers to something missing from the object, such as a volume. */
 export const notThere = (field: string, value: unknown): FieldProblem => ({
   reason: 'FieldValueNotFound',
   field,
-  message: `Not found: ${shown(value)}`,
+  message: `Not found: ${formatValue(value)}`,
 })

@@ -1,6 +1,6 @@
 /**
- * Rules for the values of documents, as tables: a field, and what its value must be. Names, required and immutable fields are refused in the
- * words of the original server, other values with one sentence.
+ * Combinators for validation tables, which map each field to a rule for its value. Errors about names, required fields
+ * and immutable fields use kube-apiserver's wording. Other errors are one sentence of our own.
  */
 import { isUnset, type Json, type JsonMap, mapOf } from '../../../api/manifests/json.ts'
 import type { FieldProblem } from '../core/kind.ts'
@@ -8,29 +8,29 @@ import { dnsLabel } from './names.ts'
 import { duplicate, forbiddenField, invalidValue, notSupported, required } from './problems.ts'
 
 export type Problems = readonly FieldProblem[]
-/** `path`: of the value. `around`: the map that has it. */
-export type Rule = (value: Json | undefined, path: string, around: JsonMap) => Problems
+/** Validates one value. `path` is the value's field path, and `parent` is the map that contains the value. */
+export type Rule = (value: Json | undefined, path: string, parent: JsonMap) => Problems
 export type Rules = Readonly<Record<string, Rule>>
 
 export const mapsOf = (map: unknown, field: string): readonly JsonMap[] =>
   (mapOf(map)[field] ?? []) as readonly JsonMap[]
 
-/** `path`: where the map is. */
+/** Applies each rule to its field of `map`. `path` is the field path of the map. */
 export const check = (map: unknown, rules: Rules, path: string): Problems =>
   Object.entries(rules).flatMap(([name, rule]) => rule(mapOf(map)[name], `${path}.${name}`, mapOf(map)))
 
 export const all =
   (...rules: readonly Rule[]): Rule =>
-  (value, path, around) =>
-    rules.flatMap(rule => rule(value, path, around))
+  (value, path, parent) =>
+    rules.flatMap(rule => rule(value, path, parent))
 
-/** For a map, which may be absent. */
+/** Validates the fields of an optional map. */
 export const fields =
   (rules: Rules): Rule =>
   (value, path) =>
     value == null ? [] : check(value, rules, path)
 
-/** For each map of a list. The rules may depend on the map. */
+/** Validates each map in a list. The rules may depend on the item. */
 export const each =
   (rules: Rules | ((item: JsonMap) => Rules)): Rule =>
   (value, path) =>
@@ -38,22 +38,22 @@ export const each =
       check(item, typeof rules === 'function' ? rules(item) : rules, `${path}[${at}]`),
     )
 
-/** An absent value is right. */
+/** Requires a value to satisfy a predicate. An absent value is valid. */
 export const must =
-  (isRight: (value: Json, around: JsonMap) => boolean, why: string): Rule =>
-  (value, path, around) =>
-    value == null || isRight(value, around) ? [] : [invalidValue(path, value, why)]
+  (isValid: (value: Json, parent: JsonMap) => boolean, why: string): Rule =>
+  (value, path, parent) =>
+    value == null || isValid(value, parent) ? [] : [invalidValue(path, value, why)]
 
-/** `rule`: for a value that is there. */
+/** Requires a value to be set, and then applies `rule` to it. */
 export const needed =
   (rule: Rule = () => []): Rule =>
-  (value, path, around) =>
-    isUnset(value) ? [required(path)] : rule(value, path, around)
+  (value, path, parent) =>
+    isUnset(value) ? [required(path)] : rule(value, path, parent)
 
 export const unlessEmpty =
   (rule: Rule): Rule =>
-  (value, path, around) =>
-    isUnset(value) ? [] : rule(value, path, around)
+  (value, path, parent) =>
+    isUnset(value) ? [] : rule(value, path, parent)
 
 export const absent =
   (why: string): Rule =>
@@ -64,9 +64,9 @@ export const atLeast = (least: number): Rule =>
   must(value => !(Number(value) < least), `must be greater than or equal to ${least}`)
 
 export const oneOf =
-  (...words: readonly string[]): Rule =>
+  (...values: readonly string[]): Rule =>
   (value, path) =>
-    value == null || words.includes(String(value)) ? [] : [notSupported(path, value, words)]
+    value == null || values.includes(String(value)) ? [] : [notSupported(path, value, values)]
 
 const PORT_MAX = 65_535
 export const port = must(
@@ -77,7 +77,7 @@ export const port = must(
 export const label: Rule = (value, path) =>
   value ? dnsLabel(String(value)).map(why => invalidValue(path, value, why)) : [required(path)]
 
-/** No two maps of a list have the same value in this field. */
+/** Requires the field `name` to be unique among the maps in a list. */
 export const distinct =
   (name: string): Rule =>
   (value, path) => {

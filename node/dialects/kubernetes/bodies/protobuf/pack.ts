@@ -1,6 +1,7 @@
 /**
- * Makes `fields.jsonl.br` from the Go types of a Kubernetes release, which name the number of each field. Its arguments are the folders of the
- * Go modules `k8s.io/api` and `k8s.io/apimachinery`. Types in alpha and beta versions are left out.
+ * A script that generates `fields.jsonl.br` from the Go types of a Kubernetes release, whose struct tags give each
+ * field's protobuf number. Its arguments are the directories of the Go modules `k8s.io/api` and `k8s.io/apimachinery`.
+ * Alpha and beta versions are omitted.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -8,12 +9,12 @@ import { brotliCompressSync } from 'node:zlib'
 
 const OUTPUT = new URL('fields.jsonl.br', import.meta.url)
 const STRUCT = /^type (\w+) struct \{\n([\s\S]*?)^\}/gm
-/** `Replicas *int32 `json:"replicas,omitempty" protobuf:"varint,1,opt,name=replicas"`` */
+/** Matches a struct field such as: Replicas *int32 `json:"replicas,omitempty" protobuf:"varint,1,opt,name=replicas"` */
 const FIELD = /^\t(?:\w+\s+)?([^\s`]+)\s+`json:"([^",]*)[^"]*"[^`]* protobuf:"\w+,(\d+),/gm
 
 const [api, machinery] = process.argv.slice(2)
 if (api === undefined || machinery === undefined)
-  throw new Error('name the folders of the Go modules k8s.io/api and k8s.io/apimachinery')
+  throw new Error('pass the directories of the Go modules k8s.io/api and k8s.io/apimachinery')
 
 const packages = [
   ['io.k8s.apimachinery.pkg.apis.meta.v1', join(machinery, 'pkg/apis/meta/v1')],

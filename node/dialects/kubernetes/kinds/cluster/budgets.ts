@@ -1,4 +1,4 @@
-/** Disruption budgets: how many of the pods that a selector means may be taken away at once by evictions. */
+/** PodDisruptionBudgets, which limit how many of the selected pods may be evicted at the same time. */
 import { namespaceOf, type Pod, type State, selectedPods } from '../../../../../scheduler/index.ts'
 import { DocumentReader } from '../../../../api/manifests/document-reader.ts'
 import type { Json, JsonMap } from '../../../../api/manifests/json.ts'
@@ -26,14 +26,14 @@ type Budget = {
   readonly disruptionsAllowed: number
 }
 
-/** `2`, or `50%` of the pods, rounded up. */
+/** Resolves a count such as `2`, or a percentage of `count` such as `50%`, rounded up. */
 const amountOf = (value: number | string, count: number): number =>
   typeof value === 'number' ? value : Math.ceil((Number.parseInt(value, 10) / 100) * count)
 
 const isHealthy = ({ state, health, desired }: Pod): boolean =>
   desired === 'running' && state === 'running' && health !== 'unhealthy' && health !== 'starting'
 
-const podsOf = (state: State, object: KubernetesObject): readonly Pod[] => {
+const selectPods = (state: State, object: KubernetesObject): readonly Pod[] => {
   const { metadata } = object
   const { selector = {} } = specOf(object)
   const constraints = readExpressions(new DocumentReader(selector, 'spec.selector'), HARD)
@@ -45,9 +45,9 @@ const podsOf = (state: State, object: KubernetesObject): readonly Pod[] => {
   )
 }
 
-const budgetOf = (state: State, object: KubernetesObject): Budget => {
+const computeBudget = (state: State, object: KubernetesObject): Budget => {
   const { minAvailable, maxUnavailable } = specOf(object)
-  const pods = podsOf(state, object)
+  const pods = selectPods(state, object)
   const [expectedPods, currentHealthy] = [pods.length, pods.filter(isHealthy).length]
   const desiredHealthy =
     maxUnavailable === undefined
@@ -62,7 +62,7 @@ const budgetOf = (state: State, object: KubernetesObject): Budget => {
 }
 
 const statusOf = (object: KubernetesObject, state: State): Json => {
-  const budget = budgetOf(state, object)
+  const budget = computeBudget(state, object)
   const isEnough = budget.disruptionsAllowed > 0
   return {
     ...budget,
@@ -80,15 +80,16 @@ const statusOf = (object: KubernetesObject, state: State): Json => {
   }
 }
 
-const shown = (value: number | string | undefined): string => (value === undefined ? 'N/A' : String(value))
+const formatAmount = (value: number | string | undefined): string =>
+  value === undefined ? 'N/A' : String(value)
 
-/** The first budget that an eviction of the pod would violate. Null: there is none. */
+/** Returns the first budget that evicting the pod would violate, or null if there is none. */
 export const budgetAgainst = (state: State, pod: Pod): (Budget & { readonly name: string }) | null => {
   for (const row of BUDGET_KIND.list(state, namespaceOf(pod.workload))) {
     const object = BUDGET_KIND.documentOf(row)!
-    if (!podsOf(state, object).some(({ id }) => id === pod.id)) continue
-    const budget = budgetOf(state, object)
-    // A pod that is not healthy adds nothing to those that must be there.
+    if (!selectPods(state, object).some(({ id }) => id === pod.id)) continue
+    const budget = computeBudget(state, object)
+    // Evicting an unhealthy pod does not lower the healthy count, so the budget only has to be met already.
     const isEnough = isHealthy(pod)
       ? budget.disruptionsAllowed > 0
       : budget.currentHealthy >= budget.desiredHealthy
@@ -102,8 +103,8 @@ export const budgetKind = (deps: KubernetesDeps): Kind =>
     ...NAMES,
     statusOf,
     columns: [
-      { name: 'Min Available', cell: object => shown(specOf(object).minAvailable) },
-      { name: 'Max Unavailable', cell: object => shown(specOf(object).maxUnavailable) },
+      { name: 'Min Available', cell: object => formatAmount(specOf(object).minAvailable) },
+      { name: 'Max Unavailable', cell: object => formatAmount(specOf(object).maxUnavailable) },
       {
         name: 'Allowed Disruptions',
         type: 'integer',

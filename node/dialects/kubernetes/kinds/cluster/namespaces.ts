@@ -1,6 +1,6 @@
 /**
- * Namespaces. One exists when a client has created it, or as soon as something is in it. Removing one removes all that is in it: it is
- * `Terminating` until its last pod has ended.
+ * The Namespace kind. A namespace exists once a client creates it, or implicitly as soon as it contains anything.
+ * Deleting it deletes its contents, and it is `Terminating` until its last pod has stopped.
  */
 import { DEFAULT_NAMESPACE, type State } from '../../../../../scheduler/index.ts'
 import { isUsed, namespaceKey, namespacesOf } from '../../../../api/operations/namespaces.ts'
@@ -15,8 +15,8 @@ import { LEASE_NAMESPACE } from './nodes/leases.ts'
 
 const NAMES = kindNames('v1', 'Namespace', { shortNames: ['ns'], isNamespaced: false })
 
-/** Clients know a cluster by the `uid` of `kube-system`. */
-const LASTING: ReadonlySet<string> = new Set([
+/** The namespaces that always exist and cannot be deleted. Clients identify a cluster by the `uid` of `kube-system`. */
+const SYSTEM_NAMESPACES: ReadonlySet<string> = new Set([
   DEFAULT_NAMESPACE,
   LEASE_NAMESPACE,
   'kube-public',
@@ -24,18 +24,18 @@ const LASTING: ReadonlySet<string> = new Set([
 ])
 
 export const hasNamespace = (state: State, name: string): boolean =>
-  LASTING.has(name) || state.objects.has(namespaceKey(name)) || isUsed(state, name)
+  SYSTEM_NAMESPACES.has(name) || state.objects.has(namespaceKey(name)) || isUsed(state, name)
 
-/** All of them. */
+/** Lists the system namespaces, and all created and implicit ones. */
 export const namespaceNames = (state: State): readonly string[] => [
-  ...new Set([...LASTING, ...namespacesOf(state).map(({ name }) => name)]),
+  ...new Set([...SYSTEM_NAMESPACES, ...namespacesOf(state).map(({ name }) => name)]),
 ]
 
-/** It is being removed, with all that is in it. */
+/** Whether the namespace and its contents are being deleted. */
 export const isTerminating = ({ objects }: State, name: string): boolean =>
   writtenIn(objects.get(namespaceKey(name))).metadata?.deletionTimestamp !== undefined
 
-/** Of one that no client has created. */
+/** The object for an implicit namespace, which no client has created. */
 const impliedObject = (state: State, name: string): KubernetesObject =>
   builtInObject(state, NAMES, {
     metadata: { name, labels: { 'kubernetes.io/metadata.name': name } },
@@ -51,10 +51,10 @@ export const namespaceKind = (deps: KubernetesDeps): Kind => {
     statusOf: ({ metadata }) => ({ phase: metadata.deletionTimestamp ? 'Terminating' : 'Active' }),
     write: operations.namespaces.put.run,
   })
-  /** One that is only implied has no row that a lock could be about. */
+  /** An implicit namespace has no row to lock, so its first write is a create. */
   const put = (input: WriteInput): Promise<readonly string[]> => {
-    const isKept = gateway.state().objects.has(namespaceKey(input.document.metadata.name))
-    return stored.put!(isKept ? input : { ...input, lock: 0 })
+    const isStored = gateway.state().objects.has(namespaceKey(input.document.metadata.name))
+    return stored.put!(isStored ? input : { ...input, lock: 0 })
   }
   const get = (state: State, name: string): KubernetesObject =>
     stored.get(state, '', name) ?? impliedObject(state, name)
@@ -74,7 +74,7 @@ export const namespaceKind = (deps: KubernetesDeps): Kind => {
     get: (state, _, name) => (hasNamespace(state, name) ? get(state, name) : null),
     async remove({ request, object, isDryRun }) {
       const { name } = object.metadata
-      if (LASTING.has(name)) throw forbidden(NAMES, name, 'this namespace may not be deleted')
+      if (SYSTEM_NAMESPACES.has(name)) throw forbidden(NAMES, name, 'this namespace may not be deleted')
       if (isDryRun) return
       if (isTerminating(gateway.state(), name))
         return void (await operations.namespaces.remove.run(request, { name }))

@@ -1,4 +1,4 @@
-/** ConfigMaps: the configs of the cluster. */
+/** The ConfigMap kind, which is backed by Tutti's configs. */
 import type { ConfigRow } from '../../../../../scheduler/index.ts'
 import { type JsonMap, omitEmpty } from '../../../../api/manifests/json.ts'
 import { OPERATOR, VIEWER } from '../../../../api/operations/operation.ts'
@@ -31,7 +31,10 @@ export const configMaps = (deps: KubernetesDeps): Kind =>
     }),
   })
 
-/** Text stays where the client wrote it. All that is no text can only be binary. */
+/**
+ * Splits the values into `data` and `binaryData`. A key stays in the field that the client used, but a value that is
+ * not UTF-8 always goes to `binaryData`.
+ */
 const fieldsOf = ({ spec }: ConfigRow, kept: JsonMap): JsonMap => {
   const binary = textsOf(kept, 'binaryData')
   const [data, binaryData]: [Record<string, string>, Record<string, string>] = [{}, {}]

@@ -1,4 +1,7 @@
-/** What ConfigMaps and Secrets have in common: both are configs of the cluster, so every client sees and changes the same ones. */
+/**
+ * The shared implementation of ConfigMaps and Secrets. Both are backed by Tutti's configs, so clients of every API see
+ * and change the same data.
+ */
 import {
   bareName,
   CONFIG_KIND,
@@ -30,20 +33,20 @@ type ConfigMapping = KindNames &
   Pick<Kind, 'columns' | 'problemsOf' | 'withDefaults' | 'reveal'> & {
     readonly config: ConfigKind
     readonly access: { readonly read: Access; readonly write: Access }
-    /** `kept`: what `keep` has left of the client's document. */
+    /** Renders the data fields. `stored` is the client's document as `toStored` returned it. */
     fieldsOf(row: ConfigRow, kept: JsonMap): JsonMap
-    /** Throws StatusFailure for values that are no base64. */
+    /** Decodes the values. Throws StatusFailure for invalid base64. */
     valuesOf(document: KubernetesObject): Readonly<Record<string, Uint8Array>>
-    /** Of a document, without the values: those are in the row. `name`: of the row. */
+    /** Returns the document to store, without its values, which the row holds. `name` is the row's name. */
     keep(document: KubernetesObject, name: string, before: ConfigRow | null): Promise<JsonMap>
   }
 
-/** The row that an object was made of. It goes along where the object is copied, and into no answer. */
+/** The key under which an object carries its source row. As a symbol, it survives spreading and is never serialized. */
 const ROW = Symbol('row')
 
 export const rowOfObject = (object: KubernetesObject): ConfigRow => {
   const row = (object as { readonly [ROW]?: ConfigRow })[ROW]
-  if (row === undefined) throw new Error(`${object.metadata.name} was not made of a row`)
+  if (row === undefined) throw new Error(`${object.metadata.name} was not built from a row`)
   return row
 }
 
@@ -97,15 +100,15 @@ export const configMapping = ({ operations, gateway }: KubernetesDeps, mapping: 
       isConfigHiddenFrom(caller, inNamespace(namespace, name)),
     list: (state, namespace) =>
       CONFIG_KIND.list(state, namespace)
-        .filter(row => isShown(row, config))
+        .filter(row => isVisible(row, config))
         .map(row => objectOf(state, row)),
     get(state, namespace, name) {
       const row = findConfig(state, inNamespace(namespace, name), config)
-      return row === null || !isShown(row, config) ? null : objectOf(state, row)
+      return row === null || !isVisible(row, config) ? null : objectOf(state, row)
     },
     changes: (state, entry) =>
       changesOfRows(entry, 'object', row =>
-        CONFIG_KIND.is(row) && isShown(row, config) ? objectOf(state, row) : null,
+        CONFIG_KIND.is(row) && isVisible(row, config) ? objectOf(state, row) : null,
       ),
     async put(input) {
       valuesOf(input.document)
@@ -119,11 +122,14 @@ export const configMapping = ({ operations, gateway }: KubernetesDeps, mapping: 
   }
 }
 
-/** One that was removed while pods use it is there for them only. */
-const isShown = ({ spec, isRemoved }: ConfigRow, kind: ConfigKind): boolean =>
+/** A config that was deleted while pods still use it remains for those pods only, and is hidden from clients. */
+const isVisible = ({ spec, isRemoved }: ConfigRow, kind: ConfigKind): boolean =>
   configKind(spec) === kind && isRemoved === undefined
 
-/** Without its namespace, and without the suffix that only tells it from the other kind. */
+/**
+ * The object's name: the row's name without the namespace, and without the suffix that separates a ConfigMap from a
+ * Secret of the same name.
+ */
 const objectNameOf = ({ spec }: ConfigRow): string => {
   const name = bareName(spec.name)
   const suffix = withKind('', configKind(spec))

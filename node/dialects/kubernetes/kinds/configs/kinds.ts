@@ -1,4 +1,4 @@
-/** Files and values for containers. */
+/** Lists the configuration kinds: ConfigMap and Secret. */
 import type { KindFactory } from '../../core/kind.ts'
 import { configMaps } from './config-maps.ts'
 import { withRootCertificate } from './root-certificate.ts'

@@ -1,4 +1,4 @@
-/** The ConfigMap with the certificate of the cluster's authority, which every namespace has. */
+/** The `kube-root-ca.crt` ConfigMap, which publishes the cluster's CA certificate in every namespace. */
 import { type Cluster, memoized } from '../../../../../scheduler/index.ts'
 import { clusterCaPem } from '../../../../ca/cluster-ca.ts'
 import type { KubernetesDeps } from '../../core/deps.ts'
@@ -9,17 +9,17 @@ import { hasNamespace, isTerminating, namespaceNames } from '../cluster/namespac
 
 const NAME = 'kube-root-ca.crt'
 
-/** Each certificate has another signature. */
+/** Memoized, because the certificate gets another signature each time that it is generated. */
 const certificateOf = memoized((cluster: Cluster) => clusterCaPem(cluster))
 
 export const withRootCertificate = (deps: KubernetesDeps, written: Kind): Kind => {
   const whole = withBuiltIn(
     deps,
     written,
-    (state, asked) => {
+    (state, target) => {
       const { cluster } = state
-      if (cluster === null || (asked !== null && !hasNamespace(state, asked))) return []
-      return (asked === null ? namespaceNames(state) : [asked]).map(namespace => ({
+      if (cluster === null || (target !== null && !hasNamespace(state, target))) return []
+      return (target === null ? namespaceNames(state) : [target]).map(namespace => ({
         metadata: { name: NAME, namespace },
         identity: `${namespace} ${NAME}`,
         data: { 'ca.crt': certificateOf(cluster) },

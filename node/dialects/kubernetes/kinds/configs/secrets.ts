@@ -1,4 +1,7 @@
-/** Secrets. Only callers who may read their values see any of them, and each reading is recorded. */
+/**
+ * The Secret kind. Even listing Secrets requires permission to read their values, and every read of the values is
+ * audited.
+ */
 import { type ConfigRow, memoized } from '../../../../../scheduler/index.ts'
 import { type JsonMap, omitEmpty } from '../../../../api/manifests/json.ts'
 import { OPERATOR, recordAuditEvent, VIEWER } from '../../../../api/operations/operation.ts'
@@ -11,8 +14,8 @@ import { immutable, invalidValue, problemsIn, required } from '../../validation/
 import { configMapping, keptDocument, rowOfObject } from './kind.ts'
 import { bytesOf, fixedProblems, keyProblems, mapTexts, sizeProblems, type Texts, textsOf } from './values.ts'
 
-/** One of each inner list must be there. */
-const NEEDED: Readonly<Record<string, readonly (readonly string[])[]>> = {
+/** The required keys by Secret type. At least one key of each inner list must be present. */
+const REQUIRED_KEYS: Readonly<Record<string, readonly (readonly string[])[]>> = {
   'kubernetes.io/dockercfg': [['.dockercfg']],
   'kubernetes.io/dockerconfigjson': [['.dockerconfigjson']],
   'kubernetes.io/basic-auth': [['username', 'password']],
@@ -35,7 +38,7 @@ const secretProblems = (
   const data = textsOf(document, 'data')
   const isMissing = (key: string): boolean =>
     type === 'kubernetes.io/ssh-auth' ? !data[key] : !Object.hasOwn(data, key)
-  const missing = (NEEDED[type] ?? []).filter(keys => keys.every(isMissing)).flat()
+  const missing = (REQUIRED_KEYS[type] ?? []).filter(keys => keys.every(isMissing)).flat()
   const hasNoAccount = type === TOKEN_TYPE && !metadata.annotations?.[ACCOUNT]
   return problemsIn(
     before !== null && before.type !== type && immutable('type', type),
@@ -58,7 +61,7 @@ const jsonProblems = (
     JSON.parse(Buffer.from(value, 'base64').toString())
     return []
   } catch (thrown) {
-    // The message of the parser may quote the value.
+    // Do not pass on the parser's message, which may quote the secret.
     const why = /^Unexpected end/.test(messageOf(thrown))
       ? 'unexpected end of JSON input'
       : 'invalid character in JSON'
@@ -66,13 +69,16 @@ const jsonProblems = (
   }
 }
 
-/** `kubectl apply` keeps the whole document here, with all values. */
+/**
+ * Client-side `kubectl apply` copies the whole document into this annotation, including the values. So it is stored
+ * encrypted.
+ */
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration'
 
 export const secrets = (deps: KubernetesDeps): Kind => {
   const { vault } = deps
 
-  /** The value of `LAST_APPLIED`, encrypted for the log; `name`: of the row. */
+  /** Decrypts the `LAST_APPLIED` annotation of a row. Returns null if the row has none. */
   const lastApplied = async (row: Pick<ConfigRow, 'manifests' | 'spec'> | null): Promise<string | null> => {
     const sealed = row === null ? undefined : keptDocument(row as ConfigRow).lastApplied
     if (row === null || typeof sealed !== 'string') return null
@@ -115,7 +121,8 @@ export const secrets = (deps: KubernetesDeps): Kind => {
     async keep({ data: _, stringData: __, ...document }, name, before) {
       const { [LAST_APPLIED]: applied, ...annotations } = document.metadata.annotations ?? {}
       if (applied === undefined) return document as JsonMap
-      // Encrypting the same text again gives another one, which would be a change.
+      // Reuse the ciphertext if the annotation is unchanged. Encrypting it again would give different bytes, which
+      // would count as an update.
       const isSame = applied === (await lastApplied(before))
       const sealed = isSame
         ? keptDocument(before!).lastApplied
@@ -125,7 +132,7 @@ export const secrets = (deps: KubernetesDeps): Kind => {
   })
 }
 
-/** `stringData` is only another way to write `data`. */
+/** Merges `stringData` into `data`, and defaults the type to Opaque. */
 const withDefaults = ({ stringData, ...document }: KubernetesObject): KubernetesObject => {
   const texts = mapTexts((stringData ?? {}) as Texts, text => Buffer.from(text ?? '').toString('base64'))
   const data = { ...textsOf(document as KubernetesObject, 'data'), ...texts }

@@ -1,4 +1,4 @@
-/** Values of ConfigMaps and Secrets: their form in documents, and what the original server says about wrong ones. */
+/** Decodes and validates the values of ConfigMaps and Secrets, with kube-apiserver's messages. */
 import { isUtf8 } from 'node:buffer'
 import type { JsonMap } from '../../../../api/manifests/json.ts'
 import { badRequest } from '../../core/errors.ts'
@@ -8,13 +8,13 @@ import { forbiddenField, invalidValue, tooLong } from '../../validation/problems
 
 export type Texts = Readonly<Record<string, string>>
 
-/** Of all values of an object. */
+/** The limit on the total size of an object's values. */
 const BYTES_MAX = 1024 * 1024
 const KEY_LENGTH_MAX = 253
 const KEY = /^[-._a-zA-Z0-9]+$/
 const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/
 
-/** A map of the document. Absent: empty. */
+/** Returns a string map of the document, such as `data`, or an empty map if the field is absent. */
 export const textsOf = (document: KubernetesObject | JsonMap, field: string): Texts =>
   ((document as JsonMap)[field] ?? {}) as Texts
 
@@ -24,7 +24,7 @@ export const mapTexts = <Value>(
 ): Record<string, string> =>
   Object.fromEntries(Object.entries(texts).map(([key, text]) => [key, textOf(text, key)]))
 
-/** Throws StatusFailure. Line ends within are taken, as the original does. */
+/** Decodes base64 values, and ignores line breaks in them, as kube-apiserver does. Throws StatusFailure. */
 export const bytesOf = (kind: string, texts: Texts): Readonly<Record<string, Uint8Array>> =>
   Object.fromEntries(
     Object.entries(texts).map(([key, text]) => {
@@ -63,7 +63,7 @@ export const sizeProblems = (
   return size <= BYTES_MAX ? [] : [tooLong(field, BYTES_MAX)]
 }
 
-/** Of an object that said `immutable: true`. */
+/** Rejects changes to `fields` of an object that has `immutable: true`. */
 export const fixedProblems = (
   document: KubernetesObject,
   before: KubernetesObject | null,

@@ -1,4 +1,4 @@
-/** What an event says, before it is an object. */
+/** The content of an event before it becomes an Event object, and references to the objects that events are about. */
 import { namespaceOf, type Pod, type State, type Workload } from '../../../../../scheduler/index.ts'
 import { uidOf } from '../../core/row-metadata.ts'
 import { referenceTo } from '../controllers/object-of.ts'
@@ -11,7 +11,7 @@ export type Reference = {
   readonly namespace: string
   readonly name: string
   readonly uid: string
-  /** `spec.containers{main}` */
+  /** The part of the object, such as `spec.containers{main}`. */
   readonly fieldPath?: string
 }
 
@@ -20,25 +20,25 @@ export type Told = {
   readonly reason: string
   readonly message: string
   readonly isWarning?: true
-  /** As the original server names its parts: clients show it under `From`. */
+  /** The reporting component, named as in Kubernetes. Clients show it in the column `From`. */
   readonly from: string
-  /** It has happened several times since then, and this is the last one. */
+  /** Set if the event is the latest of `count` occurrences since `sinceMs`. */
   readonly repeated?: { readonly count: number; readonly sinceMs: number }
 }
 
-/** An event of a thing that is known already. */
+/** An event without its object and component, which the caller adds. */
 export type Line = Omit<Told, 'about' | 'from'>
 
 export const warning = (reason: string, message: string): Line => ({ reason, message, isWarning: true })
 
-/** Those whose condition holds. */
+/** Flattens events and drops false entries, so that callers can write `condition && event`. */
 export const linesIn = (...lines: readonly (Line | readonly Line[] | false | undefined)[]): readonly Line[] =>
   lines.flatMap(line => line || [])
 
-/** A change of a pod. `present`: as it is now. */
+/** One change of a pod in the log. `current` is the pod in the latest state, or undefined if it was deleted. */
 export type PodStep = { readonly before: Pod; readonly after: Pod; readonly present: Pod | undefined }
 
-/** Of a container that ends again and again. */
+/** The event for a crash-looping container. */
 export const backOff = ({ name, namespace, uid }: Reference, container: string): Line =>
   warning('BackOff', `Back-off restarting failed container ${container} in pod ${name}_${namespace}(${uid})`)
 
@@ -53,7 +53,7 @@ export const podReference = (state: State, seen: SeenPod): Reference => {
   }
 }
 
-/** Null: it is a pod without a controller. */
+/** Returns a reference to the workload's controller object, or null for a bare pod. */
 export const workloadReference = (state: State, workload: Workload): Reference | null => {
   const reference = referenceTo(state, workload)
   if (reference === null) return null

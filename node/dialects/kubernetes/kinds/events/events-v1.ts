@@ -1,9 +1,9 @@
-/** Events as `events.k8s.io/v1` has them: the same objects with other names for some fields. */
+/** The Event kind of `events.k8s.io/v1`: the same objects as in the core group, with some fields renamed. */
 import type { Json, JsonMap } from '../../../../api/manifests/json.ts'
 import type { Kind } from '../../core/kind.ts'
 import type { KubernetesObject } from '../../core/object.ts'
 
-/** The name in the core group, and the one here. */
+/** Pairs of a field's name in the core group and its name in `events.k8s.io`. */
 const RENAMED: readonly (readonly [core: string, own: string])[] = [
   ['involvedObject', 'regarding'],
   ['message', 'note'],
@@ -29,7 +29,7 @@ const renamed = (
 const toOwn = (event: KubernetesObject): KubernetesObject =>
   renamed({ eventTime: null, ...event }, 'events.k8s.io/v1', OWN_NAMES)
 
-/** Clients of the core group expect an object, and the last time of a series. */
+/** Converts an event to the core group, whose clients expect `involvedObject` and `lastTimestamp` to be set. */
 const toCore = (event: KubernetesObject): KubernetesObject => {
   const core = renamed(event, 'v1', CORE_NAMES)
   const { lastObservedTime, count } = (event.series ?? {}) as JsonMap
@@ -42,7 +42,7 @@ const toCore = (event: KubernetesObject): KubernetesObject => {
   } as KubernetesObject
 }
 
-/** `core`: the kind Event of the core group. */
+/** `core` is the Event kind of the core group. */
 export const eventsV1 = (core: Kind): Kind => {
   const own = (event: KubernetesObject | null): KubernetesObject | null => event && toOwn(event)
   return {

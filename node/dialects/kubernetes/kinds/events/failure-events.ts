@@ -1,4 +1,7 @@
-/** Events about containers that cannot start, and about checks that fail. Pure. */
+/**
+ * Events about containers that cannot start, and about failed probes. A `Trouble` is the reason that a node reports for
+ * either. Pure.
+ */
 import type { ContainerStatus, Pod, Trouble } from '../../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../../api/manifests/json.ts'
 import { textOf, troubleOf } from '../pods/view/trouble.ts'
@@ -6,8 +9,11 @@ import { backOff, type Line, type PodStep, type Reference, warning } from './eve
 
 const PROBES = { startup: 'Startup', health: 'Liveness', readiness: 'Readiness' } as const
 
-/** They end a start, which is tried again. The next attempt may put it in other words. */
-const ENDS_START: ReadonlySet<Trouble['type']> = new Set([
+/**
+ * Failures that abort a container start, which is then retried. A retry may report the same failure with another
+ * message.
+ */
+const START_FAILURES: ReadonlySet<Trouble['type']> = new Set([
   'image-name',
   'image-never',
   'image',
@@ -15,16 +21,16 @@ const ENDS_START: ReadonlySet<Trouble['type']> = new Set([
   'creation',
 ])
 
-/** The count of failures grows, and is no news. */
-const isNews = (former: Trouble | undefined, trouble: Trouble): boolean => {
+/** Whether a failure differs from the previous one. A higher repeat count in its message is not a difference. */
+const isNewFailure = (previous: Trouble | undefined, trouble: Trouble): boolean => {
   const plain = (one: Trouble): string => JSON.stringify(one).replace(/ \(\d+ times\)/, '')
-  if (former?.type !== trouble.type) return true
-  return !ENDS_START.has(trouble.type) && plain(former) !== plain(trouble)
+  if (previous?.type !== trouble.type) return true
+  return !START_FAILURES.has(trouble.type) && plain(previous) !== plain(trouble)
 }
 
 const isMissingFile = (trouble: Trouble): boolean => trouble.type === 'config' && trouble.isFile === true
 
-const refused = (trouble: Trouble, { image }: ContainerStatus, namespace: string): readonly Line[] => {
+const failureEvents = (trouble: Trouble, { image }: ContainerStatus, namespace: string): readonly Line[] => {
   const text = textOf(trouble, namespace)
   switch (trouble.type) {
     case 'startup':
@@ -51,8 +57,8 @@ const refused = (trouble: Trouble, { image }: ContainerStatus, namespace: string
   }
 }
 
-/** One event stands for all further attempts. */
-const triedAgain = (
+/** The back-off events for a retried start. One event with a count covers all retries. */
+const backOffEvents = (
   about: Reference,
   trouble: Trouble,
   { name, image }: ContainerStatus,
@@ -75,11 +81,11 @@ export const troublesOf = (
   container: ContainerStatus,
 ): readonly Line[] => {
   const old = before.containers.find(({ name }) => name === container.name)
-  const [former, trouble] = [old && troubleOf(old, before), troubleOf(container, after)]
-  const hasFailedCheck = former?.type === 'health' || former?.type === 'startup'
+  const [previous, trouble] = [old && troubleOf(old, before), troubleOf(container, after)]
+  const hasFailedCheck = previous?.type === 'health' || previous?.type === 'startup'
   const hasEnded = old?.state === 'running' && container.state !== 'running'
   if (hasFailedCheck && hasEnded && after.desired === 'running') {
-    const probe = PROBES[former.type].toLowerCase()
+    const probe = PROBES[previous.type].toLowerCase()
     const message = `Container ${container.name} failed ${probe} probe, will be restarted`
     return [{ reason: 'Killing', message }]
   }
@@ -87,8 +93,8 @@ export const troublesOf = (
   const [failures, last] = [after.failures ?? 0, present?.failures ?? 0]
   const isRepeated = failures > Math.max(1, before.failures ?? 0) && last <= failures
   return [
-    ...(isNews(former, trouble) ? refused(trouble, container, about.namespace) : []),
-    ...(isRepeated && container.state !== 'running' ? triedAgain(about, trouble, container, after) : []),
+    ...(isNewFailure(previous, trouble) ? failureEvents(trouble, container, about.namespace) : []),
+    ...(isRepeated && container.state !== 'running' ? backOffEvents(about, trouble, container, after) : []),
   ]
 }
 
@@ -105,7 +111,10 @@ const nameOfVolume = ({ volumes = [] }: JsonMap, config: string): string => {
   return (volumes as unknown as readonly Volume[]).find(isFrom)?.name ?? config
 }
 
-/** Files that are missing, which the pod tells of. `specOf`: its `spec`. */
+/**
+ * FailedMount events for ConfigMap and Secret volumes that the pod newly reports as missing. `specOf` returns the pod's
+ * `spec`.
+ */
 export const missingFilesOf = (
   { before, after }: PodStep,
   namespace: string,

@@ -1,6 +1,6 @@
 /**
- * The kind Event. Those of the cluster itself come from the changes that each node keeps for a while. Those of clients are objects, and the
- * next one removes those that are too old.
+ * The Event kind. The cluster's own events are not stored: they are derived from the recent log changes that each node
+ * retains. Events that clients create are stored, and each write deletes a few expired ones.
  */
 import type { State } from '../../../../../scheduler/index.ts'
 import type { Json, JsonMap } from '../../../../api/manifests/json.ts'
@@ -12,11 +12,11 @@ import { storedKind } from '../../stored/stored-kind.ts'
 import { noteFormerWorkloads } from '../workloads/former-workloads.ts'
 import { logEventsOf } from './log-events.ts'
 
-/** As the original server keeps them. */
-const KEPT_MS = 3_600_000
+/** The time to live of an event, as in kube-apiserver. */
+const TTL_MS = 3_600_000
 const ENTRIES_READ_MAX = 10_000
-/** Old events that one new event removes. */
-const REMOVED_AT_ONCE = 2
+/** The most expired events that one write deletes. */
+const PRUNED_MAX = 2
 
 export const eventKind = (deps: KubernetesDeps): Kind => {
   const { consensus, gateway, clock } = deps
@@ -24,20 +24,20 @@ export const eventKind = (deps: KubernetesDeps): Kind => {
     ...kindNames('v1', 'Event', { shortNames: ['ev'] }),
     columns: COLUMNS,
   })
-  const isOld = ({ metadata }: KubernetesObject): boolean =>
-    Date.parse(metadata.creationTimestamp ?? '') < clock.wallMs() - KEPT_MS
+  const isExpired = ({ metadata }: KubernetesObject): boolean =>
+    Date.parse(metadata.creationTimestamp ?? '') < clock.wallMs() - TTL_MS
 
   function* list(state: State, namespace: string | null): Generator<KubernetesObject> {
     noteFormerWorkloads(deps, state)
     const changes = consensus.changes()
     const entries = changes.from(changes.firstIndex, ENTRIES_READ_MAX)
     const written = [...stored.list(state, null)]
-    const isWanted = (event: KubernetesObject): boolean =>
-      (namespace === null || event.metadata.namespace === namespace) && !isOld(event)
-    const oldestMs = clock.wallMs() - KEPT_MS
+    const isListed = (event: KubernetesObject): boolean =>
+      (namespace === null || event.metadata.namespace === namespace) && !isExpired(event)
+    const oldestMs = clock.wallMs() - TTL_MS
     for (const entry of entries)
-      if ((entry.changes[0]?.atMs ?? 0) >= oldestMs) yield* logEventsOf(state, entry).filter(isWanted)
-    yield* written.filter(isWanted)
+      if ((entry.changes[0]?.atMs ?? 0) >= oldestMs) yield* logEventsOf(state, entry).filter(isListed)
+    yield* written.filter(isListed)
   }
 
   return {
@@ -54,9 +54,9 @@ export const eventKind = (deps: KubernetesDeps): Kind => {
     },
     async put(input) {
       const warnings = await stored.put!(input)
-      const old = [...stored.list(gateway.state(), null)].filter(isOld).slice(0, REMOVED_AT_ONCE)
+      const old = [...stored.list(gateway.state(), null)].filter(isExpired).slice(0, PRUNED_MAX)
       for (const [position, object] of old.entries()) {
-        // Each write needs an id of its own.
+        // Each write needs its own request id.
         const request = { ...input.request, requestId: `${input.request.requestId}.old.${position}` }
         const { isDryRun } = input
         await stored.remove!({ request, object, graceSeconds: null, propagation: 'Background', isDryRun })

@@ -1,4 +1,4 @@
-/** What the log says about pods, workloads and nodes, as events of Kubernetes. Pure. */
+/** Derives Kubernetes events from the changes that a log entry made to pods, workloads and nodes. Pure. */
 import {
   type EntryChanges,
   type Node,
@@ -20,30 +20,30 @@ const FROM = 'node-controller'
 
 const isReady = (node: Node): boolean => unreadySinceMs(node) === null
 
-/** Whether it gets new pods. */
-const isOpen = ({ cordoned, schedulable }: Node): boolean => cordoned !== true && schedulable
+/** Whether the node accepts new pods. */
+const isSchedulable = ({ cordoned, schedulable }: Node): boolean => cordoned !== true && schedulable
 
-const toldOfNode = (state: State, { before, after }: NodeChange): readonly Told[] => {
+const nodeEvents = (state: State, { before, after }: NodeChange): readonly Told[] => {
   const { name, id, joinedIndex } = (after ?? before)!
   const uid = uidOf(state, { createdIndex: joinedIndex }, `nodes ${id}`)
   const about: Reference = { apiVersion: 'v1', kind: 'Node', namespace: 'default', name, uid }
-  const told = (reason: string, message: string): Told => ({ about, reason, message, from: FROM })
-  const status = (reason: string) => told(reason, `Node ${name} status is now: ${reason}`)
+  const event = (reason: string, message: string): Told => ({ about, reason, message, from: FROM })
+  const status = (reason: string) => event(reason, `Node ${name} status is now: ${reason}`)
   if (after === null)
-    return [told('RemovingNode', `Node ${name} event: Removing Node ${name} from Controller`)]
+    return [event('RemovingNode', `Node ${name} event: Removing Node ${name} from Controller`)]
   if (before === null)
-    return [told('RegisteredNode', `Node ${name} event: Registered Node ${name} in Controller`)]
+    return [event('RegisteredNode', `Node ${name} event: Registered Node ${name} in Controller`)]
   return [
     ...(isReady(after) === isReady(before) ? [] : [status(isReady(after) ? 'NodeReady' : 'NodeNotReady')]),
-    ...(isOpen(after) === isOpen(before)
+    ...(isSchedulable(after) === isSchedulable(before)
       ? []
-      : [status(isOpen(after) ? 'NodeSchedulable' : 'NodeNotSchedulable')]),
+      : [status(isSchedulable(after) ? 'NodeSchedulable' : 'NodeNotSchedulable')]),
   ]
 }
 
 type WorkloadChange = Extract<RowChange, { readonly table: 'workload' }>
 
-const toldOfAutoscalers = (state: State, { before, after }: WorkloadChange): readonly Told[] => {
+const autoscalerEvents = (state: State, { before, after }: WorkloadChange): readonly Told[] => {
   const { autoscaled } = after ?? {}
   if (after === null || autoscaled === undefined || autoscaled.atMs === before?.autoscaled?.atMs) return []
   return autoscalersOf(state, after).map(({ row, object }) => ({
@@ -60,14 +60,14 @@ const toldOfAutoscalers = (state: State, { before, after }: WorkloadChange): rea
   }))
 }
 
-const toldOf = (state: State, change: RowChange): readonly Told[] => {
+const changeEvents = (state: State, change: RowChange): readonly Told[] => {
   switch (change.table) {
     case 'node':
-      return toldOfNode(state, change)
+      return nodeEvents(state, change)
     case 'pod':
       return toldOfPod(state, change)
     case 'workload':
-      return [...toldOfWorkload(state, change), ...toldOfAutoscalers(state, change)]
+      return [...toldOfWorkload(state, change), ...autoscalerEvents(state, change)]
     default:
       return []
   }
@@ -75,17 +75,17 @@ const toldOf = (state: State, change: RowChange): readonly Told[] => {
 
 export const logEventsOf = (state: State, { index, changes }: EntryChanges): readonly KubernetesObject[] =>
   changes
-    .flatMap(change => toldOf(state, change).map(told => ({ told, atMs: change.atMs })))
-    .map(({ told, atMs }, position) => eventObject(told, { index, position, atMs }))
+    .flatMap(change => changeEvents(state, change).map(event => ({ told: event, atMs: change.atMs })))
+    .map(({ told: event, atMs }, position) => eventObject(event, { index, position, atMs }))
 
 const hex = (number: number, length: number): string =>
   number.toString(16).padStart(length, '0').slice(-length)
 
-type Place = { readonly index: number; readonly position: number; readonly atMs: number }
+type Origin = { readonly index: number; readonly position: number; readonly atMs: number }
 
 const eventObject = (
   { about, reason, message, isWarning, from, repeated }: Told,
-  { index, position, atMs }: Place,
+  { index, position, atMs }: Origin,
 ): KubernetesObject => {
   const time = timeOf(atMs)
   return {

@@ -1,4 +1,4 @@
-/** Events of pods and their containers, and of the controllers that make and remove them. Pure. */
+/** Events about pods and their containers, and about the controllers that create and delete the pods. Pure. */
 import type { ContainerStatus, Pod, RowChange, State, Workload } from '../../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../../api/manifests/json.ts'
 import { replicaSetNames } from '../controllers/pod-owner.ts'
@@ -21,14 +21,16 @@ import { missingFilesOf, troublesOf } from './failure-events.ts'
 
 type PodChange = Extract<RowChange, { readonly table: 'pod' }>
 
-/** Pods of a Deployment belong to the set of their template. Null: the pod has no controller. */
+/**
+ * Returns the pod's controller, or null for a bare pod. For a Deployment, that is the ReplicaSet of the pod's template.
+ */
 const ownerOf = (state: State, workload: Workload, pod: Pod): Reference | null => {
   const about = workloadReference(state, workload)
   if (about?.kind !== 'Deployment') return about
   return { ...about, ...replicaSetNames(state, workload, hashOfPod(workload, pod) ?? 'unknown') }
 }
 
-const ofOwner = (owner: Reference, pod: string, isNew: boolean): Told => {
+const ownerEvent = (owner: Reference, pod: string, isNew: boolean): Told => {
   const { kind, name } = owner
   const message =
     kind === 'StatefulSet'
@@ -45,8 +47,8 @@ const started = ({ name, image }: ContainerStatus): readonly Line[] =>
     { reason: 'Started', message: `Started container ${name}` },
   )
 
-/** One event stands for all runs of a container, as the original server has it. */
-const ofRun = (about: Reference, { createdAtMs }: Pod, container: ContainerStatus): readonly Line[] => {
+/** The events for a container start. As in Kubernetes, one event with a count covers all restarts. */
+const runEvents = (about: Reference, { createdAtMs }: Pod, container: ContainerStatus): readonly Line[] => {
   const { name, restarts = 0 } = container
   const times = (count: number) => (count > 1 ? { repeated: { count, sinceMs: createdAtMs } } : {})
   return [
@@ -55,7 +57,7 @@ const ofRun = (about: Reference, { createdAtMs }: Pod, container: ContainerStatu
   ]
 }
 
-const ofContainer = (
+const containerEvents = (
   about: Reference,
   { before, after, present }: PodStep,
   container: ContainerStatus,
@@ -67,33 +69,33 @@ const ofContainer = (
   const isLastRun = (named(present)?.restarts ?? 0) <= restarts
   const isStopped = after.desired === 'stopped' && before.desired !== 'stopped' && old?.state === 'running'
   return linesIn(
-    isNewRun && isLastRun && ofRun(about, after, container),
+    isNewRun && isLastRun && runEvents(about, after, container),
     troublesOf(about, { before, after, present }, container),
     isStopped && { reason: 'Killing', message: `Stopping container ${name}` },
   )
 }
 
-const ofPod = (before: Pod, after: Pod): readonly Line[] => {
+const lifecycleEvents = (before: Pod, after: Pod): readonly Line[] => {
   const reason = after.reason ?? ''
-  // Only a pull says how far it is.
+  // While a pod is preparing, only an image pull reports progress in `reason`.
   const isPulling = after.state === 'preparing' && reason !== '' && (before.reason ?? '') === ''
   const pulled = isPulling ? after.containers.find(({ runtimeId }) => runtimeId === null) : undefined
-  // A container that has ended makes its pod unhealthy too.
+  // An exited container also makes its pod unhealthy, but that is not a probe failure.
   const isRunning = after.containers.every(({ state }) => state === 'running')
-  // Nodes of an earlier version don't say which check fails.
-  const isUntold = after.containers.every(({ trouble }) => trouble === undefined)
+  // Nodes of an earlier version do not report which probe failed.
+  const lacksDetail = after.containers.every(({ trouble }) => trouble === undefined)
   const isUnhealthy = after.health === 'unhealthy' && before.health !== 'unhealthy'
   const isLost = after.state === 'lost' && before.state !== 'lost'
   return linesIn(
     pulled && { reason: 'Pulling', message: `Pulling image "${pulled.image}"` },
-    isRunning && isUntold && isUnhealthy && warning('Unhealthy', reason || 'Its health check fails'),
-    isLost && warning('NodeLost', reason || 'Its node is lost'),
+    isRunning && lacksDetail && isUnhealthy && warning('Unhealthy', reason || 'The health check failed'),
+    isLost && warning('NodeLost', reason || 'The node was lost'),
   )
 }
 
 export const toldOfPod = (state: State, { before, after }: PodChange): readonly Told[] => {
   const pod = after ?? before!
-  // An ended pod is shown no longer, but its events are.
+  // A lost pod is no longer listed, but its events are, so name it by its previous state.
   const seen = seenPodOf(state, state.workloads.get(pod.workload), after?.state === 'lost' ? before! : pod)
   if (seen === null || after === null) return []
   const about = podReference(state, seen)
@@ -102,22 +104,22 @@ export const toldOfPod = (state: State, { before, after }: PodChange): readonly 
     const node = state.nodes.get(pod.node)?.name ?? pod.node
     const message = `Successfully assigned ${about.namespace}/${about.name} to ${node}`
     const scheduled: Told = { about, reason: 'Scheduled', message, from: 'default-scheduler' }
-    return [...(owner === null ? [] : [ofOwner(owner, seen.name, true)]), scheduled]
+    return [...(owner === null ? [] : [ownerEvent(owner, seen.name, true)]), scheduled]
   }
   const step: PodStep = { before, after, present: state.pods.get(after.id) }
   const isRetired = after.desired === 'stopped' && before.desired !== 'stopped'
   return [
     ...[
-      ...ofPod(before, after),
+      ...lifecycleEvents(before, after),
       ...missingFilesOf(step, about.namespace, () => podObject(state, seen).spec as JsonMap),
     ].map(line => ({ ...line, about, from: 'kubelet' })),
     ...after.containers.flatMap(container =>
-      ofContainer(about, step, container).map(line => ({
+      containerEvents(about, step, container).map(line => ({
         ...line,
         about: { ...about, fieldPath: `spec.containers{${container.name}}` },
         from: 'kubelet',
       })),
     ),
-    ...(isRetired && owner !== null ? [ofOwner(owner, seen.name, false)] : []),
+    ...(isRetired && owner !== null ? [ownerEvent(owner, seen.name, false)] : []),
   ]
 }

@@ -1,4 +1,4 @@
-/** Events of Deployments, Jobs and other controllers, and of pods that wait for a node. Pure. */
+/** Events about Deployments, Jobs and other controllers, and about unschedulable pods. Pure. */
 import type { RowChange, State, Workload } from '../../../../../scheduler/index.ts'
 import { waitingPodsOf } from '../pods/view/seen-pods.ts'
 import { revisionNameOf } from '../workloads/revisions.ts'
@@ -23,20 +23,23 @@ const scaled = (name: string, from: number, to: number): readonly Line[] => {
   return [{ reason: 'ScalingReplicaSet', message }]
 }
 
-/** An update scales the new set up, and at its end the old one down. The original server changes both in turns, and tells each step. */
+/**
+ * ScalingReplicaSet events. A rollout reports the new ReplicaSet as scaled up at its start, and the old one as scaled
+ * down at its end. Kubernetes instead alternates between both, and reports each step.
+ */
 const scaledSets = (before: Workload | null, after: Workload): readonly Line[] => {
   const { rollout, versions = [] } = after
-  const [old, present] = [before && revisionNameOf(before), revisionNameOf(after)]
-  if (old === null || old === present) {
+  const [old, current] = [before && revisionNameOf(before), revisionNameOf(after)]
+  if (old === null || old === current) {
     const hasEnded = rollout?.state === 'done' && before?.rollout?.state === 'running'
-    const former = hasEnded && versions.find(({ generation }) => generation === rollout.from)
+    const previous = hasEnded && versions.find(({ generation }) => generation === rollout.from)
     return [
-      ...scaled(present, sizeOf(before), sizeOf(after)),
-      ...(former ? scaled(revisionNameOf(after, former.spec.pod), sizeOf(after), 0) : []),
+      ...scaled(current, sizeOf(before), sizeOf(after)),
+      ...(previous ? scaled(revisionNameOf(after, previous.spec.pod), sizeOf(after), 0) : []),
     ]
   }
-  // The pods of the former version still run when an update goes back to it.
-  return rollout?.undoes === undefined ? scaled(present, 0, sizeOf(after)) : []
+  // A rollback scales nothing up, because the pods of the previous revision are still running.
+  return rollout?.undoes === undefined ? scaled(current, 0, sizeOf(after)) : []
 }
 
 const endOfJob = (before: Workload | null, { batch }: Workload): readonly Line[] => {
@@ -47,22 +50,22 @@ const endOfJob = (before: Workload | null, { batch }: Workload): readonly Line[]
     : [warning('Failed', `Job has failed: ${reason}`)]
 }
 
-/** What only Tutti does with a workload. */
-const ownWords = (before: Workload | null, after: Workload): readonly Line[] => {
+/** Events that only Tutti has: failed rollouts, automatic rollbacks, and scaling to and from zero. */
+const tuttiEvents = (before: Workload | null, after: Workload): readonly Line[] => {
   if (before === null) return []
   const { rollout } = after
   const hasFailed = rollout?.state === 'failed' && before.rollout?.state !== 'failed'
-  const hasTurned = rollout?.undoes !== undefined && rollout.generation !== before.rollout?.generation
+  const isRolledBack = rollout?.undoes !== undefined && rollout.generation !== before.rollout?.generation
   const [wasAsleep, isAsleep] = [before.isAsleep === true, after.isAsleep === true]
   return linesIn(
     hasFailed && warning('UpdateFailed', rollout.reason ?? 'the update has failed'),
-    hasTurned && warning('DeploymentRollback', `Rolled back: ${rollout.undoes.reason}`),
-    isAsleep && !wasAsleep && { reason: 'Asleep', message: 'No pod runs until somebody uses it' },
-    wasAsleep && !isAsleep && { reason: 'Woken', message: 'It is used' },
+    isRolledBack && warning('DeploymentRollback', `Rolled back: ${rollout.undoes.reason}`),
+    isAsleep && !wasAsleep && { reason: 'Asleep', message: 'Scaled to zero until the next request' },
+    wasAsleep && !isAsleep && { reason: 'Woken', message: 'Scaled up from zero by a request' },
   )
 }
 
-/** The CronJob tells of its Jobs. */
+/** The SuccessfulCreate event of a CronJob for a new Job. */
 const startedJob = (state: State, after: Workload): readonly Told[] => {
   const template = ownerRowOf(state, after)
   const about = template === undefined ? null : workloadReference(state, template)
@@ -88,7 +91,7 @@ export const toldOfWorkload = (state: State, { before, after }: WorkloadChange):
   const lines = [
     ...(kind === 'Deployment' ? scaledSets(before, after) : []),
     ...(kind === 'Job' ? endOfJob(before, after) : []),
-    ...ownWords(before, after),
+    ...tuttiEvents(before, after),
   ]
   const about = lines.length === 0 ? null : workloadReference(state, after)
   return [

@@ -1,4 +1,4 @@
-/** Checks an Ingress that Tutti is to serve. One whose class has its own controller is only stored. */
+/** Admission for the Ingresses that Tutti serves. An Ingress whose class has its own controller is only stored. */
 import {
   DEFAULT_NAMESPACE,
   findAddedHosts,
@@ -32,7 +32,7 @@ export const admitIngress: NonNullable<StoredKind['admit']> = async (
 ) => {
   const owner = `${row.kind}/${row.name}`
   const namespace = namespaceOf(row.name)
-  /** Returns the added hostnames. */
+  /** Checks the Ingress against a state, and returns the hostnames that it adds. */
   const check = (state: State): readonly string[] => {
     if (hasOwnController(state, classOf(document))) return []
     const stored = state.objects.get(owner)
@@ -46,12 +46,12 @@ export const admitIngress: NonNullable<StoredKind['admit']> = async (
   }
   const state = await readForWrite(deps, request)
   const hosts = check(state)
-  const former = state.objects.has(owner)
+  const oldSites = state.objects.has(owner)
     ? readIngressDocument(row.name, writtenIn(state.objects.get(owner)) as JsonMap).sites
     : []
   const { sites } = readIngressDocument(row.name, document)
-  checkSiteSecrets(request.caller, row.name, sites, former)
-  if (!hasOwnController(state, classOf(document))) await checkSiteRules(former, sites)
+  checkSiteSecrets(request.caller, row.name, sites, oldSites)
+  if (!hasOwnController(state, classOf(document))) await checkSiteRules(oldSites, sites)
   if (write === null) return
   await withHostClaims(deps, request, { owner, namespace, hosts }, async () => {
     check(deps.gateway.state())

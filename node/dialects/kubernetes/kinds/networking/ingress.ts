@@ -1,4 +1,4 @@
-/** What an Ingress asks for, as sites. Pure. */
+/** Translates an Ingress into sites, which are the host and path routes of Tutti's reverse proxy. Pure. */
 import {
   compareText,
   hasOwnController,
@@ -16,7 +16,10 @@ import { siteHost, sitePath } from '../../../../api/manifests/site-names.ts'
 import { mapsOf } from '../../validation/rules.ts'
 
 const NGINX = 'nginx.ingress.kubernetes.io/'
-/** The way to cut off a path that its manual gives: `/api(/|$)(.*)` with `/$2`. */
+/**
+ * The idiom for stripping a path prefix from the manual of ingress-nginx: the path `/api(/|$)(.*)` with the rewrite
+ * target `/$2`.
+ */
 const CUT = /^(\/[^()*?$\\[\]]*)\(\/\|\$\)\(\.\*\)$/
 const CUT_TARGET = '/$2'
 
@@ -43,11 +46,11 @@ export const sitesOfIngress = (document: JsonMap): Pick<Stored, 'sites' | 'siteC
   const sites = mapsOf(spec, 'rules').flatMap(rule => {
     const host = hostIn(rule)
     return mapsOf(mapOf(rule, 'http'), 'paths').flatMap((path): readonly ServedSite[] => {
-      const place = placeOf(path.backend)
-      return place === null ? [] : [{ host, ...place, ...pathFields(path, annotations), ...common(host) }]
+      const target = parseBackend(path.backend)
+      return target === null ? [] : [{ host, ...target, ...pathFields(path, annotations), ...common(host) }]
     })
   })
-  const rest = placeOf(spec.defaultBackend)
+  const rest = parseBackend(spec.defaultBackend)
   const all = rest === null ? sites : [...sites, { host: '', ...rest, ...common('') }]
   const unique = new Map(
     all.map(site => [`${site.host} ${site.path} ${site.isExact} ${site.pathPattern}`, site]),
@@ -56,7 +59,7 @@ export const sitesOfIngress = (document: JsonMap): Pick<Stored, 'sites' | 'siteC
   return unique.size === 0 ? {} : { sites: [...unique.values()], ...omitUndefined({ siteClass }) }
 }
 
-/** Finds the entry of `tls` for a host: by its name, by a wildcard, or the one without hosts. */
+/** Creates a lookup of the `tls` entry for a host: by exact name, then by wildcard, then the entry without hosts. */
 const tlsFinderOf = (spec: JsonMap): ((host: string) => JsonMap | undefined) => {
   const hostsOf = ({ hosts }: JsonMap): readonly string[] => (Array.isArray(hosts) ? hosts : [])
   const entries = mapsOf(spec, 'tls')
@@ -69,8 +72,8 @@ const tlsFinderOf = (spec: JsonMap): ((host: string) => JsonMap | undefined) => 
 
 const hostIn = ({ host }: JsonMap): string => (typeof host === 'string' ? (siteHost(host) ?? '') : '')
 
-/** Null: the backend is no service. */
-const placeOf = (backend: unknown): Pick<ServedSite, 'service' | 'port'> | null => {
+/** Returns null if the backend is not a Service. */
+const parseBackend = (backend: unknown): Pick<ServedSite, 'service' | 'port'> | null => {
   const { name, port } = mapOf(backend, 'service')
   const { name: portName, number } = mapOf(port)
   return typeof name === 'string' ? { service: name, port: String(portName ?? number ?? '') } : null
@@ -83,7 +86,8 @@ const pathFields = (
   const text = String(path)
   const isExact = pathType === 'Exact'
   const cut = annotations[`${NGINX}rewrite-target`] === CUT_TARGET ? CUT.exec(text)?.[1] : undefined
-  // Other patterns are stored as paths, which older nodes accept, and read as patterns when the view is built.
+  // Other regular expressions are stored as plain paths, which older nodes accept. They are interpreted as patterns
+  // when the routing table is built.
   if (!isExact && /[?#]/.test(text) && hasPathPatterns(annotations)) return ingressPatternOf(text)
   return omitUndefined({
     path: sitePath(cut ?? text, isExact),
@@ -92,7 +96,10 @@ const pathFields = (
   })
 }
 
-/** The sites as nodes will serve them, and the review of the annotations, the class and the paths. `name`: with its namespace. */
+/**
+ * Returns the sites as nodes will serve them, with the warnings and rejections for the annotations, the class and the
+ * paths. `name` includes the namespace.
+ */
 export const readIngressDocument = (
   name: string,
   document: JsonMap,
@@ -112,13 +119,16 @@ export const readIngressDocument = (
   return { ...reading, warnings: [...reading.warnings, ...warnings] }
 }
 
-/** Every node answers. */
+/** The addresses of all live nodes, each of which accepts external traffic. */
 export const addressesOfNodes = ({ nodes }: Pick<State, 'nodes'>): readonly string[] => {
   const addresses = [...nodes.values()].flatMap(({ state, address }) => (state === 'alive' ? [address] : []))
   return [...new Set(addresses)].sort(compareText)
 }
 
-/** Until a controller of its class writes where it answers. */
+/**
+ * The default `status.loadBalancer`, which applies until a controller writes the status. It is empty if the class has
+ * its own controller.
+ */
 export const balancerOf = (document: JsonMap, state: State): JsonMap => {
   return hasOwnController(state, classOf(document))
     ? {}

@@ -1,4 +1,4 @@
-/** Kinds about traffic from outside and between pods. */
+/** The kinds of `networking.k8s.io`: Ingress, IngressClass and NetworkPolicy. */
 import { type JsonMap, mapOf } from '../../../../api/manifests/json.ts'
 import { unenforcedWarning } from '../../../../api/operations/networks/unenforced.ts'
 import { labelsText } from '../../core/columns.ts'
@@ -29,7 +29,7 @@ const hostsOf = (object: KubernetesObject): string => {
   return hosts.length === 0 ? '*' : `${hosts.join(',')}${rest > 0 ? ` + ${rest} more...` : ''}`
 }
 
-/** As a controller has written them. */
+/** Formats the addresses in `status.loadBalancer`. */
 const addressesOf = (object: KubernetesObject): string =>
   mapsOf(mapOf(object, 'status', 'loadBalancer'), 'ingress')
     .map(({ ip, hostname }) => ip || hostname || '')

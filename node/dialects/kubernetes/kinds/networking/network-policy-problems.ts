@@ -6,9 +6,12 @@ import { qualifiedName } from '../../validation/names.ts'
 import { forbiddenField, invalidValue, problemsIn, required } from '../../validation/problems.ts'
 import { check, each, mapsOf, must, oneOf, type Problems, port, type Rule } from '../../validation/rules.ts'
 
-/** For each direction. With them, one policy alone stays within the rules that a node installs for a namespace. */
+/**
+ * The limit on rules per direction. It keeps a single policy within the number of rules that a node installs for a
+ * namespace.
+ */
 const RULES_MAX = 250
-/** Peers, exceptions and ports of all rules together. */
+/** The limit on the total number of peers, exceptions and ports in all rules. */
 const ENTRIES_MAX = 10_000
 /** An IANA service name (RFC 6335). */
 const PORT_NAME = /^(?=.{1,15}$)(?=.*[a-z])[a-z0-9](?:-?[a-z0-9])*$/
@@ -46,10 +49,10 @@ const sizeProblems = (spec: JsonMap): Problems => {
   )
 }
 
-const policyTypes: Rule = (value, path, around) =>
+const policyTypes: Rule = (value, path, parent) =>
   listOf(value).length > 2
     ? [invalidValue(path, value, 'may not specify more than two policyTypes')]
-    : listOf(value).flatMap((type, at) => oneOf('Ingress', 'Egress')(type ?? '', `${path}[${at}]`, around))
+    : listOf(value).flatMap((type, at) => oneOf('Ingress', 'Egress')(type ?? '', `${path}[${at}]`, parent))
 
 const selector: Rule = (value, path) => [
   ...labelProblems(`${path}.matchLabels`, mapOf(value, 'matchLabels') as Readonly<Record<string, string>>),
@@ -83,16 +86,16 @@ const portName = must(
 
 const ports: Rule = each({
   protocol: oneOf('TCP', 'UDP', 'SCTP'),
-  port: (value, ...place) => (typeof value === 'string' ? portName : port)(value, ...place),
-  endPort(value, path, around) {
+  port: (value, ...rest) => (typeof value === 'string' ? portName : port)(value, ...rest),
+  endPort(value, path, parent) {
     if (value == null) return []
-    if (typeof around.port !== 'number') {
-      const why = around.port == null ? 'not specified' : 'non-numeric'
+    if (typeof parent.port !== 'number') {
+      const why = parent.port == null ? 'not specified' : 'non-numeric'
       return [invalidValue(path, value, `may not be specified when \`port\` is ${why}`)]
     }
-    return Number(value) < around.port
+    return Number(value) < parent.port
       ? [invalidValue(path, value, 'must be greater than or equal to `port`')]
-      : port(value, path, around)
+      : port(value, path, parent)
   },
 })
 

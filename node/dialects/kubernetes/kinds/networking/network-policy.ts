@@ -1,4 +1,4 @@
-/** What a NetworkPolicy asks for, in the words of the cluster. Pure. */
+/** Translates a NetworkPolicy into Tutti's `Policy`. Pure. */
 import {
   DEFAULT_NAMESPACE,
   inNamespace,
@@ -18,7 +18,7 @@ import { mapsOf } from '../../validation/rules.ts'
 export const policyOfDocument = (document: JsonMap): Pick<Stored, 'policy'> => {
   const spec = mapOf(document, 'spec')
   const listed = (spec.policyTypes ?? []) as readonly string[]
-  // As in Kubernetes, an empty list is an absent one.
+  // As in Kubernetes, an empty list is treated as absent.
   const types =
     listed.length > 0 ? listed : ['Ingress', ...(mapsOf(spec, 'egress').length > 0 ? ['Egress'] : [])]
   const policy: Policy = {
@@ -29,7 +29,10 @@ export const policyOfDocument = (document: JsonMap): Pick<Stored, 'policy'> => {
   return { policy }
 }
 
-/** Versions without network policies stored only the document. Such a policy has no effect until a client writes it again. */
+/**
+ * Returns a warning condition for a policy that was stored by a version of Tutti without network policies. That version
+ * stored only the document, so the policy has no effect until a client writes it again.
+ */
 export const statusOfPolicy = (
   { metadata }: KubernetesObject,
   { objects }: State,
@@ -43,8 +46,8 @@ export const statusOfPolicy = (
 
 const selectorOf = (selector: unknown) => readExpressions(new DocumentReader(mapOf(selector), 'spec'), HARD)
 
-const ruleOf = (rule: JsonMap, way: 'from' | 'to'): PolicyRule => {
-  const [peers, ports] = [mapsOf(rule, way), mapsOf(rule, 'ports')]
+const ruleOf = (rule: JsonMap, direction: 'from' | 'to'): PolicyRule => {
+  const [peers, ports] = [mapsOf(rule, direction), mapsOf(rule, 'ports')]
   return {
     ...(peers.length === 0 ? {} : { peers: peers.map(peerOf) }),
     ...(ports.length === 0 ? {} : { ports: ports.flatMap(portOf) }),

@@ -1,4 +1,7 @@
-/** Whether a caller may do something, by the same rules that the routes have. */
+/**
+ * Evaluates access reviews: whether a caller may perform a verb on a resource, by the same rules that the routes
+ * enforce.
+ */
 
 import { type Access, checkCaller } from '../../../../api/requests/access.ts'
 import { Failure } from '../../../../diagnostics/errors.ts'
@@ -8,14 +11,14 @@ import { includesRole, leastRoleFor } from '../../access/role-rules.ts'
 import type { Kind } from '../../core/kind.ts'
 import { resourcesOf, verbsOf } from '../../discovery/resources.ts'
 
-/** As clients ask: `*` means all. */
+/** The `resourceAttributes` of an access review. `*` matches everything. */
 export type Attributes = {
   readonly verb?: string
   readonly group?: string
   readonly resource?: string
   readonly subresource?: string
   readonly name?: string
-  /** Empty: all of them. */
+  /** Empty for all namespaces. */
   readonly namespace?: string
 }
 
@@ -26,14 +29,14 @@ const READING: ReadonlySet<string> = new Set(['get', 'list', 'watch'])
 const verdict = (caller: BoundCaller, access: Access): Verdict => {
   try {
     checkCaller(caller, 'do this', access)
-    return { allowed: true, reason: `the role ${caller.role} may` }
+    return { allowed: true, reason: `allowed by the role ${caller.role}` }
   } catch (thrown) {
     if (!(thrown instanceof Failure)) throw thrown
     return { allowed: false, reason: thrown.why ?? thrown.message }
   }
 }
 
-const accessesOf = (kind: Kind, verb: string, subresource: string): readonly Access[] => {
+const requiredAccess = (kind: Kind, verb: string, subresource: string): readonly Access[] => {
   if (subresource !== '')
     return (kind.subresources ?? [])
       .filter(other => other.name === subresource && (verb === '*' || other.verb === verb))
@@ -43,7 +46,10 @@ const accessesOf = (kind: Kind, verb: string, subresource: string): readonly Acc
   return verbsOf(kind).includes(verb) ? [kind.access.write] : []
 }
 
-/** What the API does not have only an admin is told to be allowed, as in other clusters. So are verbs without a path, such as `impersonate`. */
+/**
+ * The access required for unknown resources, and for verbs without a route, such as `impersonate`. As in Kubernetes,
+ * only an admin is reported as allowed.
+ */
 const ANYTHING: Access = { role: 'admin', scope: 'cluster' }
 
 export const isAllowed = (
@@ -51,12 +57,13 @@ export const isAllowed = (
   kinds: readonly Kind[],
   { verb = '*', group = '', resource = '*', subresource = '', namespace = '', name }: Attributes,
 ): Verdict => {
-  const meant = kinds.filter(
+  const matching = kinds.filter(
     kind => (resource === '*' || kind.plural === resource) && (group === '*' || kind.group === group),
   )
-  const accesses = resource === '*' ? [ANYTHING] : meant.flatMap(kind => accessesOf(kind, verb, subresource))
+  const accesses =
+    resource === '*' ? [ANYTHING] : matching.flatMap(kind => requiredAccess(kind, verb, subresource))
   if (
-    meant.some(({ isNamespaced }) => isNamespaced) &&
+    matching.some(({ isNamespaced }) => isNamespaced) &&
     caller.namespace !== null &&
     caller.namespace !== namespace
   )
@@ -66,7 +73,7 @@ export const isAllowed = (
         caller.namespace === NOWHERE ? '' : `${caller.name} is bound to the namespace ${caller.namespace}`,
     }
   const { clusterRole } = caller
-  const least = meant
+  const least = matching
     .filter(({ access }) => access.write.scope !== 'any')
     .map(({ group, plural }) =>
       leastRoleFor({
@@ -77,13 +84,16 @@ export const isAllowed = (
     )
   if (clusterRole !== undefined && !least.every(role => includesRole(clusterRole, role)))
     return { allowed: false, reason: '' }
-  if (name === caller.namespace && meant.length === 1 && isOwnNamespaceRead(meant[0]!, verb === 'get'))
+  if (name === caller.namespace && matching.length === 1 && isOwnNamespaceRead(matching[0]!, verb === 'get'))
     return verdict(caller, { role: 'viewer', scope: 'namespace' })
   const verdicts = (accesses.length === 0 ? [ANYTHING] : accesses).map(access => verdict(caller, access))
   return verdicts.find(({ allowed }) => !allowed) ?? verdicts[0]!
 }
 
-/** What a caller may do with each resource, as the rules of a role. `callerFor`: with its rights for this kind. */
+/**
+ * Lists the caller's permissions as RBAC rules, one per resource. `callerFor` returns the caller with the permissions
+ * that apply to a kind.
+ */
 export const rulesFor = (
   kinds: readonly Kind[],
   callerFor: (kind: Kind) => BoundCaller,
@@ -91,7 +101,7 @@ export const rulesFor = (
 ): readonly { readonly verbs: string[]; readonly apiGroups: string[]; readonly resources: string[] }[] =>
   kinds.flatMap(resourcesOf).flatMap(({ name, kind, verbs: known }) => {
     const [resource = '', subresource = ''] = name.split('/')
-    const asked = { group: kind.group, resource, subresource, namespace }
-    const verbs = known.filter(verb => isAllowed(callerFor(kind), [kind], { ...asked, verb }).allowed)
+    const attributes = { group: kind.group, resource, subresource, namespace }
+    const verbs = known.filter(verb => isAllowed(callerFor(kind), [kind], { ...attributes, verb }).allowed)
     return verbs.length === 0 ? [] : [{ verbs, apiGroups: [kind.group], resources: [name] }]
   })

@@ -1,4 +1,7 @@
-/** ClusterRoles: those that have an effect (rights.ts), with what they allow, and those of clients. */
+/**
+ * The ClusterRole kind: the built-in roles that Tutti enforces (access/permissions.ts), with their rules, and the roles
+ * that clients store.
+ */
 
 import { ROLES } from '../../access/permissions.ts'
 import { CLUSTER_ROLES } from '../../access/role-rules.ts'
@@ -14,7 +17,7 @@ const EVERYTHING = [
   { nonResourceURLs: ['*'], verbs: ['*'] },
 ]
 
-/** `all`: every kind of the API, once they are made. */
+/** `all` returns every kind of the API. It may be called only after all kinds are created. */
 export const clusterRoleKind = (deps: KubernetesDeps, all: () => readonly Kind[]): Kind => {
   const stored = storedKind(deps, { ...kindNames(API, 'ClusterRole', { isNamespaced: false }), ...ROLE })
   const builtIn = (): readonly BuiltIn[] =>

@@ -1,4 +1,7 @@
-/** Questions about rights: `kubectl auth can-i` and `kubectl auth whoami`. */
+/**
+ * The review kinds of the authorization and authentication groups, behind `kubectl auth can-i` and
+ * `kubectl auth whoami`.
+ */
 import type { State } from '../../../../../scheduler/index.ts'
 import type { Json } from '../../../../api/manifests/json.ts'
 import { ADMIN, OPERATOR } from '../../../../api/operations/operation.ts'
@@ -24,12 +27,12 @@ import { type Attributes, isAllowed, rulesFor } from './allowed.ts'
 const ANYBODY = { role: 'viewer', scope: 'any' } as const
 
 type Review = KindNames & {
-  /** Absent: every caller may ask about itself. */
+  /** Defaults to any caller, for reviews about the caller itself. */
   readonly access?: Access
   answer(request: ApiRequest, object: KubernetesObject): Json
 }
 
-/** Nothing is kept of it, so there is nothing to read. */
+/** Creates a create-only kind. Reviews are never stored, so reads return nothing. */
 const reviewKind = ({ answer, access = ANYBODY, ...names }: Review): Kind => ({
   ...names,
   access: { read: access, write: access },
@@ -44,22 +47,22 @@ type ReviewSpec = {
   readonly resourceAttributes?: Attributes
   readonly nonResourceAttributes?: { readonly path?: string; readonly verb?: string }
   readonly namespace?: string
-  // Of another user.
+  // The subject, in a review about another user.
   readonly user?: string
   readonly groups?: readonly string[]
 }
 
 const ATTRIBUTES = 'exactly one of nonResourceAttributes or resourceAttributes must be specified'
 
-/** Throws 422. */
-const checkedSpec = (names: KindNames, { spec }: KubernetesObject): ReviewSpec => {
-  const asked = (spec ?? {}) as ReviewSpec
-  const count = [asked.resourceAttributes, asked.nonResourceAttributes].filter(each => each).length
-  if (count === 1) return asked
+/** Throws 422 unless the spec has exactly one kind of attributes. */
+const parseSpec = (names: KindNames, { spec }: KubernetesObject): ReviewSpec => {
+  const review = (spec ?? {}) as ReviewSpec
+  const count = [review.resourceAttributes, review.nonResourceAttributes].filter(each => each).length
+  if (count === 1) return review
   throw invalid({ ...names, kind: '' }, '', [invalidValue('spec.resourceAttributes', null, ATTRIBUTES)])
 }
 
-/** What every caller may ask for. */
+/** The non-resource URLs that every caller may read. */
 const NON_RESOURCE_RULES = [
   {
     verbs: ['get'],
@@ -82,30 +85,35 @@ const isPublic = (path: string): boolean =>
     url.endsWith('*') ? path.startsWith(url.slice(0, -1)) : path === url,
   )
 
-const everything = (questions: readonly Kind[]): Json => ({
+const adminRules = (selfReviews: readonly Kind[]): Json => ({
   incomplete: false,
   nonResourceRules: [{ verbs: ['*'], nonResourceURLs: ['*'] }, ...NON_RESOURCE_RULES],
   resourceRules: [
     { verbs: ['*'], apiGroups: ['*'], resources: ['*'] },
-    ...questions.map(({ group, plural }) => ({ verbs: ['create'], apiGroups: [group], resources: [plural] })),
+    ...selfReviews.map(({ group, plural }) => ({
+      verbs: ['create'],
+      apiGroups: [group],
+      resources: [plural],
+    })),
   ],
 })
 
-/** A question of callers about themselves. */
-const isForAll = ({ answer, access }: Kind): boolean => answer !== undefined && access.write.scope === 'any'
+/** Whether the kind is a self review, which every caller may create. */
+const isSelfReview = ({ answer, access }: Kind): boolean =>
+  answer !== undefined && access.write.scope === 'any'
 
-/** The same on every node, and another one for each name. */
+/** Derives a uid from a user name. It is the same on every node. */
 const userIdOf = (state: State, name: string): string =>
   uidOf(state, { createdIndex: 0, createdAtMs: 0 }, `users/${name}`)
 
-/** `all`: every kind of the API, once they are made. */
+/** `all` returns every kind of the API. It may be called only after all kinds are created. */
 export const reviewKinds = (
   { gateway, clock }: Pick<KubernetesDeps, 'gateway' | 'clock'>,
   all: () => readonly Kind[],
 ): readonly Kind[] => {
   const within = (asked: string | undefined) => ({ asked: asked || null, nowMs: clock.wallMs() })
 
-  /** `callerAbout`: the user, with its rights in a namespace. */
+  /** `callerAbout` returns the reviewed user with its permissions in a namespace. */
   const verdictOf = (
     { resourceAttributes, nonResourceAttributes }: ReviewSpec,
     callerAbout: (namespace: string | undefined) => BoundCaller,
@@ -142,12 +150,12 @@ export const reviewKinds = (
     }))
   }
 
-  const rulesOf = ({ caller: asking }: ApiRequest, { spec }: KubernetesObject): Json => {
+  const rulesOf = ({ caller: requester }: ApiRequest, { spec }: KubernetesObject): Json => {
     const { namespace = '' } = (spec ?? {}) as ReviewSpec
     const state = gateway.state()
-    const caller = callerIn(state, asking, within(namespace))
-    const clusterWide = callerIn(state, asking, within(undefined))
-    if (clusterWide.role === 'admin') return everything(all().filter(isForAll))
+    const caller = callerIn(state, requester, within(namespace))
+    const clusterWide = callerIn(state, requester, within(undefined))
+    if (clusterWide.role === 'admin') return adminRules(all().filter(isSelfReview))
     const callerFor = ({ isNamespaced }: Kind): BoundCaller => (isNamespaced ? caller : clusterWide)
     const resourceRules = rulesFor(all(), callerFor, namespace)
     return { incomplete: false, nonResourceRules: NON_RESOURCE_RULES, resourceRules }
@@ -159,17 +167,17 @@ export const reviewKinds = (
   const other = named('SubjectAccessReview')
   const local = named('LocalSubjectAccessReview', true)
   return [
-    reviewKind({ ...own, answer: (request, object) => ownVerdict(request, checkedSpec(own, object)) }),
+    reviewKind({ ...own, answer: (request, object) => ownVerdict(request, parseSpec(own, object)) }),
     reviewKind({
       ...other,
       access: ADMIN,
-      answer: (_, object) => verdictAbout(other, checkedSpec(other, object)),
+      answer: (_, object) => verdictAbout(other, parseSpec(other, object)),
     }),
     reviewKind({
       ...local,
       access: OPERATOR,
       answer(_, object) {
-        const spec = checkedSpec(local, object)
+        const spec = parseSpec(local, object)
         const { namespace = '' } = object.metadata
         if (spec.resourceAttributes?.namespace !== namespace)
           throw badRequest(`spec.resourceAttributes.namespace must match namespace: ${namespace}`)

@@ -1,4 +1,7 @@
-/** Roles and who has them. Those that Kubernetes has from the start have an effect for service accounts; all others are only kept. */
+/**
+ * Roles, RoleBindings and ClusterRoleBindings. Only bindings to Kubernetes' built-in ClusterRoles are enforced, for
+ * service accounts and impersonated users. Everything else is only stored.
+ */
 import { isSame } from '../../../../../scheduler/index.ts'
 import type { Json } from '../../../../api/manifests/json.ts'
 import { ROLE_RANKS } from '../../../../peers/caller.ts'
@@ -31,9 +34,9 @@ import { check, each, needed, oneOf, type Rule, type Rules } from '../../validat
 const GROUP = 'rbac.authorization.k8s.io'
 export const API = `${GROUP}/v1`
 const ROLE_WARNING =
-  'Tutti keeps this, but it has no effect: only the ClusterRoles view, edit, admin and cluster-admin have one, for service accounts'
+  'Tutti stores this, but it has no effect: only the ClusterRoles view, edit, admin and cluster-admin are enforced, for service accounts'
 const USER_WARNING =
-  'this has an effect for service accounts, and with --as: what other users may do, their tokens decide (tutti kubeconfig --role)'
+  'this has an effect for service accounts, and with --as: other users get their permissions from their tokens (tutti kubeconfig --role)'
 
 const subjectsOf = ({ subjects }: KubernetesObject, kind: string): string =>
   ((subjects ?? []) as unknown as readonly Subject[])
@@ -68,7 +71,9 @@ const kindAmong =
   (value = '', path) =>
     oneOf(...kinds)(value, path, {})
 
-/** The role of a binding stays, so that nobody who may add subjects gives them another one. */
+/**
+ * Validates a binding. `roleRef` is immutable, so that a user who may edit the subjects cannot grant them another role.
+ */
 const bindingProblems =
   ({ isNamespaced }: KindNames) =>
   (document: KubernetesObject, before: KubernetesObject | null): readonly FieldProblem[] => {
@@ -91,8 +96,11 @@ const bindingProblems =
 const isAccount = ({ kind, name }: Subject): boolean =>
   kind === 'ServiceAccount' || name.startsWith('system:serviceaccount')
 
-/** Nobody may give more than he has himself. Otherwise an operator could make an admin. */
-const checkHeld = (caller: BoundCaller, kind: KindNames, name: string, rights: Rights): void => {
+/**
+ * Privilege escalation prevention: a caller may grant only permissions that it holds. Otherwise an operator could
+ * create an admin. Throws 403.
+ */
+const checkEscalation = (caller: BoundCaller, kind: KindNames, name: string, rights: Rights): void => {
   const { role, grants, namespace, clusterRole = 'view' } = rights
   const holds =
     includesRole(caller.clusterRole ?? 'cluster-admin', clusterRole) &&
@@ -118,9 +126,9 @@ const bindingKind = (deps: KubernetesDeps, names: KindNames): Kind => {
       const { request, document } = input
       const rights = rightsOfBinding(document)
       if (rights !== null) {
-        const place = { asked: rights.namespace, nowMs: deps.clock.wallMs() }
-        checkHeld(
-          callerIn(deps.gateway.state(), request.caller, place),
+        const context = { asked: rights.namespace, nowMs: deps.clock.wallMs() }
+        checkEscalation(
+          callerIn(deps.gateway.state(), request.caller, context),
           names,
           document.metadata.name,
           rights,
@@ -134,14 +142,14 @@ const bindingKind = (deps: KubernetesDeps, names: KindNames): Kind => {
   }
 }
 
-/** What roles of a namespace and of the cluster have in common. */
+/** The settings that Role and ClusterRole share. */
 export const ROLE = {
   warning: ROLE_WARNING,
   columns: [NAME, { name: 'Created At', cell: ({ metadata }) => metadata.creationTimestamp ?? '' }],
 } satisfies Partial<StoredKind>
 
-/** As each cluster has it. */
-const OF_ADMINS: BuiltIn = {
+/** The default `cluster-admin` binding, which every Kubernetes cluster has. */
+const ADMIN_BINDING: BuiltIn = {
   metadata: { name: 'cluster-admin' },
   roleRef: { apiGroup: GROUP, kind: 'ClusterRole', name: 'cluster-admin' },
   subjects: [{ apiGroup: GROUP, kind: 'Group', name: ADMINS }],
@@ -151,6 +159,6 @@ export const roleKinds: KindFactory = deps => [
   storedKind(deps, { ...kindNames(API, 'Role'), ...ROLE }),
   bindingKind(deps, kindNames(API, 'RoleBinding')),
   withBuiltIn(deps, bindingKind(deps, kindNames(API, 'ClusterRoleBinding', { isNamespaced: false })), () => [
-    OF_ADMINS,
+    ADMIN_BINDING,
   ]),
 ]

@@ -1,4 +1,7 @@
-/** Service accounts. Each namespace has one named `default`, whether or not a client has written it. */
+/**
+ * ServiceAccounts and their `token` subresource. Every namespace has an account named `default`, even if no client has
+ * created it.
+ */
 
 import type { State } from '../../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../../api/manifests/json.ts'
@@ -30,14 +33,16 @@ type BoundObject = {
   readonly uid?: string
 }
 
-/** Throws 400, 404 and 409, in the words of the original server. */
-const boundPodOf = (
+/** Resolves the pod that a token is bound to. Throws 400, 404 and 409 with kube-apiserver's messages. */
+const findBoundPod = (
   state: State,
   { namespace, account }: Pick<AccountClaims, 'namespace' | 'account'>,
   { apiVersion = '', kind = '', name = '', uid = '' }: BoundObject,
 ): NonNullable<AccountClaims['pod']> => {
   if (kind !== PODS.kind || apiVersion !== PODS.version)
-    throw badRequest(`cannot bind token to object of type ${apiVersion}, Kind=${kind}: Tutti takes pods only`)
+    throw badRequest(
+      `cannot bind token to object of type ${apiVersion}, Kind=${kind}: Tutti supports only pods`,
+    )
   const seen = findSeenPod(state, namespace, name)
   if (seen === null) throw notFound(PODS, name)
   if (seen.pod === null) throw badRequest(`pod ${name} does not have a host assigned`)
@@ -56,7 +61,7 @@ const TOKEN = kindNames('authentication.k8s.io/v1', 'TokenRequest')
 
 const OWN_NAME = 'default'
 const TOKEN_SECONDS = 3_600
-// As in other clusters.
+// The same limits as in Kubernetes.
 const TOKEN_SECONDS_MIN = 600
 const TOKEN_SECONDS_MAX = 2 ** 32
 
@@ -66,8 +71,8 @@ type TokenSpec = {
   readonly boundObjectRef?: BoundObject | null
 }
 
-/** Null: there is none. */
-const lifeProblem = (seconds: number): string | null => {
+/** Returns the error for a token lifetime, or null if the lifetime is valid. */
+const validateLifetime = (seconds: number): string | null => {
   if (seconds < TOKEN_SECONDS_MIN) return 'may not specify a duration less than 10 minutes'
   return seconds > TOKEN_SECONDS_MAX ? 'may not specify a duration larger than 2^32 seconds' : null
 }
@@ -85,7 +90,7 @@ export const serviceAccountKind = (deps: KubernetesDeps): Kind => {
   })
   const { operations } = deps
 
-  /** `kubectl create token`. The token has the rights of the account. */
+  /** The TokenRequest subresource, for `kubectl create token`. The token has the account's permissions. */
   const createToken: Subresource = {
     name: 'token',
     method: 'POST',
@@ -96,10 +101,10 @@ export const serviceAccountKind = (deps: KubernetesDeps): Kind => {
       const state = deps.gateway.state()
       const { uid = '' } = existing(state, kind, namespace, name).metadata
       const { object } = await readDocument(request, TOKEN, 'Warn')
-      const wanted = (object.spec ?? {}) as TokenSpec
-      const { expirationSeconds = TOKEN_SECONDS, boundObjectRef } = wanted
-      const audiences = wanted.audiences?.length ? wanted.audiences : [TOKEN_ISSUER]
-      const why = lifeProblem(expirationSeconds)
+      const sent = (object.spec ?? {}) as TokenSpec
+      const { expirationSeconds = TOKEN_SECONDS, boundObjectRef } = sent
+      const audiences = sent.audiences?.length ? sent.audiences : [TOKEN_ISSUER]
+      const why = validateLifetime(expirationSeconds)
       if (why !== null)
         throw invalid(TOKEN, '', [invalidValue('spec.expirationSeconds', expirationSeconds, why)])
       const claims = { namespace, account: name }
@@ -107,26 +112,27 @@ export const serviceAccountKind = (deps: KubernetesDeps): Kind => {
       const expiresAtMs = issuedAtMs + expirationSeconds * 1_000
       const token = signAccountToken(state.cluster!, {
         ...claims,
-        // A client may write the one that is only implied later.
+        // An implicit `default` account gets another uid when a client later writes it, so the token is not bound to
+        // the uid.
         ...(accountRow(state, claims) === null ? {} : { uid }),
-        ...(boundObjectRef ? { pod: boundPodOf(state, claims, boundObjectRef) } : {}),
+        ...(boundObjectRef ? { pod: findBoundPod(state, claims, boundObjectRef) } : {}),
         audiences,
         issuedAtMs,
         expiresAtMs,
       })
       recordAuditEvent(deps, request, { action: 'token', target: `serviceaccount/${namespace}/${name}` })
       const status = { token, expirationTimestamp: timeOf(expiresAtMs) }
-      const spec = { ...wanted, audiences, expirationSeconds }
+      const spec = { ...sent, audiences, expirationSeconds }
       return json({ ...object, metadata: { ...object.metadata, name, namespace }, spec, status }, 201)
     },
   }
 
-  const ofNamespaces = (state: State, namespace: string | null): readonly BuiltIn[] =>
+  const defaultAccounts = (state: State, namespace: string | null): readonly BuiltIn[] =>
     (namespace === null ? namespaceNames(state) : [namespace]).map(each => ({
       metadata: { name: OWN_NAME, namespace: each },
       identity: each,
     }))
-  const whole = withBuiltIn(deps, stored, ofNamespaces, (state, name) => !isTerminating(state, name))
+  const whole = withBuiltIn(deps, stored, defaultAccounts, (state, name) => !isTerminating(state, name))
   const kind = { ...transactional(deps, whole), subresources: [createToken] }
   return kind
 }

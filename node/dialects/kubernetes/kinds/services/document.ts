@@ -30,7 +30,7 @@ export type ServiceDocument = {
   readonly loadBalancerSourceRanges?: readonly string[]
 }
 
-/** Every node opens ports for it. */
+/** Whether the Service has node ports, which every node opens. */
 export const isExternal = ({ type }: Pick<ServiceDocument, 'type'>): boolean =>
   type === 'NodePort' || type === 'LoadBalancer'
 

@@ -1,4 +1,4 @@
-/** How clients reach pods. */
+/** Lists the service discovery kinds: Service, Endpoints and EndpointSlice. */
 
 import type { KindFactory } from '../../core/kind.ts'
 import { endpointSlices } from './endpoints/endpoint-slices.ts'

@@ -1,4 +1,7 @@
-/** Endpoints and EndpointSlices that clients write for Services without a selector: those lead there. */
+/**
+ * Reads the Endpoints and EndpointSlices that clients write for a Service without a selector. The Service routes to
+ * their addresses.
+ */
 import {
   compareObjects,
   type ExternalEndpoint,
@@ -46,7 +49,7 @@ export const endpointsOfDocument = (document: KubernetesObject): readonly Extern
   )
 }
 
-/** Without those that are there twice. `service`: with its namespace. */
+/** Lists the distinct endpoints that clients have written for a Service. The name `service` includes the namespace. */
 export const writtenEndpoints = (state: State, service: string): readonly ExternalEndpoint[] => {
   const namespace = namespaceOf(service)
   const found = new Map<string, ExternalEndpoint>()

@@ -1,4 +1,4 @@
-/** What may not stand in a Service. */
+/** Validates Services. */
 import { isIPv4 } from 'node:net'
 import { NODE_PORTS } from '../../../../../scheduler/index.ts'
 import { mapOf } from '../../../../api/manifests/json.ts'
@@ -25,7 +25,7 @@ import {
 import { isExternal, isHeadless, type ServiceDocument } from './document.ts'
 
 const DAY_S = 86_400
-/** Of a port of a container. */
+/** The name of a container port: an IANA service name (RFC 6335). */
 const PORT_NAME = /^(?=.{1,15}$)(?=.*[a-z])[a-z0-9](?:-?[a-z0-9])*$/
 const POLICY = oneOf('Cluster', 'Local')
 
@@ -33,12 +33,12 @@ const portName = must(
   name => PORT_NAME.test(String(name)),
   'must be the name of a port, with at most 15 characters',
 )
-const targetPort: Rule = (value = 0, path, around) =>
-  typeof value === 'string' ? portName(value, path, around) : port(value || (around.port ?? 0), path, around)
+const targetPort: Rule = (value = 0, path, parent) =>
+  typeof value === 'string' ? portName(value, path, parent) : port(value || (parent.port ?? 0), path, parent)
 
 const portRules = ({ type, ports = [] }: ServiceDocument): Rules => ({
   name: ports.length > 1 ? label : unlessEmpty(label),
-  port: (value = 0, ...place) => port(value, ...place),
+  port: (value = 0, ...rest) => port(value, ...rest),
   protocol: oneOf('TCP', 'UDP'),
   targetPort,
   nodePort: unlessEmpty(
@@ -46,23 +46,23 @@ const portRules = ({ type, ports = [] }: ServiceDocument): Rules => ({
   ),
 })
 
-/** `field`: of the ports. */
-const takenTwice = ({ ports = [] }: ServiceDocument, field: 'port' | 'nodePort'): Problems => {
+/** Reports ports that have the same protocol and the same number in `field`. */
+const duplicatePorts = ({ ports = [] }: ServiceDocument, field: 'port' | 'nodePort'): Problems => {
   const keys = ports.map(one => (one[field] ? `${one[field]}/${one.protocol}` : ''))
   return keys.flatMap((key, at) =>
     key !== '' && keys.indexOf(key) < at ? [duplicate(`spec.ports[${at}].${field}`, key)] : [],
   )
 }
 
-const specRules = (spec: ServiceDocument, former: ServiceDocument): Rules => {
+const specRules = (spec: ServiceDocument, old: ServiceDocument): Rules => {
   const { type = '', sessionAffinity, externalIPs } = spec
   const isAlias = type === 'ExternalName'
-  const isFixed = former.type !== 'ExternalName' && former.clusterIP
+  const isFixed = old.type !== 'ExternalName' && old.clusterIP
   const seconds = must(
     value => Number(value) > 0 && Number(value) <= DAY_S,
     `must be greater than 0 and less than ${DAY_S}`,
   )
-  const hasWay = isExternal(spec) || Boolean(externalIPs?.length)
+  const isExposed = isExternal(spec) || Boolean(externalIPs?.length)
   return {
     ports: all(
       (value = [], path) =>
@@ -83,7 +83,7 @@ const specRules = (spec: ServiceDocument, former: ServiceDocument): Rules => {
             must(address => address === 'None' || isIPv4(String(address)), 'must be an IPv4 address or None'),
             must(address => address !== 'None' || !isExternal(spec), `may not be None for ${type} services`),
             (address, path) =>
-              isFixed && address !== former.clusterIP
+              isFixed && address !== old.clusterIP
                 ? [invalidValue(`${path}s[0]`, [address], 'may not change once set')]
                 : [],
           ),
@@ -96,31 +96,34 @@ const specRules = (spec: ServiceDocument, former: ServiceDocument): Rules => {
         : fields({ clientIP: fields({ timeoutSeconds: seconds }) }),
     internalTrafficPolicy: POLICY,
     externalTrafficPolicy: unlessEmpty(
-      hasWay ? POLICY : absent('may only be set for externally-accessible services'),
+      isExposed ? POLICY : absent('may only be set for externally-accessible services'),
     ),
   }
 }
 
 export const serviceProblems = (document: KubernetesObject, before: KubernetesObject | null): Problems => {
-  const [spec, former] = [document.spec, before?.spec ?? {}] as readonly [ServiceDocument, ServiceDocument]
+  const [spec, old] = [document.spec, before?.spec ?? {}] as readonly [ServiceDocument, ServiceDocument]
   const problems = [
-    ...check(spec, specRules(spec, former), 'spec'),
-    ...takenTwice(spec, 'port'),
-    ...takenTwice(spec, 'nodePort'),
+    ...check(spec, specRules(spec, old), 'spec'),
+    ...duplicatePorts(spec, 'port'),
+    ...duplicatePorts(spec, 'nodePort'),
   ]
-  return problems.length > 0 ? problems : rangeProblems(spec, former)
+  return problems.length > 0 ? problems : rangeProblems(spec, old)
 }
 
-/** Workloads of other APIs and balancers have further ports. Clients send those back. */
+/**
+ * Checks node ports against the allowed range. LoadBalancers and workloads of other APIs may have node ports outside
+ * it, which clients send back unchanged, so those are accepted.
+ */
 const rangeProblems = (
   { type, ports = [] }: ServiceDocument,
-  { ports: former = [] }: ServiceDocument,
+  { ports: old = [] }: ServiceDocument,
 ): Problems => {
   const { first, last } = NODE_PORTS
   const why = `provided port is not in the valid range. The range of valid ports is ${first}-${last}`
   return ports.flatMap(({ port, nodePort = 0 }, position) => {
     const isKnown =
-      (type === 'LoadBalancer' && nodePort === port) || former.some(other => other.nodePort === nodePort)
+      (type === 'LoadBalancer' && nodePort === port) || old.some(other => other.nodePort === nodePort)
     const isFine = nodePort === 0 || (nodePort >= first && nodePort <= last) || isKnown
     return isFine ? [] : [invalidValue(`spec.ports[${position}].nodePort`, nodePort, why)]
   })

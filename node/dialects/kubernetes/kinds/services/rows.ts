@@ -1,4 +1,7 @@
-/** The rows of the state that clients see as Services. */
+/**
+ * Finds the rows of the state that appear as Services: service objects, workloads with ports, and the built-in
+ * `kubernetes` Service.
+ */
 import {
   type AssignedService,
   apiAddressOf,
@@ -14,19 +17,19 @@ import {
   type Workload,
 } from '../../../../../scheduler/index.ts'
 export type ServiceRow = {
-  /** With its namespace. */
+  /** The name includes the namespace. */
   readonly name: string
   readonly spec: ServiceSpec & Partial<Service>
   readonly assigned: AssignedService | undefined
   readonly labels: Labels
   readonly meta: Meta
-  /** It belongs to this workload, which has ports for it. Null: a client has created it. */
+  /** The workload whose ports define the Service, or null for a standalone Service. */
   readonly workload: Workload | null
-  /** The cluster has it always, and clients can't change it. */
+  /** Set for the built-in Service, which always exists and cannot be changed. */
   readonly isFixed?: true
 }
 
-/** Null: it is something else. */
+/** Returns null if the row is not a service. */
 export const serviceOfObject = (meta: ClusterObject): ServiceRow | null => {
   const { spec, assigned } = meta
   if (spec.type !== 'service') return null
@@ -38,7 +41,10 @@ const ofObject = ({ objects }: State, name: string): ServiceRow | null => {
   return meta === undefined ? null : serviceOfObject(meta)
 }
 
-/** Null: it opens no port. A client of Kubernetes makes Services itself where it wants one. */
+/**
+ * Returns null if the workload has no service ports. Workloads from Kubernetes clients have none, because those clients
+ * create Services separately.
+ */
 export const serviceOfWorkload = (workload: Workload): ServiceRow | null => {
   const { name, service, labels = {} } = workload.spec
   if (!service?.ports?.length) return null
@@ -48,7 +54,10 @@ export const serviceOfWorkload = (workload: Workload): ServiceRow | null => {
 const API_SERVICE = 'kubernetes'
 const API_PORT = 443
 
-/** By which pods reach the API of their node. Null: no pod has an address of its own, so none could. */
+/**
+ * The `kubernetes` Service, through which pods reach the API on their own node. Null if no node gives its pods their
+ * own addresses, because then no pod could reach the Service.
+ */
 const apiService = ({ cluster, nodes }: State): ServiceRow | null => {
   if (!cluster?.network) return null
   if (![...nodes.values()].some(({ network }) => network?.pods === 'addresses')) return null
@@ -58,7 +67,7 @@ const apiService = ({ cluster, nodes }: State): ServiceRow | null => {
     name: API_SERVICE,
     spec: {
       ports: [{ name: 'https', port: API_PORT, targetPort: API_PORT, protocol: 'tcp' }],
-      // Each node serves it at the same address.
+      // Every node serves the API at this same address.
       externalEndpoints: [{ name: 'https', address, port: API_PORT }],
     },
     assigned: { address },
@@ -76,7 +85,7 @@ export const findService = (state: State, namespace: string, name: string): Serv
   return own ?? (whole === API_SERVICE ? apiService(state) : null)
 }
 
-/** `namespace` null: of all. */
+/** `namespace` is null for all namespaces. */
 export const allServices = (state: State, namespace: string | null): readonly ServiceRow[] => {
   const rows: ServiceRow[] = []
   for (const object of SERVICE_KIND.list(state)) {

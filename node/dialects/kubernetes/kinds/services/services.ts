@@ -1,4 +1,4 @@
-/** Services: what clients create, and the services of workloads that have ports. */
+/** The Service kind: the Services that clients create, and the implicit Services of workloads that have ports. */
 
 import {
   bareName,
@@ -32,7 +32,7 @@ const specOf = (object: KubernetesObject): ServiceDocument => object.spec as Ser
 
 type Status = { readonly loadBalancer?: { readonly ingress?: readonly { readonly ip: string }[] } }
 
-const outsideAddress = (object: KubernetesObject): string => {
+const externalAddress = (object: KubernetesObject): string => {
   const { type, externalName = '', externalIPs = [] } = specOf(object)
   if (type === 'ExternalName') return externalName
   const balancers = ((object.status ?? {}) as Status).loadBalancer?.ingress ?? []
@@ -40,14 +40,14 @@ const outsideAddress = (object: KubernetesObject): string => {
   return addresses.join(',') || (type === 'LoadBalancer' ? '<pending>' : '<none>')
 }
 
-const portText = ({ port, nodePort, protocol }: PortDocument): string =>
+const formatPort = ({ port, nodePort, protocol }: PortDocument): string =>
   `${port}${nodePort ? `:${nodePort}` : ''}/${protocol}`
 
 const SERVICE_COLUMNS: readonly Column[] = [
   { name: 'Type', cell: object => specOf(object).type ?? '' },
   { name: 'Cluster-IP', cell: object => specOf(object).clusterIPs?.[0] ?? '<none>' },
-  { name: 'External-IP', cell: outsideAddress },
-  { name: 'Port(s)', cell: object => (specOf(object).ports ?? []).map(portText).join(',') || '<none>' },
+  { name: 'External-IP', cell: externalAddress },
+  { name: 'Port(s)', cell: object => (specOf(object).ports ?? []).map(formatPort).join(',') || '<none>' },
   { name: 'Selector', isWide: true, cell: object => labelsText(specOf(object).selector) },
 ]
 
@@ -55,16 +55,16 @@ const NAMES = kindNames('v1', 'Service', { shortNames: ['svc'], categories: ['al
 
 export const services = (deps: KubernetesDeps): Kind => {
   const { operations, gateway } = deps
-  /** Of a service that belongs to a workload: the ports change there. */
+  /** Updates a workload's implicit Service by changing the workload's spec. */
   const putIntoWorkload = async ({ request, document, lock }: WriteInput, row: ServiceRow): Promise<void> => {
     const { spec } = row.workload!
     const { selector = {} } = document.spec as ServiceDocument
-    const usual = usualSelector(spec)
-    if (Object.entries(usual).some(([key, value]) => selector[key] !== value))
+    const defaults = usualSelector(spec)
+    if (Object.entries(defaults).some(([key, value]) => selector[key] !== value))
       throw forbidden(
         NAMES,
         document.metadata.name,
-        `it belongs to the workload ${spec.name}, so its selector is ${Object.entries(usual)[0]!.join('=')}; use another name for a Service of other pods`,
+        `it belongs to the workload ${spec.name}, so its selector is ${Object.entries(defaults)[0]!.join('=')}; use another name for a Service of other pods`,
       )
     const read = readService(document.spec as ServiceDocument, { former: row, opensOwnPorts: false })
     const { type: _, selector: __, ...service } = read
@@ -72,14 +72,14 @@ export const services = (deps: KubernetesDeps): Kind => {
     await operations.workloads.apply.run(request, input)
   }
 
-  /** Without a selector, it leads to the Endpoints that clients have written. */
+  /** A Service without a selector routes to the Endpoints that clients have written for it. */
   const withWritten = (service: Service, name: string): Service => {
     if (service.selector !== undefined || service.externalName !== undefined) return service
     const externalEndpoints = writtenEndpoints(gateway.state(), name)
     return externalEndpoints.length > 0 ? { ...service, externalEndpoints } : service
   }
 
-  /** Those that a client has written go with the Service, as in the original server. */
+  /** Deletes the Endpoints that a client wrote for the Service, as kube-apiserver does. */
   const removeEndpoints = async (request: ApiRequest, name: string): Promise<void> => {
     if (!gateway.state().objects.has(`endpoints/${name}`)) return
     await operations.objects.remove.run(request, { kind: 'endpoints', name })
@@ -90,7 +90,11 @@ export const services = (deps: KubernetesDeps): Kind => {
     const { name, namespace = DEFAULT_NAMESPACE, labels = {} } = document.metadata
     const former = findService(gateway.state(), namespace, name)
     if (former?.isFixed)
-      throw forbidden(NAMES, name, 'the cluster makes it, so that pods reach its API; use another name')
+      throw forbidden(
+        NAMES,
+        name,
+        'it is the built-in Service through which pods reach the API; use another name',
+      )
     if (former?.workload) {
       await putIntoWorkload(input, former)
       return []
@@ -138,7 +142,7 @@ export const services = (deps: KubernetesDeps): Kind => {
           if (was?.spec !== is?.spec || was?.assigned !== is?.assigned)
             yield { before: was && objectOf(state, was), after: is && objectOf(state, is) }
         }
-        // The addresses of balancers are those of the nodes.
+        // The ingress addresses of a LoadBalancer are the node addresses, so a node change modifies every LoadBalancer.
         if (table === 'node' && (before?.state !== after?.state || before?.address !== after?.address))
           for (const row of allServices(state, null)) {
             const object = objectOf(state, row)
@@ -164,7 +168,7 @@ export const services = (deps: KubernetesDeps): Kind => {
   })
 }
 
-/** In the words of the original server. */
+/** Converts a node port conflict to kube-apiserver's error. */
 const portTaken = (name: string, { ports = [] }: ServiceDocument, { facts }: Failure): Failure => {
   const path = String(facts.path)
   const port = ports[Number(/\d+/.exec(path)?.[0])]
@@ -190,7 +194,7 @@ const objectOf = (state: State, row: ServiceRow): KubernetesObject => {
   return { ...complete, status: { loadBalancer: balancerOf(state, complete.spec as ServiceDocument) } }
 }
 
-/** Every node is a way in, where the ports of the nodes are those of the Service. */
+/** The load balancer status. If each node port equals its Service port, every node is an ingress point. */
 const balancerOf = ({ nodes }: State, { type, ports = [] }: ServiceDocument): JsonMap => {
   if (type !== 'LoadBalancer' || !ports.every(({ port, nodePort }) => port === nodePort)) return {}
   return { ingress: addressesOfNodes({ nodes }).map(ip => ({ ip, ipMode: 'VIP' })) }

@@ -1,4 +1,4 @@
-/** A Service of Kubernetes and one of Tutti: each as the other. */
+/** Translates between Kubernetes Services and Tutti's services, and applies Kubernetes' defaults. */
 import type { AssignedService, Service, ServicePort, ServiceSpec } from '../../../../../scheduler/index.ts'
 import { omitUndefined, omitUnset } from '../../../../api/manifests/json.ts'
 import type { KubernetesObject } from '../../core/object.ts'
@@ -6,7 +6,7 @@ import { HARD } from '../../selectors/selectors.ts'
 import { isExternal, isHeadless, type PortDocument, type ServiceDocument } from './document.ts'
 
 const AFFINITY_SECONDS = 10_800
-/** What Services have by default that have an address, and those that lead a client to the same pod. */
+/** The defaults for Services with a cluster IP, and below for Services with session affinity. */
 const ADDRESSED = { internalTrafficPolicy: 'Cluster', ipFamilies: ['IPv4'], ipFamilyPolicy: 'SingleStack' }
 const STICKY = { sessionAffinityConfig: { clientIP: { timeoutSeconds: AFFINITY_SECONDS } } }
 
@@ -16,8 +16,8 @@ export const serviceWithDefaults = (
   document: KubernetesObject,
   before: KubernetesObject | null = null,
 ): KubernetesObject => {
-  const asked = { type: 'ClusterIP', ...specOf(document) }
-  const spec = before === null ? asked : { type: asked.type, ...withoutLeftovers(asked, specOf(before)) }
+  const sent = { type: 'ClusterIP', ...specOf(document) }
+  const spec = before === null ? sent : { type: sent.type, ...withoutLeftovers(sent, specOf(before)) }
   const isAlias = spec.type === 'ExternalName'
   const { clusterIP = spec.clusterIPs?.[0] } = spec
   const complete: ServiceDocument = {
@@ -41,7 +41,7 @@ const portWithDefaults = (port: PortDocument): PortDocument => ({
 
 type Field = keyof ServiceDocument
 
-/** Fields that only some Services have. */
+/** Fields that apply to only some Services, each group with its condition. */
 const PARTIAL: readonly (readonly [fields: readonly Field[], hasThem: (spec: ServiceDocument) => boolean])[] =
   [
     [
@@ -52,7 +52,10 @@ const PARTIAL: readonly (readonly [fields: readonly Field[], hasThem: (spec: Ser
     [['sessionAffinityConfig'], ({ sessionAffinity }) => sessionAffinity === 'ClientIP'],
   ]
 
-/** What the client only sends back, though it no longer fits the type. What the client leaves out of addresses stays. */
+/**
+ * Handles an update, such as a change of type: drops fields that the client sent back unchanged but that no longer
+ * apply, and keeps the cluster IP if the client omitted it.
+ */
 const withoutLeftovers = (spec: ServiceDocument, before: ServiceDocument): ServiceDocument => {
   const isLeft = (field: Field): boolean =>
     (field === 'allocateLoadBalancerNodePorts' && spec.type !== 'LoadBalancer') ||
@@ -60,29 +63,35 @@ const withoutLeftovers = (spec: ServiceDocument, before: ServiceDocument): Servi
       ([fields, hasThem]) =>
         fields.includes(field) && !hasThem(spec) && hasThem(before) && isEqual(spec[field], before[field]),
     )
-  const kept = Object.entries(spec).filter(([field]) => !isLeft(field as Field))
+  const entries = Object.entries(spec).filter(([field]) => !isLeft(field as Field))
   const keepsAddress = ![spec.type, before.type].includes('ExternalName') && !spec.clusterIP
   const { clusterIP } = before
   const isClosed = !isExternal(spec) && isExternal(before)
-  const withoutFormer = (port: PortDocument): PortDocument => {
+  const withoutOldPort = (port: PortDocument): PortDocument => {
     const { nodePort, ...rest } = port
     return before.ports?.some(other => other.nodePort === nodePort) ? rest : port
   }
   return {
-    ...(Object.fromEntries(kept) as ServiceDocument),
+    ...(Object.fromEntries(entries) as ServiceDocument),
     ...(keepsAddress && clusterIP ? { clusterIP, clusterIPs: [clusterIP] } : {}),
-    ...(spec.ports && isClosed ? { ports: spec.ports.map(withoutFormer) } : {}),
+    ...(spec.ports && isClosed ? { ports: spec.ports.map(withoutOldPort) } : {}),
   }
 }
 
 const isEqual = (one: unknown, other: unknown): boolean => JSON.stringify(one) === JSON.stringify(other)
 
-/** What a row has already: the choices of the cluster stay its choices when a client sends them back. */
+/**
+ * The existing row of a Service. An allocated address or node port that a client sends back stays allocated, and does
+ * not become an explicit request.
+ */
 export type Former = { readonly spec: ServiceSpec; readonly assigned?: AssignedService | undefined }
 
 export type ReadOptions = {
   readonly former: Former | null
-  /** New ports of a LoadBalancer are open on the nodes by their own numbers, as on a balancer. */
+  /**
+   * Whether each new port of a LoadBalancer uses its own number as the node port, so that the nodes act as the load
+   * balancer.
+   */
   readonly opensOwnPorts: boolean
 }
 
@@ -98,7 +107,7 @@ export const readService = (document: ServiceDocument, options: ReadOptions): Se
       address: addressOf(document, options.former),
       sessionAffinityMs: sessionAffinity === 'ClientIP' ? seconds * 1_000 : null,
       publishNotReady: document.publishNotReadyAddresses ? (true as const) : null,
-      // Every node keeps the address of outside clients, so `externalTrafficPolicy` needs nothing.
+      // Every node preserves the source address of external clients, so `externalTrafficPolicy` needs no translation.
       localOnly: document.internalTrafficPolicy === 'Local' ? (true as const) : null,
       selector: Object.entries(selector).map(
         ([attribute, value]) => ({ attribute, operator: '==', values: [value], ...HARD }) as const,
@@ -126,7 +135,7 @@ const readPort = (
   return { ...shared, nodePort: opensOwnPorts && chosen === undefined ? port : null }
 }
 
-/** The shortest document that describes it, for services that no client of Kubernetes has written. */
+/** Builds the minimal Service spec for a service that no Kubernetes client has written. */
 export const writeService = (spec: ServiceSpec & Partial<Service>): ServiceDocument => {
   const { ports = [], selector = [], externalName, sessionAffinityMs } = spec
   if (externalName !== undefined) return { type: 'ExternalName', externalName }
@@ -152,7 +161,7 @@ const writePort = ({ name, port, targetPort, protocol }: ServicePort): PortDocum
   protocol: protocol.toUpperCase(),
 })
 
-/** With what the cluster has chosen. */
+/** Adds the allocated cluster IP and node ports. */
 export const withChoices = (document: ServiceDocument, { spec, assigned }: Former): ServiceDocument => {
   const address = spec.address === 'none' ? 'None' : (assigned?.address ?? spec.address)
   const nodePortOf = (name: string): number | undefined =>

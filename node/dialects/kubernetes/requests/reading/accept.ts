@@ -1,15 +1,15 @@
-/** Which form of the objects a client wants, by its `Accept` header: whole, only their metadata, or a table. */
+/** Content negotiation: the `Accept` header selects whole objects, only their metadata, or a table. */
 import type { ApiRequest } from '../../../../api/requests/request.ts'
 import { StatusFailure } from '../../core/errors.ts'
 
 export type Form = {
   readonly shape: 'whole' | 'metadata' | 'table'
-  /** Of tables and metadata: `meta.k8s.io/v1`. */
+  /** The apiVersion of a table or of partial metadata, such as `meta.k8s.io/v1`. */
   readonly apiVersion: string
   readonly contentType: string
 }
 
-/** JSON is YAML too. */
+/** Both types are served as JSON, which is valid YAML. */
 const TYPES = ['application/json', 'application/yaml']
 const SHAPES: Readonly<Record<string, Form['shape']>> = {
   Table: 'table',
@@ -20,7 +20,7 @@ const VERSIONS = ['v1', 'v1beta1']
 
 type AcceptedType = { readonly type: string; readonly parameters: ReadonlyMap<string, string> }
 
-/** The first accepted type that the server has. Throws 406 when none can. */
+/** Returns the client's most preferred format that the server supports. Throws 406 if there is none. */
 export const formOf = ({ headers }: Pick<ApiRequest, 'headers'>): Form => {
   const accepted = acceptedTypesOf(headers.accept ?? '')
   for (const { type, parameters } of accepted) {
@@ -35,10 +35,10 @@ export const formOf = ({ headers }: Pick<ApiRequest, 'headers'>): Form => {
   throw new StatusFailure(406, `only the following media types are accepted: ${TYPES.join(', ')}`)
 }
 
-const matches = (wanted: string, type: string): boolean =>
-  wanted === '*/*' || wanted === 'application/*' || wanted === type
+const matches = (range: string, type: string): boolean =>
+  range === '*/*' || range === 'application/*' || range === type
 
-/** In the order in which the client prefers them. */
+/** Parses an Accept header into its media types, most preferred first. */
 export const acceptedTypesOf = (accept: string): readonly AcceptedType[] => {
   if (accept.trim() === '') return [{ type: '*/*', parameters: new Map() }]
   const accepted = accept.split(',').map((clause): AcceptedType => {

@@ -1,4 +1,4 @@
-/** Objects and lists of them in the form that a client wants. */
+/** Renders objects and lists in the negotiated format: whole, as partial metadata, or as a table. */
 import type { JsonMap } from '../../../../api/manifests/json.ts'
 import { withCommonColumns } from '../../core/columns.ts'
 import { badRequest } from '../../core/errors.ts'
@@ -12,21 +12,21 @@ export type ListMetadata = {
   readonly remainingItemCount?: number
 }
 
-/** Writes the objects of one answer. */
+/** Renders the objects of one response. */
 export type Writer = {
-  /** An object alone, in a watch too. */
+  /** Renders a single object, for a get, a write or a watch event. */
   one(object: KubernetesObject): unknown
-  /** An object in a list. */
+  /** Renders an item of a list. */
   item(object: KubernetesObject): unknown
-  /** A version without an object, in a watch. */
+  /** Renders the object of a BOOKMARK event, which carries only a resourceVersion. */
   bookmark(metadata: JsonMap): JsonMap
-  /** The list around its items: everything but `key`, which comes last. */
+  /** Returns the envelope of a list: its `fields`, and the `key` under which the items follow. */
   list(metadata: ListMetadata): { readonly fields: JsonMap; readonly key: 'items' | 'rows' }
 }
 
 const INCLUDED = ['None', 'Metadata', 'Object'] as const
 
-/** `includeObject`: what a row of a table tells beside its cells. Throws 400. */
+/** `includeObject` selects how much of the object each table row carries besides its cells. Throws 400. */
 export const createWriter = (
   kind: Kind,
   { shape, apiVersion }: Form,
@@ -46,7 +46,7 @@ export const createWriter = (
           metadata: inOrder(metadata),
           ...fields,
         }),
-        // The list names the kind once.
+        // Items omit `apiVersion` and `kind`, which the list has.
         item: ({ apiVersion: _, kind: __, metadata, ...item }) => ({ metadata: inOrder(metadata), ...item }),
         bookmark: metadata => ({ kind: kind.kind, apiVersion: apiVersionOf(kind), metadata }),
         list: metadata => ({
@@ -76,7 +76,7 @@ export const createWriter = (
         object: included === 'None' ? null : included === 'Object' ? object : metadataOnly(object),
       })
       const table = (metadata: JsonMap) => ({ kind: 'Table', apiVersion, metadata })
-      /** A watch names them once. */
+      /** A watch sends the column definitions only with its first event. */
       let definitions: readonly JsonMap[] | null = columns.map(definitionOf)
       return {
         one(object) {
@@ -96,11 +96,11 @@ export const createWriter = (
   }
 }
 
-/** As the original server writes it: people read it with `kubectl get --raw`. */
+/** Orders the metadata fields as kube-apiserver does, because people read them with `kubectl get --raw`. */
 const inOrder = ({ name, generateName, namespace, uid, resourceVersion, ...more }: Metadata): Metadata => {
   const { generation, creationTimestamp, deletionTimestamp, deletionGracePeriodSeconds, ...others } = more
   const { labels, annotations, ownerReferences, finalizers, managedFields } = others
-  // JSON leaves out what is undefined.
+  // JSON.stringify omits the undefined fields.
   return {
     name,
     generateName,

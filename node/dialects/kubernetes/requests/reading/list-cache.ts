@@ -1,15 +1,15 @@
-/** The objects of a list that is read in chunks, so that its next chunk need not make them again. */
+/** A cache for paginated lists, so that each page does not have to render all objects again. */
 import type { KubernetesObject } from '../../core/object.ts'
 
 export type WholeList = {
   readonly objects: readonly KubernetesObject[]
-  /** The entry of the log at which they were like this. */
+  /** The log index at which the list is consistent. */
   readonly index: number
 }
 
-/** Of one kind. Only the newest list is kept, and only until its memory is needed. */
+/** The cache of one kind. It holds only the newest list, through a weak reference. */
 export type KeptList = {
-  /** Undefined: it is no longer here. */
+  /** Returns undefined if the list is not cached. */
   find(namespace: string | null, index: number): WholeList | undefined
   keep(namespace: string | null, list: WholeList): void
 }

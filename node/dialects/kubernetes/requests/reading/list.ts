@@ -1,4 +1,4 @@
-/** Lists of objects as they were at one entry of the log, whole or in chunks. */
+/** Reads a list that is consistent at one log index, whole or in pages (`limit` and `continue`). */
 import type { KubernetesDeps } from '../../core/deps.ts'
 import { badRequest, StatusFailure } from '../../core/errors.ts'
 import type { Kind } from '../../core/kind.ts'
@@ -10,24 +10,24 @@ import type { ListOptions } from './options.ts'
 export type Listed = {
   readonly objects: readonly KubernetesObject[]
   readonly index: number
-  /** For the next chunk. Null: this is the last one. */
+  /** The continue token for the next page, or null on the last page. */
   readonly continue: string | null
   readonly remainingCount: number
 }
 
 export type ListInput = {
   readonly kind: Kind
-  /** Null: all. */
+  /** Null for all namespaces. */
   readonly namespace: string | null
   readonly options: ListOptions
-  /** Absent: each chunk makes the objects of the whole list. */
+  /** Without a cache, each page renders the whole list again. */
   readonly kept?: KeptList
   readonly signal: AbortSignal
-  /** One for all the work of a request. */
+  /** The yielder that all work of the request shares. */
   readonly pace: Yielder
 }
 
-/** How long a list waits for an entry of the log that has not arrived yet. */
+/** How long a list waits for this node to reach the requested resourceVersion. */
 const NEWER_TIMEOUT_MS = 3_000
 
 /** Throws 400, 410, 504. */
@@ -40,14 +40,14 @@ export const readList = async (
   const index = chunk?.index ?? (options.isExact ? options.index : null)
   const earlier = chunk?.index == null ? undefined : kept?.find(namespace, chunk.index)
   const all = earlier ?? (await objectsAt(deps, { kind, namespace, index, pace, signal }))
-  if (all === null) throw chunk === null ? tooOld() : tooOldToGoOn(chunk.after)
-  const wanted: KubernetesObject[] = []
+  if (all === null) throw chunk === null ? tooOld() : continueExpired(chunk.after)
+  const matching: KubernetesObject[] = []
   for (const object of all.objects) {
-    if (options.isSelected(object) && (chunk === null || keyOf(object) > chunk.after)) wanted.push(object)
+    if (options.isSelected(object) && (chunk === null || keyOf(object) > chunk.after)) matching.push(object)
     await pace()
   }
-  const objects = options.limit === 0 ? wanted : wanted.slice(0, options.limit)
-  const remainingCount = wanted.length - objects.length
+  const objects = options.limit === 0 ? matching : matching.slice(0, options.limit)
+  const remainingCount = matching.length - objects.length
   if (remainingCount > 0) kept?.keep(namespace, all)
   return {
     objects,
@@ -57,26 +57,29 @@ export const readList = async (
   }
 }
 
-type Wanted = Omit<ListInput, 'options' | 'kept'> & {
-  /** Null: the present one. */
+type ListAt = Omit<ListInput, 'options' | 'kept'> & {
+  /** The log index to read at, or null for the current state. */
   readonly index: number | null
 }
 
-/** Changes since then are taken back, those during the pauses too. Null: they are no longer kept. */
+/**
+ * Lists the objects at a log index: reads the current objects, then undoes all later changes, including those applied
+ * during the read. Returns null if an explicit index is older than the retained changes.
+ */
 const objectsAt = async (
   { gateway }: Pick<KubernetesDeps, 'gateway'>,
-  { kind, namespace, index, pace, signal }: Wanted,
+  { kind, namespace, index, pace, signal }: ListAt,
 ): Promise<WholeList | null> => {
   const state = gateway.state()
-  const wantedIndex = index ?? state.index
+  const listIndex = index ?? state.index
   const objects = new Map<string, KubernetesObject>()
   for (const object of kind.list(state, namespace)) {
     objects.set(keyOf(object), object)
     await pace()
   }
-  if (gateway.state().index > wantedIndex) {
+  if (gateway.state().index > listIndex) {
     const restored = new Set<string>()
-    for await (const entry of gateway.entries({ fromIndex: wantedIndex + 1, follow: false, signal })) {
+    for await (const entry of gateway.entries({ fromIndex: listIndex + 1, follow: false, signal })) {
       if ('type' in entry) {
         if (index !== null) return null
         break
@@ -91,13 +94,13 @@ const objectsAt = async (
       }
     }
   }
-  return { objects: inOrder(objects), index: wantedIndex }
+  return { objects: inOrder(objects), index: listIndex }
 }
 
 export const isIn = ({ metadata }: KubernetesObject, namespace: string | null): boolean =>
   namespace === null || metadata.namespace === namespace
 
-/** A slash sorts before all characters of names but `-` and `.`, as in the original server. */
+/** The sort key. As in kube-apiserver, the slash sorts before every character of a name except `-` and `.`. */
 const keyOf = ({ metadata: { namespace, name } }: KubernetesObject): string =>
   namespace === undefined ? name : `${namespace}/${name}`
 
@@ -115,9 +118,9 @@ const waitFor = async ({ gateway, clock }: KubernetesDeps, index: number): Promi
   await promise
   unsubscribe()
   cancel()
-  const present = gateway.state().index
-  if (present >= index) return
-  throw new StatusFailure(504, `Timeout: Too large resource version: ${index}, current: ${present}`, {
+  const current = gateway.state().index
+  if (current >= index) return
+  throw new StatusFailure(504, `Timeout: Too large resource version: ${index}, current: ${current}`, {
     details: {
       causes: [{ reason: 'ResourceVersionTooLarge', message: 'Too large resource version' }],
       retryAfterSeconds: 1,
@@ -125,37 +128,37 @@ const waitFor = async ({ gateway, clock }: KubernetesDeps, index: number): Promi
   })
 }
 
-const PRESENT = -1
+const LATEST = -1
 
-/** The form of the original server, because some clients look into it. */
+/** A continue token has kube-apiserver's format, because some clients decode it. */
 type ContinueToken = { readonly v: string; readonly rv: number; readonly start: string }
 
-/** Null: go on with the present objects. */
+/** Encodes a continue token. With a null `index`, the list continues on the current state. */
 const continueAfter = (key: string, index: number | null): string => {
-  const token: ContinueToken = { v: 'meta.k8s.io/v1', rv: index ?? PRESENT, start: `${key}\0` }
+  const token: ContinueToken = { v: 'meta.k8s.io/v1', rv: index ?? LATEST, start: `${key}\0` }
   return Buffer.from(JSON.stringify(token)).toString('base64url')
 }
 
 const parseContinue = (text: string): { readonly index: number | null; readonly after: string } => {
-  const refuse = (why: string) => badRequest(`invalid continue token: continue key is not valid${why}`)
+  const reject = (why: string) => badRequest(`invalid continue token: continue key is not valid${why}`)
   let token: Partial<ContinueToken> | null
   try {
     token = JSON.parse(Buffer.from(text, 'base64url').toString()) as Partial<ContinueToken> | null
   } catch (thrown) {
-    throw refuse(`: ${(thrown as Error).message}`)
+    throw reject(`: ${(thrown as Error).message}`)
   }
   const { v, rv, start } = token ?? {}
-  if (v !== 'meta.k8s.io/v1') throw refuse(`: server does not recognize this encoded version ${v}`)
+  if (v !== 'meta.k8s.io/v1') throw reject(`: server does not recognize this encoded version ${v}`)
   if (!Number.isSafeInteger(rv) || rv === 0)
-    throw refuse(': incorrect encoded start resourceVersion (version meta.k8s.io/v1)')
+    throw reject(': incorrect encoded start resourceVersion (version meta.k8s.io/v1)')
   if (typeof start !== 'string' || start === '')
-    throw refuse(': encoded start key empty (version meta.k8s.io/v1)')
-  return { index: rv === PRESENT ? null : rv!, after: start.replace(/\0$/, '') }
+    throw reject(': encoded start key empty (version meta.k8s.io/v1)')
+  return { index: rv === LATEST ? null : rv!, after: start.replace(/\0$/, '') }
 }
 
 const tooOld = () => new StatusFailure(410, 'The resourceVersion for the provided list is too old.')
 
-const tooOldToGoOn = (after: string) =>
+const continueExpired = (after: string) =>
   new StatusFailure(
     410,
     'The provided continue parameter is too old to display a consistent list result. You can start a new list without the continue parameter, or use the continue token in this response to retrieve the remainder of the results. Continuing with the provided token results in an inconsistent list - objects that were created, modified, or deleted between the time the first chunk was returned and now may show up in the list.',

@@ -1,4 +1,4 @@
-/** What a client asks of a list or watch: which objects, how many, and how new. */
+/** Parses the ListOptions of a list or watch: selectors, pagination and resourceVersion. */
 import type { ApiRequest } from '../../../../api/requests/request.ts'
 import { badRequest, invalid } from '../../core/errors.ts'
 import { type FieldProblem, type Kind, kindNames } from '../../core/kind.ts'
@@ -9,25 +9,25 @@ import { labelsOf, parseLabelSelector } from '../../selectors/label-selector.ts'
 import { forbiddenField, problemsIn } from '../../validation/problems.ts'
 
 export type ListOptions = {
-  /** Whether an object is wanted, by its labels and fields. */
+  /** Whether an object matches the selectors, and is visible to the caller. */
   isSelected(object: KubernetesObject): boolean
-  /** False: every object is wanted. */
+  /** False if the request has neither a label selector nor a field selector. */
   readonly hasSelector: boolean
-  /** 0: all. */
+  /** The page size, or 0 for no limit. */
   readonly limit: number
-  /** Empty: the first chunk. */
+  /** The continue token, which is empty for the first page. */
   readonly continue: string
-  /** The entry of the log whose state is wanted. 0: any. Null: the newest. */
+  /** The requested resourceVersion as a log index. 0 accepts any state, and null requests the latest. */
   readonly index: number | null
-  /** No newer one either. */
+  /** Whether the list must be at exactly `index`, rather than at least that new. */
   readonly isExact: boolean
   readonly isWatch: boolean
-  /** The first entry of the log that a watch tells of. Null: it begins with the present objects. */
+  /** The first log entry whose changes a watch sends. Null if the watch starts by sending the current objects. */
   readonly watchedFromIndex: number | null
   readonly allowsBookmarks: boolean
-  /** A bookmark says when all present objects are sent. */
+  /** Whether a bookmark marks the end of the initial events (`sendInitialEvents`). */
   readonly marksEndOfPresent: boolean
-  /** Of a watch. Null: as long as the client wants. */
+  /** The timeout of a watch, or null for none. */
   readonly timeoutMs: number | null
 }
 
@@ -45,13 +45,13 @@ export const listOptionsOf = (
     parsed(() => parseLabelSelector(labelSelector)),
     parsed(() => parseFieldSelector(fieldSelector, kind)),
   ]
-  const seconds = wholeNumberOf(query, 'timeoutSeconds')
+  const seconds = parseInteger(query, 'timeoutSeconds')
   const index = resourceVersion === '' ? null : indexOfVersion(resourceVersion)
   return {
     isSelected: object =>
       !kind.isHiddenFrom?.(caller, object.metadata) && hasLabels(labelsOf(object)) && hasFields(object),
     hasSelector: labelSelector !== '' || fieldSelector !== '',
-    limit: wholeNumberOf(query, 'limit'),
+    limit: parseInteger(query, 'limit'),
     continue: query.continue ?? '',
     index,
     isExact: query.resourceVersionMatch === 'Exact',
@@ -68,11 +68,11 @@ const LIST_OPTIONS = kindNames('meta.k8s.io/v1', 'ListOptions', {
   isNamespaced: false,
 })
 
-/** As Go reads it: `?watch` alone is true. */
+/** Parses a boolean parameter as kube-apiserver does: `?watch` without a value is true. */
 const isTrue = (text: string | undefined): boolean => text !== undefined && text !== '0' && text !== 'false'
 
-/** 0: none. */
-const wholeNumberOf = (query: ApiRequest['query'], name: string): number => {
+/** Parses an integer parameter. Returns 0 if it is absent or negative. */
+const parseInteger = (query: ApiRequest['query'], name: string): number => {
   const text = query[name] ?? ''
   if (/^([-+]?\d{1,15})?$/.test(text)) return Math.max(0, Number(text))
   throw badRequest(`strconv.ParseInt: parsing ${JSON.stringify(text)}: invalid syntax`)
@@ -93,17 +93,19 @@ const problemsOf = (
   const known = isWatch ? ['', 'NotOlderThan'] : ['', 'Exact', 'NotOlderThan']
   const ofMatch: readonly (readonly [isWrong: boolean, why: string])[] = [
     [!known.includes(match), `must be ${known.slice(1).join(' or ')}`],
-    [match !== '' && (query.continue ?? '') !== '', 'may not go with continue'],
+    [match !== '' && (query.continue ?? '') !== '', 'may not be combined with continue'],
     [
       isWatch && sendsInitialEvents !== null && match !== 'NotOlderThan',
       'must be set with sendInitialEvents',
     ],
-    [isWatch && sendsInitialEvents === null && match !== '', 'needs sendInitialEvents in a watch'],
-    [!isWatch && match !== '' && resourceVersion === '', 'needs a resourceVersion'],
+    [isWatch && sendsInitialEvents === null && match !== '', 'requires sendInitialEvents in a watch'],
+    [!isWatch && match !== '' && resourceVersion === '', 'requires a resourceVersion'],
     [match === 'Exact' && resourceVersion === '0', 'may not be Exact for the resourceVersion 0'],
   ]
   return problemsIn(
     ...ofMatch.map(([isWrong, why]) => isWrong && forbiddenField('resourceVersionMatch', why)),
-    !isWatch && sendsInitialEvents !== null && forbiddenField('sendInitialEvents', 'is for watches'),
+    !isWatch &&
+      sendsInitialEvents !== null &&
+      forbiddenField('sendInitialEvents', 'is allowed only in a watch'),
   )
 }

@@ -1,4 +1,6 @@
-/** Watches: the present objects if the client wants them, and then each change, one JSON text a line. */
+/**
+ * Watches: streams the current objects if the client requests them, and then every change, as one JSON event per line.
+ */
 import { withHeartbeats } from '../../../../async/stream.ts'
 import type { KubernetesDeps } from '../../core/deps.ts'
 import { statusOf } from '../../core/errors.ts'
@@ -8,14 +10,17 @@ import { versionWithin } from '../../core/row-metadata.ts'
 import type { Writer } from './documents.ts'
 import { isIn, type ListInput, readList } from './list.ts'
 
-/** So often a silent watch names the newest version, so that its client can go on from there. */
+/**
+ * The interval at which an idle watch sends a bookmark with the latest resourceVersion, from which the client can
+ * resume.
+ */
 const BOOKMARK_MS = 30_000
 
 type Event = { readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'; readonly object: KubernetesObject }
 
 export type WatchInput = ListInput & {
   readonly writer: Writer
-  /** With what only some callers may read. */
+  /** Adds the fields that only some callers may read (`Kind.reveal`). */
   reveal(object: KubernetesObject): Promise<KubernetesObject>
 }
 
@@ -43,7 +48,10 @@ export async function* watchLines(deps: KubernetesDeps, input: WatchInput): Asyn
         yield bookmark(index, { 'k8s.io/initial-events-end': 'true' })
       fromIndex = index + 1
     }
-    /** All changes up to here are sent: the index of an earlier moment, after which nothing came. */
+    /**
+     * The index for the next bookmark. It was read at the previous event or bookmark, and the watch has been idle
+     * since, so all changes up to it are sent.
+     */
     let sentIndex = fromIndex - 1
     const events = eventsFrom(deps, input, { fromIndex, signal })
     const everyMs = options.allowsBookmarks ? BOOKMARK_MS : null
@@ -62,8 +70,8 @@ export async function* watchLines(deps: KubernetesDeps, input: WatchInput): Asyn
 
 const lineOf = (type: string, object: unknown): string => `${JSON.stringify({ type, object })}\n`
 
-const tooOld = (index: number, present: number) =>
-  statusOf({ code: 410, reason: 'Expired', message: `too old resource version: ${index} (${present})` })
+const tooOld = (index: number, current: number) =>
+  statusOf({ code: 410, reason: 'Expired', message: `too old resource version: ${index} (${current})` })
 
 async function* eventsFrom(
   { gateway }: KubernetesDeps,
@@ -75,7 +83,10 @@ async function* eventsFrom(
       yield 'too old'
       return
     }
-    /** Only the last event of an entry has its version. */
+    /**
+     * Events are held back by one, because only the last event of a log entry may carry the entry's own resourceVersion
+     * (`versionWithin`).
+     */
     let waiting: Event | null = null
     for (const event of eventsOf(input, input.kind.changes(gateway.state(), entry))) {
       if (waiting !== null) yield withVersion(waiting, versionWithin(entry.index))
@@ -86,13 +97,16 @@ async function* eventsFrom(
   }
 }
 
-/** An object that no longer matches the selector has gone for this client, and one that begins to match is new. */
+/**
+ * Converts changes to events. An object that stops matching the selector is DELETED for this client, and one that
+ * starts matching is ADDED.
+ */
 function* eventsOf({ namespace, options }: ListInput, changes: Iterable<ObjectChange>): Generator<Event> {
-  const isWanted = (object: KubernetesObject | null): object is KubernetesObject =>
+  const matches = (object: KubernetesObject | null): object is KubernetesObject =>
     object !== null && isIn(object, namespace) && options.isSelected(object)
   for (const { before, after } of changes) {
-    if (isWanted(after)) yield { type: isWanted(before) ? 'MODIFIED' : 'ADDED', object: after }
-    else if (isWanted(before)) yield { type: 'DELETED', object: before }
+    if (matches(after)) yield { type: matches(before) ? 'MODIFIED' : 'ADDED', object: after }
+    else if (matches(before)) yield { type: 'DELETED', object: before }
   }
 }
 

@@ -1,4 +1,4 @@
-/** Whether a node works, and what it runs short of. Pure. */
+/** The conditions of a Node: readiness, and memory, disk and PID pressure. Pure. */
 import { diskWords, type Node } from '../../../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../../../api/manifests/json.ts'
 import type { Pressure } from '../../../../../membership/metadata/pressure.ts'
@@ -6,7 +6,7 @@ import { timeOf } from '../../../core/row-metadata.ts'
 
 type Condition = readonly [type: string, status: string, reason: string, message: string]
 
-/** Since when it does not answer: it was stopped, or is dead. Null: it does. */
+/** Returns the time at which the node was stopped or became unreachable, or null if the node is ready. */
 export const unreadySinceMs = ({
   state,
   stateChangedAtMs,
@@ -14,22 +14,22 @@ export const unreadySinceMs = ({
 }: Pick<Node, 'state' | 'stateChangedAtMs' | 'stopped'>): number | null =>
   state === 'alive' ? (stopped?.atMs ?? null) : stateChangedAtMs
 
-/** `pressures`: as the node reports them. */
+/** `pressures` are those that the node reports through gossip. */
 export const conditionsOf = (node: Node, pressures: readonly Pressure[]): readonly JsonMap[] => {
   const sinceMs = unreadySinceMs(node)
   const time = timeOf(sinceMs ?? node.stateChangedAtMs)
   const { diskProblem } = node
   const conditions: readonly Condition[] = [
     pressures.includes('memory')
-      ? ['MemoryPressure', 'True', 'HasInsufficientMemory', 'its machine has little free memory']
-      : ['MemoryPressure', 'False', 'HasSufficientMemory', 'its machine has free memory'],
+      ? ['MemoryPressure', 'True', 'HasInsufficientMemory', 'the node has insufficient memory']
+      : ['MemoryPressure', 'False', 'HasSufficientMemory', 'the node has sufficient memory'],
     diskProblem === undefined
-      ? ['DiskPressure', 'False', 'HasNoDiskPressure', 'its disks work and have space']
+      ? ['DiskPressure', 'False', 'HasNoDiskPressure', 'the node has no disk pressure']
       : ['DiskPressure', 'True', 'HasDiskPressure', diskWords(diskProblem)],
     pressures.includes('pids')
-      ? ['PIDPressure', 'True', 'HasInsufficientPID', 'its machine can start few further processes']
-      : ['PIDPressure', 'False', 'HasSufficientPID', 'its machine can start further processes'],
-    ['Ready', 'True', 'NodeReady', 'the node answers'],
+      ? ['PIDPressure', 'True', 'HasInsufficientPID', 'the node has insufficient PIDs']
+      : ['PIDPressure', 'False', 'HasSufficientPID', 'the node has sufficient PIDs'],
+    ['Ready', 'True', 'NodeReady', 'the node is ready'],
   ]
   return conditions.map(([type, status, reason, message]) => ({
     type,
@@ -42,5 +42,5 @@ export const conditionsOf = (node: Node, pressures: readonly Pressure[]): readon
 const UNKNOWN = {
   status: 'Unknown',
   reason: 'NodeStatusUnknown',
-  message: 'the node does not answer',
+  message: 'the node is unreachable',
 }

@@ -1,4 +1,6 @@
-/** The kind Node: labels, taints and cordons by `kubectl label`, `taint`, `cordon` and `drain`. */
+/**
+ * The Node kind. Clients can change labels, taints and the cordon, with `kubectl label`, `taint`, `cordon` and `drain`.
+ */
 
 import type { Node, State, Taint } from '../../../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../../../api/manifests/json.ts'
@@ -31,12 +33,12 @@ export const nodeKind = (deps: KubernetesDeps): Kind => {
   }
   const objectOf = (state: State, node: Node): KubernetesObject => objectsOf(state, [node])[0]!
 
-  /** Only what differs from the node as it is. */
+  /** Writes only the fields that differ from the current node. */
   const change = async ({ request, document, before }: WriteInput, node: Node): Promise<void> => {
     const { metadata, spec } = document
     const labels = changedLabels(labelsOfNode(node), metadata.labels ?? {})
-    const { unschedulable = false, taints: asked = [] } = (spec ?? {}) as NodeSpec
-    const taints = asked.filter(({ key }) => !OWN_TAINTS.has(key)).map(taintOf)
+    const { unschedulable = false, taints: sent = [] } = (spec ?? {}) as NodeSpec
+    const taints = sent.filter(({ key }) => !DERIVED_TAINTS.has(key)).map(taintOf)
     const wasUnschedulable = isUnschedulable(node)
     const isChanged =
       Object.keys(labels).length > 0 ||
@@ -61,16 +63,16 @@ export const nodeKind = (deps: KubernetesDeps): Kind => {
     ...NAMES,
     access: { read: CLUSTER_VIEWER, write: CLUSTER_OPERATOR },
     columns: COLUMNS,
-    list: state => objectsOf(state, present(state)),
+    list: state => objectsOf(state, listNodes(state)),
     get(state, _namespace, name) {
-      const node = present(state).find(other => other.name === name)
+      const node = listNodes(state).find(other => other.name === name)
       return node === undefined ? null : objectOf(state, node)
     },
     changes: (state, entry) =>
       changesOfRows(entry, 'node', node => (node.state === 'left' ? null : objectOf(state, node))),
     async put(input) {
       const { name } = input.document.metadata
-      const node = present(gateway.state()).find(other => other.name === name)
+      const node = listNodes(gateway.state()).find(other => other.name === name)
       if (node === undefined) throw notFound(NAMES, name)
       if (!input.isDryRun) await change(input, node)
       return []
@@ -80,12 +82,12 @@ export const nodeKind = (deps: KubernetesDeps): Kind => {
         await operations.nodes.remove.run(request, { name: object.metadata.name, isForced: false })
     },
   }
-  // A node that leaves is no command of a group.
+  // Removing a node cannot be part of a transaction.
   return { ...transactional(deps, kind), remove: kind.remove! }
 }
 
-/** Kubernetes shows them for what Tutti has fields for. */
-const OWN_TAINTS: ReadonlySet<string> = new Set([
+/** Taints that are derived from the node's cordon and liveness, and so are never stored. */
+const DERIVED_TAINTS: ReadonlySet<string> = new Set([
   'node.kubernetes.io/unschedulable',
   'node.kubernetes.io/unreachable',
 ])
@@ -101,12 +103,14 @@ const taintOf = ({ key, value = '', effect }: NonNullable<NodeSpec['taints']>[nu
   effect: effectOf(effect) ?? 'no-schedule',
 })
 
-const present = ({ nodes }: State): readonly Node[] =>
+const listNodes = ({ nodes }: State): readonly Node[] =>
   [...nodes.values()].filter(({ state }) => state !== 'left')
 
 const notesOf = (state: State, { name }: Node): NodeNotes => NOTES_KIND.read(state, name) ?? {}
 
-/** Null removes a label. Those that the cluster gives cannot be changed. */
+/**
+ * Returns the label changes, in which null removes a label. Changes to the built-in `node.*` attributes are ignored.
+ */
 const changedLabels = (
   before: Readonly<Record<string, string>>,
   after: Readonly<Record<string, string>>,

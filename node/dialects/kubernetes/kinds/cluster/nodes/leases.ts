@@ -1,4 +1,6 @@
-/** The Lease of each node, by which clients such as `kubectl describe node` read when the node was last there. */
+/**
+ * A synthetic Lease for each node, from which clients such as `kubectl describe node` read the node's last heartbeat.
+ */
 import type { Node, State } from '../../../../../../scheduler/index.ts'
 import type { KubernetesDeps } from '../../../core/deps.ts'
 import { forbidden } from '../../../core/errors.ts'
@@ -9,13 +11,13 @@ import { unreadySinceMs } from './conditions.ts'
 
 export const LEASE_NAMESPACE = 'kube-node-lease'
 
-/** As in the original server. Members of the cluster find out sooner. */
+/** The kubelet's default lease duration. Tutti's own failure detector is faster. */
 const SECONDS = 40
 
-/** With microseconds. */
+/** Formats a `MicroTime`, which has microsecond precision. */
 const preciseTime = (ms: number): string => `${new Date(ms).toISOString().slice(0, -1)}000Z`
 
-/** Null: the node has left. */
+/** Returns null if the node has left the cluster. */
 const leaseOf = (state: State, node: Node, nowMs: number): KubernetesObject | null => {
   if (node.state === 'left') return null
   const { id, name, joinedIndex, joinedAtMs } = node
@@ -39,7 +41,7 @@ const leaseOf = (state: State, node: Node, nowMs: number): KubernetesObject | nu
   }
 }
 
-/** `written`: the leases of clients. */
+/** Adds the node leases to `written`, the kind for the leases that clients store. */
 export const withNodeLeases = (
   { clock, gateway }: Pick<KubernetesDeps, 'clock' | 'gateway'>,
   written: Kind,
@@ -65,7 +67,7 @@ export const withNodeLeases = (
     },
     put(input) {
       const { namespace = '', name } = input.document.metadata
-      // That of a node has no row that a lock could be about.
+      // A node's synthetic lease has no row to lock, so its first write is a create.
       const isImplied = input.before !== null && written.get(gateway.state(), namespace, name) === null
       return written.put!(isImplied ? { ...input, before: null, lock: 0 } : input)
     },

@@ -1,4 +1,4 @@
-/** Nodes as Kubernetes' clients see them. Pure. */
+/** Renders Tutti's nodes as Node objects. Pure. */
 import { type Node, type State, subnetOf } from '../../../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../../../api/manifests/json.ts'
 import type { Pressure } from '../../../../../membership/metadata/pressure.ts'
@@ -7,17 +7,17 @@ import { timeOf, uidOf } from '../../../core/row-metadata.ts'
 import { EFFECTS, shownValue, usualLabels } from '../../../selectors/node-labels.ts'
 import { conditionsOf } from './conditions.ts'
 
-/** What clients have written about a node beyond its labels: annotations, and who manages which field. */
+/** The metadata that clients write to a Node besides its labels. It is stored in a separate row. */
 export type NodeNotes = Pick<Metadata, 'annotations' | 'managedFields'>
 
 type NodeExtras = {
   readonly notes: NodeNotes
-  /** As the node reports them. */
+  /** The resource pressures that the node reports through gossip. */
   readonly pressures: readonly Pressure[]
   readonly kubeletVersion: string
 }
 
-/** Its own, and those that every node of Kubernetes has. */
+/** The node's own labels, and the well-known labels that every Kubernetes node has. */
 export const labelsOfNode = ({ name, labels, attributes = {} }: Node): Readonly<Record<string, string>> => ({
   ...labels,
   ...usualLabels({ 'node.name': name, ...attributes, ...labels }),
@@ -32,7 +32,7 @@ export const nodeObject = (
 ): KubernetesObject => {
   const { id, name, address, attributes = {}, taints = [], modifiedIndex, joinedIndex, number } = node
   const unschedulable = isUnschedulable(node)
-  const shownTaints = [
+  const allTaints = [
     ...taints.map(({ key, value, effect }) => ({
       key,
       ...(value === '' ? {} : { value }),
@@ -59,7 +59,7 @@ export const nodeObject = (
     spec: {
       ...podRange,
       providerID: `tutti://${id}`,
-      ...(shownTaints.length > 0 ? { taints: shownTaints } : {}),
+      ...(allTaints.length > 0 ? { taints: allTaints } : {}),
       ...(unschedulable ? { unschedulable: true } : {}),
     },
     status: {
@@ -87,11 +87,14 @@ export const nodeObject = (
   }
 }
 
-/** Of the engine; processes are run by the program itself. */
+/**
+ * The version of the container engine. With the process runtime it is Tutti's version, because the daemon runs the
+ * processes.
+ */
 const runtimeVersionOf = ({ runtime, attributes = {}, version }: Node): string =>
   runtime === 'process' ? version : (attributes['node.runtime-version'] ?? '')
 
-/** As many as have an address on a node. */
+/** The number of pod addresses in a node's subnet. */
 const PODS_MAX = 253
 
 const resourcesOf = ({ capacity }: Node): JsonMap => ({

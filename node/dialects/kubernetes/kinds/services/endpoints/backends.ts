@@ -1,4 +1,4 @@
-/** The places to which a Service leads now, ready or not. Those with the same ports belong together. */
+/** Lists the current backends of a Service, ready or not, grouped by their set of ports. */
 import {
   isEnded,
   isServing,
@@ -15,7 +15,7 @@ export type BackendPort = { readonly name?: string; readonly port: number; reado
 
 export type Backend = {
   readonly address: string
-  /** Null: outside the cluster. */
+  /** Null for an address outside the cluster. */
   readonly pod: Pod | null
   readonly isReady: boolean
 }
@@ -23,12 +23,12 @@ export type Backend = {
 export type BackendGroup = { readonly ports: readonly BackendPort[]; readonly places: readonly Backend[] }
 
 const podsOf = (state: State, { name, spec, workload }: ServiceRow): readonly Pod[] => {
-  const isPresent = (pod: Pod): boolean => !isEnded(pod.state)
-  if (workload !== null) return podsOfWorkload(state, name).filter(isPresent)
-  return selectedPods(state, { type: 'service', ...spec, name }, isPresent)
+  const isLive = (pod: Pod): boolean => !isEnded(pod.state)
+  if (workload !== null) return podsOfWorkload(state, name).filter(isLive)
+  return selectedPods(state, { type: 'service', ...spec, name }, isLive)
 }
 
-/** In the order of the pods. `pods`: absent: all that the service means. */
+/** Returns the groups in the order of their pods. `pods` defaults to all pods that the Service selects. */
 export const backendGroups = (
   state: State,
   row: ServiceRow,
@@ -37,11 +37,11 @@ export const backendGroups = (
   const { ports, members } = placesOf(state, { ...row.spec, name: row.name }, pods)
   const serves = isServing(state, row.spec)
   const groups = new Map<string, { ports: readonly BackendPort[]; places: Backend[] }>()
-  const add = (found: readonly BackendPort[], place: Backend): void => {
+  const add = (found: readonly BackendPort[], backend: Backend): void => {
     const key = JSON.stringify(found)
     const group = groups.get(key) ?? { ports: found, places: [] }
     groups.set(key, group)
-    group.places.push(place)
+    group.places.push(backend)
   }
   for (const member of members) {
     const pod = pods.find(({ id }) => id === member.pod)!
@@ -64,15 +64,15 @@ type Endpoint = ServiceView['ports'][number]['endpoints'][number]
 
 const portsAt = (
   ports: ServiceView['ports'],
-  isMeant: (endpoint: Endpoint) => boolean,
+  matches: (endpoint: Endpoint) => boolean,
 ): { readonly address: string | null; readonly ports: readonly BackendPort[] } => {
   let address: string | null = null
   const found = ports.flatMap(({ name, protocol, endpoints }): readonly BackendPort[] => {
-    const endpoint = endpoints.find(isMeant)
-    const place = endpoint?.own ?? endpoint?.host
-    if (!place) return []
-    address ??= place.address
-    return [{ ...(name === '' ? {} : { name }), port: place.port, protocol: protocol.toUpperCase() }]
+    const endpoint = endpoints.find(matches)
+    const target = endpoint?.own ?? endpoint?.host
+    if (!target) return []
+    address ??= target.address
+    return [{ ...(name === '' ? {} : { name }), port: target.port, protocol: protocol.toUpperCase() }]
   })
   return { address, ports: found }
 }

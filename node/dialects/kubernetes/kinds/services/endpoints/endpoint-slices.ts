@@ -1,4 +1,4 @@
-/** EndpointSlices: the places of a Service that have the same ports. */
+/** The EndpointSlice kind. Each slice has the backends of one Service that share a set of ports. */
 import { createHash } from 'node:crypto'
 import { bareName, type State } from '../../../../../../scheduler/index.ts'
 import type { Json, JsonMap } from '../../../../../api/manifests/json.ts'
@@ -30,9 +30,9 @@ export const endpointSlices = (deps: KubernetesDeps): Kind =>
     formerOf(state, { before, formerPods, changedPods }) {
       if (before === null) return []
       const groups = backendGroups(state, before, formerPods)
-      const isStill = ({ pod }: Backend): boolean => pod === null || !changedPods.has(pod.id)
+      const isUnchanged = ({ pod }: Backend): boolean => pod === null || !changedPods.has(pod.id)
       const wasEmpty =
-        groups.length === 0 && !backendGroups(state, before).some(({ places }) => places.some(isStill))
+        groups.length === 0 && !backendGroups(state, before).some(({ places }) => places.some(isUnchanged))
       return (wasEmpty ? [EMPTY] : groups).map(group => sliceOf(state, before, group))
     },
     withDefaults: document => {
@@ -42,7 +42,7 @@ export const endpointSlices = (deps: KubernetesDeps): Kind =>
     serviceNameOf: ({ metadata }) => metadata.labels?.[SERVICE_LABEL] ?? null,
   })
 
-/** Of a Service without places: clients tell it by this from a Service that they don't know. */
+/** The placeholder slice of a Service without backends, by which clients distinguish it from an unknown Service. */
 const EMPTY: BackendGroup = { ports: [], places: [] }
 
 const groupsOf = (state: State, row: ServiceRow): readonly BackendGroup[] => {
@@ -50,12 +50,12 @@ const groupsOf = (state: State, row: ServiceRow): readonly BackendGroup[] => {
   return groups.length === 0 ? [EMPTY] : groups
 }
 
-/** As the original server writes it. */
+/** kube-apiserver serializes an empty list here as null. */
 const orNull = (items: readonly JsonMap[]): Json => (items.length === 0 ? null : items)
 
 const sliceOf = (state: State, row: ServiceRow, { ports, places }: BackendGroup): KubernetesObject => {
   const service = bareName(row.name)
-  // The same ports always have the same slice.
+  // The name is derived from the ports, so that a set of ports always maps to the same slice.
   const suffix = createHash('sha256')
     .update(`${row.name} ${JSON.stringify(ports)}`)
     .digest('hex')
@@ -86,16 +86,17 @@ const sliceOf = (state: State, row: ServiceRow, { ports, places }: BackendGroup)
   }
 }
 
-const listed = (texts: readonly string[]): string => shortList(texts, SHOWN_MAX) || '<unset>'
+const formatList = (texts: readonly string[]): string => shortList(texts, SHOWN_MAX) || '<unset>'
 
 const COLUMNS: readonly Column[] = [
   { name: 'AddressType', cell: ({ addressType }) => String(addressType) },
   {
     name: 'Ports',
-    cell: object => listed(mapsOf(object, 'ports').map(({ port }) => String(port ?? '*'))),
+    cell: object => formatList(mapsOf(object, 'ports').map(({ port }) => String(port ?? '*'))),
   },
   {
     name: 'Endpoints',
-    cell: object => listed(mapsOf(object, 'endpoints').flatMap(each => each.addresses as readonly string[])),
+    cell: object =>
+      formatList(mapsOf(object, 'endpoints').flatMap(each => each.addresses as readonly string[])),
   },
 ]

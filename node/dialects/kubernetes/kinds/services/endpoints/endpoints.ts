@@ -1,4 +1,4 @@
-/** Endpoints: all places of a Service in one object. */
+/** The Endpoints kind: all backends of a Service in one object. */
 import type { State } from '../../../../../../scheduler/index.ts'
 import { type Json, type JsonMap, omitEmpty } from '../../../../../api/manifests/json.ts'
 import { shortList } from '../../../core/columns.ts'
@@ -22,7 +22,7 @@ type Subset = {
 export const endpoints = (deps: KubernetesDeps): Kind =>
   endpointKind(deps, {
     ...NAMES,
-    columns: [{ name: 'Endpoints', cell: textOf }],
+    columns: [{ name: 'Endpoints', cell: formatEndpoints }],
     objectsOf: (state, row) => (row.spec.externalName === undefined ? [objectOf(state, row)] : []),
     formerOf: () => [],
     withDefaults: document =>
@@ -40,13 +40,13 @@ const withProtocols = ({ ports, ...subset }: Subset): Subset =>
 const objectOf = (state: State, row: ServiceRow): KubernetesObject => {
   const addressOf = ({ address, pod }: Backend): JsonMap => ({ ip: address, ...podReference(state, pod) })
   const subsets = backendGroups(state, row).flatMap(({ ports, places }) => {
-    // One that stops gets no new connections.
-    const wanted = places.filter(({ pod }) => pod === null || pod.desired === 'running')
-    if (wanted.length === 0) return []
+    // A terminating pod gets no new connections.
+    const active = places.filter(({ pod }) => pod === null || pod.desired === 'running')
+    if (active.length === 0) return []
     return [
       omitEmpty<Json>({
-        addresses: wanted.filter(({ isReady }) => isReady).map(addressOf),
-        notReadyAddresses: wanted.filter(({ isReady }) => !isReady).map(addressOf),
+        addresses: active.filter(({ isReady }) => isReady).map(addressOf),
+        notReadyAddresses: active.filter(({ isReady }) => !isReady).map(addressOf),
         ports: ports as Json,
       }),
     ]
@@ -59,7 +59,7 @@ const objectOf = (state: State, row: ServiceRow): KubernetesObject => {
   }
 }
 
-const textOf = (object: KubernetesObject): string => {
+const formatEndpoints = (object: KubernetesObject): string => {
   const all = ((object.subsets ?? []) as readonly Subset[]).flatMap(({ addresses = [], ports = [] }) =>
     ports.length === 0
       ? addresses.map(({ ip }) => ip)

@@ -1,4 +1,7 @@
-/** What Endpoints and EndpointSlices have in common: the cluster makes those of Services, and clients write others. */
+/**
+ * The shared implementation of Endpoints and EndpointSlices. They are derived for Services with a selector. For other
+ * Services, clients write them.
+ */
 
 import {
   bareName,
@@ -37,13 +40,13 @@ import { endpointsOfDocument, writtenEndpoints } from '../manual-endpoints.ts'
 import { allServices, findService, type ServiceRow, serviceOfObject, serviceOfWorkload } from '../rows.ts'
 
 type TouchedService = {
-  /** Null: it is new. */
+  /** Null if the log entry created the Service. */
   readonly before: ServiceRow | null
-  /** Null: it is gone. */
+  /** Null if the log entry deleted the Service. */
   readonly after: ServiceRow | null
-  /** Pods as they were, of those that have changed. */
+  /** The previous versions of the Service's pods that changed. */
   readonly formerPods: Pod[]
-  /** With those that are new. */
+  /** The ids of the Service's pods that changed or were created. */
   readonly changedPods: Set<Pod['id']>
 }
 
@@ -54,7 +57,7 @@ const servedFrom = (pod: Pod | null): unknown =>
 
 const touchedServices = (state: State, { changes }: EntryChanges): readonly TouchedService[] => {
   const touched = new Map<string, TouchedService>()
-  const former = new Map<string, Workload>()
+  const previous = new Map<string, Workload>()
   const pods: { readonly pod: Pod; readonly wasThere: boolean }[] = []
   const touch = (was: ServiceRow | null, after: ServiceRow | null): TouchedService => {
     const { name } = (after ?? was)!
@@ -69,10 +72,10 @@ const touchedServices = (state: State, { changes }: EntryChanges): readonly Touc
       if (was || is) touch(was, is)
     }
     if (table === 'workload') {
-      if (before) former.set(before.spec.name, before)
+      if (before) previous.set(before.spec.name, before)
       const [was, is] = [before && serviceOfWorkload(before), after && serviceOfWorkload(after)]
       if (was?.spec !== is?.spec) touch(was, is)
-      // Other labels, and new pods that take connections once they are promoted.
+      // Pod labels may have changed, and new pods receive traffic once they are promoted.
       if (before && after && (before.spec !== after.spec || !isSame(before.rollout, after.rollout)))
         for (const pod of podsOfWorkload(state, after.spec.name)) pods.push({ pod, wasThere: true })
     }
@@ -84,22 +87,22 @@ const touchedServices = (state: State, { changes }: EntryChanges): readonly Touc
     }
   }
   const services = new Map<string, readonly ServiceRow[]>()
-  for (const { pod, wasThere } of pods) {
+  for (const { pod, wasThere: existed } of pods) {
     const namespace = namespaceOf(pod.workload)
     const rows = services.get(namespace) ?? allServices(state, namespace)
     services.set(namespace, rows)
-    const workload = state.workloads.get(pod.workload) ?? former.get(pod.workload)
+    const workload = state.workloads.get(pod.workload) ?? previous.get(pod.workload)
     for (const row of rows) {
-      if (workload === undefined || !isMeant(row, workload, pod)) continue
+      if (workload === undefined || !selectsPod(row, workload, pod)) continue
       const { formerPods, changedPods } = touched.get(row.name) ?? touch(row, row)
-      if (wasThere) formerPods.push(pod)
+      if (existed) formerPods.push(pod)
       changedPods.add(pod.id)
     }
   }
   return [...touched.values()]
 }
 
-const isMeant = ({ workload, spec }: ServiceRow, owner: Workload, { generation }: Pod): boolean => {
+const selectsPod = ({ workload, spec }: ServiceRow, owner: Workload, { generation }: Pod): boolean => {
   if (workload !== null) return workload.spec.name === owner.spec.name
   const { selector = [] } = spec
   const labels = { ...usualSelector(owner.spec), ...revisionOf(owner, generation)?.pod.labels }
@@ -108,12 +111,12 @@ const isMeant = ({ workload, spec }: ServiceRow, owner: Workload, { generation }
 
 export type EndpointKind = KindNames & {
   readonly columns: readonly Column[]
-  /** Those that the cluster makes. */
+  /** Derives the objects of a Service. */
   objectsOf(state: State, row: ServiceRow): readonly KubernetesObject[]
-  /** Without the object that `objectsOf` gives now: one that a changed pod was in. */
+  /** Derives the previous objects that contained a changed pod, which `objectsOf` may no longer return. */
   formerOf(state: State, touched: TouchedService): readonly KubernetesObject[]
   withDefaults: NonNullable<Kind['withDefaults']>
-  /** Null: of none. */
+  /** The name of the Service that a document belongs to, or null if it names none. */
   serviceNameOf(document: KubernetesObject): string | null
 }
 
@@ -125,11 +128,11 @@ export const endpointKind = (deps: KubernetesDeps, kind: EndpointKind): Kind => 
   const rows = defineRows(names.plural)
   const isWritten = (state: State, { metadata }: KubernetesObject): boolean =>
     stored.get(state, metadata.namespace!, metadata.name) !== null
-  const made = (state: State, row: ServiceRow): readonly KubernetesObject[] =>
-    !leadsSomewhere(row) || hasWritten(state, row)
+  const derive = (state: State, row: ServiceRow): readonly KubernetesObject[] =>
+    !hasBackends(row) || hasWritten(state, row)
       ? []
       : objectsOf(state, row).filter(object => !isWritten(state, object))
-  /** Then those are shown, not what the cluster makes of them. */
+  /** Whether clients have written the Service's endpoints. Those are then served instead of derived objects. */
   const hasWritten = (state: State, { name, spec, workload }: ServiceRow): boolean =>
     workload === null &&
     spec.selector === undefined &&
@@ -140,13 +143,13 @@ export const endpointKind = (deps: KubernetesDeps, kind: EndpointKind): Kind => 
           other.name === name || other.labels?.['kubernetes.io/service-name'] === bareName(name),
       )
 
-  /** Leads the Service to what clients have written. */
+  /** Copies the endpoints that clients have written into the Service's row, so that traffic is routed to them. */
   const sync = async (request: ApiRequest, namespace: string, name: string | null): Promise<void> => {
     const row = name === null ? null : findService(gateway.state(), namespace, name)
     if (row === null || row.workload !== null || row.spec.selector !== undefined) return
     const externalEndpoints = writtenEndpoints(gateway.state(), row.name)
-    const { externalEndpoints: former = [], ...spec } = row.spec
-    if (isSame(former, externalEndpoints)) return
+    const { externalEndpoints: previous = [], ...spec } = row.spec
+    if (isSame(previous, externalEndpoints)) return
     await operations.services.put.run(request, {
       name: row.name,
       service: { ...spec, type: 'service', ...(externalEndpoints.length > 0 ? { externalEndpoints } : {}) },
@@ -170,26 +173,26 @@ export const endpointKind = (deps: KubernetesDeps, kind: EndpointKind): Kind => 
     ...stored,
     list: (state, namespace) => [
       ...stored.list(state, namespace),
-      ...allServices(state, namespace).flatMap(row => made(state, row)),
+      ...allServices(state, namespace).flatMap(row => derive(state, row)),
     ],
     get(state, namespace, name) {
       const written = stored.get(state, namespace, name)
       if (written !== null) return written
       const whole = inNamespace(namespace, name)
-      // The name of a slice begins with that of its Service.
+      // The name of an EndpointSlice starts with the name of its Service.
       const rows = allServices(state, namespace).filter(row => whole.startsWith(row.name))
-      return rows.flatMap(row => made(state, row)).find(({ metadata }) => metadata.name === name) ?? null
+      return rows.flatMap(row => derive(state, row)).find(({ metadata }) => metadata.name === name) ?? null
     },
     *changes(state, entry): Generator<ObjectChange> {
       yield* stored.changes(state, entry)
       for (const touched of touchedServices(state, entry)) {
         const { before, after } = touched
-        const now = after === null ? [] : made(state, after)
-        const former = [
-          ...(before === null || !leadsSomewhere(before) ? [] : objectsOf(state, before)),
+        const now = after === null ? [] : derive(state, after)
+        const previous = [
+          ...(before === null || !hasBackends(before) ? [] : objectsOf(state, before)),
           ...formerOf(state, touched),
         ]
-        for (const change of changesBetween(former, now))
+        for (const change of changesBetween(previous, now))
           if (change.after !== null || !isWritten(state, change.before!)) yield change
       }
     },
@@ -202,10 +205,10 @@ export const endpointKind = (deps: KubernetesDeps, kind: EndpointKind): Kind => 
         throw forbidden(
           names,
           name,
-          `the cluster makes it for the Service ${service}, which has a selector; use a Service without one`,
+          `it is generated for the Service ${service}, which has a selector; use a Service without one`,
         )
       checkAddresses(document)
-      // What the cluster shows for a Service is no row that could have changed.
+      // A derived object has no row to lock, so its first write is a create.
       const isNew = stored.get(gateway.state(), namespace, name) === null
       const warnings = await stored.put!(isNew ? { ...input, lock: 0 } : input)
       if (!input.isDryRun) await sync(request, namespace, service)
@@ -218,7 +221,7 @@ export const endpointKind = (deps: KubernetesDeps, kind: EndpointKind): Kind => 
         throw forbidden(
           names,
           name,
-          `it shows where the Service ${serviceNameOf(object)} leads, and goes with it`,
+          `it lists the backends of the Service ${serviceNameOf(object)}, and is deleted with it`,
         )
       await stored.remove!(input)
       if (!isDryRun) await sync(request, namespace, serviceNameOf(object))
@@ -226,6 +229,6 @@ export const endpointKind = (deps: KubernetesDeps, kind: EndpointKind): Kind => 
   })
 }
 
-/** To pods, or to addresses outside. */
-const leadsSomewhere = ({ workload, spec }: ServiceRow): boolean =>
+/** Whether the Service routes to pods or to external addresses. */
+const hasBackends = ({ workload, spec }: ServiceRow): boolean =>
   workload !== null || spec.selector !== undefined || spec.externalEndpoints !== undefined

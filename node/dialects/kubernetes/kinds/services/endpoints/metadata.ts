@@ -1,4 +1,4 @@
-/** What endpoints say about themselves, and about the pod behind an address. */
+/** The metadata of derived Endpoints and EndpointSlices, and the reference to the pod behind an address. */
 import { bareName, namespaceOf, type Pod, type State } from '../../../../../../scheduler/index.ts'
 import { type JsonMap, omitEmpty } from '../../../../../api/manifests/json.ts'
 import type { KindNames } from '../../../core/kind.ts'
@@ -8,7 +8,10 @@ import { identityOf } from '../../pods/view/object.ts'
 import { seenPodOf } from '../../pods/view/seen-pods.ts'
 import type { ServiceRow } from '../rows.ts'
 
-/** They change with pods, nodes and workloads, whose rows may be gone. So the version is that of the state. */
+/**
+ * Endpoints change with pods, nodes and workloads, whose rows may be deleted. So their resourceVersion is the index of
+ * the whole state.
+ */
 export const endpointMetadata = (
   state: State,
   { name, meta }: ServiceRow,
@@ -20,7 +23,7 @@ export const endpointMetadata = (
   return { ...withOutput(state, metadata, meta, part), resourceVersion: String(state.index) }
 }
 
-/** `targetRef` and `nodeName`. */
+/** Returns the `targetRef` and `nodeName` of an endpoint. */
 export const podReference = (state: State, pod: Pod | null): JsonMap => {
   if (pod === null) return {}
   const nodeName = state.nodes.get(pod.node)?.name
