@@ -91,7 +91,7 @@ story('their time to end begins with the signal, however long the search for the
   const clock = systemClock()
   let isSearching = true
   const monotonicMs = () => clock.monotonicMs() - (isSearching ? 10_000 : 0)
-  const ended = createProcessTrees({ ...clock, monotonicMs }).ask(
+  const ended = createProcessTrees({ ...clock, monotonicMs }).terminate(
     { leader: null, mark, folder: '/none' },
     5_000,
   )
