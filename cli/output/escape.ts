@@ -65,7 +65,7 @@ export const escapeLog = (line: string, keepColour: boolean): string => {
 }
 
 /**
- * Replaces dangerous characters in JSON with `\uXXXX`, which parses to the same value and is harmless on a terminal.
+ * Replaces dangerous characters in JSON with `\u` escapes, which parse to the same value and are harmless on a terminal.
  */
 export const escapeJson = (json: string): string =>
   replaceDangerous(json, character =>
