@@ -1,36 +1,43 @@
 /**
- * Runs the pods that the node's own replica assigns to it, one actor each, and sees to it that nothing else of this
- * cluster and node runs in the runtime. It reads and reports; which pods there are is decided elsewhere.
+ * The node agent, comparable to the kubelet. It watches the local replica of the cluster state and runs the pods that
+ * are assigned to this node. It never schedules: it only reads assignments and reports status, so pods keep running
+ * without a leader.
+ *
+ * The agent spawns one actor per pod (`pod/`), and each pod actor spawns one actor per container (`container/`).
+ * `assignments/` turns a pod's record into run requests for the runtime, and `prober/` performs health probes. The
+ * reporter writes pod status to the Raft log, the lease actor fences pods that must not run twice, and the sweeper
+ * removes this node's containers that belong to no pod. A periodic resync with the runtime covers lost events. A pod's
+ * "row" is its record in the replicated state.
  */
-import { isEnded, type NodeId, type Pod, type PodId, versionOfRows } from '../../scheduler/index.ts'
 import type { ActorContext, ActorRef, Behavior, SpawnOptions } from '../actor/actor.ts'
-import type { Consensus } from '../consensus/consensus.ts'
-import { unreachable } from '../diagnostics/errors.ts'
-import type { PodGuard } from '../runtime/pod-guard.ts'
-import type { Runtime, RuntimeEvent } from '../runtime/runtime.ts'
-import { singleFlight } from '../runtime/single-flight.ts'
-import { isContainerOf } from './assignments/holders.ts'
-import type { PodHooks } from './assignments/pod-hooks.ts'
 import type { ConfigReader } from './assignments/resolve.ts'
-import { revisionToRun } from './assignments/template.ts'
-import { durationText } from './container/reasons.ts'
+import type { Consensus } from '../consensus/consensus.ts'
 import { type LeaseEvent, type LeaseMessage, leaseActor, leasedRuntime } from './lease.actor.ts'
-import { findLeasedPods, isLeaseValid, type LeasedPod, type Renewal } from './leased-pods.ts'
-import { podActor } from './pod/pod.actor.ts'
+import { type LeasedPod, type Renewal, findLeasedPods, isLeaseValid } from './leased-pods.ts'
+import { type NodeId, type Pod, type PodId, isEnded, versionOfRows } from '../../scheduler/index.ts'
 import type { PodEvent, PodMessage } from './pod/pod-message.ts'
+import type { PodGuard } from '../runtime/pod-guard.ts'
+import type { PodHooks } from './assignments/pod-hooks.ts'
 import type { Prober } from './prober/prober.ts'
 import { type ReporterMessage, reporterActor } from './reporter.actor.ts'
+import type { Runtime, RuntimeEvent } from '../runtime/runtime.ts'
+import { type SweepMessage, Sweeper } from './sweeper.ts'
+import { durationText } from './container/reasons.ts'
+import { isContainerOf } from './assignments/holders.ts'
 import { keepsOutput } from './sweep.ts'
-import { Sweeper, type SweepMessage } from './sweeper.ts'
+import { podActor } from './pod/pod.actor.ts'
+import { revisionToRun } from './assignments/template.ts'
+import { singleFlight } from '../runtime/single-flight.ts'
+import { unreachable } from '../diagnostics/errors.ts'
 
 export type AgentMessage =
-  /** The replica has caught up with the cluster at least once since this program started. */
+  /** The replica has caught up with the cluster at least once since the daemon started. */
   { readonly type: 'agent/Ready' } | PrivateMessage
 
 type PrivateMessage =
   | { readonly type: 'agent/StateChanged' }
-  | { readonly type: 'agent/RuntimeTold'; readonly event: RuntimeEvent }
-  | { readonly type: 'agent/Patrol' }
+  | { readonly type: 'agent/RuntimeEvent'; readonly event: RuntimeEvent }
+  | { readonly type: 'agent/Resync' }
   | SweepMessage
   | LeaseEvent
   | PodEvent
@@ -43,43 +50,49 @@ export type AgentDeps = {
   readonly prober: Prober
   readonly configs: ConfigReader
   readonly podHooks: readonly PodHooks[]
-  /** Resolves when a pod gets no new connections and has served the old ones. */
+  /** Drains a pod's connections. Resolves when the pod gets no new connections and has finished the open ones. */
   readonly endTraffic: (pod: Pod) => Promise<void>
-  /** Whether `agent/Ready` may be taken as already said (after a restart of this actor). */
+  /** Whether `agent/Ready` was already sent before this actor restarted. */
   readonly isReady: () => boolean
-  /** How long a container has to end by itself when it is stopped. */
+  /** The default grace period between the stop signal and the kill. */
   readonly stopGraceMs: number
 }
 
-/** Every pod of the node may speak at once, and an engine that comes back tells of all its containers. */
+/**
+ * The mailbox is large because all pods may report at once, and a reconnected engine sends events for all its
+ * containers.
+ */
 export const AGENT_SPAWN: SpawnOptions = { mailboxMax: 16_384 }
 
-/** Everything is compared with the runtime this often, whatever events said. */
-const PATROL_INTERVAL_MS = 30_000
+/** The interval of the full resync with the runtime, which covers lost events. */
+const RESYNC_INTERVAL_MS = 30_000
 
 type Child = {
   readonly pod: Pod
   readonly ref: ActorRef<PodMessage>
   isStopping: boolean
-  /** Its row has not ended, so a stop may take its time. */
+  /**
+   * True while the pod's row is not terminal. The pod then reports its status and may drain connections before it
+   * stops.
+   */
   isReported: boolean
   hasEnded: boolean
-  /** The last `modifiedIndex` of its workload that it was told of. */
+  /** The workload's `modifiedIndex` when the pod actor was last notified. */
   seenIndex?: number | undefined
 }
 
 export const agentActor = (deps: AgentDeps): Behavior<AgentMessage> => {
   const { self, consensus, runtime, guard } = deps
-  /** Pods of this node that run, or have ended here while their row does not show it yet. */
+  /** The pods that run on this node, and those that have terminated here while their row is not terminal yet. */
   const children = new Map<PodId, Child>()
-  /** One listing for all pods that ask at the same time. */
+  /** Single-flight: concurrent callers share one container listing. */
   const listAll = singleFlight(() => runtime.list())
   const list = () => listAll('')
   let reporter: ActorRef<ReporterMessage> | null = null
   let unsubscribes: readonly (() => void)[] = []
   let isReady = false
-  let isChangeTold = false
-  /** A pod waits until the one before has left its containers. */
+  let isChangeQueued = false
+  /** True while a new pod waits for its predecessor to release the containers that it reuses. */
   let isHandingOver = false
   let objectsVersion = 0
   let leases: ActorRef<LeaseMessage> | null = null
@@ -92,14 +105,14 @@ export const agentActor = (deps: AgentDeps): Behavior<AgentMessage> => {
     const state = consensus.state()
     for (const id of state.podsByNode.get(self) ?? []) {
       const pod = state.pods.get(id)
-      if (pod !== undefined) attend(pod, ctx)
+      if (pod !== undefined) syncPod(pod, ctx)
     }
     for (const [id, child] of children) {
       const row = state.pods.get(id)
       const isGone = row === undefined || isEnded(row.state)
       if (!isGone) continue
       if (child.hasEnded) forgetPod(id)
-      // Another pod may run in the slot of one with a lease.
+      // A pod with a lease gets no grace period, because its replacement may already run in the same slot.
       else if (child.isReported)
         stop(child, { isReported: false, ...(child.pod.lease === undefined ? {} : { graceMs: 0 }) })
     }
@@ -111,7 +124,7 @@ export const agentActor = (deps: AgentDeps): Behavior<AgentMessage> => {
     sweeper.followState(ctx)
   }
 
-  /** The pod that has the containers of that key now. */
+  /** Finds the pod that currently owns the containers with this pod key. */
   const childOf = (key: string): Child | undefined => {
     const first = children.get(key as PodId)
     if (first?.hasEnded === false) return first
@@ -128,7 +141,7 @@ export const agentActor = (deps: AgentDeps): Behavior<AgentMessage> => {
     leased = next
   }
 
-  const attend = (pod: Pod, ctx: ActorContext<AgentMessage>): void => {
+  const syncPod = (pod: Pod, ctx: ActorContext<AgentMessage>): void => {
     const isDue = pod.desired === 'stopped' || mayRun(pod)
     const child = children.get(pod.id) ?? (isDue ? startPodActor(pod, ctx) : null)
     if (child === null || child.isStopping) return
@@ -154,9 +167,9 @@ export const agentActor = (deps: AgentDeps): Behavior<AgentMessage> => {
     const ref = ctx.spawn(pod.id, () =>
       podActor({
         cluster,
-        // After a crash of the pod's actor the row is newer than at its first start.
+        // When a crashed pod actor restarts, the row may be newer than at its first start.
         pod: latestRow(),
-        wanted: wantedStateOf(consensus.state().pods.get(pod.id)),
+        desired: desiredStateOf(consensus.state().pods.get(pod.id)),
         node,
         revision: revisionToRun(consensus.state(), pod),
         latestRevision: () => revisionToRun(consensus.state(), latestRow()),
@@ -204,7 +217,7 @@ export const agentActor = (deps: AgentDeps): Behavior<AgentMessage> => {
     sweeper.track(id)
   }
 
-  const ranOut = (id: PodId): void => {
+  const onLeaseExpired = (id: PodId): void => {
     const child = childOf(id)
     if (child?.pod.lease === undefined || child.hasEnded) return
     const { stopAfterMs, graceMs } = child.pod.lease
@@ -221,14 +234,14 @@ export const agentActor = (deps: AgentDeps): Behavior<AgentMessage> => {
     sweep(ctx)
   }
 
-  const runtimeTold = (event: RuntimeEvent, ctx: ActorContext<AgentMessage>): void => {
+  const onRuntimeEvent = (event: RuntimeEvent, ctx: ActorContext<AgentMessage>): void => {
     switch (event.type) {
       case 'exited':
         return childOf(event.key.pod)?.ref.send({ type: 'pod/Exited', event })
       case 'paused':
         return childOf(event.key.pod)?.ref.send({ type: 'pod/Paused', event })
       case 'unavailable':
-        return ctx.log.warn('the container engine does not answer', { reason: event.reason })
+        return ctx.log.warn('the container engine does not respond', { reason: event.reason })
       case 'available':
         for (const child of children.values()) child.ref.send({ type: 'pod/EngineBack' })
         return sweep(ctx)
@@ -243,13 +256,13 @@ export const agentActor = (deps: AgentDeps): Behavior<AgentMessage> => {
       })
       unsubscribes = [
         consensus.subscribe(() => {
-          if (isChangeTold) return
-          isChangeTold = true
+          if (isChangeQueued) return
+          isChangeQueued = true
           ctx.self.send({ type: 'agent/StateChanged' })
         }),
-        runtime.subscribe(event => ctx.self.send({ type: 'agent/RuntimeTold', event })),
+        runtime.subscribe(event => ctx.self.send({ type: 'agent/RuntimeEvent', event })),
       ]
-      ctx.after(PATROL_INTERVAL_MS, { type: 'agent/Patrol' })
+      ctx.after(RESYNC_INTERVAL_MS, { type: 'agent/Resync' })
       if (deps.isReady()) ctx.self.send({ type: 'agent/Ready' })
     },
     receive(message, ctx) {
@@ -259,12 +272,12 @@ export const agentActor = (deps: AgentDeps): Behavior<AgentMessage> => {
           sweeper.isDue = true
           return reconcile(ctx)
         case 'agent/StateChanged':
-          isChangeTold = false
+          isChangeQueued = false
           return reconcile(ctx)
-        case 'agent/RuntimeTold':
-          return runtimeTold(message.event, ctx)
-        case 'agent/Patrol':
-          ctx.after(PATROL_INTERVAL_MS, message)
+        case 'agent/RuntimeEvent':
+          return onRuntimeEvent(message.event, ctx)
+        case 'agent/Resync':
+          ctx.after(RESYNC_INTERVAL_MS, message)
           return resync(ctx)
         case 'agent/Listed':
         case 'agent/Swept':
@@ -272,11 +285,11 @@ export const agentActor = (deps: AgentDeps): Behavior<AgentMessage> => {
         case 'lease/Renewed':
           renewed = message
           return reconcile(ctx)
-        case 'lease/RanOut':
-          return ranOut(message.id)
+        case 'lease/Expired':
+          return onLeaseExpired(message.id)
         case 'pod/Reported':
           return reporter?.send({ type: 'reporter/Report', report: message.report })
-        case 'pod/StartsOver':
+        case 'pod/Reset':
           children.delete(message.id)
           return reconcile(ctx)
         case 'pod/Ended':
@@ -291,5 +304,5 @@ export const agentActor = (deps: AgentDeps): Behavior<AgentMessage> => {
   }
 }
 
-const wantedStateOf = (row: Pod | undefined): 'running' | 'stopped' | 'gone' =>
+const desiredStateOf = (row: Pod | undefined): 'running' | 'stopped' | 'gone' =>
   row === undefined || isEnded(row.state) ? 'gone' : row.desired

@@ -1,12 +1,18 @@
-/** A node that is no member any more ends what it runs: others have replaced it, or will. Its agent must have ended before. */
+/**
+ * Stops all containers of a node that is no longer a cluster member, because other nodes replace its pods. The agent
+ * must be stopped first.
+ */
 import { messageOf } from '../diagnostics/errors.ts'
 import type { Log } from '../diagnostics/log.ts'
 import type { Runtime } from '../runtime/runtime.ts'
 
-/** One that was just about to start shows up in the second round. */
+/** A container that was just starting appears in the second round. */
 const ROUNDS_MAX = 3
 
-/** Resolves when none runs any more, or when it is clear that some cannot be ended. Their logs are kept, and what pods shared goes. */
+/**
+ * Resolves when no container is running, or after `ROUNDS_MAX` attempts. Keeps the containers' logs and releases the
+ * pods' shared resources.
+ */
 export const endContainers = async (
   runtime: Pick<Runtime, 'list' | 'stop' | 'openPods' | 'closePod'>,
   { graceMs, log }: { readonly graceMs: number; readonly log: Log },
@@ -19,9 +25,9 @@ export const endContainers = async (
         return
       }
       await Promise.all(running.map(container => runtime.stop(container.key, graceMs)))
-      log.warn('containers were ended, because this node is no member any more', { count: running.length })
+      log.warn('stopped containers, because this node is no longer a member', { count: running.length })
     } catch (thrown) {
-      log.error('some containers could not be ended and may run on', { error: messageOf(thrown) })
+      log.error('failed to stop some containers, which may still be running', { error: messageOf(thrown) })
     }
   }
 }

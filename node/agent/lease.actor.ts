@@ -1,6 +1,8 @@
 /**
- * Renews the leases of this node's pods, and tells the agent which have run out (`scheduler/rules/pods/lease.ts`). A node has contact from when it
- * began a linearizable read, if that shows the node as alive.
+ * Self-fencing for pods that must not run twice (`scheduler/rules/pods/lease.ts`). Renews the leases of this node's
+ * pods and notifies the agent when one expires. A renewal is a linearizable read that shows this node as alive, and it
+ * counts from the start of that read. The deadlines are also passed to the guard, a watchdog that stops the pods if the
+ * daemon dies.
  */
 import type { NodeId, PodId } from '../../scheduler/index.ts'
 import type { ActorContext, ActorRef, Behavior } from '../actor/actor.ts'
@@ -12,15 +14,15 @@ import type { LeasedPod, Renewal } from './leased-pods.ts'
 
 export type LeaseEvent =
   | ({ readonly type: 'lease/Renewed' } & Renewal)
-  /** It has to end now. */
-  | { readonly type: 'lease/RanOut'; readonly id: PodId }
+  /** The pod's lease has expired, so the pod must stop now. */
+  | { readonly type: 'lease/Expired'; readonly id: PodId }
 
 export type LeaseMessage =
-  /** All pods with a lease that may run on this node. */
+  /** Sets the complete list of leased pods that may run on this node. */
   { readonly type: 'lease/Hold'; readonly pods: readonly LeasedPod[] } | PrivateMessage
 
 type PrivateMessage =
-  | { readonly type: 'lease/Due'; readonly turn: number }
+  | { readonly type: 'lease/Due'; readonly epoch: number }
   | { readonly type: 'lease/Confirmed'; readonly contactAtMs: number }
   | { readonly type: 'lease/Failed'; readonly thrown: unknown }
   | { readonly type: 'lease/Guarded'; readonly contactAtMs: number; readonly pods: readonly LeasedPod[] }
@@ -33,35 +35,38 @@ type LeaseDeps = {
   readonly owner: ActorRef<LeaseEvent>
 }
 
-/** Renewals in the time of the shortest lease. Some may fail. */
+/** The number of renewals per shortest lease duration, so that some of them may fail. */
 const RENEWALS = 5
 const RENEW_MS_MAX = 10_000
 const RETRY_MS_MAX = 1_000
 
 export const leaseActor = ({ self, consensus, guard, owner }: LeaseDeps): Behavior<LeaseMessage> => {
   let pods: readonly LeasedPod[] = []
-  /** Null: there was no contact since the start. The guard of the program's former run still has its leases. */
+  /**
+   * When the last successful renewal began. Null before the first one; until then the guard of the previous daemon
+   * process keeps its leases.
+   */
   let contactAtMs: number | null = null
-  const ending = new Set<string>()
+  const expired = new Set<string>()
   let isReading = false
   let isGuarding = false
   let isGuardDue = false
-  /** Grows with each wait, so that earlier timers are ignored. */
-  let turn = 0
+  /** Incremented for each timer, so that stale timers are ignored. */
+  let epoch = 0
   let renewAtMs = 0
 
   const renewMs = (): number =>
     Math.min(RENEW_MS_MAX, Math.min(...pods.map(({ lease }) => lease.stopAfterMs)) / RENEWALS)
 
-  const endOf = ({ lease }: LeasedPod): number =>
+  const expiryOf = ({ lease }: LeasedPod): number =>
     (contactAtMs ?? Number.POSITIVE_INFINITY) + lease.stopAfterMs
 
-  const waitOn = (ctx: ActorContext<LeaseMessage>): void => {
-    turn++
+  const scheduleCheck = (ctx: ActorContext<LeaseMessage>): void => {
+    epoch++
     if (pods.length === 0) return
-    const ends = pods.filter(({ key }) => !ending.has(key.pod)).map(endOf)
+    const ends = pods.filter(({ key }) => !expired.has(key.pod)).map(expiryOf)
     const dueMs = Math.min(isReading ? Number.POSITIVE_INFINITY : renewAtMs, ...ends)
-    if (Number.isFinite(dueMs)) ctx.after(Math.max(0, dueMs - guard.nowMs()), { type: 'lease/Due', turn })
+    if (Number.isFinite(dueMs)) ctx.after(Math.max(0, dueMs - guard.nowMs()), { type: 'lease/Due', epoch })
   }
 
   const read = (ctx: ActorContext<LeaseMessage>): void => {
@@ -76,11 +81,11 @@ export const leaseActor = ({ self, consensus, guard, owner }: LeaseDeps): Behavi
 
   const confirmed = (startedAtMs: number, ctx: ActorContext<LeaseMessage>): void => {
     if (consensus.state().nodes.get(self)?.state !== 'alive')
-      return failed('the cluster holds this node dead', ctx)
+      return failed('the cluster considers this node dead', ctx)
     isReading = false
     contactAtMs = startedAtMs
     renewAtMs = startedAtMs + renewMs()
-    tellGuard(ctx)
+    updateGuard(ctx)
     check(ctx)
   }
 
@@ -91,8 +96,8 @@ export const leaseActor = ({ self, consensus, guard, owner }: LeaseDeps): Behavi
     check(ctx)
   }
 
-  /** One order at a time. */
-  const tellGuard = (ctx: ActorContext<LeaseMessage>): void => {
+  /** Sends the current deadlines to the guard, with at most one call in flight. */
+  const updateGuard = (ctx: ActorContext<LeaseMessage>): void => {
     if (contactAtMs === null) return
     isGuardDue = isGuarding
     if (isGuarding) return
@@ -102,9 +107,9 @@ export const leaseActor = ({ self, consensus, guard, owner }: LeaseDeps): Behavi
       guard.hold(
         pods.map(pod => ({
           key: pod.key,
-          stopAtMs: endOf(pod),
+          stopAtMs: expiryOf(pod),
           graceMs: pod.lease.graceMs,
-          ...(ending.has(pod.key.pod) ? { isEnding: true } : {}),
+          ...(expired.has(pod.key.pod) ? { isEnding: true } : {}),
         })),
       ),
       () => ({ type: 'lease/Guarded', ...now }),
@@ -114,20 +119,22 @@ export const leaseActor = ({ self, consensus, guard, owner }: LeaseDeps): Behavi
 
   const guarded = (ctx: ActorContext<LeaseMessage>): void => {
     isGuarding = false
-    if (isGuardDue) tellGuard(ctx)
+    if (isGuardDue) updateGuard(ctx)
   }
 
-  /** A pod that has begun to end goes on with that when contact returns. */
+  /**
+   * Expires overdue leases and starts a renewal if one is due. An expired pod keeps stopping even if contact returns.
+   */
   const check = (ctx: ActorContext<LeaseMessage>): void => {
     const nowMs = guard.nowMs()
-    const over = pods.filter(pod => !ending.has(pod.key.pod) && nowMs >= endOf(pod))
+    const over = pods.filter(pod => !expired.has(pod.key.pod) && nowMs >= expiryOf(pod))
     for (const { key } of over) {
-      ending.add(key.pod)
-      owner.send({ type: 'lease/RanOut', id: key.pod as PodId })
+      expired.add(key.pod)
+      owner.send({ type: 'lease/Expired', id: key.pod as PodId })
     }
-    if (over.length > 0) tellGuard(ctx)
+    if (over.length > 0) updateGuard(ctx)
     if (pods.length > 0 && !isReading && nowMs >= renewAtMs) read(ctx)
-    waitOn(ctx)
+    scheduleCheck(ctx)
   }
 
   const hold = (next: readonly LeasedPod[], ctx: ActorContext<LeaseMessage>): void => {
@@ -135,8 +142,8 @@ export const leaseActor = ({ self, consensus, guard, owner }: LeaseDeps): Behavi
     if (next.some(({ key }) => !known.has(key.pod))) renewAtMs = 0
     pods = next
     const held = new Set(next.map(({ key }) => key.pod))
-    for (const id of ending) if (!held.has(id)) ending.delete(id)
-    tellGuard(ctx)
+    for (const id of expired) if (!held.has(id)) expired.delete(id)
+    updateGuard(ctx)
     check(ctx)
   }
 
@@ -146,7 +153,7 @@ export const leaseActor = ({ self, consensus, guard, owner }: LeaseDeps): Behavi
         case 'lease/Hold':
           return hold(message.pods, ctx)
         case 'lease/Due':
-          return message.turn === turn ? check(ctx) : undefined
+          return message.epoch === epoch ? check(ctx) : undefined
         case 'lease/Confirmed':
           return confirmed(message.contactAtMs, ctx)
         case 'lease/Failed':
@@ -164,7 +171,10 @@ export const leaseActor = ({ self, consensus, guard, owner }: LeaseDeps): Behavi
   }
 }
 
-/** Refuses to start containers without a valid lease, restarts after an exit too. `mayRun` is asked directly before each start. */
+/**
+ * Wraps a runtime so that it rejects every start without a valid lease, including restarts. `mayRun` is called
+ * immediately before each start.
+ */
 export const leasedRuntime = (runtime: Runtime, mayRun: () => boolean): Runtime => ({
   ...runtime,
   async start(run) {

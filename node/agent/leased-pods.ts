@@ -1,4 +1,7 @@
-/** Which pods of a node need a lease, and whether a renewal lets one run. Pure; `lease.actor.ts` renews the leases. */
+/**
+ * Determines which pods of a node need a lease, and whether a renewal allows a pod to run. Pure; `lease.actor.ts`
+ * renews the leases.
+ */
 import {
   isEnded,
   type NodeId,
@@ -12,13 +15,19 @@ import { keyIdOf, podKeyOf } from './assignments/assignments.ts'
 
 export type LeasedPod = { readonly key: PodKey; readonly lease: PodLease }
 
-/** The guard knows `pods`. They may start, and run until their lease expires, counted from `contactAtMs` by the guard's clock. */
+/**
+ * A renewal that the guard (the watchdog that stops expired pods) has acknowledged for `pods`. These pods may start and
+ * run until their lease expires, counted from `contactAtMs` on the guard's clock.
+ */
 export type Renewal = { readonly contactAtMs: number; readonly pods: ReadonlySet<PodId> }
 
 export const isLeaseValid = (pod: Pod, renewal: Renewal | null, nowMs: number): boolean =>
   renewal?.pods.has(keyIdOf(pod)) === true && nowMs < renewal.contactAtMs + (pod.lease?.stopAfterMs ?? 0)
 
-/** A pod holds its lease from before its first container starts until the last has exited, even if its row has ended meanwhile. */
+/**
+ * A pod holds its lease from before its first container starts until its last container exits, even if its replicated
+ * state is already terminal.
+ */
 export const findLeasedPods = (
   state: State,
   node: NodeId,

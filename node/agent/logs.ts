@@ -1,4 +1,4 @@
-/** The output of one local pod: all its containers in one stream, and across restarts, the past and the coming ones. */
+/** Reads the logs of one local pod: all its containers merged into one stream, across past and future restarts. */
 import { isEnded, type PodId, type State } from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
 import { createFanIn, mergeOrdered, pause } from '../async/stream.ts'
@@ -10,11 +10,11 @@ export type PodLogLine = LogLine & { readonly container: string }
 
 export type PodLogOptions = {
   readonly follow: boolean
-  /** The last lines of each container first; null: everything kept. */
+  /** Start with this many last lines of each container. Null means all retained lines. */
   readonly tail: number | null
-  /** Leaves older lines out. */
+  /** Omit lines that are older than this time. */
   readonly sinceMs?: number
-  /** Only the last run that has ended. Nothing follows it. */
+  /** Read only the last exited run. `follow` is then ignored. */
   readonly isPrevious?: boolean
   readonly signal: AbortSignal
 }
@@ -25,7 +25,10 @@ export type LogSource = {
   readonly state: () => State
 }
 
-/** `container` null: all of the pod's. Throws E_NOT_FOUND when this node knows neither the pod nor such a container. */
+/**
+ * A null `container` selects all containers of the pod. Throws E_NOT_FOUND if this node does not know the pod or the
+ * container.
+ */
 export type LogsOf = (
   pod: PodId,
   container: string | null,
@@ -42,15 +45,15 @@ export const hasReadableLogs = (
   return pod !== undefined && workload !== undefined && pod.createdIndex >= workload.createdIndex
 }
 
-/** How soon a follower sees the output of a container that was started anew. */
+/** How often a following reader polls for a restarted container. */
 const RESTART_POLL_MS = 500
 
 export const createLogsOf = (source: LogSource): LogsOf =>
   async function* logsOf(pod, container, options) {
     const { isPrevious = false, follow } = options
-    const names = await namesOf(source, pod, container, options)
-    if (isPrevious) return yield* previousOf(source, pod, names, options)
-    const containers = names.map(name => linesOf(source, pod, name, options))
+    const names = await listNames(source, pod, container, options)
+    if (isPrevious) return yield* readPrevious(source, pod, names, options)
+    const containers = names.map(name => readLines(source, pod, name, options))
     if (!follow) return yield* mergeOrdered(containers, compareTimes)
     const merged = createFanIn<PodLogLine>(options.signal, { ...ORDER, clock: source.clock })
     for (const lines of containers) merged.add(lines)
@@ -60,7 +63,7 @@ export const createLogsOf = (source: LogSource): LogsOf =>
 
 const compareTimes = (a: PodLogLine, b: PodLogLine): number => a.atMs - b.atMs
 
-/** A silent container holds up the others for this long. */
+/** How long the merge waits for an idle container before it emits the lines of the others. */
 const ORDER = { compare: compareTimes, firstMs: 200, nextMs: 100 }
 
 const isLive = ({ state }: LogSource, pod: PodId): boolean => {
@@ -68,14 +71,17 @@ const isLive = ({ state }: LogSource, pod: PodId): boolean => {
   return row !== undefined && !isEnded(row.state)
 }
 
-const containersOf = async ({ runtime, state }: LogSource, pod: PodId): Promise<ContainerState[]> => {
+const listContainers = async ({ runtime, state }: LogSource, pod: PodId): Promise<ContainerState[]> => {
   const row = state().pods.get(pod)
   const keyId = row === undefined ? pod : keyIdOf(row)
   return (await runtime.list()).filter(({ key }) => key.pod === keyId)
 }
 
-/** Which containers there are; a follower waits for the first ones of a pod that is only being prepared. */
-const namesOf = async (
+/**
+ * Lists the names of the containers to read. In follow mode, waits for the first containers of a pod that is still
+ * being prepared.
+ */
+const listNames = async (
   source: LogSource,
   pod: PodId,
   container: string | null,
@@ -83,7 +89,7 @@ const namesOf = async (
 ): Promise<readonly string[]> => {
   for (;;) {
     const row = source.state().pods.get(pod)
-    const found = await containersOf(source, pod)
+    const found = await listContainers(source, pod)
     const known = [
       ...(row?.containers.map(({ name }) => name) ?? []),
       ...found.map(({ key }) => key.container),
@@ -106,38 +112,40 @@ const unknown = (pod: PodId, container: string | null, names: readonly string[])
         { facts: { pod, container } },
       )
 
-/** Null before the cluster or the pod is known here. A container that is being replaced is in no listing. */
-const keyIn = async (source: LogSource, pod: PodId, container: string): Promise<ContainerKey | null> => {
+/**
+ * Returns the container's key, or null if the cluster or pod is not known here yet. Prefers the replicated state,
+ * because a container that is being replaced is missing from runtime listings.
+ */
+const findKey = async (source: LogSource, pod: PodId, container: string): Promise<ContainerKey | null> => {
   const { cluster, pods } = source.state()
   const row = pods.get(pod)
   if (cluster !== null && row !== undefined) return keyOf(cluster.id, row, container)
-  return (await containersOf(source, pod)).find(({ key }) => key.container === container)?.key ?? null
+  return (await listContainers(source, pod)).find(({ key }) => key.container === container)?.key ?? null
 }
 
-/** The last run of each container that does not run now. Throws E_NOT_FOUND when there is none. */
-async function* previousOf(
+/** Reads the last exited run of each container. Throws E_NOT_FOUND if there is none. */
+async function* readPrevious(
   source: LogSource,
   pod: PodId,
   names: readonly string[],
   { tail, signal, sinceMs = 0 }: PodLogOptions,
 ): AsyncGenerator<PodLogLine> {
-  const present = await containersOf(source, pod)
+  const present = await listContainers(source, pod)
   const running = present.filter(({ state }) => state === 'running').map(({ runtimeId }) => runtimeId)
   const found: AsyncGenerator<PodLogLine>[] = []
   for (const name of names) {
-    const key = await keyIn(source, pod, name)
+    const key = await findKey(source, pod, name)
     const runs = key === null ? [] : await source.runtime.runs(key)
     const run = runs.filter(id => !running.includes(id)).at(-1)
     if (key === null || run === undefined) continue
     const lines = source.runtime.logs(key, { run, follow: false, tail, ...since(sinceMs), signal })
     found.push(linesSince(sinceMs, name, lines))
   }
-  if (found.length === 0)
-    throw new Failure('E_NOT_FOUND', 'there is no run before the present one', { facts: { pod } })
+  if (found.length === 0) throw new Failure('E_NOT_FOUND', 'there is no previous run', { facts: { pod } })
   yield* mergeOrdered(found, compareTimes)
 }
 
-/** So that a runtime may read from its beginning when all is wanted. */
+/** Omits a `sinceMs` of 0, so that the runtime can simply read from the beginning. */
 const since = (sinceMs: number) => (sinceMs === 0 ? {} : { sinceMs })
 
 async function* linesSince(
@@ -148,7 +156,7 @@ async function* linesSince(
   for await (const line of lines) if (line.atMs >= sinceMs) yield { ...line, container }
 }
 
-async function* linesOf(
+async function* readLines(
   source: LogSource,
   pod: PodId,
   container: string,
@@ -156,11 +164,11 @@ async function* linesOf(
 ): AsyncGenerator<PodLogLine> {
   const seen = new Set<string>()
   for (;;) {
-    const key = await keyIn(source, pod, container)
+    const key = await findKey(source, pod, container)
     const runs = key === null ? [] : await source.runtime.runs(key)
     const fresh = runs.filter(run => !seen.has(run))
     if (key !== null && fresh.length > 0) {
-      const parts = await tailOver(source.runtime, key, fresh, seen.size === 0 ? tail : null, signal)
+      const parts = await splitTail(source.runtime, key, fresh, seen.size === 0 ? tail : null, signal)
       for (const run of runs) seen.add(run)
       for (const [at, part] of parts.entries()) {
         const isLast = at === parts.length - 1
@@ -175,8 +183,8 @@ async function* linesOf(
 
 type Part = { readonly run: string; readonly tail: number | null }
 
-/** Which runs hold the last `tail` lines, and how many the first of them has to give. */
-const tailOver = async (
+/** Finds the runs that contain the last `tail` lines, and how many lines to take from the oldest of them. */
+const splitTail = async (
   runtime: LogSource['runtime'],
   key: ContainerKey,
   runs: readonly string[],
@@ -188,7 +196,7 @@ const tailOver = async (
   let left = tail
   for (const run of runs.toReversed()) {
     let count = 0
-    // Of the only run nobody needs to know how many lines it has.
+    // With a single run there is no need to count its lines.
     if (runs.length > 1 && left > 0)
       for await (const _ of runtime.logs(key, { run, follow: false, tail: left, signal })) count++
     const isWhole = runs.length > 1 && count < left

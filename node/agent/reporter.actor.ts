@@ -1,6 +1,6 @@
 /**
- * Carries the pods' reports into the log: batched, the latest of each pod only, repeated until the replicated rows
- * say the same. Reports are idempotent, so sending one twice does no harm and none is given up.
+ * Writes pod status reports to the Raft log. Reports are batched, coalesced to the latest one per pod, and resent until
+ * the replicated state matches. They are idempotent, so duplicates are harmless and retries never stop.
  */
 import {
   backoffMs,
@@ -34,16 +34,16 @@ const BATCH_MAX = 128
 const SUBMIT_TIMEOUT_MS = 5_000
 const RETRY_MS = 100
 const RETRY_MS_MAX = 3_000
-/** How often the rows are compared with what was last reported. */
+/** How often the replicated pod records are compared with the latest reports. */
 const COMPARE_INTERVAL_MS = 5_000
 
 export const reporterActor = ({ self, consensus }: ReporterDeps): Behavior<ReporterMessage> => {
-  /** The last word on each pod, kept until its row has ended or gone. */
+  /** The latest report of each pod, retained until the pod's record is terminal or deleted. */
   const latest = new Map<PodId, PodReport>()
   const unsent = new Set<PodId>()
   let isSending = false
   let failures = 0
-  /** Less than BATCH_MAX while reports are so long that an entry of the log holds fewer. */
+  /** The adaptive batch size: halved when a batch is too large for a log entry, doubled after each success. */
   let batchMax = BATCH_MAX
 
   const send = (ctx: ActorContext<ReporterMessage>): void => {
@@ -56,7 +56,7 @@ export const reporterActor = ({ self, consensus }: ReporterDeps): Behavior<Repor
         { timeoutMs: SUBMIT_TIMEOUT_MS },
       ),
       outcome => {
-        if (!outcome.ok) ctx.log.warn('reports were refused', { refusal: outcome.refusal.message })
+        if (!outcome.ok) ctx.log.warn('pod reports were rejected', { refusal: outcome.refusal.message })
         return { type: 'reporter/Sent', batch: reports }
       },
       thrown => ({ type: 'reporter/SendFailed', thrown }),
@@ -67,7 +67,7 @@ export const reporterActor = ({ self, consensus }: ReporterDeps): Behavior<Repor
     isSending = false
     failures = 0
     batchMax = Math.min(BATCH_MAX, 2 * batchMax)
-    // A pod that has reported anew meanwhile stays due.
+    // A pod that has a newer report stays queued.
     for (const report of batch) if (latest.get(report.id) === report) unsent.delete(report.id)
   }
 
@@ -75,7 +75,7 @@ export const reporterActor = ({ self, consensus }: ReporterDeps): Behavior<Repor
     const failure = failureOf(thrown)
     if (failure.code === 'E_TOO_LARGE') batchMax = Math.max(1, Math.floor(batchMax / 2))
     const delayMs = backoffMs(RETRY_MS, RETRY_MS_MAX, failures++)
-    ctx.log.debug('reports wait', { count: unsent.size, delayMs, error: failure.message })
+    ctx.log.debug('pod reports are delayed', { count: unsent.size, delayMs, error: failure.message })
     ctx.after(delayMs, { type: 'reporter/Retry' })
   }
 
@@ -84,7 +84,7 @@ export const reporterActor = ({ self, consensus }: ReporterDeps): Behavior<Repor
     for (const [id, report] of latest) {
       const row = pods.get(id)
       if (row === undefined || isEnded(row.state)) forget(id)
-      else if (!saysTheSame(row, report)) unsent.add(id)
+      else if (!isRecorded(row, report)) unsent.add(id)
     }
   }
 
@@ -122,8 +122,11 @@ export const reporterActor = ({ self, consensus }: ReporterDeps): Behavior<Repor
   }
 }
 
-/** Whether the row already shows the report. The leader's reason for a stop outlives reports that have none. */
-const saysTheSame = (row: Pod, report: PodReport): boolean =>
+/**
+ * Whether the pod's record already reflects the report. The leader's reason for a stop is not overwritten by a report
+ * without a reason.
+ */
+const isRecorded = (row: Pod, report: PodReport): boolean =>
   row.restarts >= report.restarts &&
   (row.reason === report.reason || (report.reason === null && row.desired === 'stopped')) &&
   row.state === report.state &&

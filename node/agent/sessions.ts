@@ -1,4 +1,7 @@
-/** Sessions with the containers of this node: which container is meant, and whether it runs. */
+/**
+ * Opens sessions (exec, attach, port forwarding, file copy and others) with this node's containers. Resolves the target
+ * container and checks that it is running.
+ */
 import { hasHostCommands, isEnded, type Pod, type PodId, type State } from '../../scheduler/index.ts'
 import { createNotifier } from '../async/stream.ts'
 import { Failure, failureOf } from '../diagnostics/errors.ts'
@@ -9,13 +12,16 @@ import { keyOf, podNameOf } from './assignments/assignments.ts'
 export type SessionSource = {
   readonly runtime: Pick<Runtime, 'open'>
   readonly state: () => State
-  /** Resolves when the state has all that was written before, or when that cannot be known now. */
+  /**
+   * A best-effort read barrier. Resolves when the local state includes all earlier writes, or when that cannot be
+   * confirmed now.
+   */
   readonly catchUp: () => Promise<void>
-  /** Calls after each change of the state. The returned function unsubscribes. */
+  /** Calls the listener after each state change. The returned function unsubscribes. */
   subscribe(listener: () => void): () => void
 }
 
-/** With containers of this node. Each may hold a process, a terminal and some buffers. */
+/** The limit of concurrent sessions per node. Each may hold a process, a terminal and some buffers. */
 export const SESSIONS_MAX = 256
 
 const NEEDS_RUNNING: ReadonlySet<SessionRequest['type']> = new Set([
@@ -31,34 +37,36 @@ const NEEDS_RUNNING: ReadonlySet<SessionRequest['type']> = new Set([
 type Open = (request: SessionRequest, options: { readonly signal: AbortSignal }) => Promise<Session>
 
 /**
- * Throws E_NOT_FOUND for a pod or container that does not exist, E_CONFLICT for one that does not run now, E_BUSY when
- * SESSIONS_MAX are open.
+ * The returned function throws E_NOT_FOUND if the pod or container does not exist, E_CONFLICT if it is not running, and
+ * E_BUSY if SESSIONS_MAX sessions are open.
  */
 export const createLocalSessions = (source: SessionSource): Open =>
   withLimit(async (request, options) => {
     const { runtime, state, catchUp } = source
-    // The node that asks may have heard of it first.
+    // The requesting node may have learned of the pod before this node.
     if (!state().pods.has(request.pod)) await catchUp()
-    if (request.type === 'attach' && request.fromStart) await untilBegun(source, request, options.signal)
+    if (request.type === 'attach' && request.fromStart) await waitForStart(source, request, options.signal)
     const { cluster, pods } = state()
     const pod = pods.get(request.pod)
     if (pod === undefined || cluster === null) throw unknownPod(request.pod)
     const container = containerOf(pod, request.container)
-    // Its output and files may still be there: only the runtime knows.
+    // A terminated pod's output and files may still exist, so other request types go to the runtime.
     const isTooLate = isEnded(pod.state) && NEEDS_RUNNING.has(request.type)
     if (isTooLate) throw hasEnded(pod)
-    return runtime.open(keyOf(cluster.id, pod, container), asHeard(pod, request), options).catch(thrown => {
-      const { code, facts } = failureOf(thrown)
-      // A missing file says nothing of the container.
-      throw isEnded(pod.state) && code === 'E_NOT_FOUND' && !('path' in facts) ? hasEnded(pod) : thrown
-    })
+    return runtime
+      .open(keyOf(cluster.id, pod, container), withHostPort(pod, request), options)
+      .catch(thrown => {
+        const { code, facts } = failureOf(thrown)
+        // An error about a missing file does not mean that the container is gone.
+        throw isEnded(pod.state) && code === 'E_NOT_FOUND' && !('path' in facts) ? hasEnded(pod) : thrown
+      })
   })
 
 /**
- * A client that runs a command needs its output, even if the command exits at once and its container is then removed. So the client attaches
- * while the container starts.
+ * Waits until a retained container has started. A client attaches while the container starts, so that it gets the
+ * output even if the command exits at once and its container is removed.
  */
-const untilBegun = async (
+const waitForStart = async (
   { state, subscribe }: SessionSource,
   { pod: id, container }: SessionRequest,
   signal: AbortSignal,
@@ -83,24 +91,27 @@ const untilBegun = async (
   }
 }
 
-/** In the network of the machine, a process listens on the port that was reserved for it, whichever its workload declares. */
-const asHeard = (pod: Pod, request: SessionRequest): SessionRequest => {
+/**
+ * Maps a forwarded port to the host port. A process on the host network listens on its reserved port, whichever port
+ * its workload declares.
+ */
+const withHostPort = (pod: Pod, request: SessionRequest): SessionRequest => {
   if (!hasHostCommands(pod) || pod.address !== undefined || request.type !== 'port-forward') return request
   const port = pod.ports.find(({ container }) => container === request.port)?.host
   return { ...request, port: port ?? request.port }
 }
 
-/** A session counts until its last frame is read, or it is closed. */
+/** Enforces SESSIONS_MAX. A session counts until its last frame is read or it is closed. */
 const withLimit = (open: Open): Open => {
-  const present = new Set<object>()
+  const active = new Set<object>()
   return async (request, { signal }) => {
-    if (present.size >= SESSIONS_MAX) throw tooMany()
+    if (active.size >= SESSIONS_MAX) throw tooMany()
     const ticket = {}
     const release = (): void => {
-      present.delete(ticket)
+      active.delete(ticket)
       signal.removeEventListener('abort', release)
     }
-    present.add(ticket)
+    active.add(ticket)
     signal.addEventListener('abort', release)
     const session = await open(request, { signal }).catch(thrown => {
       release()
@@ -124,15 +135,15 @@ const withLimit = (open: Open): Open => {
   }
 }
 
-const containerOf = (pod: Pod, wanted: string | null): string => {
+const containerOf = (pod: Pod, requested: string | null): string => {
   const names = pod.containers.map(({ name }) => name)
   const [first] = names
   if (first === undefined) throw notStarted(pod)
-  if (wanted === null || names.includes(wanted)) return wanted ?? first
+  if (requested === null || names.includes(requested)) return requested ?? first
   throw new Failure(
     'E_NOT_FOUND',
-    { message: `${podNameOf(pod)} has no container ${wanted}`, try: `one of ${names.join(', ')}` },
-    { facts: { pod: pod.id, container: wanted } },
+    { message: `${podNameOf(pod)} has no container ${requested}`, try: `one of ${names.join(', ')}` },
+    { facts: { pod: pod.id, container: requested } },
   )
 }
 
@@ -140,8 +151,8 @@ const tooMany = (): Failure =>
   new Failure(
     'E_BUSY',
     {
-      message: `${SESSIONS_MAX} sessions with containers of this node are open already`,
-      try: 'close some, such as shells that nobody needs',
+      message: `this node already has ${SESSIONS_MAX} open container sessions`,
+      try: 'close unused sessions, such as idle shells',
     },
     { facts: { sessionsMax: SESSIONS_MAX } },
   )

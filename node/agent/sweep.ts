@@ -1,34 +1,37 @@
-/** Ends what runs here and belongs to no pod of this node, and removes what such pods left behind. */
+/**
+ * One garbage collection pass: stops containers that belong to no live pod of this node, and removes what such pods
+ * left behind.
+ */
 import { isEnded, type NodeId, type Pod, type PodId, type State } from '../../scheduler/index.ts'
 import { messageOf } from '../diagnostics/errors.ts'
 import type { Log } from '../diagnostics/log.ts'
 import type { ContainerState, PodKey, Runtime } from '../runtime/runtime.ts'
 import { areContainersKept } from './assignments/holders.ts'
 
-/** `keep`: somebody looks after it, or its logs may be read. */
+/** `keep` applies if a live pod manages the container, or it has exited and is retained for its logs or for reuse. */
 export type Fate = 'keep' | 'stop' | 'remove'
 
 export type Sweep = {
   readonly runtime: Pick<Runtime, 'stop' | 'remove' | 'closePod'>
   readonly found: readonly ContainerState[]
-  /** Pods whose containers share something here. */
+  /** The pods that have shared resources, such as a sandbox, on this node. */
   readonly open: readonly PodKey[]
   fateOf(container: ContainerState): Fate
-  /** Whether the pod has not ended: its containers need what they share. */
+  /** Whether the pod is still live, so that its shared resources must stay. */
   isAwaited(pod: string): boolean
   readonly graceMs: number
   readonly log: Log
 }
 
-/** Resolves with the sentences of what could not be ended. */
+/** Resolves with an error message for each pod that could not be cleaned up. */
 export const sweepUp = async (sweep: Sweep): Promise<readonly string[]> => {
   const { runtime, found, open, log, graceMs } = sweep
-  /** By pod. */
+  /** The pending stops, by pod. */
   const ends = new Map<string, Promise<void>[]>()
   const keys = new Map(open.map(key => [key.pod, key]))
 
   const end = async (container: ContainerState, fate: Fate): Promise<void> => {
-    log.info('a container that is not wanted here is ended', {
+    log.info('stopping an orphaned container', {
       pod: container.key.podName,
       container: container.key.container,
       fate,
@@ -54,12 +57,14 @@ export const sweepUp = async (sweep: Sweep): Promise<readonly string[]> => {
 }
 
 /**
- * Ended pods keep their containers, and so their output, until their row is forgotten, or until a node has more than these. Most print little. At worst each container has 40 MiB of output and what it wrote into its
- * own file system.
+ * Terminated pods retain their containers, and so their logs, until their record is deleted or the node has more such
+ * pods than this. Most log little. At worst, each container holds 40 MiB of logs plus its writable layer.
  */
 export const ENDED_PODS_KEPT_MAX = 500
 
-/** The pods that ended first, beyond the limit. Containers that outlive their pods do not count. */
+/**
+ * Returns the oldest terminated pods beyond the limit. Pods with retained containers (`keepContainers`) do not count.
+ */
 export const surplusPods = (
   { pods }: Pick<State, 'pods'>,
   found: readonly ContainerState[],
@@ -72,13 +77,16 @@ export const surplusPods = (
   return new Set(oldestFirst.slice(0, -ENDED_PODS_KEPT_MAX).map(({ id }) => id))
 }
 
-/** Users read why a batch did not complete, also when its pods were stopped for that. */
+/** Whether a stopped pod keeps its logs. Batches do, because users need to see why one did not complete. */
 export const keepsOutput = (state: State, { workload }: Pod): boolean => {
   const spec = state.workloads.get(workload)?.spec
   return spec?.kind === 'batch' || spec?.pod.keepContainers === true
 }
 
-/** Why a container without a pod actor is retained. `live`: its pod has not ended. `reuse`: the next pod of its slot takes it over. Null: it is removed. */
+/**
+ * Returns why a container without a pod actor is retained, or null if it is to be removed. `live`: its pod has not
+ * terminated. `reuse`: the next pod of its slot takes it over. `logs`: its logs stay readable.
+ */
 export const findRetention = (
   state: State,
   container: ContainerState,

@@ -1,4 +1,7 @@
-/** The agent's garbage collection of containers: tracks why ended pods retain theirs, and runs one sweep at a time when a reason lapses. */
+/**
+ * The agent's garbage collection of containers. Tracks why terminated pods retain their containers, and runs a sweep,
+ * one at a time, when a reason no longer applies.
+ */
 import type { NodeId, PodId } from '../../scheduler/index.ts'
 import type { ActorContext } from '../actor/actor.ts'
 import type { Consensus } from '../consensus/consensus.ts'
@@ -7,7 +10,7 @@ import type { ContainerState, Runtime } from '../runtime/runtime.ts'
 import { areContainersKept, holdersIn } from './assignments/holders.ts'
 import { type Fate, findRetention, type Sweep, surplusPods, sweepUp } from './sweep.ts'
 
-/** The agent passes these to `receive`. */
+/** The agent forwards these messages to `Sweeper.receive`. */
 export type SweepMessage =
   | ({ readonly type: 'agent/Listed' } & Pick<Sweep, 'found' | 'open'>)
   | { readonly type: 'agent/Swept'; readonly failures: readonly string[] }
@@ -34,17 +37,20 @@ const failed = (thrown: unknown): SweepMessage => ({ type: 'agent/Swept', failur
 
 export class Sweeper {
   readonly #deps: SweeperDeps
-  /** Ended pods whose containers are retained: for their logs until the row is deleted, or for the next pod of the slot. */
+  /**
+   * Terminated pods whose containers are retained: for their logs until the pod's record is deleted, or for the next
+   * pod of the slot.
+   */
   readonly #retained = { logs: new Set<PodId>(), reuse: new Set<PodId>() }
   #isSweeping = false
-  /** The next `followState` sweeps, and so does the end of a sweep that is in progress. */
+  /** Requests a sweep at the next `followState`, or when the sweep in progress finishes. */
   isDue = false
 
   constructor(deps: SweeperDeps) {
     this.#deps = deps
   }
 
-  /** Takes over the containers of a pod whose actor and row have both ended. */
+  /** Starts tracking the containers of a pod whose actor has stopped and whose record is terminal or deleted. */
   track(id: PodId): void {
     const state = this.#deps.consensus.state()
     const row = state.pods.get(id)
@@ -76,7 +82,7 @@ export class Sweeper {
     const { failures } = message
     this.#isSweeping = false
     if (failures.length > 0) {
-      ctx.log.warn('some containers could not be ended yet', { count: failures.length, first: failures[0] })
+      ctx.log.warn('failed to clean up some containers', { count: failures.length, first: failures[0] })
       this.isDue = true
       ctx.after(SWEEP_RETRY_MS, { type: 'agent/StateChanged' })
     } else if (this.isDue) this.sweep(ctx)

@@ -1,4 +1,7 @@
-/** The APIs that every node serves. A new one is a folder of its own and a line here. */
+/**
+ * The APIs ("dialects") that every node serves. A dialect translates one system's protocol to the shared operations in
+ * node/api/. To add one, create a folder and list it here.
+ */
 import type { DialectFactory } from '../api/dialect.ts'
 import { dockerDialect } from './docker/docker.ts'
 import { fleetDialect } from './fleet/fleet.ts'
@@ -9,7 +12,10 @@ import { mesosDialect } from './mesos/mesos.ts'
 import { metricsDialect } from './metrics/metrics.ts'
 import { nativeDialect } from './native/native.ts'
 
-/** The first one also answers requests that no API owns. Kubernetes comes before Docker, because it knows its clients on their common path. */
+/**
+ * The first dialect also handles requests that no dialect owns. Kubernetes precedes Docker, because it recognizes its
+ * own clients on the path that both use.
+ */
 export const DIALECTS: readonly [DialectFactory, ...DialectFactory[]] = [
   nativeDialect,
   mesosDialect,

@@ -1,4 +1,7 @@
-/** The settings of a workload's stored documents and labels that have no effect, for `tutti explain`. Loads a dialect's translation on first use. */
+/**
+ * Lists the settings in a workload's stored manifests and labels that have no effect, for `tutti explain`. Loads a
+ * dialect's translation on first use.
+ */
 import { reviewSiteLabels, type Workload } from '../../scheduler/index.ts'
 import { reviewManifest, type Translation } from '../api/manifests/shared-workload.ts'
 
@@ -9,7 +12,7 @@ const loadKubernetes = async (workload: Workload): Promise<Translation | undefin
   return CONTROLLERS.find(controller => controller.kind === kind)?.translation
 }
 
-/** By the name under which the manifests are stored. */
+/** The loaders, keyed by the dialect name under which a workload stores its manifest. */
 const TRANSLATIONS: Readonly<Record<string, (workload: Workload) => Promise<Translation | undefined>>> = {
   kubernetes: loadKubernetes,
   docker: async () => (await import('./docker/containers/documents/translation.ts')).CONTAINERS,
@@ -21,7 +24,7 @@ const TRANSLATIONS: Readonly<Record<string, (workload: Workload) => Promise<Tran
   mesos: async () => (await import('./mesos/tasks/translation.ts')).TASKS,
 }
 
-/** A sentence for each setting. */
+/** Returns one message for each ignored setting. */
 export const listIgnoredSettings = async (workload: Workload): Promise<readonly string[]> => {
   const { warnings, rejections } = reviewSiteLabels(workload.spec)
   const sentences = [...rejections.map(rejection => `The route denies requests: ${rejection}`), ...warnings]

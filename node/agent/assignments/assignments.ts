@@ -1,4 +1,4 @@
-/** From a pod's row and its workload's template to what a runtime is asked to run. Pure. */
+/** Builds the runtime's run request for a container from the pod's record and its workload's template. Pure. */
 import {
   asksForImagePort,
   type ContainerSpec,
@@ -16,10 +16,13 @@ import {
 import type { PodSandbox } from '../../runtime/pod-sandbox.ts'
 import type { ContainerKey, ContainerRun, PodKey } from '../../runtime/runtime.ts'
 
-/** `web.2`: how people name the pod. */
+/** The pod's display name, such as `web.2`. */
 export const podNameOf = (pod: Pod): string => `${pod.workload}.${pod.slot}`
 
-/** Containers that outlive their pod pass to the next one, under the id of the first. No two such pods live at the same time. */
+/**
+ * The pod id in the keys of a pod's containers. Retained containers (`keepContainers`) pass from one pod to the next
+ * and keep the id of the first pod. Two pods with the same key id are never live at the same time.
+ */
 export const keyIdOf = ({ id, resumes }: Pick<Pod, 'id' | 'resumes'>): PodId => resumes ?? id
 
 export const podKeyOf = (cluster: string, pod: Pod): PodKey => ({
@@ -34,15 +37,18 @@ export const keyOf = (cluster: string, pod: Pod, container: string): ContainerKe
   container,
 })
 
-/** Which pod on which machine. */
+/** The pod, its template and its node: the inputs of a run request. */
 export type RunSource = {
   readonly cluster: string
   readonly node: Node
   readonly pod: Pod
   readonly template: PodTemplate
-  /** The entry that made the workload: another one of its name is another one. */
+  /** The log index that created the workload. It distinguishes a recreated workload of the same name. */
   readonly workloadIndex: number
-  /** Its first container owns the network: it is from before pods had a sandbox, and gets none. */
+  /**
+   * True for a legacy pod that started before pods had a sandbox. Its first container owns the network, and it gets no
+   * sandbox.
+   */
   readonly lacksSandbox: boolean
   readonly isBatch: boolean
 }
@@ -60,9 +66,9 @@ export const runOf = (source: RunSource, spec: ContainerSpec): ContainerRun => {
       ports: pod.ports,
       ...addressesOf(template),
       ...(needsOwnNetwork(template) ? { hasOwnNetwork: true } : {}),
-      ...(lacksSandbox ? {} : { sandbox: sandboxOf(source) }),
+      ...(lacksSandbox ? {} : { sandbox: buildSandbox(source) }),
       ...(template.keepContainers ? { keepsContainers: true } : {}),
-      ...(takesImagePort(template) ? { takesImagePort: true } : {}),
+      ...(usesImagePort(template) ? { takesImagePort: true } : {}),
     },
     ...(isOneOff(template) && spec.role === undefined ? { awaitsClient: true } : {}),
     revision: `${pod.workload}/${workloadIndex}/${pod.generation}`,
@@ -70,11 +76,14 @@ export const runOf = (source: RunSource, spec: ContainerSpec): ContainerRun => {
   }
 }
 
-/** The first container to start publishes the ports of all, and a kept container cannot change its own. */
-const takesImagePort = ({ labels, containers, keepContainers }: PodTemplate): boolean =>
+/**
+ * Whether the pod uses the port that its image exposes. This requires a single container, because the first container
+ * to start publishes the ports of all, and no `keepContainers`, because a retained container cannot change its ports.
+ */
+const usesImagePort = ({ labels, containers, keepContainers }: PodTemplate): boolean =>
   asksForImagePort(labels) && containers.length === 1 && !keepContainers
 
-/** Containers that outlive their pod have none: the next one could not change them. */
+/** The pod's environment variables. Retained containers get none, because the next pod could not update them. */
 const podVariables = ({ node, pod, isBatch }: RunSource): Readonly<Record<string, string>> => ({
   TUTTI_POD: podNameOf(pod),
   TUTTI_POD_ID: pod.id,
@@ -93,21 +102,24 @@ const addressesOf = ({ containers }: PodTemplate): Pick<ContainerRun['pod'], 'ad
   return named.length === 0 ? {} : { addresses: Object.fromEntries(named) }
 }
 
-/** It has neighbours there, or ports that the machine is not to have. Sockets for commands are opened in the machine's. */
+/**
+ * Whether the pod needs a network namespace of its own: it joins named networks, or all its ports are internal. Never
+ * true with socket activation, whose sockets are opened in the host's namespace.
+ */
 const needsOwnNetwork = ({ containers, networks = [] }: PodTemplate): boolean => {
   const ports = containers.flatMap(container => container.ports)
   if (containers.some(({ socketActivation }) => socketActivation)) return false
   return networks.length > 0 || (ports.length > 0 && ports.every(({ internal }) => internal === true))
 }
 
-/** The one that people mean when they name the pod only. */
+/** The default container, used when a client names only the pod. */
 export const firstContainerOf = (containers: readonly ContainerSpec[]): string =>
   (containers.find(({ role }) => role === undefined) ?? containers[0])?.name ?? ''
 
-/** A host name has 63 characters at most (RFC 1035 §2.3.4), and the kernel takes 64. */
+/** A hostname has at most 63 characters (RFC 1035 §2.3.4). The kernel accepts 64. */
 const HOSTNAME_LENGTH_MAX = 63
 
-/** What programs learn as the name of their pod. The namespace of its workload is no part of it. */
+/** The pod name that its containers see. It excludes the workload's namespace. */
 export const ownNameOf = ({
   pod,
   template: { name },
@@ -117,16 +129,16 @@ export const ownNameOf = ({
 
 const CLUSTER_DOMAIN = 'svc.cluster.local'
 
-/** `db.shop.svc.cluster.local`: what stands behind the short name of its host. */
+/** The domain that follows the pod's short hostname, such as `db.shop.svc.cluster.local`. Null without a subdomain. */
 const domainOf = ({ pod, template: { subdomain } }: Pick<RunSource, 'pod' | 'template'>): string | null =>
   subdomain === undefined ? null : `${subdomain}.${namespaceOf(pod.workload)}.${CLUSTER_DOMAIN}`
 
-/** The kernel takes no longer one, so then it is the short one. */
+/** Returns the FQDN if the template requests it and it fits the kernel's limit, otherwise the short hostname. */
 export const hostnameOf = (source: Pick<RunSource, 'pod' | 'template' | 'node'>): string => {
   const [short, domain] = [shortHostnameOf(source), domainOf(source)]
-  const whole = `${short}.${domain}`
-  return source.template.fullHostname && domain !== null && whole.length <= HOSTNAME_LENGTH_MAX + 1
-    ? whole
+  const fqdn = `${short}.${domain}`
+  return source.template.fullHostname && domain !== null && fqdn.length <= HOSTNAME_LENGTH_MAX + 1
+    ? fqdn
     : short
 }
 
@@ -140,13 +152,16 @@ const shortHostnameOf = ({ pod, template, node }: Pick<RunSource, 'pod' | 'templ
     .replace(/^[.-]+/, '')
 }
 
-/** The node's DNS knows the workloads that the others name. */
+/**
+ * Selects the host aliases that map to IP addresses. The other aliases name workloads, which the node's DNS server
+ * resolves.
+ */
 const addressesIn = (aliases: PodTemplate['hostAliases'] = {}): Pick<PodSandbox, 'hostAliases'> => {
   const addresses = Object.entries(aliases).filter(([, address]) => isHostAddress(address))
   return addresses.length === 0 ? {} : { hostAliases: Object.fromEntries(addresses) }
 }
 
-/** By their names in the cluster, with the name of the workload among the aliases. */
+/** The pod's networks under their namespace-qualified names, with the workload's name added to the aliases. */
 export const namedNetworks = (
   { workload }: Pick<Pod, 'workload'>,
   { networks = [] }: Pick<PodTemplate, 'networks'>,
@@ -157,7 +172,7 @@ export const namedNetworks = (
     aliases: [...new Set([workload.replace(/^.*\//, ''), ...aliases])],
   }))
 
-const sandboxOf = (source: RunSource): PodSandbox => {
+const buildSandbox = (source: RunSource): PodSandbox => {
   const { pod, template } = source
   const { dns, hostAliases, hostNamespaces, networks, sharedPidNamespace, sysctls } = template
   const domain = domainOf(source)

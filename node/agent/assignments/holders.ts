@@ -1,12 +1,15 @@
-/** Which pod has containers that outlive their pods. The runtime knows them by the id of the first pod that had them. Pure. */
+/**
+ * Finds which pod owns retained containers (`keepContainers`), which outlive their pod. The runtime keys them by the id
+ * of the first pod that owned them. Pure.
+ */
 import { type Pod, type PodId, reusablePodOf, type State } from '../../../scheduler/index.ts'
 import type { ContainerState } from '../../runtime/runtime.ts'
 import { keyIdOf } from './assignments.ts'
 
-/** The newest pod with the containers of a key. */
+/** Returns the newest pod that owns the containers with this pod key. */
 export type HolderOf = (key: string) => Pod | undefined
 
-/** For several questions about one state. */
+/** Builds an index for repeated lookups in one state. */
 export const holdersIn = ({ pods }: Pick<State, 'pods'>): HolderOf => {
   const newest = new Map<string, Pod>()
   for (const pod of pods.values())
@@ -15,14 +18,17 @@ export const holdersIn = ({ pods }: Pick<State, 'pods'>): HolderOf => {
   return key => newest.get(key) ?? pods.get(key as PodId)
 }
 
-/** Whether the containers of an ended pod wait for the next one, or the next one has them already. */
+/** Whether a terminated pod's containers are retained for the next pod of its slot, or already belong to that pod. */
 export const areContainersKept = (state: State, pod: Pod): boolean => {
   const workload = state.workloads.get(pod.workload)
-  const keeper = workload === undefined ? null : reusablePodOf(state, workload, pod.slot)
-  return keeper !== null && keyIdOf(keeper) === keyIdOf(pod)
+  const owner = workload === undefined ? null : reusablePodOf(state, workload, pod.slot)
+  return owner !== null && keyIdOf(owner) === keyIdOf(pod)
 }
 
-/** Tells the containers of a pod. Their end before it was that of an earlier pod, which had them then. */
+/**
+ * Returns a predicate for the containers of a pod. It excludes exited runs that belong to an earlier owner of the same
+ * containers.
+ */
 export const isContainerOf = (
   { pods }: Pick<State, 'pods'>,
   pod: Pod,

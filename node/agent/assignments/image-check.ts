@@ -1,4 +1,4 @@
-/** Whether the HEALTHCHECK of a pod's image runs, and with which times. Pure. */
+/** Decides whether the HEALTHCHECK of a pod's image runs, and with which timing. Pure. */
 import {
   type HealthCheck,
   type HealthTimes,
@@ -13,7 +13,7 @@ import type { ImageHealth } from '../../runtime/runtime.ts'
 import type { PodHooks } from './pod-hooks.ts'
 
 export type ImageCheckPolicy = {
-  /** Null: the image's check does not run. */
+  /** Null if the image's check does not run. */
   readonly check: { readonly times: HealthTimes; readonly restarts: boolean } | null
   /** Another workload waits for the pod to be healthy. */
   readonly isRequired: boolean
@@ -22,7 +22,7 @@ export type ImageCheckPolicy = {
 /** `startIntervalMs`: the time between probes until the first success. A check that has it follows the schedule of Docker Engine. */
 export type TimedCheck = HealthCheck & { readonly startIntervalMs?: number }
 
-type Written = Pick<Workload, 'spec' | 'manifests'>
+type SpecVersion = Pick<Workload, 'spec' | 'manifests'>
 
 /** The defaults of Docker Engine (daemon/health.go). */
 const DEFAULTS = {
@@ -32,7 +32,7 @@ const DEFAULTS = {
   startIntervalMs: 5_000,
   threshold: 3,
 } as const satisfies Required<HealthTimes>
-/** The limit of all other checks. A timer overflows after 24 days. */
+/** The same limit as for all other health checks. A timer overflows after 24 days. */
 const DURATION_MS_MAX = 86_400_000
 
 /** A check that labels request (Compose files, `tutti run`) only reports a failure. A check that a dialect's hook requests restarts the container. */
@@ -43,21 +43,20 @@ export const findImageCheckPolicy = (
 ): ImageCheckPolicy => {
   const workload = workloads.get(name)
   if (workload === undefined) return { check: null, isRequired: false }
-  const written = findVersion(workload, generation)
-  const { labels = {} } = written.spec
+  const source = findVersion(workload, generation)
+  const { labels = {} } = source.spec
   const hasLabel = IMAGE_HEALTH_LABEL in labels
   const times = hasLabel
     ? readImageHealthLabels(labels)
-    : hooks.reduce<HealthTimes | null>(
-        (found, hook) => found ?? hook.imageCheckTimes?.(written) ?? null,
-        null,
-      )
+    : hooks.reduce<HealthTimes | null>((found, hook) => found ?? hook.imageCheckTimes?.(source) ?? null, null)
   const check = times && { times, restarts: !hasLabel }
   return { check, isRequired: isHealthRequired(labels) }
 }
 
-/** During an update, old pods keep the settings of their own version. */
-const findVersion = (workload: Workload, generation: number): Written => {
+/**
+ * Finds the workload version of a pod's generation: during an update, old pods keep the settings of their own version.
+ */
+const findVersion = (workload: Workload, generation: number): SpecVersion => {
   if (workload.resumed?.includes(generation)) return workload
   const { versions = [] } = workload
   return (
@@ -67,7 +66,7 @@ const findVersion = (workload: Workload, generation: number): Written => {
   )
 }
 
-/** Each time comes from the workload, else from the image, else from `DEFAULTS`. */
+/** Each timing value comes from the workload, else from the image, else from `DEFAULTS`. */
 export const buildImageCheck = (
   image: ImageHealth,
   { times, restarts }: NonNullable<ImageCheckPolicy['check']>,

@@ -1,4 +1,7 @@
-/** Which mounts follow their configs while the container runs. A mount with a `subPath` does not. Pure. */
+/**
+ * Decides which mounts are updated in a running container when their configs change. A mount with a `subPath` is never
+ * updated. Pure.
+ */
 import {
   type FileSource,
   hasLiveConfigs,
@@ -9,7 +12,7 @@ import {
 
 type ConfigFiles = Extract<FileSource, { readonly config: string }>
 
-/** Returns the mount's config references that have a `kind`. Empty: the mount never changes. */
+/** Returns the mount's config references that have a `kind`. The list is empty if the mount never changes. */
 export const liveConfigsOf = ({ source, subPath }: Mount): readonly ConfigFiles[] =>
   subPath === undefined
     ? ('projected' in source ? source.projected : [source]).filter(
@@ -17,7 +20,10 @@ export const liveConfigsOf = ({ source, subPath }: Mount): readonly ConfigFiles[
       )
     : []
 
-/** The pods of other workloads are replaced when a config changes. */
+/**
+ * Whether the pod's workload updates mounted configs in place. Other workloads replace their pods when a config
+ * changes.
+ */
 export const followsConfigs = (
   state: Pick<State, 'workloads'>,
   { workload }: Pick<Pod, 'workload'>,

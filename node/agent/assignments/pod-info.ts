@@ -1,4 +1,4 @@
-/** What a container may learn about its pod and its node, as text. Pure. */
+/** The downward API: values about its pod and node that a container can read as strings. Pure. */
 import {
   bareName,
   type ContainerSpec,
@@ -8,7 +8,7 @@ import {
 } from '../../../scheduler/index.ts'
 import { hostnameOf, ownNameOf, type RunSource } from './assignments.ts'
 
-/** Null: there is no such label. */
+/** Returns the value of a field such as `pod.name`, or null if the field or label does not exist. */
 export const podInfoOf = (
   info: PodInfo,
   source: RunSource,
@@ -25,11 +25,11 @@ export const podInfoOf = (
     'pod.slot': () => String(pod.slot),
     'pod.index': () => String(pod.slot - 1),
     'pod.hostname': () => hostnameOf(source),
-    'pod.labels': () => linesOf(template.labels),
+    'pod.labels': () => formatLabels(template.labels),
     'node.id': () => node.id,
     'node.name': () => node.name,
     'node.address': () => node.address,
-    'node.labels': () => linesOf(node.labels),
+    'node.labels': () => formatLabels(node.labels),
     'container.name': () => name,
     'container.cpuMillis': () => String(resources.cpuMillis),
     'container.memoryBytes': () => String(resources.memoryBytes),
@@ -37,8 +37,8 @@ export const podInfoOf = (
   return values[info]?.() ?? null
 }
 
-/** `app="web"`: the format of label files in the downward API. */
-const linesOf = (labels: Labels): string =>
+/** Formats labels as `app="web"` lines, like the label files of the downward API. */
+const formatLabels = (labels: Labels): string =>
   Object.entries(labels)
     .map(([key, value]) => `${key}=${JSON.stringify(value)}\n`)
     .sort()

@@ -1,4 +1,4 @@
-/** Reads the credentials for registries that a container names: configs or secrets in the `config.json` format of registry clients. */
+/** Reads a container's image pull credentials: configs or secrets in the `config.json` format of registry clients. */
 import { type Config, type ContainerSpec, registryConfigOfPod, type State } from '../../../scheduler/index.ts'
 import type { ContainerRun } from '../../runtime/runtime.ts'
 
@@ -9,10 +9,13 @@ export type ConfigSources = {
   }
 }
 
-/** The keys in the two types of image pull secrets, and the name of the file itself. */
+/** The keys that the two types of image pull secrets use, and the plain file name. */
 const KEYS = ['.dockerconfigjson', '.dockercfg', 'config.json']
 
-/** A missing one keeps no container from starting: the image may be here, or public. The reason of a failed pull names it. */
+/**
+ * Missing credentials do not block the start, because the image may be cached or public. If the pull fails, its error
+ * names them.
+ */
 export const registryConfigsOf = (
   workload: string,
   { registryCredentials = [] }: Pick<ContainerSpec, 'registryCredentials'>,

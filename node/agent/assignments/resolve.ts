@@ -1,4 +1,7 @@
-/** Looks up what a container gets from outside its image: configs, pod info, volumes. What it lacks is named. */
+/**
+ * Resolves what a container needs besides its image: configs, secrets, pod info and volumes. Reports the first
+ * dependency that is missing.
+ */
 import {
   type Config,
   type ConfigKind,
@@ -24,12 +27,15 @@ import { registryConfigsOf } from './registry-configs.ts'
 import { startVariables } from './start-variables.ts'
 import { expand, expandAll, type Variable, type Variables } from './variables.ts'
 
-/** Reads the values of a config, by their keys; those of a secret too. */
+/** Reads the values of a config or secret, by key. */
 export type ConfigReader = {
   open(config: Config & { readonly name: string }): Promise<ReadonlyMap<string, Uint8Array>>
 }
 
-/** `waits`: something is missing that may come. The reason names it, and never has a value. */
+/**
+ * `waits` means that a dependency is missing and may still appear. The reason names the dependency and never contains a
+ * value. `trouble` is the structured waiting reason.
+ */
 export type Assignment =
   | { readonly type: 'ready'; readonly run: ContainerRun }
   | { readonly type: 'waits'; readonly reason: string; readonly trouble?: Trouble }
@@ -43,7 +49,7 @@ export type Sources = {
 const FILE_MODE = 0o444
 const SECRET_FILE_MODE = 0o400
 
-/** Each start looks anew. */
+/** Builds the complete run request. Called before every start, so that each run gets current values. */
 export const resolveRun = async (
   source: RunSource,
   spec: ContainerSpec,
@@ -55,17 +61,17 @@ export const resolveRun = async (
   const hookVariables = podHooks.map(hook => hook.variables?.(source, spec, state))
   const plain = runOf(source, spec)
   const run: ContainerRun = { ...plain, env: Object.assign({}, ...hookVariables, plain.env) }
-  const lookUp = new LookUp(source, spec, sources)
-  const found = await variablesFrom(spec.envFrom ?? [], lookUp)
+  const resolver = new Resolver(source, spec, sources)
+  const found = await resolveEnv(spec.envFrom ?? [], resolver)
   const mounts: RunMount[] = []
-  for (const mount of spec.mounts ?? []) mounts.push(await mountOf(mount, lookUp))
+  for (const mount of spec.mounts ?? []) mounts.push(await buildMount(mount, resolver))
   mounts.push(...hookMounts)
   const registryConfigs = await registryConfigsOf(source.pod.workload, spec, sources)
   for (const hook of podHooks) {
     const text = hook.findMissing?.(source, spec, sources.state()) ?? null
-    if (text !== null) lookUp.missing.push({ text, trouble: { type: 'creation', text } })
+    if (text !== null) resolver.missing.push({ text, trouble: { type: 'creation', text } })
   }
-  const [missing] = lookUp.missing
+  const [missing] = resolver.missing
   if (missing !== undefined) {
     const { text, trouble } = missing
     return { type: 'waits', reason: `waits: ${text}`, ...(trouble === undefined ? {} : { trouble }) }
@@ -82,16 +88,16 @@ export const resolveRun = async (
   }
 }
 
-/** What one mount shows now, or a sentence about what it lacks. */
+/** Resolves the current content of one mount, or returns a message about what is missing. */
 export const resolveMount = async (
   source: RunSource,
   spec: ContainerSpec,
   mount: Mount,
   sources: Sources,
 ): Promise<RunMount | { readonly missing: string }> => {
-  const lookUp = new LookUp(source, spec, sources)
-  const resolved = await mountOf(mount, lookUp)
-  const [missing] = lookUp.missing
+  const resolver = new Resolver(source, spec, sources)
+  const resolved = await buildMount(mount, resolver)
+  const [missing] = resolver.missing
   return missing === undefined ? resolved : { missing: missing.text }
 }
 
@@ -105,13 +111,13 @@ const confinementOf = (
   return { confinement: { clusterRanges: network === undefined ? [] : [network.pods, network.services] } }
 }
 
-/** As a container names it. */
+/** A config or secret as a container's spec references it. */
 type Reference = { readonly config: string; readonly kind?: ConfigKind; readonly optional?: true }
 
 type Opened = { readonly isSecret: boolean; readonly values: ReadonlyMap<string, Uint8Array> }
 
-class LookUp {
-  /** Sentences about what has to come before the container can start. */
+class Resolver {
+  /** The missing dependencies that block the container's start. */
   readonly missing: { readonly text: string; readonly trouble?: Trouble }[] = []
   readonly source: RunSource
   readonly spec: ContainerSpec
@@ -124,7 +130,7 @@ class LookUp {
     this.#sources = sources
   }
 
-  /** Null: it is missing, which is told unless it is optional. */
+  /** Returns null if the config does not exist, and records it as missing unless it is optional. */
   async config(reference: Reference, isFile = false): Promise<Opened | null> {
     const { config: name, kind, optional } = reference
     const key = `${kind ?? ''}/${name}`
@@ -132,11 +138,11 @@ class LookUp {
     this.#opened.set(key, opening)
     const opened = await opening
     if (opened === null && optional !== true)
-      this.#lacks(`there is no ${kind ?? 'config or secret'} "${name}"`, reference, { isFile })
+      this.#addMissing(`there is no ${kind ?? 'config or secret'} "${name}"`, reference, { isFile })
     return opened
   }
 
-  #lacks(
+  #addMissing(
     text: string,
     { config, kind }: Reference,
     { isFile, ...key }: { readonly isFile: boolean; readonly key?: string },
@@ -162,11 +168,14 @@ class LookUp {
   value(reference: Reference, { isSecret, values }: Opened, key: string, isFile = false): Uint8Array | null {
     const value = values.get(key)
     if (value === undefined && reference.optional !== true)
-      this.#lacks(`${kindOf(isSecret)} "${reference.config}" has no key "${key}"`, reference, { isFile, key })
+      this.#addMissing(`${kindOf(isSecret)} "${reference.config}" has no key "${key}"`, reference, {
+        isFile,
+        key,
+      })
     return value ?? null
   }
 
-  /** Of the mount that makes the volume. Most have none. */
+  /** The options of the mount that created the volume. Most volumes have none. */
   volumeOptions(name: string): { readonly options?: VolumeOptions } {
     const spec = this.#sources.state().objects.get(volumeKey(name))?.spec
     return spec?.type === 'volume' && spec.options !== undefined ? { options: spec.options } : {}
@@ -189,21 +198,21 @@ class LookUp {
 const kindOf = (isSecret: boolean): string => (isSecret ? 'the secret' : 'the config')
 
 /** Later sources take precedence over earlier ones. */
-const variablesFrom = async (sources: readonly EnvSource[], lookUp: LookUp): Promise<Variables> => {
+const resolveEnv = async (sources: readonly EnvSource[], resolver: Resolver): Promise<Variables> => {
   const variables = new Map<string, Variable>()
   for (const source of sources) {
     if ('podInfo' in source) {
-      variables.set(source.name, { value: lookUp.podInfo(source.podInfo), isSecret: false })
+      variables.set(source.name, { value: resolver.podInfo(source.podInfo), isSecret: false })
       continue
     }
-    const opened = await lookUp.config(source)
+    const opened = await resolver.config(source)
     if (opened === null) continue
     const { isSecret, values } = opened
     const set = (name: string, key: string, bytes: Uint8Array): void => {
       const value = Buffer.from(bytes).toString()
       if (value.includes('\0'))
-        lookUp.missing.push({
-          text: `"${key}" of ${kindOf(isSecret)} "${source.config}" is no text, so it can only be mounted as a file`,
+        resolver.missing.push({
+          text: `"${key}" of ${kindOf(isSecret)} "${source.config}" is binary, so it can only be mounted as a file`,
         })
       variables.set(name, { value, isSecret })
     }
@@ -211,34 +220,37 @@ const variablesFrom = async (sources: readonly EnvSource[], lookUp: LookUp): Pro
       for (const [key, bytes] of values) set(`${source.prefix ?? ''}${key}`, key, bytes)
     else {
       const key = source.key ?? source.name
-      const bytes = lookUp.value(source, opened, key)
+      const bytes = resolver.value(source, opened, key)
       if (bytes !== null) set(source.name, key, bytes)
     }
   }
   return variables
 }
 
-/** Values of secrets, and what is made from them, stay out of the spec that engines show. */
+/**
+ * Applies the environment variables to the run. Secret values, and values derived from them, go to `secretEnv` and stay
+ * out of the spec that engines display.
+ */
 const withVariables = (
   run: ContainerRun,
   found: Variables,
   source: RunSource,
 ): Pick<ContainerRun, 'spec' | 'env' | 'secretEnv'> => {
   const { spec } = run
-  const below: Variables = new Map([
+  const inherited: Variables = new Map([
     ...(spec.expandVariables ? startVariables(source) : []),
-    ...Object.entries({ ...givenByRuntime(run), ...run.env }).map(
+    ...Object.entries({ ...runtimeVariables(run), ...run.env }).map(
       ([name, value]) => [name, { value, isSecret: false }] as const,
     ),
     ...found,
   ])
   const own: Variables = spec.expandVariables
-    ? expandAll(spec.env, below)
+    ? expandAll(spec.env, inherited)
     : new Map(Object.entries(spec.env).map(([name, value]) => [name, { value, isSecret: false }]))
-  const all: Variables = new Map([...below, ...own])
+  const all: Variables = new Map([...inherited, ...own])
   const inserted = { length: 0 }
-  const command = (words: readonly string[]): readonly string[] =>
-    spec.expandVariables ? words.map(word => expandWord(word, all, spec.name, inserted)) : words
+  const command = (args: readonly string[]): readonly string[] =>
+    spec.expandVariables ? args.map(arg => expandArg(arg, all, spec.name, inserted)) : args
   const secrets = [...new Map([...found, ...own])].filter(([, { isSecret }]) => isSecret)
   return {
     spec: {
@@ -260,78 +272,76 @@ const plainOf = (variables: Variables): Record<string, string> =>
   )
 
 /**
- * What runtimes add themselves, so that commands can name it. A command in the network of the machine listens on the port that was
- * reserved there.
+ * The variables that runtimes add themselves, so that commands can reference them. A host process on the host network
+ * listens on its reserved host port.
  */
-const givenByRuntime = (run: ContainerRun): Record<string, string> => ({
+const runtimeVariables = (run: ContainerRun): Record<string, string> => ({
   ...portVariables(run.ports, ({ container, host }) =>
     (run.spec.image === null && !run.pod.hasOwnNetwork) || container === 0 ? host : container,
   ),
   TUTTI_ADDRESS: run.address,
 })
 
-const expandWord = (
-  word: string,
+const expandArg = (
+  arg: string,
   variables: Variables,
   container: string,
   inserted: { length: number },
 ): string => {
-  const { value, isSecret } = expand(word, name => variables.get(name) ?? null, inserted)
+  const { value, isSecret } = expand(arg, name => variables.get(name) ?? null, inserted)
   if (!isSecret) return value
   throw new Failure('E_COMMAND_INVALID', {
-    message: `The command of ${container} has a secret in it.`,
-    why: `"${word}" would show its value in the list of processes and in the description of the container`,
+    message: `The command of ${container} contains a secret.`,
+    why: `"${arg}" would expose its value in the process list and in the container's description`,
     try: `sh -c with the variable, as in sh -c 'exec serve --password="$PASSWORD"', or a file`,
   })
 }
 
-const mountOf = async (mount: Mount, lookUp: LookUp): Promise<RunMount> => {
-  const { source, ...place } = mount
-  const { pod } = lookUp.source
+const buildMount = async (mount: Mount, resolver: Resolver): Promise<RunMount> => {
+  const { source, ...target } = mount
+  const { pod } = resolver.source
   if ('volume' in source) {
     const name = volumeNameOf(pod.workload, pod.slot, source)
-    return { ...place, source: { type: 'volume', name, ...lookUp.volumeOptions(name) } }
+    return { ...target, source: { type: 'volume', name, ...resolver.volumeOptions(name) } }
   }
   if ('emptyDir' in source) {
     const { emptyDir: name, ...inMemory } = source
-    return { ...place, source: { type: 'empty', name, ...inMemory } }
+    return { ...target, source: { type: 'empty', name, ...inMemory } }
   }
   if ('hostPath' in source) {
     const { hostPath: path, create } = source
-    return { ...place, source: { type: 'host', path, ...(create === undefined ? {} : { create }) } }
+    return { ...target, source: { type: 'host', path, ...(create === undefined ? {} : { create }) } }
   }
-  const live = lookUp.isLive(mount) ? ({ isLive: true } as const) : {}
+  const live = resolver.isLive(mount) ? ({ isLive: true } as const) : {}
   if ('projected' in source) {
     const files = new Map<string, MountedFile>()
     for (const one of source.projected)
-      for (const file of await filesFrom(one, lookUp)) files.set(file.name, file)
-    return { ...place, source: { type: 'files', files: [...files.values()], ...live } }
+      for (const file of await filesFrom(one, resolver)) files.set(file.name, file)
+    return { ...target, source: { type: 'files', files: [...files.values()], ...live } }
   }
   const user = 'config' in source ? source.user : undefined
-  const files = await filesFrom(source, lookUp)
-  return { ...place, source: { type: 'files', files, ...live, ...(user === undefined ? {} : { user }) } }
+  const files = await filesFrom(source, resolver)
+  return { ...target, source: { type: 'files', files, ...live, ...(user === undefined ? {} : { user }) } }
 }
 
-const filesFrom = async (source: FileSource, lookUp: LookUp): Promise<readonly MountedFile[]> =>
+const filesFrom = async (source: FileSource, resolver: Resolver): Promise<readonly MountedFile[]> =>
   'config' in source
-    ? await configFiles(source, lookUp)
+    ? await configFiles(source, resolver)
     : [
-        ...Object.entries(source.podInfo).map(([name, info]) => [name, lookUp.podInfo(info)] as const),
-        ...Object.entries(source.texts ?? {}).map(([name, text]) => [name, lookUp.expanded(text)] as const),
-      ].map(([name, text]) => fileOf(name, Buffer.from(text), FILE_MODE))
-
-const fileOf = (name: string, bytes: Uint8Array, mode: number): MountedFile => ({ name, bytes, mode })
+        ...Object.entries(source.podInfo).map(([name, info]) => [name, resolver.podInfo(info)] as const),
+        ...Object.entries(source.texts ?? {}).map(([name, text]) => [name, resolver.expanded(text)] as const),
+      ].map(([name, text]) => ({ name, bytes: Buffer.from(text), mode: FILE_MODE }))
 
 const configFiles = async (
   source: Extract<Mount['source'], { readonly config: string }>,
-  lookUp: LookUp,
+  resolver: Resolver,
 ): Promise<readonly MountedFile[]> => {
-  const opened = await lookUp.config(source, true)
+  const opened = await resolver.config(source, true)
   if (opened === null) return []
   const mode = source.mode ?? (opened.isSecret ? SECRET_FILE_MODE : FILE_MODE)
   const names = source.keys ?? Object.fromEntries([...opened.values.keys()].map(key => [key, key]))
   return Object.entries(names).flatMap(([key, name]) => {
-    const bytes = lookUp.value(source, opened, key, true)
-    return bytes === null ? [] : [fileOf(name, bytes, mode)]
+    const bytes = resolver.value(source, opened, key, true)
+    return bytes === null ? [] : [{ name, bytes, mode }]
   })
 }

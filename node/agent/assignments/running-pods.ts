@@ -1,4 +1,7 @@
-/** Changes running pods when their workloads say something new that replaces no pod: limits of kept containers, and networks. */
+/**
+ * Applies in-place updates to running pods: the resource limits of retained containers, and network membership. Neither
+ * change replaces a pod.
+ */
 import {
   compareText,
   type NodeId,
@@ -15,7 +18,7 @@ import type { Runtime } from '../../runtime/runtime.ts'
 import { keyOf, namedNetworks, podKeyOf } from './assignments.ts'
 import { revisionToRun } from './template.ts'
 
-/** `Part`: what the runtime must offer. */
+/** `Part` names the runtime method that is required. */
 type Deps<Part extends keyof Runtime> = {
   readonly self: NodeId
   readonly runtime: Pick<Runtime, Part>
@@ -27,20 +30,23 @@ type Deps<Part extends keyof Runtime> = {
 type Follower = { stop(): void }
 const NOTHING: Follower = { stop: () => undefined }
 
-/** After a failure. */
+/** The delay before a failed update is retried. */
 const RETRY_MS = 5_000
 
-/** Calls `attend` for each pod of the node after each change of the state. `known`: what it remembers of them, which ends with them. */
+/**
+ * Calls `visit` for each pod of this node after every state change. `known` is the caller's per-pod cache, from which
+ * the entries of departed pods are deleted.
+ */
 const follow = (
   { self, consensus }: Pick<Deps<never>, 'self' | 'consensus'>,
   known: Map<PodId, unknown>,
-  attend: (pod: Pod, state: State) => void,
+  visit: (pod: Pod, state: State) => void,
 ): Follower & { check(): void } => {
   let isStopped = false
   const check = (): void => {
     if (isStopped) return
     const state = consensus.state()
-    for (const pod of podsOfNode(state, self)) attend(pod, state)
+    for (const pod of podsOfNode(state, self)) visit(pod, state)
     for (const id of known.keys()) if (!state.podsByNode.get(self)?.has(id)) known.delete(id)
   }
   const unsubscribe = consensus.subscribe(check)
@@ -55,12 +61,15 @@ const follow = (
   }
 }
 
-/** Containers that outlive their pods are never replaced for new limits. */
+/**
+ * Updates the limits of retained containers (`keepContainers`) in place, because such containers are never replaced for
+ * new limits.
+ */
 export const followPodLimits = (deps: Deps<'adjust'>): Follower => {
   const { clock, log } = deps
   const { adjust } = deps.runtime
   if (adjust === undefined) return NOTHING
-  /** The template that the containers of a pod follow. */
+  /** The template whose limits were last applied to each pod. */
   const followed = new Map<PodId, object>()
 
   const change = async (pod: Pod, state: State): Promise<void> => {
@@ -69,7 +78,7 @@ export const followPodLimits = (deps: Deps<'adjust'>): Follower => {
     try {
       for (const spec of template.containers) await adjust(keyOf(state.cluster.id, pod, spec.name), spec)
     } catch (thrown) {
-      log.warn('limits of a pod not changed', { pod: pod.id, error: messageOf(thrown) })
+      log.warn('failed to update pod limits', { pod: pod.id, error: messageOf(thrown) })
       followed.delete(pod.id)
       clock.after(RETRY_MS, follower.check)
     }
@@ -79,42 +88,44 @@ export const followPodLimits = (deps: Deps<'adjust'>): Follower => {
     const workload = state.workloads.get(pod.workload)
     if (!workload?.spec.pod.keepContainers || workload.generation !== pod.generation) return
     const template = workload.spec.pod
-    const former = followed.get(pod.id)
-    if (former === template) return
+    const previous = followed.get(pod.id)
+    if (previous === template) return
     followed.set(pod.id, template)
-    // Its start reads the template. One that ran before this program may have missed a change.
-    if (former !== undefined || pod.state === 'running') void change(pod, state)
+    // A starting pod reads the template itself. A pod that was running before the daemon started may have missed a
+    // change.
+    if (previous !== undefined || pod.state === 'running') void change(pod, state)
   })
   return follower
 }
 
-/** After a failure the pod may be in any networks. */
+/** Marks a pod whose networks are unknown after a failed update. */
 const UNKNOWN = ''
 
 /**
- * Brings pods into the networks that their workloads join later, and out of those that they leave. Only for pods without an address of their
- * own: their engine knows names only within its networks. DNS does the same for all others.
+ * Connects running pods to the networks that their workloads join, and disconnects them from those they leave. Applies
+ * only to pods without their own IP address, because their engine resolves names only within its networks. Cluster DNS
+ * covers all other pods.
  */
 export const followPodNetworks = (deps: Deps<'joinNetworks'>): Follower => {
   const { consensus, clock, log } = deps
   const { joinNetworks } = deps.runtime
   if (joinNetworks === undefined) return NOTHING
-  /** The networks that a pod is in, as text, or is being brought into. */
+  /** Each pod's current or pending networks, as JSON. */
   const joined = new Map<PodId, string>()
-  let turn = Promise.resolve()
+  let queue = Promise.resolve()
 
   const networksOf = (pod: Pod) => {
     const template = revisionToRun(consensus.state(), pod)?.pod
     return template === undefined ? [] : namedNetworks(pod, template)
   }
 
-  const join = async (pod: Pod, text: string): Promise<void> => {
+  const join = async (pod: Pod, json: string): Promise<void> => {
     const cluster = consensus.state().cluster?.id
-    if (cluster === undefined || joined.get(pod.id) !== text) return
+    if (cluster === undefined || joined.get(pod.id) !== json) return
     try {
       await joinNetworks(podKeyOf(cluster, pod), networksOf(pod))
     } catch (thrown) {
-      log.warn('networks of a pod not changed', { pod: pod.id, error: messageOf(thrown) })
+      log.warn('failed to update pod networks', { pod: pod.id, error: messageOf(thrown) })
       joined.set(pod.id, UNKNOWN)
       clock.after(RETRY_MS, follower.check)
     }
@@ -122,11 +133,11 @@ export const followPodNetworks = (deps: Deps<'joinNetworks'>): Follower => {
 
   const follower = follow(deps, joined, pod => {
     if (pod.state !== 'running' || pod.address !== undefined) return
-    const text = JSON.stringify([...networksOf(pod)].sort((a, b) => compareText(a.name, b.name)))
-    // Most pods never are in one.
-    if (text === (joined.get(pod.id) ?? '[]')) return
-    joined.set(pod.id, text)
-    turn = turn.then(() => join(pod, text))
+    const json = JSON.stringify([...networksOf(pod)].sort((a, b) => compareText(a.name, b.name)))
+    // Most pods never join a network.
+    if (json === (joined.get(pod.id) ?? '[]')) return
+    joined.set(pod.id, json)
+    queue = queue.then(() => join(pod, json))
   })
   return follower
 }

@@ -1,10 +1,16 @@
-/** What commands, variables and files may name with `$(NAME)`, and what is known only when the container starts. Pure. */
+/**
+ * Variables whose values are known only when the container starts. Commands, environment variables and files reference
+ * them as `$(NAME)`. Pure.
+ */
 import { ADDRESS_VARIABLE, hasHostCommands } from '../../../scheduler/index.ts'
 import { POD_ADDRESS } from '../../runtime/pod-address.ts'
 import type { RunSource } from './assignments.ts'
 import type { Variables } from './variables.ts'
 
-/** Units in which programs ask how much their node has: `$(TUTTI_NODE_MEMORY_1Mi)`. The downward API allows no other divisors. */
+/**
+ * The units in which a container can read its node's capacity, as in `$(TUTTI_NODE_MEMORY_1Mi)`. The downward API
+ * allows no other divisors.
+ */
 const CPU_UNITS: Readonly<Record<string, number>> = { '1': 1_000, '1m': 1 }
 const MEMORY_UNITS: Readonly<Record<string, number>> = {
   '1': 1,

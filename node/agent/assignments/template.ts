@@ -1,4 +1,7 @@
-/** The template that a pod runs by: with the networks that its workload is in now, and with the names of plain containers. Pure. */
+/**
+ * Computes a pod's effective template: its revision, with the workload's current networks, and with the hostname and
+ * network alias that Docker gives a container. Pure.
+ */
 import {
   type ContainerSpec,
   namedNetworks,
@@ -12,7 +15,7 @@ import { rowId } from '../../encoding/row-id.ts'
 /** The short form of a container id. Docker Engine uses it as the container's hostname and as a network alias. */
 const SHORT_ID_LENGTH = 12
 
-/** Null: its workload is gone. */
+/** Returns null if the pod's workload was removed. */
 export const revisionToRun = (
   { workloads, cluster }: Pick<State, 'workloads' | 'cluster'>,
   { id, workload: name, generation }: Pick<Pod, 'id' | 'workload' | 'generation'>,
@@ -28,13 +31,13 @@ export const revisionToRun = (
     ...network,
     aliases: [...network.aliases, shortId],
   }))
-  // An empty list says that it has no network at all.
-  const isAlone = (workload.spec.networks ?? pod.networks)?.length === 0
+  // An empty list means that the pod has no network at all.
+  const isIsolated = (workload.spec.networks ?? pod.networks)?.length === 0
   const { networks: _, ...others } = pod
-  const joined = networks.length > 0 || isAlone ? { networks } : {}
+  const joined = networks.length > 0 || isIsolated ? { networks } : {}
   return { ...revision, pod: { ...others, ...hostname, ...joined } }
 }
 
-/** Undefined: the template has no such container. */
+/** Returns undefined if the template has no such container. */
 export const containerIn = (revision: Revision | null, name: string): ContainerSpec | undefined =>
   revision?.pod.containers.find(spec => spec.name === name)

@@ -1,17 +1,20 @@
 /** Expands `$(NAME)` in commands and environment variables. `$$(NAME)` is the literal `$(NAME)`, and unknown names stay as they are. Pure. */
 import { Failure } from '../../diagnostics/errors.ts'
 
-/** `secret`: whoever sees it must not see the text that it becomes part of. */
+/** `isSecret` is a taint: a string that includes a secret value becomes secret too. */
 export type Variable = { readonly value: string; readonly isSecret: boolean }
 
 export type Variables = ReadonlyMap<string, Variable>
 
 const REFERENCE = /\$\$|\$\(([^()]*)\)/g
 
-/** Linux starts no program with more (ARG_MAX). Without a limit, thirty variables that each double the last would exhaust the node's memory. */
+/**
+ * Linux's limit on arguments and environment (ARG_MAX). Without a limit, thirty variables that each double the previous
+ * one would exhaust the node's memory.
+ */
 const INSERTED_LENGTH_MAX = 2 * 1024 * 1024
 
-/** The characters that references have inserted so far. Texts that go to one program share it. */
+/** Counts the characters that references have inserted so far. All strings of one process share a counter. */
 type Inserted = { length: number }
 
 /** Throws E_COMMAND_INVALID when references insert too much. */
@@ -37,7 +40,10 @@ export const expand = (
   return { value, isSecret }
 }
 
-/** Variables may use each other, in any order. One that needs itself sees the reference as text. */
+/**
+ * Expands variables that may reference each other, in any order. A circular reference resolves to the value in
+ * `others`, or else stays literal.
+ */
 export const expandAll = (own: Readonly<Record<string, string>>, others: Variables): Variables => {
   const expanded = new Map<string, Variable>()
   const inserted: Inserted = { length: 0 }
@@ -46,7 +52,7 @@ export const expandAll = (own: Readonly<Record<string, string>>, others: Variabl
     const done = expanded.get(name)
     if (done !== undefined) return done
     const text = Object.hasOwn(own, name) ? own[name] : undefined
-    // `PATH: /opt/bin:$(PATH)` adds to what stands below.
+    // A self-reference such as `PATH: /opt/bin:$(PATH)` extends the inherited value.
     if (text === undefined || open.has(name)) return others.get(name) ?? null
     open.add(name)
     const variable = expand(text, lookUp, inserted)

@@ -1,13 +1,19 @@
-/** Which host ports a container met in use. The leader, told of them, finds another port or another node. Pure. */
+/**
+ * Determines which host ports were already in use when a container started. The node reports them, and the leader then
+ * picks another port or node. Pure.
+ */
 import type { PodPort } from '../../../scheduler/index.ts'
 import type { Failure } from '../../diagnostics/errors.ts'
 
-/** What has just ended may hold a port for a moment longer: the leader is told from this refusal on. */
+/**
+ * The number of port conflicts after which the leader is informed. A container that has just exited may hold its port a
+ * moment longer.
+ */
 export const REFUSALS_TOLD = 2
 
 /**
- * `8094/tcp`, and whatever else the failure says is taken (`node/runtime/ports-in-use.ts`). Of an E_PORT_IN_USE that doesn't say which one it is: all of
- * the pod.
+ * Returns the conflicting port, such as `8094/tcp`, and any other ports that the failure lists as taken
+ * (`node/runtime/ports-in-use.ts`). If the E_PORT_IN_USE failure names no port, returns all ports of the pod.
  */
 export const blockedPortsOf = ({ facts }: Failure, ports: readonly PodPort[]): readonly string[] => {
   const named = ports.filter(({ host }) => host === facts.port)

@@ -1,6 +1,6 @@
 /**
- * Watches one run of a container: first its postStart hook, then its startup check, then liveness and readiness side by side. It says
- * when the run must be replaced; its owner does that.
+ * Monitors one run of a container: first its postStart hook, then its startup check, then its liveness and readiness
+ * checks concurrently. It reports when the run must be restarted, and the container actor restarts it.
  */
 import {
   type ContainerSpec,
@@ -16,16 +16,16 @@ import type { Prober, ProbeTarget } from '../prober/prober.ts'
 import { type HookEvent, hookActor } from './hook.actor.ts'
 import { type ProbeEvent, probeActor } from './probe.actor.ts'
 
-/** What is known of a run by now. */
+/** The current health of a run. */
 export type RunHealth = {
-  /** What waits for the container may begin. */
+  /** True once the run has finished starting, so the containers that wait for it may start. */
   readonly hasStarted: boolean
   readonly health: Health
-  /** Null: it has no readiness check, so `health` decides. */
+  /** Null if the container has no readiness check. `health` then decides. */
   readonly isReady: boolean | null
-  /** What is wrong, for people. */
+  /** A human-readable description of the failing checks. */
   readonly text: string | null
-  /** The check that fails. */
+  /** The first failing check, as a structured reason. */
   readonly trouble?: Trouble | undefined
 }
 
@@ -42,7 +42,7 @@ type Kind = 'startup' | 'health' | 'readiness'
 type Probe = { readonly kind: Kind; readonly name: string; readonly check: HealthCheck }
 type ChecksMessage =
   | HookEvent
-  | { readonly type: 'checks/Told'; readonly probe: Probe; readonly event: ProbeEvent }
+  | { readonly type: 'checks/Probed'; readonly probe: Probe; readonly event: ProbeEvent }
 
 export type ChecksDeps = {
   readonly spec: ContainerSpec
@@ -51,11 +51,11 @@ export type ChecksDeps = {
   readonly startedAtMs: number
   readonly prober: Prober
   readonly owner: ActorRef<ChecksEvent>
-  /** Null: it has just been started. */
+  /** The last known health of an adopted run. Null if the run has just been started. */
   readonly before: RunBefore | null
 }
 
-/** What was known of this very run before this program started. */
+/** The last known health of a run that is already in progress, for example from before the daemon restarted. */
 export type RunBefore = Pick<RunHealth, 'health' | 'isReady'>
 
 /** A spec sets no timeout for the post-start hook. A command that has hung for an hour is not expected to finish. */
@@ -74,7 +74,7 @@ const livenessProbes = ({ health, extraHealth = {} }: ContainerSpec): readonly P
   ),
 ]
 
-/** Whether there is anything to watch. */
+/** Whether the container has any check or postStart hook. */
 const isWatched = (spec: ContainerSpec): boolean => livenessProbes(spec).length > 0 || isAwaited(spec)
 
 const delaysReadiness = (spec: ContainerSpec): boolean =>
@@ -83,11 +83,13 @@ const delaysReadiness = (spec: ContainerSpec): boolean =>
 const isChecked = (spec: ContainerSpec): boolean =>
   delaysReadiness(spec) || spec.readiness !== undefined || spec.startup !== undefined
 
-/** Whether a new run has to do something before it counts as ready. */
+/** Whether a new run must pass a check or finish a hook before it is ready. */
 const isAwaited = (spec: ContainerSpec): boolean => isChecked(spec) || spec.hooks?.postStart !== undefined
 
-/** Before the first answer. `before`: of a run that was taken over, so its hook has been. */
-const healthBefore = (spec: ContainerSpec, before: RunBefore | null): RunHealth => {
+/**
+ * The health before the first probe result. `before` is set for an adopted run, whose postStart hook has already run.
+ */
+const initialHealth = (spec: ContainerSpec, before: RunBefore | null): RunHealth => {
   const { readiness, startup } = spec
   const wasHealthy = before?.health === 'healthy'
   const isStarting = before === null ? isAwaited(spec) : isChecked(spec)
@@ -104,19 +106,19 @@ export const checksActor = (deps: ChecksDeps): Behavior<ChecksMessage> => {
   const { readiness, startup } = spec
   const liveness = livenessProbes(spec)
   const isHealthAwaited = delaysReadiness(spec)
-  let now = healthBefore(spec, deps.before)
+  let now = initialHealth(spec, deps.before)
   let hasBeenReady = now.health === 'healthy'
-  /** Both by the name of the probe. */
-  const texts = new Map<string, string>()
+  /** The messages and structured reasons of failing probes, both keyed by probe name. */
+  const messages = new Map<string, string>()
   const failing = new Map<string, Trouble>()
   /** The liveness probes that have not passed yet, or whose last verdict was `unhealthy`. */
   const unproven = new Set(now.health === 'healthy' ? [] : liveness.map(({ name }) => name))
   let startupProbe: ActorRef<never> | null = null
-  /** On the monotonic clock. */
+  /** The run's start time on the monotonic clock. */
   let runSinceMs = 0
 
-  const tell = (change: Partial<RunHealth>, mustEnd = false): void => {
-    const text = texts.size === 0 ? null : [...texts.values()].join('; ')
+  const publish = (change: Partial<RunHealth>, mustEnd = false): void => {
+    const text = messages.size === 0 ? null : [...messages.values()].join('; ')
     const [trouble] = failing.values()
     now = { ...now, ...change, text, trouble }
     owner.send({ type: 'checks/Changed', runtimeId, now, mustEnd })
@@ -124,12 +126,12 @@ export const checksActor = (deps: ChecksDeps): Behavior<ChecksMessage> => {
 
   const watch = (probe: Probe, ctx: ActorContext<ChecksMessage>): ActorRef<never> => {
     const { name, check } = probe
-    const told = {
+    const relay = {
       path: ctx.self.path,
-      send: (event: ProbeEvent) => ctx.self.send({ type: 'checks/Told', probe, event }),
+      send: (event: ProbeEvent) => ctx.self.send({ type: 'checks/Probed', probe, event }),
     }
     const ageMs = ctx.monotonicMs() - runSinceMs
-    return ctx.spawn(name, () => probeActor({ check, target, runtimeId, ageMs, prober, owner: told }))
+    return ctx.spawn(name, () => probeActor({ check, target, runtimeId, ageMs, prober, owner: relay }))
   }
 
   const begin = (ctx: ActorContext<ChecksMessage>): void => {
@@ -142,11 +144,14 @@ export const checksActor = (deps: ChecksDeps): Behavior<ChecksMessage> => {
     if (readiness !== undefined) watch({ kind: 'readiness', name: 'readiness', check: readiness }, ctx)
     if (now.hasStarted) return
     const isUnchecked = !isHealthAwaited && readiness === undefined
-    tell({ hasStarted: true, ...(isUnchecked ? { health: startup === undefined ? 'none' : 'healthy' } : {}) })
+    publish({
+      hasStarted: true,
+      ...(isUnchecked ? { health: startup === undefined ? 'none' : 'healthy' } : {}),
+    })
   }
 
   const passed = ({ kind, name }: Probe, ctx: ActorContext<ChecksMessage>): void => {
-    texts.delete(name)
+    messages.delete(name)
     failing.delete(name)
     unproven.delete(name)
     if (kind === 'startup') {
@@ -154,22 +159,22 @@ export const checksActor = (deps: ChecksDeps): Behavior<ChecksMessage> => {
       startupProbe = null
       return started(ctx)
     }
-    if (kind === 'health') return tell(unproven.size === 0 ? { health: 'healthy' } : {})
+    if (kind === 'health') return publish(unproven.size === 0 ? { health: 'healthy' } : {})
     hasBeenReady = true
-    tell({ isReady: true, ...(isHealthAwaited ? {} : { health: 'healthy' }) })
+    publish({ isReady: true, ...(isHealthAwaited ? {} : { health: 'healthy' }) })
   }
 
   const failed = ({ kind, name, check }: Probe, event: ProbeEvent & { readonly text: string }): void => {
     const isOver = event.verdict === 'unhealthy'
     failing.set(name, { type: kind, text: event.text })
-    texts.set(name, `${PREFIXES[kind][isOver ? 1 : 0]}: ${event.text}`)
+    messages.set(name, `${PREFIXES[kind][isOver ? 1 : 0]}: ${event.text}`)
     if (kind === 'readiness')
-      return tell({
+      return publish({
         isReady: false,
         ...(liveness.length === 0 && !hasBeenReady ? { health: 'starting' } : {}),
       })
     if (kind === 'health' && isOver) unproven.add(name)
-    tell(isOver ? { health: 'unhealthy' } : {}, isOver && check.onFailure !== 'report')
+    publish(isOver ? { health: 'unhealthy' } : {}, isOver && check.onFailure !== 'report')
   }
 
   return {
@@ -184,8 +189,8 @@ export const checksActor = (deps: ChecksDeps): Behavior<ChecksMessage> => {
     receive(message, ctx) {
       if (message.type === 'hook/Ended') {
         if (message.result.ok) return begin(ctx)
-        texts.set('startup', `postStart hook failed: ${message.result.text}`)
-        return tell({ health: 'unhealthy' }, true)
+        messages.set('startup', `postStart hook failed: ${message.result.text}`)
+        return publish({ health: 'unhealthy' }, true)
       }
       const { probe, event } = message
       if (event.verdict === 'healthy') passed(probe, ctx)
@@ -196,28 +201,31 @@ export const checksActor = (deps: ChecksDeps): Behavior<ChecksMessage> => {
 
 type RunChecksDeps = Pick<ChecksDeps, 'prober'> & {
   readonly key: ContainerKey
-  /** Null: nothing is checked. */
+  /** Null if the template is gone. Nothing is checked then. */
   readonly template: { readonly spec: ContainerSpec; imagePolicy(): ImageCheckPolicy } | null
 }
 
 const UNCHECKED_TEXT = 'runs without a health check, so service_healthy waits only until it has started'
 
-/** The checks of the run that is current. They rest while its processes are frozen. */
+/** Manages the checks of a container's current run. The checks are suspended while the container is paused. */
 export class RunChecks {
   readonly #deps: RunChecksDeps
   #current: ActorRef<never> | null = null
-  /** What the present checks were built from. */
+  /** The policy that the current checks were built from. */
   #policy: ImageCheckPolicy | null = null
   #count = 0
   #isProven = false
-  /** A check had found the last run ready. */
+  /** Whether the previous run passed a health or readiness check. */
   wasProven = false
 
   constructor(deps: RunChecksDeps) {
     this.#deps = deps
   }
 
-  /** Returns what is known before the first answer. Null: the template is gone, so nothing is checked. */
+  /**
+   * Starts the checks and returns the health before the first probe result. Returns null if the template is gone, so
+   * that nothing is checked.
+   */
   begin(run: ContainerState, before: RunBefore | null, ctx: Parent): RunHealth | null {
     const { key, template, prober } = this.#deps
     this.end(ctx)
@@ -226,13 +234,13 @@ export class RunChecks {
     const spec = withImageCheck(template.spec, run, this.#policy, before)
     if (!isWatched(spec)) {
       const text = this.#policy.isRequired ? UNCHECKED_TEXT : null
-      return { ...healthBefore(spec, before), health: 'none', text }
+      return { ...initialHealth(spec, before), health: 'none', text }
     }
     const { runtimeId, startedAtMs } = run
     const deps = { spec, target: { key, ...run.probe }, runtimeId, startedAtMs, prober, before }
     if (!run.isPaused)
       this.#current = ctx.spawn(`checks-${++this.#count}`, () => checksActor({ ...deps, owner: ctx.self }))
-    return healthBefore(spec, before)
+    return initialHealth(spec, before)
   }
 
   /** Whether the workload has changed its settings for the image's check. Such a change replaces no pod. */
@@ -241,7 +249,7 @@ export class RunChecks {
     return template?.spec.health === null && !isSame(this.#policy, template.imagePolicy())
   }
 
-  /** What is known of the present run. */
+  /** Records the health of the current run. */
   note({ health, isReady }: RunHealth): void {
     this.#isProven ||= health === 'healthy' || isReady === true
   }
@@ -255,7 +263,10 @@ export class RunChecks {
   }
 }
 
-/** A run that began without the image's check stays without it: no upgrade, and no unchanged file, takes a pod out of service. */
+/**
+ * Adds the image's HEALTHCHECK to the spec. A run that started without that check stays without it, so that neither an
+ * upgrade nor reapplying an unchanged file takes a pod out of service.
+ */
 const withImageCheck = (
   spec: ContainerSpec,
   { image }: ContainerState,

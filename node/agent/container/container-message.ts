@@ -1,4 +1,6 @@
-/** What the actor of a container is made with, what is said to it, and what it says to its pod. */
+/**
+ * The dependencies of a container actor, the messages that it receives, and the event that it sends to its pod actor.
+ */
 import type { ContainerSpec, RestartPolicy } from '../../../scheduler/index.ts'
 import type { ActorRef } from '../../actor/actor.ts'
 import type { ContainerKey, ContainerState, Runtime } from '../../runtime/runtime.ts'
@@ -9,44 +11,49 @@ import type { ContainerView } from './container-view.ts'
 import type { HaltEvent } from './halt.actor.ts'
 import type { LaunchDeps, LaunchEvent } from './launch.actor.ts'
 
-/** Told to the pod whenever anything a person could see has changed. */
+/** Sent to the pod actor whenever the container's visible status changes. */
 export type ContainerEvent = { readonly type: 'container/Changed'; readonly view: ContainerView }
 
 export type ContainerDeps = {
   readonly key: ContainerKey
-  /** Null when the template is gone: what runs is watched and stopped, but never started or checked. */
+  /**
+   * Null if the template is gone. A running container is then still watched and stopped, but never started or probed.
+   */
   readonly template: {
     readonly assign: LaunchDeps['assign']
     readonly spec: ContainerSpec
-    /** It may change. */
+    /** Returns the current restart policy, which may change while the pod runs. */
     readonly restart: () => RestartPolicy
-    /** It may change, too. */
+    /** Returns the current settings for the image's health check, which may also change. */
     readonly imagePolicy: () => ImageCheckPolicy
-    /** It outlives its pod, as it is: after a refused start only a client tries again. */
+    /**
+     * The container is retained unchanged beyond its pod (`keepContainers`). After a failed start, only a client
+     * retries it.
+     */
     readonly isKept: boolean
   } | null
   readonly runtime: Runtime
   readonly prober: Prober
   readonly owner: ActorRef<ContainerEvent>
   readonly stopGraceMs: number
-  /** What the replicated row says from before this program started. */
+  /** The status that the replicated state had for this container when the actor was created. */
   readonly before: ContainerView
 }
 
 export type ContainerMessage =
-  /** Once, first: what the runtime knows of it already, if anything. */
+  /** The first message, sent once. `found` is the existing container in the runtime, if any. */
   | { readonly type: 'container/Begin'; readonly found: ContainerState | null }
-  /** What the runtime knew at some moment after `asked` (the run that was current then). */
+  /** The result of a runtime listing. `runId` is the run that was current when the listing began. */
   | {
       readonly type: 'container/Audited'
-      readonly asked: string | null
+      readonly runId: string | null
       readonly found: ContainerState | null
     }
   | ContainerExited
   | { readonly type: 'container/Paused'; readonly isPaused: boolean }
-  /** Start a new run at once, because the one whose network it shares is a new one. */
+  /** Restart now, because the container whose network namespace this one shares has restarted. */
   | { readonly type: 'container/Recycle' }
-  /** What it waits for may be there: the engine, or a config. */
+  /** Retry now, because the engine or a missing config may have become available. */
   | { readonly type: 'container/TryNow' }
   /** The settings for the image's health check may have changed. */
   | { readonly type: 'container/Recheck' }
@@ -64,5 +71,5 @@ export type ContainerExited = {
 }
 
 type PrivateMessage =
-  | { readonly type: 'container/Due'; readonly turn: number }
+  | { readonly type: 'container/Due'; readonly epoch: number }
   | { readonly type: 'container/Settled'; readonly runtimeId: string }

@@ -1,6 +1,7 @@
 /**
- * The status of one container across its runs, and what follows an exit or a failed start: a retry with backoff, or a final phase.
- * It calls nothing outside. The container's actor owns it, and carries out the transitions that it returns.
+ * The status of one container across its runs. Decides what follows an exit or a failed start: a retry with backoff, or
+ * a final phase. It performs no IO. The container actor owns the record and carries out the transitions that it
+ * returns.
  */
 import { failureOf } from '../../diagnostics/errors.ts'
 import type { ContainerRun, ContainerState, RunEnd } from '../../runtime/runtime.ts'
@@ -18,9 +19,9 @@ export class ContainerRecord {
   reason: string | null = null
   run: ContainerState | null = null
   health: RunHealth = { hasStarted: false, health: 'unknown', isReady: null, text: null }
-  /** How the last run exited, or a remark on the current one. Shown until a run is stable. */
+  /** How the last run exited, or a notice about the current run. Displayed until a run is stable. */
   fault: string | null = null
-  /** Why the last start failed. Shown until a start succeeds. */
+  /** Why the last start failed. Displayed until a start succeeds. */
   startError: string | null = null
   trouble: ContainerView['trouble']
   restarts: number
@@ -59,7 +60,8 @@ export class ContainerRecord {
       exitCode: this.#exitCode,
       ...this.health,
       restarts: this.restarts,
-      // An init container may have waited for a database, which is no fault of its pod.
+      // An init container may have failed while it waited for a database. Once it succeeds, those failures do not count
+      // against the pod.
       failures: this.phase === 'done' ? 0 : this.#failures,
       wasProven,
       blockedPorts: this.#blockedPorts,
@@ -74,7 +76,8 @@ export class ContainerRecord {
 
   take(run: ContainerState): void {
     this.run = run
-    // A listing may report the start time less precisely than the start did.
+    // Keep the recorded start time of an adopted run, because a listing may report it less precisely than the start
+    // did.
     if (this.#startedAtMs === null || run.runtimeId !== this.#before.runtimeId)
       this.#startedAtMs = run.startedAtMs
   }
@@ -119,14 +122,15 @@ export class ContainerRecord {
     const template = this.#template
     const failure = failureOf(thrown)
     const created = refusedRunOf(failure)
-    const why = created?.words ?? refusalText(failure)
+    const why = created?.message ?? refusalText(failure)
     this.trouble = troubleOf(failure)
     if (failure.code === 'E_RUNTIME_UNAVAILABLE') return this.retryEngine('waiting', why)
     if (failure.code === 'E_PORT_IN_USE') {
       const isBlocked = ++this.#portConflicts >= REFUSALS_TOLD
       if (isBlocked) this.#blockedPorts = blockedPortsOf(failure, run?.pod.ports ?? [])
       const isFixedPort = template?.isKept === true && template.spec.ports.some(({ host }) => host !== null)
-      // Not the container's fault, so it costs no attempt where the leader can find another port or node.
+      // A port conflict is not the container's fault, so it uses up no attempt if the leader can pick another port or
+      // node.
       if (!(isFixedPort && isBlocked)) return this.#retryStart(why, engineDelayMs(this.#portConflicts - 1))
     }
     if (!template?.isKept && !isFinalRefusal(template?.restart() ?? null, failure.code, this.#failures))
@@ -137,12 +141,12 @@ export class ContainerRecord {
     return { phase: 'failed', reason: why }
   }
 
-  /** A failure of the engine has its own backoff, and costs the container no attempt. */
+  /** An engine failure has its own backoff and uses up none of the container's attempts. */
   retryEngine(phase: ContainerPhase, reason: string): Transition {
     return { phase, reason, retryAfterMs: engineDelayMs(this.#engineRetries++) }
   }
 
-  /** Returns the backoff before the next attempt. */
+  /** Counts a failure and returns the backoff before the next attempt. */
   #countFailure(): number {
     const earlier = this.#failures++
     return this.#template === null ? 0 : restartDelayMs(this.#template.restart(), earlier)

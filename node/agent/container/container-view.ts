@@ -1,4 +1,7 @@
-/** What a container's actor tells its pod, and how the views of all containers make the pod's report. Pure. */
+/**
+ * The status ("view") that a container actor sends to its pod actor, and how the views of all containers combine into
+ * the pod's status report. Pure.
+ */
 import {
   type ContainerStatus,
   canTransition,
@@ -12,8 +15,8 @@ import {
 import type { ContainerState } from '../../runtime/runtime.ts'
 
 /**
- * `waiting`: not begun, or the engine is away. `delayed`: ended or refused, and due again later. `done`, `failed`
- * and `stopped` are final.
+ * `waiting`: not started yet, or the engine is unavailable. `delayed`: in backoff after an exit or a failed start.
+ * `done`, `failed` and `stopped` are final.
  */
 export type ContainerPhase =
   | 'waiting'
@@ -34,33 +37,35 @@ export type ContainerView = {
   readonly exitCode: number | null
   readonly health: Health
   readonly restarts: number
-  /** How often in a row it did not start or did not stay up, since it last ran well. */
+  /** Consecutive failed starts and exits since the last stable run. */
   readonly failures: number
-  /** A check had found the run before this one ready. */
+  /** The previous run passed a health or readiness check. */
   readonly wasProven?: boolean
-  /** `8094/tcp`: host ports that another program holds, and that it needs to start. */
+  /** Host ports such as `8094/tcp` that the container needs and another process holds. */
   readonly blockedPorts: readonly string[]
-  /** A sentence without the container's name, or null when all is well. */
+  /** A status message without the container's name. Null if nothing is wrong. */
   readonly reason: string | null
-  /** It was up once, so what waits for it may begin. */
+  /** The container has finished starting at least once, so the containers that wait for it may start. */
   readonly hasStarted: boolean
-  /** Null: `health` decides. */
+  /** Null if the container has no readiness check. `health` then decides. */
   readonly isReady: boolean | null
-  /** Of the run that `runtimeId` names. */
+  /** The start time of the run that `runtimeId` names. */
   readonly startedAtMs: number | null
   readonly endedAtMs: number | null
   readonly outOfMemory: boolean
-  /** As in the status. */
+  /** The structured reason why the container waits or fails a check. See `ContainerStatus`. */
   readonly trouble?: Trouble | undefined
-  /** A client has frozen its processes. */
+  /** A client has paused the container. */
   readonly isPaused?: boolean
-  /** The pod's own, as the runtime says. Absent: it has none, or does not run. */
+  /**
+   * The pod's own IP address, as the runtime reports it. Absent if the pod has none, or the container is not running.
+   */
   readonly address?: string
-  /** As in the status. */
+  /** The ports that the image exposes. See `ContainerStatus`. */
   readonly exposedPorts?: readonly number[]
 }
 
-/** What the runtime says of the present run. */
+/** The view's fields that come from the runtime's state of the current run. */
 export const runFactsOf = (
   run: ContainerState | null,
 ): Pick<ContainerView, 'isPaused' | 'address' | 'exposedPorts'> => ({
@@ -69,7 +74,7 @@ export const runFactsOf = (
   ...(run?.image?.exposedPorts === undefined ? {} : { exposedPorts: run.image.exposedPorts }),
 })
 
-/** What the replicated row says of a container from before this program started. */
+/** Restores a container's view from the pod's replicated record, for example after a daemon restart. */
 export const viewBefore = (
   pod: Pod,
   name: string,
@@ -84,7 +89,7 @@ export const viewBefore = (
     runtimeId: status?.runtimeId ?? null,
     exitCode: null,
     health: pod.health,
-    // Older rows count per pod only: the first container carries that on.
+    // Older records count restarts per pod only. The first container inherits that count.
     restarts: (status?.restarts ?? 0) + (isFirst ? Math.max(0, pod.restarts - countedRestarts) : 0),
     failures: 0,
     blockedPorts: [],
@@ -100,30 +105,36 @@ export const viewBefore = (
 export const isFinal = ({ phase }: Pick<ContainerView, 'phase'>): boolean =>
   phase === 'done' || phase === 'failed' || phase === 'stopped'
 
-/** The later of two states: a pod's state never goes back, whatever its containers do. */
+/** Returns the later of two states. A pod's state only moves forward, whatever its containers do. */
 export const laterState = (one: PodState, other: PodState): PodState =>
   canTransition(one, other, 'node') ? other : one
 
-/** How far the pod has come, seen from its containers alone: running when all have been, else as far as the best. */
+/**
+ * Derives the pod's state from its containers: `running` once all have run, otherwise the state of the most advanced
+ * one.
+ */
 export const stateOf = (views: readonly ContainerView[]): PodState => {
   const hasRun = (view: ContainerView) =>
-    view.phase !== 'waiting' && view.phase !== 'preparing' && view.phase !== 'starting' && !isRefused(view)
+    view.phase !== 'waiting' &&
+    view.phase !== 'preparing' &&
+    view.phase !== 'starting' &&
+    !failedToStart(view)
   if (views.every(hasRun)) return 'running'
-  if (views.some(view => view.phase === 'starting' || isRefused(view) || hasRun(view))) return 'starting'
+  if (views.some(view => view.phase === 'starting' || failedToStart(view) || hasRun(view))) return 'starting'
   return views.some(view => view.phase === 'preparing') ? 'preparing' : 'assigned'
 }
 
-/** A refused start leaves no run behind: the pod is still on its way. */
-const isRefused = (view: ContainerView): boolean => view.phase === 'delayed' && view.runtimeId === null
+/** Whether the last start failed. A failed start leaves no run behind, so the pod is still starting. */
+const failedToStart = (view: ContainerView): boolean => view.phase === 'delayed' && view.runtimeId === null
 
-/** The worst of the containers' health; `none` when nothing is checked and everything runs. */
+/** The worst health among the containers. It is `none` if all containers run and none has a check. */
 export const healthOf = (views: readonly ContainerView[]): Health => {
   const order: readonly Health[] = ['unhealthy', 'unknown', 'starting', 'healthy', 'none']
   return order.find(health => views.some(view => view.health === health)) ?? 'unknown'
 }
 
-/** Whether it keeps its pod from being ready. Init containers that have ended do not. */
-const isHindrance = (view: ContainerView): boolean => view.phase !== 'done' && !isServing(view)
+/** Whether the container keeps its pod from being ready. Completed init containers do not. */
+const blocksReadiness = (view: ContainerView): boolean => view.phase !== 'done' && !isServing(view)
 
 const isServing = ({ phase, health, isReady }: ContainerView): boolean =>
   phase === 'running' && (health === 'healthy' || health === 'none') && isReady !== false
@@ -145,23 +156,29 @@ export const statusOf = (view: ContainerView, all: readonly ContainerView[] = [v
   ...(view.exposedPorts === undefined ? {} : { exposedPorts: view.exposedPorts }),
 })
 
-/** What ended a run is no trouble of a container that has ended. */
+/**
+ * The structured waiting reason with a truncated message, and `refusedFor`: whether the image or the command made the
+ * start fail.
+ */
 const troubleOf = ({ trouble }: ContainerView): Pick<ContainerStatus, 'trouble' | 'refusedFor'> => {
   if (trouble === undefined) return {}
-  const isShort = 'text' in trouble && trouble.text.length > REASON_LENGTH_MAX
-  const told = isShort ? { ...trouble, text: shortened(trouble.text) ?? '' } : trouble
+  const isTooLong = 'text' in trouble && trouble.text.length > REASON_LENGTH_MAX
+  const reported = isTooLong ? { ...trouble, text: truncate(trouble.text) ?? '' } : trouble
   const refusedFor = trouble.type.startsWith('image')
     ? 'image'
     : trouble.type === 'command'
       ? 'command'
       : null
-  return { trouble: told, ...(refusedFor === null ? {} : { refusedFor }) }
+  return { trouble: reported, ...(refusedFor === null ? {} : { refusedFor }) }
 }
 
-/** Without a readiness check it is as ready as its pod, unless that waits for another container. */
+/**
+ * A container without a readiness check is as ready as its pod, so `ready` is omitted unless the pod waits for another
+ * container.
+ */
 const readyOf = (view: ContainerView, all: readonly ContainerView[]): Pick<ContainerStatus, 'ready'> => {
   if (view.isReady !== null) return { ready: view.isReady && view.phase === 'running' }
-  return isServing(view) && all.some(isHindrance) ? { ready: true } : {}
+  return isServing(view) && all.some(blocksReadiness) ? { ready: true } : {}
 }
 
 const runStateOf = (view: ContainerView): ContainerStatus['state'] => {
@@ -171,18 +188,21 @@ const runStateOf = (view: ContainerView): ContainerStatus['state'] => {
   return view.exitCode === null ? 'waiting' : 'exited'
 }
 
-/** Engines and commands may say a lot, and every report is part of the log. */
+/** Output of engines and commands can be long, and every report is stored in the Raft log. */
 const REASON_LENGTH_MAX = 1_000
 
-const shortened = (text: string | null): string | null =>
+const truncate = (text: string | null): string | null =>
   text === null || text.length <= REASON_LENGTH_MAX ? text : `${text.slice(0, REASON_LENGTH_MAX - 1)}…`
 
-/** The sentences of all containers; named where there are several. */
+/**
+ * Joins the status messages of all containers. In a pod with several containers, each message starts with the
+ * container's name.
+ */
 export const reasonOf = (views: readonly ContainerView[]): string | null => {
-  const sentences = views.flatMap(view =>
+  const messages = views.flatMap(view =>
     view.reason === null ? [] : [views.length === 1 ? view.reason : `${view.name}: ${view.reason}`],
   )
-  return sentences.length === 0 ? null : sentences.join('; ')
+  return messages.length === 0 ? null : messages.join('; ')
 }
 
 export const reportOf = (
@@ -193,25 +213,19 @@ export const reportOf = (
   state: pod.state,
   health: healthOf(views),
   restarts: views.reduce((sum, view) => sum + view.restarts, 0),
-  reason: shortened(pod.reason ?? reasonOf(views)),
+  reason: truncate(pod.reason ?? reasonOf(views)),
   containers: views.map(view => statusOf(view, views)),
-  ...failuresOf(views),
-  ...blockedPortsOf(views),
-  ...addressOf(views),
+  ...optionalFields(views),
 })
 
-/** Left out when there are none, as everywhere in the log. */
-const failuresOf = (views: readonly ContainerView[]): Pick<PodReport, 'failures'> => {
+/** Empty fields are omitted, as everywhere in the Raft log. */
+const optionalFields = (views: readonly ContainerView[]): Partial<PodReport> => {
   const failures = Math.max(0, ...views.map(view => view.failures))
-  return failures === 0 ? {} : { failures }
-}
-
-const addressOf = (views: readonly ContainerView[]): Pick<PodReport, 'address'> => {
   const address = views.find(view => view.address !== undefined)?.address
-  return address === undefined ? {} : { address }
-}
-
-const blockedPortsOf = (views: readonly ContainerView[]): Pick<PodReport, 'blockedPorts'> => {
   const blockedPorts = [...new Set(views.flatMap(view => view.blockedPorts))]
-  return blockedPorts.length === 0 ? {} : { blockedPorts }
+  return {
+    ...(failures === 0 ? {} : { failures }),
+    ...(blockedPorts.length === 0 ? {} : { blockedPorts }),
+    ...(address === undefined ? {} : { address }),
+  }
 }

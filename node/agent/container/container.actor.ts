@@ -1,6 +1,7 @@
 /**
- * One container of one pod: prepares, starts, watches, restarts and stops it. One runtime call at a time; what is
- * wanted meanwhile (`isStopping`) is obeyed when the call has answered, so that nothing is left running behind.
+ * The actor for one container of a pod: it prepares, starts, monitors, restarts and stops the container. It makes one
+ * runtime call at a time. A stop that is requested during a call (`isStopping`) takes effect when the call returns, so
+ * that no container is leaked.
  */
 import type { ActorContext, ActorRef, Behavior } from '../../actor/actor.ts'
 import { failureOf, unreachable } from '../../diagnostics/errors.ts'
@@ -16,7 +17,10 @@ import { exitText } from './reasons.ts'
 type Context = ActorContext<ContainerMessage>
 type Exit = Pick<ContainerState, 'exitCode' | 'outOfMemory'>
 
-/** What it waits for is told when it changes; keys of secrets are not. */
+/**
+ * The poll interval for a missing dependency. A changed config triggers a retry at once, but the arrival of a secret's
+ * decryption key does not.
+ */
 const OBJECTS_RETRY_MS = 10_000
 
 export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> => {
@@ -25,16 +29,16 @@ export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> 
   let isStopping = false
   let isRemoved = false
   let { stopGraceMs } = deps
-  /** A runtime call is under way. */
+  /** A runtime call is in flight. */
   let isBusy = false
-  /** Grows with each wait, so that a timer of a former one is ignored. */
-  let turn = 0
+  /** Incremented for each timer, so that stale timers are ignored. */
+  let epoch = 0
   let launching: ActorRef<LaunchMessage> | null = null
   const checks = new RunChecks({ key, prober, template })
   let halting: { readonly ref: ActorRef<HaltMessage>; readonly then: 'restart' | 'stopped' } | null = null
-  /** Names its children. */
+  /** A counter for unique names of child actors. */
   let childCount = 0
-  /** An exit that was told before the start's own answer arrived. */
+  /** An exit event that arrived before the start call returned. */
   let earlyExit: ContainerExited | null = null
 
   const enter = (phase: ContainerPhase, reason: string | null): void => {
@@ -52,12 +56,12 @@ export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> 
   const steadyRun = (): ContainerState | null => (record.phase === 'running' && !isBusy ? record.run : null)
 
   const waitFor = (delayMs: number, ctx: Context): void => {
-    ctx.after(delayMs, { type: 'container/Due', turn: ++turn })
+    ctx.after(delayMs, { type: 'container/Due', epoch: ++epoch })
   }
 
   const begin = (ctx: Context): void => {
     if (template === null) return enter('failed', 'its workload was removed before it was started')
-    turn++
+    epoch++
     isBusy = true
     earlyExit = null
     const { assign } = template
@@ -71,7 +75,7 @@ export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> 
     enter(next, text ?? record.startError ?? record.fault)
   }
 
-  /** A stop that was asked for meanwhile comes before anything else. */
+  /** Handles the result of a launch. A stop that was requested meanwhile takes precedence. */
   const launched = ({ result, run }: LaunchEvent & { type: 'launch/Ended' }, ctx: Context): void => {
     isBusy = false
     launching = null
@@ -82,22 +86,26 @@ export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> 
     follow({ phase: 'waiting', reason: result.reason, retryAfterMs: OBJECTS_RETRY_MS }, ctx)
   }
 
-  /** Once it has started, what waits for it does not wait again. */
-  const learn = ({ hasStarted, ...health }: RunHealth): void => {
+  /**
+   * Records the run's health. `hasStarted` stays true once set, so dependent containers do not wait again after a
+   * restart.
+   */
+  const recordHealth = ({ hasStarted, ...health }: RunHealth): void => {
     record.health = { ...health, hasStarted: record.health.hasStarted || hasStarted }
     checks.note(record.health)
   }
 
-  const runs = (state: ContainerState, isAdopted: boolean, ctx: Context): void => {
+  const onRunning = (state: ContainerState, isAdopted: boolean, ctx: Context): void => {
     record.noteRunning(state)
     beginChecks(state, isAdopted ? deps.before : null, ctx)
     settleLater(state.runtimeId, ctx)
   }
 
   const beginChecks = (run: ContainerState, before: RunBefore | null, ctx: Context): void => {
-    // Without a template nobody checks it, so what was found out last stands: an update may leave it here for long.
+    // Without a template nothing probes the container, so the last known health stays. An update may leave the pod here
+    // for a long time.
     const { hasStarted, health, isReady } = deps.before
-    learn(checks.begin(run, before, ctx) ?? { hasStarted, health, isReady, text: null })
+    recordHealth(checks.begin(run, before, ctx) ?? { hasStarted, health, isReady, text: null })
     enter('running', record.fault ?? record.health.text)
   }
 
@@ -116,8 +124,8 @@ export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> 
   }
 
   const settleLater = (runtimeId: string, ctx: Context): void => {
-    const wellMs = template?.restart().backoffMsMax ?? 0
-    if (wellMs > 0) ctx.after(wellMs, { type: 'container/Settled', runtimeId })
+    const stableMs = template?.restart().backoffMsMax ?? 0
+    if (stableMs > 0) ctx.after(stableMs, { type: 'container/Settled', runtimeId })
   }
 
   const settled = (runtimeId: string, ctx: Context): void => {
@@ -137,7 +145,7 @@ export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> 
     }
   }
 
-  /** It ended by itself. */
+  /** Handles a container that exited on its own. */
   const exitedWith = (exit: Exit, ctx: Context): void => {
     record.outOfMemory = exit.outOfMemory
     ended(exit.exitCode, exitText(exit.exitCode, exit.outOfMemory), ctx)
@@ -156,9 +164,9 @@ export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> 
         ? { hook, target: { key, ...run.probe } }
         : null
     endChecks(ctx)
-    turn++
+    epoch++
     isBusy = true
-    // Who wanted the stop says why; what was wrong before is no reason any more.
+    // Clear the earlier failure reason: the requester of the stop supplies the reason now.
     if (then === 'stopped') enter('stopping', phase === 'stopping' ? reason : null)
     const options = { preStop, graceMs: stopGraceMs, isRemoved: then === 'stopped' && isRemoved }
     const create = () => haltActor({ key, runtime, prober, ...options, owner: ctx.self })
@@ -168,7 +176,7 @@ export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> 
 
   const checked = ({ runtimeId, now: next, mustEnd }: ChecksEvent, ctx: Context): void => {
     if (runtimeId !== steadyRun()?.runtimeId) return
-    learn(next)
+    recordHealth(next)
     enter('running', next.text ?? record.fault)
     if (mustEnd) halt('restart', ctx)
   }
@@ -182,7 +190,8 @@ export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> 
       record.noteStopped(isRemoved ? null : end, ctx.wallMs())
       return enter('stopped', null)
     }
-    // Whatever the code was, the run was ended because it was not well.
+    // The run was stopped for a restart, usually after a failed check, so it counts as a failure whatever its exit
+    // code.
     ended(null, record.reason ?? 'health check failed', ctx)
   }
 
@@ -192,22 +201,25 @@ export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> 
     if (message.runtimeId === steadyRun()?.runtimeId) exitedWith(message, ctx)
   }
 
-  /** Compares with a listing: catches an exit whose event was lost while the engine or this program was away. */
-  const audit = (asked: string | null, found: ContainerState | null, ctx: Context): void => {
-    if (steadyRun()?.runtimeId !== asked) return
+  /**
+   * Compares the run with a runtime listing, to catch an exit whose event was lost while the engine or the daemon was
+   * down.
+   */
+  const audit = (runId: string | null, found: ContainerState | null, ctx: Context): void => {
+    if (steadyRun()?.runtimeId !== runId) return
     if (found === null) return ended(null, 'the container is gone', ctx)
     if (found.state === 'exited') return exitedWith(found, ctx)
-    if (found.runtimeId === asked) return paused(found.isPaused === true, ctx)
-    // A start of a former life of this program arrived late and took the place.
+    if (found.runtimeId === runId) return paused(found.isPaused === true, ctx)
+    // A start that a previous daemon process requested has completed late and replaced the run.
     endChecks(ctx)
-    runs(found, true, ctx)
+    onRunning(found, true, ctx)
   }
 
   const adopt = (found: ContainerState | null, ctx: Context): void => {
     if (isStopping) return halt('stopped', ctx)
     if (found === null) return begin(ctx)
     record.isRestart = true
-    if (found.state === 'running') return runs(found, true, ctx)
+    if (found.state === 'running') return onRunning(found, true, ctx)
     record.take(found)
     exitedWith(found, ctx)
   }
@@ -215,7 +227,7 @@ export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> 
   const started = (state: ContainerState, ctx: Context): void => {
     if (record.isRestart) record.restarts++
     record.isRestart = true
-    runs(state, false, ctx)
+    onRunning(state, false, ctx)
     const early = earlyExit?.runtimeId === state.runtimeId ? earlyExit : null
     earlyExit = null
     if (early !== null) exited(early, ctx)
@@ -235,7 +247,7 @@ export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> 
   }
 
   const tryNow = (ctx: Context): void => {
-    const isWaiting = (record.phase === 'waiting' && turn > 0) || record.phase === 'stopping'
+    const isWaiting = (record.phase === 'waiting' && epoch > 0) || record.phase === 'stopping'
     if (isWaiting && !isBusy) due(ctx)
   }
 
@@ -257,7 +269,7 @@ export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> 
         case 'container/Begin':
           return adopt(message.found, ctx)
         case 'container/Audited':
-          return audit(message.asked, message.found, ctx)
+          return audit(message.runId, message.found, ctx)
         case 'container/Exited':
           return exited(message, ctx)
         case 'container/Paused':
@@ -281,7 +293,7 @@ export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> 
         case 'halt/Failed':
           return haltFailed(message.thrown, ctx)
         case 'container/Due':
-          return message.turn === turn && !isBusy ? due(ctx) : undefined
+          return message.epoch === epoch && !isBusy ? due(ctx) : undefined
         case 'container/Settled':
           return settled(message.runtimeId, ctx)
         case 'checks/Changed':

@@ -1,4 +1,4 @@
-/** Ends one run of a container: its preStop hook first, then the stop signal, both within the grace. */
+/** Stops one run of a container: runs its preStop hook, then sends the stop signal, both within one grace period. */
 import type { Hook } from '../../../scheduler/index.ts'
 import type { ActorContext, ActorRef, Behavior } from '../../actor/actor.ts'
 import { unreachable } from '../../diagnostics/errors.ts'
@@ -7,27 +7,29 @@ import type { Prober, ProbeTarget } from '../prober/prober.ts'
 import { type HookEvent, hookActor } from './hook.actor.ts'
 
 export type HaltEvent =
-  /** Null: nothing ran. */
+  /** `end` is null if nothing was running. */
   | { readonly type: 'halt/Done'; readonly end: RunEnd | null }
   | { readonly type: 'halt/Failed'; readonly thrown: unknown }
 
 export type HaltMessage =
-  /** The container has ended by itself meanwhile. */
+  /** The container has exited on its own meanwhile. */
   { readonly type: 'halt/Exited' } | HookEvent | HaltEvent
 
 export type HaltDeps = {
   readonly key: ContainerKey
   readonly runtime: Pick<Runtime, 'stop' | 'remove'>
   readonly prober: Prober
-  /** Null: there is none, or nothing runs that could carry it out. */
+  /** Null if the container has no preStop hook, or is not running. */
   readonly preStop: { readonly hook: Hook; readonly target: ProbeTarget } | null
   readonly graceMs: number
-  /** Its logs go as well. */
+  /** Also remove the container and its logs. */
   readonly isRemoved: boolean
   readonly owner: ActorRef<HaltEvent>
 }
 
-/** What a hook leaves for the stop signal, unless the whole grace is shorter. */
+/**
+ * The minimum time between the stop signal and the kill after a slow hook, unless the whole grace period is shorter.
+ */
 const SIGNAL_MS_MIN = 2_000
 
 export const haltActor = (deps: HaltDeps): Behavior<HaltMessage> => {

@@ -1,4 +1,4 @@
-/** Runs one hook of a container, once. */
+/** Runs one lifecycle hook (postStart or preStop) of a container, once. */
 import type { Hook } from '../../../scheduler/index.ts'
 import type { ActorRef, Behavior } from '../../actor/actor.ts'
 import type { ProbeResult, Prober, ProbeTarget } from '../prober/prober.ts'
@@ -9,7 +9,6 @@ export type HookDeps = {
   readonly hook: Hook
   readonly target: ProbeTarget
   readonly prober: Prober
-  /** It is given up after this. */
   readonly timeoutMs: number
   readonly owner: ActorRef<HookEvent>
 }

@@ -1,11 +1,14 @@
-/** Starts one run of a container: looks up what it needs, prepares it, starts it. Its owner hears each step, and one result. */
+/**
+ * Starts one run of a container: resolves its dependencies, prepares it (which pulls the image), and starts it. The
+ * owner receives an event for each step, and exactly one result.
+ */
 import type { ActorContext, ActorRef, Behavior } from '../../actor/actor.ts'
 import { unreachable } from '../../diagnostics/errors.ts'
 import type { ContainerRun, ContainerState, Runtime } from '../../runtime/runtime.ts'
 import type { Assignment } from '../assignments/resolve.ts'
 
 export type LaunchEvent =
-  /** `text`: how far it is, if that is known. `remark`: what is to be known of the coming run. */
+  /** `text` describes the progress, if known. `remark` is a notice from the runtime about the upcoming run. */
   | {
       readonly type: 'launch/Advanced'
       readonly phase: 'preparing' | 'starting'
@@ -15,19 +18,19 @@ export type LaunchEvent =
   | {
       readonly type: 'launch/Ended'
       readonly result: LaunchResult
-      /** What the runtime was asked for; null: it did not come to that. */
+      /** The run request that was sent to the runtime. Null if the launch ended before that. */
       readonly run: ContainerRun | null
     }
 
 export type LaunchResult =
   | { readonly type: 'started'; readonly state: ContainerState }
-  /** Something is missing that may come. */
+  /** A dependency is missing and may still appear. */
   | Extract<Assignment, { readonly type: 'waits' }>
   | { readonly type: 'refused'; readonly thrown: unknown }
   | { readonly type: 'cancelled' }
 
 export type LaunchMessage =
-  /** A start that is under way still ends with its result, so that nothing is left running behind. */
+  /** Cancels the launch. A start call that is in flight still delivers its result, so that no container is leaked. */
   | { readonly type: 'launch/Cancel' }
   | { readonly type: 'launch/Assigned'; readonly assignment: Assignment }
   | { readonly type: 'launch/Progressed'; readonly text: string }
@@ -36,7 +39,7 @@ export type LaunchMessage =
   | { readonly type: 'launch/Refused'; readonly thrown: unknown }
 
 export type LaunchDeps = {
-  /** With all that has to be looked up; anew for each run. */
+  /** Resolves the run request with its configs and secrets. Called again for each run. */
   assign(): Promise<Assignment>
   readonly runtime: Pick<Runtime, 'prepare' | 'start'>
   readonly owner: ActorRef<LaunchEvent>
@@ -59,20 +62,24 @@ export const launchActor = ({ assign, runtime, owner }: LaunchDeps): Behavior<La
 
   const refused = (thrown: unknown): LaunchMessage => ({ type: 'launch/Refused', thrown })
 
-  const prepare = (asked: ContainerRun, ctx: ActorContext<LaunchMessage>): void => {
-    run = asked
+  const prepare = (request: ContainerRun, ctx: ActorContext<LaunchMessage>): void => {
+    run = request
     advance('preparing')
     const progress = (text: string) => ctx.self.send({ type: 'launch/Progressed', text })
     ctx.pipe(
-      runtime.prepare(asked, { signal, progress }),
+      runtime.prepare(request, { signal, progress }),
       remark => ({ type: 'launch/Prepared', remark }),
       refused,
     )
   }
 
-  const start = (asked: ContainerRun, remark: string | undefined, ctx: ActorContext<LaunchMessage>): void => {
+  const start = (
+    request: ContainerRun,
+    remark: string | undefined,
+    ctx: ActorContext<LaunchMessage>,
+  ): void => {
     advance('starting', { remark: remark ?? null })
-    ctx.pipe(runtime.start(asked), state => ({ type: 'launch/Started', state }), refused)
+    ctx.pipe(runtime.start(request), state => ({ type: 'launch/Started', state }), refused)
   }
 
   return {

@@ -1,33 +1,39 @@
-/** Watches the health of one run of one container: when to ask, and how often no must be heard before it counts. */
+/**
+ * Runs one health check of one container run periodically. Schedules the probes and applies the success and failure
+ * thresholds.
+ */
 import type { ActorContext, ActorRef, Behavior } from '../../actor/actor.ts'
 import type { TimedCheck } from '../assignments/image-check.ts'
 import type { ProbeResult, Prober, ProbeTarget } from '../prober/prober.ts'
 
-/** What the owner hears: the first success and each recovery; the verdict; and why it is not healthy so far. */
+/**
+ * Sent to the owner. `healthy`: the first success, or a recovery. `failing`: the check has not passed yet. `unhealthy`:
+ * the failure threshold is reached.
+ */
 export type ProbeEvent = { readonly type: 'probe/Verdict'; readonly runtimeId: string } & (
   | { readonly verdict: 'healthy' }
   | { readonly verdict: 'failing' | 'unhealthy'; readonly text: string }
 )
 
-/** Private: an answer came back, or it is time to ask again. */
+/** Internal messages: a probe has returned, or the next probe is due. */
 type ProbeMessage =
-  | { readonly type: 'probe/Answered'; readonly result: ProbeResult }
+  | { readonly type: 'probe/Result'; readonly result: ProbeResult }
   | { readonly type: 'probe/Due' }
 
 export type ProbeDeps = {
   readonly check: TimedCheck
   readonly target: ProbeTarget
-  /** Names the run, so that a verdict about a former one is recognised. */
+  /** Identifies the run, so that the owner can discard a verdict about an earlier run. */
   readonly runtimeId: string
-  /** Since the start of the run. */
+  /** The time since the run started. */
   readonly ageMs: number
   readonly prober: Pick<Prober, 'probe'>
   readonly owner: ActorRef<ProbeEvent>
 }
 
-/** Until the first success questions come this quickly, so that a start is noticed within a fraction of a second. */
+/** The probe interval until the first success, so that a started container is noticed within a fraction of a second. */
 const QUICK_INTERVAL_MS = 150
-/** Quick questions end with the start period, or after this where that is shorter. */
+/** Quick probing lasts for the check's start period, but at least this long. */
 const QUICK_PERIOD_MS = 10_000
 
 export const probeActor = (deps: ProbeDeps): Behavior<ProbeMessage> => {
@@ -38,19 +44,21 @@ export const probeActor = (deps: ProbeDeps): Behavior<ProbeMessage> => {
   let failureCount = 0
   let successCount = 0
   let countedAtMs = Number.NEGATIVE_INFINITY
-  let told = ''
+  let lastVerdict = ''
 
-  const ask = (ctx: ActorContext<ProbeMessage>): void =>
+  const runProbe = (ctx: ActorContext<ProbeMessage>): void =>
     ctx.pipe(
       prober.probe(check, target),
-      result => ({ type: 'probe/Answered', result }),
-      thrown => ({ type: 'probe/Answered', result: { ok: false, text: String(thrown) } }),
+      result => ({ type: 'probe/Result', result }),
+      thrown => ({ type: 'probe/Result', result: { ok: false, text: String(thrown) } }),
     )
 
-  const tell = (fact: { verdict: 'healthy' } | { verdict: 'failing' | 'unhealthy'; text: string }): void => {
+  const publish = (
+    fact: { verdict: 'healthy' } | { verdict: 'failing' | 'unhealthy'; text: string },
+  ): void => {
     const key = JSON.stringify(fact)
-    if (key === told) return
-    told = key
+    if (key === lastVerdict) return
+    lastVerdict = key
     owner.send({ type: 'probe/Verdict', runtimeId, ...fact })
   }
 
@@ -60,13 +68,16 @@ export const probeActor = (deps: ProbeDeps): Behavior<ProbeMessage> => {
     successCount++
     if (!isHealthy && successCount < (check.successThreshold ?? 1)) return
     isHealthy = true
-    tell({ verdict: 'healthy' })
+    publish({ verdict: 'healthy' })
   }
 
-  /** A failure counts once per interval and never within the start period, however quickly the questions come. */
+  /**
+   * Failures within the start period do not count. Until the first success, at most one failure counts per regular
+   * interval, however often the probes run.
+   */
   const fail = (text: string, nowMs: number): void => {
     successCount = 0
-    // Said once: each sentence ends up in the log, and this may last.
+    // Report `unhealthy` only once: each message is stored in the Raft log, and the failure may persist.
     if (failureCount >= check.threshold) return
     const isStarting = !hasSucceeded && nowMs - startedAtMs < check.startPeriodMs
     const isCounted = !isStarting && (hasSucceeded || nowMs - countedAtMs >= check.intervalMs)
@@ -76,8 +87,8 @@ export const probeActor = (deps: ProbeDeps): Behavior<ProbeMessage> => {
     }
     if (failureCount >= check.threshold) {
       isHealthy = false
-      tell({ verdict: 'unhealthy', text: failureCount === 1 ? text : `${text} (${failureCount} times)` })
-    } else if (!isHealthy) tell({ verdict: 'failing', text })
+      publish({ verdict: 'unhealthy', text: failureCount === 1 ? text : `${text} (${failureCount} times)` })
+    } else if (!isHealthy) publish({ verdict: 'failing', text })
   }
 
   const nextDelayMs = (nowMs: number): number => {
@@ -94,10 +105,10 @@ export const probeActor = (deps: ProbeDeps): Behavior<ProbeMessage> => {
       // Docker Engine's first probe comes after one interval, so earlier failures must not count.
       if (check.startIntervalMs !== undefined) countedAtMs = startedAtMs
       if (delayMs > 0) ctx.after(delayMs, { type: 'probe/Due' })
-      else ask(ctx)
+      else runProbe(ctx)
     },
     receive(message, ctx) {
-      if (message.type === 'probe/Due') return ask(ctx)
+      if (message.type === 'probe/Due') return runProbe(ctx)
       const nowMs = ctx.monotonicMs()
       if (message.result.ok) succeed()
       else if (message.result.isUnasked !== true) fail(message.result.text, nowMs)

@@ -1,27 +1,27 @@
-/** The sentences that tell people how a container ended and when it is tried again. Pure. */
+/** Formats the status messages that say how a container exited and when it is retried. Pure. */
 import type { Trouble } from '../../../scheduler/index.ts'
 import type { Failure } from '../../diagnostics/errors.ts'
 
-/** What shells and inits have agreed to mean. */
+/** The conventional meanings of exit codes in shells and init systems. */
 const EXIT_MEANINGS: Readonly<Record<number, string>> = {
   126: 'the command could not be executed',
   127: 'the command was not found',
   137: 'killed',
-  143: 'ended by a request to stop',
+  143: 'terminated by SIGTERM',
 }
 
 export const exitText = (exitCode: number | null, outOfMemory: boolean): string => {
   if (outOfMemory) return `exited with code ${exitCode ?? 137}: out of memory`
-  if (exitCode === null) return 'ended, its exit code is not known'
+  if (exitCode === null) return 'exited with an unknown code'
   const meaning = EXIT_MEANINGS[exitCode]
   return `exited with code ${exitCode}${meaning === undefined ? '' : `: ${meaning}`}`
 }
 
-/** Why there was no run. */
+/** Formats why a start failed. */
 export const refusalText = ({ message, why }: Pick<Failure, 'message' | 'why'>): string =>
   why === undefined ? message : `${message.replace(/\.$/, '')}: ${why}`
 
-/** Undefined: it is not the container's. */
+/** Classifies a failed start as a structured waiting reason. Returns undefined if the container is not at fault. */
 export const troubleOf = (
   failure: Pick<Failure, 'code' | 'facts' | 'message' | 'why'>,
 ): Trouble | undefined => {
@@ -34,17 +34,20 @@ export const troubleOf = (
   return { type, text }
 }
 
-/** A kept container that the engine would not start: it stays, and its pod has ended. Null: there is none. */
+/**
+ * Describes a retained container that the engine created but could not start. The container stays, and its pod
+ * terminates. Returns null for other failures.
+ */
 export const refusedRunOf = ({ facts, why }: Pick<Failure, 'facts' | 'why'>) =>
   typeof facts.container === 'string' && typeof facts.exitCode === 'number'
-    ? { runtimeId: facts.container, exitCode: facts.exitCode, words: why ?? null }
+    ? { runtimeId: facts.container, exitCode: facts.exitCode, message: why ?? null }
     : null
 
-/** What is said of a pod that runs again, until that has gone well for a while. */
+/** The status message of a restarted container, displayed until the new run is stable. */
 export const lastRunText = (why: string): string => `last run: ${why}`
 
 export const retryText = (why: string, delayMs: number): string =>
-  `${why}; tried again after ${durationText(delayMs)}`
+  `${why}; retrying after ${durationText(delayMs)}`
 
 export const durationText = (ms: number): string =>
   ms < 1_000 ? `${ms} ms` : `${Math.round(ms / 100) / 10} s`

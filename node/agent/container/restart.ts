@@ -1,18 +1,21 @@
-/** When a container that ended is started again, and after how long. Pure; the container's actor obeys. */
+/**
+ * The restart policy: whether an exited container is restarted, and with which backoff. Pure; the container actor acts
+ * on the result.
+ */
 import { backoffMs, type RestartPolicy } from '../../../scheduler/index.ts'
 import type { ErrorCode } from '../../diagnostics/errors.ts'
 
-/** What follows the end of a run. `restart` comes after a delay, the others are final. */
+/** What follows the exit of a run. `restart` happens after a backoff; the other actions are final. */
 export type ExitAction = 'restart' | 'succeeded' | 'failed'
 
-/** First wait when the engine is away or would not stop something; doubles up to the maximum. */
+/** The initial backoff when the engine is unavailable or fails to stop a container. It doubles up to the maximum. */
 const ENGINE_DELAY_MS = 500
 const ENGINE_DELAY_MS_MAX = 10_000
 
 /**
- * `restarts` counts those since the container last ran well. Exit code 0 is a success, except under `always`, which
- * keeps a service up whatever it said. A null code (killed, lost) is a failure. Without a policy, because its template is gone, every end
- * is final.
+ * `restarts` counts the restarts since the last stable run. Exit code 0 is a success, except under `always`, which
+ * restarts on any code. A null code (killed or lost) is a failure. If the policy is null because the template is gone,
+ * every exit is final.
  */
 export const exitActionOf = (
   policy: RestartPolicy | null,
@@ -28,16 +31,19 @@ export const exitActionOf = (
 export const isExhausted = (policy: RestartPolicy, restarts: number): boolean =>
   policy.attemptsMax !== null && restarts >= policy.attemptsMax
 
-/** Whether a container that could not be started is given up. */
+/** Whether a failed start is final, so that the container is not retried. */
 export const isFinalRefusal = (policy: RestartPolicy | null, code: ErrorCode, restarts: number): boolean =>
   policy === null ||
   (code === 'E_COMMAND_INVALID' && policy.policy === 'never') ||
   isExhausted(policy, restarts)
 
-/** `backoffMs`, doubled with each restart since the container last ran well, up to `backoffMsMax`. */
+/** Exponential backoff: `backoffMs`, doubled for each restart since the last stable run, up to `backoffMsMax`. */
 export const restartDelayMs = (policy: RestartPolicy, restarts: number): number =>
   backoffMs(policy.backoffMs, policy.backoffMsMax, restarts)
 
-/** For what is not the container's fault: an engine that is away, a stop that did not work. Never given up. */
+/**
+ * The backoff for failures that are not the container's fault, such as an unavailable engine or a failed stop. These
+ * are retried forever.
+ */
 export const engineDelayMs = (retries: number): number =>
   backoffMs(ENGINE_DELAY_MS, ENGINE_DELAY_MS_MAX, retries)

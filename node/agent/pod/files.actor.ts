@@ -1,6 +1,6 @@
 /**
- * Keeps the mounted configs and secrets of a pod current while its containers run. It compares after each start, too: a config may
- * have changed while the image was pulled, or while this program was down.
+ * Keeps a pod's mounted configs and secrets up to date while its containers run. It also syncs after each start,
+ * because a config may have changed during the image pull or while the daemon was down.
  */
 import { type ContainerSpec, configOfPod, type Mount } from '../../../scheduler/index.ts'
 import type { ActorContext, Behavior } from '../../actor/actor.ts'
@@ -15,7 +15,7 @@ export type FilesMessage =
   /** A config, or the state of a container, may have changed. */
   | { readonly type: 'files/Check' }
   | { readonly type: 'files/Retry' }
-  /** `problem` null: the mount has the files of its `version`. */
+  /** `problem` is null if the mount now has the files of `version`. */
   | {
       readonly type: 'files/Written'
       readonly mount: LiveMount
@@ -32,7 +32,10 @@ type FilesDeps = {
 
 type LiveMount = { readonly spec: ContainerSpec; readonly mount: Mount; readonly position: number }
 
-/** The key of a secret may arrive, and the engine may return, without a change of the state. */
+/**
+ * Failed updates are polled, because a secret's decryption key may arrive, or the engine may recover, without a state
+ * change.
+ */
 const RETRY_MS = 10_000
 
 const findLiveMounts = ({ template }: Pick<RunSource, 'template'>): readonly LiveMount[] =>
@@ -55,7 +58,10 @@ export const filesActor = ({ source, sources, runtime, views }: FilesDeps): Beha
   let isWriting = false
   let cancelRetry = (): void => undefined
 
-  /** Names the run and the data that the mount is to show. Null: its container does not run. */
+  /**
+   * Returns a fingerprint of the container's run and the config versions that the mount should contain. Null if the
+   * container is not running.
+   */
   const versionOf = ({ spec, mount }: LiveMount): string | null => {
     const view = views().find(({ name }) => name === spec.name)
     if (view?.phase !== 'running') return null

@@ -53,7 +53,8 @@ export const spawnMembers = (
         stopGraceMs: stopGraceMs(),
         before: view,
       })
-    // Restarted alone, the actor would wait for a `container/Begin` that was already sent. A restarted pod actor lists what runs.
+    // A crash escalates to the pod actor, which lists the running containers when it restarts. Restarted alone, the
+    // container actor would wait for a `container/Begin` that was already sent.
     const ref = ctx.spawn(name, create, { onCrash: 'escalate' })
     return {
       ref,

@@ -1,4 +1,4 @@
-/** What the actor of a pod is made with, what is said to it, and what it says to the agent. */
+/** The dependencies of a pod actor, the messages that it receives, and the events that it sends to the agent. */
 import type { PodId, PodReport, Revision } from '../../../scheduler/index.ts'
 import type { ActorRef } from '../../actor/actor.ts'
 import type { ContainerState, Runtime, RuntimeEvent } from '../../runtime/runtime.ts'
@@ -8,38 +8,51 @@ import type { ContainerEvent } from '../container/container-message.ts'
 import type { Prober } from '../prober/prober.ts'
 
 export type PodDeps = Omit<RunSource, 'template' | 'lacksSandbox'> & {
-  /** `stopped`: it is to end. `gone`: it is to end, and nobody waits for a report. Changes come as `pod/Stop`. */
-  readonly wanted: 'running' | 'stopped' | 'gone'
-  /** What it was made from; null when its workload is gone: it is about to be stopped, and only watched until then. */
+  /**
+   * The initial desired state. `gone` is like `stopped`, but the pod sends no status reports. Later changes arrive as
+   * `pod/Stop`.
+   */
+  readonly desired: 'running' | 'stopped' | 'gone'
+  /**
+   * The workload revision that the pod was created from. Null if the workload was removed; the pod is then only watched
+   * until it is stopped.
+   */
   readonly revision: Revision | null
-  /** Limits and restart policy may have changed since. */
+  /** Returns the revision with its current limits and restart policy, which may change in place. */
   readonly latestRevision: () => Revision | null
   readonly runtime: Runtime
-  /** All containers of this node; calls at the same time share one listing. */
+  /** Lists all containers of this node. Concurrent calls share one listing. */
   readonly list: () => Promise<readonly ContainerState[]>
   readonly prober: Prober
   readonly sources: Sources
   readonly owner: ActorRef<PodEvent>
-  /** Resolves when it gets no new connections and has served the old ones. */
+  /** Drains the pod's connections. Resolves when the pod gets no new connections and has finished the open ones. */
   readonly endTraffic: () => Promise<void>
   readonly stopGraceMs: number
   readonly keepsOutput: () => boolean
   readonly isOwn: (container: ContainerState) => boolean
 }
 
-/** What the agent hears: each change worth a report, and the end (its containers may be forgotten with its row). */
+/**
+ * The events for the agent: each status change, and the pod's termination, after which its containers may be removed
+ * with its record.
+ */
 export type PodEvent =
   | { readonly type: 'pod/Reported'; readonly report: PodReport }
   | { readonly type: 'pod/Ended'; readonly id: PodId }
-  /** All of it ended while the engine was away: it needs another actor, which begins with what is left. */
-  | { readonly type: 'pod/StartsOver'; readonly id: PodId }
+  /**
+   * All containers exited during an engine outage. The agent must spawn a new pod actor, which starts from the
+   * containers that remain.
+   */
+  | { readonly type: 'pod/Reset'; readonly id: PodId }
 
 export type PodMessage =
   | { readonly type: 'pod/Exited'; readonly event: RuntimeEvent & { readonly type: 'exited' } }
   | { readonly type: 'pod/Paused'; readonly event: RuntimeEvent & { readonly type: 'paused' } }
   /**
-   * The pod is not wanted any more. `isReported`: false when its row has gone or ended without us. `graceMs`: how long its containers
-   * may take this time; absent: as long as always. `why`: its node ends it by itself, without waiting for clients. Absent: the row says it.
+   * Stops the pod. `isReported` is false if the pod's replicated record is already deleted or terminal. `graceMs`
+   * overrides the default grace period. `why` is set if the node itself stops the pod, without draining connections;
+   * otherwise the record has the reason.
    */
   | {
       readonly type: 'pod/Stop'
@@ -47,13 +60,13 @@ export type PodMessage =
       readonly graceMs?: number
       readonly why?: string
     }
-  /** The engine answers again. */
+  /** The engine is available again. */
   | { readonly type: 'pod/EngineBack' }
-  /** A config may be new. */
+  /** A config or secret may have been created or changed. */
   | { readonly type: 'pod/ObjectsChanged' }
-  /** A client has changed its workload. */
+  /** A client has changed the pod's workload. */
   | { readonly type: 'pod/WorkloadChanged' }
-  /** Compare with what the runtime really has; now and then, and when events may have been lost. */
+  /** Compare the containers with a runtime listing. Sent periodically, because events may be lost. */
   | { readonly type: 'pod/Audit' }
   | ContainerEvent
   | PrivateMessage
@@ -64,19 +77,19 @@ type PrivateMessage =
   | { readonly type: 'pod/FindAgain' }
   | {
       readonly type: 'pod/Audited'
-      readonly asked: ReadonlyMap<string, string | null>
+      readonly runIds: ReadonlyMap<string, string | null>
       readonly isAfterOutage: boolean
       readonly found: readonly ContainerState[]
     }
   | { readonly type: 'pod/AuditFailed' }
-  /** Its clients have been served, or had their time. */
+  /** Connection draining has finished or timed out. */
   | { readonly type: 'pod/TrafficEnded' }
-  /** It has run for as long as it may. */
+  /** The pod has exceeded its active deadline. */
   | { readonly type: 'pod/Overdue'; readonly deadlineMs: number }
   | ShutdownMessage
 
 export type ShutdownMessage =
-  /** What its containers shared is gone. */
+  /** The resources that the containers shared have been released. */
   | { readonly type: 'pod/Closed' }
   | { readonly type: 'pod/CloseFailed'; readonly thrown: unknown }
-  | { readonly type: 'pod/CloseAgain'; readonly turn: number }
+  | { readonly type: 'pod/CloseAgain'; readonly attempt: number }

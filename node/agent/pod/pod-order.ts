@@ -1,16 +1,16 @@
-/** In which order the containers of a pod begin, end, and begin again after all were down. Pure. */
+/** The order in which a pod's containers start and stop, and how they resume after an outage. Pure. */
 import type { ContainerSpec, Pod, RestartPolicy, Revision } from '../../../scheduler/index.ts'
 import type { ContainerState } from '../../runtime/runtime.ts'
 import type { ContainerView } from '../container/container-view.ts'
 import { exitActionOf } from '../container/restart.ts'
 
-/** `main`: a container without a role, which the pod is there for. */
+/** `main` is a regular container: one that has no `role` in its spec. */
 export type Role = 'init' | 'sidecar' | 'main'
 
 export type Member = {
   readonly role: Role
   readonly view: ContainerView
-  /** What the runtime had of it when this program or actor began. */
+  /** The container's state in the runtime when the pod actor started. Null if it did not exist. */
   readonly found: ContainerState | null
   readonly hasBegun: boolean
 }
@@ -18,7 +18,8 @@ export type Member = {
 export const roleOf = (spec: Pick<ContainerSpec, 'role'> | undefined): Role => spec?.role ?? 'main'
 
 /**
- * An init container ends well once, whatever the policy of the pod. A sidecar is kept up: what it serves needs it, also in a batch.
+ * The effective restart policy for a role. An init container is never restarted after it succeeds, whatever the pod's
+ * policy. A sidecar is always restarted, even in a batch, because the main containers need it.
  */
 export const restartPolicyOf = (role: Role, policy: RestartPolicy): RestartPolicy => {
   if (role === 'init') return policy.policy === 'always' ? { ...policy, policy: 'on-failure' } : policy
@@ -27,8 +28,9 @@ export const restartPolicyOf = (role: Role, policy: RestartPolicy): RestartPolic
 }
 
 /**
- * Those that may begin by now. Init containers and sidecars go first, one after the other as they are declared; then the others
- * together. What still runs from before is taken over at once. `isFirstAlone`: the others use the network of the first.
+ * Returns the containers that may start now. Init containers and sidecars start first, one at a time in declared order;
+ * then the main containers start together. Containers that are already running are adopted at once. With
+ * `isFirstAlone`, the other main containers wait for the first one, whose network they share.
  */
 export const mayBegin = <Each extends Member>(
   members: readonly Each[],
@@ -41,7 +43,7 @@ export const mayBegin = <Each extends Member>(
   return members.filter(member => due.includes(member) || member.found?.state === 'running')
 }
 
-/** The next one need not wait for it any longer. */
+/** Whether the next container no longer has to wait for this one. */
 const isPassed = ({ role, view }: Member): boolean =>
   view.phase === 'done' || (role === 'sidecar' && view.hasStarted)
 
@@ -50,7 +52,9 @@ const withFirst = <Each extends Member>(members: readonly Each[], isFirstAlone: 
   return isFirstAlone && !isUp ? members.slice(0, 1) : members
 }
 
-/** Those that end next: all but the sidecars first, then one sidecar after the other, the last one first. */
+/**
+ * Returns the containers to stop next: first all except the sidecars, then the sidecars one at a time in reverse order.
+ */
 export const nextToEnd = <Each extends Member>(
   members: readonly Each[],
   isOver: (view: ContainerView) => boolean,
@@ -61,8 +65,9 @@ export const nextToEnd = <Each extends Member>(
 }
 
 /**
- * What an init container begins with after this program or the machine was down. `passed`: it has done its part, though the runtime
- * forgot it. `again`: nothing of the pod runs, so what it prepared may be gone with the machine's memory.
+ * Decides how an init container resumes after the daemon or the machine was down. `as found`: continue from its state
+ * in the runtime. `passed`: it has completed, although the runtime no longer has it. `again`: rerun it, because nothing
+ * of the pod is running and a reboot may have erased what it prepared.
  */
 export const initBeginning = (
   position: number,
@@ -84,7 +89,7 @@ export const initBeginning = (
   return own?.found == null ? 'passed' : 'as found'
 }
 
-/** The init containers that do not go on as they were found. */
+/** Returns updated members for the init containers that must be rerun or marked as completed. */
 export const resumeInits = <Each extends Member>(
   members: readonly Each[],
   policy: RestartPolicy,
@@ -98,7 +103,7 @@ export const resumeInits = <Each extends Member>(
     return [{ ...member, hasBegun: true, view }]
   })
 
-/** Also one that no actor has taken over yet, after this program was down. */
+/** Whether any container is running, including one that no actor has adopted yet after a daemon restart. */
 export const isAnyUp = (members: readonly Member[]): boolean =>
   members.some(
     ({ view, hasBegun, found }) => view.phase === 'running' || (!hasBegun && found?.state === 'running'),
@@ -106,7 +111,7 @@ export const isAnyUp = (members: readonly Member[]): boolean =>
 
 type Outcome = { readonly end: 'failed' | 'succeeded' | 'stopped'; readonly reason: string | null }
 
-/** How the pod has ended by itself; null: it has not. */
+/** Returns the pod's outcome if a container has failed or all except the sidecars have completed, otherwise null. */
 export const outcomeOf = (members: readonly Pick<Member, 'role' | 'view'>[]): Outcome | null => {
   const failed = members.find(({ view }) => view.phase === 'failed')?.view
   if (failed !== undefined) {
@@ -118,15 +123,16 @@ export const outcomeOf = (members: readonly Pick<Member, 'role' | 'view'>[]): Ou
 }
 
 /**
- * How the pod ends from the start; null: it doesn't. One that was ending by itself when this program went away goes on with that. Only its
- * row tells, because the tries of its containers are counted anew.
+ * Returns the outcome of a pod that is already terminating when its actor starts, otherwise null. A pod that was
+ * terminating on its own when the daemon stopped continues to do so. Only its replicated record shows that, because the
+ * containers' attempt counts restart at zero.
  */
 export const endingBefore = (
   { state, reason, containers, createdAtMs, stateChangedAtMs }: Pod,
   revision: Revision | null,
-  isWanted: boolean,
+  shouldRun: boolean,
 ): Outcome | null => {
-  if (!isWanted) return { end: 'stopped', reason: null }
+  if (!shouldRun) return { end: 'stopped', reason: null }
   if (state !== 'stopping' || revision === null) return null
   const isOverdue = stateChangedAtMs - createdAtMs >= (revision.pod.activeDeadlineMs ?? Infinity)
   const hasDone = (spec: ContainerSpec) =>
@@ -135,7 +141,7 @@ export const endingBefore = (
   return isDone ? { end: 'succeeded', reason: null } : { end: 'failed', reason }
 }
 
-/** Whether init containers have to prepare it again: an engine that was restarted has ended all of it. */
+/** Whether the init containers must run again, because an engine restart has stopped all containers of the pod. */
 export const hasEndedWhole = (
   members: readonly Pick<Member, 'role' | 'view'>[],
   found: readonly ContainerState[],

@@ -1,6 +1,7 @@
 /**
- * One pod's life on its node: one-way from assigned to an end. It starts and ends its containers in order, joins their views into one
- * report, and ends when the main ones are done, one has failed, or it is told to.
+ * The actor for one pod on its node. The pod's state only moves forward, from `assigned` to a terminal state. The actor
+ * starts and stops the containers in order and combines their status into one report. The pod terminates when its main
+ * containers complete, a container fails for good, or the agent stops it.
  */
 import assert from 'node:assert'
 import { isEnded, type PodState } from '../../../scheduler/index.ts'
@@ -21,16 +22,19 @@ export const podActor = (deps: PodDeps): Behavior<PodMessage> => {
   const { pod, revision, owner } = deps
   const members = new Map<string, SpawnedMember>()
   let state: PodState = isEnded(pod.state) ? 'stopping' : pod.state
-  /** Said for the whole pod instead of its containers' sentences. */
+  /** A pod-level reason, which replaces the containers' messages in the report. */
   let reason: string | null = null
-  const before = endingBefore(pod, revision, deps.wanted === 'running')
+  const before = endingBefore(pod, revision, deps.desired === 'running')
   let end = before?.end ?? null
-  let isReported = deps.wanted !== 'gone'
+  let isReported = deps.desired !== 'gone'
   let stopGraceMs = pod.stopGraceMs ?? revision?.pod.stopGraceMs ?? deps.stopGraceMs
   let hasFound = false
-  /** It is to stop, and its containers are not told yet, because clients are still served. */
-  let isServing = false
-  /** The pod is from before pods had a sandbox: the others use the network of the first, and begin after it. */
+  /** True while connections are drained: the pod is stopping, but its containers have not been signalled yet. */
+  let isDraining = false
+  /**
+   * True for a legacy pod without a sandbox. The other containers share the network of the first one and start after
+   * it.
+   */
   let isFirstAlone = false
   let lastReport = ''
   let files: ActorRef<FilesMessage> | null = null
@@ -68,7 +72,7 @@ export const podActor = (deps: PodDeps): Behavior<PodMessage> => {
       thrown => ({ type: 'pod/FindFailed', thrown }),
     )
 
-  const enlist = (found: readonly ContainerState[], ctx: ActorContext<PodMessage>): void => {
+  const addMembers = (found: readonly ContainerState[], ctx: ActorContext<PodMessage>): void => {
     const template = revision?.pod ?? { labels: {}, containers: [] }
     isFirstAlone = found.some(({ ownsNetwork }) => ownsNetwork === true)
     const source = { ...deps, template, lacksSandbox: isFirstAlone }
@@ -86,24 +90,24 @@ export const podActor = (deps: PodDeps): Behavior<PodMessage> => {
     member.ref.send({ type: 'container/Begin', found: member.found })
   }
 
-  const beginWhatMay = (): void => {
+  const startEligible = (): void => {
     for (const member of mayBegin([...members.values()], { isFirstAlone })) begin(member)
   }
 
   const found = (containers: readonly ContainerState[], ctx: ActorContext<PodMessage>): void => {
     hasFound = true
     reason = before?.reason ?? null
-    enlist(containers, ctx)
-    if (end === 'stopped') return retire(ctx)
-    // Those that were found are taken over first, so that their exit codes are kept.
+    addMembers(containers, ctx)
+    if (end === 'stopped') return drainAndStop(ctx)
+    // Adopt the existing containers before stopping them, so that their exit codes are recorded.
     for (const member of members.values()) if (end !== null && member.found !== null) begin(member)
-    if (end !== null) return endAll({ isRemoved: false }, ctx)
+    if (end !== null) return stopAll({ isRemoved: false }, ctx)
     if (members.size === 0) {
       end = 'failed'
       reason = 'its workload was removed before it was started'
       return finish(ctx)
     }
-    beginWhatMay()
+    startEligible()
     const deadlineMs = revision?.pod.activeDeadlineMs
     if (deadlineMs === undefined) return
     // The deadline counts from the pod's placement on this node. Clocks of two nodes may differ.
@@ -114,46 +118,47 @@ export const podActor = (deps: PodDeps): Behavior<PodMessage> => {
   const overdue = (deadlineMs: number, ctx: ActorContext<PodMessage>): void => {
     if (end !== null) return
     end = 'failed'
-    reason = `not done after ${durationText(deadlineMs)}, its limit`
-    endAll({ isRemoved: false }, ctx)
+    reason = `exceeded its deadline of ${durationText(deadlineMs)}`
+    stopAll({ isRemoved: false }, ctx)
   }
 
-  /** Clients are served to the end before its containers are told. */
-  const retire = (ctx: ActorContext<PodMessage>): void => {
-    isServing = isReported && isAnyUp([...members.values()])
-    if (!isServing) return endAll({ isRemoved: !deps.keepsOutput() }, ctx)
+  /** Drains the pod's connections, then stops its containers. */
+  const drainAndStop = (ctx: ActorContext<PodMessage>): void => {
+    isDraining = isReported && isAnyUp([...members.values()])
+    if (!isDraining) return stopAll({ isRemoved: !deps.keepsOutput() }, ctx)
     reportStopping()
     const ended = () => ({ type: 'pod/TrafficEnded' }) as const
     ctx.pipe(deps.endTraffic(), ended, ended)
   }
 
   const trafficEnded = (ctx: ActorContext<PodMessage>): void => {
-    if (!isServing) return
-    isServing = false
-    endAll({ isRemoved: !deps.keepsOutput() }, ctx)
+    if (!isDraining) return
+    isDraining = false
+    stopAll({ isRemoved: !deps.keepsOutput() }, ctx)
   }
 
-  const endAll = ({ isRemoved }: { readonly isRemoved: boolean }, ctx: ActorContext<PodMessage>): void =>
+  const stopAll = ({ isRemoved }: { readonly isRemoved: boolean }, ctx: ActorContext<PodMessage>): void =>
     shutdown.begin({ isRemoved, graceMs: stopGraceMs }, ctx)
 
   const changed = (view: ContainerView, ctx: ActorContext<PodMessage>): void => {
     const member = members.get(view.name)
     assert(member !== undefined, 'a view comes from one of the pod’s containers')
-    const former = member.view
+    const previous = member.view
     member.view = view
     if (shutdown.hasBegun) return shutdown.advance(ctx)
     files?.send({ type: 'files/Check' })
-    if (isServing) return isAnyUp([...members.values()]) ? report() : trafficEnded(ctx)
-    beginWhatMay()
-    if (isFirstAlone && view.name === members.keys().next().value) followFirst(former, view)
+    if (isDraining) return isAnyUp([...members.values()]) ? report() : trafficEnded(ctx)
+    startEligible()
+    if (isFirstAlone && view.name === members.keys().next().value) followFirst(previous, view)
     state = laterState(state, stateOf(views()))
     decideEnd(ctx)
     if (!shutdown.hasBegun) report()
   }
 
-  /** The others live in the first one's network: when that is a new one, they must be new as well. */
-  const followFirst = (former: ContainerView, view: ContainerView): void => {
-    const isNewRun = view.phase === 'running' && former.phase !== 'running' && view.restarts > former.restarts
+  /** Restarts the other containers when the first one has restarted, because they share its network namespace. */
+  const followFirst = (previous: ContainerView, view: ContainerView): void => {
+    const isNewRun =
+      view.phase === 'running' && previous.phase !== 'running' && view.restarts > previous.restarts
     if (!isNewRun) return
     for (const member of members.values())
       if (member.view.name !== view.name) member.ref.send({ type: 'container/Recycle' })
@@ -163,32 +168,33 @@ export const podActor = (deps: PodDeps): Behavior<PodMessage> => {
     const outcome = outcomeOf([...members.values()])
     if (outcome === null) return
     ;({ end, reason } = outcome)
-    endAll({ isRemoved: false }, ctx)
+    stopAll({ isRemoved: false }, ctx)
   }
 
   const stop = (message: PodMessage & { type: 'pod/Stop' }, ctx: ActorContext<PodMessage>): void => {
     isReported = message.isReported
     stopGraceMs = message.graceMs ?? stopGraceMs
-    // Who gives the containers a time for this stop does not wait longer for clients.
+    // An explicit grace period also limits connection draining. A pod that is fenced or no longer reported is not
+    // drained.
     const trafficMsMax = isReported && message.why === undefined ? message.graceMs : 0
     if (trafficMsMax !== undefined) ctx.after(trafficMsMax, { type: 'pod/TrafficEnded' })
     if (end === 'stopped') return
     end = 'stopped'
     reason = message.why ?? null
-    // The row says who wanted it to stop; what was wrong before would hide that.
+    // The pod's record says why it is stopped. Earlier failure messages would hide that reason.
     for (const member of members.values()) member.view = { ...member.view, reason: null }
-    if (hasFound) return retire(ctx)
+    if (hasFound) return drainAndStop(ctx)
     reportStopping()
   }
 
   const audit = (ctx: ActorContext<PodMessage>, isAfterOutage = false): void => {
     if (!hasFound || end !== null) return
-    const asked = new Map([...members].map(([name, { view }]) => [name, view.runtimeId]))
+    const runIds = new Map([...members].map(([name, { view }]) => [name, view.runtimeId]))
     ctx.pipe(
       deps.list(),
       containers => ({
         type: 'pod/Audited',
-        asked,
+        runIds,
         isAfterOutage,
         found: containers.filter(deps.isOwn),
       }),
@@ -203,16 +209,16 @@ export const podActor = (deps: PodDeps): Behavior<PodMessage> => {
   }
 
   const audited = (
-    { asked, found, isAfterOutage }: PodMessage & { type: 'pod/Audited' },
+    { runIds, found, isAfterOutage }: PodMessage & { type: 'pod/Audited' },
     ctx: ActorContext<PodMessage>,
   ): void => {
     if (isAfterOutage && !shutdown.hasBegun && hasEndedWhole([...members.values()], found)) {
-      owner.send({ type: 'pod/StartsOver', id: pod.id })
+      owner.send({ type: 'pod/Reset', id: pod.id })
       return ctx.stop()
     }
     for (const [name, { ref }] of members) {
       const current = found.find(({ key }) => key.container === name) ?? null
-      ref.send({ type: 'container/Audited', asked: asked.get(name) ?? null, found: current })
+      ref.send({ type: 'container/Audited', runId: runIds.get(name) ?? null, found: current })
     }
   }
 

@@ -1,4 +1,7 @@
-/** The graceful shutdown of a pod, for its actor: stops the containers in order within one grace period, then releases what they shared. */
+/**
+ * The graceful shutdown of a pod, used by the pod actor: stops the containers in order within one grace period, then
+ * releases their shared resources.
+ */
 import type { ActorContext } from '../../actor/actor.ts'
 import { messageOf } from '../../diagnostics/errors.ts'
 import { podKeyOf } from '../assignments/assignments.ts'
@@ -16,7 +19,7 @@ const SIDECAR_GRACE_MS_MIN = 2_000
 /** Without `isRemoved`, the containers are retained for their logs. */
 type StopOptions = { readonly isRemoved: boolean; readonly graceMs: number }
 
-/** One call of `begin`, with the members that were sent a stop for it. */
+/** The state of one call of `begin`, with the containers that were already sent a stop. */
 type Round = StopOptions & { readonly sinceMs: number; readonly notified: Set<SpawnedMember> }
 
 type ShutdownDeps = Pick<PodDeps, 'cluster' | 'pod' | 'runtime'> & {
@@ -42,7 +45,10 @@ export class Shutdown {
     return this.#round !== null
   }
 
-  /** A second call supersedes the first: a pod that is ending by itself may still be stopped and have its containers removed. */
+  /**
+   * A second call supersedes the first: a pod that is terminating on its own may still be stopped and have its
+   * containers removed.
+   */
   begin(options: StopOptions, ctx: Context): void {
     this.#round = { ...options, sinceMs: ctx.monotonicMs(), notified: new Set() }
     this.advance(ctx)
@@ -72,16 +78,19 @@ export class Shutdown {
 
   receive(message: ShutdownMessage, ctx: Context): void {
     if (message.type === 'pod/CloseAgain')
-      return message.turn === this.#closeAttempts ? this.advance(ctx) : undefined
+      return message.attempt === this.#closeAttempts ? this.advance(ctx) : undefined
     const isSuperseded = this.#closing !== this.#round
     this.#closing = null
     this.closeError = message.type === 'pod/Closed' ? null : messageOf(message.thrown)
     if (message.type === 'pod/Closed') return isSuperseded ? this.advance(ctx) : this.#deps.finish(ctx)
     this.#deps.reportStopping()
-    ctx.after(engineDelayMs(this.#closeAttempts - 1), { type: 'pod/CloseAgain', turn: this.#closeAttempts })
+    ctx.after(engineDelayMs(this.#closeAttempts - 1), {
+      type: 'pod/CloseAgain',
+      attempt: this.#closeAttempts,
+    })
   }
 
-  /** Releases what the containers shared: an ended pod holds no port. */
+  /** Releases the containers' shared resources, so that a terminated pod holds no ports. */
   #close(ctx: Context): void {
     if (this.#closing !== null) return
     const { cluster, pod, runtime } = this.#deps

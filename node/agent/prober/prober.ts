@@ -1,6 +1,6 @@
 /**
- * Health checks as single acts, and the only place where a probe touches a socket. A check reaches the address that
- * the runtime gave for the container and nothing else: redirects are answers, not directions, and no name is resolved.
+ * Executes single health probes and hooks. This folder is the only place where a probe opens a socket. A probe connects
+ * only to the address that the runtime reported for the container: it follows no redirects and resolves no names.
  */
 import { type ClientRequest, request } from 'node:http'
 import { request as requestTls } from 'node:https'
@@ -13,22 +13,25 @@ import { askGrpcHealth } from './grpc.ts'
 export type ProbeTarget = {
   readonly key: ContainerKey
   readonly address: string
-  /** By port name, where the container's ports answer. */
+  /** The port numbers at which the container is reachable, by port name. */
   readonly ports: Readonly<Record<string, number>>
-  /** A proxy takes each connection, and closes it when the container does not listen. */
+  /** The engine's proxy accepts every connection, and closes it if the container is not listening. */
   readonly isProxied?: true
 }
 
-/** `text` says what was asked and what came back, for people. `isUnasked`: the engine is away, so it says nothing of the container. */
+/**
+ * `text` describes the request and its result for users. `isSkipped` means that the engine was unavailable, so the
+ * result says nothing about the container.
+ */
 export type ProbeResult = { readonly ok: boolean; readonly text: string; readonly isUnasked?: true }
 
-/** What a hook does in or to its container. */
+/** A hook that runs a command or sends an HTTP request, as opposed to sleeping. */
 export type ActiveHook = Exclude<Hook, { readonly sleepMs: number }>
 
-/** Never rejects, and answers within the timeout, give or take a turn of the loop. */
+/** Both methods never reject, and resolve within the timeout plus one event loop iteration. */
 export type Prober = {
   probe(check: HealthCheck, target: ProbeTarget): Promise<ProbeResult>
-  /** Any answer to a request counts as success. */
+  /** For an HTTP hook, any response counts as success. */
   runHook(
     hook: ActiveHook,
     target: ProbeTarget,
@@ -36,66 +39,66 @@ export type Prober = {
   ): Promise<ProbeResult>
 }
 
-/** An answer's body is not read beyond this: a check is a question, not a download. */
+/** A probe stops reading a response body at this size. */
 export const BODY_BYTES_MAX = 4_096
-/** Command output quoted in a reason. */
+/** The maximum length of a command or its output when quoted in a reason. */
 const QUOTED_CHARACTERS_MAX = 200
-/** A proxy that finds nobody behind it closes sooner than this. */
-const PROXY_ANSWER_MS = 100
+/** A proxy whose container is not listening closes the connection within this time. */
+const PROXY_CLOSE_MS = 100
 
 export const createProber = (runtime: Pick<Runtime, 'exec'>): Prober => ({
   async probe(check, target) {
     if (check.type === 'exec') return runCommand(runtime, check, target)
-    const place = placeOf(check.port, target)
-    if ('text' in place) return place
-    if (check.type === 'http') return probeHttp(check, place, isWell)
-    if (check.type === 'tcp') return probeTcp(check, place, target.isProxied ? PROXY_ANSWER_MS : 0)
-    const { ok, text } = await askGrpcHealth({ ...place, ...check, port: place.port })
-    const asked = check.service === '' ? 'gRPC health' : `gRPC health of ${check.service}`
-    return { ok, text: `${asked} on port ${place.port}: ${text}` }
+    const peer = findEndpoint(check.port, target)
+    if ('text' in peer) return peer
+    if (check.type === 'http') return probeHttp(check, peer, isSuccess)
+    if (check.type === 'tcp') return probeTcp(check, peer, target.isProxied ? PROXY_CLOSE_MS : 0)
+    const { ok, text } = await askGrpcHealth({ ...peer, ...check, port: peer.port })
+    const label = check.service === '' ? 'gRPC health' : `gRPC health of ${check.service}`
+    return { ok, text: `${label} on port ${peer.port}: ${text}` }
   },
   async runHook(hook, target, { timeoutMs }) {
     if ('command' in hook) return runCommand(runtime, { command: hook.command, timeoutMs }, target)
-    const place = placeOf(hook.port, target)
-    return 'text' in place ? place : probeHttp({ path: hook.path, timeoutMs }, place, () => true)
+    const peer = findEndpoint(hook.port, target)
+    return 'text' in peer ? peer : probeHttp({ path: hook.path, timeoutMs }, peer, () => true)
   },
 })
 
-type Place = { readonly host: string; readonly port: number }
+type Endpoint = { readonly host: string; readonly port: number }
 
-/** A failed result when the container has no such port. */
-const placeOf = (name: string, target: ProbeTarget): Place | ProbeResult => {
+/** Resolves a port name to an endpoint. Returns a failed result if the container has no such port or no address. */
+const findEndpoint = (name: string, target: ProbeTarget): Endpoint | ProbeResult => {
   const port = target.ports[name]
   if (port === undefined) return { ok: false, text: `the container has no port named ${name}` }
   if (isIP(target.address) === 0) return { ok: false, text: 'the container has no address yet' }
   return { host: target.address, port }
 }
 
-const isWell = (status: number): boolean => status >= 200 && status < 400
+const isSuccess = (status: number): boolean => status >= 200 && status < 400
 
-type HttpQuestion = Pick<HealthCheck & { type: 'http' }, 'path' | 'timeoutMs' | 'tls' | 'headers'>
+type HttpCheck = Pick<HealthCheck & { type: 'http' }, 'path' | 'timeoutMs' | 'tls' | 'headers'>
 
 const probeHttp = (
-  check: HttpQuestion,
-  { host, port }: Place,
-  isFine: (status: number) => boolean,
+  check: HttpCheck,
+  { host, port }: Endpoint,
+  isAccepted: (status: number) => boolean,
 ): Promise<ProbeResult> => {
-  const asked = `GET ${check.path} on port ${port}`
+  const label = `GET ${check.path} on port ${port}`
   return new Promise(resolve => {
-    const settle = (ok: boolean, answer: string) => {
+    const settle = (ok: boolean, outcome: string) => {
       clearTimeout(deadline)
-      resolve({ ok, text: `${asked}: ${answer}` })
+      resolve({ ok, text: `${label}: ${outcome}` })
       outgoing?.destroy()
     }
     const deadline = setTimeout(
-      () => settle(false, `no answer within ${check.timeoutMs} ms`),
+      () => settle(false, `no response within ${check.timeoutMs} ms`),
       check.timeoutMs,
     )
     const outgoing = openRequest(check, { host, port }, thrown => settle(false, thrown))
     outgoing?.on('error', error => settle(false, error.message))
     outgoing?.on('response', response => {
       const status = response.statusCode ?? 0
-      const finish = () => settle(isFine(status), `status ${status}`)
+      const finish = () => settle(isAccepted(status), `status ${status}`)
       let bytes = 0
       response.on('data', (chunk: Buffer) => {
         bytes += chunk.length
@@ -109,12 +112,13 @@ const probeHttp = (
 }
 
 /**
- * Null when it cannot be asked at all (control characters). A certificate isn't checked: it names a service, and this asks an address.
+ * Returns null if the request is invalid, for example because of control characters. The TLS certificate is not
+ * verified, because it names a service and the probe connects to an IP address.
  */
 const openRequest = (
-  { path, tls, headers }: HttpQuestion,
-  { host, port }: Place,
-  refused: (why: string) => void,
+  { path, tls, headers }: HttpCheck,
+  { host, port }: Endpoint,
+  onError: (why: string) => void,
 ): ClientRequest | null => {
   const options = {
     host,
@@ -127,7 +131,7 @@ const openRequest = (
   try {
     return tls ? requestTls({ ...options, rejectUnauthorized: false }) : request(options)
   } catch (thrown) {
-    queueMicrotask(() => refused(messageOf(thrown)))
+    queueMicrotask(() => onError(messageOf(thrown)))
     return null
   }
 }
@@ -135,39 +139,44 @@ const openRequest = (
 const lowerCased = (headers: Readonly<Record<string, string>> = {}): Record<string, string> =>
   Object.fromEntries(Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value]))
 
-/** The connection must last for `lastingMs`, or bring something. */
+/** Succeeds if the connection stays open for `holdMs` or receives data. */
 const probeTcp = (
   check: HealthCheck & { type: 'tcp' },
-  { host, port }: Place,
-  lastingMs: number,
+  { host, port }: Endpoint,
+  holdMs: number,
 ): Promise<ProbeResult> =>
   new Promise(resolve => {
     const socket = connect({ host, port })
-    let lasting: NodeJS.Timeout | undefined
-    const settle = (ok: boolean, answer: string) => {
+    let holdTimer: NodeJS.Timeout | undefined
+    const settle = (ok: boolean, outcome: string) => {
       clearTimeout(deadline)
-      clearTimeout(lasting)
+      clearTimeout(holdTimer)
       socket.destroy()
-      resolve({ ok, text: `connect to port ${port}: ${answer}` })
+      resolve({ ok, text: `connect to port ${port}: ${outcome}` })
     }
     const deadline = setTimeout(
-      () => settle(false, `no answer within ${check.timeoutMs} ms`),
+      () => settle(false, `no response within ${check.timeoutMs} ms`),
       check.timeoutMs,
     )
     const succeed = () => settle(true, 'connected')
     socket.once('connect', () => {
-      if (lastingMs === 0) return succeed()
-      lasting = setTimeout(succeed, Math.min(lastingMs, check.timeoutMs / 2))
+      if (holdMs === 0) return succeed()
+      holdTimer = setTimeout(succeed, Math.min(holdMs, check.timeoutMs / 2))
       socket.once('data', succeed)
-      socket.once('end', () => settle(false, 'closed at once: the container does not listen there'))
+      socket.once('end', () =>
+        settle(false, 'closed immediately: the container is not listening on this port'),
+      )
     })
     socket.once('error', error => settle(false, error.message))
   })
 
-/** Long enough for an engine's proxy on a busy machine to find that nobody listens. */
+/** Long enough for an engine's proxy on a busy machine to detect that the container is not listening. */
 const REFUSAL_WAIT_MS = 300
 
-/** Whether a port definitely takes no connections. Silence proves nothing. `isProxied`: as in `ProbeTarget`. */
+/**
+ * Whether a port definitely refuses connections. A timeout proves nothing and returns false. See `ProbeTarget` for
+ * `isProxied`.
+ */
 export const isPortRefused = (target: {
   readonly address: string
   readonly port: number
@@ -193,14 +202,14 @@ const runCommand = async (
   check: { readonly command: readonly string[]; readonly timeoutMs: number },
   target: ProbeTarget,
 ): Promise<ProbeResult> => {
-  const asked = check.command.join(' ').slice(0, QUOTED_CHARACTERS_MAX)
+  const label = check.command.join(' ').slice(0, QUOTED_CHARACTERS_MAX)
   try {
     const { exitCode, output } = await runtime.exec(target.key, check.command, { timeoutMs: check.timeoutMs })
     const quoted = output.trim().slice(0, QUOTED_CHARACTERS_MAX)
-    const said = quoted === '' ? '' : ` (${quoted})`
-    return { ok: exitCode === 0, text: `${asked}: exit code ${exitCode}${said}` }
+    const suffix = quoted === '' ? '' : ` (${quoted})`
+    return { ok: exitCode === 0, text: `${label}: exit code ${exitCode}${suffix}` }
   } catch (thrown) {
-    const result = { ok: false, text: `${asked}: ${messageOf(thrown)}` }
+    const result = { ok: false, text: `${label}: ${messageOf(thrown)}` }
     return failureOf(thrown).code === 'E_RUNTIME_UNAVAILABLE' ? { ...result, isUnasked: true } : result
   }
 }

@@ -1,4 +1,4 @@
-/** The validity of the certificate of each hostname, whether it is ordered or uploaded. */
+/** Metrics about the validity of each hostname's TLS certificate, whether issued through ACME or uploaded. */
 import { type State, sitesByHost, sitesOf } from '../../../scheduler/index.ts'
 import { findUploadedCertificate } from '../../acme/names.ts'
 import { type CertificateReport, createCertificateReporter } from '../../acme/report.ts'

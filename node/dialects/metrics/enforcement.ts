@@ -1,8 +1,11 @@
-/** Whether the configuration of the network is in effect. */
+/** Metrics about whether the network configuration and network policies are in effect. */
 import { findPolicyGaps, type State } from '../../../scheduler/index.ts'
 import { type Family, familiesOf, figure } from './text.ts'
 
-/** Every node tells of all. Only failures have a sample, except for the node that answers, so that the series do not grow with nodes². */
+/**
+ * Every node reports on all nodes. Other nodes get a sample only if they failed, so that the number of series does not
+ * grow quadratically.
+ */
 export const reloadFamilies = ({ nodes }: State, self: string): readonly Family[] => {
   const samples = [...nodes.values()].flatMap(({ id, name, state, network }) =>
     (['nftables', 'haproxy'] as const).flatMap(program => {

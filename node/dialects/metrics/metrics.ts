@@ -1,4 +1,7 @@
-/** Metrics for Prometheus, and the list of nodes that it is to ask. */
+/**
+ * The Prometheus endpoints. `/metrics` exports this node's own metrics and those of its containers. Only the leader
+ * adds the cluster-wide metrics, so that they are not duplicated. `/metrics/targets` lists the nodes to scrape.
+ */
 import type { Dialect, DialectDeps } from '../../api/dialect.ts'
 import { CLUSTER_VIEWER } from '../../api/operations/operation.ts'
 import { viewInputOf } from '../../api/operations/view-input.ts'
@@ -16,7 +19,7 @@ export const metricsDialect = (deps: DialectDeps): Dialect => ({
   owns: ({ path }) => path === '/metrics' || path.startsWith('/metrics/'),
   errorReply: ({ message }, _request, status) => textReply(`${message}\n`, status),
   mount(routes) {
-    routes.add({ method: 'GET', path: '/metrics', access: CLUSTER_VIEWER, handler: () => measure(deps) })
+    routes.add({ method: 'GET', path: '/metrics', access: CLUSTER_VIEWER, handler: () => scrape(deps) })
     routes.add({
       method: 'GET',
       path: '/metrics/targets',
@@ -32,7 +35,7 @@ const textReply = (body: string, status = 200): Reply => ({
   body,
 })
 
-const measure = async (deps: DialectDeps): Promise<Reply> => {
+const scrape = async (deps: DialectDeps): Promise<Reply> => {
   const use = await deps.stats()
   const isLeading = deps.consensus.status().role === 'leader'
   const certificates = isLeading ? await certificateFamilies(deps.gateway.state(), deps) : []
@@ -55,7 +58,9 @@ const measure = async (deps: DialectDeps): Promise<Reply> => {
   )
 }
 
-/** As Prometheus' `http_sd_configs` reads it. Nodes that join are asked, too. */
+/**
+ * The scrape targets in the format of Prometheus' `http_sd_configs`, so that new nodes are discovered automatically.
+ */
 const targets = ({ gateway }: DialectDeps): readonly unknown[] =>
   [...gateway.state().nodes.values()].flatMap(({ name, state, apiAddress }) =>
     state === 'left' || apiAddress === null ? [] : [{ targets: [apiAddress], labels: { node: name } }],

@@ -1,4 +1,4 @@
-/** What this node tells of itself: its program, Raft, gossip, actors and API. */
+/** A node's metrics about itself: the daemon process, Raft, gossip, actors and the API. */
 import type { ActorStatus } from '../../actor/actor.ts'
 import type { ViewInput } from '../../api/operations/view-input.ts'
 import { DURATION_BOUNDS, type RequestCounts } from '../../api/requests/counts.ts'
@@ -16,31 +16,27 @@ export const programFamilies = (
     ...familiesOf([self], ({ version, runtime }) => ({ version, runtime }), [
       ['tutti_build_info', 'The version of the node, as labels. Always 1.', () => 1],
     ]),
+    figure('process_cpu_seconds_total', 'CPU time that the daemon has used.', (user + system) / 1_000_000),
+    figure('process_resident_memory_bytes', 'Resident memory of the daemon.', process.memoryUsage.rss()),
     figure(
-      'process_cpu_seconds_total',
-      'Processor time that the node has used.',
-      (user + system) / 1_000_000,
+      'process_start_time_seconds',
+      'When the daemon started, in Unix time.',
+      (nowMs - uptimeMs) / 1_000,
     ),
-    figure('process_resident_memory_bytes', 'Memory that the node uses.', process.memoryUsage.rss()),
-    figure('process_start_time_seconds', 'When the node started, since 1970.', (nowMs - uptimeMs) / 1_000),
     figure('tutti_loop_delay_seconds', 'The longest recent delay of the event loop.', seconds(loopLagMs)),
   ]
 }
 
 export const raftFamilies = ({ status, state }: ViewInput): readonly Family[] => [
-  figure('tutti_raft_is_leader', 'Whether this node leads.', status.role === 'leader'),
-  figure('tutti_raft_has_quorum', 'Whether writes are possible, as this node knows.', status.hasQuorum),
-  figure('tutti_raft_term', 'The term. It grows with each election.', status.term),
-  figure('tutti_raft_last_index', 'The last entry of this log.', status.lastIndex),
-  figure('tutti_raft_commit_index', 'The last entry that is committed.', status.commitIndex),
-  figure('tutti_raft_applied_index', 'The last entry that the state has.', status.appliedIndex),
-  figure('tutti_raft_voters', 'How many nodes vote.', status.voters.length),
-  figure('tutti_raft_state_age_seconds', 'How old this state may be.', seconds(status.ageMs)),
-  figure(
-    'tutti_raft_write_seconds',
-    'The usual duration of a write to the log.',
-    seconds(status.writes?.usualMs),
-  ),
+  figure('tutti_raft_is_leader', 'Whether this node is the leader.', status.role === 'leader'),
+  figure('tutti_raft_has_quorum', 'Whether this node sees a quorum.', status.hasQuorum),
+  figure('tutti_raft_term', 'The current Raft term.', status.term),
+  figure('tutti_raft_last_index', 'The index of the last log entry.', status.lastIndex),
+  figure('tutti_raft_commit_index', 'The index of the last committed entry.', status.commitIndex),
+  figure('tutti_raft_applied_index', 'The index of the last applied entry.', status.appliedIndex),
+  figure('tutti_raft_voters', 'The number of voters.', status.voters.length),
+  figure('tutti_raft_state_age_seconds', 'How stale the local state may be.', seconds(status.ageMs)),
+  figure('tutti_raft_write_seconds', 'The typical duration of a log write.', seconds(status.writes?.usualMs)),
   figure(
     'tutti_raft_write_worst_seconds',
     'The longest recent write to the log.',
@@ -50,7 +46,7 @@ export const raftFamilies = ({ status, state }: ViewInput): readonly Family[] =>
   ...familiesOf(status.followers, ({ id }) => ({ follower: nameOfNode(state, id) }), [
     [
       'tutti_raft_follower_missing_entries',
-      'By how many entries a node trails. The leader tells.',
+      'How many entries a follower lags behind. Reported by the leader.',
       ({ match }) => Math.max(0, status.lastIndex - match),
     ],
   ]),
@@ -61,14 +57,17 @@ export const gossipFamilies = ({ members, connected, missing }: ViewInput): read
     [
       'tutti_gossip_members',
       'Members by their state, as this node sees them.',
-      wanted => [...members.values()].filter(({ state }) => state === wanted).length,
+      value => [...members.values()].filter(({ state }) => state === value).length,
     ],
   ]),
   figure('tutti_peers_connected', 'Nodes with a connection to this one.', connected.size),
-  figure('tutti_peers_missing', 'Nodes to which there should be a connection, and is none.', missing.size),
+  figure('tutti_peers_missing', 'Nodes whose expected connection is missing.', missing.size),
 ]
 
-/** `agent/web.2/main` belongs to `agent`. Each pod has some, so they are added up. */
+/**
+ * Aggregates actors by their top-level ancestor, because each pod has several: `agent/web.2/main` counts towards
+ * `agent`.
+ */
 export const actorFamilies = (actors: readonly ActorStatus[]): readonly Family[] => {
   const groups = [...Map.groupBy(actors, ({ path }) => path.split('/').find(part => part !== '') ?? path)]
   const sumOf = (own: readonly ActorStatus[], name: 'mailbox' | 'droppedCount' | 'restartCount'): number =>
@@ -77,7 +76,7 @@ export const actorFamilies = (actors: readonly ActorStatus[]): readonly Family[]
     ['tutti_actor_waiting_messages', 'Messages in mailboxes.', ([, own]) => sumOf(own, 'mailbox')],
     [
       'tutti_actor_dropped_messages_total',
-      'Messages that found a full mailbox.',
+      'Messages dropped because a mailbox was full.',
       ([, own]) => sumOf(own, 'droppedCount'),
     ],
     ['tutti_actor_restarts_total', 'Restarts after a crash.', ([, own]) => sumOf(own, 'restartCount')],
@@ -86,12 +85,12 @@ export const actorFamilies = (actors: readonly ActorStatus[]): readonly Family[]
 
 export const apiFamilies = ({ byResult, durations }: RequestCounts): readonly Family[] => [
   ...familiesOf([...byResult], ([result]) => labelsOfResult(result), [
-    ['tutti_api_requests_total', 'Requests that this node has answered.', ([, count]) => count],
+    ['tutti_api_requests_total', 'Requests that this node has served.', ([, count]) => count],
   ]),
   {
     name: 'tutti_api_request_duration_seconds',
     type: 'histogram',
-    help: 'How long requests took.',
+    help: 'The duration of requests.',
     samples: [
       ...DURATION_BOUNDS.map((bound, at) => ({
         suffix: '_bucket',
@@ -105,7 +104,7 @@ export const apiFamilies = ({ byResult, durations }: RequestCounts): readonly Fa
   },
 ]
 
-/** `GET 200` */
+/** Splits a key such as `GET 200` into labels. */
 const labelsOfResult = (result: string) => {
   const [method = '', code = ''] = result.split(' ')
   return { method, code }

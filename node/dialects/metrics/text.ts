@@ -1,14 +1,14 @@
-/** The text format that Prometheus reads. */
+/** The Prometheus text exposition format. */
 
 export type Sample = {
   readonly labels?: Readonly<Record<string, string>>
-  /** Null: unknown, so there is no sample. */
+  /** Null if the value is unknown. The sample is then omitted. */
   readonly value: number | boolean | null
-  /** Of a histogram: `_bucket`, `_sum` or `_count`. */
+  /** The suffix of a histogram's sample: `_bucket`, `_sum` or `_count`. */
   readonly suffix?: string
 }
 
-/** All samples of one name. */
+/** A metric family: all samples with one metric name. */
 export type Family = {
   readonly name: string
   readonly type: 'counter' | 'gauge' | 'histogram'
@@ -21,7 +21,7 @@ export const CONTENT_TYPE = 'text/plain; version=0.0.4; charset=utf-8'
 const escaped = (text: string): string =>
   text.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n')
 
-const labelsText = (labels: Readonly<Record<string, string>>): string => {
+const formatLabels = (labels: Readonly<Record<string, string>>): string => {
   const pairs = Object.entries(labels).map(([name, value]) => `${name}="${escaped(value)}"`)
   return pairs.length === 0 ? '' : `{${pairs.join(',')}}`
 }
@@ -34,7 +34,7 @@ export const metricsText = (families: readonly Family[]): string =>
       `# HELP ${name} ${help}`,
       `# TYPE ${name} ${type}`,
       ...samples.map(
-        ({ labels = {}, value, suffix = '' }) => `${name}${suffix}${labelsText(labels)} ${Number(value)}`,
+        ({ labels = {}, value, suffix = '' }) => `${name}${suffix}${formatLabels(labels)} ${Number(value)}`,
       ),
     ])
     .join('\n')
@@ -42,10 +42,10 @@ export const metricsText = (families: readonly Family[]): string =>
 
 type Value = Sample['value']
 
-/** Names of sums end so, as Prometheus wants them. */
+/** By Prometheus convention, the names of counters end with `_total`. */
 const typeOf = (name: string): Family['type'] => (name.endsWith('_total') ? 'counter' : 'gauge')
 
-/** A family with one sample. */
+/** Builds a metric family with a single sample. */
 export const figure = (name: string, help: string, value: Value): Family => ({
   name,
   type: typeOf(name),
@@ -53,7 +53,7 @@ export const figure = (name: string, help: string, value: Value): Family => ({
   samples: [{ value }],
 })
 
-/** A family for each row, with a sample for each item. */
+/** Builds a metric family for each row, with a sample for each item. */
 export const familiesOf = <Item>(
   items: readonly Item[],
   labelsOf: (item: Item) => Readonly<Record<string, string>>,

@@ -1,4 +1,4 @@
-/** What a node tells of the pods: those that it runs, and on the leader all workloads and nodes. */
+/** Metrics about a node's machine and pods and, on the leader, about all workloads and nodes. */
 import { type NodeId, type Pod, podsOfNode, slotKey } from '../../../scheduler/index.ts'
 import type { ViewInput } from '../../api/operations/view-input.ts'
 import type { ContainerUse, NodeUse } from '../../peers/stats-message.ts'
@@ -18,16 +18,19 @@ export const machineFamilies = ({ machine }: NodeUse): readonly Family[] => [
 
 type Used = { readonly pod: Pod; readonly use: ContainerUse }
 
-/** Of each slot the newest: while an update starts pods first, two of a slot run here, and they would be one series with two values. */
-const podsHere = ({ state, self }: ViewInput): readonly Pod[] => [
+/**
+ * The newest local pod of each slot. During a start-first update two pods share a slot, which would give one series two
+ * values.
+ */
+const localPods = ({ state, self }: ViewInput): readonly Pod[] => [
   ...new Map(
     podsOfNode(state, self.id as NodeId).map(pod => [slotKey(pod.workload, pod.slot), pod]),
   ).values(),
 ]
 
-/** Each container of this node. */
+/** The metrics of each container on this node. */
 export const containerFamilies = (input: ViewInput, { containers }: NodeUse): readonly Family[] => {
-  const live = podsHere(input)
+  const live = localPods(input)
   const byId = new Map<string, Pod>(live.map(pod => [pod.id, pod]))
   const used = containers.flatMap((use): readonly Used[] => {
     const pod = byId.get(use.pod)
@@ -39,10 +42,10 @@ export const containerFamilies = (input: ViewInput, { containers }: NodeUse): re
       ['tutti_container_cpu_used_cores', 'Cores in use.', ({ use }) => coresOf(use.cpuMillis)],
       ['tutti_container_memory_bytes', 'Memory in use.', ({ use }) => use.memoryBytes],
       ['tutti_container_memory_limit_bytes', 'The memory limit.', ({ use }) => use.memoryLimitBytes],
-      ['tutti_container_received_bytes_total', 'Received by network.', ({ use }) => use.receivedBytes],
-      ['tutti_container_sent_bytes_total', 'Sent by network.', ({ use }) => use.sentBytes],
-      ['tutti_container_read_bytes_total', 'Read from disks.', ({ use }) => use.readBytes],
-      ['tutti_container_written_bytes_total', 'Written to disks.', ({ use }) => use.writtenBytes],
+      ['tutti_container_received_bytes_total', 'Network bytes received.', ({ use }) => use.receivedBytes],
+      ['tutti_container_sent_bytes_total', 'Network bytes sent.', ({ use }) => use.sentBytes],
+      ['tutti_container_read_bytes_total', 'Bytes read from disk.', ({ use }) => use.readBytes],
+      ['tutti_container_written_bytes_total', 'Bytes written to disk.', ({ use }) => use.writtenBytes],
       [
         'tutti_container_accepted_connections_total',
         'Connections that the pod has accepted.',
@@ -58,7 +61,7 @@ export const containerFamilies = (input: ViewInput, { containers }: NodeUse): re
 
 const labelsOfPod = ({ workload, slot }: Pod) => ({ workload, pod: slotKey(workload, slot) })
 
-/** Of the whole cluster. Only the leader tells it, so that it is not there once for each node. */
+/** Cluster-wide metrics. Only the leader exports them, so that they are not duplicated for each node. */
 export const clusterFamilies = (
   { state }: ViewInput,
   workloads: readonly WorkloadCounts[],
@@ -66,18 +69,14 @@ export const clusterFamilies = (
   const nodes = [...state.nodes.values()]
   return [
     ...familiesOf(workloads, ({ name }) => ({ workload: name }), [
-      ['tutti_workload_wanted_pods', 'Pods that should run.', ({ wanted }) => wanted],
+      ['tutti_workload_wanted_pods', 'The desired number of pods.', ({ wanted }) => wanted],
       ['tutti_workload_healthy_pods', 'Pods that are ready.', ({ healthy }) => healthy],
       ['tutti_workload_pending_pods', 'Pods that wait for a node.', ({ pending }) => pending],
-      ['tutti_workload_failing_pods', 'Pods that do not stay up.', ({ failing }) => failing],
+      ['tutti_workload_failing_pods', 'Pods that are crash-looping.', ({ failing }) => failing],
       ['tutti_workload_version', 'The version. It grows with each update.', ({ version }) => version],
     ]),
     ...familiesOf(['alive', 'dead'], state => ({ state }), [
-      [
-        'tutti_nodes',
-        'Nodes by their state.',
-        wanted => nodes.filter(({ state }) => state === wanted).length,
-      ],
+      ['tutti_nodes', 'Nodes by their state.', value => nodes.filter(({ state }) => state === value).length],
     ]),
     figure(
       'tutti_nodes_drained',

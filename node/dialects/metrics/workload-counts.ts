@@ -1,4 +1,4 @@
-/** How many pods each workload has, as the metrics tell. */
+/** Counts the pods of each workload for the metrics. */
 import {
   countWanted,
   isEnded,
@@ -17,17 +17,19 @@ export type WorkloadCounts = {
   readonly version: number
 }
 
-/** Schedules have runs in place of pods, and each run counts by itself. */
+/**
+ * Skips job templates, which have runs instead of pods. Each run is a workload of its own and is counted separately.
+ */
 export const workloadCounts = (state: State): readonly WorkloadCounts[] =>
   [...state.workloads.values()]
     .filter(({ runs }) => runs === undefined)
-    .map(workload => countsOf(state, workload))
+    .map(workload => countPods(state, workload))
 
-const countsOf = (state: State, workload: Workload): WorkloadCounts => {
+const countPods = (state: State, workload: Workload): WorkloadCounts => {
   const { spec, generation, pending } = workload
   const live = podsOfWorkload(state, spec.name).filter(pod => !isEnded(pod.state))
-  const isThere = (node: string): boolean => state.nodes.get(node as never)?.state !== 'dead'
-  const ready = live.filter(pod => isReady(pod) && pod.desired === 'running' && isThere(pod.node))
+  const isNodeUp = (node: string): boolean => state.nodes.get(node as never)?.state !== 'dead'
+  const ready = live.filter(pod => isReady(pod) && pod.desired === 'running' && isNodeUp(pod.node))
   return {
     name: spec.name,
     wanted: countWanted(state, workload),
