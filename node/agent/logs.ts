@@ -130,8 +130,8 @@ async function* readPrevious(
   names: readonly string[],
   { tail, signal, sinceMs = 0 }: PodLogOptions,
 ): AsyncGenerator<PodLogLine> {
-  const present = await listContainers(source, pod)
-  const running = present.filter(({ state }) => state === 'running').map(({ runtimeId }) => runtimeId)
+  const containers = await listContainers(source, pod)
+  const running = containers.filter(({ state }) => state === 'running').map(({ runtimeId }) => runtimeId)
   const found: AsyncGenerator<PodLogLine>[] = []
   for (const name of names) {
     const key = await findKey(source, pod, name)

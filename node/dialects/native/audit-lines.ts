@@ -1,4 +1,7 @@
-/** The audit trails as lines: where each begins, its records with their hashes, and then those that come. */
+/**
+ * Streams the hash-chained audit trails: a header line for each trail, its records with their hashes, and then new
+ * records as they arrive.
+ */
 import { type AuditTrails, headOf, type Trail, type TrailName } from '../../../scheduler/index.ts'
 import type { Gateway } from '../../api/gateway/gateway.ts'
 import { createNotifier } from '../../async/stream.ts'
@@ -9,7 +12,9 @@ const HASH_LENGTH = 64
 
 type Options = { readonly follow: boolean; readonly signal: AbortSignal }
 
-/** A trail that went on without this reader, or was taken back by a recovery, is begun anew with another `trail` line. */
+/**
+ * If a trail was trimmed past the reader's position, or rewound by a recovery, it restarts with another `trail` line.
+ */
 export async function* auditLines(
   gateway: Pick<Gateway, 'state' | 'subscribe'>,
   { follow, signal }: Options,
@@ -17,11 +22,11 @@ export async function* auditLines(
   const notifier = createNotifier()
   const unsubscribe = gateway.subscribe(notifier.notify)
   signal.addEventListener('abort', notifier.notify)
-  const told = new Map<TrailName, Told>()
+  const cursors = new Map<TrailName, Cursor>()
   try {
     while (!signal.aborted) {
       const notified = notifier.next()
-      for (const name of NAMES) yield* linesOf(name, gateway.state().audit, told)
+      for (const name of NAMES) yield* readTrail(name, gateway.state().audit, cursors)
       if (!follow) return
       await notified
     }
@@ -31,26 +36,30 @@ export async function* auditLines(
   }
 }
 
-/** What the reader has of a trail. */
-type Told = { readonly next: number; readonly head: string }
+/** The reader's position in a trail. */
+type Cursor = { readonly next: number; readonly head: string }
 
-function* linesOf(name: TrailName, audit: AuditTrails, told: Map<TrailName, Told>): Generator<AuditLine> {
+function* readTrail(
+  name: TrailName,
+  audit: AuditTrails,
+  cursors: Map<TrailName, Cursor>,
+): Generator<AuditLine> {
   const trail = audit[name]
-  const before = told.get(name)
+  const before = cursors.get(name)
   const first = trail.next - trail.rows.size
-  const goesOn =
+  const isContiguous =
     before !== undefined && before.next >= first && hashBefore(trail, before.next) === before.head
-  // Taken before anything is yielded: the trail may move on while a slow reader reads.
-  const from = goesOn ? before.next : first
+  // Copy the rows before yielding, because the trail may advance while a slow client reads.
+  const from = isContiguous ? before.next : first
   const rows = [...trail.rows].filter(([number]) => number >= from).map(([, row]) => row)
   const head = headOf(trail)
-  told.set(name, { next: trail.next, head })
-  if (!goesOn) yield { type: 'trail', trail: name, anchor: trail.anchor, next: first, head }
+  cursors.set(name, { next: trail.next, head })
+  if (!isContiguous) yield { type: 'trail', trail: name, anchor: trail.anchor, next: first, head }
   for (const row of rows)
     yield { type: 'record', trail: name, hash: row.slice(0, HASH_LENGTH), text: row.slice(HASH_LENGTH + 1) }
 }
 
-/** The hash that the record of that number continues; null when it is not known. */
+/** Returns the hash that precedes the record with this number in the chain, or null if it is unknown. */
 const hashBefore = ({ anchor, next, rows }: Trail, number: number): string | null => {
   if (number > next) return null
   if (number === next - rows.size) return anchor

@@ -1,9 +1,14 @@
-/** The native API, which the command line speaks. schema.ts lists its routes. */
+/**
+ * Tutti's own HTTP API, which the CLI and the dashboard use. `schema/` defines its JSON types, and schema/api.ts lists
+ * all routes. A handler in `routes/` parses the request, calls an operation of node/api/operations/ or reads the local
+ * replica, and renders the result with `views/`. `sessions/` has the routes for exec, attach and other streams to
+ * containers. `workload-file.ts` and `manifest/` parse workload files, for both this API and the CLI.
+ */
 import type { Dialect, DialectDeps } from '../../api/dialect.ts'
 import { withinNamespace } from '../../api/requests/access.ts'
 import type { Handler } from '../../api/requests/route.ts'
 import { chaosRoutes } from './chaos/routes.ts'
-import { nativeError } from './errors.ts'
+import { nativeError } from './write.ts'
 import { imageRoutes } from './images/routes.ts'
 import { liveRoutes } from './live/routes.ts'
 import { machineRoutes } from './machines/routes.ts'

@@ -1,4 +1,4 @@
-/** Routes about access itself: who is asking, and who did what. */
+/** Routes for the caller's identity, dashboard login links and the audit trail. */
 import type { NodeId } from '../../../scheduler/index.ts'
 import type { DialectDeps } from '../../api/dialect.ts'
 import { CODE_MS } from '../../api/logins/logins.ts'
@@ -9,14 +9,14 @@ import { queryFlag } from '../../api/requests/request.ts'
 import { type Route, route } from '../../api/requests/route.ts'
 import { pinOf } from '../../membership/token.ts'
 import { auditLines } from './audit-lines.ts'
-import { listOf } from './list.ts'
+import { listOf } from './write.ts'
 import type { LoginLink, WhoamiView } from './schema-access.ts'
 
 export const accessRoutes = (deps: DialectDeps): readonly Route[] => [
   route('GET', '/whoami', { role: 'viewer', scope: 'any' }, ({ caller }) => {
-    const picture = viewInputOf(deps)
+    const input = viewInputOf(deps)
     const { role, name, namespace, grants } = caller
-    const { cluster } = picture.state
+    const { cluster } = input.state
     const who: WhoamiView = {
       name,
       role,
@@ -26,7 +26,7 @@ export const accessRoutes = (deps: DialectDeps): readonly Route[] => [
       clusterId: cluster?.id ?? '',
       clusterKey: cluster === null ? '' : pinOf(cluster.publicKey),
     }
-    return json(listOf(picture, [who]))
+    return json(listOf(input, [who]))
   }),
   route('POST', '/login-links', { role: 'viewer', scope: 'any' }, ({ caller }) => {
     const { gateway, logins, node } = deps

@@ -1,15 +1,14 @@
-/** Routes of configs and secrets. No reply contains a value of a secret. */
-import { type ConfigKind, type ConfigRow, configKind, usersOfConfig } from '../../../scheduler/index.ts'
-import type { DialectDeps } from '../../api/dialect.ts'
+/** Routes for configs and secrets. No response contains a secret's value. */
+import { type ApiRequest, isStringMap, readFields } from '../../api/requests/request.ts'
 import type { ConfigChange } from '../../api/operations/configs.ts'
+import { type ConfigKind, type ConfigRow, configKind, usersOfConfig } from '../../../scheduler/index.ts'
+import type { ConfigRequest, ConfigView, RecoveryKeyCreated } from './schema-configs.ts'
+import type { DialectDeps } from '../../api/dialect.ts'
+import { type Route, route } from '../../api/requests/route.ts'
+import { callOf, listOf, written } from './write.ts'
+import { invalidField, notFound } from '../../diagnostics/errors.ts'
 import { isoTime, viewInputOf } from '../../api/operations/view-input.ts'
 import { json } from '../../api/requests/reply.ts'
-import { type ApiRequest, isStringMap, readFields } from '../../api/requests/request.ts'
-import { type Route, route } from '../../api/requests/route.ts'
-import { invalidField, notFound } from '../../diagnostics/errors.ts'
-import { listOf } from './list.ts'
-import type { ConfigRequest, ConfigView, RecoveryKeyCreated } from './schema-configs.ts'
-import { callOf, written } from './write.ts'
 
 export const configRoutes = (deps: DialectDeps): readonly Route[] => [
   ...routesFor(deps, 'config'),
@@ -46,7 +45,7 @@ const routesFor = (deps: DialectDeps, kind: ConfigKind): readonly Route[] => {
       return json(listOf(viewInputOf(deps), [{ ...viewOf(row), ...data }]))
     }),
     route('POST', path, put.access, async request => {
-      const result = await put.run(callOf(request), await changeOf(request))
+      const result = await put.run(callOf(request), await parseChange(request))
       const what = !result.changed ? 'has these values already' : result.isNew ? 'is created' : 'is changed'
       const pods = result.replaced.length === 0 ? '' : `; new pods for ${result.replaced.join(', ')}`
       return written({ ...result, message: `${kind} ${result.name} ${what}${pods}` })
@@ -78,19 +77,19 @@ const configView = (row: ConfigRow, usedBy: readonly string[]): ConfigView => {
   }
 }
 
-/** `asked`: the number of an earlier version. Throws E_NOT_FOUND. */
-const dataOf = ({ spec, versions = [] }: ConfigRow, asked: string | null): ConfigView['data'] => {
-  const present = (versions.at(-1)?.number ?? 0) + 1
-  if (asked === null || asked === String(present)) return spec.data
-  const version = versions.find(({ number }) => String(number) === asked)
+/** Returns the data of the requested version, or the current data if `requested` is null. Throws E_NOT_FOUND. */
+const dataOf = ({ spec, versions = [] }: ConfigRow, requested: string | null): ConfigView['data'] => {
+  const current = (versions.at(-1)?.number ?? 0) + 1
+  if (requested === null || requested === String(current)) return spec.data
+  const version = versions.find(({ number }) => String(number) === requested)
   if (version !== undefined) return version.data
   throw notFound({
-    message: `${spec.name} has no version ${asked}`,
+    message: `${spec.name} has no version ${requested}`,
     try: `tutti config history ${spec.name}`,
   })
 }
 
-const changeOf = async (request: ApiRequest): Promise<ConfigChange> => {
+const parseChange = async (request: ApiRequest): Promise<ConfigChange> => {
   const known = [
     'name',
     'data',
@@ -103,12 +102,12 @@ const changeOf = async (request: ApiRequest): Promise<ConfigChange> => {
   ] satisfies (keyof ConfigRequest)[]
   const fields = await readFields(request, known)
   const name = fields.text('name')
-  if (name === '') throw invalidField('name', 'name must be a text')
+  if (name === '') throw invalidField('name', 'name must be a string')
   const data = fields.value('data') ?? {}
-  if (!isStringMap(data)) throw invalidField('data', 'data must be an object of texts in base64')
+  if (!isStringMap(data)) throw invalidField('data', 'data must be an object of base64 strings')
   return {
     name,
-    data: Object.fromEntries(Object.entries(data).map(([key, text]) => [key, bytesOf(key, text)])),
+    data: Object.fromEntries(Object.entries(data).map(([key, text]) => [key, decodeValue(key, text)])),
     isNew: fields.flag('create'),
     replacesAll: fields.flag('replace'),
     removedKeys: fields.texts('removeKeys'),
@@ -120,8 +119,8 @@ const changeOf = async (request: ApiRequest): Promise<ConfigChange> => {
 
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/
 
-/** The message has the key and never the value. */
-const bytesOf = (key: string, text: string): Uint8Array => {
+/** The error message names the key and never includes the value. */
+const decodeValue = (key: string, text: string): Uint8Array => {
   const bytes = Buffer.from(text, 'base64')
   if (BASE64.test(text) && bytes.toString('base64') === text) return bytes
   throw invalidField('data', `the value of ${key} is not base64`)

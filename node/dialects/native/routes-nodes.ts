@@ -1,9 +1,9 @@
-/** Routes that change which nodes are members, take pods, vote and lead. */
+/** Routes that manage nodes: membership, draining, voters, leadership and the failover delay for zones and regions. */
 import type { DialectDeps } from '../../api/dialect.ts'
+import { type Handler, type Route, route } from '../../api/requests/route.ts'
+import { callOf, written } from './write.ts'
 import { noLeader } from '../../api/operations/cluster.ts'
 import { queryFlag, readFields } from '../../api/requests/request.ts'
-import type { Handler, Route } from '../../api/requests/route.ts'
-import { callOf, written } from './write.ts'
 
 export const nodeRoutes = ({ operations, peers, node }: DialectDeps): readonly Route[] => {
   const { cluster, nodes } = operations
@@ -21,7 +21,7 @@ export const nodeRoutes = ({ operations, peers, node }: DialectDeps): readonly R
   const activate: Handler = async (request, { name = '' }) => {
     await readFields(request, [])
     const result = await nodes.activate.run(callOf(request), { name })
-    const message = `${result.node.name} takes pods ${result.changed ? 'again' : 'already'}`
+    const message = `${result.node.name} is ${result.changed ? 'schedulable again' : 'already schedulable'}`
     return written({ ...result, message })
   }
 
@@ -48,19 +48,19 @@ export const nodeRoutes = ({ operations, peers, node }: DialectDeps): readonly R
     })
   }
 
-  const settingLoss =
-    (place: 'zone' | 'region'): Handler =>
+  const setLossWait =
+    (domain: 'zone' | 'region'): Handler =>
     async request => {
       const fields = await readFields(request, ['waitMs'])
-      // Null has a meaning, and must not stand for a field that was forgotten.
-      const asked = fields.names().includes('waitMs') ? (fields.value('waitMs') ?? null) : undefined
-      const operation = place === 'zone' ? cluster.setZoneLoss : cluster.setRegionLoss
-      const result = await operation.run(callOf(request), { waitMs: asked })
+      // Null means "wait forever", so a missing field must not be read as null.
+      const value = fields.names().includes('waitMs') ? (fields.value('waitMs') ?? null) : undefined
+      const operation = domain === 'zone' ? cluster.setZoneLoss : cluster.setRegionLoss
+      const result = await operation.run(callOf(request), { waitMs: value })
       const { waitMs, changed } = result
       const what =
         waitMs === null
-          ? `the work of a ${place} that is lost as a whole waits until it is back`
-          : `the work of a ${place} that is lost as a whole moves after ${waitMs / 1_000} s`
+          ? `the work of a ${domain} that is lost as a whole waits until it is back`
+          : `the work of a ${domain} that is lost as a whole moves after ${waitMs / 1_000} s`
       return written({ ...result, message: changed ? what : `${what}, as before` })
     }
 
@@ -73,25 +73,18 @@ export const nodeRoutes = ({ operations, peers, node }: DialectDeps): readonly R
     }
     const message = result.changed
       ? `${node.name} has handed leadership ${result.to === null ? 'over' : `to ${result.to}`}`
-      : `${result.to} leads already`
+      : `${result.to} is already the leader`
     return written({ ...result, message })
   }
 
-  const post = (path: string, { access }: Pick<Route, 'access'>, handler: Handler): Route => ({
-    method: 'POST',
-    path,
-    access,
-    handler,
-  })
-
   return [
-    post('/nodes/:name/drain', nodes.drain, drain),
-    post('/nodes/:name/activate', nodes.activate, activate),
-    { method: 'DELETE', path: '/nodes/:name', access: nodes.remove.access, handler: remove },
-    post('/leave', nodes.leave, leave),
-    post('/voters', cluster.setVoters, setVoters),
-    post('/zone-loss', cluster.setZoneLoss, settingLoss('zone')),
-    post('/region-loss', cluster.setRegionLoss, settingLoss('region')),
-    post('/transfer', cluster.transfer, transfer),
+    route('POST', '/nodes/:name/drain', nodes.drain.access, drain),
+    route('POST', '/nodes/:name/activate', nodes.activate.access, activate),
+    route('DELETE', '/nodes/:name', nodes.remove.access, remove),
+    route('POST', '/leave', nodes.leave.access, leave),
+    route('POST', '/voters', cluster.setVoters.access, setVoters),
+    route('POST', '/zone-loss', cluster.setZoneLoss.access, setLossWait('zone')),
+    route('POST', '/region-loss', cluster.setRegionLoss.access, setLossWait('region')),
+    route('POST', '/transfer', cluster.transfer.access, transfer),
   ]
 }

@@ -1,38 +1,31 @@
-/** Reading routes. Each answers with a list of views of one moment. */
+/** Read-only routes. Each returns a list of views built from one snapshot of the state. */
 
-import type { DialectDeps } from '../../api/dialect.ts'
 import { ADMIN, CLUSTER_VIEWER, VIEWER } from '../../api/operations/operation.ts'
-import { raftView } from '../../api/operations/raft-view.ts'
-import { type ViewInput, viewInputOf } from '../../api/operations/view-input.ts'
 import { type Access, isOwn, ownName } from '../../api/requests/access.ts'
-import { json } from '../../api/requests/reply.ts'
-import { queryFlag } from '../../api/requests/request.ts'
-import type { Handler, Route } from '../../api/requests/route.ts'
-import type { Caller } from '../../peers/caller.ts'
-import { listOf } from './list.ts'
-import { prepareTimes } from './schedules/views.ts'
 import type { ActorView, VersionView } from './schema.ts'
+import type { Caller } from '../../peers/caller.ts'
+import type { DialectDeps } from '../../api/dialect.ts'
+import { type Route, route } from '../../api/requests/route.ts'
+import { type ViewInput, viewInputOf } from '../../api/operations/view-input.ts'
+import { callOf, listOf } from './write.ts'
 import { checkTarget } from './target.ts'
-import { tokensView } from './view-access.ts'
 import { digestView, membersView, nodesView, statusView } from './view-cluster.ts'
 import { explainSettings, explainView } from './view-explain.ts'
-import { podsView, workloadsView, workloadView } from './view-workloads.ts'
-import { callOf } from './write.ts'
+import { json } from '../../api/requests/reply.ts'
+import { podsView, workloadView, workloadsView } from './view-workloads.ts'
+import { prepareTimes } from './schedules/views.ts'
+import { queryFlag } from '../../api/requests/request.ts'
+import { raftView } from '../../api/operations/raft-view.ts'
+import { tokensView } from './view-access.ts'
 
 export const readRoutes = (deps: DialectDeps): readonly Route[] => {
   const { operations, node, actors } = deps
-  const get = (path: string, access: Access, handler: Handler): Route => ({
-    method: 'GET',
-    path,
-    access,
-    handler,
-  })
   const list = (
     path: string,
     access: Access,
     view: (input: ViewInput, caller: Caller) => readonly unknown[],
   ): Route =>
-    get(path, access, ({ caller }) => {
+    route('GET', path, access, ({ caller }) => {
       const input = viewInputOf(deps)
       return json(listOf(input, view(input, caller)))
     })
@@ -41,7 +34,7 @@ export const readRoutes = (deps: DialectDeps): readonly Route[] => {
     list('/nodes', CLUSTER_VIEWER, nodesView),
     list('/members', CLUSTER_VIEWER, membersView),
     list('/raft', CLUSTER_VIEWER, input => [raftView(input)]),
-    get('/digest', CLUSTER_VIEWER, async () => {
+    route('GET', '/digest', CLUSTER_VIEWER, async () => {
       const input = viewInputOf(deps)
       return json(listOf(input, [await digestView(input, deps.clock)]))
     }),
@@ -52,31 +45,27 @@ export const readRoutes = (deps: DialectDeps): readonly Route[] => {
       { node: node.name, version: node.version, runtime: node.runtime } satisfies VersionView,
     ]),
     list('/tokens', ADMIN, tokensView),
-    get('/workloads', VIEWER, async ({ caller }) => {
+    route('GET', '/workloads', VIEWER, async ({ caller }) => {
       await prepareTimes(deps.gateway.state())
       const input = viewInputOf(deps)
       const own = workloadsView(input).filter(({ name }) => isOwn(name, caller))
       return json(listOf(input, own))
     }),
-    get('/pods', VIEWER, request => {
+    route('GET', '/pods', VIEWER, request => {
       const input = viewInputOf(deps)
       const { caller, query } = request
       const workload = query.workload === undefined ? null : ownName(query.workload, caller)
       const pods = podsView(input, { workload, isAll: queryFlag(request, 'all') })
-      return json(
-        listOf(
-          input,
-          pods.filter(pod => isOwn(pod.workload, caller)),
-        ),
-      )
+      const own = pods.filter(pod => isOwn(pod.workload, caller))
+      return json(listOf(input, own))
     }),
-    get('/workloads/:name', operations.workloads.get.access, async (request, { name = '' }) => {
+    route('GET', '/workloads/:name', operations.workloads.get.access, async (request, { name = '' }) => {
       const workload = await operations.workloads.get.run(callOf(request), { name })
       await prepareTimes({ workloads: new Map([[name, workload]]) })
       const input = viewInputOf(deps)
       return json(listOf(input, [workloadView(input, workload)]))
     }),
-    get('/explain/:target', VIEWER, async ({ caller }, { target = '' }) => {
+    route('GET', '/explain/:target', VIEWER, async ({ caller }, { target = '' }) => {
       await prepareTimes(deps.gateway.state())
       const input = viewInputOf(deps)
       checkTarget(input.state, target, caller)
@@ -84,7 +73,7 @@ export const readRoutes = (deps: DialectDeps): readonly Route[] => {
       const sentences = [...view.sentences, ...(await explainSettings(deps, input, target))]
       return json(listOf(input, [{ ...view, sentences }]))
     }),
-    get('/doctor', operations.cluster.diagnose.access, async request => {
+    route('GET', '/doctor', operations.cluster.diagnose.access, async request => {
       const found = await operations.cluster.diagnose.run(callOf(request), undefined)
       return json(listOf(viewInputOf(deps), found))
     }),

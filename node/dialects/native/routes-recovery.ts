@@ -4,9 +4,8 @@ import { viewInputOf } from '../../api/operations/view-input.ts'
 import { json, jsonLines } from '../../api/requests/reply.ts'
 import { readFields } from '../../api/requests/request.ts'
 import { type Route, route } from '../../api/requests/route.ts'
-import { listOf } from './list.ts'
 import type { RecoveryResult, RecoveryView } from './schema.ts'
-import { callOf } from './write.ts'
+import { callOf, listOf } from './write.ts'
 
 export const recoveryRoutes = (deps: DialectDeps): readonly Route[] => {
   const { recovery } = deps.operations

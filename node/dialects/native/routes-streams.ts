@@ -1,18 +1,18 @@
-/** Routes for streams: events and logs, one JSON value a line. */
+/** Routes that stream events and logs as JSON lines. */
 
-import type { Pod, State } from '../../../scheduler/index.ts'
-import type { DialectDeps } from '../../api/dialect.ts'
-import { nearest } from '../../api/manifests/nearest.ts'
-import { type LogTarget } from '../../api/operations/logs.ts'
-import { VIEWER } from '../../api/operations/operation.ts'
-import { ownTarget } from '../../api/requests/access.ts'
-import { listed } from '../../api/requests/names.ts'
-import { jsonLines, type Reply } from '../../api/requests/reply.ts'
 import { type ApiRequest, queryFlag, queryInteger } from '../../api/requests/request.ts'
-import { type Route, route } from '../../api/requests/route.ts'
+import type { DialectDeps } from '../../api/dialect.ts'
 import { Failure, invalid, notFound } from '../../diagnostics/errors.ts'
+import type { LogTarget } from '../../api/operations/logs.ts'
+import type { Pod, State } from '../../../scheduler/index.ts'
+import { type Reply, jsonLines } from '../../api/requests/reply.ts'
+import { type Route, route } from '../../api/requests/route.ts'
+import { VIEWER } from '../../api/operations/operation.ts'
 import { checkTarget, logTarget, previousTarget } from './target.ts'
 import { eventsView } from './view-access.ts'
+import { listed } from '../../api/requests/names.ts'
+import { nearest } from '../../api/manifests/nearest.ts'
+import { ownTarget } from '../../api/requests/access.ts'
 
 const TAIL_MAX = 100_000
 
@@ -28,9 +28,9 @@ export const streamRoutes = ({ gateway, clock, operations }: DialectDeps): reado
     const { container = null } = request.query
     if (container !== null) checkContainer(state, pods.pods(state), container)
     const follow = queryFlag(request, 'follow')
-    if (follow && isPrevious) throw invalid('a run that has ended cannot be followed: ask without follow')
+    if (follow && isPrevious) throw invalid('the logs of a previous run cannot be followed: omit follow')
     const tail = queryInteger(request, 'tail', { min: 0, max: TAIL_MAX })
-    const input = { target: pods, container, follow, tail, sinceMs: sinceOf(request), isPrevious }
+    const input = { target: pods, container, follow, tail, sinceMs: parseSince(request), isPrevious }
     return jsonLines(await operations.logs.read.run(request, input))
   }
   return [
@@ -59,14 +59,14 @@ export const streamRoutes = ({ gateway, clock, operations }: DialectDeps): reado
   ]
 }
 
-/** A pod that several targets mean is one. */
+/** The union of several targets. A pod that matches more than one is included once. */
 const anyOf = (targets: readonly LogTarget[]): LogTarget => ({
   pods: state => [...new Set(targets.flatMap(target => target.pods(state)))],
   isOnePod: targets.every(target => target.isOnePod),
 })
 
-/** `?since=` in ISO 8601; 0 when absent. Throws E_INVALID. */
-const sinceOf = ({ query: { since } }: ApiRequest): number => {
+/** Parses `?since=` as ISO 8601. Returns 0 if it is absent. Throws E_INVALID. */
+const parseSince = ({ query: { since } }: ApiRequest): number => {
   if (since === undefined) return 0
   const atMs = Date.parse(since)
   if (!Number.isNaN(atMs)) return Math.max(0, atMs)
@@ -75,7 +75,7 @@ const sinceOf = ({ query: { since } }: ApiRequest): number => {
   })
 }
 
-/** Throws E_NOT_FOUND. Otherwise the client would wait forever for a container that no pod has. */
+/** Throws E_NOT_FOUND if no pod has the container, because a following client would otherwise wait forever. */
 const checkContainer = (state: State, pods: readonly Pod[], container: string): void => {
   const specs = pods.flatMap(pod => state.workloads.get(pod.workload)?.spec.pod.containers ?? [])
   const names = new Set([...specs, ...pods.flatMap(pod => pod.containers)].map(({ name }) => name))

@@ -1,4 +1,4 @@
-/** Routes for tokens. They check types and fill in defaults. The operation checks the values. */
+/** Routes for tokens. The routes check types and fill in defaults, and the operation validates the values. */
 import { isNamespace } from '../../../scheduler/index.ts'
 import type { DocumentReader } from '../../api/manifests/document-reader.ts'
 import type { Operations } from '../../api/operations/operations.ts'
@@ -20,7 +20,7 @@ export const tokenRoutes = ({ tokens }: Operations): readonly Route[] => [
   route('POST', '/tokens', tokens.create.access, async request => {
     const { id, text, expiresAtMs, joinAddress } = await tokens.create.run(
       callOf(request),
-      await newTokenOf(request),
+      await parseToken(request),
     )
     return json({ id, token: text, expiresAt: isoTime(expiresAtMs), joinAddress } satisfies TokenCreated)
   }),
@@ -34,7 +34,7 @@ export const tokenRoutes = ({ tokens }: Operations): readonly Route[] => [
   }),
 ]
 
-const newTokenOf = async (request: ApiRequest): Promise<NewToken> => {
+const parseToken = async (request: ApiRequest): Promise<NewToken> => {
   const known = [
     'kind',
     'role',
@@ -55,17 +55,17 @@ const newTokenOf = async (request: ApiRequest): Promise<NewToken> => {
     kind,
     role,
     labels: fields.textMap('labels'),
-    // Null stands for no limit.
+    // An explicit null means unlimited uses.
     uses: fields.names().includes('uses') ? fields.numberOrNull('uses') : isApi ? null : 1,
     ttlMs: fields.number('ttlMs', isApi ? API_TTL_MS : JOIN_TTL_MS),
-    ...scopeOf(fields),
+    ...parseScope(fields),
   }
 }
 
 const TOKEN_NAME = /^[A-Za-z0-9][\w.-]{0,62}$/
 
-/** The optional fields. */
-const scopeOf = (fields: DocumentReader): Pick<NewToken, 'name' | 'namespace' | 'grants'> => {
+/** Parses the optional fields of a token. */
+const parseScope = (fields: DocumentReader): Pick<NewToken, 'name' | 'namespace' | 'grants'> => {
   const [name, namespace] = [fields.textOrNull('name'), fields.textOrNull('namespace')]
   const grants = fields.texts('grants')
   if (name !== null && !TOKEN_NAME.test(name))

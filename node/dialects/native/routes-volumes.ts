@@ -6,9 +6,8 @@ import { json } from '../../api/requests/reply.ts'
 import { queryFlag, readFields } from '../../api/requests/request.ts'
 import { type Route, route } from '../../api/requests/route.ts'
 import { invalidField } from '../../diagnostics/errors.ts'
-import { listOf } from './list.ts'
 import type { VolumeView } from './schema.ts'
-import { callOf, written } from './write.ts'
+import { callOf, listOf, written } from './write.ts'
 
 export const volumeRoutes = (deps: DialectDeps): readonly Route[] => {
   const { volumes } = deps.operations

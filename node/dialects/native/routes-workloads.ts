@@ -1,24 +1,24 @@
-/** Routes that change workloads. They parse bodies and describe results. */
-import { protocolLevel, validateImageHealthLabels, type WorkloadSpec } from '../../../scheduler/index.ts'
-import type { Gateway } from '../../api/gateway/gateway.ts'
-import { mapOf } from '../../api/manifests/json.ts'
-import type { Operations } from '../../api/operations/operations.ts'
-import type { ApplyInput, WorkloadChange } from '../../api/operations/workloads.ts'
+/** Routes that change workloads. They parse the request body, call the operation and describe the result. */
 import { type ApiRequest, readFields } from '../../api/requests/request.ts'
-import type { Handler, Method, Route } from '../../api/requests/route.ts'
-import { invalid, invalidField } from '../../diagnostics/errors.ts'
-import { markImagePort } from './manifest/image-port.ts'
+import type { ApplyInput, WorkloadChange } from '../../api/operations/workloads.ts'
 import type { ApplyRequest } from './schema.ts'
+import type { Gateway } from '../../api/gateway/gateway.ts'
+import { type Handler, type Route, route } from '../../api/requests/route.ts'
+import type { Operations } from '../../api/operations/operations.ts'
+import { type WorkloadSpec, protocolLevel, validateImageHealthLabels } from '../../../scheduler/index.ts'
 import { appliedText, plannedPlacement, plannedText } from './view-apply.ts'
 import { callOf, written } from './write.ts'
+import { invalid, invalidField } from '../../diagnostics/errors.ts'
+import { mapOf } from '../../api/manifests/json.ts'
+import { markImagePort } from './manifest/image-port.ts'
 
-const ISSUES_TOLD_MAX = 10
+const ISSUES_MAX = 10
 
 let loaded: Promise<typeof import('./workload-file.ts')> | undefined
 
 /**
- * It takes seven megabytes of memory, so only voters load it before the first write. Loading it takes a tenth of a second, and a voter that
- * does nothing else meanwhile would delay the choice of a new leader.
+ * Lazily loads the workload file parser. It uses 7 MB of memory, so only voters preload it. Loading blocks for 100 ms,
+ * which on first use would delay a leader election.
  */
 export const workloadFile = (): Promise<typeof import('./workload-file.ts')> => {
   loaded ??= import('./workload-file.ts')
@@ -30,9 +30,9 @@ export const workloadRoutes = (
   { state }: Pick<Gateway, 'state'>,
 ): readonly Route[] => {
   const apply: Handler = async request => {
-    const { isDryRun, file, ...described } = await applyInputOf(request)
+    const { isDryRun, file, ...described } = await parseApply(request)
     const { changesOf, IN_FULL, withOtherFields } = await workloadFile()
-    // Nodes of earlier versions would send requests to port 80.
+    // Below protocol 5, some nodes would ignore the image's port and send requests to port 80.
     const marked = protocolLevel(state()) >= 5 ? markImagePort(file, described.spec, withOtherFields) : {}
     const input = { ...described, withOtherFields, ...marked }
     const call = callOf(request)
@@ -56,7 +56,7 @@ export const workloadRoutes = (
     const result = await workloads.scale.run(callOf(request), { name, count })
     const message = result.changed
       ? `${result.name}: ${result.before?.spec.count ?? '?'} → ${count}`
-      : `${result.name}: no changes, ${count} are wanted`
+      : `${result.name}: no changes, the count is already ${count}`
     return written({ ...result, message })
   }
 
@@ -65,7 +65,7 @@ export const workloadRoutes = (
     const result = await workloads.stop.run(callOf(request), { name })
     const message = result.changed
       ? isTemplate(result)
-        ? `${result.name} is stopped: no run begins by itself`
+        ? `${result.name} is stopped: no run starts automatically`
         : `${result.name} stops; its count is kept`
       : `${result.name} is stopped already`
     return written({ ...result, message })
@@ -87,7 +87,7 @@ export const workloadRoutes = (
     const version = (await readFields(request, ['version'])).numberOrNull('version')
     const result = await workloads.rollback.run(callOf(request), { name, version })
     const message = result.changed
-      ? `${result.name} goes back, pod by pod`
+      ? `${result.name} is rolling back, pod by pod`
       : `${result.name} runs that version already`
     return written({ ...result, message })
   }
@@ -97,55 +97,48 @@ export const workloadRoutes = (
     return written({ ...result, message: `${result.name} removed; its pods stop` })
   }
 
-  const route = (
-    method: Method,
-    path: string,
-    { access }: Pick<Route, 'access'>,
-    handler: Handler,
-  ): Route => ({ method, path: `/workloads${path}`, access, handler })
-
   return [
-    route('POST', '', workloads.apply, apply),
-    route('POST', '/:name/scale', workloads.scale, scale),
-    route('POST', '/:name/stop', workloads.stop, stop),
-    route('POST', '/:name/restart', workloads.restart, restart),
-    route('POST', '/:name/rollback', workloads.rollback, rollback),
-    route('DELETE', '/:name', workloads.remove, remove),
+    route('POST', '/workloads', workloads.apply.access, apply),
+    route('POST', '/workloads/:name/scale', workloads.scale.access, scale),
+    route('POST', '/workloads/:name/stop', workloads.stop.access, stop),
+    route('POST', '/workloads/:name/restart', workloads.restart.access, restart),
+    route('POST', '/workloads/:name/rollback', workloads.rollback.access, rollback),
+    route('DELETE', '/workloads/:name', workloads.remove.access, remove),
   ]
 }
 
 const isTemplate = ({ before }: WorkloadChange): boolean =>
   before?.spec.schedule !== undefined || before?.spec.parameters !== undefined
 
-const applyInputOf = async (
+const parseApply = async (
   request: ApiRequest,
 ): Promise<ApplyInput & { readonly isDryRun: boolean; readonly file: unknown }> => {
   const fields = await readFields(request, ['spec', 'checkIndex', 'dryRun'] satisfies (keyof ApplyRequest)[])
   const checkIndex = fields.numberOrNull('checkIndex')
   if (checkIndex !== null && !(Number.isSafeInteger(checkIndex) && checkIndex >= 0))
-    throw invalidField('checkIndex', 'checkIndex must be a whole number')
-  const asked = fields.value('spec')
-  const spec = await specOf(asked)
+    throw invalidField('checkIndex', 'checkIndex must be a non-negative integer')
+  const body = fields.value('spec')
+  const spec = await specOf(body)
   const problems = validateImageHealthLabels(spec.labels)
   if (problems.length > 0) throw invalidField('labels', problems.join('\n'))
   return {
     spec,
-    file: asked,
-    keepsCount: mapOf(asked).count === undefined,
+    file: body,
+    keepsCount: mapOf(body).count === undefined,
     checkIndex,
     isDryRun: fields.flag('dryRun'),
   }
 }
 
-/** Throws E_INVALID. */
+/** Parses and validates a submitted workload. Throws E_INVALID. */
 export const specOf = async (value: unknown): Promise<WorkloadSpec> => {
   const { issueText, parseWorkload } = await workloadFile()
   const parsed = parseWorkload(value)
   if (parsed.ok) return parsed.spec
-  const told = parsed.issues.slice(0, ISSUES_TOLD_MAX).map(issueText)
+  const messages = parsed.issues.slice(0, ISSUES_MAX).map(issueText)
   throw invalid({
-    message: told.join('\n'),
-    why: 'the spec is checked strictly, so that a typing mistake changes nothing',
+    message: messages.join('\n'),
+    why: 'the spec is validated strictly, so that a typo changes nothing',
     facts: { issues: parsed.issues.length },
   })
 }

@@ -1,30 +1,33 @@
-/** The native API's shapes of who may do what, and who did. Types only, as schema.ts. */
+/** The native API's types for identities, tokens and the audit trail. */
 import type { Grant, Role, TrailName } from '../../../scheduler/index.ts'
 
 export type WhoamiView = {
   /** `local`, or `token/ID`. */
   readonly name: string
   readonly role: Role
-  /** Null: bound to none. */
+  /** Null if the caller is not scoped to a namespace. */
   readonly namespace: string | null
   readonly grants: readonly Grant[]
   readonly cluster: string
   readonly clusterId: string
-  /** What tokens pin: the start of the hash of the cluster's key. */
+  /** The fingerprint that tokens pin: a prefix of the hash of the cluster's public key. */
   readonly clusterKey: string
 }
 
-/** Of the dashboard. It lets its reader in as the caller who asked for it, once. */
+/** A single-use link that logs in to the dashboard as the caller who requested it. */
 export type LoginLink = {
-  /** With the code, which no server sees, since it follows a `#`. */
+  /** The path with the login code. The code is in the URL fragment, so it is not sent to servers. */
   readonly path: string
-  /** `HOST:PORT` of the node's API; null: it has only its unix socket. */
+  /** `HOST:PORT` of the node's API. Null if the node listens only on its Unix socket. */
   readonly apiAddress: string | null
   readonly validMs: number
 }
 
 export type AuditLine =
-  /** A trail begins here, or anew: its next line carries the record `next`, which continues `anchor`; it ends with `head`. */
+  /**
+   * Starts or restarts a trail. The following record has the number `next` and chains to the hash `anchor`. `head` is
+   * the hash of the trail's last record.
+   */
   | {
       readonly type: 'trail'
       readonly trail: TrailName
@@ -32,12 +35,12 @@ export type AuditLine =
       readonly next: number
       readonly head: string
     }
-  /** `hash` is the SHA-256 of the hash before it, a newline and `text`, the JSON of an AuditRecord. */
+  /** `text` is the JSON of an AuditRecord. `hash` is the SHA-256 of the previous hash, a newline and `text`. */
   | { readonly type: 'record'; readonly trail: TrailName; readonly hash: string; readonly text: string }
 
 export type TokenView = {
   readonly id: string
-  /** What people call it. */
+  /** An optional display name. */
   readonly name: string | null
   readonly kind: 'join' | 'api'
   readonly role: Role
@@ -51,15 +54,15 @@ export type TokenView = {
 export type TokenRequest = {
   readonly kind: 'join' | 'api'
   readonly role?: Role
-  /** Null: unlimited. Default 1 for join, null for api. */
+  /** Null means unlimited. Defaults to 1 for a join token and to null for an API token. */
   readonly uses?: number | null
-  /** Default one hour for join, 24 hours for api. */
+  /** Defaults to one hour for a join token and to 24 hours for an API token. */
   readonly ttlMs?: number
   readonly labels?: Readonly<Record<string, string>>
   readonly name?: string
-  /** Of an api token: nothing outside of it is seen or changed. */
+  /** Scopes an API token to a namespace, so that it can neither read nor change anything outside. */
   readonly namespace?: string
-  /** Of an api token of an operator: beyond its role. */
+  /** Additional permissions for an API token with the operator role. */
   readonly grants?: readonly Grant[]
 }
 

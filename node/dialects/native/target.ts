@@ -1,22 +1,15 @@
-/** The pods that a target means, now and as the state moves on. */
+/**
+ * Resolves a target (a workload, a slot such as `web.2`, `web@node` or a pod id) to a selector of pods, which can be
+ * re-evaluated as the state changes.
+ */
 
-import {
-  findTarget,
-  isEnded,
-  isWantedSlot,
-  namespaceOf,
-  type Pod,
-  type PodId,
-  podsOfWorkload,
-  type State,
-  slotKey,
-} from '../../../scheduler/index.ts'
-import { type LogTarget } from '../../api/operations/logs.ts'
-import { nearestWorkload, requireNode } from '../../api/requests/names.ts'
-import { type Failure, notFound } from '../../diagnostics/errors.ts'
 import type { Caller } from '../../peers/caller.ts'
+import { type Failure, notFound } from '../../diagnostics/errors.ts'
+import type { LogTarget } from '../../api/operations/logs.ts'
+import { type Pod, type PodId, type State, findTarget, isEnded, isWantedSlot, namespaceOf, podsOfWorkload, slotKey } from '../../../scheduler/index.ts'
+import { nearestWorkload, requireNode } from '../../api/requests/names.ts'
 
-/** Throws E_NOT_FOUND with a guess. */
+/** Throws E_NOT_FOUND with a "did you mean" suggestion. */
 export const podTarget = (state: State, text: string): LogTarget => {
   const target = findTarget(state, text)
   if (target === null) throw unknownTarget(state, text)
@@ -27,28 +20,36 @@ export const podTarget = (state: State, text: string): LogTarget => {
   const { workload, slot, node } = target
   if (slot !== null && !isSlot(state, workload, slot)) throw unknownTarget(state, text)
   const nodeId = node === null ? null : requireNode(state, node).id
-  const isMeant = (pod: Pod): boolean =>
+  const matches = (pod: Pod): boolean =>
     (slot === null || pod.slot === slot) && (nodeId === null || pod.node === nodeId)
-  return { pods: now => currentPods(now, workload).filter(isMeant), isOnePod: false }
+  return { pods: now => currentPods(now, workload).filter(matches), isOnePod: false }
 }
 
-/** The same for logs: each pod that a slot of a batch has had did a part of its work. */
+/**
+ * Like `podTarget`, for logs. For a batch it includes the earlier attempts of each slot, because each did part of the
+ * work.
+ */
 export const logTarget = (state: State, text: string): LogTarget => {
   const target = podTarget(state, text)
   if (target.isOnePod) return target
-  const isShown = (now: State, pod: Pod): boolean => pod.workload !== text || !isScaledAway(now, pod)
-  const current = (now: State): readonly Pod[] => target.pods(now).filter(pod => isShown(now, pod))
+  const isIncluded = (now: State, pod: Pod): boolean => pod.workload !== text || !isScaledAway(now, pod)
+  const current = (now: State): readonly Pod[] => target.pods(now).filter(pod => isIncluded(now, pod))
   return { ...target, pods: now => [...new Set(current(now).flatMap(pod => attemptsOf(now, pod)))] }
 }
 
-/** Its last output is shown only to those who name its slot, or when no slot is left. */
+/**
+ * Whether a scale-down removed the pod's slot. Its logs are then returned only if the slot is named, or the count is 0.
+ */
 const isScaledAway = ({ workloads }: State, pod: Pod): boolean => {
   const workload = workloads.get(pod.workload)
   if (pod.state !== 'stopped' || workload === undefined || workload.spec.kind !== 'service') return false
   return workload.spec.count > 0 && !isWantedSlot(workload, pod.slot)
 }
 
-/** The same for `--previous`: a pod without an ended run stands for its predecessor, which a deploy, a move or a failure has ended. */
+/**
+ * Like `podTarget`, for `--previous`. A pod without an exited run is replaced by its predecessor, which a deploy, a
+ * move or a failure terminated.
+ */
 export const previousTarget = (state: State, text: string): LogTarget => {
   const target = podTarget(state, text)
   return {
@@ -69,7 +70,10 @@ const findPredecessor = (state: State, pod: Pod): Pod | undefined => {
     )
 }
 
-/** A lost pod cannot be asked. */
+/**
+ * For a batch, returns all pods of the same slot and generation, except lost ones, whose logs are unreachable.
+ * Otherwise returns just the pod.
+ */
 const attemptsOf = (state: State, pod: Pod): readonly Pod[] =>
   state.workloads.get(pod.workload)?.spec.kind === 'batch'
     ? [...(state.podsBySlot.get(slotKey(pod.workload, pod.slot)) ?? [])]
@@ -77,14 +81,17 @@ const attemptsOf = (state: State, pod: Pod): readonly Pod[] =>
         .filter(other => other === pod || (other.generation === pod.generation && other.state !== 'lost'))
     : [pod]
 
-/** A node is in no namespace: throws E_NOT_FOUND when one who is bound to a namespace names one, or nothing. */
+/**
+ * Throws E_NOT_FOUND if a namespace-scoped caller names a target that is unknown or outside the namespace. Nodes belong
+ * to no namespace.
+ */
 export const checkTarget = (state: State, text: string, { namespace }: Caller): void => {
   if (namespace === null) return
   for (const pod of podTarget(state, text).pods(state))
     if (namespaceOf(pod.workload) !== namespace) throw unknownTarget(state, text)
 }
 
-/** Of each slot its live pods, or its last one when none lives. */
+/** Returns each slot's live pods, or its last pod if none is live. */
 const currentPods = (state: State, workload: string): readonly Pod[] => {
   const bySlot = Map.groupBy(podsOfWorkload(state, workload), pod => pod.slot)
   return [...bySlot.values()].flatMap(pods => {
@@ -99,7 +106,10 @@ const isSlot = (state: State, name: string, slot: number): boolean => {
   return workload !== undefined && workload.spec.kind !== 'global' && isWantedSlot(workload, slot)
 }
 
-/** Guesses among workloads, slots and nodes; `more` is what else it could have been. */
+/**
+ * Builds the error with the closest workload, slot or node as a suggestion. `more` lists further kinds of target that
+ * the caller accepts.
+ */
 export const unknownTarget = (state: State, text: string, more = ''): Failure => {
   const nodes = [...state.nodes.values()].filter(node => node.state !== 'left').map(node => node.name)
   const slots = [...state.podsBySlot.keys()]

@@ -39,21 +39,21 @@ const eventView = (event: ClusterEvent): EventView => ({
   text: event.text,
 })
 
-/** Events of workloads and pods belong to a namespace. Callers that are bound to one do not see the others. */
-const isShown = ({ subject }: ClusterEvent, caller: Caller): boolean => {
+/** Workload and pod events belong to a namespace. A namespace-scoped caller sees only the events of that namespace. */
+const isVisible = ({ subject }: ClusterEvent, caller: Caller): boolean => {
   if (caller.namespace === null) return true
   const [, name] = /^(?:workload|pod)\/(.+)$/.exec(subject) ?? []
   return name !== undefined && isOwn(name, caller)
 }
 
-/** A gap becomes an event, so that clients notice it. */
+/** A gap in the retained events is reported as an event, so that clients notice it. */
 export async function* eventsView(
   watched: AsyncIterable<ClusterEvent | Gap>,
   { nowMs, caller }: { nowMs(): number; readonly caller: Caller },
 ): AsyncGenerator<EventView> {
   for await (const item of watched) {
     if (!('type' in item)) {
-      if (isShown(item, caller)) yield eventView(item)
+      if (isVisible(item, caller)) yield eventView(item)
     } else
       yield {
         index: item.fromIndex,

@@ -1,26 +1,18 @@
-/** Describes what an apply did, or would do. */
-import {
-  attributeGuess,
-  isSame,
-  type PlanChange,
-  reviewSiteLabels,
-  type State,
-  slotKey,
-  type WorkloadSpec,
-} from '../../../scheduler/index.ts'
-import { countReplaced, type PlannedApply } from '../../api/operations/dry-run.ts'
-import { unenforcedWarning } from '../../api/operations/networks/unenforced.ts'
-import { formatSiteWarnings } from '../../api/operations/services/site-admission.ts'
+/** Formats the result message of an apply or its dry run. */
 import type { Applied } from '../../api/operations/workloads.ts'
-import { nameOfNode } from '../../api/requests/names.ts'
+import { type PlanChange, type State, type WorkloadSpec, attributeGuess, isSame, reviewSiteLabels, slotKey } from '../../../scheduler/index.ts'
+import { type PlannedApply, countReplaced } from '../../api/operations/dry-run.ts'
 import type { WriteResult } from './schema.ts'
+import { formatSiteWarnings } from '../../api/operations/services/site-admission.ts'
+import { nameOfNode } from '../../api/requests/names.ts'
+import { unenforcedWarning } from '../../api/operations/networks/unenforced.ts'
 
 const LINES_MAX = 50
 
-/** Names the fields that differ. */
+/** Lists the fields that differ between two specs. */
 type ChangesOf = (before: WorkloadSpec, after: WorkloadSpec) => readonly string[]
 
-/** `state`: after the change. */
+/** `state` is the state after the change. */
 export const appliedText = (
   { changed, name, before, spec, notes }: Applied,
   state: State,
@@ -30,17 +22,17 @@ export const appliedText = (
   const replaced = countReplaced(state, name)
   const verb = before === null ? 'created' : before.stopped ? 'started' : 'changed'
   return [
-    `${name} ${verb}: ${countText(spec)}`,
+    `${name} ${verb}: ${formatCount(spec)}`,
     ...(before === null ? [] : changesOf(before.spec, spec)),
     ...(isSame(before?.spec.service, spec.service) ? [] : openPortsOf(state, name)),
-    ...(replaced > 0 ? [replacementText(replaced, spec)] : []),
-    ...guessesOf(spec, state),
+    ...(replaced > 0 ? [formatRollout(replaced, spec)] : []),
+    ...findTypos(spec, state),
     ...(spec.allowFrom === undefined ? [] : unenforcedWarning(state)),
     ...notes,
   ].join('\n')
 }
 
-/** What a client needs in order to pin a workload, even if it may not list nodes. */
+/** Returns the planned placement, so that a client can pin a workload to a node even if it may not list nodes. */
 export const plannedPlacement = ({
   spec,
   after,
@@ -67,17 +59,17 @@ export const plannedText = (
   const replaced = countReplaced(after, name)
   const lines = [
     ...(before === null ? [] : changesOf(before.spec, spec)),
-    ...guessesOf(spec, after),
+    ...findTypos(spec, after),
     ...formatSiteWarnings(reviewSiteLabels(spec)),
-    ...(replaced === 0 ? [] : [`${replacementText(replaced, spec)}; first:`]),
-    ...(plan?.changes ?? []).flatMap(change => lineOf(after, change, name)),
+    ...(replaced === 0 ? [] : [`${formatRollout(replaced, spec)}; first:`]),
+    ...(plan?.changes ?? []).flatMap(change => formatChange(after, change, name)),
   ]
   const shown =
     lines.length > LINES_MAX ? [...lines.slice(0, LINES_MAX), `and ${lines.length - LINES_MAX} more`] : lines
   return [`${name} would be ${before === null ? 'created' : 'changed'}`, ...shown].join('\n')
 }
 
-/** Some of them may have been chosen just now. */
+/** Lists the workload's node ports, including those that were just allocated automatically. */
 const openPortsOf = (state: State, name: string): readonly string[] => {
   const { spec, assigned } = state.workloads.get(name) ?? {}
   const ports = (spec?.service?.ports ?? []).flatMap(port => {
@@ -87,13 +79,13 @@ const openPortsOf = (state: State, name: string): readonly string[] => {
   return ports.length === 0 ? [] : [`open on every node: ${ports.join(', ')}`]
 }
 
-const countText = ({ kind, count, schedule, parameters }: WorkloadSpec): string => {
+const formatCount = ({ kind, count, schedule, parameters }: WorkloadSpec): string => {
   if (kind === 'global') return 'one pod on each matching node'
   const pods = `${count} ${count === 1 ? 'pod' : 'pods'}`
   return schedule || parameters ? `${pods} in each run` : `${pods} wanted`
 }
 
-const replacementText = (count: number, { update }: WorkloadSpec): string => {
+const formatRollout = (count: number, { update }: WorkloadSpec): string => {
   const { parallelism, parallelismPercent, order, canary, blueGreen } = update
   const pods = count === 1 ? '1 pod is' : `${count} pods are`
   if (blueGreen) return `${pods} replaced when the new ones beside them are promoted`
@@ -102,8 +94,8 @@ const replacementText = (count: number, { update }: WorkloadSpec): string => {
   return `${pods} replaced, ${pace} at a time (${order})${first}`
 }
 
-/** Warns of constraints on labels that no node has. They are valid, and probably misspelt. */
-const guessesOf = ({ place }: WorkloadSpec, state: State): readonly string[] =>
+/** Warns about constraints on labels that no node has. They are valid, but probably misspelt. */
+const findTypos = ({ place }: WorkloadSpec, state: State): readonly string[] =>
   place.constraints.flatMap(({ attribute }, at) => {
     const guess = attributeGuess(attribute, state.nodes.values())
     return guess === null
@@ -111,7 +103,7 @@ const guessesOf = ({ place }: WorkloadSpec, state: State): readonly string[] =>
       : [`place.constraints[${at}]: no node has a label ${attribute} — did you mean ${guess}?`]
   })
 
-const lineOf = (state: State, change: PlanChange, name: string): readonly string[] => {
+const formatChange = (state: State, change: PlanChange, name: string): readonly string[] => {
   switch (change.type) {
     case 'start': {
       const { workload, slot, node } = change.pod
@@ -125,8 +117,8 @@ const lineOf = (state: State, change: PlanChange, name: string): readonly string
         : []
     }
     case 'sleep':
-      return change.workload === name ? [`${name} would fall asleep, because nobody uses it`] : []
-    // The pods that follow from these are in the same list.
+      return change.workload === name ? [`${name} would scale to zero, because it is idle`] : []
+    // The pod changes that result from these are separate entries of the same plan.
     case 'rollout':
     case 'batch':
     case 'run':

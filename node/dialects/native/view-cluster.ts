@@ -1,28 +1,20 @@
 /** Views of the cluster: status, nodes, members, raft. */
-import {
-  compareText,
-  lossesOf,
-  type Node,
-  podsKeptMsOf,
-  probationLeftMs,
-  protocolOf,
-  reservedOn,
-} from '../../../scheduler/index.ts'
-import { platformOf } from '../../api/manifests/architectures.ts'
-import { criticalRegionOf, failureTolerance, livingVoters } from '../../api/operations/quorum.ts'
-import { roundOrNull, writesOf } from '../../api/operations/raft-view.ts'
-import type { ViewInput } from '../../api/operations/view-input.ts'
-import { nameOfNode } from '../../api/requests/names.ts'
 import type { Clock } from '../../async/clock.ts'
-import { scoreAllNodes } from '../../control/health/cluster-health.ts'
-import type { NodeHealth } from '../../control/health/health.ts'
-import { skewMsOf } from '../../membership/metadata/clock-skew.ts'
-import { diskMsOf, diskProblemOf } from '../../membership/metadata/disk-latency.ts'
-import { stateDigest } from '../../peers/state-digest.ts'
 import type { DigestView, MemberView, NodeView, StatusView } from './schema.ts'
+import { type Node, compareText, lossesOf, podsKeptMsOf, probationLeftMs, protocolOf, reservedOn } from '../../../scheduler/index.ts'
+import type { NodeHealth } from '../../control/health/health.ts'
+import type { ViewInput } from '../../api/operations/view-input.ts'
+import { criticalRegionOf, failureTolerance, livingVoters } from '../../api/operations/quorum.ts'
+import { diskMsOf, diskProblemOf } from '../../membership/metadata/disk-latency.ts'
+import { nameOfNode } from '../../api/requests/names.ts'
+import { platformOf } from '../../api/manifests/architectures.ts'
+import { roundOrNull, writesOf } from '../../api/operations/raft-view.ts'
+import { scoreAllNodes } from '../../control/health/cluster-health.ts'
+import { skewMsOf } from '../../membership/metadata/clock-skew.ts'
+import { stateDigest } from '../../peers/state-digest.ts'
 import { workloadsView } from './view-workloads.ts'
 
-/** The committed state. A node that only gossip holds for dead is shown as suspect. */
+/** Returns the node's committed state. A node that only gossip considers down is displayed as suspect. */
 const stateOf = ({ members }: ViewInput, node: Node): NodeView['state'] => {
   if (node.state !== 'alive') return node.state
   const believed = members.get(node.id)?.state
@@ -34,16 +26,16 @@ const roleOf = ({ status }: ViewInput, id: string): NodeView['role'] => {
   return status.voters.includes(id) ? 'voter' : 'learner'
 }
 
-/** By name; nodes that have left come last. */
-export const nodesView = (picture: ViewInput): readonly NodeView[] => {
-  const health = scoreAllNodes(picture.state, picture.members, picture.nowMs)
-  return [...picture.state.nodes.values()]
+/** Sorted by name, with nodes that have left last. */
+export const nodesView = (input: ViewInput): readonly NodeView[] => {
+  const health = scoreAllNodes(input.state, input.members, input.nowMs)
+  return [...input.state.nodes.values()]
     .sort((a, b) => Number(a.state === 'left') - Number(b.state === 'left') || compareText(a.name, b.name))
-    .map(node => nodeView(picture, node, health.get(node.id)))
+    .map(node => nodeView(input, node, health.get(node.id)))
 }
 
-const nodeView = (picture: ViewInput, node: Node, health: NodeHealth | undefined): NodeView => {
-  const { state, members, nowMs } = picture
+const nodeView = (input: ViewInput, node: Node, health: NodeHealth | undefined): NodeView => {
+  const { state, members, nowMs } = input
   const leftMs = probationLeftMs(node, nowMs)
   const member = members.get(node.id)
   return {
@@ -52,8 +44,8 @@ const nodeView = (picture: ViewInput, node: Node, health: NodeHealth | undefined
     address: node.address,
     peerAddress: node.peerAddress,
     apiAddress: node.apiAddress,
-    state: stateOf(picture, node),
-    role: roleOf(picture, node.id),
+    state: stateOf(input, node),
+    role: roleOf(input, node.id),
     schedulable: node.schedulable,
     runtime: node.runtime,
     runtimes: node.runtime === 'docker' && node.runsCommands ? ['docker', 'process'] : [node.runtime],
@@ -70,7 +62,7 @@ const nodeView = (picture: ViewInput, node: Node, health: NodeHealth | undefined
     ailing: node.ailing ?? null,
     health: health?.score ?? null,
     ailments: health?.ailments ?? [],
-    // Gossip has it sooner than the log.
+    // Gossip reports a disk problem sooner than the Raft log.
     diskProblem: node.diskProblem ?? diskProblemOf(member),
     diskMs: diskMsOf(member),
     skewMs: skewMsOf(member),
@@ -78,13 +70,13 @@ const nodeView = (picture: ViewInput, node: Node, health: NodeHealth | undefined
   }
 }
 
-export const statusView = (picture: ViewInput): StatusView => {
-  const { state, status, self } = picture
-  const nodes = nodesView(picture).filter(node => node.state !== 'left')
-  const workloads = workloadsView(picture)
-  // The pods of a batch that is over are neither ready nor missing.
+export const statusView = (input: ViewInput): StatusView => {
+  const { state, status, self } = input
+  const nodes = nodesView(input).filter(node => node.state !== 'left')
+  const workloads = workloadsView(input)
+  // The pods of a finished batch count as neither ready nor missing.
   const counted = workloads.filter(({ batch }) => !batch || batch.state === 'running')
-  const tolerance = failureTolerance(picture)
+  const tolerance = failureTolerance(input)
   return {
     cluster: state.cluster?.name ?? '',
     clusterId: state.cluster?.id ?? '',
@@ -97,7 +89,7 @@ export const statusView = (picture: ViewInput): StatusView => {
     hasQuorum: status.hasQuorum,
     toleratesCount: tolerance,
     failureTolerance: tolerance,
-    criticalRegion: criticalRegionOf(picture),
+    criticalRegion: criticalRegionOf(input),
     ageMs: roundOrNull(status.ageMs),
     ...writesOf(status),
     unfit: status.unfit,
@@ -109,14 +101,14 @@ export const statusView = (picture: ViewInput): StatusView => {
     asleep: workloads.filter(({ isAsleep }) => isAsleep).length,
     version: self.version,
     runtime: self.runtime,
-    uptimeMs: picture.uptimeMs,
+    uptimeMs: input.uptimeMs,
   }
 }
 
-/** The members in gossip, and the nodes in the state that gossip does not know. */
-export const membersView = (picture: ViewInput): readonly MemberView[] => {
-  const { state, members, connected, missing, self, status } = picture
-  const reasons = status.role === 'leader' ? picture.voteReasons() : new Map<string, string>()
+/** Lists the gossip members, plus the nodes in the replicated state that gossip does not know. */
+export const membersView = (input: ViewInput): readonly MemberView[] => {
+  const { state, members, connected, missing, self, status } = input
+  const reasons = status.role === 'leader' ? input.voteReasons() : new Map<string, string>()
   const unknown = [...state.nodes.values()]
     .filter(({ id }) => !members.has(id))
     .map(node => ({ id: node.id, state: node.state, incarnation: 0, addresses: [node.peerAddress] }))
@@ -129,19 +121,19 @@ export const membersView = (picture: ViewInput): readonly MemberView[] => {
       addresses,
       isConnected: id === self.id || connected.has(id),
       isMissing: missing.has(id),
-      vote: voteOf(picture, id),
+      vote: voteOf(input, id),
       diskMs: diskMsOf(members.get(id)),
       voteReason: reasons.get(id) ?? null,
-      // For older clients.
+      // An alias of `voteReason` for older clients.
       seat: reasons.get(id) ?? null,
     }))
     .sort((a, b) => compareText(a.name, b.name))
 }
 
-/** The part of a node in the quorum. */
-const voteOf = (picture: ViewInput, id: string): MemberView['vote'] => {
-  const { voters, learners } = picture.status
-  if (voters.includes(id)) return livingVoters(picture).includes(id) ? 'counts' : 'missing'
+/** The node's role in the Raft quorum. */
+const voteOf = (input: ViewInput, id: string): MemberView['vote'] => {
+  const { voters, learners } = input.status
+  if (voters.includes(id)) return livingVoters(input).includes(id) ? 'counts' : 'missing'
   return learners.includes(id) ? 'learns' : 'none'
 }
 

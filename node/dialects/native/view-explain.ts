@@ -1,4 +1,7 @@
-/** Why things are where they are, for people: the scheduler's explanation with names, and the decisions it rests on. */
+/**
+ * The view for `tutti explain`: the scheduler's explanation of a workload, slot or node, and the placement decisions
+ * behind it.
+ */
 import {
   type Explanation,
   explain,
@@ -22,7 +25,7 @@ import { workloadView } from './view-workloads.ts'
 
 type DecisionView = ExplainView['decisions'][number]
 
-/** Throws E_NOT_FOUND with a guess. */
+/** Throws E_NOT_FOUND with a "did you mean" suggestion. */
 export const explainView = (state: State, target: string, nowMs: number): ExplainView => {
   const explanation = explain(state, target, nowMs)
   if (explanation === null) throw unknownTarget(state, target, ', nor a node')
@@ -33,17 +36,17 @@ export const explainView = (state: State, target: string, nowMs: number): Explai
     sentences: [
       ...own,
       ...shareSentences(state, explanation),
-      ...updateOf({ state, nowMs }, explanation),
+      ...explainUpdate({ state, nowMs }, explanation),
       ...networkSentences(state, explanation),
     ],
     decisions: podsOf(state, explanation).map(pod => {
-      const isAsked = explanation.type === 'slot' && explanation.pod === pod
-      return decisionView(state, isAsked ? { ...pod, decision: explanation.decision! } : pod)
+      const isTarget = explanation.type === 'slot' && explanation.pod === pod
+      return decisionView(state, isTarget ? { ...pod, decision: explanation.decision! } : pod)
     }),
   }
 }
 
-/** Warnings about the settings of the target's workload that have no effect. */
+/** Returns warnings about settings of the target's workload that have no effect. */
 export const explainSettings = async (
   { listIgnoredSettings }: DialectDeps,
   { state, nowMs }: { readonly state: State; readonly nowMs: number },
@@ -65,7 +68,7 @@ const labelledSettings = ({ spec }: Workload): readonly string[] => {
       ]
 }
 
-const updateOf = (
+const explainUpdate = (
   moment: Parameters<typeof workloadView>[0],
   explanation: Explanation,
 ): readonly string[] => {
@@ -76,7 +79,7 @@ const updateOf = (
   return updateSentences(name, update)
 }
 
-/** Where a pod is reached, and what a node can do for its pods. */
+/** Describes a pod's IP address, or how a node provides networking to its pods. */
 const networkSentences = (state: State, explanation: Explanation): readonly string[] => {
   if (explanation.type === 'slot') {
     const { pod } = explanation

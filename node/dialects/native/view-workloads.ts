@@ -28,21 +28,21 @@ import { templateView } from './schedules/views.ts'
 import type { PodView, WorkloadView } from './schema.ts'
 import { updateView } from './updates/update-view.ts'
 
-type Moment = Pick<ViewInput, 'state' | 'nowMs'>
+type Snapshot = Pick<ViewInput, 'state' | 'nowMs'>
 
-export const workloadsView = (moment: Moment): readonly WorkloadView[] =>
-  [...moment.state.workloads.values()]
-    .map(workload => workloadView(moment, workload))
+export const workloadsView = (snapshot: Snapshot): readonly WorkloadView[] =>
+  [...snapshot.state.workloads.values()]
+    .map(workload => workloadView(snapshot, workload))
     .sort((a, b) => compareText(a.name, b.name))
 
-export const workloadView = ({ state, nowMs }: Moment, workload: Workload): WorkloadView => {
+export const workloadView = ({ state, nowMs }: Snapshot, workload: Workload): WorkloadView => {
   const { spec, generation, stopped, pending } = workload
   const pods = podsOfWorkload(state, spec.name)
   const live = pods.filter(pod => !isEnded(pod.state))
   const ends = slotEndsOf(state, workload)
   const done = spec.kind === 'batch' ? succeededSlots(pods, generation) : finishedSlots(workload, ends)
   const wanted = countWanted(state, workload)
-  const seen = live.filter(pod => !isOutOfSight(state, pod))
+  const seen = live.filter(pod => !isOnDeadNode(state, pod))
   const serving = seen.filter(pod => isReady(pod) && pod.desired === 'running')
   const good = serving.filter(pod => isAsWanted(state, workload, pod))
   const goodSlots = new Set([...good.map(pod => pod.slot), ...done])
@@ -79,28 +79,34 @@ export const workloadView = ({ state, nowMs }: Moment, workload: Workload): Work
   }
 }
 
-/** Of a batch, the slots that have succeeded and those that may run beside each other. */
+/**
+ * The number of slots that should be running or done by now. For a batch, that is the succeeded slots plus its
+ * parallelism.
+ */
 const countDueNow = ({ spec }: Workload, wanted: number, done: ReadonlySet<number>): number =>
   spec.kind === 'batch' && spec.parallelism !== undefined
     ? Math.min(wanted, done.size + spec.parallelism)
     : wanted
 
-/** Its node is dead, so its row tells how it was then. It stays when only that node has its volume. */
-const isOutOfSight = ({ nodes }: State, pod: Pod): boolean =>
+/**
+ * Whether a live pod's node is dead, so that its recorded status is stale. Such a pod is not replaced if only that node
+ * has its volume.
+ */
+const isOnDeadNode = ({ nodes }: State, pod: Pod): boolean =>
   !isEnded(pod.state) && nodes.get(pod.node)?.state === 'dead'
 
-/** Whether it has the wanted version, on a node that may run it. */
+/** Whether the pod has the desired version and is on an eligible node. */
 export const isAsWanted = ({ nodes }: State, workload: Workload, pod: Pod): boolean =>
-  hasWantedVersion(workload, pod) && !isMisplaced(workload, nodes.get(pod.node)!)
+  isUpToDate(workload, pod) && !isMisplaced(workload, nodes.get(pod.node)!)
 
-const hasWantedVersion = (workload: Workload, pod: Pod): boolean =>
+const isUpToDate = (workload: Workload, pod: Pod): boolean =>
   pod.slot <= (workload.spec.update.partition ?? 0) || !isOutdated(pod, workload)
 
-/** Of a service whose programs end by themselves: the slots whose work is done. */
+/** For a service whose processes exit on their own: the slots that have completed successfully. */
 const finishedSlots = (workload: Workload, ends: readonly SlotEnd[]): ReadonlySet<number> =>
   new Set(
     ends
-      .filter(({ as, last }) => as === 'succeeded' && hasWantedVersion(workload, last))
+      .filter(({ as, last }) => as === 'succeeded' && isUpToDate(workload, last))
       .map(({ last }) => last.slot),
   )
 
@@ -109,36 +115,39 @@ const succeededSlots = (pods: readonly Pod[], generation: number): ReadonlySet<n
 
 export type PodFilter = {
   readonly workload: string | null
-  /** Also the ended pods that are still kept. */
+  /** Include the terminated pods that are still retained. */
   readonly isAll: boolean
 }
 
-/** By workload and slot: live pods, pending slots, and the last pod of a wanted slot that has neither. */
-export const podsView = (picture: ViewInput, { workload, isAll }: PodFilter): readonly PodView[] => {
-  const { state } = picture
-  if (workload !== null) return rowsOfWorkload(picture, workload, isAll)
+/** Lists, by workload and slot: live pods, pending slots, and the last pod of each desired slot that has neither. */
+export const podsView = (input: ViewInput, { workload, isAll }: PodFilter): readonly PodView[] => {
+  const { state } = input
+  if (workload !== null) return rowsOfWorkload(input, workload, isAll)
   const names = new Set([...state.workloads.keys(), ...state.podsByWorkload.keys()])
-  return [...names].sort().flatMap(name => rowsOfWorkload(picture, name, isAll))
+  return [...names].sort().flatMap(name => rowsOfWorkload(input, name, isAll))
 }
 
-const rowsOfWorkload = (picture: ViewInput, name: string, isAll: boolean): readonly PodView[] => {
-  const { state } = picture
+const rowsOfWorkload = (input: ViewInput, name: string, isAll: boolean): readonly PodView[] => {
+  const { state } = input
   const workload = state.workloads.get(name)
   const pods = podsOfWorkload(state, name)
-  const pending = (workload?.pending ?? []).map(slot => pendingView(picture, name, slot))
+  const pending = (workload?.pending ?? []).map(slot => pendingView(input, name, slot))
   const pendingSlots = new Set(pending.map(({ slot }) => slot))
   const bySlot = Map.groupBy(pods, pod => pod.slot)
   const shown = [...bySlot].flatMap(([slot, ofSlot]) => {
     if (isAll) return ofSlot
     const live = ofSlot.filter(pod => !isEnded(pod.state))
-    const isTold = live.length > 0 || pendingSlots.has(slot) || !isWanted(state, workload, ofSlot)
-    return isTold ? live : ofSlot.slice(-1)
+    const isCovered = live.length > 0 || pendingSlots.has(slot) || !isDesired(state, workload, ofSlot)
+    return isCovered ? live : ofSlot.slice(-1)
   })
-  return [...shown.map(pod => podView(picture, pod)), ...pending].sort((a, b) => a.slot - b.slot)
+  return [...shown.map(pod => podView(input, pod)), ...pending].sort((a, b) => a.slot - b.slot)
 }
 
-/** A slot of a global workload is wanted for as long as its node takes pods. */
-const isWanted = (state: State, workload: Workload | undefined, ofSlot: readonly Pod[]): boolean => {
+/**
+ * Whether the slot is still desired. A slot of a global workload is desired as long as its node is alive and
+ * schedulable.
+ */
+const isDesired = (state: State, workload: Workload | undefined, ofSlot: readonly Pod[]): boolean => {
   const last = ofSlot.at(-1)
   if (workload === undefined || workload.stopped || last === undefined) return false
   if (workload.spec.kind !== 'global') return isWantedSlot(workload, last.slot)
@@ -149,7 +158,7 @@ const isWanted = (state: State, workload: Workload | undefined, ofSlot: readonly
 const podView = ({ state, nowMs }: ViewInput, pod: Pod): PodView => {
   const workload = state.workloads.get(pod.workload)
   const node = nameOfNode(state, pod.node)
-  const isUnknown = isOutOfSight(state, pod)
+  const isUnknown = isOnDeadNode(state, pod)
   return {
     id: pod.id,
     name: slotKey(pod.workload, pod.slot),

@@ -1,4 +1,4 @@
-/** The fields of a workload file and what each may hold, as a strict zod model. Defaults are filled in by workload-file.ts. */
+/** The strict zod schema of a workload file. workload-file.ts fills in the defaults. */
 import { z } from 'zod'
 import { isWorkloadName, LABEL_KEY } from '../../../scheduler/index.ts'
 import { formatValue, parseDuration, parseInterval } from '../../api/manifests/quantities.ts'
@@ -25,7 +25,7 @@ const CONTAINERS_MAX = 16
 
 const HOST_NAME = /^[A-Za-z0-9_](?:[\w.-]{0,252})$/
 
-/** `default/web` and `web` are the same workload, and the log has one name for it. */
+/** `default/web` and `web` are the same workload, so the name is normalized to `web`. */
 const workloadName = as(
   'word',
   read<string>(value => {
@@ -114,23 +114,29 @@ export const workloadFields = z.strictObject({
 })
 export type WorkloadFields = z.infer<typeof workloadFields>
 
-type Place = readonly (string | number)[]
+type Path = readonly (string | number)[]
 
-/** `pod.containers.*.image`: `*` stands for a position in a list, and for any name of a map whose names are free. */
-export const patternOf = (place: Place): string =>
-  place.map(part => (typeof part === 'number' ? '*' : part)).join('.')
+/**
+ * Converts a path to a pattern such as `pod.containers.*.image`. `*` stands for a list index, or for any key of a map
+ * with arbitrary keys.
+ */
+export const patternOf = (path: Path): string =>
+  path.map(part => (typeof part === 'number' ? '*' : part)).join('.')
 
 const fields: Record<string, readonly string[]> = {}
 const kinds = new Map<string, FieldKind>()
 
-/** Notes what the model has at a place and below it. `kind`: of what is around the schema. */
-const visit = (schema: z.core.$ZodType, place: string, around?: FieldKind): void => {
+/**
+ * Records the field names and kinds of the schema at a path and below. `around` is the kind of the enclosing wrapper
+ * schema.
+ */
+const visit = (schema: z.core.$ZodType, path: string, around?: FieldKind): void => {
   const { def } = (schema as z.core.$ZodTypes)._zod
   const kind = kindOf(schema) ?? around
-  const inner = (name: string): string => (place === '' ? name : `${place}.${name}`)
+  const inner = (name: string): string => (path === '' ? name : `${path}.${name}`)
   switch (def.type) {
     case 'object':
-      fields[place] = Object.keys(def.shape)
+      fields[path] = Object.keys(def.shape)
       for (const [name, field] of Object.entries(def.shape)) visit(field, inner(name))
       break
     case 'array':
@@ -140,25 +146,25 @@ const visit = (schema: z.core.$ZodType, place: string, around?: FieldKind): void
       break
     case 'optional':
     case 'nullable':
-      visit(def.innerType, place, kind)
+      visit(def.innerType, path, kind)
       break
     case 'union':
-      for (const option of def.options) visit(option, place, kind)
+      for (const option of def.options) visit(option, path, kind)
       break
     case 'pipe':
-      // Whatever has a short form as text.
-      visit(def.in, place, kind ?? (def.in._zod.def.type === 'transform' ? 'word' : undefined))
-      visit(def.out, place, kind)
+      // A preprocessed field has a string shorthand, so its scalar is read as a `word`.
+      visit(def.in, path, kind ?? (def.in._zod.def.type === 'transform' ? 'word' : undefined))
+      visit(def.out, path, kind)
       break
     default:
-      if (!kinds.has(place)) kinds.set(place, kind ?? 'value')
+      if (!kinds.has(path)) kinds.set(path, kind ?? 'value')
   }
 }
 
 visit(workloadFields, '')
 
-/** Known fields by place. */
+/** The known field names, by path pattern. */
 export const FIELDS: Readonly<Record<string, readonly string[]>> = fields
 
-export const fieldKind = (place: Place): FieldKind =>
-  kinds.get(patternOf(place)) ?? kinds.get(patternOf([...place.slice(0, -1), 0])) ?? 'value'
+export const fieldKind = (path: Path): FieldKind =>
+  kinds.get(patternOf(path)) ?? kinds.get(patternOf([...path.slice(0, -1), 0])) ?? 'value'

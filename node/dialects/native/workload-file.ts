@@ -1,37 +1,40 @@
-/** What a workload file says, checked strictly and completed with defaults. Pure: the same for the command line and the API. */
-import type { z } from 'zod'
-import { type PodTemplate, type Problem, validateSpec, type WorkloadSpec } from '../../../scheduler/index.ts'
-import { omitUndefined } from '../../api/manifests/json.ts'
-import { nearest } from '../../api/manifests/nearest.ts'
-import { formatValue } from '../../api/manifests/quantities.ts'
-import { asFile, FILE_NAMES } from './manifest/as-file.ts'
+/**
+ * Parses a workload file into a spec: validates it strictly and fills in defaults. Pure, so that the CLI and the API
+ * share it.
+ */
+import { type Complain, filled } from './manifest/readers.ts'
+import { FIELDS, type WorkloadFields, fieldKind, patternOf, workloadFields } from './workload-fields.ts'
+import { FILE_NAMES, asFile } from './manifest/as-file.ts'
+import { IN_FULL, changesOf } from './manifest/changes.ts'
+import { type PodTemplate, type Problem, type WorkloadSpec, validateSpec } from '../../../scheduler/index.ts'
 import { completeBatch } from './manifest/batch-fields.ts'
-import { changesOf, IN_FULL } from './manifest/changes.ts'
-import { completeContainers } from './manifest/container-fields.ts'
-import { withOtherFields } from './manifest/other-fields.ts'
-import { completePlace } from './manifest/place-fields.ts'
-import { filled } from './manifest/readers.ts'
-import { type Complain, completeService, completeSleep, withServicePorts } from './manifest/service-fields.ts'
-import { completeSites, withSitePorts } from './manifest/site-fields.ts'
 import { completeChange, completeUpdate, withDefaultOrder } from './manifest/update-fields.ts'
-import { FIELDS, fieldKind, patternOf, type WorkloadFields, workloadFields } from './workload-fields.ts'
+import { completeContainers } from './manifest/container-fields.ts'
+import { completePlace } from './manifest/place-fields.ts'
+import { completeService, completeSleep, withServicePorts } from './manifest/service-fields.ts'
+import { completeSites, withSitePorts } from './manifest/site-fields.ts'
+import { formatValue } from '../../api/manifests/quantities.ts'
+import { nearest } from '../../api/manifests/nearest.ts'
+import { omitUndefined } from '../../api/manifests/json.ts'
+import { withOtherFields } from './manifest/other-fields.ts'
+import type { z } from 'zod'
 
 export { asFile, changesOf, fieldKind, IN_FULL, withOtherFields }
 
-/** Largest file or request body that is read at all. */
+/** The size limit of a workload file or request body. */
 export const WORKLOAD_BYTES_MAX = 1024 * 1024
 export const DEPTH_MAX = 32
 export const VALUES_MAX = 20_000
 const ISSUES_MAX = 20
 const NAME_SHOWN_MAX = 128
-const NAMES_REFUSED = new Set(['__proto__', 'constructor', 'prototype'])
+const FORBIDDEN_KEYS = new Set(['__proto__', 'constructor', 'prototype'])
 
 export type Issue = {
   readonly path: readonly (string | number)[]
-  /** What is wrong there: `must be a whole number from 0 to 9, got "lots"`. */
+  /** The error at `path`, such as `must be an integer from 0 to 9, got "lots"`. */
   readonly message: string
   readonly guess?: string
-  /** The name itself is wrong, not what it holds. */
+  /** The error concerns the field's name, not its value. */
   readonly isName?: true
 }
 
@@ -39,7 +42,7 @@ export type ParsedWorkload =
   | { readonly ok: true; readonly spec: WorkloadSpec }
   | { readonly ok: false; readonly issues: readonly Issue[] }
 
-/** `pod.containers[0].image`; the whole file is `workload`. */
+/** Formats a path such as `pod.containers[0].image`. The empty path is `workload`. */
 export const pathText = (path: Issue['path']): string => {
   if (path.length === 0) return 'workload'
   const names = path.map(part =>
@@ -48,18 +51,21 @@ export const pathText = (path: Issue['path']): string => {
   return names.join('').replace(/^\./, '')
 }
 
-/** The issue as one sentence, with its guess. */
+/** Formats an issue as one line, with its "did you mean" suggestion. */
 export const issueText = (issue: Issue): string =>
   `${pathText(issue.path)}: ${issue.message}${issue.guess === undefined ? '' : ` — did you mean "${issue.guess}"?`}`
 
-/** Checks a value that YAML or JSON gave, in the form of a file or of a spec. At most 20 issues are told. Never throws, whatever the value. */
+/**
+ * Validates a value parsed from YAML or JSON, in either file or spec format. Returns at most 20 issues. Never throws,
+ * whatever the value.
+ */
 export const parseWorkload = (value: unknown): ParsedWorkload => {
   const hostile = findHostile(value)
   if (hostile !== null) return { ok: false, issues: [hostile] }
   const file = asFile(value)
   const parsed = workloadFields.safeParse(file)
   if (!parsed.success) {
-    const issues = parsed.error.issues.flatMap(issue => issuesOf(issue, file, []))
+    const issues = parsed.error.issues.flatMap(issue => convertIssue(issue, file, []))
     return { ok: false, issues: issues.slice(0, ISSUES_MAX) }
   }
   const issues: Issue[] = []
@@ -75,22 +81,25 @@ const issueOfProblem = (problem: Problem): Issue => ({
   message: problem.message,
 })
 
-/** Depth, size and names that no model should ever see; an alias bomb is counted as if written out. */
+/**
+ * Rejects excessive depth or size, NUL characters and prototype-polluting keys before schema validation. A YAML alias
+ * bomb is counted as if expanded.
+ */
 const findHostile = (value: unknown): Issue | null => {
   let count = 0
-  /** Where `visit` is; an issue takes a copy of it. */
+  /** The current position of `visit`. It is mutated, so each issue copies it. */
   const path: (string | number)[] = []
   const visit = (part: unknown): Issue | null => {
-    if (++count > VALUES_MAX) return { path: [], message: `holds more than ${VALUES_MAX} values` }
+    if (++count > VALUES_MAX) return { path: [], message: `has more than ${VALUES_MAX} values` }
     if (typeof part === 'string' && part.includes('\0'))
-      return { path: [...path], message: 'must not hold a NUL character' }
+      return { path: [...path], message: 'must not contain a NUL character' }
     if (typeof part !== 'object' || part === null) return null
     if (path.length >= DEPTH_MAX)
       return { path: path.slice(0, 4), message: `is nested deeper than ${DEPTH_MAX} levels` }
     const isList = Array.isArray(part)
     for (const key of Object.keys(part)) {
       path.push(isList ? Number(key) : key)
-      if (NAMES_REFUSED.has(key))
+      if (FORBIDDEN_KEYS.has(key))
         return { path: [...path], message: 'is a name that is never allowed', isName: true }
       const found = visit((part as Record<string, unknown>)[key])
       if (found !== null) return found
@@ -108,8 +117,8 @@ const valueAt = (value: unknown, path: Issue['path']): unknown =>
     value,
   )
 
-const TYPE_WORDS: Readonly<Record<string, string>> = {
-  string: 'text',
+const TYPE_NAMES: Readonly<Record<string, string>> = {
+  string: 'a string',
   object: 'a map',
   record: 'a map',
   array: 'a list',
@@ -120,7 +129,7 @@ const TYPE_WORDS: Readonly<Record<string, string>> = {
 const withGuess = (issue: Issue, guess: string | null): Issue =>
   guess === null ? issue : { ...issue, guess }
 
-const issuesOf = (issue: z.core.$ZodIssue, value: unknown, above: Issue['path']): Issue[] => {
+const convertIssue = (issue: z.core.$ZodIssue, value: unknown, above: Issue['path']): Issue[] => {
   const path = [...above, ...issue.path.map(part => (typeof part === 'symbol' ? String(part) : part))]
   const got = valueAt(value, path)
   switch (issue.code) {
@@ -148,21 +157,21 @@ const issuesOf = (issue: z.core.$ZodIssue, value: unknown, above: Issue['path'])
       ]
     }
     case 'invalid_union': {
-      // The branch for the value's own kind is the one that a person meant: it has no complaint about the type itself.
-      const meant = issue.errors.find(branch =>
+      // Report the union branch that matches the value's type, which is the branch without a top-level type error.
+      const matching = issue.errors.find(branch =>
         branch.every(inner => inner.path.length > 0 || inner.code !== 'invalid_type'),
       )
-      return (meant ?? issue.errors[0] ?? []).flatMap(inner => issuesOf(inner, value, path))
+      return (matching ?? issue.errors[0] ?? []).flatMap(inner => convertIssue(inner, value, path))
     }
     case 'invalid_type':
       if (got === undefined) return [{ path, message: 'is missing' }]
       return [
-        { path, message: `must be ${TYPE_WORDS[issue.expected] ?? issue.expected}, got ${formatValue(got)}` },
+        { path, message: `must be ${TYPE_NAMES[issue.expected] ?? issue.expected}, got ${formatValue(got)}` },
       ]
     case 'too_small':
-      return [{ path, message: `must hold at least ${issue.minimum}` }]
+      return [{ path, message: `must have a length of at least ${issue.minimum}` }]
     case 'too_big':
-      return [{ path, message: `must hold at most ${issue.maximum}` }]
+      return [{ path, message: `must have a length of at most ${issue.maximum}` }]
     default:
       return [
         {
@@ -177,8 +186,8 @@ const complete = (fields: WorkloadFields, issues: Issue[]): WorkloadSpec => {
   const isTemplate = fields.schedule !== undefined || fields.parameters !== undefined
   const kind = fields.kind ?? (isTemplate ? 'batch' : 'service')
   const { sites = [] } = fields
-  const complain: Complain = (path, complaint) => {
-    issues.push({ path, ...complaint })
+  const complain: Complain = (path, error) => {
+    issues.push({ path, ...error })
   }
   const { service, positions } = withSitePorts(sites, fields.service ?? {}, {
     containers: fields.pod.containers,
@@ -214,7 +223,10 @@ const complete = (fields: WorkloadFields, issues: Issue[]): WorkloadSpec => {
   }
 }
 
-/** What must have succeeded is a dependency, too, and need not be written twice. */
+/**
+ * Entries of `dependsOnSuccess` and `dependsOnOptional` are added to `dependsOn`, so that a file need not list them
+ * twice.
+ */
 const dependenciesOf = ({
   dependsOn = [],
   dependsOnSuccess = [],
@@ -242,8 +254,8 @@ const completePod = (
   const { stopGrace, activeDeadline, ...same } = fields
   return {
     labels,
-    containers: completeContainers(containers, (path, complaint) => {
-      issues.push({ path: ['pod', 'containers', ...path], ...complaint })
+    containers: completeContainers(containers, (path, error) => {
+      issues.push({ path: ['pod', 'containers', ...path], ...error })
     }),
     ...omitUndefined({
       ...same,

@@ -1,15 +1,21 @@
-/** What the native routes share: how a request becomes a call, and the form of a write's result. */
-import { readConsistency } from '../../api/gateway/consistency.ts'
-import { type Call, WRITE_TIMEOUT_MS } from '../../api/operations/operation.ts'
-import { json, type Reply } from '../../api/requests/reply.ts'
+/**
+ * What all native routes share: the conversion of a request to an operation call, and the response envelopes for lists,
+ * writes and errors.
+ */
 import { type ApiRequest, queryTimeout } from '../../api/requests/request.ts'
-import type { WriteResult } from './schema.ts'
+import { type Call, WRITE_TIMEOUT_MS } from '../../api/operations/operation.ts'
+import type { ErrorBody, List, WriteResult } from './schema.ts'
+import type { Failure } from '../../diagnostics/errors.ts'
+import { type Reply, json } from '../../api/requests/reply.ts'
+import type { ViewInput } from '../../api/operations/view-input.ts'
+import { omitUndefined } from '../../api/manifests/json.ts'
+import { readConsistency } from '../../api/gateway/consistency.ts'
 
-/** With the client's `?timeout=` and `?consistency=`. Throws E_INVALID. */
+/** Builds the call context for an operation, with the client's `?timeout=` and `?consistency=`. Throws E_INVALID. */
 export const callOf = (request: ApiRequest): Call => ({
   caller: request.caller,
   requestId: request.requestId,
-  // Made only for an operation that looks at it.
+  // A getter, so that the signal is created only for operations that use it.
   get signal() {
     return request.signal
   },
@@ -17,18 +23,22 @@ export const callOf = (request: ApiRequest): Call => ({
   consistency: readConsistency(request, 'linear'),
 })
 
-export const written = ({
-  index,
-  changed,
-  message,
-  differences,
-  placement,
-}: Omit<WriteResult, 'apiVersion'>): Reply =>
-  json({
-    apiVersion: 'tutti/v1',
-    index,
-    changed,
-    message,
-    ...(differences === undefined ? {} : { differences }),
-    ...(placement === undefined ? {} : { placement }),
-  } satisfies WriteResult)
+/** The response to a write. Picks the fields of `WriteResult`, because callers pass an operation's whole result. */
+export const written = (result: Omit<WriteResult, 'apiVersion'>): Reply => {
+  const { index, changed, message, differences, placement } = result
+  const dryRun = omitUndefined({ differences, placement })
+  return json({ apiVersion: 'tutti/v1', index, changed, message, ...dryRun } satisfies WriteResult)
+}
+
+/** The envelope of every list. `meta` says which node responds, and how fresh its state is. */
+export const listOf = <Item>({ self, state, status }: ViewInput, items: readonly Item[]): List<Item> => {
+  const ageMs = status.ageMs === null ? null : Math.round(status.ageMs)
+  const meta = { node: self.name, index: state.index, term: status.term, ageMs }
+  return { apiVersion: 'tutti/v1', items, meta }
+}
+
+/** The error response: a code, a message, the cause, a hint what to try, and machine-readable facts. */
+export const nativeError = ({ code, message, why, hint, facts }: Failure, status: number): Reply => {
+  const error = { code, message, ...omitUndefined({ why, try: hint }), facts }
+  return json({ apiVersion: 'tutti/v1', error } satisfies ErrorBody, status)
+}

@@ -1,8 +1,8 @@
-/** How far a batch is, and how it ended. */
+/** The progress and result of a batch workload. */
 import { progressOfBatch, type State, type Workload } from '../../../../scheduler/index.ts'
 import type { BatchView } from '../schema.ts'
 
-/** Null: it is no batch, or none of its pods was wanted yet. */
+/** Returns null if the workload is not a batch, or has not started yet. */
 export const batchView = (state: State, workload: Workload): BatchView | null => {
   const { batch } = workload
   if (batch === undefined) return null

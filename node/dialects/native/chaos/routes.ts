@@ -1,4 +1,4 @@
-/** The route that breaks this node on purpose. */
+/** The route that injects a fault into this node. */
 
 import type { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import type { ContainerFault } from '../../../api/operations/chaos.ts'
@@ -20,20 +20,20 @@ export const chaosRoutes = ({ chaos }: Operations): readonly Route[] => [
     const fields = await readFields(request, ['fault', 'forMs', 'from', 'ms', 'pod'])
     const name = FAULTS.find(known => known === fields.text('fault', ''))
     if (name === undefined) throw invalidField('fault', `fault must be one of ${FAULTS.join(', ')}`)
-    const forMs = numberIn(fields, 'forMs', FOR_MS)
-    const { what } = await chaos.inflict.run(callOf(request), { fault: faultOf(name, fields), forMs })
+    const forMs = readNumber(fields, 'forMs', FOR_MS)
+    const { what } = await chaos.inflict.run(callOf(request), { fault: parseFault(name, fields), forMs })
     return json({ message: `${name}: ${what}`, node: what })
   }),
 ]
 
-const faultOf = (name: FaultName, fields: DocumentReader): Fault | ContainerFault => {
+const parseFault = (name: FaultName, fields: DocumentReader): Fault | ContainerFault => {
   switch (name) {
     case 'cut-off':
       return { type: name, from: fields.has('from') ? fields.texts('from') : null }
     case 'slow':
-      return { type: name, delayMs: numberIn(fields, 'ms', DELAY_MS) }
+      return { type: name, delayMs: readNumber(fields, 'ms', DELAY_MS) }
     case 'clock':
-      return { type: name, shiftMs: numberIn(fields, 'ms', SHIFT_MS) }
+      return { type: name, shiftMs: readNumber(fields, 'ms', SHIFT_MS) }
     case 'kill-container':
       return { type: name, pod: fields.textOrNull('pod') }
     default:
@@ -41,7 +41,7 @@ const faultOf = (name: FaultName, fields: DocumentReader): Fault | ContainerFaul
   }
 }
 
-const numberIn = (
+const readNumber = (
   fields: DocumentReader,
   name: string,
   { min, max }: { readonly min: number; readonly max: number },

@@ -1,5 +1,5 @@
 /**
- * The native API's shape for breaking a node on purpose. The node that answers breaks itself: name it by `?node=`.
+ * The native API's types for fault injection. The fault hits the node that handles the request: select it with `?node=`.
  *
  *   POST /tutti/v1/chaos   FaultRequest → WriteResult
  */
@@ -10,10 +10,10 @@ export type FaultName = (typeof FAULTS)[number]
 export type FaultRequest = {
   readonly fault: FaultName
   readonly forMs: number
-  /** Names of nodes, for `cut-off`. Absent: all others. */
+  /** For `cut-off`: the names of the nodes to partition this node from. Defaults to all other nodes. */
   readonly from?: readonly string[]
-  /** For `slow` and `clock`. */
+  /** The delay for `slow`, or the clock shift for `clock`. */
   readonly ms?: number
-  /** For `kill-container`: a pod of the node, such as `web.2`. Absent: any. */
+  /** For `kill-container`: a pod on the node, such as `web.2`. Defaults to any pod. */
   readonly pod?: string
 }

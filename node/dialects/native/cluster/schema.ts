@@ -1,4 +1,4 @@
-/** The native API's views of the cluster and its nodes. Types only. Clients import them from ../schema.ts, which lists the routes. */
+/** The native API's types for the cluster and its nodes. Clients import them from api.ts, which lists the routes. */
 import type { DiskProblem, NodeNetwork } from '../../../../scheduler/index.ts'
 import type { ActorStatus } from '../../../actor/actor.ts'
 import type { CriticalRegion } from '../../../api/operations/quorum.ts'
@@ -13,14 +13,16 @@ export type StatusView = {
   readonly leader: string | null
   readonly term: number
   readonly index: number
-  /** Names. */
+  /** The names of the voters. */
   readonly voters: readonly string[]
   readonly hasQuorum: boolean
-  /** How many more voters may die before writes stop. Absent from a node one version back. */
+  /** How many more voters may fail before writes stop. Older nodes omit it. */
   readonly failureTolerance?: number
-  /** The same, for older clients. */
+  /** An alias of `failureTolerance` for older clients. */
   readonly toleratesCount: number
-  /** If this region fails, writes stop. Null: any region may fail, or there is only one. Absent from a node one version back. */
+  /**
+   * The region whose failure would stop writes. Null if any region may fail, or there is only one. Older nodes omit it.
+   */
   readonly criticalRegion?: CriticalRegion | null
   readonly ageMs: number | null
   readonly lastWriteMs: number | null
@@ -29,7 +31,7 @@ export type StatusView = {
   readonly unfit: Unfit | null
   readonly nodes: { readonly alive: number; readonly total: number }
   readonly pods: { readonly healthy: number; readonly wanted: number }
-  /** Workloads whose pods sleep until somebody uses them. Absent from a node one version back. */
+  /** The number of workloads that are scaled to zero until their next connection. Older nodes omit it. */
   readonly asleep?: number
   readonly version: string
   readonly runtime: string
@@ -46,37 +48,40 @@ export type NodeView = {
   readonly role: 'leader' | 'voter' | 'learner'
   readonly schedulable: boolean
   readonly runtime: string
-  /** All that it has: `docker`, `process`. Absent from a node one version back. */
+  /** All runtimes of the node: `docker`, `process`. Older nodes omit it. */
   readonly runtimes?: readonly string[]
   readonly labels: Readonly<Record<string, string>>
   readonly capacity: { readonly cpuMillis: number; readonly memoryBytes: number }
   readonly reserved: { readonly cpuMillis: number; readonly memoryBytes: number }
-  /** Pods that have not ended. */
+  /** The number of live pods. */
   readonly pods: number
   readonly version: string
-  /** Of its program. This field and those below are absent from a node one version back. */
+  /** The daemon's protocol version. Older nodes omit this field and all that follow. */
   readonly protocol?: number
-  /** What its images are for: `linux/amd64`. Null: it has not told. */
+  /** The node's image platform, such as `linux/amd64`. Null if it has not reported one. */
   readonly platform?: string | null
-  /** The rest of its probation, during which it gets no new pods; null: none. */
+  /** The remaining probation time, during which the node gets no new pods. Null if it is not on probation. */
   readonly probationMs?: number | null
-  /** Its program was stopped, and its pods are kept for so long; null: it runs, or was not stopped. */
+  /** How much longer the pods of a stopped daemon stay assigned to it. Null unless the daemon was stopped. */
   readonly podsKeptMs?: number | null
-  /** How often it was lost. The number falls again with time. */
+  /** How often the node was lost. The count decays over time. */
   readonly losses?: number
-  /** Why the cluster has drained it for its health; null: it has not. */
+  /** Why the cluster has drained the node as unhealthy. Null if it has not. */
   readonly ailing?: string | null
-  /** Of 100; null: it has left. */
+  /** A health score from 0 to 100. Null if the node has left. */
   readonly health?: number | null
-  /** What lowers its health, the worst first. */
+  /** The problems that lower the health score, worst first. */
   readonly ailments?: readonly string[]
-  /** Why its disks can take no more pods, as it says itself: `full`, `failed` (no writes), `images` (full). Null: they can. */
+  /**
+   * Disk pressure that blocks new pods, as the node reports it: `full`, `failed` (writes fail) or `images` (the image
+   * disk is full). Null if there is none.
+   */
   readonly diskProblem?: DiskProblem | null
-  /** The duration of a write to its log, from gossip: a power of two milliseconds. */
+  /** The node's Raft log write latency, from gossip, rounded to a power of two. */
   readonly diskMs?: number | null
-  /** How far its clock is ahead of its peers' clocks, from gossip; 0: they agree. */
+  /** How far the node's clock is ahead of its peers' clocks, from gossip. 0 if they agree. */
   readonly skewMs?: number
-  /** What it can do for pods and services. Null: it has not told. */
+  /** The node's networking capabilities for pods and services. Null if it has not reported them. */
   readonly network?: NodeNetwork | null
 }
 
@@ -87,31 +92,33 @@ export type MemberView = {
   readonly incarnation: number
   readonly addresses: readonly string[]
   readonly isConnected: boolean
-  /** Whether its persistent connection is missing. Other connections open when needed. Absent from older nodes. */
+  /**
+   * Whether the persistent connection to this member is missing. Other connections open on demand. Older nodes omit it.
+   */
   readonly isMissing?: boolean
-  /** `counts`: a voter that is alive; `missing`: one that is not; `learns`: it does not vote; `none`: no member of the log. */
+  /** `counts`: a live voter. `missing`: a voter that is down. `learns`: a Raft learner. `none`: not a Raft member. */
   readonly vote: 'counts' | 'missing' | 'learns' | 'none'
-  /** Why it votes or does not: told by the leader, null from any other node. Absent from a node one version back. */
+  /** Why the member is or is not a voter. Only the leader knows; other nodes return null, and older nodes omit it. */
   readonly voteReason?: string | null
-  /** The same, for older clients. */
+  /** An alias of `voteReason` for older clients. */
   readonly seat: string | null
-  /** The duration of a write to its log, from gossip: a power of two milliseconds. */
+  /** The member's Raft log write latency, from gossip, rounded to a power of two. */
   readonly diskMs: number | null
 }
 
-/** How a node stands in Raft. Nodes ask each other for it, too. */
+/** A node's Raft status. Nodes also request it from each other. */
 export type { RaftView } from '../../../api/operations/raft-view.ts'
 
-/** Nodes with the same index must have the same digest. */
+/** A hash of a node's replicated state. Nodes at the same index must have the same digest. */
 export type DigestView = {
   readonly node: string
-  /** The last entry that the state holds. */
+  /** The index of the last applied log entry. */
   readonly index: number
   readonly digest: string
 }
 
 export type SurvivorView = Survivor & {
-  /** `error`, for older clients. */
+  /** An alias of `error` for older clients. */
   readonly trouble: string | null
 }
 

@@ -3,7 +3,7 @@ import type { DialectDeps } from '../../../api/dialect.ts'
 import { viewInputOf } from '../../../api/operations/view-input.ts'
 import { json } from '../../../api/requests/reply.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
-import { listOf } from '../list.ts'
+import { listOf } from '../write.ts'
 import type { ImageView } from './schema.ts'
 
 export const imageRoutes = (deps: DialectDeps): readonly Route[] => {

@@ -1,23 +1,23 @@
 /**
- * The native API's shape of images. Types only, as schema.ts.
+ * The native API's types for images.
  *
- *   GET /tutti/v1/images    ImageView for each name, of the nodes that answer; a token for one namespace gets those that it has built
+ *   GET /tutti/v1/images    ImageView for each name, from all reachable nodes; a namespace-scoped token sees only its own builds
  */
 
 export type ImageView = {
-  /** `shop-web:3f2a91c07b1e`; the ID of an image without a name. */
+  /** A name such as `shop-web:3f2a91c07b1e`, or the ID if the image is untagged. */
   readonly name: string
-  /** `sha256:…`. Several names may have the same. */
+  /** The image ID, `sha256:…`. Several names may share one ID. */
   readonly id: string
-  /** With the layers that it shares with other images, as one of the engines counts them. */
+  /** The size as one of the engines reports it, including layers shared with other images. */
   readonly bytes: number
   /** ISO 8601. */
   readonly createdAt: string
   readonly ageMs: number
-  /** The nodes that have it. */
+  /** The nodes that have the image. */
   readonly nodes: readonly string[]
-  /** The workloads that run it, or would run it when started. */
+  /** The workloads that run the image, or would run it when started. */
   readonly workloads: readonly string[]
-  /** Further workloads, which need it for a rollback. */
+  /** Other workloads that need the image for a rollback. */
   readonly rollbacks: readonly string[]
 }

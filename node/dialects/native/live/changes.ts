@@ -1,4 +1,7 @@
-/** Finds what has changed for a reader since the last look. Rows are replaced when they change, so most are compared at no cost. */
+/**
+ * Computes incremental updates for one client of the live view. State records are immutable, so most are compared by
+ * reference.
+ */
 import {
   type Node,
   type NodeId,
@@ -18,22 +21,22 @@ import type { LiveUpdate, LiveWorkload } from './schema.ts'
 type Seen = {
   readonly workload: Workload | undefined
   readonly pods: readonly Pod[]
-  /** When the watch of an update ends, its view changes without an entry in the log. */
+  /** When an update's `minReady` period ends. The workload's view changes then without a new log entry. */
   readonly watchedUntilMs: number
 }
 
-/** Takes a few milliseconds. */
-const PORTION_PODS = 250
+/** The number of pods per chunk. One chunk takes a few milliseconds to build. */
+const CHUNK_PODS = 250
 
-/** They pass by themselves, and are no news. */
+/** Fields that change with time alone, and so do not count as changes. */
 const TIMES: ReadonlySet<string> = new Set(['ageMs', 'watchMs', 'probationMs', 'podsKeptMs'])
 
-const textOf = (views: readonly NodeView[]): string =>
+const fingerprint = (views: readonly NodeView[]): string =>
   JSON.stringify(views, (key, value: unknown) => (TIMES.has(key) ? undefined : value))
 
 /**
- * Each call of the returned function tells the changes since the one before; the first one tells everything. It does so in portions, and
- * the event loop may turn between them.
+ * The returned function yields the changes since its previous call, and everything on its first call. It yields in
+ * chunks, so that the caller can release the event loop between them.
  */
 export const createLiveView = (caller: Caller): ((input: ViewInput) => Iterable<LiveUpdate>) => {
   const seen = new Map<string, Seen>()
@@ -41,45 +44,45 @@ export const createLiveView = (caller: Caller): ((input: ViewInput) => Iterable<
   let nodesText = ''
   let isWhole = true
 
-  function* workloadsOf(input: ViewInput): Iterable<Record<string, LiveWorkload>> {
+  function* changedWorkloads(input: ViewInput): Iterable<Record<string, LiveWorkload>> {
     const { state, nowMs } = input
-    const present = new Map(state.nodes)
+    const current = new Map(state.nodes)
     let changed: Record<string, LiveWorkload> = {}
     let podCount = 0
     for (const name of namesIn(state, caller)) {
       const before = seen.get(name)
       const workload = state.workloads.get(name)
       const pods = podsOfWorkload(state, name)
-      const isAsBefore =
+      const isUnchanged =
         before !== undefined &&
         nowMs < before.watchedUntilMs &&
         before.workload === workload &&
         isSame(before.pods, pods) &&
-        // A pod's view also tells of its node.
-        pods.every(({ node }) => nodes.get(node) === present.get(node))
-      if (isAsBefore) continue
+        // A pod's view also depends on its node.
+        pods.every(({ node }) => nodes.get(node) === current.get(node))
+      if (isUnchanged) continue
       const view = workload === undefined ? null : workloadView(input, workload)
       changed[name] = { workload: view, pods: podsView(input, { workload: name, isAll: false }) }
       seen.set(name, { workload, pods, watchedUntilMs: nowMs + (view?.watchMs ?? Number.POSITIVE_INFINITY) })
       podCount += pods.length
-      if (podCount < PORTION_PODS) continue
+      if (podCount < CHUNK_PODS) continue
       yield changed
       changed = {}
       podCount = 0
     }
-    nodes = present
+    nodes = current
     yield changed
   }
 
-  const nodesOf = (input: ViewInput): readonly NodeView[] | null => {
+  const changedNodes = (input: ViewInput): readonly NodeView[] | null => {
     const views = nodesView(input)
-    const text = textOf(views)
+    const text = fingerprint(views)
     if (text === nodesText) return null
     nodesText = text
     return views
   }
 
-  return function* look(input) {
+  return function* poll(input) {
     const isBound = caller.namespace !== null
     const known = new Set(namesIn(input.state, caller))
     const removed = [...seen.keys()].filter(name => !known.has(name))
@@ -87,11 +90,11 @@ export const createLiveView = (caller: Caller): ((input: ViewInput) => Iterable<
     let rest = {
       isWhole,
       status: isBound ? null : statusView(input),
-      nodes: isBound ? null : nodesOf(input),
+      nodes: isBound ? null : changedNodes(input),
       removed,
     }
     isWhole = false
-    for (const workloads of workloadsOf(input)) {
+    for (const workloads of changedWorkloads(input)) {
       yield { ...rest, workloads }
       rest = { isWhole: false, status: null, nodes: null, removed: [] }
     }

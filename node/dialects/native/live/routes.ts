@@ -1,4 +1,4 @@
-/** The route that keeps a view up to date. */
+/** The route that streams live updates of the cluster's status, nodes and workloads. */
 
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { VIEWER } from '../../../api/operations/operation.ts'
@@ -11,9 +11,12 @@ import { prepareTimes } from '../schedules/views.ts'
 import { createLiveView } from './changes.ts'
 import type { LiveUpdate } from './schema.ts'
 
-/** Faster than that, nobody sees a change. */
+/** The minimum interval between updates. Users would not notice faster ones. */
 const PAUSE_MS = 100
-/** Gossip and the freshness of the state change without an entry in the log. A reader also learns that the node still answers. */
+/**
+ * The heartbeat interval. Gossip and the state's staleness change without a log entry, and the client learns that the
+ * node is still up.
+ */
 const BEAT_MS = 1_000
 
 export const liveRoutes = (deps: DialectDeps): readonly Route[] => [
@@ -26,14 +29,14 @@ async function* updates(
   follow: boolean,
 ): AsyncGenerator<LiveUpdate> {
   const { gateway, clock } = deps
-  const look = createLiveView(caller)
+  const poll = createLiveView(caller)
   const notifier = createNotifier()
   const unsubscribe = gateway.subscribe(notifier.notify)
   try {
     while (!signal.aborted) {
       const changed = notifier.next()
       await prepareTimes(gateway.state())
-      for (const update of look(viewInputOf(deps))) {
+      for (const update of poll(viewInputOf(deps))) {
         yield update
         await new Promise(resolve => setImmediate(resolve))
       }

@@ -1,25 +1,25 @@
 /**
- * The native API's shape for a view that stays up to date, such as the dashboard's.
+ * The native API's types for the live view, a watch stream that the dashboard uses.
  *
- *   GET /tutti/v1/live?follow=1   JSON lines of LiveUpdate: first everything, in one line or more, then what has
- *                                 changed. One comes each second at least.
+ * `GET /tutti/v1/live?follow=1` returns JSON lines of LiveUpdate: a full snapshot in one or more lines, then the
+ * changes. At least one line is sent per second.
  */
 import type { NodeView, PodView, StatusView, WorkloadView } from '../schema.ts'
 
 export type LiveUpdate = {
-  /** Forget what was known before. */
+  /** True if this update starts a full snapshot, so the client must discard its earlier state. */
   readonly isWhole: boolean
-  /** Null: as before, or the caller is bound to a namespace. */
+  /** Null if unchanged, or if the caller is scoped to a namespace. */
   readonly status: StatusView | null
-  /** Null: as before, or the caller is bound to a namespace. */
+  /** Null if unchanged, or if the caller is scoped to a namespace. */
   readonly nodes: readonly NodeView[] | null
-  /** Those that have changed, by name. */
+  /** The changed workloads, by name. */
   readonly workloads: Readonly<Record<string, LiveWorkload>>
   readonly removed: readonly string[]
 }
 
 export type LiveWorkload = {
-  /** Null: it is removed, and its pods still stop. */
+  /** Null if the workload was removed and its pods are still stopping. */
   readonly workload: WorkloadView | null
   readonly pods: readonly PodView[]
 }

@@ -1,4 +1,4 @@
-/** Routes for machines that the cluster asks for. */
+/** Routes for the cluster autoscaler, which requests and releases machines. */
 import {
   COOL_DOWN_MS_DEFAULT,
   IDLE_MS_DEFAULT,
@@ -29,24 +29,20 @@ const NONE: MachinesView = {
   requests: [],
 }
 
-const hookText = (hook: MachineHook): string =>
+const formatHook = (hook: MachineHook): string =>
   hook.type === 'webhook' ? `webhook ${new URL(hook.url).origin}` : `command ${hook.program}`
 
-const stateOf = ({
-  problem,
-  endedAtMs,
-  calledAtMs,
-}: MachineRequest): MachinesView['requests'][number]['state'] => {
-  if (problem !== undefined) return 'failed'
-  if (endedAtMs !== undefined) return 'ended'
-  return calledAtMs === undefined ? 'draining' : 'called'
+const stateOf = (request: MachineRequest): MachinesView['requests'][number]['state'] => {
+  if (request.problem !== undefined) return 'failed'
+  if (request.endedAtMs !== undefined) return 'ended'
+  return request.calledAtMs === undefined ? 'draining' : 'called'
 }
 
 const viewOf = ({ machines: { settings, requests }, status, state }: MachinesNow): MachinesView => {
   const { min, max, hook, idleMs = IDLE_MS_DEFAULT, coolDownMs = COOL_DOWN_MS_DEFAULT } = settings
   const { startMs = START_MS_DEFAULT } = settings
   return {
-    settings: { min, max, hook: hookText(hook), idleMs, coolDownMs, startMs },
+    settings: { min, max, hook: formatHook(hook), idleMs, coolDownMs, startMs },
     ...status,
     idle: status.idle.map(id => nameOfNode(state, id)),
     requests: requests.toReversed().map(request => ({
@@ -63,12 +59,12 @@ const viewOf = ({ machines: { settings, requests }, status, state }: MachinesNow
   }
 }
 
-const hookOf = (fields: DocumentReader): { readonly hook?: MachineHook } => {
+const parseHook = (fields: DocumentReader): { readonly hook?: MachineHook } => {
   if (fields.has('webhook') && fields.has('command'))
     throw invalid({
-      message: 'webhook and command exclude each other',
+      message: 'webhook and command are mutually exclusive',
       why: 'each machine would be added twice',
-      try: 'name one of them',
+      try: 'set only one of them',
     })
   if (fields.has('webhook')) return { hook: { type: 'webhook', url: fields.text('webhook') } }
   return fields.has('command') ? { hook: { type: 'command', program: fields.text('command') } } : {}
@@ -84,9 +80,9 @@ export const machineRoutes = ({ operations: { machines } }: DialectDeps): readon
     const numbers = Object.fromEntries(
       NUMBERS.flatMap(name => (fields.has(name) ? [[name, fields.number(name)]] : [])),
     )
-    const result = await machines.set.run(callOf(request), { ...numbers, ...hookOf(fields) })
+    const result = await machines.set.run(callOf(request), { ...numbers, ...parseHook(fields) })
     const message = result.changed
-      ? 'the cluster asks for machines when pods wait for room'
+      ? 'cluster autoscaling is on: machines are requested when pods lack capacity'
       : 'nothing has changed'
     return written({ ...result, message })
   }),
@@ -95,8 +91,8 @@ export const machineRoutes = ({ operations: { machines } }: DialectDeps): readon
     const left =
       drained.length === 0 ? '' : `; ${drained.join(', ')} stays drained: tutti activate ${drained[0]}`
     const message = result.changed
-      ? `the cluster asks for no more machines${left}`
-      : 'it asks for none already'
+      ? `cluster autoscaling is off${left}`
+      : 'cluster autoscaling is already off'
     return written({ ...result, message })
   }),
 ]

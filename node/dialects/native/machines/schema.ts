@@ -1,51 +1,57 @@
 /**
- * The native API's shape for machines that the cluster asks for.
+ * The native API's types for the cluster autoscaler.
  *
  *   GET    /tutti/v1/machines    MachinesView
  *   POST   /tutti/v1/machines    MachinesRequest → WriteResult
- *   DELETE /tutti/v1/machines    it asks for none → WriteResult
+ *   DELETE /tutti/v1/machines    turns autoscaling off → WriteResult
  */
 
 export type MachinesView = {
-  /** Null: it asks for none. */
+  /** Null if cluster autoscaling is off. */
   readonly settings: {
     readonly min: number
     readonly max: number
-    /** `webhook https://machines.example.org`, without the path, which may hold a secret; `command /etc/tutti/machines` */
+    /**
+     * `command /etc/tutti/machines`, or `webhook https://machines.example.org` without the URL's path, which may
+     * contain a secret.
+     */
     readonly hook: string
     readonly idleMs: number
     readonly coolDownMs: number
     readonly startMs: number
   } | null
-  /** Machines that were asked for and have not joined. */
+  /** The number of machines that were requested and have not joined yet. */
   readonly comingCount: number
-  /** Why more are needed; null: they are not. */
+  /** Why more machines are needed. Null if none are. */
   readonly waiting: string | null
-  /** There may be no more. */
+  /** The cluster has reached its maximum size. */
   readonly isFull: boolean
-  /** Names of nodes that could go. */
+  /** The names of idle nodes that could be removed. */
   readonly idle: readonly string[]
-  /** The newest first. */
+  /** Recent scaling requests, newest first. */
   readonly requests: readonly {
     readonly id: string
     readonly action: 'add' | 'remove'
     readonly count: number
-    /** The one to remove. */
+    /** The node to remove. */
     readonly node: string | null
     readonly region: string | null
     readonly reason: string
     readonly at: string
-    /** `draining`: its pods move away. `called`: machines are to come or go. */
+    /**
+     * `draining`: the node's pods are being evicted. `called`: the hook was called, and the machines have yet to join
+     * or leave.
+     */
     readonly state: 'draining' | 'called' | 'ended' | 'failed'
     readonly problem: string | null
   }[]
 }
 
-/** What is absent stays as it is. */
+/** Omitted fields keep their current values. */
 export type MachinesRequest = {
   readonly min?: number
   readonly max?: number
-  /** One of the two. */
+  /** `webhook` and `command` are mutually exclusive. */
   readonly webhook?: string
   readonly command?: string
   readonly idleMs?: number

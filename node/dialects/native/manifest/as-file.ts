@@ -1,4 +1,7 @@
-/** A workload as people and programs hand it in, in the one form that is checked: that of a workload file. */
+/**
+ * Normalizes a submitted workload to the workload file format, which is the only format that is validated. Clients may
+ * also submit a spec, the stored form that the API returns.
+ */
 import type { ConstraintOperator, PodTemplate } from '../../../../scheduler/index.ts'
 import { isMap, omitUndefined } from '../../../api/manifests/json.ts'
 import { FIELDS } from '../workload-fields.ts'
@@ -8,7 +11,7 @@ const MEBIBYTE = 2 ** 20
 
 type Fields = Readonly<Record<string, unknown>>
 
-/** Fields that a spec names with their unit and a file without; a spec is what the API answers. */
+/** Maps spec field names, which often include a unit, to their names in a workload file. */
 export const FILE_NAMES: Readonly<Record<string, string>> = {
   backoffMs: 'backoff',
   backoffMsMax: 'backoffMax',
@@ -46,34 +49,34 @@ export const FILE_NAMES: Readonly<Record<string, string>> = {
   isSticky: 'sticky',
 }
 
-/** The API sets them by the permissions of the caller. */
+/** Fields that the API sets itself, based on the caller's permissions. */
 export const GIVEN: ReadonlySet<string> = new Set<keyof PodTemplate>(['mayReachNode'])
 
 /**
- * Leaves out what the API gives, and what begins with `x-`, where files keep parts of their own. Gives the fields of a spec the names and
- * units that a file has. All else stays as it is, right or wrong.
+ * Converts spec fields to the names and units of a file. Drops the fields that the API sets, and `x-` extension fields.
+ * Everything else passes through unvalidated.
  */
-export const asFile = (value: unknown): unknown => formOf(value, '')
+export const asFile = (value: unknown): unknown => convert(value, '')
 
-const formOf = (value: unknown, pattern: string): unknown => {
-  if (Array.isArray(value)) return value.map(item => formOf(item, `${pattern}.*`))
+const convert = (value: unknown, pattern: string): unknown => {
+  if (Array.isArray(value)) return value.map(item => convert(item, `${pattern}.*`))
   if (isMap(value) && pattern === 'pod.containers.*.extraHealth')
     return Object.fromEntries(
-      Object.entries(value).map(([name, check]) => [name, formOf(check, `${pattern}.*`)]),
+      Object.entries(value).map(([name, check]) => [name, convert(check, `${pattern}.*`)]),
     )
   if (!isMap(value) || !Object.hasOwn(FIELDS, pattern)) return value
   const own = Object.entries(value)
     .filter(([name]) => !name.startsWith('x-') && !GIVEN.has(name))
-    .map(([name, inner]) => fieldOf(name, formOf(inner, pattern === '' ? name : `${pattern}.${name}`)))
-  return mapOf(Object.fromEntries(own), pattern)
+    .map(([name, inner]) => convertField(name, convert(inner, pattern === '' ? name : `${pattern}.${name}`)))
+  return convertMap(Object.fromEntries(own), pattern)
 }
 
-const fieldOf = (name: string, value: unknown): readonly [string, unknown] => {
+const convertField = (name: string, value: unknown): readonly [string, unknown] => {
   if (!Object.hasOwn(FILE_NAMES, name)) return [name, value]
-  return [FILE_NAMES[name]!, typeof value === 'number' ? amountOf(name, value) : value]
+  return [FILE_NAMES[name]!, typeof value === 'number' ? formatAmount(name, value) : value]
 }
 
-const amountOf = (name: string, value: number): string | number => {
+const formatAmount = (name: string, value: number): string | number => {
   if (name === 'cpuMillis') return `${value}m`
   if (name.endsWith('Percent')) return `${value}%`
   if (name === 'memoryBytes') return value % MEBIBYTE === 0 ? `${value / MEBIBYTE}Mi` : value
@@ -85,18 +88,18 @@ const CHECK = /^pod\.containers\.\*\.(?:health|extraHealth\.\*|readiness|startup
 const CONDITION = /^place\.(?:constraints|anyOf\.\*|podAffinity\.\*\.selector)\.\*$/
 const HOOK = /^pod\.containers\.\*\.hooks\.\w+$/
 
-const mapOf = (map: Fields, pattern: string): Fields => {
-  if ('type' in map && CHECK.test(pattern)) return checkOf(map)
+const convertMap = (map: Fields, pattern: string): Fields => {
+  if ('type' in map && CHECK.test(pattern)) return convertCheck(map)
   if (pattern === 'sites.*') return withRuleFields(map)
-  if (HOOK.test(pattern)) return hookOf(map)
-  if ('source' in map && pattern === 'pod.containers.*.mounts.*') return mountOf(map)
-  if ('attribute' in map && CONDITION.test(pattern)) return constraintOf(map)
+  if (HOOK.test(pattern)) return convertHook(map)
+  if ('source' in map && pattern === 'pod.containers.*.mounts.*') return convertMount(map)
+  if ('attribute' in map && CONDITION.test(pattern)) return convertConstraint(map)
   if (isMap(map.socketFiles) && pattern === 'pod.containers.*')
-    return { ...map, socketFiles: socketFilesOf(map.socketFiles) }
-  return pattern === 'place.podAffinity.*' ? softOf(map) : map
+    return { ...map, socketFiles: convertSockets(map.socketFiles) }
+  return pattern === 'place.podAffinity.*' ? hardToSoft(map) : map
 }
 
-const checkOf = ({ type, path, port, command, tls, headers, service, ...timing }: Fields): Fields => {
+const convertCheck = ({ type, path, port, command, tls, headers, service, ...timing }: Fields): Fields => {
   switch (type) {
     case 'http':
       return { ...timing, http: omitUndefined({ path, port, tls, headers }) }
@@ -111,38 +114,38 @@ const checkOf = ({ type, path, port, command, tls, headers, service, ...timing }
   }
 }
 
-const hookOf = ({ command, port, path, ...rest }: Fields): Fields => {
+const convertHook = ({ command, port, path, ...rest }: Fields): Fields => {
   if (command !== undefined) return { ...rest, exec: command }
   return path === undefined
     ? omitUndefined({ ...rest, port })
     : { ...rest, http: omitUndefined({ path, port }) }
 }
 
-const mountOf = ({ source, ...rest }: Fields): Fields =>
-  isMap(source) ? { ...rest, ...sourceOf(source) } : { ...rest, source }
+const convertMount = ({ source, ...rest }: Fields): Fields =>
+  isMap(source) ? { ...rest, ...convertSource(source) } : { ...rest, source }
 
-const permissionsOf = (mode: unknown): unknown =>
+const formatMode = (mode: unknown): unknown =>
   typeof mode === 'number' ? `0${mode.toString(8).padStart(3, '0')}` : mode
 
-const socketFilesOf = (files: Fields): Fields =>
+const convertSockets = (files: Fields): Fields =>
   Object.fromEntries(
     Object.entries(files).map(([path, file]) => {
       if (!isMap(file)) return [path, file]
       const { mode, directoryMode, ...rest } = file
-      const permissions = { mode: permissionsOf(mode), directoryMode: permissionsOf(directoryMode) }
+      const permissions = { mode: formatMode(mode), directoryMode: formatMode(directoryMode) }
       return [path, { ...rest, ...omitUndefined(permissions) }]
     }),
   )
 
-const sourceOf = (source: Fields): Fields => {
-  const named = Object.entries(source).map(([name, value]) => fieldOf(name, value))
+const convertSource = (source: Fields): Fields => {
+  const named = Object.entries(source).map(([name, value]) => convertField(name, value))
   const { mode, projected, ...fields } = Object.fromEntries(named) as Fields
   return {
     ...fields,
-    ...omitUndefined({ mode: permissionsOf(mode) }),
+    ...omitUndefined({ mode: formatMode(mode) }),
     ...omitUndefined({
       projected: Array.isArray(projected)
-        ? projected.map(one => (isMap(one) ? sourceOf(one) : one))
+        ? projected.map(one => (isMap(one) ? convertSource(one) : one))
         : projected,
     }),
   }
@@ -159,11 +162,11 @@ const SIGNS: Readonly<Record<ConstraintOperator, string>> = {
   '<': ' < ',
 }
 
-const softOf = ({ hard, ...rest }: Fields): Fields =>
+const hardToSoft = ({ hard, ...rest }: Fields): Fields =>
   hard === undefined ? rest : { ...rest, soft: hard !== true }
 
-const constraintOf = ({ attribute, operator, values, ...rest }: Fields): Fields => {
+const convertConstraint = ({ attribute, operator, values, ...rest }: Fields): Fields => {
   const sign = SIGNS[operator as ConstraintOperator] ?? ` ${String(operator)} `
   const match = `${String(attribute)}${sign}${Array.isArray(values) ? values.join(',') : ''}`
-  return { ...softOf(rest), match }
+  return { ...hardToSoft(rest), match }
 }

@@ -1,14 +1,14 @@
-/** The fields of a workload file about batches and their schedules. */
+/** The workload file fields for batch jobs and their schedules. */
 import { z } from 'zod'
 import type { Schedule, WorkloadSpec } from '../../../../scheduler/index.ts'
 import { omitUndefined } from '../../../api/manifests/json.ts'
 import { isInterval, parseDuration, parseInterval } from '../../../api/manifests/quantities.ts'
 import { joinCron } from '../../../schedules/expressions.ts'
-import { type Complaint, flag, loose, read, textOrList, whole } from './readers.ts'
+import { type Complain, flag, loose, read, textOrList, whole } from './readers.ts'
 import { COUNT_MAX } from './service-fields.ts'
 
 const RUNS_KEPT_MAX = 1_000
-/** As Kubernetes keeps them. */
+/** The default history limits, the same as for a Kubernetes CronJob. */
 const KEEP_DEFAULT = { succeeded: 3, failed: 1 }
 
 const keepShape = {
@@ -49,46 +49,46 @@ type Batch = Pick<
   'parallelism' | 'activeDeadlineMs' | 'ttlAfterEndMs' | 'schedule' | 'parameters'
 >
 
-export const completeBatch = ({ schedule, ...fields }: BatchFields, complain: Complain): Batch =>
+export const completeBatch = ({ schedule, ...fields }: BatchFields, report: Complain): Batch =>
   omitUndefined({
     parallelism: fields.parallelism,
     activeDeadlineMs: fields.activeDeadline,
     ttlAfterEndMs: fields.ttlAfterEnd,
-    schedule: schedule && (completeSchedule(schedule, complain) ?? undefined),
+    schedule: schedule && (completeSchedule(schedule, report) ?? undefined),
     parameters: fields.parameters,
   })
 
 type ScheduleFields = NonNullable<BatchFields['schedule']>
-type Complain = (path: readonly string[], complaint: Complaint) => void
 
-/** Null: it is wrong, or there is none. */
+/** Builds the timing part of a schedule. Reports an error and returns null if the timing is missing or invalid. */
 const completeTimes = (
   { cron, interval, after, initialDelay, delay }: ScheduleFields,
-  complain: Complain,
+  report: Complain,
 ): Schedule | null => {
   const delays = omitUndefined({ initialDelayMs: initialDelay, delayMs: delay })
-  const isBeside = cron !== undefined || Object.keys(delays).length > 0
-  if (after !== undefined && interval === undefined && !isBeside) return { after }
-  if (after !== undefined || (interval === undefined && !isBeside)) {
-    complain(['schedule'], {
-      message: 'needs one of cron, interval, initialDelay, delay and after, and nothing beside after',
+  const isCombined = cron !== undefined || Object.keys(delays).length > 0
+  if (after !== undefined && interval === undefined && !isCombined) return { after }
+  if (after !== undefined || (interval === undefined && !isCombined)) {
+    report(['schedule'], {
+      message:
+        'requires one of cron, interval, initialDelay, delay and after; after cannot be combined with the others',
     })
     return null
   }
   const calendar = cron === undefined ? {} : { cron: joinCron(cron) }
   if (interval === undefined) return { ...calendar, ...delays }
-  if (!isBeside) return { interval }
-  // `PT1H30M` is `1h30m`.
+  if (!isCombined) return { interval }
+  // Convert an ISO 8601 duration such as `PT1H30M` to `1h30m`.
   const parsed = parseInterval(/^PT[\dHMS]+$/.test(interval) ? interval.slice(2).toLowerCase() : interval)
   if (parsed.ok) return { ...calendar, ...delays, intervalMs: parsed.value }
-  complain(['schedule', 'interval'], {
-    message: `counts from the run before when cron, initialDelay or delay stands beside it, so it must be a duration such as 1h, got "${interval}"`,
+  report(['schedule', 'interval'], {
+    message: `counts from the previous run when combined with cron, initialDelay or delay, so it must be a duration such as 1h, got "${interval}"`,
   })
   return null
 }
 
-const completeSchedule = (fields: ScheduleFields, complain: Complain): Schedule | null => {
-  const times = completeTimes(fields, complain)
+const completeSchedule = (fields: ScheduleFields, report: Complain): Schedule | null => {
+  const times = completeTimes(fields, report)
   if (times === null) return null
   const { startWithin, overlap, keep } = fields
   return {

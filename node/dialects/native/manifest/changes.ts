@@ -1,17 +1,20 @@
-/** What differs between two specs of a workload, a line for each field, in the names that a file has. */
+/** Diffs two specs of a workload: one line per changed field, named as in a workload file. */
 import { isSame, type WorkloadSpec } from '../../../../scheduler/index.ts'
 import { asFile } from './as-file.ts'
 
 type Limits = { readonly lines: number; readonly valueLength: number }
 const SUMMARY: Limits = { lines: 12, valueLength: 60 }
-/** For people who ask for all differences. */
+/** The limits for a full diff. */
 export const IN_FULL: Limits = { lines: 1_000, valueLength: 4_096 }
 const NONE = 'none'
-/** Values of variables, request headers and password hashes are often secret, and what is told here ends up in the logs of build servers. */
+/**
+ * Paths whose values are redacted. Environment variables, request headers and password hashes are often secret, and
+ * diffs end up in CI logs.
+ */
 const SECRET =
   /^pod\.containers\[\d+\]\.(?:env|\w+\.http\.headers)\.|^sites\[\d+\]\.(?:basicAuth\.users|requestHeaders\.)|labels\..*(?:basic_?auth|customrequestheaders|header_up|request_header)/i
 
-/** `pod.containers[0].image: nginx:1.26 → nginx:1.27`. */
+/** Returns lines such as `pod.containers[0].image: nginx:1.26 → nginx:1.27`. */
 export const changesOf = (
   before: WorkloadSpec,
   after: WorkloadSpec,
@@ -26,7 +29,10 @@ export const changesOf = (
 type Fields = Readonly<Record<string, unknown>>
 type Two<Value> = readonly [before: Value, after: Value]
 
-/** Both without the fields that are the same: those of the workload, of its pod and of each container. Every write asks for what is left. */
+/**
+ * Returns both specs without their equal fields, at the level of the workload, the pod and each container. This keeps
+ * the diff cheap, since every write computes it.
+ */
 const differing = (before: Fields, after: Fields): Two<Fields> => {
   const left: Two<Record<string, unknown>> = [{}, {}]
   for (const name of new Set([...Object.keys(before), ...Object.keys(after)])) {
@@ -59,23 +65,23 @@ function* changes({ before, after, path }: Pair, limits: Limits): Generator<stri
     }
     return
   }
-  const [from, to] = [textOf(before), textOf(after)]
+  const [from, to] = [formatValue(before), formatValue(after)]
   if (from === to) return
-  const isShown = !isTree(before) && !isTree(after) && !SECRET.test(path)
+  const hasValues = !isTree(before) && !isTree(after) && !SECRET.test(path)
   const { valueLength } = limits
-  if (isShown) yield `${path}: ${shortened(from, valueLength)} → ${shortened(to, valueLength)}`
+  if (hasValues) yield `${path}: ${truncate(from, valueLength)} → ${truncate(to, valueLength)}`
   else yield `${path}: ${from === NONE ? 'new' : to === NONE ? 'removed' : 'changed'}`
 }
 
-/** A map, or a list of maps; a command is one text. */
+/** Whether the value is a map or a list of maps. A list of scalars, such as a command, is compared as one string. */
 const isTree = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !(Array.isArray(value) && value.every(item => !isTree(item)))
 
-const textOf = (value: unknown): string => {
+const formatValue = (value: unknown): string => {
   if (value === null || value === undefined) return NONE
   const text = isTree(value) ? JSON.stringify(value) : Array.isArray(value) ? value.join(' ') : String(value)
   return text === '' ? NONE : text
 }
 
-const shortened = (text: string, lengthMax: number): string =>
+const truncate = (text: string, lengthMax: number): string =>
   text.length <= lengthMax ? text : `${text.slice(0, lengthMax - 1)}…`

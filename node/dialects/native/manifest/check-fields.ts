@@ -1,10 +1,10 @@
-/** Health checks and hooks of a container, as a workload file has them, and what becomes of them in a spec. */
-import { z } from 'zod'
+/** The workload file fields for a container's health checks and lifecycle hooks, and their conversion to a spec. */
+import { type Complaint, as, command, filled, flag, name, namesOf, read, whole } from './readers.ts'
 import type { HealthCheck, Hook, Port } from '../../../../scheduler/index.ts'
-import { omitUndefined } from '../../../api/manifests/json.ts'
-import { nearest } from '../../../api/manifests/nearest.ts'
 import { formatValue, parseDuration, parseInterval } from '../../../api/manifests/quantities.ts'
-import { as, type Complaint, command, filled, flag, name, namesOf, read, whole } from './readers.ts'
+import { nearest } from '../../../api/manifests/nearest.ts'
+import { omitUndefined } from '../../../api/manifests/json.ts'
+import { z } from 'zod'
 
 const path = z.string().regex(/^\/[\x21-\x7e]*$/, 'must be a path that begins with /')
 /** A port of the container by its name or by its number inside the container. */
@@ -14,7 +14,7 @@ const httpShape = {
   path,
   port: portReference.optional(),
   tls: flag,
-  headers: namesOf(/^[\w!#$%&'*+.^`|~-]{1,128}$/, 'a name of a header').optional(),
+  headers: namesOf(/^[\w!#$%&'*+.^`|~-]{1,128}$/, 'a header name').optional(),
 }
 const grpcShape = { port: portReference.optional(), service: z.string().max(256).optional() }
 
@@ -41,7 +41,7 @@ const hookShape = {
   http: z.union([path, z.strictObject({ path, port: portReference.optional() })]).optional(),
   sleep: read(parseInterval).optional(),
 }
-/** A text or a list is a command. */
+/** A string or a list is shorthand for `exec`. */
 export const hook = as(
   'command',
   z.preprocess(
@@ -51,18 +51,17 @@ export const hook = as(
 )
 type HookFields = z.infer<typeof hook>
 
-type Asked = string | number | undefined
+type PortRef = string | number | undefined
 
-const portOf = (ports: readonly Port[], asked: Asked): Port | Complaint => {
-  const found =
-    asked === undefined ? ports[0] : ports.find(each => each.name === asked || each.container === asked)
+const findPort = (ports: readonly Port[], ref: PortRef): Port | Complaint => {
+  const found = ref === undefined ? ports[0] : ports.find(each => each.name === ref || each.container === ref)
   if (found !== undefined) return found
-  if (asked === undefined) return { message: 'needs a port, and the container declares none' }
+  if (ref === undefined) return { message: 'needs a port, and the container declares none' }
   const guess = nearest(
-    String(asked),
+    String(ref),
     ports.map(each => each.name),
   )
-  const message = `names port ${formatValue(asked)}, which the container does not declare`
+  const message = `names port ${formatValue(ref)}, which the container does not declare`
   return guess === null ? { message } : { message, guess }
 }
 
@@ -95,7 +94,7 @@ export const completeCheck = (fields: CheckFields, ports: readonly Port[]): Heal
   if (kind === 'exec') return { ...timing, type: 'exec', command: fields.exec ?? [] }
   const http: HttpFields | undefined = typeof fields.http === 'string' ? { path: fields.http } : fields.http
   const grpc = typeof fields.grpc === 'object' ? fields.grpc : { port: numbered(fields.grpc) }
-  const port = portOf(ports, http?.port ?? numbered(fields.tcp) ?? grpc.port ?? fields.port)
+  const port = findPort(ports, http?.port ?? numbered(fields.tcp) ?? grpc.port ?? fields.port)
   if ('message' in port) return port
   if (kind === 'tcp') return { ...timing, type: 'tcp', port: port.name }
   if (kind === 'grpc') return { ...timing, type: 'grpc', port: port.name, service: grpc.service ?? '' }
@@ -109,7 +108,7 @@ export const completeCheck = (fields: CheckFields, ports: readonly Port[]): Heal
   }
 }
 
-const numbered = (port: true | Asked): Asked => (port === true ? undefined : port)
+const numbered = (port: true | PortRef): PortRef => (port === true ? undefined : port)
 
 export const completeHook = (fields: HookFields, ports: readonly Port[]): Hook | Complaint => {
   const kind = onlyOne(fields, ['exec', 'http', 'sleep'])
@@ -117,6 +116,6 @@ export const completeHook = (fields: HookFields, ports: readonly Port[]): Hook |
   if (fields.exec !== undefined) return { command: fields.exec }
   if (fields.sleep !== undefined) return { sleepMs: fields.sleep }
   const http = typeof fields.http === 'string' ? { path: fields.http, port: undefined } : fields.http
-  const port = portOf(ports, http?.port)
+  const port = findPort(ports, http?.port)
   return 'message' in port ? port : { port: port.name, path: http?.path ?? '/' }
 }

@@ -1,4 +1,4 @@
-/** The fields of a container in a workload file, and the container that they make. */
+/** The workload file fields for a container, and their conversion to a container spec. */
 import { z } from 'zod'
 import type {
   ContainerSpec,
@@ -15,6 +15,7 @@ import { parseCpu, parseMemory, parsePort } from '../../../api/manifests/quantit
 import { check, completeCheck, completeHook, hook } from './check-fields.ts'
 import { envSource, mode, mount } from './mount-fields.ts'
 import {
+  type Complain,
   type Complaint,
   command,
   filled,
@@ -88,7 +89,7 @@ const socketFile = z
     ({ type, ...fields }): SocketFile =>
       omitUndefined({ ...fields, type: type === 'stream' ? undefined : type }),
   )
-/** By path, or only the paths. */
+/** Accepts a map from path to options, or just the paths. */
 const socketFiles = z.preprocess(
   value =>
     typeof value === 'string' || Array.isArray(value)
@@ -153,23 +154,21 @@ export const containerFields = z.strictObject({
 })
 export type ContainerFields = z.infer<typeof containerFields>
 
-/** Takes what is wrong, with its place within the containers. */
-type Complain = (path: readonly (string | number)[], complaint: Complaint) => void
-
+/** Fills in defaults. The paths of reported errors are relative to the list of containers. */
 export const completeContainers = (
   containers: readonly ContainerFields[],
-  complain: Complain,
+  report: Complain,
 ): readonly ContainerSpec[] => {
   const nextPortName = portNames(containers)
   return containers.map((container, at) => {
     const image = container.image ?? null
-    // A bare process has no port of its own to declare: it is given one and told by PORT.
+    // A host process has no container port to declare. It gets a free port, passed in the PORT variable.
     const hasPort = image === null && container.role !== 'init' && container.socketFiles === undefined
     const declared = container.ports ?? (hasPort ? [{ container: 0 }] : [])
     const ports = declared.map((each): Port => completePort(each, nextPortName))
     const accept = <Value extends object>(name: string, value: Value | Complaint): Value | undefined => {
-      if (!isComplaint(value)) return value
-      complain([at, ...name.split('.')], value)
+      if (!isError(value)) return value
+      report([at, ...name.split('.')], value)
       return undefined
     }
     const checkOf = (name: 'health' | 'readiness' | 'startup'): HealthCheck | undefined =>
@@ -179,7 +178,8 @@ export const completeContainers = (
       return fields && accept(`hooks.${name}`, completeHook(fields, ports))
     }
     const mounts = [...(container.mounts ?? []), ...(container.volumes ?? [])]
-    if (mounts.length > MOUNTS_MAX) complain([at, 'mounts'], { message: `must hold at most ${MOUNTS_MAX}` })
+    if (mounts.length > MOUNTS_MAX)
+      report([at, 'mounts'], { message: `must have at most ${MOUNTS_MAX} items` })
     return {
       name: container.name ?? (at === 0 ? 'main' : `container-${at + 1}`),
       image,
@@ -235,9 +235,9 @@ export const completeContainers = (
   })
 }
 
-const isComplaint = (value: object): value is Complaint => 'message' in value
+const isError = (value: object): value is Complaint => 'message' in value
 
-/** `http`, then `port-2` and so on, as far as no port has that name already. */
+/** Returns a generator of default port names: `http`, then `port-2` and so on, skipping names that are taken. */
 const portNames = (containers: readonly ContainerFields[]): (() => string) => {
   const taken = new Set(
     containers.flatMap(container => (container.ports ?? []).flatMap(each => each.name ?? [])),

@@ -1,4 +1,7 @@
-/** Marks the template of a workload whose site names no port, so that its node takes the image's (scheduler/services/image-port.ts). */
+/**
+ * Marks the pod template of a workload whose site specifies no port, so that the node uses the port that the image
+ * exposes (scheduler/services/image-port.ts).
+ */
 import {
   asksForImagePort,
   IMAGE_PORT_LABELS,
@@ -13,11 +16,12 @@ import { mapOf } from '../../../api/manifests/json.ts'
 
 const DEFAULT_PORT: Port = { name: 'http', container: SITE_PORT_DEFAULT, host: null, protocol: 'tcp' }
 
-type Merge = (present: WorkloadSpec, asked: WorkloadSpec) => WorkloadSpec
+type Merge = (current: WorkloadSpec, desired: WorkloadSpec) => WorkloadSpec
 
 /**
- * `spec`: what `file` was parsed to. The mark is in the template, so that naming port 80 later replaces the pods. A workload without the mark
- * gets it only with another change of its template: applying an unchanged file restarts nothing.
+ * `spec` is the parsed form of `file`. The mark is part of the template, so that specifying port 80 later replaces the
+ * pods. An unmarked workload gets the mark only together with another template change, so that applying an unchanged
+ * file restarts nothing.
  */
 export const markImagePort = (
   file: unknown,
@@ -28,14 +32,14 @@ export const markImagePort = (
   if (pod === null) return { spec, withOtherFields: merge }
   return {
     spec: { ...spec, pod },
-    withOtherFields(present, asked) {
-      const unmarked = merge(present, { ...asked, pod: spec.pod })
-      return sameTemplate(present.pod, unmarked.pod) ? unmarked : merge(present, asked)
+    withOtherFields(current, desired) {
+      const unmarked = merge(current, { ...desired, pod: spec.pod })
+      return sameTemplate(current.pod, unmarked.pod) ? unmarked : merge(current, desired)
     },
   }
 }
 
-/** Null: the workload has no site on the default port, or a pod whose ports the node cannot move. */
+/** Returns null if the workload has no site on the default port, or the node cannot remap the pod's ports. */
 const buildMarkedTemplate = (file: unknown, spec: WorkloadSpec): PodTemplate | null => {
   const { pod } = spec
   const [only, ...others] = pod.containers
@@ -47,7 +51,7 @@ const buildMarkedTemplate = (file: unknown, spec: WorkloadSpec): PodTemplate | n
   const hasDefault = only.ports.some(
     ({ container, protocol }) => container === SITE_PORT_DEFAULT && protocol === 'tcp',
   )
-  // The reader of Compose files declares the default port itself, and says so by the workload's label.
+  // The Compose file parser declares the default port itself, and signals that with a workload label.
   return hasDefault && (asksForImagePort(spec.labels) || isDefaultImplied(file)) ? marked : null
 }
 
@@ -56,7 +60,7 @@ const hasDefaultLabelSite = ({ labels, pod }: WorkloadSpec): boolean => {
   return ports.includes(0) && !ports.includes(SITE_PORT_DEFAULT)
 }
 
-/** Whether only a site without a port can have added the default port. */
+/** Whether the default port can only have come from a site without a port. */
 const isDefaultImplied = (file: unknown): boolean => {
   const listOf = (value: unknown): readonly unknown[] => (value === undefined ? [] : [value].flat())
   const { pod, service, sites } = mapOf(file)

@@ -1,4 +1,7 @@
-/** Mounts and variables from elsewhere, as a workload file has them: the source stands beside the path, not in a map of its own. */
+/**
+ * The workload file fields for mounts and `envFrom`. In a file, a mount's source fields are inline next to `path`; a
+ * spec nests them in `source`.
+ */
 import { z } from 'zod'
 import type { EnvSource, FileSource, Mount, MountSource } from '../../../../scheduler/index.ts'
 import { parseMount } from '../../../api/manifests/docker-flags.ts'
@@ -9,14 +12,16 @@ import { as, flag, loose, matching, namesOf, read, shorthand } from './readers.t
 const FILES_MAX = 253
 const SOURCES_MAX = 1000
 const inContainer = matching(/^\/[^\0]{0,1023}$/, 'a path that begins with /')
-/** Relative for a command of the host: it begins in the pod's working folder. The spec is checked for that. */
+/** A host process may use a path that is relative to the pod's working directory. Spec validation checks that. */
 const mountPath = matching(/^[^\0]{1,1024}$/, 'a path')
-/** Of a volume or a config, perhaps with a namespace. */
+/** The name of a volume or config, optionally with a namespace. */
 const objectName = matching(/^[A-Za-z0-9][\w.:@/-]{0,316}$/, 'a name of letters, digits and _ . -')
 const configKind = z.enum(['config', 'secret'])
 const podInfoName = matching(/^\S{1,600}$/, 'pod info such as pod.name or node.address')
 
-/** Octal digits, as `chmod` takes them. A number in JSON could mean either. */
+/**
+ * Octal digits in a string, as for `chmod`. A JSON number is rejected, because it could be meant as octal or decimal.
+ */
 export const mode = as(
   'word',
   read<number>(value => {
@@ -27,7 +32,7 @@ export const mode = as(
   }),
 )
 
-/** One of several whose files are in one folder. */
+/** The fields of one file source. A projected mount combines several sources in one directory. */
 const fileSourceShape = {
   config: objectName.optional(),
   kind: configKind.optional(),
@@ -44,7 +49,7 @@ const fileSource = z
     z.strictObject(fileSourceShape),
   )
   .transform((fields, context): FileSource => {
-    const message = problemOf(fields, ['config', 'podInfo'])
+    const message = validateSource(fields, ['config', 'podInfo'])
     if (message === null) return filesOf(fields)
     context.addIssue({ code: 'custom', message })
     return z.NEVER
@@ -68,7 +73,7 @@ const mountShape = {
 type Fields = z.infer<z.ZodObject<typeof mountShape>>
 type FileFields = z.infer<z.ZodObject<typeof fileSourceShape>>
 
-/** What a source may have beside its name. */
+/** The options that each type of source accepts. */
 const SOURCES = {
   volume: ['perSlot'],
   emptyDir: ['memory', 'options'],
@@ -80,7 +85,7 @@ const SOURCES = {
 type SourceName = keyof typeof SOURCES
 const SOURCE_NAMES = Object.keys(SOURCES) as readonly SourceName[]
 
-const problemOf = (fields: Partial<Fields>, names = SOURCE_NAMES): string | null => {
+const validateSource = (fields: Partial<Fields>, names = SOURCE_NAMES): string | null => {
   const named = names.filter(name => fields[name] !== undefined)
   const [source] = named
   if (source === undefined || named.length > 1)
@@ -99,19 +104,11 @@ const sourceOf = (fields: Fields): MountSource => {
   return projected === undefined ? filesOf(fields) : { projected }
 }
 
-const filesOf = ({
-  config,
-  podInfo = {},
-  texts,
-  kind,
-  keys,
-  mode,
-  user,
-  optional,
-}: FileFields): FileSource =>
-  config === undefined
-    ? omitUndefined({ podInfo, texts })
-    : omitUndefined({ config, kind, keys, mode, user, optional })
+const filesOf = (fields: FileFields): FileSource => {
+  const { config, podInfo = {}, texts, kind, keys, mode, user, optional } = fields
+  if (config === undefined) return omitUndefined({ podInfo, texts })
+  return omitUndefined({ config, kind, keys, mode, user, optional })
+}
 
 export const mount = z
   .preprocess(
@@ -119,7 +116,7 @@ export const mount = z
     z.strictObject(mountShape),
   )
   .transform((fields, context): Mount => {
-    const message = problemOf(fields)
+    const message = validateSource(fields)
     if (message !== null) {
       context.addIssue({ code: 'custom', message })
       return z.NEVER

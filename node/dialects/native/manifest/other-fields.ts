@@ -1,10 +1,13 @@
-/** A workload file changes only what it can describe. Fields that clients of other APIs have set stay. */
+/**
+ * Applying a workload file changes only the fields that a file can express. This module preserves the other fields,
+ * which clients of other APIs have set.
+ */
 import type { WorkloadSpec } from '../../../../scheduler/index.ts'
 import { mergeSpecs } from '../../../api/manifests/shared-workload.ts'
 import { FIELDS } from '../workload-fields.ts'
 import { FILE_NAMES, GIVEN } from './as-file.ts'
 
-/** Fields of a spec that a file writes in another form. */
+/** Spec fields that a file expresses in a different form. */
 const OTHER_FORMS: Readonly<Record<string, readonly string[]>> = {
   pod: [...GIVEN],
   ...Object.fromEntries(
@@ -25,7 +28,7 @@ const OTHER_FORMS: Readonly<Record<string, readonly string[]>> = {
   'place.podAffinity.*': ['hard'],
 }
 
-/** `pattern` is the place of a value, with `*` for a position in a list. */
+/** Returns the known field names at a path. In `pattern`, `*` stands for a list index. */
 const namesAt = (pattern: string): ReadonlySet<string> | undefined => {
   const known = FIELDS[pattern]
   if (known === undefined) return undefined
@@ -36,7 +39,10 @@ const namesAt = (pattern: string): ReadonlySet<string> | undefined => {
 
 const namesKnown = new Map<string, ReadonlySet<string>>()
 
-/** Nearly every spec is, and each write asks. */
+/**
+ * Whether a file can express the whole value. This is a fast path: it holds for nearly every spec, and every write
+ * checks it.
+ */
 const isDescribable = (value: unknown, pattern: string): boolean => {
   if (typeof value !== 'object' || value === null) return true
   if (Array.isArray(value)) return value.every(item => isDescribable(item, `${pattern}.*`))
@@ -49,17 +55,20 @@ const isDescribable = (value: unknown, pattern: string): boolean => {
   return true
 }
 
-/** The part of a value that a file can describe. */
+/** Returns the part of a value that a file can express. */
 const describable = <Value>(value: Value, pattern: string): Value => {
   if (Array.isArray(value)) return value.map(item => describable(item, `${pattern}.*`)) as Value
   const names = namesAt(pattern)
   if (typeof value !== 'object' || value === null || names === undefined) return value
-  const kept = Object.entries(value)
+  const entries = Object.entries(value)
     .filter(([name]) => names.has(FILE_NAMES[name] ?? name))
     .map(([name, inner]) => [name, describable(inner, pattern === '' ? name : `${pattern}.${name}`)])
-  return Object.fromEntries(kept) as Value
+  return Object.fromEntries(entries) as Value
 }
 
-/** The spec that a file asks for, with the fields of the present one that no file can describe; `asked` itself without such fields. */
-export const withOtherFields = (present: WorkloadSpec, asked: WorkloadSpec): WorkloadSpec =>
-  isDescribable(present, '') ? asked : mergeSpecs(describable(present, ''), present, asked)
+/**
+ * Merges the fields of the current spec that no file can express into the desired spec. Returns `desired` itself if
+ * there are none.
+ */
+export const withOtherFields = (current: WorkloadSpec, desired: WorkloadSpec): WorkloadSpec =>
+  isDescribable(current, '') ? desired : mergeSpecs(describable(current, ''), current, desired)

@@ -1,9 +1,9 @@
-/** Where pods may and should run, as a workload file has it: conditions on nodes, tolerations, and what else runs there. */
+/** The workload file fields for placement: node constraints, tolerations, pod affinity and spreading. */
 import { z } from 'zod'
 import type { Constraint, PlacePolicy, PodAffinity, Toleration } from '../../../../scheduler/index.ts'
 import { omitUndefined } from '../../../api/manifests/json.ts'
 import { parseConstraint, SOFT_WEIGHT_DEFAULT } from '../../../api/manifests/quantities.ts'
-import { as, filled, flag, loose, matching, percent, read, shorthand, whole } from './readers.ts'
+import { as, filled, flag, loose, matching, percent, read, shorthand, whole, wrapString } from './readers.ts'
 import { COUNT_MAX } from './service-fields.ts'
 
 const CONSTRAINTS_MAX = 50
@@ -63,17 +63,12 @@ const podAffinity = z
 export const placeShape = {
   strategy: z.enum(['spread', 'binpack', 'random']).optional(),
   constraints: constraints.optional(),
-  anyOf: z
-    .array(z.preprocess(value => (typeof value === 'string' ? [value] : value), constraints))
-    .max(CONSTRAINTS_MAX)
-    .optional(),
-  spread: z
-    .preprocess(value => (typeof value === 'string' ? [value] : value), z.array(labelKey).max(8))
-    .optional(),
+  anyOf: z.array(z.preprocess(wrapString, constraints)).max(CONSTRAINTS_MAX).optional(),
+  spread: z.preprocess(wrapString, z.array(labelKey).max(8)).optional(),
   maxPerNode: whole(1, COUNT_MAX).nullable().optional(),
   tolerations: z.array(toleration).max(CONSTRAINTS_MAX).optional(),
   podAffinity: z.array(podAffinity).max(CONSTRAINTS_MAX).optional(),
-  regions: z.preprocess(value => (typeof value === 'string' ? [value] : value), z.array(loose)).optional(),
+  regions: z.preprocess(wrapString, z.array(loose)).optional(),
   standby: percent(100).optional(),
   rebalance: z.boolean().optional(),
 }

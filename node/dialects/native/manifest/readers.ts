@@ -1,9 +1,12 @@
-/** How the fields of a workload file are read: texts, numbers, commands, short forms. Each error completes a sentence that begins with the field. */
+/**
+ * The zod parsers for workload file fields: strings, numbers, commands and shorthand forms. Each error message
+ * completes a sentence that begins with the field's path.
+ */
+import { type Parsed, formatValue } from '../../../api/manifests/quantities.ts'
+import { type Words, findShellSyntax, splitWords } from '../../../api/manifests/shell-words.ts'
 import { z } from 'zod'
-import { formatValue, type Parsed } from '../../../api/manifests/quantities.ts'
-import { findShellSyntax, splitWords, type Words } from '../../../api/manifests/shell-words.ts'
 
-const WORDS_MAX = 512
+const ARGS_MAX = 512
 const NAMES_MAX = 256
 const TEXT_LENGTH_MAX = 32_768
 const COMMAND_SHOWN_MAX = 200
@@ -11,14 +14,15 @@ const COMMAND_SHOWN_MAX = 200
 const NAME = /^[a-z][a-z0-9-]{0,62}$/
 
 /**
- * How the scalars of a field are read in a file: `text` and `word` are the characters that stand there, though YAML would make a number of
- * `1.10` and `0755`. A `word` may be absent (`~`), and a `command` may go over several lines.
+ * How the YAML scalars of a field are read. `text` and `word` keep the source characters, although YAML would turn
+ * `1.10` and `0755` into numbers. A `word` may also be null (`~`), and a `command` may span several lines. `value` uses
+ * YAML's own types.
  */
 export type FieldKind = 'text' | 'word' | 'command' | 'value'
 
 const kinds = new WeakMap<z.core.$ZodType, FieldKind>()
 
-/** Without it, the scalars of a field are values. */
+/** Tags a schema with its `FieldKind`. Untagged schemas are of the kind `value`. */
 export const as = <Schema extends z.core.$ZodType>(kind: FieldKind, schema: Schema): Schema => {
   kinds.set(schema, kind)
   return schema
@@ -26,14 +30,15 @@ export const as = <Schema extends z.core.$ZodType>(kind: FieldKind, schema: Sche
 
 export const kindOf = (schema: z.core.$ZodType): FieldKind | undefined => kinds.get(schema)
 
-/** A field whose text form is read by one of the functions of quantities.ts. */
+/** Wraps a parse function, such as those of quantities.ts, as a zod schema. */
 export const read = <T>(parse: (value: unknown) => Parsed<T>) =>
-  z.unknown().transform((value, context): T => {
-    const parsed = parse(value)
-    if (parsed.ok) return parsed.value
-    context.addIssue({ code: 'custom', message: parsed.message })
-    return z.NEVER
-  })
+  z.unknown().transform((value, context): T => unwrap(parse(value), context))
+
+const unwrap = <T>(parsed: Parsed<T>, context: z.core.$RefinementCtx): T => {
+  if (parsed.ok) return parsed.value
+  context.addIssue({ code: 'custom', message: parsed.message })
+  return z.NEVER
+}
 
 export const matching = (pattern: RegExp, what: string) =>
   as(
@@ -45,7 +50,10 @@ export const matching = (pattern: RegExp, what: string) =>
     ),
   )
 
-/** A text of digits too: tools that fill in variables leave the quotes around them. */
+/**
+ * An integer in a range. Also accepts a string of digits, because templating tools leave the quotes around substituted
+ * values.
+ */
 export const whole = (least: number, most: number) =>
   read<number>(value => parseWhole(value, { least, most }))
 
@@ -56,20 +64,20 @@ export const parseWhole = (
   const number = typeof value === 'string' && /^\d{1,9}$/.test(value) ? Number(value) : value
   return typeof number === 'number' && Number.isInteger(number) && number >= least && number <= most
     ? { ok: true, value: number }
-    : { ok: false, message: `must be a whole number from ${least} to ${most}, got ${formatValue(value)}` }
+    : { ok: false, message: `must be an integer from ${least} to ${most}, got ${formatValue(value)}` }
 }
 
 export const name = matching(NAME, 'a name of lower-case letters, digits and dashes')
 
-/** Text; a program that sends JSON may give a number or a boolean for it. */
+/** A string. Also accepts a number or a boolean, as JSON clients may send, and converts it. */
 export const loose = as(
   'word',
   read<string>(value => {
     if (typeof value === 'number' && Number.isInteger(value) && !Number.isSafeInteger(value))
-      return { ok: false, message: `must be text: a number this long loses digits, got ${value}` }
+      return { ok: false, message: `must be a string: a number this long loses digits, got ${value}` }
     if (typeof value === 'number' || typeof value === 'boolean') return { ok: true, value: String(value) }
     if (typeof value === 'string' && value.length <= TEXT_LENGTH_MAX) return { ok: true, value }
-    return { ok: false, message: `must be text, got ${formatValue(value)}` }
+    return { ok: false, message: `must be a string, got ${formatValue(value)}` }
   }),
 )
 
@@ -83,7 +91,10 @@ export const namesOf = (pattern: RegExp, what: string) =>
     }
   })
 
-/** No shell runs it, so what only a shell understands would reach the program as a word. */
+/**
+ * Splits a command line into arguments. Rejects shell syntax, because no shell runs the command and the process would
+ * receive that syntax as a literal argument.
+ */
 const splitCommand = (text: string): Words => {
   const word = findShellSyntax(text)
   if (word === null) return splitWords(text)
@@ -95,51 +106,53 @@ export const command = as(
   'command',
   z.union([z.string(), z.array(loose)]).transform((value, context): readonly string[] => {
     const split = typeof value === 'string' ? splitCommand(value) : { ok: true as const, words: value }
-    if (split.ok && split.words.length <= WORDS_MAX && split.words[0] !== '') return split.words
+    if (split.ok && split.words.length <= ARGS_MAX && split.words[0] !== '') return split.words
     context.addIssue({
       code: 'custom',
-      message: split.ok ? `must be a command of at most ${WORDS_MAX} words` : split.message,
+      message: split.ok ? `must be a command of at most ${ARGS_MAX} arguments` : split.message,
     })
     return z.NEVER
   }),
 )
 
-/** Reads the short text form when there is one, and leaves a map for the strict model behind it. */
+/** A preprocessor that parses a field's scalar shorthand. Maps pass through to the strict schema that follows. */
 export const shorthand =
   <T>(parse: (value: unknown) => Parsed<T>) =>
-  (value: unknown, context: z.core.$RefinementCtx) => {
-    if (typeof value === 'object' && value !== null) return value
-    const parsed = parse(value)
-    if (parsed.ok) return parsed.value
-    context.addIssue({ code: 'custom', message: parsed.message })
-    return z.NEVER
-  }
+  (value: unknown, context: z.core.$RefinementCtx) =>
+    typeof value === 'object' && value !== null ? value : unwrap(parse(value), context)
 
-/** True or absent: false is the default of every field that takes it. */
+/** A boolean that parses to true or undefined, because false is the default of every such field. */
 export const flag = z
   .union([z.boolean(), z.enum(['true', 'false'])])
   .transform(value => (String(value) === 'true' ? (true as const) : undefined))
   .optional()
 
-/** Undefined for an empty list or map. */
+/** Returns undefined for an empty list or map, otherwise the value. */
 export const filled = <Value extends object>(value: Value | undefined): Value | undefined =>
   value === undefined || Object.keys(value).length === 0 ? undefined : value
 
 const ITEMS_MAX = 256
 
-/** A list, or its only item. */
-export const textOrList = <Item extends z.ZodType>(item: Item) =>
-  z.preprocess(value => (typeof value === 'string' ? [value] : value), z.array(item).max(ITEMS_MAX))
+export const wrapString = (value: unknown): unknown => (typeof value === 'string' ? [value] : value)
 
-/** What is wrong with a field, as the end of a sentence that begins with its place. */
+/** A list. A single string is accepted as a list of one. */
+export const textOrList = <Item extends z.ZodType>(item: Item) =>
+  z.preprocess(wrapString, z.array(item).max(ITEMS_MAX))
+
+/**
+ * A validation error. `message` completes a sentence that begins with the field's path, and `guess` is a "did you mean"
+ * suggestion.
+ */
 export type Complaint = { readonly message: string; readonly guess?: string }
 
-/** `70%`, or `70`. */
+export type Complain = (path: readonly (string | number)[], error: Complaint) => void
+
+/** A percentage, written as `70%` or `70`. */
 export const percent = (most = Number.POSITIVE_INFINITY) =>
   read<number>(value => {
     const number = typeof value === 'string' ? Number(value.trim().replace(/\s?%$/, '')) : value
-    const isShare = typeof number === 'number' && Number.isInteger(number) && number > 0 && number <= most
-    if (isShare) return { ok: true, value: number }
+    const isValid = typeof number === 'number' && Number.isInteger(number) && number > 0 && number <= most
+    if (isValid) return { ok: true, value: number }
     const limit = Number.isFinite(most) ? `, at most ${most}%` : ''
-    return { ok: false, message: `must be a share such as 70%${limit}, got ${formatValue(value)}` }
+    return { ok: false, message: `must be a percentage such as 70%${limit}, got ${formatValue(value)}` }
   })

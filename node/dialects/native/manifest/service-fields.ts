@@ -1,31 +1,23 @@
-/** How clients reach a workload, in a workload file: the fields of `service`, and the service that they make. */
-import { z } from 'zod'
+/**
+ * The workload file fields under `service`, which define how clients reach a workload, and their conversion to a
+ * service spec. Also scale to zero.
+ */
+import { type Complain, type Complaint, as, filled, flag, matching, name, parseWhole, read, shorthand, whole } from './readers.ts'
+import type { ContainerFields } from './container-fields.ts'
+import { type Parsed, formatValue, parseInterval, parsePort } from '../../../api/manifests/quantities.ts'
 import type { Port, ServicePort, ServiceSpec, WorkloadSpec } from '../../../../scheduler/index.ts'
 import { omitUndefined } from '../../../api/manifests/json.ts'
-import { formatValue, type Parsed, parseInterval, parsePort } from '../../../api/manifests/quantities.ts'
-import type { ContainerFields } from './container-fields.ts'
-import {
-  as,
-  type Complaint,
-  filled,
-  flag,
-  matching,
-  name,
-  parseWhole,
-  read,
-  shorthand,
-  whole,
-} from './readers.ts'
+import { z } from 'zod'
 
 const PORT_MAX = 65_535
 const PORTS_MAX = 64
 export const COUNT_MAX = 100_000
-/** As long as a person needs to come back after a break. */
+/** The default idle time before scaling to zero: long enough for a user to return from a break. */
 const SLEEP_AFTER_MS_DEFAULT = 600_000
 
 const PORT_NAME = /^[a-z][a-z0-9-]{0,62}$/
 
-/** Tools that fill in variables leave the quotes around numbers. Null: it is none. */
+/** Returns null if the value is not a port number. Accepts quoted numbers, which templating tools produce. */
 const portNumber = (value: unknown): number | null => {
   const parsed = parseWhole(value, { least: 1, most: PORT_MAX })
   return parsed.ok ? parsed.value : null
@@ -39,7 +31,7 @@ const parseTarget = (value: unknown): Parsed<number | string> => {
     : { ok: false, message: `must be the number or name of a port of the pod, got ${formatValue(value)}` }
 }
 
-/** Null: any free one. */
+/** Parses a node port. A null value requests any free port. */
 const parsePublished = (value: unknown): Parsed<number | null> => {
   const number = portNumber(value)
   if (number !== null || value === null || value === true || value === 'true')
@@ -90,7 +82,7 @@ export const serviceFields = z.strictObject({
 export type ServiceFields = z.infer<typeof serviceFields>
 type PortFields = z.infer<typeof servicePort>
 
-/** `3`, or `0..3` for a workload that has no pods while nobody uses it. */
+/** The replica count: `3`, or `0..3` for a workload that scales to zero while idle. */
 export const countField = read<{ readonly most: number; readonly sleeps: boolean }>(value => {
   const [, least, most] = typeof value === 'string' ? (/^(\d+)\s?\.\.\s?(\d+)$/.exec(value) ?? []) : []
   const plain = parseWhole(most ?? value, { least: most === undefined ? 0 : 1, most: COUNT_MAX })
@@ -100,19 +92,22 @@ export const countField = read<{ readonly most: number; readonly sleeps: boolean
     ok: false,
     message:
       most === undefined
-        ? `must be a whole number from 0 to ${COUNT_MAX}, got ${formatValue(value)}`
-        : `must begin with 0 as a range, such as 0..3: pods that sleep while nobody uses them, got ${formatValue(value)}`,
+        ? `must be an integer from 0 to ${COUNT_MAX}, got ${formatValue(value)}`
+        : `must begin with 0 as a range, such as 0..3 to scale to zero while idle, got ${formatValue(value)}`,
   }
 })
 
-/** The containers, with the ports that only the service names: without a port of its node, no other node may reach the pod. */
+/**
+ * Adds the target ports that only the service declares to the main container. Without a host port, other nodes may be
+ * unable to reach the pod.
+ */
 export const withServicePorts = (
   containers: readonly ContainerFields[],
   { ports = [] }: Pick<ServiceFields, 'ports'>,
 ): readonly ContainerFields[] => {
   const [only, ...others] = containers.filter(({ role }) => role === undefined)
   if (only === undefined || others.length > 0) return containers
-  // A command without ports is told one, which the service takes.
+  // A host process without declared ports is assigned one, which the service uses.
   if (!only.image && only.ports === undefined) return containers
   const declared = containers.flatMap(container => container.ports ?? [])
   const isDeclared = (target: number, protocol: string): boolean =>
@@ -126,18 +121,16 @@ export const withServicePorts = (
   return containers.map(container => (container === only ? { ...only, ports: all } : container))
 }
 
-export type Complain = (path: readonly (string | number)[], complaint: Complaint) => void
-
-/** `ports` are those of the pod. */
+/** `ports` are the pod's ports. */
 export const completeService = (
   fields: ServiceFields,
   ports: readonly Port[],
-  complain: Complain,
+  report: Complain,
 ): ServiceSpec | undefined => {
   const taken = new Set((fields.ports ?? []).flatMap(port => port.name ?? []))
-  const freeName = (wanted: string): string => {
+  const freeName = (base: string): string => {
     for (let count = 1; ; count++) {
-      const next = count === 1 ? wanted : `${wanted}-${count}`
+      const next = count === 1 ? base : `${base}-${count}`
       if (taken.has(next)) continue
       taken.add(next)
       return next
@@ -145,14 +138,14 @@ export const completeService = (
   }
   const numbers = new Set<string>()
   const completed = (fields.ports ?? []).flatMap((port, at): readonly ServicePort[] => {
-    const target = targetOf(port, ports)
+    const target = findTarget(port, ports)
     if ('message' in target) {
-      complain(['service', 'ports', at], target)
+      report(['service', 'ports', at], target)
       return []
     }
     const { targetPort, declared } = target
     const { protocol = 'tcp', published } = port
-    // As `-p 8080:80 -p 8081:80`: one port of the pod, and two of the service.
+    // As in `-p 8080:80 -p 8081:80`: two service ports may share one target port.
     const isTaken = port.port === undefined && numbers.has(`${target.number}/${protocol}`)
     const number = isTaken && typeof published === 'number' ? published : target.number
     numbers.add(`${number}/${protocol}`)
@@ -179,29 +172,20 @@ export const completeService = (
   )
 }
 
-type Target = {
-  readonly number: number
-  readonly targetPort: number | string
-  readonly declared: Port
-}
+type Target = { readonly number: number; readonly targetPort: number | string; readonly declared: Port }
 
-const targetOf = (fields: PortFields, ports: readonly Port[]): Target | Complaint => {
+const findTarget = (fields: PortFields, ports: readonly Port[]): Target | Complaint => {
   const { port, target = port, protocol = 'tcp' } = fields
   if (target === undefined) return { message: 'needs a port: the one that clients use' }
   const own = ports.filter(each => each.protocol === protocol)
   const declared =
     own.find(each => each.name === target || each.container === target) ??
-    // A command listens where it is told to, so its port has only a name.
+    // A host process listens on the port that it is assigned, so that port has only a name.
     (typeof target === 'number' ? own.find(each => each.container === 0) : undefined)
-  if (declared === undefined)
-    return { message: `leads to port ${formatValue(target)}, which no container has among its ports` }
+  if (declared === undefined) return { message: `targets port ${formatValue(target)}, which no container declares` }
   const number = port ?? (typeof target === 'number' ? target : declared.container)
   if (number === 0) return { message: 'needs a port: the one that clients use' }
-  return {
-    number,
-    targetPort: declared.container === 0 ? declared.name : target,
-    declared,
-  }
+  return { number, targetPort: declared.container === 0 ? declared.name : target, declared }
 }
 
 type SleepFields = {
@@ -209,7 +193,10 @@ type SleepFields = {
   readonly sleepAfter?: number | undefined
 }
 
-/** A connection to its service wakes a sleeping workload. So the service has all ports of the pod, unless the file names some. */
+/**
+ * Configures scale to zero. A connection to its service wakes the workload, so the service gets all public ports of the
+ * pod unless the file lists some.
+ */
 export const completeSleep = (
   { count, sleepAfter }: SleepFields,
   { service, ports }: { readonly service: ServiceSpec | undefined; readonly ports: readonly Port[] },

@@ -1,16 +1,19 @@
-/** The web sites in a workload file, and what they make of its service. */
-import { z } from 'zod'
-import { findRedirectTarget, type ServiceSpec, type Site } from '../../../../scheduler/index.ts'
-import { omitUndefined } from '../../../api/manifests/json.ts'
-import { formatValue, type Parsed } from '../../../api/manifests/quantities.ts'
-import { siteHost, sitePath } from '../../../api/manifests/site-names.ts'
+/**
+ * The workload file fields under `sites` (HTTP routes by host and path), and the ports that they add to the workload's
+ * service.
+ */
+import { type Complain, filled, flag, loose, read, shorthand, wrapString } from './readers.ts'
 import type { ContainerFields } from './container-fields.ts'
-import { filled, flag, loose, read, shorthand } from './readers.ts'
-import type { Complain, ServiceFields } from './service-fields.ts'
+import { type Parsed, formatValue } from '../../../api/manifests/quantities.ts'
 import { RULE_FIELDS, ruleShape, rulesOf, texts } from './site-rule-fields.ts'
+import type { ServiceFields } from './service-fields.ts'
+import { type ServiceSpec, type Site, findRedirectTarget } from '../../../../scheduler/index.ts'
+import { omitUndefined } from '../../../api/manifests/json.ts'
+import { siteHost, sitePath } from '../../../api/manifests/site-names.ts'
+import { z } from 'zod'
 
 const SITES_MAX = 250
-/** Where images of web servers listen. A command is told its port. */
+/** The port on which web server images usually listen. A host process is assigned its port instead. */
 const PORT_DEFAULT = 80
 
 const parseHost = (value: unknown): Parsed<string> => {
@@ -19,14 +22,14 @@ const parseHost = (value: unknown): Parsed<string> => {
   return { ok: false, message: `must be a host name such as shop.example.com, got ${formatValue(value)}` }
 }
 
-/** `shop.example.com`, `example.com/shop`. */
+/** Parses the shorthand `shop.example.com` or `example.com/shop`. */
 const parseSite = (value: unknown): Parsed<{ readonly host: string; readonly path?: string }> => {
   const [, scheme, host = '', path] =
     typeof value === 'string' ? (/^(\w+:\/\/)?([^/]*)(\/.*)?$/s.exec(value) ?? []) : []
   if (scheme !== undefined)
     return {
       ok: false,
-      message: `must begin with the host name, without ${scheme}: it is answered on both ports`,
+      message: `must begin with the host name, without ${scheme}: it is served over both HTTP and HTTPS`,
     }
   const parsed = parseHost(host === '' ? value : host)
   return parsed.ok ? { ok: true, value: omitUndefined({ host: parsed.value, path }) } : parsed
@@ -44,7 +47,7 @@ const siteShape = {
   pathPattern: loose.optional(),
   trustedProxies: texts.optional(),
   ...ruleShape,
-  // `asFile` turns the rules of a spec into the fields above, if they can stand for them.
+  // `asFile` converts a spec's `rules` to the fields above. They remain only if those fields cannot express them.
   rules: read<never>(() => ({
     ok: false,
     message: `must be as "tutti workloads -o yaml" shows them; to add a rule, write one of the fields ${RULE_FIELDS.join(', ')} instead`,
@@ -53,47 +56,47 @@ const siteShape = {
 
 const site = z.preprocess(shorthand(parseSite), z.strictObject(siteShape))
 
-export const sitesField = z
-  .preprocess(value => (typeof value === 'string' ? [value] : value), z.array(site).max(SITES_MAX))
-  .optional()
+export const sitesField = z.preprocess(wrapString, z.array(site).max(SITES_MAX)).optional()
 
 type SiteFields = z.infer<typeof site>
 type PortFields = NonNullable<ServiceFields['ports']>[number]
 
-type Sited = {
+type SitePorts = {
   readonly service: ServiceFields
-  /** For each site the position of its port in the service. */
+  /** For each site, the index of its port in the service. */
   readonly positions: readonly number[]
 }
 
-/** The service with the ports that only sites name. A site without one takes the first of the service, or that of the container. */
+/**
+ * Adds the ports that only sites reference to the service. A site without a port uses the service's first port, or else
+ * the container's.
+ */
 export const withSitePorts = (
   sites: readonly SiteFields[],
   service: ServiceFields,
   { containers, complain }: { readonly containers: readonly ContainerFields[]; readonly complain: Complain },
-): Sited => {
+): SitePorts => {
   if (sites.length === 0) return { service, positions: [] }
   const ports: PortFields[] = [...(service.ports ?? [])]
   const declared = containers.flatMap(container => container.ports ?? []).filter(isTcp)
   const findPosition = (at: number): number => {
     const { port } = sites[at]!
-    const wanted = typeof port === 'string' && /^\d+$/.test(port) ? Number(port) : port
+    const ref = typeof port === 'string' && /^\d+$/.test(port) ? Number(port) : port
     const known = ports.findIndex(
-      one =>
-        isTcp(one) && (wanted === undefined || [one.name, one.port, one.target].includes(wanted as never)),
+      one => isTcp(one) && (ref === undefined || [one.name, one.port, one.target].includes(ref as never)),
     )
     if (known >= 0) return known
-    const own = typeof wanted === 'string' ? declared.find(({ name }) => name === wanted) : declared[0]
-    if (typeof wanted === 'string' && own === undefined) {
+    const own = typeof ref === 'string' ? declared.find(({ name }) => name === ref) : declared[0]
+    if (typeof ref === 'string' && own === undefined) {
       complain(['sites', at, 'port'], {
-        message: `leads to port ${formatValue(port)}, which no container has among its ports`,
+        message: `targets port ${formatValue(port)}, which no container declares`,
       })
       return -1
     }
-    const number = typeof wanted === 'number' ? wanted : own?.container || PORT_DEFAULT
-    return ports.push({ port: number, ...(typeof wanted === 'string' ? { target: wanted } : {}) }) - 1
+    const number = typeof ref === 'number' ? ref : own?.container || PORT_DEFAULT
+    return ports.push({ port: number, ...(typeof ref === 'string' ? { target: ref } : {}) }) - 1
   }
-  // A site that only redirects takes the port of another site, so that it adds none to the pods.
+  // A site that only redirects reuses the port of another site, so that it adds no port to the pods.
   const needsNoPort = (one: SiteFields): boolean =>
     one.port === undefined && findRedirectTarget({ rules: rulesOf(one) }) !== null
   const early = sites.map((one, at) => (needsNoPort(one) ? null : findPosition(at)))
@@ -109,34 +112,18 @@ export const completeSites = (
   positions: readonly number[],
   { ports = [] }: Pick<ServiceSpec, 'ports'> = {},
 ): readonly Site[] =>
-  sites.map(
-    (
-      {
-        host = '',
-        path,
-        exact,
-        stripPath,
-        sticky,
-        https,
-        certificate,
-        pathPattern,
-        trustedProxies,
-        ...ruled
-      },
-      at,
-    ) => ({
-      host,
-      port: ports[positions[at] ?? -1]?.name ?? '',
-      ...omitUndefined({
-        path: sitePath(path, exact === true),
-        isExact: exact,
-        stripsPath: stripPath,
-        isSticky: sticky,
-        https: https === 'required' ? undefined : https,
-        certificate,
-        pathPattern,
-        trustedProxies,
-        rules: filled(rulesOf(ruled)),
-      }),
+  sites.map(({ host = '', path, exact, https, ...fields }, at) => ({
+    host,
+    port: ports[positions[at] ?? -1]?.name ?? '',
+    ...omitUndefined({
+      path: sitePath(path, exact === true),
+      isExact: exact,
+      stripsPath: fields.stripPath,
+      isSticky: fields.sticky,
+      https: https === 'required' ? undefined : https,
+      certificate: fields.certificate,
+      pathPattern: fields.pathPattern,
+      trustedProxies: fields.trustedProxies,
+      rules: filled(rulesOf(fields)),
     }),
-  )
+  }))

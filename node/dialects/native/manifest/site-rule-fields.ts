@@ -1,29 +1,26 @@
-/** The fields of a site that become its rules. A file has no order for them: they are applied in the order of `ruleShape`. */
-import { z } from 'zod'
-import {
-  escapeReplacement,
-  findSyntaxProblem,
-  groupReference,
-  ORIGIN_PATTERN,
-  type SiteRule,
-} from '../../../../scheduler/index.ts'
+/**
+ * The site fields that become HTTP middleware rules. Their order in the file is irrelevant: they apply in the order of
+ * `ruleShape`.
+ */
+import { ORIGIN_PATTERN, type SiteRule, escapeReplacement, findSyntaxProblem, groupReference } from '../../../../scheduler/index.ts'
+import { type Parsed, formatValue, parseMemory, toMillis } from '../../../api/manifests/quantities.ts'
+import { filled, flag, loose, read, whole, wrapString } from './readers.ts'
 import { omitUndefined } from '../../../api/manifests/json.ts'
-import { formatValue, type Parsed, parseMemory, toMillis } from '../../../api/manifests/quantities.ts'
-import { filled, flag, loose, read, whole } from './readers.ts'
+import { z } from 'zod'
 
 const ITEMS_MAX = 1_000
-/** Of redirects, and of rewrites. With one rule for each other field, a site stays within SITE_RULES_MAX. */
+/**
+ * The maximum number of redirects, and separately of rewrites. With one rule for each other field, a site stays within
+ * SITE_RULES_MAX.
+ */
 const STEPS_MAX = 16
 const YEAR_SECONDS = 365 * 86_400
-/** Permanent, and it keeps the method. */
+/** 308 is a permanent redirect that preserves the method. */
 const REDIRECT_STATUS_DEFAULT = 308
 
-export const texts = z.preprocess(
-  value => (typeof value === 'string' ? [value] : value),
-  z.array(loose).max(ITEMS_MAX),
-)
+export const texts = z.preprocess(wrapString, z.array(loose).max(ITEMS_MAX))
 
-/** A map, or only the value of its field `main`. */
+/** Accepts a map, or as shorthand just the value of its field `main`. */
 const mapOr = <Shape extends z.ZodRawShape>(main: keyof Shape & string, shape: Shape) =>
   z.preprocess(
     value =>
@@ -53,13 +50,13 @@ const parseSeconds = (value: unknown): Parsed<number> => {
   return { ok: false, message: `must be a duration such as 1h or 365d, got ${formatValue(value)}` }
 }
 
-/** Null: HSTS is off. */
+/** A null value turns HSTS off. */
 const parseHstsAge = (value: unknown): Parsed<number | null> => {
   if (value === true || value === 'true') return { ok: true, value: YEAR_SECONDS }
   return value === false || value === 'false' ? { ok: true, value: null } : parseSeconds(value)
 }
 
-/** `100/s`, `600/m`, `5/10m`. */
+/** Parses a rate such as `100/s`, `600/m` or `5/10m`. */
 const parseRate = (value: unknown): Parsed<{ readonly requests: number; readonly periodMs: number }> => {
   const [, requests, period = ''] =
     /^(\d{1,10})\/(.{1,32})$/.exec(typeof value === 'string' ? value : '') ?? []
@@ -71,7 +68,7 @@ const parseRate = (value: unknown): Parsed<{ readonly requests: number; readonly
 
 const redirect = mapOr('to', { to: loose, pattern: loose.optional(), status: whole(301, 308).optional() })
 
-/** A target without a path keeps the request's path and query, and one without a scheme also keeps that. */
+/** A target without a path keeps the request's path and query. A target without a scheme keeps the request's scheme. */
 const buildRedirect = ({
   to,
   pattern,
@@ -125,7 +122,10 @@ const buildBasicAuth = ({
   }),
 })
 
-/** Headers come first, so that rejections and redirects have them. Request headers come after the checks, which they cannot satisfy. */
+/**
+ * Response headers come first, so that rejections and redirects include them. Request headers come after the access
+ * checks, so that they cannot satisfy those checks.
+ */
 export const ruleShape = {
   hsts: asRules(
     mapOr('maxAge', { maxAge: read(parseHstsAge).optional(), includeSubdomains: flag, preload: flag }),

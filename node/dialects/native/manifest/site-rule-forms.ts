@@ -1,11 +1,13 @@
-/** The `rules` of a site in a spec, as the fields that a workload file has for them. The input is unchecked. */
+/**
+ * Converts the `rules` of a site in a spec back to the equivalent workload file fields. The input is not validated yet.
+ */
 import { isMap, omitUndefined } from '../../../api/manifests/json.ts'
 import { RULE_FIELDS, type RuleField } from './site-rule-fields.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 type RuleFields = { readonly [Name in RuleField]?: unknown }
 
-/** Null: the rule has further fields, which would be lost. */
+/** Returns `fields`, or null if the rule has other fields that would be lost. */
 const only = (fields: RuleFields, rest: Fields): RuleFields | null =>
   Object.keys(rest).length === 0 ? fields : null
 
@@ -14,7 +16,7 @@ const renamed = (fields: Fields, names: Readonly<Record<string, string>>): Field
     Object.entries(fields).map(([name, value]) => [Object.hasOwn(names, name) ? names[name] : name, value]),
   )
 
-/** Null: no field stands for it. */
+/** Returns null if no file field can express the rule. */
 const fieldsOfRule = ({ type, ...rule }: Fields): RuleFields | null => {
   switch (type) {
     case 'hsts':
@@ -71,7 +73,7 @@ const fieldsOfRule = ({ type, ...rule }: Fields): RuleFields | null => {
   }
 }
 
-/** Returns the site as it is if the fields would change the order of its rules, or drop one. The check of the file then rejects `rules`. */
+/** Returns the site unchanged if the conversion would reorder or drop a rule. Validation then rejects `rules`. */
 export const withRuleFields = (site: Fields): Fields => {
   const { rules, ...others } = site
   if (!Array.isArray(rules)) return site

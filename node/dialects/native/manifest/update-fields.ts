@@ -1,20 +1,17 @@
-/** The fields of a workload file about updates, budgets, order and nodes without contact. */
-import { z } from 'zod'
-import {
-  type Autoscale,
-  sitesInLabels,
-  type UnreachablePolicy,
-  type UpdatePolicy,
-  type WorkloadSpec,
-} from '../../../../scheduler/index.ts'
-import { omitUndefined } from '../../../api/manifests/json.ts'
-import { formatValue, type Parsed, parseDuration, parseInterval } from '../../../api/manifests/quantities.ts'
-import { flag, percent, read, whole } from './readers.ts'
+/**
+ * The workload file fields for rolling updates, disruption budgets, ordering, priority, autoscaling and unreachable
+ * nodes.
+ */
+import { type Autoscale, type UnreachablePolicy, type UpdatePolicy, type WorkloadSpec, sitesInLabels } from '../../../../scheduler/index.ts'
 import { COUNT_MAX } from './service-fields.ts'
+import { type Parsed, formatValue, parseDuration, parseInterval } from '../../../api/manifests/quantities.ts'
+import { flag, percent, read, whole } from './readers.ts'
+import { omitUndefined } from '../../../api/manifests/json.ts'
+import { z } from 'zod'
 
 type Amount = { readonly count: number } | { readonly percent: number }
 
-/** `2`, or `25%` of the pods. */
+/** A number of pods: absolute (`2`) or relative (`25%`). */
 const amount = (least: 0 | 1) =>
   read<Amount>((value): Parsed<Amount> => {
     const [, percent] = typeof value === 'string' ? (/^(\d{1,3})\s?%$/.exec(value.trim()) ?? []) : []
@@ -22,20 +19,20 @@ const amount = (least: 0 | 1) =>
       return { ok: true, value: { percent: Number(percent) } }
     const count = whole(least, COUNT_MAX).safeParse(value)
     if (count.success) return { ok: true, value: { count: count.data } }
-    const message = `must be a whole number from ${least} to ${COUNT_MAX} or a share such as 25%, got ${formatValue(value)}`
+    const message = `must be an integer from ${least} to ${COUNT_MAX} or a percentage such as 25%, got ${formatValue(value)}`
     return { ok: false, message }
   })
 
-/** `20%` or `0.2`. */
+/** A ratio, written as `20%` or `0.2`. */
 const ratio = read<number>(value => {
   const [, percent] = typeof value === 'string' ? (/^(\d{1,3})\s?%$/.exec(value.trim()) ?? []) : []
   const share = percent === undefined ? Number(value) : Number(percent) / 100
   return (typeof value === 'string' || typeof value === 'number') && share >= 0 && share <= 1
     ? { ok: true, value: share }
-    : { ok: false, message: `must be a share such as 20%, got ${formatValue(value)}` }
+    : { ok: false, message: `must be a percentage such as 20%, got ${formatValue(value)}` }
 })
 
-/** Null: never. */
+/** A duration, or `never`, which parses to null. */
 const durationOrNever = read<number | null>(value =>
   value === 'never' || value === null ? { ok: true, value: null } : parseDuration(value),
 )
@@ -81,7 +78,7 @@ const autoscaleShape = {
   downAfter: read(parseDuration).optional(),
 }
 
-/** Fields of the workload itself. */
+/** The top-level fields of the workload, as opposed to those under `update`. */
 export const changeShape = {
   maxUnavailable: amount(0).optional(),
   ordered: flag,
@@ -89,7 +86,7 @@ export const changeShape = {
     const number = typeof value === 'string' && /^-?\d{1,7}$/.test(value) ? Number(value) : value
     return typeof number === 'number' && Number.isInteger(number)
       ? { ok: true, value: number }
-      : { ok: false, message: `must be a whole number, got ${formatValue(value)}` }
+      : { ok: false, message: `must be an integer, got ${formatValue(value)}` }
   }).optional(),
   unreachable: z.strictObject(unreachableShape).optional(),
   autoscale: z.strictObject(autoscaleShape).optional(),
@@ -97,7 +94,7 @@ export const changeShape = {
 
 type ChangeFields = z.infer<z.ZodObject<typeof changeShape>>
 
-/** Defaults are left out: older nodes do not know these fields. */
+/** Omits default values, because older nodes do not know these fields. */
 export const completeUpdate = (fields: UpdateFields = {}): UpdatePolicy => {
   const { parallelism = { count: 1 }, order = 'stop-first', onFailure, blueGreen } = fields
   return {
@@ -132,7 +129,10 @@ const isExclusive = ({ pod, ordered, unreachable }: WorkloadSpec): boolean =>
       mounts.some(({ source, readOnly }) => 'volume' in source || ('hostPath' in source && !readOnly)),
   )
 
-/** A site is updated start-first unless the file says otherwise, so that no request waits for the new pod. */
+/**
+ * A workload with sites is updated start-first unless the file says otherwise, so that no request waits for the new
+ * pod.
+ */
 export const withDefaultOrder = (spec: WorkloadSpec, fields: UpdateFields = {}): WorkloadSpec => {
   const isChosen = fields.order !== undefined || fields.surge !== undefined || fields.blueGreen === true
   if (isChosen || spec.kind !== 'service') return spec

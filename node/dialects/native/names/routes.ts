@@ -1,4 +1,4 @@
-/** The route for what DNS answers pods. */
+/** The route that resolves a DNS name as a pod would, for `tutti dig`. */
 
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { viewInputOf } from '../../../api/operations/view-input.ts'
@@ -6,7 +6,7 @@ import { ownName } from '../../../api/requests/access.ts'
 import { json } from '../../../api/requests/reply.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
 import { invalidField } from '../../../diagnostics/errors.ts'
-import { listOf } from '../list.ts'
+import { listOf } from '../write.ts'
 import { answerView } from './view.ts'
 
 const NAME = /^[!-~]{1,253}$/

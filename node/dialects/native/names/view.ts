@@ -1,40 +1,32 @@
-/** What DNS answers pods of a workload. Pure. */
-import {
-  DEFAULT_NAMESPACE,
-  hasSeparateNetworks,
-  type NodeId,
-  namedNetworks,
-  namespaceOf,
-  type State,
-  slotKey,
-} from '../../../../scheduler/index.ts'
-import { isOwn } from '../../../api/requests/access.ts'
-import { notFound } from '../../../diagnostics/errors.ts'
-import { answer, type DnsQuery, type DnsRecord } from '../../../network/dns/answer.ts'
-import { type DnsClient, indexNames, type Names, plain } from '../../../network/dns/names.ts'
-import { networkView } from '../../../network/view.ts'
+/** Resolves a name in cluster DNS as the pods of a workload would. Pure. */
 import type { Caller } from '../../../peers/caller.ts'
+import { DEFAULT_NAMESPACE, type NodeId, type State, hasSeparateNetworks, namedNetworks, namespaceOf, slotKey } from '../../../../scheduler/index.ts'
+import { type DnsClient, type Names, indexNames, plain } from '../../../network/dns/names.ts'
+import { type DnsQuery, type DnsRecord, answer } from '../../../network/dns/answer.ts'
 import type { NameView } from './schema.ts'
+import { isOwn } from '../../../api/requests/access.ts'
+import { networkView } from '../../../network/view.ts'
+import { notFound } from '../../../diagnostics/errors.ts'
 
-type Asked = DnsQuery & {
-  /** A workload. Null: any other pod of the caller's namespace. */
+type Query = DnsQuery & {
+  /** The workload whose pods make the query. Null means any other pod in the caller's namespace. */
   readonly from: string | null
 }
 
-/** Throws E_NOT_FOUND with the reason. A caller of one namespace finds nothing of others. */
+/** Throws E_NOT_FOUND with the reason. A namespace-scoped caller cannot resolve names of other namespaces. */
 export const answerView = (
   state: State,
   self: string,
-  asked: Asked,
+  query: Query,
   caller: Pick<Caller, 'namespace'>,
 ): readonly NameView[] => {
-  const { name, from, type } = asked
+  const { name, from, type } = query
   const view = networkView(state, self as NodeId)
   const hasAddresses = [...state.nodes.values()].some(({ network }) => network?.pods === 'addresses')
   if (view === null || !hasAddresses)
     throw notFound({
-      message: `no pod asks for ${name} in this cluster`,
-      why: 'its pods have only ports of their nodes, and names lead to addresses of pods',
+      message: `cannot resolve ${name}: this cluster has no DNS for pods`,
+      why: 'its pods have only host ports, and names resolve to pod addresses',
       try: 'tutti doctor',
     })
   const names = indexNames({
@@ -42,29 +34,29 @@ export const answerView = (
     services: view.services.filter(service => isOwn(service.name, caller)),
     pods: view.pods.filter(pod => isOwn(pod.workload, caller)),
   })
-  const asker = askerOf(state, from, caller)
-  const found = answer(names, { name, type }, asker)
+  const client = findClient(state, from, caller)
+  const found = answer(names, { name, type }, client)
   if (found.type === 'found') return found.records.map(record => recordView(names, record))
   if (found.type === 'unknown') {
     const domain = plain(name)
-    const service = names.services.get(`${domain}.${asker.namespace}`) ?? names.services.get(domain)
+    const service = names.services.get(`${domain}.${client.namespace}`) ?? names.services.get(domain)
     throw notFound({
-      message: `${name} leads nowhere`,
+      message: `${name} does not resolve`,
       why:
         service === undefined
-          ? `nothing has that name for pods of the namespace ${asker.namespace}`
+          ? `nothing has that name for pods of the namespace ${client.namespace}`
           : `no pod of ${service.name} is ready`,
       try: service === undefined ? 'tutti services' : `tutti services ${service.name}`,
     })
   }
   throw notFound({
-    message: `${found.name} is no name of the cluster`,
-    why: 'pods get the answer of the name servers in /etc/resolv.conf of their node',
+    message: `${found.name} is not a cluster name`,
+    why: 'pods resolve it through the name servers in /etc/resolv.conf of their node',
     try: 'tutti services',
   })
 }
 
-const askerOf = (state: State, from: string | null, caller: Pick<Caller, 'namespace'>): DnsClient => {
+const findClient = (state: State, from: string | null, caller: Pick<Caller, 'namespace'>): DnsClient => {
   if (from === null) return { namespace: caller.namespace ?? DEFAULT_NAMESPACE, networks: [] }
   const workload = state.workloads.get(from)
   if (workload === undefined)

@@ -1,12 +1,11 @@
-/** Routes for the runs of templates. */
+/** Routes that list and trigger the runs of job templates: workloads with a schedule or parameters. */
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { viewInputOf } from '../../../api/operations/view-input.ts'
 import { json } from '../../../api/requests/reply.ts'
 import { readFields } from '../../../api/requests/request.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
-import { listOf } from '../list.ts'
 import { API_VERSION } from '../schema.ts'
-import { callOf } from '../write.ts'
+import { callOf, listOf } from '../write.ts'
 import type { RunRequest, RunResult } from './schema.ts'
 import { runsView } from './views.ts'
 

@@ -1,5 +1,5 @@
 /**
- * The native API's shapes for schedules and their runs. Types only, as schema.ts.
+ * The native API's types for the runs of job templates: workloads with a schedule or parameters.
  *
  *   POST /tutti/v1/workloads/:name/run    RunRequest → RunResult
  *   GET  /tutti/v1/workloads/:name/runs   the runs of a template, newest first → RunView
@@ -10,22 +10,22 @@ import type { WriteResult } from '../schema.ts'
 export type RunRequest = { readonly parameters?: Readonly<Record<string, string>> }
 
 export type RunResult = WriteResult & {
-  /** The workload that has begun: `backup-7`. */
+  /** The name of the workload that was created for the run, such as `backup-7`. */
   readonly run: string
 }
 
 export type RunView = {
-  /** Null: it was missed or skipped. */
+  /** The run's workload. Null if the run was missed or skipped. */
   readonly name: string | null
   readonly state: RunState
-  /** When it was to begin. Null: a client asked for it, or it follows others. */
+  /** When the run was scheduled to start. Null if a client or another job triggered it. */
   readonly dueAt: string | null
-  /** When it began, was missed or was skipped. */
+  /** When the run started, was missed or was skipped. */
   readonly at: string
   readonly endedAt: string | null
   readonly reason: string | null
-  /** Times in a row that were missed or skipped; 1 for a run. */
+  /** The number of consecutive missed or skipped runs that this entry stands for. 1 for an actual run. */
   readonly times: number
-  /** Null: there were none, or they are too long for this list. */
+  /** Null if the run had no parameters, or they were too long to retain. */
   readonly parameters: Readonly<Record<string, string>> | null
 }

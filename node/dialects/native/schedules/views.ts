@@ -1,32 +1,35 @@
-/** Schedules and their runs as people and programs see them. */
+/** Views of job templates (workloads with a schedule or parameters) and their runs. */
 import { isSuspended, nextRunMs, type Run, type State, type Workload } from '../../../../scheduler/index.ts'
 import { isoTime } from '../../../api/operations/view-input.ts'
 import { loadCalendar, nextTime } from '../../../schedules/calendar.ts'
 import type { TemplateView } from '../schema.ts'
 import type { RunView } from './schema.ts'
 
-const PAUSE_AFTER = 10
+const YIELD_EVERY = 10
 
-/** Computes the next times, so that the views have them. New ones take half a millisecond each, so other work gets its turn. */
+/**
+ * Precomputes the next run times for the views. An uncached one takes half a millisecond, so the loop regularly yields
+ * to the event loop.
+ */
 export const prepareTimes = async ({ workloads }: Pick<State, 'workloads'>): Promise<void> => {
   const timed = [...workloads.values()].filter(({ runs }) => runs?.decidedMs !== undefined)
   await loadCalendar(timed.map(({ spec }) => spec.schedule))
   for (const [number, workload] of timed.entries()) {
     nextRunMs(workload, nextTime)
-    if (number % PAUSE_AFTER === PAUSE_AFTER - 1) await new Promise(resolve => setImmediate(resolve))
+    if (number % YIELD_EVERY === YIELD_EVERY - 1) await new Promise(resolve => setImmediate(resolve))
   }
 }
 
 const isoOrNull = (atMs: number | null | undefined): string | null => (atMs == null ? null : isoTime(atMs))
 
-/** Null: the workload has pods of its own. */
+/** Returns null if the workload is not a job template. */
 export const templateView = (workload: Workload): TemplateView | null => {
   const { spec, runs } = workload
   if (spec.schedule === undefined && spec.parameters === undefined) return null
   const last = runs?.recent.findLast(run => run.workload !== undefined)
-  const byItself = isSuspended(workload) ? 'suspended' : 'scheduled'
+  const timedState = isSuspended(workload) ? 'suspended' : 'scheduled'
   return {
-    state: spec.schedule === undefined ? 'manual' : byItself,
+    state: spec.schedule === undefined ? 'manual' : timedState,
     nextRunAt: isoOrNull(nextRunMs(workload, nextTime)),
     lastRun: last ? { name: last.workload!, state: last.state } : null,
   }

@@ -1,59 +1,64 @@
 /**
- * The native API's shapes for services: names and addresses that lead to pods, or out of the cluster.
+ * The native API's types for services: names and virtual IPs that route to pods or to external endpoints.
  *
  *   GET    /tutti/v1/services               ServiceView
- *   GET    /tutti/v1/services/:name         what it leads to, ready or not → ServiceTargetView
+ *   GET    /tutti/v1/services/:name         its backends, ready or not → ServiceTargetView
  *   POST   /tutti/v1/services               ServiceRequest → WriteResult
- *   DELETE /tutti/v1/services/:name         one that was created so; that of a workload goes with it → WriteResult
+ *   DELETE /tutti/v1/services/:name         only a POSTed service; a workload's is removed with the workload → WriteResult
  */
 
 export type ServiceView = {
-  /** `web`, `shop/web` */
+  /** The name with its namespace, such as `web` or `shop/web`. */
   readonly name: string
-  /** `workload`: each has one by its name. */
+  /**
+   * `workload`: the implicit service that each workload has under its own name. `service`: a separately created one.
+   */
   readonly source: 'workload' | 'service'
-  /** The virtual IP address. Null: the name leads to the pods themselves, or no node has a network with such addresses. */
+  /** The virtual IP address. Null if the service is headless, or no node's network supports such addresses. */
   readonly address: string | null
   readonly ports: readonly {
     readonly name: string
     readonly port: number
     readonly protocol: 'tcp' | 'udp'
     readonly targetPort: number | string
-    /** Open on every node. Null: it is not. */
+    /** The port that is open on every node. Null if the port is not published. */
     readonly nodePort: number | null
   }[]
-  /** Pods that get new connections now. */
+  /** The number of pods that currently receive new connections. */
   readonly ready: number
   readonly wanted: number
-  /** No pod runs until the next connection. */
+  /** The workload is scaled to zero until the next connection. */
   readonly isAsleep: boolean
-  /** `10.0.0.5:5432`: addresses outside the cluster. */
+  /** External endpoints, such as `10.0.0.5:5432`. */
   readonly outside: readonly string[]
-  /** It is another name for this host. */
+  /** The external hostname that the service is an alias (CNAME) for. */
   readonly alias: string | null
 }
 
 export type ServiceTargetView = {
-  /** `web.2`, or `10.0.0.5:5432` outside the cluster. */
+  /** A pod such as `web.2`, or an external endpoint such as `10.0.0.5:5432`. */
   readonly name: string
   readonly podId: string | null
   readonly node: string | null
   readonly isReady: boolean
-  /** Why it gets no new connections, as a sentence. */
+  /** Why the backend gets no new connections. */
   readonly reason: string | null
-  /** The pod's own IP address. Null: it has only ports of its node. */
+  /** The pod's own IP address. Null if it has only host ports. */
   readonly address: string | null
-  /** Where each port of the service leads, by its name: `10.80.1.5:80`, or the port of the node. */
+  /** The backend address for each named service port: the pod's, such as `10.80.1.5:80`, or a host port of its node. */
   readonly endpoints: readonly { readonly port: string; readonly address: string }[]
 }
 
-/** Exactly one of `to` and `alias`. */
+/** Registers an external service. Exactly one of `to` and `alias` is required. */
 export type ServiceRequest = {
   readonly name: string
-  /** `10.0.0.5:5432`, outside the cluster. */
+  /** External endpoints, such as `10.0.0.5:5432`. */
   readonly to?: readonly string[]
-  /** A host name. */
+  /** An external hostname. */
   readonly alias?: string
-  /** As `service.ports` in a workload file: `5432`, or `15432:5432` to open port 15432 on every node. Absent: the port of the first address. */
+  /**
+   * Like `service.ports` in a workload file: `5432`, or `15432:5432` to open port 15432 on every node. Defaults to the
+   * port of the first endpoint.
+   */
   readonly port?: string
 }

@@ -1,23 +1,10 @@
-/** Views of services and of what is behind them. Pure. */
-import {
-  countWanted,
-  type Endpoint,
-  isEnded,
-  isRestarting,
-  type Pod,
-  podsOfWorkload,
-  type ServiceView as Service,
-  type State,
-  selectedPods,
-  servicesOf,
-  slotKey,
-  type Workload,
-} from '../../../../scheduler/index.ts'
-import { nameOfNode } from '../../../api/requests/names.ts'
-import { formatHostPort } from '../../../transport/host-port.ts'
+/** Views of services and their backends. Pure. */
+import { type Endpoint, type Pod, type ServiceView as Service, type State, type Workload, countWanted, isEnded, isRestarting, podsOfWorkload, selectedPods, servicesOf, slotKey } from '../../../../scheduler/index.ts'
 import type { ServiceTargetView, ServiceView } from './schema.ts'
+import { formatHostPort } from '../../../transport/host-port.ts'
+import { nameOfNode } from '../../../api/requests/names.ts'
 
-/** Batches have one only when they ask for it. */
+/** A batch workload is listed only if it declares a service. */
 export const servicesView = (state: State): readonly ServiceView[] => {
   const hasAddresses = [...state.nodes.values()].some(
     ({ state, network }) => state !== 'left' && network?.pods === 'addresses',
@@ -49,18 +36,18 @@ const serviceView = (state: State, service: Service): ServiceView => {
     ready: service.members.length,
     wanted: workload === undefined ? podsBehind(state, service).length : countWanted(state, workload),
     isAsleep: workload?.isAsleep === true,
-    outside: outsideOf(service).map(({ name }) => name),
+    outside: listExternal(service).map(({ name }) => name),
     alias: service.externalName,
   }
 }
 
-/** Pods in the order of their slots, then the slots that have none, then what is outside. */
+/** Lists a service's backends: pods in slot order, then pending slots, then external endpoints. */
 export const targetsView = (state: State, service: Service): readonly ServiceTargetView[] => {
   const pending = workloadOf(state, service)?.pending ?? []
   return [
     ...podsBehind(state, service).map(pod => podTarget(state, service, pod)),
     ...pending.map(({ slot, reason }) => ({ ...NOWHERE, name: slotKey(service.name, slot), reason })),
-    ...outsideOf(service),
+    ...listExternal(service),
   ]
 }
 
@@ -80,8 +67,8 @@ const podTarget = (state: State, { ports, members }: Service, pod: Pod): Service
     reason: isServing
       ? closed === undefined
         ? null
-        : `port ${closed.targetPort} of the pod can't be reached: it needs one of its node`
-      : whyNotReady(state, pod),
+        : `port ${closed.targetPort} of the pod is unreachable: it needs a host port`
+      : explainUnready(state, pod),
     address: pod.address ?? null,
     endpoints,
   }
@@ -97,15 +84,15 @@ const NOWHERE = {
 } as const
 
 const podsBehind = (state: State, { name, source, spec }: Service): readonly Pod[] => {
-  const isMeant = (pod: Pod): boolean => !isEnded(pod.state)
+  const isLive = (pod: Pod): boolean => !isEnded(pod.state)
   const pods =
     source === 'workload'
-      ? podsOfWorkload(state, name).filter(isMeant)
-      : selectedPods(state, { type: 'service', ...spec, name }, isMeant)
+      ? podsOfWorkload(state, name).filter(isLive)
+      : selectedPods(state, { type: 'service', ...spec, name }, isLive)
   return pods.toSorted((a, b) => a.slot - b.slot)
 }
 
-const outsideOf = ({ ports }: Service): readonly ServiceTargetView[] => {
+const listExternal = ({ ports }: Service): readonly ServiceTargetView[] => {
   const found = new Map<string, ServiceTargetView>()
   for (const { name: port, endpoints } of ports)
     for (const endpoint of endpoints)
@@ -123,14 +110,14 @@ const outsideOf = ({ ports }: Service): readonly ServiceTargetView[] => {
 }
 
 const endpointOf = (port: string, { own, host }: Endpoint): ServiceTargetView['endpoints'][number] => {
-  const place = own ?? host!
-  return { port, address: formatHostPort({ host: place.address, port: place.port }) }
+  const target = own ?? host!
+  return { port, address: formatHostPort({ host: target.address, port: target.port }) }
 }
 
-const whyNotReady = (state: State, pod: Pod): string => {
+const explainUnready = (state: State, pod: Pod): string => {
   const node = state.nodes.get(pod.node)
   if (node !== undefined && node.state !== 'alive') return `node ${node.name} is ${node.state}`
-  if (pod.desired === 'stopped') return 'it is to stop, and serves only the connections that it has'
+  if (pod.desired === 'stopped') return 'it is stopping, and serves only its open connections'
   if (pod.state !== 'running') return pod.reason ?? `it is ${pod.state}`
   if (isRestarting(pod)) return pod.reason ?? 'it waits to be restarted'
   if (pod.health === 'starting') return 'its health check has not passed yet'

@@ -1,11 +1,11 @@
 /**
- * How a session travels over the connection that a client of the native API has upgraded to `tutti-session`: one byte for the
- * kind of a frame, four for the length of its content, and the content.
+ * The wire format of a session (exec, attach, port forwarding) on a connection that was upgraded to `tutti-session`. A
+ * frame is one byte for its kind, four bytes for the payload length (big-endian), and the payload.
  */
 import { Failure, failureFrom, failureMessageOf, invalid } from '../../../diagnostics/errors.ts'
 import { FRAME_BYTES_MAX, type Frame, type StreamName } from '../../../runtime/session.ts'
 
-/** Data of these streams; the place is the kind. */
+/** The streams of data frames. A stream's index is its frame kind. */
 const STREAMS: readonly StreamName[] = ['stdin', 'stdout', 'stderr']
 const END = 3
 const RESIZE = 4
@@ -21,26 +21,29 @@ const framed = (kind: number, content: Uint8Array): Uint8Array => {
   return bytes
 }
 
-const text = (value: unknown): Uint8Array => Buffer.from(JSON.stringify(value))
+const toJson = (value: unknown): Uint8Array => Buffer.from(JSON.stringify(value))
 
 export const encodeFrame = (frame: Frame): Uint8Array => {
   switch (frame.type) {
     case 'data':
       return framed(STREAMS.indexOf(frame.stream), frame.bytes)
     case 'end':
-      return framed(END, text(frame.stream))
+      return framed(END, toJson(frame.stream))
     case 'resize':
-      return framed(RESIZE, text([frame.columns, frame.rows]))
+      return framed(RESIZE, toJson([frame.columns, frame.rows]))
     case 'exit':
-      return framed(EXIT, text(frame.code))
+      return framed(EXIT, toJson(frame.code))
   }
 }
 
-/** Ends a session in place of `exit`. */
+/** Encodes the frame that ends a failed session, instead of `exit`. */
 export const encodeFailure = (failure: Failure): Uint8Array =>
-  framed(FAILURE, text(failureMessageOf(failure)))
+  framed(FAILURE, toJson(failureMessageOf(failure)))
 
-/** Throws E_INVALID for what is no frame, E_UNREACHABLE for a connection that ends within one, and the failure that ended the session. */
+/**
+ * Throws E_INVALID for a malformed frame, and E_UNREACHABLE if the connection closes within a frame. Rethrows the error
+ * of a failure frame.
+ */
 export async function* decodeFrames(source: AsyncIterable<Uint8Array>): AsyncGenerator<Frame> {
   let rest: Buffer = Buffer.alloc(0)
   for await (const chunk of source) {
@@ -52,16 +55,16 @@ export async function* decodeFrames(source: AsyncIterable<Uint8Array>): AsyncGen
       const content = rest.subarray(HEAD_BYTES, HEAD_BYTES + length)
       const kind = rest.readUInt8()
       rest = rest.subarray(HEAD_BYTES + length)
-      yield frameOf(kind, content)
+      yield parseFrame(kind, content)
     }
   }
   if (rest.byteLength > 0) throw new Failure('E_UNREACHABLE', 'the connection ended within a frame')
 }
 
-const frameOf = (kind: number, content: Buffer): Frame => {
+const parseFrame = (kind: number, content: Buffer): Frame => {
   const stream = STREAMS[kind]
   if (stream !== undefined) return { type: 'data', stream, bytes: content }
-  const value = jsonOf(content)
+  const value = parseJson(content)
   if (kind === END && STREAMS.includes(value as StreamName))
     return { type: 'end', stream: value as StreamName }
   if (kind === RESIZE && Array.isArray(value) && value.length === 2 && value.every(isSize))
@@ -75,7 +78,7 @@ const frameOf = (kind: number, content: Buffer): Frame => {
 const isSize = (value: unknown): boolean =>
   Number.isInteger(value) && (value as number) >= 0 && (value as number) < 65_536
 
-const jsonOf = (content: Buffer): unknown => {
+const parseJson = (content: Buffer): unknown => {
   try {
     return JSON.parse(content.toString('utf8'))
   } catch {
@@ -83,4 +86,4 @@ const jsonOf = (content: Buffer): unknown => {
   }
 }
 
-const malformed = (): Failure => invalid('that is no frame of a session')
+const malformed = (): Failure => invalid('malformed session frame')

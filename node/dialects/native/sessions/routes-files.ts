@@ -1,4 +1,4 @@
-/** Routes that copy files out of containers and into them, as tar. */
+/** Routes that copy files from and to containers as tar archives. */
 
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { openSessionFor, SESSION_ACCESS } from '../../../api/operations/sessions.ts'
@@ -10,10 +10,10 @@ import type { Session, SessionRequest } from '../../../runtime/session.ts'
 import { podOf } from './routes.ts'
 import type { CopyResult } from './schema.ts'
 
-type Place = Pick<SessionRequest, 'pod' | 'container'>
+type Target = Pick<SessionRequest, 'pod' | 'container'>
 
 export const fileRoutes = (deps: DialectDeps): readonly Route[] => {
-  const filesOf = (request: ApiRequest, target: string): Place & { readonly path: string } => {
+  const parseLocation = (request: ApiRequest, target: string): Target & { readonly path: string } => {
     const { path, container = null } = request.query
     if (path === undefined || !path.startsWith('/'))
       throw invalid({
@@ -25,19 +25,22 @@ export const fileRoutes = (deps: DialectDeps): readonly Route[] => {
 
   return [
     route('GET', '/files/:target', SESSION_ACCESS.archive, async (request, { target = '' }) => {
-      const session = await openSessionFor(deps, request, { type: 'archive', ...filesOf(request, target) })
-      return { status: 200, headers: { 'content-type': 'application/x-tar' }, body: outputOf(session) }
+      const session = await openSessionFor(deps, request, {
+        type: 'archive',
+        ...parseLocation(request, target),
+      })
+      return { status: 200, headers: { 'content-type': 'application/x-tar' }, body: readOutput(session) }
     }),
     route('PUT', '/files/:target', SESSION_ACCESS.extract, async (request, { target = '' }) => {
-      const place = filesOf(request, target)
-      const session = await openSessionFor(deps, request, { type: 'extract', ...place })
+      const location = parseLocation(request, target)
+      const session = await openSessionFor(deps, request, { type: 'extract', ...location })
       await unpackInto(session, request.bytes())
-      return json({ pod: place.pod } satisfies CopyResult)
+      return json({ pod: location.pod } satisfies CopyResult)
     }),
   ]
 }
 
-async function* outputOf(session: Session): AsyncGenerator<Uint8Array> {
+async function* readOutput(session: Session): AsyncGenerator<Uint8Array> {
   try {
     for await (const frame of session.frames)
       if (frame.type === 'data' && frame.stream === 'stdout') yield frame.bytes
@@ -49,14 +52,14 @@ async function* outputOf(session: Session): AsyncGenerator<Uint8Array> {
 const unpackInto = async (session: Session, tar: AsyncIterable<Uint8Array>): Promise<void> => {
   const ended = (async () => {
     for await (const frame of session.frames) if (frame.type === 'exit') return
-    throw new Failure('E_UNREACHABLE', 'the copy was broken off')
+    throw new Failure('E_UNREACHABLE', 'the copy was interrupted')
   })()
   const sent = (async () => {
     for await (const bytes of tar) await session.write({ type: 'data', stream: 'stdin', bytes })
     await session.write({ type: 'end', stream: 'stdin' })
   })()
   try {
-    // A refusal ends the session while the client still sends.
+    // A rejected upload ends the session while the client is still sending.
     await Promise.race([ended, sent.then(() => ended)])
   } finally {
     session.close()

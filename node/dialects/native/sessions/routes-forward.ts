@@ -1,4 +1,4 @@
-/** Routes that connect to a port of a pod. Each request carries one TCP connection. */
+/** Routes for port forwarding to a pod. Each request carries one TCP connection. */
 import { isEnded, type Pod } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { createForwardAudit } from '../../../api/operations/port-forward-audit.ts'
@@ -29,7 +29,7 @@ export const forwardRoutes = (deps: DialectDeps): readonly Route[] => {
         pod: pod.id,
         name: `${pod.workload}.${pod.slot}`,
         node: nameOfNode(state, pod.node),
-        port: portIn(pod, request.query.port).port,
+        port: findPort(pod, request.query.port).port,
         isOnePod: podTarget(state, target).isOnePod,
       } satisfies ForwardView)
     }),
@@ -40,15 +40,18 @@ export const forwardRoutes = (deps: DialectDeps): readonly Route[] => {
       return openFrames({ ...deps, note }, request, {
         type: 'port-forward',
         pod: pod.id,
-        ...portIn(pod, port),
+        ...findPort(pod, port),
       })
     }),
   ]
 }
 
-/** A declared port belongs to the container that declares it. Any other is looked for in the first one. */
-const portIn = ({ ports, ...pod }: Pod, asked: unknown): Port => {
-  const name = typeof asked === 'number' ? String(asked) : asked
+/**
+ * Resolves a port number or name. A declared port belongs to the container that declares it, and any other port to the
+ * first container.
+ */
+const findPort = ({ ports, ...pod }: Pod, value: unknown): Port => {
+  const name = typeof value === 'number' ? String(value) : value
   if (typeof name !== 'string' || name === '')
     throw invalidField('port', 'port must be a number, or the name of a port')
   if (/^\d+$/.test(name)) {
@@ -63,7 +66,7 @@ const portIn = ({ ports, ...pod }: Pod, asked: unknown): Port => {
       why: ports.length === 0 ? 'it declares none' : `it declares ${listed(ports.map(each => each.name))}`,
       facts: { port: name },
     })
-  // Without a port of its own the container listens on the one that was reserved for it.
+  // Without a container port, the process listens on its reserved host port.
   return { port: named.container === 0 ? named.host : named.container, container: named.owner }
 }
 

@@ -1,4 +1,6 @@
-/** Routes for one-off commands: the session that is the command's whole life, and a signal for Ctrl-C. */
+/**
+ * Routes for one-off commands, which live exactly as long as their session, and for sending a signal such as Ctrl-C.
+ */
 import type { Duplex } from 'node:stream'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import type { DocumentReader } from '../../../api/manifests/document-reader.ts'
@@ -18,7 +20,10 @@ import { carry, checkUpgrade, podOf } from './routes.ts'
 
 const LIKE_FIELDS = ['like', 'name', 'container', 'command', 'entrypoint', 'env', 'user', 'workingDir']
 
-/** Only a write finds out that the client of a silent command is gone. It also keeps proxies from closing the idle connection. */
+/**
+ * Only a write detects that the client of an idle command has disconnected. The heartbeat also keeps proxies from
+ * closing the connection.
+ */
 const HEARTBEAT_MS = 3_000
 const HEARTBEAT = encodeFrame({ type: 'data', stream: 'stdout', bytes: new Uint8Array() })
 
@@ -35,7 +40,7 @@ export const oneOffRoutes = (deps: DialectDeps): readonly Route[] => [
     return {
       status: 101,
       headers: {},
-      // The command starts only after the reply, so a client that got none may safely ask another node.
+      // The command starts only after the response, so a client that got no response can safely retry on another node.
       async connect(connection) {
         const stopHeartbeat = startHeartbeat(connection, deps.clock)
         await carry(openOneOff(deps, admitted), connection).finally(stopHeartbeat)
@@ -78,7 +83,7 @@ const readSource = async (fields: DocumentReader): Promise<OneOffInput['source']
   }
 }
 
-/** Returns what stops it. */
+/** Returns a function that stops the heartbeat. */
 const startHeartbeat = (connection: Duplex, clock: Clock): (() => void) => {
   const beat = (): void => {
     if (connection.writable && connection.writableLength === 0) connection.write(HEARTBEAT)

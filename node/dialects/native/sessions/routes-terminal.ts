@@ -1,4 +1,4 @@
-/** A terminal in a container for web pages, which can open nothing but a WebSocket. */
+/** The route for a container terminal over WebSocket, because browsers cannot use the `tutti-session` upgrade. */
 import type { Duplex } from 'node:stream'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { handshake } from '../../../api/http/websocket/handshake.ts'
@@ -10,7 +10,7 @@ import type { Session } from '../../../runtime/session.ts'
 import { podOf } from './routes.ts'
 import { TERMINAL_PROTOCOL, type TerminalEnd, type TerminalSize } from './schema.ts'
 
-/** The best shell that the image has. */
+/** Runs bash if the image has it, otherwise sh. */
 const SHELL = ['sh', '-c', 'command -v bash >/dev/null && exec bash; exec sh']
 const SIZE_BYTES_MAX = 256
 
@@ -30,9 +30,12 @@ export const terminalRoutes = (deps: DialectDeps): readonly Route[] => [
   }),
 ]
 
-/** Binary messages are input and output. Texts are JSON: the size of the window from the page, and the end of the session to it. */
+/**
+ * Relays a session over a WebSocket. Binary messages are terminal input and output. Text messages are JSON: the window
+ * size from the browser, and the session's result to the browser.
+ */
 const carry = async (session: Session, socket: WebSocket, connection: Duplex): Promise<void> => {
-  void takeInput(socket, session)
+  void relayInput(socket, session)
     .catch(() => undefined)
     .then(() => session.close())
   connection.once('close', () => session.close())
@@ -50,19 +53,19 @@ const carry = async (session: Session, socket: WebSocket, connection: Duplex): P
   }
 }
 
-const takeInput = async ({ messages }: WebSocket, session: Session): Promise<void> => {
+const relayInput = async ({ messages }: WebSocket, session: Session): Promise<void> => {
   for await (const { bytes: message, isText } of messages) {
     if (!isText) {
       for (const bytes of splitPayload(message)) await session.write({ type: 'data', stream: 'stdin', bytes })
       continue
     }
-    const asked = sizeOf(message.toString('utf8', 0, SIZE_BYTES_MAX))
-    if (asked !== null) await session.write({ type: 'resize', ...asked })
+    const size = parseSize(message.toString('utf8', 0, SIZE_BYTES_MAX))
+    if (size !== null) await session.write({ type: 'resize', ...size })
   }
 }
 
-/** Null: it is no size. */
-const sizeOf = (text: string): TerminalSize | null => {
+/** Returns null if the message is not a valid window size. */
+const parseSize = (text: string): TerminalSize | null => {
   try {
     const { columns, rows } = JSON.parse(text) as Partial<TerminalSize>
     const isSize = (value: unknown): value is number => Number.isInteger(value) && (value as number) > 0

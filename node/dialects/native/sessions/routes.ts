@@ -1,4 +1,4 @@
-/** Routes that open a session with a container, on whichever node the pod runs. */
+/** Routes that open an exec, debug or attach session with a container, on whichever node the pod runs. */
 import type { Duplex } from 'node:stream'
 import { isEnded, type Pod } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
@@ -15,7 +15,7 @@ import { decodeFrames, encodeFailure, encodeFrame } from './frames.ts'
 import { DEBUG_IMAGE, SESSION_PROTOCOL } from './schema.ts'
 
 export const sessionRoutes = (deps: DialectDeps): readonly Route[] => {
-  const open = (request: ApiRequest, asked: SessionRequest) => openFrames(deps, request, asked)
+  const open = (request: ApiRequest, spec: SessionRequest) => openFrames(deps, request, spec)
 
   return [
     route('POST', '/exec/:target', SESSION_ACCESS.exec, async (request, { target = '' }) => {
@@ -23,10 +23,10 @@ export const sessionRoutes = (deps: DialectDeps): readonly Route[] => {
       const fields = await readFields(request, ['command', 'container', 'env', 'user', 'workingDir', 'tty'])
       const [user, workingDir] = [fields.textOrNull('user'), fields.textOrNull('workingDir')]
       if (fields.texts('command').length === 0)
-        throw invalidField('command', 'command must be a list of words')
+        throw invalidField('command', 'command must be a list of strings')
       return open(request, {
         type: 'exec',
-        ...commandIn(fields, podOf(deps, request, target)),
+        ...parseCommand(fields, podOf(deps, request, target)),
         ...(user === null ? {} : { user }),
         ...(workingDir === null ? {} : { workingDir }),
       })
@@ -35,7 +35,7 @@ export const sessionRoutes = (deps: DialectDeps): readonly Route[] => {
       checkUpgrade(request, 'tutti debug')
       const fields = await readFields(request, ['image', 'command', 'container', 'env', 'tty'])
       const image = fields.textOrNull('image') ?? DEBUG_IMAGE
-      return open(request, { type: 'debug', image, ...commandIn(fields, podOf(deps, request, target)) })
+      return open(request, { type: 'debug', image, ...parseCommand(fields, podOf(deps, request, target)) })
     }),
     route('POST', '/attach/:target', SESSION_ACCESS.attach, async (request, { target = '' }) => {
       checkUpgrade(request, 'tutti attach')
@@ -50,17 +50,17 @@ export const sessionRoutes = (deps: DialectDeps): readonly Route[] => {
 export const openFrames = async (
   deps: SessionsDeps,
   request: ApiRequest,
-  asked: SessionRequest,
+  spec: SessionRequest,
 ): Promise<Takeover> => {
-  const session = await openSessionFor(deps, request, asked)
+  const session = await openSessionFor(deps, request, spec)
   return {
     status: 101,
-    headers: { 'tutti-pod': asked.pod },
+    headers: { 'tutti-pod': spec.pod },
     connect: connection => carry(session, connection),
   }
 }
 
-/** Throws E_USAGE. `command`: what sends such a request. */
+/** Throws E_USAGE unless the request has the upgrade header. `command` is the CLI command to suggest. */
 export const checkUpgrade = ({ headers }: ApiRequest, command: string): void => {
   if (headers.upgrade?.toLowerCase() === SESSION_PROTOCOL) return
   throw new Failure('E_USAGE', {
@@ -70,7 +70,7 @@ export const checkUpgrade = ({ headers }: ApiRequest, command: string): void => 
   })
 }
 
-/** Of several pods one that is ready, so that `exec web` works. */
+/** Picks one pod of the target, preferring a running one, so that `exec web` works with several replicas. */
 export const podOf = ({ gateway }: DialectDeps, request: ApiRequest, target: string): Pod => {
   const state = gateway.state()
   checkTarget(state, target, request.caller)
@@ -81,7 +81,7 @@ export const podOf = ({ gateway }: DialectDeps, request: ApiRequest, target: str
   throw conflict({ message: `${target} has no pod now`, try: `tutti explain ${target}` })
 }
 
-const commandIn = (fields: DocumentReader, pod: Pod) => ({
+const parseCommand = (fields: DocumentReader, pod: Pod) => ({
   pod: pod.id,
   container: fields.textOrNull('container'),
   command: fields.texts('command'),
@@ -89,12 +89,12 @@ const commandIn = (fields: DocumentReader, pod: Pod) => ({
   tty: fields.flag('tty'),
 })
 
-/** Passes frames in both directions until the session ends or the client has gone. */
+/** Relays frames in both directions until the session ends or the client disconnects. */
 export const carry = async (session: Session, connection: Duplex): Promise<void> => {
   const input = async (): Promise<void> => {
     for await (const frame of decodeFrames(connection)) await session.write(frame)
   }
-  // The end of the command's input is a frame, so a connection that ends means that the client has gone.
+  // The end of stdin is sent as a frame, so a closed connection means that the client has disconnected.
   void input()
     .catch(() => undefined)
     .then(() => session.close())

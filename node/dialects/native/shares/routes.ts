@@ -1,4 +1,4 @@
-/** Routes for shares of the cluster. */
+/** Routes for fair sharing: each tenant's weight, guarantee and limit. */
 import type { Resources } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { DocumentReader } from '../../../api/manifests/document-reader.ts'
@@ -7,19 +7,18 @@ import { json } from '../../../api/requests/reply.ts'
 import { readFields } from '../../../api/requests/request.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
 import { invalidField } from '../../../diagnostics/errors.ts'
-import { listOf } from '../list.ts'
-import { callOf, written } from '../write.ts'
+import { callOf, listOf, written } from '../write.ts'
 import type { ShareRequest } from './schema.ts'
 import { shareView } from './view.ts'
 
 const FIELDS = ['tenant', 'weight', 'guarantee', 'limit', 'force'] satisfies (keyof ShareRequest)[]
 const RESOURCES = ['cpuMillis', 'memoryBytes'] as const
 
-const amountsOf = (fields: DocumentReader, name: 'guarantee' | 'limit'): Partial<Resources> => {
+const parseAmounts = (fields: DocumentReader, name: 'guarantee' | 'limit'): Partial<Resources> => {
   const reader = new DocumentReader(fields.value(name) ?? {}, name)
   const unknown = reader.names().find(key => !RESOURCES.some(known => known === key))
   if (unknown !== undefined)
-    throw invalidField(`${name}.${unknown}`, `${name} takes cpuMillis and memoryBytes, not "${unknown}"`)
+    throw invalidField(`${name}.${unknown}`, `${name} accepts cpuMillis and memoryBytes, not "${unknown}"`)
   return Object.fromEntries(RESOURCES.flatMap(key => (reader.has(key) ? [[key, reader.number(key)]] : [])))
 }
 
@@ -36,8 +35,8 @@ export const shareRoutes = (deps: DialectDeps): readonly Route[] => {
       const result = await shares.put.run(callOf(request), {
         tenant,
         ...(fields.has('weight') ? { weight: fields.number('weight') } : {}),
-        ...(fields.has('guarantee') ? { guarantee: amountsOf(fields, 'guarantee') } : {}),
-        ...(fields.has('limit') ? { limit: amountsOf(fields, 'limit') } : {}),
+        ...(fields.has('guarantee') ? { guarantee: parseAmounts(fields, 'guarantee') } : {}),
+        ...(fields.has('limit') ? { limit: parseAmounts(fields, 'limit') } : {}),
         isForced: fields.flag('force'),
       })
       return written({ ...result, message: `share of ${tenant} ${result.changed ? 'changed' : 'unchanged'}` })

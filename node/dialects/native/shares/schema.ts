@@ -1,37 +1,37 @@
 /**
- * The native API's shape for shares of the cluster.
+ * The native API's types for fair sharing of the cluster between tenants.
  *
  *   GET    /tutti/v1/shares            ShareView
  *   POST   /tutti/v1/shares            ShareRequest → WriteResult
- *   DELETE /tutti/v1/shares/:tenant    its settings → WriteResult
+ *   DELETE /tutti/v1/shares/:tenant    removes the tenant's settings → WriteResult
  */
 import type { Resources } from '../../../../scheduler/index.ts'
 
 export type ShareView = {
-  /** A namespace or a role of Mesos. `default`: all namespaces without settings. */
+  /** A namespace or a Mesos role. `default` stands for all namespaces without settings. */
   readonly tenant: string
-  /** 0 to 1, of the resource that it uses most. */
+  /** The dominant share, from 0 to 1: the tenant's fraction of the resource that it uses most. */
   readonly share: number
-  /** What it may have while all want more than there is. */
+  /** The share that the tenant is entitled to when demand exceeds capacity. */
   readonly fairShare: number
-  /** What decides that, as a sentence without a full stop. */
+  /** What determines `fairShare`, as a phrase without a full stop. */
   readonly reason: string
-  /** By its pods. */
+  /** The resources that the tenant's pods use. */
   readonly used: Resources
   readonly weight: number
-  /** Null: nothing. */
+  /** Null if the tenant has no guarantee. */
   readonly guarantee: Partial<Resources> | null
-  /** Null: none. */
+  /** Null if the tenant has no limit. */
   readonly limit: Partial<Resources> | null
 }
 
-/** What is absent stays as it is. */
+/** Omitted fields keep their current values. */
 export type ShareRequest = {
   readonly tenant: string
   readonly weight?: number
-  /** Empty: none. */
+  /** An empty object clears the guarantee or limit. */
   readonly guarantee?: Partial<Resources>
   readonly limit?: Partial<Resources>
-  /** Also more than the nodes have. */
+  /** Allows guarantees that exceed the cluster's capacity. */
   readonly force?: boolean
 }

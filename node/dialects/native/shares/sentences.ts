@@ -1,4 +1,4 @@
-/** Who has the room that a waiting pod needs. */
+/** The sentences of `tutti explain` about which tenants hold the capacity that a pending pod needs. */
 import {
   type Explanation,
   freeOn,
@@ -13,11 +13,11 @@ import { sharesOf } from '../../../api/operations/shares.ts'
 import type { ShareView } from './schema.ts'
 import { shareView } from './view.ts'
 
-/** Those with the largest shares. */
+/** The maximum number of tenants (those with the largest shares) or nodes that a sentence names. */
 const NAMED_MAX = 5
 
-const fits = (pod: Resources, room: Resources): boolean =>
-  pod.cpuMillis <= room.cpuMillis && pod.memoryBytes <= room.memoryBytes
+const fits = (pod: Resources, free: Resources): boolean =>
+  pod.cpuMillis <= free.cpuMillis && pod.memoryBytes <= free.memoryBytes
 
 const isWaiting = (explanation: Explanation): boolean =>
   explanation.type === 'slot'
@@ -26,12 +26,12 @@ const isWaiting = (explanation: Explanation): boolean =>
 
 const percent = (share: number): string => `${Math.round(share * 100)} %`
 
-const shareText = ({ tenant, share, fairShare }: ShareView): string =>
+const formatShare = ({ tenant, share, fairShare }: ShareView): string =>
   `${tenant} ${percent(share)} (may have ${percent(fairShare)})`
 
-/** `nodes`: with room for the pod. */
+/** Explains when Mesos reservations block all `nodes`, which otherwise have enough free capacity for the pod. */
 const reservedSentences = (state: State, pod: Resources, nodes: readonly Node[]): readonly string[] => {
-  const isKept = (node: Node): boolean => {
+  const isReserved = (node: Node): boolean => {
     const free = freeOn(state, node)
     const { cpuMillis, memoryBytes } = unusedOn(state, node.id)
     return !fits(pod, {
@@ -39,12 +39,14 @@ const reservedSentences = (state: State, pod: Resources, nodes: readonly Node[])
       memoryBytes: free.memoryBytes - memoryBytes,
     })
   }
-  if (!nodes.every(isKept)) return []
+  if (!nodes.every(isReserved)) return []
   const names = nodes.slice(0, NAMED_MAX).map(({ name }) => name)
-  return [`Frameworks of Mesos have reserved what is free on ${names.join(', ')}: tutti explain ${names[0]}.`]
+  return [
+    `Mesos frameworks have reserved the free capacity on ${names.join(', ')}: tutti explain ${names[0]}.`,
+  ]
 }
 
-/** None while there is one tenant only, or where something else is missing than room. */
+/** Returns nothing if there is only one tenant, or the pod is pending for a reason other than capacity. */
 export const shareSentences = (state: State, explanation: Explanation): readonly string[] => {
   if (explanation.type === 'node' || !isWaiting(explanation)) return []
   const workload = state.workloads.get(explanation.workload)
@@ -62,5 +64,5 @@ export const shareSentences = (state: State, explanation: Explanation): readonly
   const others = shares.filter(({ tenant }) => tenant !== own).sort((a, b) => b.share - a.share)
   const named = [...shares.filter(({ tenant }) => tenant === own), ...others.slice(0, NAMED_MAX)]
   const more = others.length > NAMED_MAX ? `, and ${others.length - NAMED_MAX} others the rest` : ''
-  return [`The cluster is shared: ${named.map(shareText).join(', ')}${more}.`]
+  return [`The cluster is shared: ${named.map(formatShare).join(', ')}${more}.`]
 }

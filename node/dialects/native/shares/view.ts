@@ -1,4 +1,4 @@
-/** Shares of the cluster for people and programs. */
+/** The view of a tenant's share of the cluster. */
 import { DEFAULT_TENANT } from '../../../../scheduler/index.ts'
 import type { TenantShare } from '../../../api/operations/shares.ts'
 import type { ShareView } from './schema.ts'
@@ -12,8 +12,8 @@ export const shareView = ({ tenant, part, settings, total, reservedOn }: TenantS
   const { used, by, weights, share } = part
   const cpu = total.cpuMillis > 0 ? used.cpuMillis / total.cpuMillis : 0
   const memory = total.memoryBytes > 0 ? used.memoryBytes / total.memoryBytes : 0
-  const place = reservedOn.length > NAMED_MAX ? `${reservedOn.length} nodes` : reservedOn.join(', ')
-  const reserved = place === '' ? '' : `, with reserved room on ${place}`
+  const nodes = reservedOn.length > NAMED_MAX ? `${reservedOn.length} nodes` : reservedOn.join(', ')
+  const reserved = nodes === '' ? '' : `, with reserved capacity on ${nodes}`
   const why = `${by === 'weight' ? `weight ${weight} of ${weights}` : `its ${by}`}${reserved}`
   return {
     tenant: name,

@@ -1,4 +1,4 @@
-/** The routes for sites. */
+/** Routes that list sites (HTTP routes by host and path) and share hostnames between namespaces. */
 import { findRedirectTarget } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { describeRule } from '../../../api/operations/services/site-rules.ts'
@@ -7,8 +7,7 @@ import { viewInputOf } from '../../../api/operations/view-input.ts'
 import { json } from '../../../api/requests/reply.ts'
 import { readFields } from '../../../api/requests/request.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
-import { listOf } from '../list.ts'
-import { callOf, written } from '../write.ts'
+import { callOf, listOf, written } from '../write.ts'
 import type { SiteShareRequest, SiteView } from './schema.ts'
 
 export const siteRoutes = (deps: DialectDeps): readonly Route[] => {

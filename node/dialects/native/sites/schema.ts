@@ -1,5 +1,5 @@
 /**
- * The native API's shape for web sites, which every node answers.
+ * The native API's types for sites: HTTP routes by host and path, which every node's reverse proxy serves.
  *
  *   GET  /tutti/v1/sites          SiteView
  *   POST /tutti/v1/sites/shares   SiteShareRequest
@@ -8,38 +8,41 @@
 export type SiteShareRequest = {
   /** `example.com`, `*.example.com`, or `*` for the catch-all. */
   readonly host: string
-  /** All that may use it beside its owner. Empty: it is no longer shared. */
+  /** All namespaces that may use the host besides its owner. An empty list stops sharing it. */
   readonly namespaces: readonly string[]
 }
 
 export type SiteView = {
-  /** `https://shop.example.com/api`; a site for all other names has `*` as its host. */
+  /** A URL such as `https://shop.example.com/api`. The catch-all site has `*` as its host. */
   readonly url: string
   readonly host: string
   readonly path: string
-  /** An RE2 expression that the path must also match. Null: none. Absent: the node is too old to tell. */
+  /** An RE2 expression that the path must also match, or null. Older nodes omit it. */
   readonly pathPattern?: string | null
-  /** In their order, without passwords and header values: `basic-auth`, `rate-limit 100/1s`. Absent: the node is too old to tell. */
+  /**
+   * The middleware rules in order, without passwords and header values: `basic-auth`, `rate-limit 100/1s`. Older nodes
+   * omit it.
+   */
   readonly rules?: readonly string[]
-  /** Where a site that redirects every request leads. Null: to its pods. Absent: the node is too old to tell. */
+  /** The target of a site that redirects every request. Null if the site routes to pods. Older nodes omit it. */
   readonly redirectsTo?: string | null
-  /** With its namespace. */
+  /** The backend service, with its namespace. */
   readonly service: string
-  /** Its name or number. */
+  /** The name or number of the service port. */
   readonly port: string
-  /** `workload/web`, `ingresses/web`: what the site belongs to. */
+  /** The object that defines the site, such as `workload/web` or `ingresses/web`. */
   readonly owner: string
-  /** Pods that answer now. */
+  /** The number of ready backend pods. */
   readonly ready: number
-  /** Null: there is no HTTPS. */
+  /** Null if the site has no HTTPS. */
   readonly certificate: {
-    /** ISO 8601. Null: there is none yet. */
+    /** The expiry time in ISO 8601. Null if there is no certificate yet. */
     readonly endsAt: string | null
-    /** The cluster orders and renews it. */
+    /** The cluster obtains and renews the certificate through ACME. */
     readonly isOrdered: boolean
-    /** Why there is none, or no newer one. */
+    /** Why the certificate is missing or was not renewed. */
     readonly problem: string | null
   } | null
-  /** Why nobody gets an answer. Null: somebody does. */
+  /** Why the site cannot serve requests. Null if it can. */
   readonly problem: string | null
 }

@@ -1,4 +1,4 @@
-/** Routes that tell what containers and nodes use now. */
+/** Routes for the current resource usage of containers and nodes. */
 import { hasHostCommands, isEnded, type Pod, type State, slotKey } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import type { PodUse } from '../../../api/operations/stats.ts'
@@ -7,7 +7,7 @@ import { ownTarget } from '../../../api/requests/access.ts'
 import { nameOfNode } from '../../../api/requests/names.ts'
 import { json } from '../../../api/requests/reply.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
-import { listOf } from '../list.ts'
+import { listOf } from '../write.ts'
 import { checkTarget, podTarget } from '../target.ts'
 import type { ContainerStatsView, NodeStatsView } from './schema.ts'
 
@@ -19,14 +19,10 @@ export const statsRoutes = (deps: DialectDeps): readonly Route[] => {
       const state = gateway.state()
       const targets = parameters.target?.map(target => ownTarget(target, caller, state))
       for (const target of targets ?? []) checkTarget(state, target, caller)
-      const meant = targets && new Set(targets.flatMap(target => podTarget(state, target).pods(state)))
-      const pods = await operations.stats.pods.run(request, pod => meant?.has(pod) ?? true)
-      return json(
-        listOf(
-          viewInputOf(deps),
-          pods.flatMap(pod => containerViews(state, pod)),
-        ),
-      )
+      const selected = targets && new Set(targets.flatMap(target => podTarget(state, target).pods(state)))
+      const pods = await operations.stats.pods.run(request, pod => selected?.has(pod) ?? true)
+      const views = pods.flatMap(pod => containerViews(state, pod))
+      return json(listOf(viewInputOf(deps), views))
     }),
     route('GET', '/stats/nodes', operations.stats.nodes.access, async request => {
       const found = await operations.stats.nodes.run(request, undefined)
@@ -66,7 +62,7 @@ const containerViews = (state: State, { pod, containers }: PodUse): readonly Con
     processes: use?.processes ?? null,
   }))
 
-/** Commands of the host have none. */
+/** Returns null if the container has no CPU limit. Host processes never have one. */
 const cpuLimitOf = (state: State, pod: Pod, name: string): number | null => {
   if (hasHostCommands(pod)) return null
   const containers = state.workloads.get(pod.workload)?.spec.pod.containers ?? []

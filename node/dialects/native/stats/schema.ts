@@ -1,21 +1,21 @@
 /**
- * The native API's shapes for what is used now. Both routes answer a List.
+ * The native API's types for current resource usage. Both routes return a List.
  *
  *   GET /tutti/v1/stats?target=web&target=db.1   running containers of these targets, or of all → ContainerStatsView
- *   GET /tutti/v1/stats/nodes                    nodes, with all that runs on their machines → NodeStatsView
+ *   GET /tutti/v1/stats/nodes                    the usage of each whole machine → NodeStatsView
  */
 import type { MachineUse } from '../../../peers/stats-message.ts'
 
-/** Null: unknown there. The bytes that were received, sent, read and written are sums since the start of the container. */
+/** A null value is unknown. The received, sent, read and written bytes are totals since the container started. */
 export type ContainerStatsView = {
-  /** `web.2` */
+  /** The workload and slot, such as `web.2`. */
   readonly pod: string
   readonly podId: string
   readonly container: string
   readonly node: string
   /** Thousandths of a core. */
   readonly cpuMillis: number | null
-  /** Null: none, or unknown. */
+  /** Null if there is no limit, or it is unknown. */
   readonly cpuLimitMillis: number | null
   readonly memoryBytes: number | null
   readonly memoryLimitBytes: number | null
@@ -29,6 +29,6 @@ export type ContainerStatsView = {
 export type NodeStatsView = { readonly [Name in keyof MachineUse]: number | null } & {
   readonly node: string
   readonly pods: number
-  /** Why there are no figures; null: there are. */
+  /** Why the node's stats are missing. Null if they are available. */
   readonly error: string | null
 }

@@ -1,4 +1,4 @@
-/** The versions of a workload: what ran when, what changed, and how it went. */
+/** The version history of a workload: when each version ran, what changed, and its outcome. */
 import { isOverdue, type Rollout, type Version, type Workload } from '../../../../scheduler/index.ts'
 import { isoTime } from '../../../api/operations/view-input.ts'
 import { changeWords } from './change-words.ts'
@@ -6,14 +6,17 @@ import type { HistoryView, VersionState } from './schema.ts'
 
 type Outcome = { readonly state: VersionState; readonly reason: string | null }
 
-/** Newest first. `nameOf`: of who sent a version; null when the caller may not know. */
+/**
+ * Lists the versions, newest first. `nameOf` returns the name of a version's author, or null if the caller may not see
+ * it.
+ */
 export const historyView = (
   workload: Workload,
   nameOf: (who: string) => string | null,
 ): readonly HistoryView[] => {
   const { spec, versions = [], generation, rollout, origin, resumed } = workload
-  const present = { generation, spec, rollout, origin, resumed }
-  const all = [...versions, present]
+  const current = { generation, spec, rollout, origin, resumed }
+  const all = [...versions, current]
   const startOf = (at: number): number | null =>
     all[at]?.origin?.atMs ??
     versions[at - 1]?.endedAtMs ??
@@ -22,11 +25,11 @@ export const historyView = (
     .map((version, at): HistoryView => {
       const startedAtMs = startOf(at)
       const endedAtMs = versions[at]?.endedAtMs
-      const before = beforeOf(at, all)
+      const before = findPrevious(at, all)
       return {
         workload: spec.name,
         version: version.generation,
-        ...(versions[at] === undefined ? presentOutcome(workload) : pastOutcome(versions[at], all)),
+        ...(versions[at] === undefined ? currentOutcome(workload) : pastOutcome(versions[at], all)),
         since: startedAtMs === null ? null : isoTime(startedAtMs),
         until: endedAtMs === undefined ? null : isoTime(endedAtMs),
         changes: changesOf(version, before),
@@ -42,8 +45,11 @@ type Known = Pick<Version, 'generation' | 'spec'> & {
   readonly resumed?: readonly number[] | undefined
 }
 
-/** What ran before. A version that came back is kept only in its new place. */
-const beforeOf = (at: number, all: readonly Known[]): Known | undefined => {
+/**
+ * Finds the version that ran before the one at index `at`. A version that a rollback restored appears only at its new
+ * position.
+ */
+const findPrevious = (at: number, all: readonly Known[]): Known | undefined => {
   const { generation, rollout } = all[at]!
   if (rollout === undefined) return all[at - 1]
   return (
@@ -53,11 +59,11 @@ const beforeOf = (at: number, all: readonly Known[]): Known | undefined => {
 }
 
 const changesOf = ({ spec, rollout }: Known, before: Known | undefined): readonly string[] | null => {
-  if (rollout?.undoes) return [`back from version ${rollout.undoes.generation}`]
+  if (rollout?.undoes) return [`rollback from version ${rollout.undoes.generation}`]
   return before === undefined ? null : changeWords(before.spec, spec)
 }
 
-const presentOutcome = (workload: Workload): Outcome => {
+const currentOutcome = (workload: Workload): Outcome => {
   const { spec, rollout, stopped, isPaused, batch } = workload
   const reason = rollout?.reason ?? null
   if (stopped) return { state: 'stopped', reason: null }
@@ -77,6 +83,6 @@ const pastOutcome = (
   const undone = all.find(later => later.rollout?.undoes?.generation === generation)?.rollout?.undoes
   if (undone) return { state: 'rolled back', reason: undone.reason }
   if (rollout?.state === 'failed') return { state: 'failed', reason: rollout.reason ?? null }
-  if (hasFailed) return { state: 'failed', reason: 'its pods did not stay up' }
+  if (hasFailed) return { state: 'failed', reason: 'its pods did not become available' }
   return { state: 'replaced', reason: null }
 }

@@ -1,4 +1,4 @@
-/** Routes for versions of workloads and for their updates. */
+/** Routes for a workload's version history and for controlling its rollout. */
 import type { RolloutAction } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import { viewInputOf } from '../../../api/operations/view-input.ts'
@@ -6,8 +6,7 @@ import { json } from '../../../api/requests/reply.ts'
 import { readFields } from '../../../api/requests/request.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
 import { invalidField } from '../../../diagnostics/errors.ts'
-import { listOf } from '../list.ts'
-import { callOf, written } from '../write.ts'
+import { callOf, listOf, written } from '../write.ts'
 import { historyView } from './history-view.ts'
 import type { RolloutRequest } from './schema.ts'
 
@@ -18,7 +17,7 @@ export const updateRoutes = (deps: DialectDeps): readonly Route[] => {
       const workload = await workloads.get.run(callOf(request), { name })
       const input = viewInputOf(deps)
       const { role, namespace } = request.caller
-      // As for the audit trail.
+      // Seeing the authors of versions requires the same access as the audit trail.
       const mayAudit = role === 'admin' && namespace === null
       const nameOf = (who: string): string | null =>
         mayAudit ? (input.state.tokens.get(who.replace(/^token\//, ''))?.name ?? who) : null
@@ -28,19 +27,19 @@ export const updateRoutes = (deps: DialectDeps): readonly Route[] => {
       const fields = await readFields(request, ['action'] satisfies (keyof RolloutRequest)[])
       const action = fields.text('action', '')
       if (!isAction(action))
-        throw invalidField('action', `action must be one of ${Object.keys(TOLD).join(', ')}`)
+        throw invalidField('action', `action must be one of ${Object.keys(RESULTS).join(', ')}`)
       const result = await workloads.steer.run(callOf(request), { name, action })
-      const told = result.changed ? TOLD[action] : 'is paused already'
-      return written({ ...result, message: `${result.name} ${told}` })
+      const outcome = result.changed ? RESULTS[action] : 'is paused already'
+      return written({ ...result, message: `${result.name} ${outcome}` })
     }),
   ]
 }
 
-const TOLD: Readonly<Record<RolloutAction, string>> = {
+const RESULTS: Readonly<Record<RolloutAction, string>> = {
   pause: 'is paused: its update replaces no more pods',
-  resume: 'is resumed: its update goes on',
-  abort: 'goes back to the version before',
-  promote: 'is promoted: its update goes on',
+  resume: 'is resumed: its update continues',
+  abort: 'is rolling back to the previous version',
+  promote: 'is promoted: its update continues',
 }
 
-const isAction = (text: string): text is RolloutAction => Object.hasOwn(TOLD, text)
+const isAction = (text: string): text is RolloutAction => Object.hasOwn(RESULTS, text)

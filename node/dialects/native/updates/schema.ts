@@ -1,15 +1,15 @@
 /**
- * The native API's shapes for updates and versions. Types only, as schema.ts.
+ * The native API's types for rolling updates and workload versions.
  *
- *   GET  /tutti/v1/workloads/:name/history   the versions that are kept, newest first → HistoryView
+ *   GET  /tutti/v1/workloads/:name/history   the retained versions, newest first → HistoryView
  *   POST /tutti/v1/workloads/:name/rollout   RolloutRequest → WriteResult
  */
 import type { RolloutAction, WorkloadSpec } from '../../../../scheduler/index.ts'
 
 /**
- * Of the present version: `running`, `stopped`, `updating`, `paused`, `waiting` (for a client to promote it), `failed`. Of a batch also
- * `succeeded`, and `in use` when it has runs in place of pods. Of earlier ones:
- * `replaced`, `failed`, `rolled back` (the cluster went back from it by itself, or a client aborted the update).
+ * The current version is `running`, `stopped`, `updating`, `paused`, `waiting` (for a client to promote it) or
+ * `failed`. A batch can also be `succeeded`, and a job template is `in use`. Earlier versions are `replaced`, `failed`
+ * or `rolled back` (automatically, or because a client aborted the update).
  */
 export type VersionState =
   | 'running'
@@ -25,38 +25,47 @@ export type VersionState =
 
 export type HistoryView = {
   readonly workload: string
-  /** The generation, by which `rollback` and `diff` name it. */
+  /** The generation, which `rollback` and `diff` accept as the version number. */
   readonly version: number
   readonly state: VersionState
-  /** Why it failed, waits or was rolled back. */
+  /** Why the version failed, is waiting or was rolled back. */
   readonly reason: string | null
-  /** When it began and when the next one did. Null: unknown, or not yet. */
+  /** When this version started, and when the next one did. Null if unknown, or if there is no next version yet. */
   readonly since: string | null
   readonly until: string | null
-  /** Since the version before, each in a few words: `image nginx:1.27`. Null: the one before is not kept. */
+  /**
+   * Short descriptions of the changes from the previous version, such as `image nginx:1.27`. Null if the previous
+   * version is not retained.
+   */
   readonly changes: readonly string[] | null
-  /** `local`, or the name of a token. Null: unknown, the cluster itself, or the caller may not read the audit trail. */
+  /**
+   * The author: `local`, or the name of a token. Null if unknown, if the cluster itself created the version, or if the
+   * caller may not read the audit trail.
+   */
   readonly by: string | null
   readonly spec: WorkloadSpec
 }
 
-/** `pause`: no further pod is replaced. `abort`: back to the version before. `promote`: on after the first pods, or over to the new ones. */
+/**
+ * `pause` stops replacing pods. `abort` rolls back to the previous version. `promote` continues after the canary pods,
+ * or switches to the new pods of a blue-green update.
+ */
 export type RolloutRequest = { readonly action: RolloutAction }
 
 /** The last update of a workload. A client may promote it when it is `waiting`. */
 export type UpdateView = {
   readonly state: 'updating' | 'paused' | 'waiting' | 'done' | 'failed' | 'rolling back' | 'rolled back'
-  /** The generations that it leads to and comes from. */
+  /** The update's target generation, and the generation that it started from. */
   readonly version: number
   readonly from: number
-  /** The version that failed or was aborted, so that this update goes back. Null: it does not. */
+  /** For a rollback, the version that failed or was aborted. Otherwise null. */
   readonly undone: number | null
   readonly since: string
-  /** New pods that have stayed up, of those that the update is to replace. */
+  /** How many new pods are available, out of the `total` that the update replaces. */
   readonly ready: number
   readonly total: number
-  /** Why it has failed, or why it goes back. */
+  /** Why the update failed or is rolling back. */
   readonly reason: string | null
-  /** Completes "waits for". Null: it is over, or goes on by itself. */
+  /** A phrase that completes "waits for". Null if the update has finished or is not blocked. */
   readonly waitsFor: string | null
 }

@@ -1,4 +1,4 @@
-/** How the last update of a workload does, and what it waits for. */
+/** The status of a workload's latest rolling update, and what it is waiting for. */
 import {
   isEnded,
   isOverdue,
@@ -11,18 +11,18 @@ import {
 import { isoTime } from '../../../api/operations/view-input.ts'
 import type { UpdateView } from './schema.ts'
 
-/** What the view of the workload knows already. */
+/** Values that the workload's view has already computed. */
 type Progress = {
   readonly wanted: number
-  /** Live pods of the version that the update leads to. */
+  /** The live pods of the update's target version. */
   readonly updated: readonly Pod[]
-  /** Whether one of them must stay up for some time yet. */
+  /** Whether one of the updated pods is still in its `minReady` period. */
   readonly isWatched: boolean
-  /** Work that must be done before it. Null: there is none. */
+  /** The message about work that must finish before the update. Null if there is none. */
   readonly held: string | null
 }
 
-/** Null: there was none. */
+/** Returns null if the workload was never updated. */
 export const updateView = (workload: Workload, progress: Progress): UpdateView | null => {
   const { rollout, spec } = workload
   if (rollout === undefined) return null
@@ -58,19 +58,19 @@ const waitsFor = (
   if (state === 'waiting') return 'a client to promote it'
   if (state !== 'updating' && state !== 'rolling back') return null
   if (held !== null) return held.replace(/^it waits for /, '')
-  const [homeless] = pending
-  if (homeless) return `a place for ${slotKey(spec.name, homeless.slot)}: ${homeless.reason}`
+  const [unplaced] = pending
+  if (unplaced) return `a node for ${slotKey(spec.name, unplaced.slot)}: ${unplaced.reason}`
   const unready = updated.find(pod => !isEnded(pod.state) && !isReady(pod))
   if (unready)
     return `${slotKey(spec.name, unready.slot)} to be ready${unready.reason ? `: ${unready.reason}` : ''}`
-  return isWatched ? 'its newest pods to stay up' : null
+  return isWatched ? 'its newest pods to become available' : null
 }
 
-/** For `explain`. */
+/** Describes the update for `tutti explain`. */
 export const updateSentences = (name: string, view: UpdateView | null): readonly string[] => {
   if (view === null) return []
   const { state, version, undone, ready, total, reason, waitsFor: awaited } = view
-  const count = `${ready} of ${total} new pods have stayed up`
+  const count = `${ready} of ${total} new pods are available`
   const why = reason === null ? '' : `: ${reason}`
   const next = awaited === null ? '' : `, and it waits for ${awaited}`
   switch (state) {
@@ -81,23 +81,23 @@ export const updateSentences = (name: string, view: UpdateView | null): readonly
     case 'paused':
       return [
         `Its update to version ${version} is paused: ${count}.`,
-        `tutti resume ${name} lets it go on, tutti abort ${name} goes back.`,
+        `tutti resume ${name} continues it, tutti abort ${name} rolls it back.`,
       ]
     case 'waiting':
       return [
         `Its update to version ${version} waits to be promoted: ${count}.`,
-        `tutti promote ${name} lets it go on, tutti abort ${name} goes back.`,
+        `tutti promote ${name} continues it, tutti abort ${name} rolls it back.`,
       ]
     case 'failed':
       return [
         `Its update to version ${version} has failed${why}.`,
-        `Its pods stay as they are. tutti rollback ${name} goes back, and a change of the workload begins a new update.`,
+        `Its pods stay as they are. tutti rollback ${name} rolls it back, and a change of the workload starts a new update.`,
       ]
     case 'rolling back':
-      return [`It goes back from version ${undone}${why}. So far, ${count}${next}.`]
+      return [`It is rolling back from version ${undone}${why}. So far, ${count}${next}.`]
     case 'rolled back':
       return [
-        `It went back from version ${undone}${why}.`,
+        `It was rolled back from version ${undone}${why}.`,
         `tutti diff ${name}@${undone} shows what that version had.`,
       ]
   }
