@@ -121,6 +121,15 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
     'process.ts',
   ],
   'node/agent/': ['assignments/', 'prober/', 'container/', 'pod/', '*'],
+  'node/dialects/native/': [
+    'schema/',
+    'manifest/',
+    'workload-file.ts',
+    'views/',
+    'routes/',
+    'sessions/',
+    'native.ts',
+  ],
   'node/api/': [
     'manifests/',
     'requests/',

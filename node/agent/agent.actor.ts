@@ -9,26 +9,27 @@
  * removes this node's containers that belong to no pod. A periodic resync with the runtime covers lost events. A pod's
  * "row" is its record in the replicated state.
  */
+
+import { isEnded, type NodeId, type Pod, type PodId, versionOfRows } from '../../scheduler/index.ts'
 import type { ActorContext, ActorRef, Behavior, SpawnOptions } from '../actor/actor.ts'
-import type { ConfigReader } from './assignments/resolve.ts'
 import type { Consensus } from '../consensus/consensus.ts'
-import { type LeaseEvent, type LeaseMessage, leaseActor, leasedRuntime } from './lease.actor.ts'
-import { type LeasedPod, type Renewal, findLeasedPods, isLeaseValid } from './leased-pods.ts'
-import { type NodeId, type Pod, type PodId, isEnded, versionOfRows } from '../../scheduler/index.ts'
-import type { PodEvent, PodMessage } from './pod/pod-message.ts'
+import { unreachable } from '../diagnostics/errors.ts'
 import type { PodGuard } from '../runtime/pod-guard.ts'
+import type { Runtime, RuntimeEvent } from '../runtime/runtime.ts'
+import { singleFlight } from '../runtime/single-flight.ts'
+import { isContainerOf } from './assignments/holders.ts'
 import type { PodHooks } from './assignments/pod-hooks.ts'
+import type { ConfigReader } from './assignments/resolve.ts'
+import { revisionToRun } from './assignments/template.ts'
+import { durationText } from './container/reasons.ts'
+import { type LeaseEvent, type LeaseMessage, leaseActor, leasedRuntime } from './lease.actor.ts'
+import { findLeasedPods, isLeaseValid, type LeasedPod, type Renewal } from './leased-pods.ts'
+import { podActor } from './pod/pod.actor.ts'
+import type { PodEvent, PodMessage } from './pod/pod-message.ts'
 import type { Prober } from './prober/prober.ts'
 import { type ReporterMessage, reporterActor } from './reporter.actor.ts'
-import type { Runtime, RuntimeEvent } from '../runtime/runtime.ts'
-import { type SweepMessage, Sweeper } from './sweeper.ts'
-import { durationText } from './container/reasons.ts'
-import { isContainerOf } from './assignments/holders.ts'
 import { keepsOutput } from './sweep.ts'
-import { podActor } from './pod/pod.actor.ts'
-import { revisionToRun } from './assignments/template.ts'
-import { singleFlight } from '../runtime/single-flight.ts'
-import { unreachable } from '../diagnostics/errors.ts'
+import { Sweeper, type SweepMessage } from './sweeper.ts'
 
 export type AgentMessage =
   /** The replica has caught up with the cluster at least once since the daemon started. */

@@ -9,8 +9,8 @@ import { queryFlag } from '../../api/requests/request.ts'
 import { type Route, route } from '../../api/requests/route.ts'
 import { pinOf } from '../../membership/token.ts'
 import { auditLines } from './audit-lines.ts'
-import { listOf } from './write.ts'
 import type { LoginLink, WhoamiView } from './schema-access.ts'
+import { listOf } from './write.ts'
 
 export const accessRoutes = (deps: DialectDeps): readonly Route[] => [
   route('GET', '/whoami', { role: 'viewer', scope: 'any' }, ({ caller }) => {

@@ -1,14 +1,15 @@
 /** Routes for configs and secrets. No response contains a secret's value. */
-import { type ApiRequest, isStringMap, readFields } from '../../api/requests/request.ts'
-import type { ConfigChange } from '../../api/operations/configs.ts'
+
 import { type ConfigKind, type ConfigRow, configKind, usersOfConfig } from '../../../scheduler/index.ts'
-import type { ConfigRequest, ConfigView, RecoveryKeyCreated } from './schema-configs.ts'
 import type { DialectDeps } from '../../api/dialect.ts'
-import { type Route, route } from '../../api/requests/route.ts'
-import { callOf, listOf, written } from './write.ts'
-import { invalidField, notFound } from '../../diagnostics/errors.ts'
+import type { ConfigChange } from '../../api/operations/configs.ts'
 import { isoTime, viewInputOf } from '../../api/operations/view-input.ts'
 import { json } from '../../api/requests/reply.ts'
+import { type ApiRequest, isStringMap, readFields } from '../../api/requests/request.ts'
+import { type Route, route } from '../../api/requests/route.ts'
+import { invalidField, notFound } from '../../diagnostics/errors.ts'
+import type { ConfigRequest, ConfigView, RecoveryKeyCreated } from './schema-configs.ts'
+import { callOf, listOf, written } from './write.ts'
 
 export const configRoutes = (deps: DialectDeps): readonly Route[] => [
   ...routesFor(deps, 'config'),

@@ -1,9 +1,9 @@
 /** Routes that manage nodes: membership, draining, voters, leadership and the failover delay for zones and regions. */
 import type { DialectDeps } from '../../api/dialect.ts'
-import { type Handler, type Route, route } from '../../api/requests/route.ts'
-import { callOf, written } from './write.ts'
 import { noLeader } from '../../api/operations/cluster.ts'
 import { queryFlag, readFields } from '../../api/requests/request.ts'
+import { type Handler, type Route, route } from '../../api/requests/route.ts'
+import { callOf, written } from './write.ts'
 
 export const nodeRoutes = ({ operations, peers, node }: DialectDeps): readonly Route[] => {
   const { cluster, nodes } = operations

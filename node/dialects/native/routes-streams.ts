@@ -1,18 +1,18 @@
 /** Routes that stream events and logs as JSON lines. */
 
-import { type ApiRequest, queryFlag, queryInteger } from '../../api/requests/request.ts'
-import type { DialectDeps } from '../../api/dialect.ts'
-import { Failure, invalid, notFound } from '../../diagnostics/errors.ts'
-import type { LogTarget } from '../../api/operations/logs.ts'
 import type { Pod, State } from '../../../scheduler/index.ts'
-import { type Reply, jsonLines } from '../../api/requests/reply.ts'
-import { type Route, route } from '../../api/requests/route.ts'
+import type { DialectDeps } from '../../api/dialect.ts'
+import { nearest } from '../../api/manifests/nearest.ts'
+import type { LogTarget } from '../../api/operations/logs.ts'
 import { VIEWER } from '../../api/operations/operation.ts'
+import { ownTarget } from '../../api/requests/access.ts'
+import { listed } from '../../api/requests/names.ts'
+import { jsonLines, type Reply } from '../../api/requests/reply.ts'
+import { type ApiRequest, queryFlag, queryInteger } from '../../api/requests/request.ts'
+import { type Route, route } from '../../api/requests/route.ts'
+import { Failure, invalid, notFound } from '../../diagnostics/errors.ts'
 import { checkTarget, logTarget, previousTarget } from './target.ts'
 import { eventsView } from './view-access.ts'
-import { listed } from '../../api/requests/names.ts'
-import { nearest } from '../../api/manifests/nearest.ts'
-import { ownTarget } from '../../api/requests/access.ts'
 
 const TAIL_MAX = 100_000
 

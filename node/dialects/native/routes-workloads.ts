@@ -1,16 +1,17 @@
 /** Routes that change workloads. They parse the request body, call the operation and describe the result. */
-import { type ApiRequest, readFields } from '../../api/requests/request.ts'
-import type { ApplyInput, WorkloadChange } from '../../api/operations/workloads.ts'
-import type { ApplyRequest } from './schema.ts'
+
+import { protocolLevel, validateImageHealthLabels, type WorkloadSpec } from '../../../scheduler/index.ts'
 import type { Gateway } from '../../api/gateway/gateway.ts'
-import { type Handler, type Route, route } from '../../api/requests/route.ts'
+import { mapOf } from '../../api/manifests/json.ts'
 import type { Operations } from '../../api/operations/operations.ts'
-import { type WorkloadSpec, protocolLevel, validateImageHealthLabels } from '../../../scheduler/index.ts'
+import type { ApplyInput, WorkloadChange } from '../../api/operations/workloads.ts'
+import { type ApiRequest, readFields } from '../../api/requests/request.ts'
+import { type Handler, type Route, route } from '../../api/requests/route.ts'
+import { invalid, invalidField } from '../../diagnostics/errors.ts'
+import { markImagePort } from './manifest/image-port.ts'
+import type { ApplyRequest } from './schema.ts'
 import { appliedText, plannedPlacement, plannedText } from './view-apply.ts'
 import { callOf, written } from './write.ts'
-import { invalid, invalidField } from '../../diagnostics/errors.ts'
-import { mapOf } from '../../api/manifests/json.ts'
-import { markImagePort } from './manifest/image-port.ts'
 
 const ISSUES_MAX = 10
 

@@ -3,11 +3,21 @@
  * re-evaluated as the state changes.
  */
 
-import type { Caller } from '../../peers/caller.ts'
-import { type Failure, notFound } from '../../diagnostics/errors.ts'
+import {
+  findTarget,
+  isEnded,
+  isWantedSlot,
+  namespaceOf,
+  type Pod,
+  type PodId,
+  podsOfWorkload,
+  type State,
+  slotKey,
+} from '../../../scheduler/index.ts'
 import type { LogTarget } from '../../api/operations/logs.ts'
-import { type Pod, type PodId, type State, findTarget, isEnded, isWantedSlot, namespaceOf, podsOfWorkload, slotKey } from '../../../scheduler/index.ts'
 import { nearestWorkload, requireNode } from '../../api/requests/names.ts'
+import { type Failure, notFound } from '../../diagnostics/errors.ts'
+import type { Caller } from '../../peers/caller.ts'
 
 /** Throws E_NOT_FOUND with a "did you mean" suggestion. */
 export const podTarget = (state: State, text: string): LogTarget => {

@@ -1,11 +1,20 @@
 /** Formats the result message of an apply or its dry run. */
-import type { Applied } from '../../api/operations/workloads.ts'
-import { type PlanChange, type State, type WorkloadSpec, attributeGuess, isSame, reviewSiteLabels, slotKey } from '../../../scheduler/index.ts'
-import { type PlannedApply, countReplaced } from '../../api/operations/dry-run.ts'
-import type { WriteResult } from './schema.ts'
-import { formatSiteWarnings } from '../../api/operations/services/site-admission.ts'
-import { nameOfNode } from '../../api/requests/names.ts'
+
+import {
+  attributeGuess,
+  isSame,
+  type PlanChange,
+  reviewSiteLabels,
+  type State,
+  slotKey,
+  type WorkloadSpec,
+} from '../../../scheduler/index.ts'
+import { countReplaced, type PlannedApply } from '../../api/operations/dry-run.ts'
 import { unenforcedWarning } from '../../api/operations/networks/unenforced.ts'
+import { formatSiteWarnings } from '../../api/operations/services/site-admission.ts'
+import type { Applied } from '../../api/operations/workloads.ts'
+import { nameOfNode } from '../../api/requests/names.ts'
+import type { WriteResult } from './schema.ts'
 
 const LINES_MAX = 50
 

@@ -1,17 +1,26 @@
 /** Views of the cluster: status, nodes, members, raft. */
-import type { Clock } from '../../async/clock.ts'
-import type { DigestView, MemberView, NodeView, StatusView } from './schema.ts'
-import { type Node, compareText, lossesOf, podsKeptMsOf, probationLeftMs, protocolOf, reservedOn } from '../../../scheduler/index.ts'
-import type { NodeHealth } from '../../control/health/health.ts'
-import type { ViewInput } from '../../api/operations/view-input.ts'
-import { criticalRegionOf, failureTolerance, livingVoters } from '../../api/operations/quorum.ts'
-import { diskMsOf, diskProblemOf } from '../../membership/metadata/disk-latency.ts'
-import { nameOfNode } from '../../api/requests/names.ts'
+
+import {
+  compareText,
+  lossesOf,
+  type Node,
+  podsKeptMsOf,
+  probationLeftMs,
+  protocolOf,
+  reservedOn,
+} from '../../../scheduler/index.ts'
 import { platformOf } from '../../api/manifests/architectures.ts'
+import { criticalRegionOf, failureTolerance, livingVoters } from '../../api/operations/quorum.ts'
 import { roundOrNull, writesOf } from '../../api/operations/raft-view.ts'
+import type { ViewInput } from '../../api/operations/view-input.ts'
+import { nameOfNode } from '../../api/requests/names.ts'
+import type { Clock } from '../../async/clock.ts'
 import { scoreAllNodes } from '../../control/health/cluster-health.ts'
+import type { NodeHealth } from '../../control/health/health.ts'
 import { skewMsOf } from '../../membership/metadata/clock-skew.ts'
+import { diskMsOf, diskProblemOf } from '../../membership/metadata/disk-latency.ts'
 import { stateDigest } from '../../peers/state-digest.ts'
+import type { DigestView, MemberView, NodeView, StatusView } from './schema.ts'
 import { workloadsView } from './view-workloads.ts'
 
 /** Returns the node's committed state. A node that only gossip considers down is displayed as suspect. */

@@ -2,22 +2,23 @@
  * Parses a workload file into a spec: validates it strictly and fills in defaults. Pure, so that the CLI and the API
  * share it.
  */
-import { type Complain, filled } from './manifest/readers.ts'
-import { FIELDS, type WorkloadFields, fieldKind, patternOf, workloadFields } from './workload-fields.ts'
-import { FILE_NAMES, asFile } from './manifest/as-file.ts'
-import { IN_FULL, changesOf } from './manifest/changes.ts'
-import { type PodTemplate, type Problem, type WorkloadSpec, validateSpec } from '../../../scheduler/index.ts'
+
+import type { z } from 'zod'
+import { type PodTemplate, type Problem, validateSpec, type WorkloadSpec } from '../../../scheduler/index.ts'
+import { omitUndefined } from '../../api/manifests/json.ts'
+import { nearest } from '../../api/manifests/nearest.ts'
+import { formatValue } from '../../api/manifests/quantities.ts'
+import { asFile, FILE_NAMES } from './manifest/as-file.ts'
 import { completeBatch } from './manifest/batch-fields.ts'
-import { completeChange, completeUpdate, withDefaultOrder } from './manifest/update-fields.ts'
+import { changesOf, IN_FULL } from './manifest/changes.ts'
 import { completeContainers } from './manifest/container-fields.ts'
+import { withOtherFields } from './manifest/other-fields.ts'
 import { completePlace } from './manifest/place-fields.ts'
+import { type Complain, filled } from './manifest/readers.ts'
 import { completeService, completeSleep, withServicePorts } from './manifest/service-fields.ts'
 import { completeSites, withSitePorts } from './manifest/site-fields.ts'
-import { formatValue } from '../../api/manifests/quantities.ts'
-import { nearest } from '../../api/manifests/nearest.ts'
-import { omitUndefined } from '../../api/manifests/json.ts'
-import { withOtherFields } from './manifest/other-fields.ts'
-import type { z } from 'zod'
+import { completeChange, completeUpdate, withDefaultOrder } from './manifest/update-fields.ts'
+import { FIELDS, fieldKind, patternOf, type WorkloadFields, workloadFields } from './workload-fields.ts'
 
 export { asFile, changesOf, fieldKind, IN_FULL, withOtherFields }
 

@@ -2,14 +2,15 @@
  * What all native routes share: the conversion of a request to an operation call, and the response envelopes for lists,
  * writes and errors.
  */
-import { type ApiRequest, queryTimeout } from '../../api/requests/request.ts'
-import { type Call, WRITE_TIMEOUT_MS } from '../../api/operations/operation.ts'
-import type { ErrorBody, List, WriteResult } from './schema.ts'
-import type { Failure } from '../../diagnostics/errors.ts'
-import { type Reply, json } from '../../api/requests/reply.ts'
-import type { ViewInput } from '../../api/operations/view-input.ts'
-import { omitUndefined } from '../../api/manifests/json.ts'
+
 import { readConsistency } from '../../api/gateway/consistency.ts'
+import { omitUndefined } from '../../api/manifests/json.ts'
+import { type Call, WRITE_TIMEOUT_MS } from '../../api/operations/operation.ts'
+import type { ViewInput } from '../../api/operations/view-input.ts'
+import { json, type Reply } from '../../api/requests/reply.ts'
+import { type ApiRequest, queryTimeout } from '../../api/requests/request.ts'
+import type { Failure } from '../../diagnostics/errors.ts'
+import type { ErrorBody, List, WriteResult } from './schema.ts'
 
 /** Builds the call context for an operation, with the client's `?timeout=` and `?consistency=`. Throws E_INVALID. */
 export const callOf = (request: ApiRequest): Call => ({

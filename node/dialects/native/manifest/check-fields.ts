@@ -1,10 +1,11 @@
 /** The workload file fields for a container's health checks and lifecycle hooks, and their conversion to a spec. */
-import { type Complaint, as, command, filled, flag, name, namesOf, read, whole } from './readers.ts'
-import type { HealthCheck, Hook, Port } from '../../../../scheduler/index.ts'
-import { formatValue, parseDuration, parseInterval } from '../../../api/manifests/quantities.ts'
-import { nearest } from '../../../api/manifests/nearest.ts'
-import { omitUndefined } from '../../../api/manifests/json.ts'
+
 import { z } from 'zod'
+import type { HealthCheck, Hook, Port } from '../../../../scheduler/index.ts'
+import { omitUndefined } from '../../../api/manifests/json.ts'
+import { nearest } from '../../../api/manifests/nearest.ts'
+import { formatValue, parseDuration, parseInterval } from '../../../api/manifests/quantities.ts'
+import { as, type Complaint, command, filled, flag, name, namesOf, read, whole } from './readers.ts'
 
 const path = z.string().regex(/^\/[\x21-\x7e]*$/, 'must be a path that begins with /')
 /** A port of the container by its name or by its number inside the container. */

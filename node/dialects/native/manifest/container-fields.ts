@@ -15,6 +15,7 @@ import { parseCpu, parseMemory, parsePort } from '../../../api/manifests/quantit
 import { check, completeCheck, completeHook, hook } from './check-fields.ts'
 import { envSource, mode, mount } from './mount-fields.ts'
 import {
+  bool,
   type Complain,
   type Complaint,
   command,
@@ -67,12 +68,23 @@ const device = z
 
 const capability = matching(/^(?:CAP_)?[A-Za-z_]{2,40}$/, 'a capability such as NET_ADMIN')
 
+/** `extract: false` is stored as `isKept: true`. Files may use that name too, because specs have it. */
 const download = z
   .preprocess(
     value => (typeof value === 'string' ? { url: value } : value),
-    z.strictObject({ url: loose, name: loose.optional(), isExecutable: flag, isKept: flag }),
+    z.strictObject({
+      url: loose,
+      name: loose.optional(),
+      isExecutable: flag,
+      extract: bool.optional(),
+      isKept: bool.optional(),
+    }),
   )
-  .transform((fields): Download => omitUndefined(fields))
+  .transform(({ extract, isKept = extract === false, ...fields }, context): Download => {
+    if (extract === isKept)
+      context.addIssue({ code: 'custom', path: ['extract'], message: 'contradicts isKept: remove isKept' })
+    return omitUndefined({ ...fields, isKept: isKept || undefined })
+  })
 
 const socketFileShape = {
   type: z.enum(['stream', 'datagram', 'packet', 'fifo']).optional(),

@@ -2,9 +2,10 @@
  * The zod parsers for workload file fields: strings, numbers, commands and shorthand forms. Each error message
  * completes a sentence that begins with the field's path.
  */
-import { type Parsed, formatValue } from '../../../api/manifests/quantities.ts'
-import { type Words, findShellSyntax, splitWords } from '../../../api/manifests/shell-words.ts'
+
 import { z } from 'zod'
+import { formatValue, type Parsed } from '../../../api/manifests/quantities.ts'
+import { findShellSyntax, splitWords, type Words } from '../../../api/manifests/shell-words.ts'
 
 const ARGS_MAX = 512
 const NAMES_MAX = 256
@@ -121,11 +122,12 @@ export const shorthand =
   (value: unknown, context: z.core.$RefinementCtx) =>
     typeof value === 'object' && value !== null ? value : unwrap(parse(value), context)
 
-/** A boolean that parses to true or undefined, because false is the default of every such field. */
-export const flag = z
+export const bool = z
   .union([z.boolean(), z.enum(['true', 'false'])])
-  .transform(value => (String(value) === 'true' ? (true as const) : undefined))
-  .optional()
+  .transform(value => String(value) === 'true')
+
+/** A boolean that parses to true or undefined, because false is the default of every such field. */
+export const flag = bool.transform(value => value || undefined).optional()
 
 /** Returns undefined for an empty list or map, otherwise the value. */
 export const filled = <Value extends object>(value: Value | undefined): Value | undefined =>

@@ -2,12 +2,25 @@
  * The workload file fields under `service`, which define how clients reach a workload, and their conversion to a
  * service spec. Also scale to zero.
  */
-import { type Complain, type Complaint, as, filled, flag, matching, name, parseWhole, read, shorthand, whole } from './readers.ts'
-import type { ContainerFields } from './container-fields.ts'
-import { type Parsed, formatValue, parseInterval, parsePort } from '../../../api/manifests/quantities.ts'
+
+import { z } from 'zod'
 import type { Port, ServicePort, ServiceSpec, WorkloadSpec } from '../../../../scheduler/index.ts'
 import { omitUndefined } from '../../../api/manifests/json.ts'
-import { z } from 'zod'
+import { formatValue, type Parsed, parseInterval, parsePort } from '../../../api/manifests/quantities.ts'
+import type { ContainerFields } from './container-fields.ts'
+import {
+  as,
+  type Complain,
+  type Complaint,
+  filled,
+  flag,
+  matching,
+  name,
+  parseWhole,
+  read,
+  shorthand,
+  whole,
+} from './readers.ts'
 
 const PORT_MAX = 65_535
 const PORTS_MAX = 64
@@ -182,7 +195,8 @@ const findTarget = (fields: PortFields, ports: readonly Port[]): Target | Compla
     own.find(each => each.name === target || each.container === target) ??
     // A host process listens on the port that it is assigned, so that port has only a name.
     (typeof target === 'number' ? own.find(each => each.container === 0) : undefined)
-  if (declared === undefined) return { message: `targets port ${formatValue(target)}, which no container declares` }
+  if (declared === undefined)
+    return { message: `targets port ${formatValue(target)}, which no container declares` }
   const number = port ?? (typeof target === 'number' ? target : declared.container)
   if (number === 0) return { message: 'needs a port: the one that clients use' }
   return { number, targetPort: declared.container === 0 ? declared.name : target, declared }

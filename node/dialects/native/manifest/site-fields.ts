@@ -2,15 +2,16 @@
  * The workload file fields under `sites` (HTTP routes by host and path), and the ports that they add to the workload's
  * service.
  */
-import { type Complain, filled, flag, loose, read, shorthand, wrapString } from './readers.ts'
-import type { ContainerFields } from './container-fields.ts'
-import { type Parsed, formatValue } from '../../../api/manifests/quantities.ts'
-import { RULE_FIELDS, ruleShape, rulesOf, texts } from './site-rule-fields.ts'
-import type { ServiceFields } from './service-fields.ts'
-import { type ServiceSpec, type Site, findRedirectTarget } from '../../../../scheduler/index.ts'
-import { omitUndefined } from '../../../api/manifests/json.ts'
-import { siteHost, sitePath } from '../../../api/manifests/site-names.ts'
+
 import { z } from 'zod'
+import { findRedirectTarget, type ServiceSpec, type Site } from '../../../../scheduler/index.ts'
+import { omitUndefined } from '../../../api/manifests/json.ts'
+import { formatValue, type Parsed } from '../../../api/manifests/quantities.ts'
+import { siteHost, sitePath } from '../../../api/manifests/site-names.ts'
+import type { ContainerFields } from './container-fields.ts'
+import { type Complain, filled, flag, loose, read, shorthand, wrapString } from './readers.ts'
+import type { ServiceFields } from './service-fields.ts'
+import { RULE_FIELDS, ruleShape, rulesOf, texts } from './site-rule-fields.ts'
 
 const SITES_MAX = 250
 /** The port on which web server images usually listen. A host process is assigned its port instead. */

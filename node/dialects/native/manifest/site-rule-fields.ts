@@ -2,11 +2,18 @@
  * The site fields that become HTTP middleware rules. Their order in the file is irrelevant: they apply in the order of
  * `ruleShape`.
  */
-import { ORIGIN_PATTERN, type SiteRule, escapeReplacement, findSyntaxProblem, groupReference } from '../../../../scheduler/index.ts'
-import { type Parsed, formatValue, parseMemory, toMillis } from '../../../api/manifests/quantities.ts'
-import { filled, flag, loose, read, whole, wrapString } from './readers.ts'
-import { omitUndefined } from '../../../api/manifests/json.ts'
+
 import { z } from 'zod'
+import {
+  escapeReplacement,
+  findSyntaxProblem,
+  groupReference,
+  ORIGIN_PATTERN,
+  type SiteRule,
+} from '../../../../scheduler/index.ts'
+import { omitUndefined } from '../../../api/manifests/json.ts'
+import { formatValue, type Parsed, parseMemory, toMillis } from '../../../api/manifests/quantities.ts'
+import { filled, flag, loose, read, whole, wrapString } from './readers.ts'
 
 const ITEMS_MAX = 1_000
 /**

@@ -2,12 +2,19 @@
  * The workload file fields for rolling updates, disruption budgets, ordering, priority, autoscaling and unreachable
  * nodes.
  */
-import { type Autoscale, type UnreachablePolicy, type UpdatePolicy, type WorkloadSpec, sitesInLabels } from '../../../../scheduler/index.ts'
-import { COUNT_MAX } from './service-fields.ts'
-import { type Parsed, formatValue, parseDuration, parseInterval } from '../../../api/manifests/quantities.ts'
-import { flag, percent, read, whole } from './readers.ts'
-import { omitUndefined } from '../../../api/manifests/json.ts'
+
 import { z } from 'zod'
+import {
+  type Autoscale,
+  sitesInLabels,
+  type UnreachablePolicy,
+  type UpdatePolicy,
+  type WorkloadSpec,
+} from '../../../../scheduler/index.ts'
+import { omitUndefined } from '../../../api/manifests/json.ts'
+import { formatValue, type Parsed, parseDuration, parseInterval } from '../../../api/manifests/quantities.ts'
+import { flag, percent, read, whole } from './readers.ts'
+import { COUNT_MAX } from './service-fields.ts'
 
 type Amount = { readonly count: number } | { readonly percent: number }
 

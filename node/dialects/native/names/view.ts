@@ -1,12 +1,21 @@
 /** Resolves a name in cluster DNS as the pods of a workload would. Pure. */
-import type { Caller } from '../../../peers/caller.ts'
-import { DEFAULT_NAMESPACE, type NodeId, type State, hasSeparateNetworks, namedNetworks, namespaceOf, slotKey } from '../../../../scheduler/index.ts'
-import { type DnsClient, type Names, indexNames, plain } from '../../../network/dns/names.ts'
-import { type DnsQuery, type DnsRecord, answer } from '../../../network/dns/answer.ts'
-import type { NameView } from './schema.ts'
+
+import {
+  DEFAULT_NAMESPACE,
+  hasSeparateNetworks,
+  type NodeId,
+  namedNetworks,
+  namespaceOf,
+  type State,
+  slotKey,
+} from '../../../../scheduler/index.ts'
 import { isOwn } from '../../../api/requests/access.ts'
-import { networkView } from '../../../network/view.ts'
 import { notFound } from '../../../diagnostics/errors.ts'
+import { answer, type DnsQuery, type DnsRecord } from '../../../network/dns/answer.ts'
+import { type DnsClient, indexNames, type Names, plain } from '../../../network/dns/names.ts'
+import { networkView } from '../../../network/view.ts'
+import type { Caller } from '../../../peers/caller.ts'
+import type { NameView } from './schema.ts'
 
 type Query = DnsQuery & {
   /** The workload whose pods make the query. Null means any other pod in the caller's namespace. */

@@ -1,15 +1,15 @@
 /** Routes for services. */
 
 import type { DialectDeps } from '../../../api/dialect.ts'
-import { type Route, route } from '../../../api/requests/route.ts'
-import type { ServiceRequest } from './schema.ts'
-import { callOf, listOf, written } from '../write.ts'
-import { invalidField } from '../../../diagnostics/errors.ts'
+import { viewInputOf } from '../../../api/operations/view-input.ts'
 import { isOwn } from '../../../api/requests/access.ts'
 import { json } from '../../../api/requests/reply.ts'
 import { readFields } from '../../../api/requests/request.ts'
+import { type Route, route } from '../../../api/requests/route.ts'
+import { invalidField } from '../../../diagnostics/errors.ts'
+import { callOf, listOf, written } from '../write.ts'
+import type { ServiceRequest } from './schema.ts'
 import { servicesView, targetsView } from './view.ts'
-import { viewInputOf } from '../../../api/operations/view-input.ts'
 
 const ADDRESSES_MAX = 100
 const FIELDS = ['name', 'to', 'alias', 'port'] satisfies (keyof ServiceRequest)[]

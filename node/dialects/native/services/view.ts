@@ -1,8 +1,21 @@
 /** Views of services and their backends. Pure. */
-import { type Endpoint, type Pod, type ServiceView as Service, type State, type Workload, countWanted, isEnded, isRestarting, podsOfWorkload, selectedPods, servicesOf, slotKey } from '../../../../scheduler/index.ts'
-import type { ServiceTargetView, ServiceView } from './schema.ts'
-import { formatHostPort } from '../../../transport/host-port.ts'
+import {
+  countWanted,
+  type Endpoint,
+  isEnded,
+  isRestarting,
+  type Pod,
+  podsOfWorkload,
+  type ServiceView as Service,
+  type State,
+  selectedPods,
+  servicesOf,
+  slotKey,
+  type Workload,
+} from '../../../../scheduler/index.ts'
 import { nameOfNode } from '../../../api/requests/names.ts'
+import { formatHostPort } from '../../../transport/host-port.ts'
+import type { ServiceTargetView, ServiceView } from './schema.ts'
 
 /** A batch workload is listed only if it declares a service. */
 export const servicesView = (state: State): readonly ServiceView[] => {

@@ -7,8 +7,8 @@ import { ownTarget } from '../../../api/requests/access.ts'
 import { nameOfNode } from '../../../api/requests/names.ts'
 import { json } from '../../../api/requests/reply.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
-import { listOf } from '../write.ts'
 import { checkTarget, podTarget } from '../target.ts'
+import { listOf } from '../write.ts'
 import type { ContainerStatsView, NodeStatsView } from './schema.ts'
 
 export const statsRoutes = (deps: DialectDeps): readonly Route[] => {
