@@ -16,14 +16,14 @@ const LIST_DEADLINE_MS = 30_000
 /** Throws E_INVALID with the registry's error. */
 export const pushImage = async (name: string, { client, terminal }: Session): Promise<void> => {
   terminal.note(`pushing ${escapeLine(name)}\n`)
-  const { auth, trouble } = await findAuth(name)
+  const { auth, lookupError } = await findAuth(name)
   const response = await client.engine('POST', `images/${name.replace(TAG, '')}/push`, {
     query: { tag: tagOf(name) },
     headers: { 'x-registry-auth': encodeAuth(auth ?? {}) },
   })
   for await (const line of readLines(response)) {
     const { error } = line as { readonly error?: string }
-    if (error !== undefined) throw pushError(name, [error, ...(trouble === null ? [] : [trouble])])
+    if (error !== undefined) throw pushError(name, [error, ...(lookupError === null ? [] : [lookupError])])
   }
 }
 
