@@ -12,7 +12,7 @@ import type { Kind } from './core/kind.ts'
 import type { OwnerReference } from './core/object.ts'
 import { uidOf } from './core/row-metadata.ts'
 import { DEBUGGERS } from './kinds/pods/view/debuggers.ts'
-import { ownedObjects, ownedRows } from './requests/dependents.ts'
+import { findOwnedObjects, listOwnedRows } from './requests/dependents.ts'
 import { createRemover } from './requests/remover.ts'
 
 /** The delay before a collection, which lets a cascading DELETE remove the dependents itself. */
@@ -75,14 +75,14 @@ export const collectGarbage = (deps: KubernetesDeps, kinds: readonly Kind[]): vo
       (state: State) =>
       (owners: readonly OwnerReference[], namespace: string): boolean =>
         !owners.some(owner => ownerExists(state, kinds, namespace, owner))
-    if (ownedRows(gateway.state(), isGarbageIn(gateway.state())).length === 0) return
+    if (listOwnedRows(gateway.state(), isGarbageIn(gateway.state())).length === 0) return
     const state = await gateway.read('linear', WRITE_TIMEOUT_MS)
     const isGarbage = isGarbageIn(state)
-    for (const { spec } of ownedRows(state, isGarbage))
+    for (const { spec } of listOwnedRows(state, isGarbage))
       if ('type' in spec && spec.type === 'stored' && spec.kind === DEBUGGERS)
         await operations.objects.remove.run(request(), { kind: spec.kind, name: spec.name }).catch(logFailure)
     const options = { graceSeconds: null, propagation: 'Background', isDryRun: false } as const
-    for (const { kind, object } of await ownedObjects(deps, kinds, isGarbage))
+    for (const { kind, object } of await findOwnedObjects(deps, kinds, isGarbage))
       await remover(request(), options)(kind, object).catch(logFailure)
   }
 

@@ -76,7 +76,7 @@ const send = async <Value>(status: number, method: string, path: string, body?: 
 }
 
 const DEPLOYMENTS = ['readMetadata', 'writeMetadata'].map(
-  name => ['kubernetes/controllers/metadata-fields.ts', name] as const,
+  name => ['kubernetes/kinds/pod-spec/metadata-fields.ts', name] as const,
 )
 const SERVICES = ['readService', 'writeService'].map(
   name => ['docker/swarm/services/translation.ts', name] as const,

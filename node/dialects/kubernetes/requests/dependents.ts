@@ -1,79 +1,90 @@
-/** Objects that belong to another one, by their `ownerReferences`. They go with the last of their owners. */
-import {
-  type ClusterObject,
-  defineFilter,
-  memoized,
-  type State,
-  type Workload,
-} from '../../../../scheduler/index.ts'
+/** Finds the dependents of an object: those whose `ownerReferences` name it. A dependent is deleted with the last of its owners. */
+import { type ClusterObject, memoized, type State, type Workload } from '../../../../scheduler/index.ts'
+import { CLAIM } from '../admission/claim-range.ts'
 import type { KubernetesDeps } from '../core/deps.ts'
 import type { Kind } from '../core/kind.ts'
-import { DIALECT, type KubernetesObject, type OwnerReference, pathOf, writtenIn } from '../core/object.ts'
+import { DIALECT, type KubernetesObject, type OwnerReference, writtenIn } from '../core/object.ts'
 import { createYielder } from '../core/yielder.ts'
 
-export type Dependent = {
-  readonly kind: Kind
-  readonly object: KubernetesObject
-  /** Without the owner that goes. */
+type Row = Workload | ClusterObject
+type Found = { readonly kind: Kind; readonly object: KubernetesObject }
+type Dependent = Found & {
+  /** The owner references without the one to the owner that is being deleted. */
   readonly otherOwners: readonly OwnerReference[]
 }
-
-type Row = Workload | ClusterObject
-type Metadata = Partial<KubernetesObject['metadata']>
-
-const hasOwners = (row: Row): boolean => row.manifests?.[DIALECT]?.includes('"ownerReferences"') === true
-
-const listObjectsWithOwners = defineFilter(hasOwners)
-
-/** Nearly no object has an owner, and this is much faster than to make all objects. */
-const ownedMetadata = memoized((row: Row): Metadata | null =>
-  hasOwners(row) ? (writtenIn(row).metadata ?? null) : null,
-)
-
 type Matches = (owners: readonly OwnerReference[], namespace: string) => boolean
 
-/** The rows of objects that clients have made to belong to others. */
-export const ownedRows = (state: State, matches: Matches): readonly Row[] =>
-  [...state.workloads.values(), ...listObjectsWithOwners(state)].filter(row => {
-    const { ownerReferences = [], namespace = '' } = ownedMetadata(row) ?? {}
-    return ownerReferences.length > 0 && matches(ownerReferences, namespace)
-  })
+/** The identity and owners in a row's document, or null if it has no owners. Few have any, so a substring test saves most parsing. */
+const ownershipOf = memoized((row: Row) => {
+  if (!row.manifests?.[DIALECT]?.includes('"ownerReferences"')) return null
+  // The document of a claim that was created from a StatefulSet's template may have no kind.
+  const { kind = 'type' in row.spec && row.spec.type === 'volume' ? CLAIM : '', metadata } = writtenIn(row)
+  const { name = '', namespace = '', ownerReferences: owners = [] } = metadata ?? {}
+  return owners.length === 0 ? null : { kind, name, namespace, owners }
+})
 
-/** The same as objects. What the cluster makes for an owner, such as pods, goes by itself. */
-export const ownedObjects = async (
+/** An index lists each row under one value, so the rows with several owners share this one. */
+const SEVERAL_OWNERS = '*'
+
+const BY_OWNER_UID = (row: ClusterObject): string | undefined => {
+  const { owners = [] } = ownershipOf(row) ?? {}
+  return owners.length > 1 ? SEVERAL_OWNERS : owners[0]?.uid
+}
+
+/** Lists the rows whose owner references match. With `uid`, stored objects that belong only to another owner are not read. */
+export const listOwnedRows = (
+  { workloads, objects }: State,
+  matches: Matches,
+  uid?: string,
+): readonly Row[] => {
+  const values = uid === undefined ? [...objects.indexValues(BY_OWNER_UID).keys()] : [uid, SEVERAL_OWNERS]
+  return [...workloads.values(), ...values.flatMap(value => objects.select(BY_OWNER_UID, value))].filter(
+    row => {
+      const owned = ownershipOf(row)
+      return owned !== null && matches(owned.owners, owned.namespace)
+    },
+  )
+}
+
+/**
+ * Renders the objects of `listOwnedRows`, in the order of `kinds`, except those that are already being deleted. Objects that the cluster
+ * derives from an owner, such as pods, are not included: they disappear with their owner.
+ */
+export const findOwnedObjects = async (
   { gateway, clock }: Pick<KubernetesDeps, 'gateway' | 'clock'>,
   kinds: readonly Kind[],
   matches: Matches,
-): Promise<readonly Omit<Dependent, 'otherOwners'>[]> => {
+  uid?: string,
+): Promise<readonly Found[]> => {
   const state = gateway.state()
-  const paths = new Set(ownedRows(state, matches).map(row => pathOf(ownedMetadata(row)!)))
-  const found: Omit<Dependent, 'otherOwners'>[] = []
-  if (paths.size === 0) return found
+  const owned = listOwnedRows(state, matches, uid).map(row => ownershipOf(row)!)
+  const byKind = Map.groupBy(owned, ({ kind }) => kind)
   const pace = createYielder(clock)
+  const found: Found[] = []
   for (const kind of kinds.filter(({ remove }) => remove !== undefined))
-    for (const object of kind.list(state, null)) {
-      const { ownerReferences = [], deletionTimestamp, namespace = '' } = object.metadata
-      const isOwned = paths.has(pathOf(object.metadata)) && ownerReferences.length > 0
-      if (isOwned && deletionTimestamp === undefined && matches(ownerReferences, namespace))
-        found.push({ kind, object })
+    for (const { namespace, name } of byKind.get(kind.kind) ?? []) {
+      const object = kind.get(state, namespace, name)
+      const { ownerReferences = [], deletionTimestamp } = object?.metadata ?? {}
+      if (
+        ownerReferences.length > 0 &&
+        deletionTimestamp === undefined &&
+        matches(ownerReferences, namespace)
+      )
+        found.push({ kind, object: object! })
       await pace()
     }
   return found
 }
 
-export const dependentsOf = async (
+export const findDependents = async (
   deps: Pick<KubernetesDeps, 'gateway' | 'clock'>,
   kinds: readonly Kind[],
   { metadata: { uid = '', namespace } }: KubernetesObject,
 ): Promise<readonly Dependent[]> => {
-  // An owner in a namespace has dependents only there. Otherwise another namespace could block its removal.
-  const found = await ownedObjects(
-    deps,
-    kinds,
-    (owners, where) =>
-      (namespace === undefined || where === namespace) && owners.some(owner => owner.uid === uid),
-  )
-  return found.map(({ kind, object }) => ({
+  // A namespaced owner has dependents only in its own namespace. Otherwise another namespace could block its deletion.
+  const matches: Matches = (owners, where) =>
+    (namespace === undefined || where === namespace) && owners.some(owner => owner.uid === uid)
+  return (await findOwnedObjects(deps, kinds, matches, uid)).map(({ kind, object }) => ({
     kind,
     object,
     otherOwners: object.metadata.ownerReferences!.filter(owner => owner.uid !== uid),

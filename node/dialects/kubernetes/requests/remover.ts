@@ -6,7 +6,7 @@ import type { KubernetesDeps } from '../core/deps.ts'
 import type { Kind, RemoveInput } from '../core/kind.ts'
 import type { KubernetesObject } from '../core/object.ts'
 import { timeOf } from '../core/row-metadata.ts'
-import { dependentsOf } from './dependents.ts'
+import { findDependents } from './dependents.ts'
 import { factsOf } from './kind-facts.ts'
 import { withServerFields } from './server-fields.ts'
 
@@ -53,7 +53,7 @@ export const createRemover = (
     const remove = async (kind: Kind, object: KubernetesObject): Promise<void> => {
       if ((object.metadata.finalizers ?? []).length > 0 && kind.put)
         return markDeleted(kind, object, { request: next(), isDryRun })
-      const dependents = await dependentsOf(deps, kinds, object)
+      const dependents = await findDependents(deps, kinds, object)
       const [leaving, staying] = [true, false].map(isLeaving =>
         dependents.filter(
           ({ otherOwners }) => (propagation !== 'Orphan' && otherOwners.length === 0) === isLeaving,

@@ -6,10 +6,11 @@ import { OPERATOR, VIEWER } from '../../../../node/api/operations/operation.ts'
 import { json } from '../../../../node/api/requests/reply.ts'
 import { route } from '../../../../node/api/requests/route.ts'
 import { DIALECTS } from '../../../../node/dialects/dialects.ts'
+import type { KubernetesObject } from '../../../../node/dialects/kubernetes/core/object.ts'
 import { defineKind } from '../../../../scheduler/index.ts'
 import { allObjects } from '../../../../scheduler/state/object-table.ts'
 import { ask } from '../../../harness/api/client.ts'
-import { bearer, closeAll, house } from '../../../harness/api/house.ts'
+import { bearer, closeAll, type House, house } from '../../../harness/api/house.ts'
 import { addWidget, houseWithWidgets, REQUESTS } from '../../../harness/api/many-objects.ts'
 
 test.after(closeAll)
@@ -54,10 +55,8 @@ test('a dialect stores a new kind by defining it, and tenants reach only their o
   assert.equal((await ask(local, '/ships/berths')).json(), ['argo'])
 })
 
-test('requests read no object of another kind, and never walk the table', async () => {
-  const one = await houseWithWidgets(50)
-  // The first use of an index builds it.
-  for (const round of [0, 1]) for (const request of Object.values(REQUESTS)) await request(one, round)
+/** Counts reads of the existing rows of a kind, and walks of the whole table. */
+const countReadsOf = (one: House, kind: string): (() => number) => {
   const table = allObjects(one.world.log.state)
   let readCount = 0
   const countReads = (target: object, field: PropertyKey): void => {
@@ -69,14 +68,50 @@ test('requests read no object of another kind, and never walk the table', async 
     Object.defineProperty(target, field, { get })
   }
   for (const [key, row] of table)
-    if (key.startsWith('widgets/'))
+    if (key.startsWith(`${kind}/`))
       for (const field of ['spec', 'owner', 'isRemoved', 'manifests', 'createdIndex']) countReads(row, field)
   for (const method of ['keys', 'values', 'entries', 'forEach', Symbol.iterator]) countReads(table, method)
+  return () => readCount
+}
+
+test('requests read no object of another kind, and never walk the table', async () => {
+  const one = await houseWithWidgets(50)
+  // The first use of an index builds it.
+  for (const round of [0, 1]) for (const request of Object.values(REQUESTS)) await request(one, round)
+  const readCount = countReadsOf(one, 'widgets')
   for (const [position, [name, request]] of Object.entries(REQUESTS).entries()) {
     addWidget(one, `more-${position}`)
     await request(one, 2)
-    assert.is(readCount, 0, name)
+    assert.is(readCount(), 0, name)
   }
+})
+
+test('a cascading delete reads no object but the owner and its dependents', async () => {
+  const one = await house()
+  const core = '/api/v1/namespaces/default'
+  const create = async (path: string, name: string, ownerReferences: readonly object[] = []) => {
+    const { status, json } = await ask(one.local, path, {
+      method: 'POST',
+      body: { metadata: { name, ownerReferences } },
+    })
+    assert.is(status, 201, name)
+    const { apiVersion, kind, metadata } = json() as KubernetesObject
+    return { apiVersion, kind, name, uid: metadata.uid }
+  }
+  const cascade = async (): Promise<void> => {
+    const owner = await create(`${core}/configmaps`, 'owner')
+    await create(`${core}/secrets`, 'dependent', [owner])
+    await ask(one.local, `${core}/configmaps/owner`, { method: 'DELETE' })
+    assert.is((await ask(one.local, `${core}/secrets/dependent`)).status, 404)
+  }
+  const other = { apiVersion: 'example.com/v1', kind: 'Widget', name: 'other', uid: 'other' }
+  for (let number = 0; number < 10; number++)
+    await create('/apis/coordination.k8s.io/v1/namespaces/default/leases', `lease-${number}`, [other])
+  // The first use of an index builds it.
+  await cascade()
+  const readCount = countReadsOf(one, 'leases')
+  await cascade()
+  assert.is(readCount(), 0)
 })
 
 test.run()
