@@ -152,7 +152,7 @@ export const storedKind = (deps: KubernetesDeps, stored: StoredKind): Kind => {
   const { plural, isNamespaced } = names
 
   const objectOf = (state: State, row: ClusterObject): KubernetesObject => {
-    const document = { metadata: metadataIn(row), ...writtenIn(row) } as KubernetesObject
+    const document = { metadata: metadataIn(row), ...rows.documentOf(row) } as KubernetesObject
     const object = { ...document, ...fieldsOf?.(row), apiVersion: apiVersionOf(names), kind: names.kind }
     const metadata = withOutput(state, document.metadata, row, plural)
     const status = (hasStatus ? document.status : undefined) ?? statusOf?.(object, state)
@@ -185,7 +185,7 @@ export const storedKind = (deps: KubernetesDeps, stored: StoredKind): Kind => {
       const { name, namespace = DEFAULT_NAMESPACE, labels = {} } = document.metadata
       const rowName = rowNameOf(names, namespace, name)
       // Keep the stored status, which only the `status` subresource changes.
-      const { status } = hasStatus ? writtenIn(rows.get(gateway.state(), rowName)) : {}
+      const status = hasStatus ? rows.read(gateway.state(), rowName)?.status : undefined
       const manifest = manifestOf({ ...document, ...omitUndefined({ status }) })
       const row = { kind: plural, name: rowName, labels, manifest, lock, ...meaningOf?.(document) }
       const save = isDryRun ? null : () => write(request, row, document)

@@ -7,13 +7,14 @@ import { isUsed, namespaceKey, namespacesOf } from '../../../../api/operations/n
 import type { KubernetesDeps } from '../../core/deps.ts'
 import { forbidden } from '../../core/errors.ts'
 import { type Kind, kindNames, type WriteInput } from '../../core/kind.ts'
-import { type KubernetesObject, manifestOf, writtenIn } from '../../core/object.ts'
+import { defineRows, type KubernetesObject, manifestOf } from '../../core/object.ts'
 import { timeOf } from '../../core/row-metadata.ts'
 import { builtInObject } from '../../stored/built-in.ts'
 import { storedKind } from '../../stored/stored-kind.ts'
 import { LEASE_NAMESPACE } from './nodes/leases.ts'
 
 const NAMES = kindNames('v1', 'Namespace', { shortNames: ['ns'], isNamespaced: false })
+const ROWS = defineRows(NAMES.plural)
 
 /** The namespaces that always exist and cannot be deleted. Clients identify a cluster by the `uid` of `kube-system`. */
 const SYSTEM_NAMESPACES: ReadonlySet<string> = new Set([
@@ -32,8 +33,8 @@ export const namespaceNames = (state: State): readonly string[] => [
 ]
 
 /** Whether the namespace and its contents are being deleted. */
-export const isTerminating = ({ objects }: State, name: string): boolean =>
-  writtenIn(objects.get(namespaceKey(name))).metadata?.deletionTimestamp !== undefined
+export const isTerminating = (state: State, name: string): boolean =>
+  ROWS.read(state, name)?.metadata?.deletionTimestamp !== undefined
 
 /** The object for an implicit namespace, which no client has created. */
 const impliedObject = (state: State, name: string): KubernetesObject =>

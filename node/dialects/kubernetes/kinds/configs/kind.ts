@@ -50,7 +50,9 @@ export const rowOfObject = (object: KubernetesObject): ConfigRow => {
   return row
 }
 
-export const keptDocument = (row: ConfigRow): JsonMap => writtenIn(row) as JsonMap
+const ROWS = defineRows<JsonMap>(CONFIG_KIND.name)
+
+export const keptDocument = (row: ConfigRow): JsonMap => ROWS.documentOf(row) ?? {}
 
 export const configMapping = ({ operations, gateway }: KubernetesDeps, mapping: ConfigMapping): Kind => {
   const { config, fieldsOf, valuesOf, keep, ...kind } = mapping

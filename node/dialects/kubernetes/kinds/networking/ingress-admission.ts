@@ -18,9 +18,11 @@ import {
 } from '../../../../api/operations/services/site-admission.ts'
 import { checkSiteRules } from '../../../../api/operations/services/site-rules.ts'
 import { checkSiteSecrets } from '../../../../api/operations/tenancy/cluster-configs.ts'
-import { writtenIn } from '../../core/object.ts'
+import { defineRows } from '../../core/object.ts'
 import type { StoredKind } from '../../stored/stored-kind.ts'
 import { classOf, readIngressDocument } from './ingress.ts'
+
+const INGRESSES = defineRows<JsonMap>('ingresses')
 
 const HINT =
   'remove the setting; if your own controller enforces it, create its IngressClass first and name it in the Ingress'
@@ -38,7 +40,8 @@ export const admitIngress: NonNullable<StoredKind['admit']> = async (
     const stored = state.objects.get(owner)
     const served =
       stored?.spec.type === 'stored' && !hasOwnController(state, stored.spec.siteClass) ? stored.spec : null
-    const before = served && readIngressDocument(row.name, writtenIn(stored) as JsonMap, clusterAgeOf(state))
+    const before =
+      served && readIngressDocument(row.name, INGRESSES.documentOf(stored) ?? {}, clusterAgeOf(state))
     assertNoNewRejections(before, readIngressDocument(row.name, document, clusterAgeOf(state)), HINT)
     const hosts = findAddedHosts(served?.sites ?? [], row.sites ?? [])
     assertHostsAvailable(state, namespace, hosts)
@@ -46,9 +49,7 @@ export const admitIngress: NonNullable<StoredKind['admit']> = async (
   }
   const state = await readForWrite(deps, request)
   const hosts = check(state)
-  const oldSites = state.objects.has(owner)
-    ? readIngressDocument(row.name, writtenIn(state.objects.get(owner)) as JsonMap).sites
-    : []
+  const oldSites = readIngressDocument(row.name, INGRESSES.read(state, row.name) ?? {}).sites
   const { sites } = readIngressDocument(row.name, document)
   checkSiteSecrets(request.caller, row.name, sites, oldSites)
   if (!hasOwnController(state, classOf(document))) await checkSiteRules(oldSites, sites)

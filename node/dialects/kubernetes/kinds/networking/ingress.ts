@@ -129,8 +129,5 @@ export const addressesOfNodes = ({ nodes }: Pick<State, 'nodes'>): readonly stri
  * The default `status.loadBalancer`, which applies until a controller writes the status. It is empty if the class has
  * its own controller.
  */
-export const balancerOf = (document: JsonMap, state: State): JsonMap => {
-  return hasOwnController(state, classOf(document))
-    ? {}
-    : { ingress: addressesOfNodes(state).map(ip => ({ ip })) }
-}
+export const balancerOf = (document: JsonMap, state: State): JsonMap =>
+  hasOwnController(state, classOf(document)) ? {} : { ingress: addressesOfNodes(state).map(ip => ({ ip })) }

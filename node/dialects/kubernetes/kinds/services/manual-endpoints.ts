@@ -9,7 +9,7 @@ import {
   namespaceOf,
   type State,
 } from '../../../../../scheduler/index.ts'
-import { defineRows, type KubernetesObject, writtenIn } from '../../core/object.ts'
+import { defineRows, type KubernetesObject } from '../../core/object.ts'
 
 export const SERVICE_LABEL = 'kubernetes.io/service-name'
 
@@ -57,8 +57,10 @@ export const writtenEndpoints = (state: State, service: string): readonly Extern
     ({ spec }) => inNamespace(namespace, spec.labels?.[SERVICE_LABEL] ?? '') === service,
   )
   const own = ENDPOINTS_KIND.get(state, service)
-  for (const row of own === undefined ? slices : [own, ...slices].sort(compareObjects))
-    for (const endpoint of endpointsOfDocument(writtenIn(row) as KubernetesObject))
+  for (const row of own === undefined ? slices : [own, ...slices].sort(compareObjects)) {
+    const document = (row === own ? ENDPOINTS_KIND : SLICE_KIND).documentOf(row)
+    for (const endpoint of document ? endpointsOfDocument(document) : [])
       found.set(JSON.stringify(endpoint), endpoint)
+  }
   return [...found.values()]
 }

@@ -58,7 +58,7 @@ export const services = (deps: KubernetesDeps): Kind => {
   /** Updates a workload's implicit Service by changing the workload's spec. */
   const putIntoWorkload = async ({ request, document, lock }: WriteInput, row: ServiceRow): Promise<void> => {
     const { spec } = row.workload!
-    const { selector = {} } = document.spec as ServiceDocument
+    const { selector = {} } = specOf(document)
     const defaults = usualSelector(spec)
     if (Object.entries(defaults).some(([key, value]) => selector[key] !== value))
       throw forbidden(
@@ -66,7 +66,7 @@ export const services = (deps: KubernetesDeps): Kind => {
         document.metadata.name,
         `it belongs to the workload ${spec.name}, so its selector is ${Object.entries(defaults)[0]!.join('=')}; use another name for a Service of other pods`,
       )
-    const read = readService(document.spec as ServiceDocument, { former: row, opensOwnPorts: false })
+    const read = readService(specOf(document), { former: row, opensOwnPorts: false })
     const { type: _, selector: __, ...service } = read
     const input = { spec: { ...spec, service }, keepsCount: false, checkIndex: lock }
     await operations.workloads.apply.run(request, input)
@@ -99,7 +99,7 @@ export const services = (deps: KubernetesDeps): Kind => {
       await putIntoWorkload(input, former)
       return []
     }
-    const spec = document.spec as ServiceDocument
+    const spec = specOf(document)
     const put = (opensOwnPorts: boolean) =>
       operations.services.put.run(request, {
         name: inNamespace(namespace, name),
@@ -146,8 +146,7 @@ export const services = (deps: KubernetesDeps): Kind => {
         if (table === 'node' && (before?.state !== after?.state || before?.address !== after?.address))
           for (const row of allServices(state, null)) {
             const object = objectOf(state, row)
-            if ((object.spec as ServiceDocument).type === 'LoadBalancer')
-              yield { before: object, after: object }
+            if (specOf(object).type === 'LoadBalancer') yield { before: object, after: object }
           }
       }
     },
@@ -191,7 +190,7 @@ const objectOf = (state: State, row: ServiceRow): KubernetesObject => {
     metadata: withOutput(state, namedMetadata(written.metadata ?? {}, own), meta, NAMES.plural),
     spec: withChoices(spec as ServiceDocument, row) as Json,
   })
-  return { ...complete, status: { loadBalancer: balancerOf(state, complete.spec as ServiceDocument) } }
+  return { ...complete, status: { loadBalancer: balancerOf(state, specOf(complete)) } }
 }
 
 /** The load balancer status. If each node port equals its Service port, every node is an ingress point. */
