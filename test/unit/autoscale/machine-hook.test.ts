@@ -50,7 +50,7 @@ test('a webhook gets the call as JSON, and refuses by its status', async () => {
   await callHook({ type: 'webhook', url }, CALL)
   assert.equal(JSON.parse(body), CALL)
   status = 500
-  assert.is(await refusal({ type: 'webhook', url }), 'the webhook answers with the status 500')
+  assert.is(await refusal({ type: 'webhook', url }), 'the webhook responded with status 500')
   status = 302
   assert.match(await refusal({ type: 'webhook', url }), /did not respond/, 'it is not followed elsewhere')
 })
@@ -67,7 +67,7 @@ test('a command gets the same on its input, and no variables of the node', async
 
 test('a command refuses by its exit code, also when it does not read its input', async () => {
   assert.match(await refusal({ type: 'command', program: program('exit 3') }), /exit code 3/)
-  assert.match(await refusal({ type: 'command', program: join(folder, 'none') }), /does not start: ENOENT/)
+  assert.match(await refusal({ type: 'command', program: join(folder, 'none') }), /failed to start: ENOENT/)
 })
 
 test('a command that does not start leaves no timer behind', async () => {
