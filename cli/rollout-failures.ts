@@ -1,8 +1,8 @@
 /** The errors for a rollout whose pods do not become ready: the cause, the pods' last output, and what to try. */
 
 import { Failure } from '../node/diagnostics/errors.ts'
-import type { PodView, WorkloadView } from '../node/dialects/native/schema.ts'
-import type { UpdateView } from '../node/dialects/native/updates/schema.ts'
+import type { PodView, WorkloadView } from '../node/dialects/native/schema/api.ts'
+import type { UpdateView } from '../node/dialects/native/schema/updates.ts'
 import type { CommandContext } from './command.ts'
 import { ENDED, isUpToDate } from './output/pod-state.ts'
 

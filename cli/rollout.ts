@@ -4,7 +4,7 @@
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { Failure } from '../node/diagnostics/errors.ts'
-import type { PodView, WorkloadView } from '../node/dialects/native/schema.ts'
+import type { PodView, WorkloadView } from '../node/dialects/native/schema/api.ts'
 import { findDeployWarnings } from './apply/deploy-warnings.ts'
 import { nextRunText } from './batch/runs-text.ts'
 import type { CommandContext } from './command.ts'

@@ -4,7 +4,7 @@
  */
 import { nearest } from '../node/api/manifests/nearest.ts'
 import { Failure } from '../node/diagnostics/errors.ts'
-import type { PodView } from '../node/dialects/native/schema.ts'
+import type { PodView } from '../node/dialects/native/schema/api.ts'
 import {
   DEFAULT_NAMESPACE,
   inNamespace,

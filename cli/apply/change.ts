@@ -5,7 +5,7 @@
  */
 
 import { Failure } from '../../node/diagnostics/errors.ts'
-import type { WorkloadView } from '../../node/dialects/native/schema.ts'
+import type { WorkloadView } from '../../node/dialects/native/schema/api.ts'
 import type { Call, CommandContext } from '../command.ts'
 import { escapeLine } from '../output/escape.ts'
 import { isForPeople } from '../output/format.ts'

@@ -1,6 +1,6 @@
 /** Orphans: services that were removed from a Compose file. They keep serving until their replacements are ready. */
 import { setTimeout as pause } from 'node:timers/promises'
-import type { WorkloadView } from '../../node/dialects/native/schema.ts'
+import type { WorkloadView } from '../../node/dialects/native/schema/api.ts'
 import type { CommandContext } from '../command.ts'
 import { ENDED } from '../output/pod-state.ts'
 

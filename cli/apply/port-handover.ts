@@ -1,5 +1,5 @@
 /** Plans the handover of node ports from one workload to another within one `tutti apply`. Pure. */
-import type { WorkloadView } from '../../node/dialects/native/schema.ts'
+import type { WorkloadView } from '../../node/dialects/native/schema/api.ts'
 import { parseWorkload } from '../../node/dialects/native/workload-file.ts'
 import { openOnEveryNode } from '../run/publish.ts'
 import type { FileWorkload } from '../workload-yaml.ts'

@@ -2,7 +2,7 @@
  * Messages about batch templates: scheduled or parameterized workloads, which create runs and have no pods of their
  * own.
  */
-import type { WorkloadView } from '../../node/dialects/native/schema.ts'
+import type { WorkloadView } from '../../node/dialects/native/schema/api.ts'
 import type { CommandContext } from '../command.ts'
 import { age, day, hasSeconds } from '../output/time.ts'
 import { asTyped } from '../own-name.ts'

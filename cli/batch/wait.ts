@@ -1,7 +1,7 @@
 /** Waits for a batch to complete, shows its progress, and reports the result. */
 import { setTimeout as pause } from 'node:timers/promises'
 import { Failure } from '../../node/diagnostics/errors.ts'
-import type { PodView, WorkloadView } from '../../node/dialects/native/schema.ts'
+import type { PodView, WorkloadView } from '../../node/dialects/native/schema/api.ts'
 import type { CommandContext } from '../command.ts'
 import { errorText } from '../output/error.ts'
 import { escapeLine } from '../output/escape.ts'

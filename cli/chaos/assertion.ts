@@ -1,5 +1,5 @@
 /** An invariant that the user asserts for a workload during a chaos run, such as `web.healthy>=2`. */
-import type { WorkloadView } from '../../node/dialects/native/schema.ts'
+import type { WorkloadView } from '../../node/dialects/native/schema/api.ts'
 import { usage } from '../command.ts'
 
 export type Assertion = {

@@ -1,5 +1,5 @@
 /** The fault schedule of a chaos run. The same seed gives the same schedule. */
-import type { FaultName, FaultRequest } from '../../node/dialects/native/chaos/schema.ts'
+import type { FaultName, FaultRequest } from '../../node/dialects/native/schema/chaos.ts'
 import { pick, type Random } from './random.ts'
 
 export type Planned = {

@@ -1,5 +1,5 @@
 /** Finds the TCP address of the API for other programs, such as kubectl, Prometheus and browsers. */
-import type { NodeView } from '../../node/dialects/native/schema.ts'
+import type { NodeView } from '../../node/dialects/native/schema/api.ts'
 import { type CommandContext, usage } from '../command.ts'
 import { type Address, parseAddress } from './http.ts'
 

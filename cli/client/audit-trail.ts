@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto'
 import { Failure } from '../../node/diagnostics/errors.ts'
-import type { AuditLine } from '../../node/dialects/native/schema-access.ts'
+import type { AuditLine } from '../../node/dialects/native/schema/access.ts'
 import type { AuditRecord, TrailName } from '../../scheduler/index.ts'
 
 export type AuditItem = AuditRecord & { readonly trail: TrailName; readonly hash: string }

@@ -6,11 +6,14 @@
  */
 import type { IncomingMessage } from 'node:http'
 import type { Duplex, Readable } from 'node:stream'
-import type { FaultRequest } from '../../node/dialects/native/chaos/schema.ts'
-import type { ImageView } from '../../node/dialects/native/images/schema.ts'
-import type { MachinesRequest, MachinesView } from '../../node/dialects/native/machines/schema.ts'
-import type { NameView } from '../../node/dialects/native/names/schema.ts'
-import type { RunRequest, RunResult, RunView } from '../../node/dialects/native/schedules/schema.ts'
+import type {
+  AuditLine,
+  LoginLink,
+  TokenCreated,
+  TokenRequest,
+  TokenView,
+  WhoamiView,
+} from '../../node/dialects/native/schema/access.ts'
 import type {
   ActorView,
   ApplyRequest,
@@ -30,25 +33,22 @@ import type {
   VolumeView,
   WorkloadView,
   WriteResult,
-} from '../../node/dialects/native/schema.ts'
-import type {
-  AuditLine,
-  LoginLink,
-  TokenCreated,
-  TokenRequest,
-  TokenView,
-  WhoamiView,
-} from '../../node/dialects/native/schema-access.ts'
+} from '../../node/dialects/native/schema/api.ts'
+import type { FaultRequest } from '../../node/dialects/native/schema/chaos.ts'
 import type {
   ConfigRequest,
   ConfigView,
   RecoveryKeyCreated,
-} from '../../node/dialects/native/schema-configs.ts'
+} from '../../node/dialects/native/schema/configs.ts'
+import type { ImageView } from '../../node/dialects/native/schema/images.ts'
+import type { MachinesRequest, MachinesView } from '../../node/dialects/native/schema/machines.ts'
+import type { NameView } from '../../node/dialects/native/schema/names.ts'
+import type { RunRequest, RunResult, RunView } from '../../node/dialects/native/schema/schedules.ts'
 import type {
   ServiceRequest,
   ServiceTargetView,
   ServiceView,
-} from '../../node/dialects/native/services/schema.ts'
+} from '../../node/dialects/native/schema/services.ts'
 import type {
   AttachRequest,
   DebugRequest,
@@ -57,11 +57,11 @@ import type {
   ForwardRequest,
   ForwardView,
   OneOffRequest,
-} from '../../node/dialects/native/sessions/schema.ts'
-import type { ShareRequest, ShareView } from '../../node/dialects/native/shares/schema.ts'
-import type { SiteShareRequest, SiteView } from '../../node/dialects/native/sites/schema.ts'
-import type { ContainerStatsView, NodeStatsView } from '../../node/dialects/native/stats/schema.ts'
-import type { HistoryView, RolloutRequest } from '../../node/dialects/native/updates/schema.ts'
+} from '../../node/dialects/native/schema/sessions.ts'
+import type { ShareRequest, ShareView } from '../../node/dialects/native/schema/shares.ts'
+import type { SiteShareRequest, SiteView } from '../../node/dialects/native/schema/sites.ts'
+import type { ContainerStatsView, NodeStatsView } from '../../node/dialects/native/schema/stats.ts'
+import type { HistoryView, RolloutRequest } from '../../node/dialects/native/schema/updates.ts'
 import type { HttpRequest } from './http.ts'
 import { type ClientOptions, type Query, Requester, searchOf } from './requester.ts'
 

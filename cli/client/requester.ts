@@ -6,8 +6,8 @@ import { randomUUID } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { Failure } from '../../node/diagnostics/errors.ts'
-import type { ListMeta } from '../../node/dialects/native/schema.ts'
-import { SESSION_PROTOCOL } from '../../node/dialects/native/sessions/schema.ts'
+import type { ListMeta } from '../../node/dialects/native/schema/api.ts'
+import { SESSION_PROTOCOL } from '../../node/dialects/native/schema/sessions.ts'
 import type { HttpRequest, Target } from './http.ts'
 
 export type Query = Readonly<Record<string, string | number | boolean | readonly string[] | null | undefined>>

@@ -1,5 +1,5 @@
 /** `tutti actors`: shows the supervision tree of the actors in a node's daemon. */
-import type { ActorView } from '../../node/dialects/native/schema.ts'
+import type { ActorView } from '../../node/dialects/native/schema/api.ts'
 import type { Command } from '../command.ts'
 import { type Column, print } from '../output/list.ts'
 

@@ -2,7 +2,7 @@
  * `tutti apply`: creates or updates workloads from workload files, Compose files or systemd units. All files are
  * validated before anything is written.
  */
-import type { ApplyRequest } from '../../node/dialects/native/schema.ts'
+import type { ApplyRequest } from '../../node/dialects/native/schema/api.ts'
 import { precheck } from '../apply/precheck.ts'
 import { type Command, type CommandContext, option } from '../command.ts'
 import { DEPLOY_TIMEOUT_MS, DETACH_OPTION, report, reportAndWait, type Written } from '../output/report.ts'

@@ -2,7 +2,7 @@
  * Commands that apply one change to each named object in turn, such as `tutti pause web db`. The keys are the command
  * names in `verbs.ts`.
  */
-import type { WriteResult } from '../../node/dialects/native/schema.ts'
+import type { WriteResult } from '../../node/dialects/native/schema/api.ts'
 import type { RolloutAction } from '../../scheduler/index.ts'
 import type { Client } from '../client/client.ts'
 import { type ArgumentSpec, type Command, type Flags, type OptionSpec, option } from '../command.ts'

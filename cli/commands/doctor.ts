@@ -1,7 +1,7 @@
 /** `tutti doctor`: checks the connection to a node, and runs the node's diagnostics. */
 
 import { Failure } from '../../node/diagnostics/errors.ts'
-import type { DoctorView } from '../../node/dialects/native/schema.ts'
+import type { DoctorView } from '../../node/dialects/native/schema/api.ts'
 import type { Command, CommandContext } from '../command.ts'
 import { type Column, print } from '../output/list.ts'
 import { asTyped } from '../own-name.ts'

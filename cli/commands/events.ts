@@ -1,5 +1,5 @@
 /** `tutti events`: lists cluster events, each with the index of the log entry that caused it. */
-import type { EventView } from '../../node/dialects/native/schema.ts'
+import type { EventView } from '../../node/dialects/native/schema/api.ts'
 import { type Command, option } from '../command.ts'
 import type { Format } from '../output/format.ts'
 import { type Column, print } from '../output/list.ts'

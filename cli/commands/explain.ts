@@ -1,7 +1,7 @@
 /** `tutti explain`: explains the state and placement of a pod, workload or node, or the meaning of an error code. */
 import { nearest } from '../../node/api/manifests/nearest.ts'
 import { ERRORS, type ErrorCode } from '../../node/diagnostics/errors.ts'
-import type { ExplainView, PodView } from '../../node/dialects/native/schema.ts'
+import type { ExplainView, PodView } from '../../node/dialects/native/schema/api.ts'
 import { argument, type Command, type CommandContext, usage } from '../command.ts'
 import { errorCodes, meaningOf } from '../output/codes.ts'
 import { escapeLine, escapeLog, escapeText } from '../output/escape.ts'

@@ -1,5 +1,5 @@
 /** `tutti images`: lists the images of all nodes, and the workloads that use them. */
-import type { ImageView } from '../../node/dialects/native/images/schema.ts'
+import type { ImageView } from '../../node/dialects/native/schema/images.ts'
 import { argument, type Command } from '../command.ts'
 import { type Column, listCommand } from '../output/list.ts'
 import { age, bytes } from '../output/time.ts'

@@ -1,5 +1,5 @@
 /** `tutti logs`: prints the output of pods, merged by timestamp. Each line is prefixed with its pod and node. */
-import type { LogView } from '../../node/dialects/native/schema.ts'
+import type { LogView } from '../../node/dialects/native/schema/api.ts'
 import { pointToRuns } from '../batch/runs-text.ts'
 import { argument, type Command, type CommandContext, type Flags, option, usage } from '../command.ts'
 import { escapeJson, escapeLine, escapeLog } from '../output/escape.ts'

@@ -1,5 +1,5 @@
 /** `tutti ps`: lists pods with their node, state and health. */
-import type { PodView } from '../../node/dialects/native/schema.ts'
+import type { PodView } from '../../node/dialects/native/schema/api.ts'
 import { formatHostPort } from '../../node/transport/host-port.ts'
 import type { PodPort } from '../../scheduler/index.ts'
 import { pointToRuns } from '../batch/runs-text.ts'

@@ -1,5 +1,5 @@
 /** `tutti raft`: shows a node's Raft state and, on the leader, the replication lag of each follower. */
-import type { RaftView } from '../../node/dialects/native/schema.ts'
+import type { RaftView } from '../../node/dialects/native/schema/api.ts'
 import type { Command } from '../command.ts'
 import { type Column, print } from '../output/list.ts'
 import { table } from '../output/table.ts'

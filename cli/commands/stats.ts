@@ -1,5 +1,5 @@
 /** `tutti stats`: shows the resource usage of containers, once or live. */
-import type { ContainerStatsView } from '../../node/dialects/native/stats/schema.ts'
+import type { ContainerStatsView } from '../../node/dialects/native/schema/stats.ts'
 import { argument, type Command, type CommandContext, option } from '../command.ts'
 import { print } from '../output/list.ts'
 import { watchScreen } from '../output/live.ts'

@@ -1,5 +1,5 @@
 /** `tutti status`: a summary of the cluster, as the connected node sees it. */
-import type { StatusView, WorkloadView } from '../../node/dialects/native/schema.ts'
+import type { StatusView, WorkloadView } from '../../node/dialects/native/schema/api.ts'
 import type { Command } from '../command.ts'
 import { escapeLine } from '../output/escape.ts'
 import { printOne } from '../output/list.ts'

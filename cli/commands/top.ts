@@ -1,6 +1,6 @@
 /** `tutti top`: shows nodes and pods sorted by resource usage, refreshed every second. */
-import type { WorkloadView } from '../../node/dialects/native/schema.ts'
-import type { ContainerStatsView, NodeStatsView } from '../../node/dialects/native/stats/schema.ts'
+import type { WorkloadView } from '../../node/dialects/native/schema/api.ts'
+import type { ContainerStatsView, NodeStatsView } from '../../node/dialects/native/schema/stats.ts'
 import { type Command, option } from '../command.ts'
 import { type Column, print } from '../output/list.ts'
 import { watchScreen } from '../output/live.ts'

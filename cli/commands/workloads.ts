@@ -1,5 +1,5 @@
 /** `tutti workloads`: lists workloads with their desired and actual state. */
-import type { WorkloadView } from '../../node/dialects/native/schema.ts'
+import type { WorkloadView } from '../../node/dialects/native/schema/api.ts'
 import { inTime, lastRunText } from '../batch/runs-text.ts'
 import { argument } from '../command.ts'
 import { type Column, listCommand } from '../output/list.ts'

@@ -4,7 +4,7 @@
  * replaces bind mounts of local paths with configs and volumes, place.ts adds node constraints, and builds.ts builds
  * the images. Configs and workloads are written only after all stages have succeeded.
  */
-import type { WorkloadView } from '../../node/dialects/native/schema.ts'
+import type { WorkloadView } from '../../node/dialects/native/schema/api.ts'
 import type { Call, CommandContext } from '../command.ts'
 import { escapeLine } from '../output/escape.ts'
 import type { Written } from '../output/report.ts'

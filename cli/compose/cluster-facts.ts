@@ -2,7 +2,7 @@
  * Fetches the cluster state that is needed to apply a Compose project. A namespace-scoped token sees less of it, but
  * can still deploy.
  */
-import type { NodeView } from '../../node/dialects/native/schema.ts'
+import type { NodeView } from '../../node/dialects/native/schema/api.ts'
 import { isLoopback, type WorkloadSpec } from '../../scheduler/index.ts'
 import { parseAddress } from '../client/http.ts'
 import type { CommandContext } from '../command.ts'

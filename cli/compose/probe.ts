@@ -4,7 +4,7 @@
  */
 
 import { hasCode } from '../../node/diagnostics/errors.ts'
-import type { WriteResult } from '../../node/dialects/native/schema.ts'
+import type { WriteResult } from '../../node/dialects/native/schema/api.ts'
 import type { Client } from '../client/client.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
 import { type FormWorkload, mountsIn } from './workload-form.ts'

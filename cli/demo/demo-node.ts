@@ -4,7 +4,7 @@ import { closeSync, openSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Failure } from '../../node/diagnostics/errors.ts'
-import type { StatusView } from '../../node/dialects/native/schema.ts'
+import type { StatusView } from '../../node/dialects/native/schema/api.ts'
 import { socketPath } from '../../node/files/paths.ts'
 import { Client } from '../client/client.ts'
 

@@ -1,5 +1,5 @@
 /** Renders a list in each output format: tables for users, and JSON, JSON Lines, YAML or names for programs. */
-import type { API_VERSION } from '../../node/dialects/native/schema.ts'
+import type { API_VERSION } from '../../node/dialects/native/schema/api.ts'
 import { escapeJson, escapeLine } from './escape.ts'
 import type { Style } from './style.ts'
 import { type Column, table } from './table.ts'

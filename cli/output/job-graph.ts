@@ -1,5 +1,5 @@
 /** The dependency graph of scheduled batches, for the CLI and the dashboard. Pure. */
-import type { WorkloadView } from '../../node/dialects/native/schema.ts'
+import type { WorkloadView } from '../../node/dialects/native/schema/api.ts'
 import { inNamespace, namespaceOf } from '../../scheduler/names/namespace.ts'
 
 export type Job = {

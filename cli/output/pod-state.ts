@@ -1,5 +1,5 @@
 /** The one-word state and health of a pod, for display. */
-import type { PodView, WorkloadView } from '../../node/dialects/native/schema.ts'
+import type { PodView, WorkloadView } from '../../node/dialects/native/schema/api.ts'
 
 export const ENDED: ReadonlySet<string> = new Set(['stopped', 'lost', 'succeeded', 'failed'])
 

@@ -2,7 +2,7 @@
  * Rollout progress on stderr, one line per pod. A terminal redraws the lines in place; other outputs get a line per
  * change.
  */
-import type { PodView, WorkloadView } from '../../node/dialects/native/schema.ts'
+import type { PodView, WorkloadView } from '../../node/dialects/native/schema/api.ts'
 import { escapeLine } from './escape.ts'
 import { ENDED, isUpToDate, podHealth, podState } from './pod-state.ts'
 import { toneOf } from './state-tone.ts'

@@ -1,5 +1,5 @@
 /** Reports the results of writes: on stderr in the table formats, and on stdout in the machine-readable formats. */
-import type { WriteResult } from '../../node/dialects/native/schema.ts'
+import type { WriteResult } from '../../node/dialects/native/schema/api.ts'
 import { FINISH_MS_MAX } from '../../scheduler/index.ts'
 import { type Call, type CommandContext, type OptionSpec, option } from '../command.ts'
 import { waitForRollout } from '../rollout.ts'

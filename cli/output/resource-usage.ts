@@ -1,5 +1,5 @@
 /** The table columns for the resource usage of nodes and containers. */
-import type { ContainerStatsView, NodeStatsView } from '../../node/dialects/native/stats/schema.ts'
+import type { ContainerStatsView, NodeStatsView } from '../../node/dialects/native/schema/stats.ts'
 import type { Column } from './table.ts'
 import { bytes } from './time.ts'
 

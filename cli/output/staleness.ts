@@ -1,5 +1,5 @@
 /** Warns once that data may be stale. A node without quorum still serves reads, and reports the age of its data. */
-import type { ListMeta } from '../../node/dialects/native/schema.ts'
+import type { ListMeta } from '../../node/dialects/native/schema/api.ts'
 import { escapeLine } from './escape.ts'
 import type { Style } from './style.ts'
 import { age, clock } from './time.ts'

@@ -1,5 +1,5 @@
 /** Short descriptions of the progress of a batch or an update, for lists. `tutti explain` gives the details. */
-import type { WorkloadView } from '../../node/dialects/native/schema.ts'
+import type { WorkloadView } from '../../node/dialects/native/schema/api.ts'
 
 /** Describes a batch or update that is in progress or has failed. Null if there is none. */
 export const progressText = (workload: WorkloadView): string | null => {

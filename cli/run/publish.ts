@@ -1,6 +1,6 @@
 /** Ports of `tutti run` and of compose files, which are open on every node. */
 import { parsePort } from '../../node/api/manifests/quantities.ts'
-import type { ApplyRequest, WriteResult } from '../../node/dialects/native/schema.ts'
+import type { ApplyRequest, WriteResult } from '../../node/dialects/native/schema/api.ts'
 import type { CommandContext } from '../command.ts'
 
 /** A port as it stands in a file. */

@@ -4,7 +4,7 @@
  */
 import type { Socket } from 'node:net'
 import type { Duplex, Writable } from 'node:stream'
-import { decodeFrames, encodeFrame } from '../../node/dialects/native/sessions/frames.ts'
+import { decodeFrames, encodeFrame } from '../../node/dialects/native/schema/frames.ts'
 import { FRAME_BYTES_MAX } from '../../node/runtime/session.ts'
 
 /**

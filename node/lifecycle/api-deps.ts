@@ -1,7 +1,7 @@
 /** Builds the API server's dependencies from the components of a running node. */
 import { randomUUID } from 'node:crypto'
 import type { NodeRegistration } from '../../scheduler/index.ts'
-import { registryConfigsOf } from '../agent/assignments/registry-configs.ts'
+import { readRegistryConfigs } from '../agent/assignments/registry-configs.ts'
 import { createLogsOf } from '../agent/logs.ts'
 import { isPortRefused } from '../agent/prober/prober.ts'
 import { createLocalSessions } from '../agent/sessions.ts'
@@ -79,7 +79,7 @@ const buildDeps = ({ dataDirectory }: NodeConfig, parts: ApiParts): ApiDeps => {
           findDigests: createFindDigests({
             images: runtime.images,
             registryConfigs: (workload, container) =>
-              registryConfigsOf(workload, container, { state, configs: node.vault }),
+              readRegistryConfigs(workload, container, { state, configs: node.vault }),
             clock,
           }),
         }),

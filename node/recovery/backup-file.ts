@@ -7,7 +7,7 @@ import { crc32 } from 'node:zlib'
 import { digestOf, type State } from '../../scheduler/index.ts'
 import { decodeState } from '../consensus/store.ts'
 import { Failure, messageOf } from '../diagnostics/errors.ts'
-import type { BackupHead } from '../dialects/native/schema.ts'
+import type { BackupHead } from '../dialects/native/schema/api.ts'
 
 export type BackupHeader = Omit<BackupHead, 'type'>
 

@@ -5,7 +5,7 @@
 import { digestOf } from '../../scheduler/index.ts'
 import { decodeState } from '../consensus/store.ts'
 import { Failure } from '../diagnostics/errors.ts'
-import type { BackupHead, BackupLine, ErrorBody, Readmission } from '../dialects/native/schema.ts'
+import type { BackupHead, BackupLine, ErrorBody, Readmission } from '../dialects/native/schema/api.ts'
 import { ownRequest, replyText } from '../peers/forwarding.ts'
 import type { PeerApi } from '../peers/peer-api.ts'
 

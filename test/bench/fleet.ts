@@ -1,5 +1,5 @@
 /** Many real nodes on this machine at once, and when all of them have become one cluster. */
-import type { RaftView } from '../../node/dialects/native/schema.ts'
+import type { RaftView } from '../../node/dialects/native/schema/api.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
 import { pause } from './contender.ts'
 

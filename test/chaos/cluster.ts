@@ -7,7 +7,7 @@ import type {
   PodView,
   RaftView,
   StatusView,
-} from '../../node/dialects/native/schema.ts'
+} from '../../node/dialects/native/schema/api.ts'
 import { socketPath } from '../../node/files/paths.ts'
 import { until } from '../harness/run-command.ts'
 import type { Host, HostOptions } from './host.ts'

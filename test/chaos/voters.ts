@@ -1,6 +1,6 @@
 /** Real nodes on loopback whose voters are watched: who votes, how often that changed, whether writes are accepted. */
 import { type DemoNode, pause } from '../../cli/demo/demo-node.ts'
-import type { RaftView } from '../../node/dialects/native/schema.ts'
+import type { RaftView } from '../../node/dialects/native/schema/api.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
 
 const READY_WITHIN_MS = 30_000

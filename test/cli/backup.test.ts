@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { DemoNode } from '../../cli/demo/demo-node.ts'
-import type { PodView } from '../../node/dialects/native/schema.ts'
+import type { PodView } from '../../node/dialects/native/schema/api.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
 import { until } from '../harness/run-command.ts'
 

@@ -1,7 +1,7 @@
 /** Verbs that read, against a fake node: formats, streams, filters, hostile names. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { NodeView } from '../../node/dialects/native/schema.ts'
+import type { NodeView } from '../../node/dialects/native/schema/api.ts'
 import { FakeApi } from '../harness/api/fake-api.ts'
 import { event, pod, workload } from '../harness/fake-cluster.ts'
 import { FakeTerminal, tutti } from '../harness/fake-terminal.ts'

@@ -4,7 +4,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../cli/demo/demo-node.ts'
 import { findLockHolder } from '../../node/data-directory/lock.ts'
-import type { PodView, RecoveryView } from '../../node/dialects/native/schema.ts'
+import type { PodView, RecoveryView } from '../../node/dialects/native/schema/api.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
 import { until } from '../harness/run-command.ts'
 

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { ShareView } from '../../node/dialects/native/shares/schema.ts'
+import type { ShareView } from '../../node/dialects/native/schema/shares.ts'
 import { closeAll, house } from '../harness/api/house.ts'
 import { spec } from '../harness/api/world.ts'
 import { type Told, tutti } from '../harness/fake-terminal.ts'

@@ -1,7 +1,7 @@
 /** What containers and nodes use: tables, JSON, and the live view in a real terminal. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { ContainerStatsView } from '../../node/dialects/native/stats/schema.ts'
+import type { ContainerStatsView } from '../../node/dialects/native/schema/stats.ts'
 import { FakeApi } from '../harness/api/fake-api.ts'
 import { tutti } from '../harness/fake-terminal.ts'
 import { LAUNCHER } from '../harness/program/launcher.ts'

@@ -2,7 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { isDangerous } from '../../cli/output/escape.ts'
-import type { LoginLink } from '../../node/dialects/native/schema-access.ts'
+import type { LoginLink } from '../../node/dialects/native/schema/access.ts'
 import { ask } from '../harness/api/client.ts'
 import { closeAll, house } from '../harness/api/house.ts'
 import { AT_MS, spec } from '../harness/api/world.ts'

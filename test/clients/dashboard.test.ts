@@ -1,7 +1,7 @@
 /** The dashboard in a real browser, as a person uses it: by the names of things, on a cluster that breaks meanwhile. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { LoginLink } from '../../node/dialects/native/schema-access.ts'
+import type { LoginLink } from '../../node/dialects/native/schema/access.ts'
 import { openBrowser, type TestBrowser, type Visit } from '../harness/browser/browser.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
 import { until } from '../harness/run-command.ts'

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../cli/demo/demo-node.ts'
-import type { PodView } from '../../node/dialects/native/schema.ts'
+import type { PodView } from '../../node/dialects/native/schema/api.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
 import { until } from '../harness/run-command.ts'
 

@@ -1,7 +1,7 @@
 /** Which images the log names after a write, whatever the registries do meanwhile. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { WriteResult } from '../../node/dialects/native/schema.ts'
+import type { WriteResult } from '../../node/dialects/native/schema/api.ts'
 import type { FindDigests } from '../../node/images/names.ts'
 import { createPeerApi } from '../../node/peers/peer-api.ts'
 import type { Workload } from '../../scheduler/index.ts'

@@ -1,6 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { EventView, WriteResult } from '../../node/dialects/native/schema.ts'
+import type { EventView, WriteResult } from '../../node/dialects/native/schema/api.ts'
 import { ask, follow } from '../harness/api/client.ts'
 import { bearer, closeAll, house, post, webFile } from '../harness/api/house.ts'
 import { spec } from '../harness/api/world.ts'

@@ -1,7 +1,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { STREAMS_MAX, STREAMS_PER_IP_MAX } from '../../node/api/http/exchange.ts'
-import type { EventView, LogView } from '../../node/dialects/native/schema.ts'
+import type { EventView, LogView } from '../../node/dialects/native/schema/api.ts'
 import { ask, follow } from '../harness/api/client.ts'
 import { bearer, closeAll, house } from '../harness/api/house.ts'
 import { AT_MS, spec } from '../harness/api/world.ts'

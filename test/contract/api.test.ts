@@ -10,7 +10,7 @@ import type {
   PodView,
   StatusView,
   WorkloadView,
-} from '../../node/dialects/native/schema.ts'
+} from '../../node/dialects/native/schema/api.ts'
 import { ask, raw } from '../harness/api/client.ts'
 import { closeAll, house, post, ROUTES, webFile } from '../harness/api/house.ts'
 import { PRIVATE_KEY, spec } from '../harness/api/world.ts'

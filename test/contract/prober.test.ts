@@ -162,8 +162,8 @@ story('a command is judged by its exit code, and its words are quoted', async ()
   })
   const late = await prober.probe(exec(['hang']), target(1))
   assert.match(late.text, /did not end within 500 ms/)
-  assert.is(late.isUnasked, undefined)
-  assert.is((await prober.probe(exec(['away']), target(1))).isUnasked, true)
+  assert.is(late.isSkipped, undefined)
+  assert.is((await prober.probe(exec(['away']), target(1))).isSkipped, true)
 })
 
 story('behind a proxy, a connection counts when it lasts or brings something', async ({ servers }) => {

@@ -1,4 +1,6 @@
 /** A cluster of three nodes with one workload, as views of the native API. */
+
+import type { WhoamiView } from '../../node/dialects/native/schema/access.ts'
 import type {
   ActorView,
   EventView,
@@ -9,8 +11,7 @@ import type {
   RaftView,
   StatusView,
   WorkloadView,
-} from '../../node/dialects/native/schema.ts'
-import type { WhoamiView } from '../../node/dialects/native/schema-access.ts'
+} from '../../node/dialects/native/schema/api.ts'
 
 export const TOKEN = 'tutti1_b7k_9f2c41d0_q8zx'
 const NAMES = ['ash', 'birch', 'cedar'] as const

@@ -2,7 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../cli/demo/demo-node.ts'
-import type { PodView } from '../../node/dialects/native/schema.ts'
+import type { PodView } from '../../node/dialects/native/schema/api.ts'
 import { PROTOCOL } from '../../scheduler/index.ts'
 import { until } from '../harness/run-command.ts'
 import { Ledger } from './ledger.ts'

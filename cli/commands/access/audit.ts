@@ -1,7 +1,7 @@
 /** `tutti audit`: lists changes and denied requests. Each record is verified against the hash chain as it is read. */
 
 import { Failure } from '../../../node/diagnostics/errors.ts'
-import type { AuditLine } from '../../../node/dialects/native/schema-access.ts'
+import type { AuditLine } from '../../../node/dialects/native/schema/access.ts'
 import type { TrailName } from '../../../scheduler/index.ts'
 import { type AuditItem, type Follower, followTrails } from '../../client/audit-trail.ts'
 import { type Command, type CommandContext, option, usage } from '../../command.ts'

@@ -1,5 +1,5 @@
 /** `tutti token create`: creates a token, and prints the command that uses it. The secret is shown only once. */
-import type { TokenCreated } from '../../../node/dialects/native/schema-access.ts'
+import type { TokenCreated } from '../../../node/dialects/native/schema/access.ts'
 import type { Grant } from '../../../scheduler/index.ts'
 import { type Command, type CommandContext, type Flags, option, usage } from '../../command.ts'
 import { escapeLine } from '../../output/escape.ts'

@@ -1,5 +1,5 @@
 /** `tutti token ls`: lists tokens. Their secrets are not shown, because no node stores them. */
-import type { TokenView } from '../../../node/dialects/native/schema-access.ts'
+import type { TokenView } from '../../../node/dialects/native/schema/access.ts'
 import type { Command } from '../../command.ts'
 import { type Column, print } from '../../output/list.ts'
 

@@ -1,5 +1,5 @@
 /** `tutti chaos break`: injects one fault into one node. */
-import { FAULTS, type FaultName } from '../../../node/dialects/native/chaos/schema.ts'
+import { FAULTS, type FaultName } from '../../../node/dialects/native/schema/chaos.ts'
 import { pick } from '../../chaos/random.ts'
 import { argument, type Call, type Command, type CommandContext, option, usage } from '../../command.ts'
 import { nodeName } from '../../target.ts'

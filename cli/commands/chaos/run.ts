@@ -4,8 +4,8 @@
  */
 import { writeFileSync } from 'node:fs'
 import { Failure, messageOf } from '../../../node/diagnostics/errors.ts'
-import { FAULTS, type FaultName } from '../../../node/dialects/native/chaos/schema.ts'
-import type { StatusView } from '../../../node/dialects/native/schema.ts'
+import type { StatusView } from '../../../node/dialects/native/schema/api.ts'
+import { FAULTS, type FaultName } from '../../../node/dialects/native/schema/chaos.ts'
 import { parseAssertion } from '../../chaos/assertion.ts'
 import { Checker, type Verdict } from '../../chaos/checker.ts'
 import { connectAll, firstResponse, type NodeClient } from '../../chaos/node-clients.ts'

@@ -1,5 +1,5 @@
 /** `tutti config history` and `tutti secret history`: list the versions that `set --from-version` can restore. */
-import type { ConfigVersionView } from '../../../node/dialects/native/schema-configs.ts'
+import type { ConfigVersionView } from '../../../node/dialects/native/schema/configs.ts'
 import { argument, type Command } from '../../command.ts'
 import { type Column, print } from '../../output/list.ts'
 import type { Kind } from './values.ts'

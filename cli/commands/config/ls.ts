@@ -1,5 +1,5 @@
 /** `tutti config ls` and `tutti secret ls`: list configs or secrets with their keys and the workloads that use them. */
-import type { ConfigView } from '../../../node/dialects/native/schema-configs.ts'
+import type { ConfigView } from '../../../node/dialects/native/schema/configs.ts'
 import type { Command } from '../../command.ts'
 import { type Column, listCommand } from '../../output/list.ts'
 import type { Kind } from './values.ts'

@@ -4,7 +4,7 @@
  */
 import { isUtf8 } from 'node:buffer'
 import { Failure } from '../../../node/diagnostics/errors.ts'
-import type { ConfigView } from '../../../node/dialects/native/schema-configs.ts'
+import type { ConfigView } from '../../../node/dialects/native/schema/configs.ts'
 import { argument, type Command, type CommandContext, option } from '../../command.ts'
 import { escapeLine, escapeText } from '../../output/escape.ts'
 import { printOne } from '../../output/list.ts'

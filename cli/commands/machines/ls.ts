@@ -2,7 +2,7 @@
  * `tutti machines`: shows the state of the cluster autoscaler: its settings, its requests and their reasons, and idle
  * machines.
  */
-import type { MachinesView } from '../../../node/dialects/native/machines/schema.ts'
+import type { MachinesView } from '../../../node/dialects/native/schema/machines.ts'
 import type { Command } from '../../command.ts'
 import { escapeLine } from '../../output/escape.ts'
 import { printOne } from '../../output/list.ts'

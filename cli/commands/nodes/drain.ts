@@ -1,6 +1,6 @@
 /** `tutti drain`: marks nodes as unschedulable, and moves their pods to other nodes. */
 import { setTimeout as pause } from 'node:timers/promises'
-import type { NodeView, PodView } from '../../../node/dialects/native/schema.ts'
+import type { NodeView, PodView } from '../../../node/dialects/native/schema/api.ts'
 import { argument, type Command, type CommandContext, option } from '../../command.ts'
 import { escapeLine } from '../../output/escape.ts'
 import { ENDED, podHealth } from '../../output/pod-state.ts'

@@ -1,5 +1,5 @@
 /** `tutti members`: shows gossip membership, which nodes are Raft voters and why, and how many voters may fail. */
-import type { MemberView, StatusView } from '../../../node/dialects/native/schema.ts'
+import type { MemberView, StatusView } from '../../../node/dialects/native/schema/api.ts'
 import type { Command, CommandContext } from '../../command.ts'
 import { escapeLine } from '../../output/escape.ts'
 import { type Column, print } from '../../output/list.ts'

@@ -1,5 +1,5 @@
 /** `tutti nodes`: lists the nodes of the cluster. */
-import type { NodeView } from '../../../node/dialects/native/schema.ts'
+import type { NodeView } from '../../../node/dialects/native/schema/api.ts'
 import { argument } from '../../command.ts'
 import { type Column, listCommand } from '../../output/list.ts'
 import { bytes, cores, elapsed } from '../../output/time.ts'

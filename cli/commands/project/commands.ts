@@ -1,7 +1,7 @@
 /** `tutti stop`, `tutti restart` and `tutti rm`, which accept workloads and whole projects. */
 
 import { Failure, hasCode } from '../../../node/diagnostics/errors.ts'
-import type { WorkloadView } from '../../../node/dialects/native/schema.ts'
+import type { WorkloadView } from '../../../node/dialects/native/schema/api.ts'
 import { isNamespace } from '../../../scheduler/names/namespace.ts'
 import { type Call, type Command, type CommandContext, option } from '../../command.ts'
 import { confirm } from '../../confirm.ts'

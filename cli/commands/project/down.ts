@@ -1,7 +1,7 @@
 /** `tutti down`: removes the workloads and configs of a Compose project. Volumes and secrets are retained. */
 
 import { hasCode } from '../../../node/diagnostics/errors.ts'
-import type { WorkloadView } from '../../../node/dialects/native/schema.ts'
+import type { WorkloadView } from '../../../node/dialects/native/schema/api.ts'
 import { isNamespace, isOneOff, namespaceOf } from '../../../scheduler/index.ts'
 import { argument, type Call, type Command, type CommandContext, option, usage } from '../../command.ts'
 import { escapeLine } from '../../output/escape.ts'

@@ -1,7 +1,7 @@
 /** Stops, restarts or removes the workloads of a project in the order of their dependencies. */
 import { setTimeout as pause } from 'node:timers/promises'
 import { hasCode } from '../../../node/diagnostics/errors.ts'
-import type { WorkloadView } from '../../../node/dialects/native/schema.ts'
+import type { WorkloadView } from '../../../node/dialects/native/schema/api.ts'
 import { inNamespace, isOneOff, namespaceOf, STOP_GRACE_MS } from '../../../scheduler/index.ts'
 import type { Call, CommandContext } from '../../command.ts'
 import { escapeLine } from '../../output/escape.ts'

@@ -1,7 +1,7 @@
 /** `tutti backup`: writes the whole cluster state to one file, readable only by its owner. */
 import { dirname, resolve } from 'node:path'
 import { Failure } from '../../../node/diagnostics/errors.ts'
-import type { BackupHead, BackupLine } from '../../../node/dialects/native/schema.ts'
+import type { BackupHead, BackupLine } from '../../../node/dialects/native/schema/api.ts'
 import { argument, type Command, option } from '../../command.ts'
 import { escapeLine } from '../../output/escape.ts'
 import { bytes } from '../../output/time.ts'

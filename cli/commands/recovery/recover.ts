@@ -1,7 +1,7 @@
 /** `tutti recover`: recovers the cluster after a permanent loss of quorum, from the most advanced log that is left. */
 
 import { Failure } from '../../../node/diagnostics/errors.ts'
-import type { RecoveryView, SurvivorView } from '../../../node/dialects/native/schema.ts'
+import type { RecoveryView, SurvivorView } from '../../../node/dialects/native/schema/api.ts'
 import { type Command, type CommandContext, option } from '../../command.ts'
 import { confirm, YES_OPTION } from '../../confirm.ts'
 import { escapeLine, escapeText } from '../../output/escape.ts'

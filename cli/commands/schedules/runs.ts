@@ -1,7 +1,7 @@
 /** `tutti runs`: lists the runs of a scheduled or parameterized batch, with their results. */
 
 import { Failure } from '../../../node/diagnostics/errors.ts'
-import type { RunView } from '../../../node/dialects/native/schedules/schema.ts'
+import type { RunView } from '../../../node/dialects/native/schema/schedules.ts'
 import { argument, type CommandContext } from '../../command.ts'
 import { type Column, listCommand } from '../../output/list.ts'
 import { age, day, hasSeconds } from '../../output/time.ts'

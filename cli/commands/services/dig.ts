@@ -1,5 +1,5 @@
 /** `tutti dig`: resolves a DNS name as a pod would. */
-import type { NameView } from '../../../node/dialects/native/names/schema.ts'
+import type { NameView } from '../../../node/dialects/native/schema/names.ts'
 import { argument, type Command, option } from '../../command.ts'
 import { escapeLine } from '../../output/escape.ts'
 import { type Column, showList } from '../../output/list.ts'

@@ -1,5 +1,5 @@
 /** `tutti services`: lists services with their addresses, or the endpoints of one service. */
-import type { ServiceTargetView, ServiceView } from '../../../node/dialects/native/services/schema.ts'
+import type { ServiceTargetView, ServiceView } from '../../../node/dialects/native/schema/services.ts'
 import { argument, type Command } from '../../command.ts'
 import { escapeLine } from '../../output/escape.ts'
 import { type Column, showList, WATCH_OPTION } from '../../output/list.ts'

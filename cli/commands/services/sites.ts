@@ -1,5 +1,5 @@
 /** `tutti sites`: lists the hostnames that the cluster serves, with their certificates. */
-import type { SiteView } from '../../../node/dialects/native/sites/schema.ts'
+import type { SiteView } from '../../../node/dialects/native/schema/sites.ts'
 import type { Command } from '../../command.ts'
 import { type Column, showList, WATCH_OPTION } from '../../output/list.ts'
 

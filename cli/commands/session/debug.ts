@@ -1,5 +1,5 @@
 /** `tutti debug`: starts a container with debugging tools next to a running container, which may have no shell. */
-import { DEBUG_IMAGE } from '../../../node/dialects/native/sessions/schema.ts'
+import { DEBUG_IMAGE } from '../../../node/dialects/native/schema/sessions.ts'
 import { type Command, option, usage } from '../../command.ts'
 import { runSession } from '../../session/run-session.ts'
 import { ONE_POD } from '../../target.ts'

@@ -1,5 +1,5 @@
 /** `tutti shares`: lists each namespace's usage, fair share, guarantee and limit. */
-import type { ShareView } from '../../../node/dialects/native/shares/schema.ts'
+import type { ShareView } from '../../../node/dialects/native/schema/shares.ts'
 import type { Resources } from '../../../scheduler/index.ts'
 import { type Column, listCommand } from '../../output/list.ts'
 import { bytes, cores } from '../../output/time.ts'

@@ -1,7 +1,7 @@
 /** `tutti diff`: compares two versions of a workload, or a file with the running version. */
 
 import { Failure } from '../../../node/diagnostics/errors.ts'
-import type { HistoryView } from '../../../node/dialects/native/updates/schema.ts'
+import type { HistoryView } from '../../../node/dialects/native/schema/updates.ts'
 import { argument, type Call, type Command, type CommandContext, usage } from '../../command.ts'
 import { escapeLine } from '../../output/escape.ts'
 import { print } from '../../output/list.ts'

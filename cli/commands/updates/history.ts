@@ -1,5 +1,5 @@
 /** `tutti history`: lists the versions of a workload, with their changes and outcomes. */
-import type { HistoryView } from '../../../node/dialects/native/updates/schema.ts'
+import type { HistoryView } from '../../../node/dialects/native/schema/updates.ts'
 import { pointToRuns } from '../../batch/runs-text.ts'
 import { argument, type Command } from '../../command.ts'
 import { type Column, print } from '../../output/list.ts'

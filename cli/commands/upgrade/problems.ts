@@ -1,5 +1,5 @@
 /** Collects the problems of a cluster as one node sees them, to compare its health before and after an upgrade step. */
-import type { PodView } from '../../../node/dialects/native/schema.ts'
+import type { PodView } from '../../../node/dialects/native/schema/api.ts'
 import type { Client } from '../../client/client.ts'
 
 /** Problem descriptions by subject, such as `node ash` or `pod web.2`. */

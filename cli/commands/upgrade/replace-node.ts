@@ -1,7 +1,7 @@
 /** Installs a package on the machine of one node, and waits until the cluster is as healthy as before. */
 import { setTimeout as pause } from 'node:timers/promises'
 import { Failure, messageOf } from '../../../node/diagnostics/errors.ts'
-import type { StatusView } from '../../../node/dialects/native/schema.ts'
+import type { StatusView } from '../../../node/dialects/native/schema/api.ts'
 import type { Client } from '../../client/client.ts'
 import { escapeText } from '../../output/escape.ts'
 import { type Machine, runOn } from './machine.ts'

@@ -5,7 +5,7 @@
 import { basename } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { Failure } from '../../../node/diagnostics/errors.ts'
-import type { NodeView } from '../../../node/dialects/native/schema.ts'
+import type { NodeView } from '../../../node/dialects/native/schema/api.ts'
 import type { Client } from '../../client/client.ts'
 import { argument, type Command, type CommandContext, option } from '../../command.ts'
 import { escapeLine, escapeText } from '../../output/escape.ts'

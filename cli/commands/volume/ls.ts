@@ -1,5 +1,5 @@
 /** `tutti volume ls`: lists volumes with their node, size and users. */
-import type { VolumeView } from '../../../node/dialects/native/schema.ts'
+import type { VolumeView } from '../../../node/dialects/native/schema/api.ts'
 import { argument } from '../../command.ts'
 import { type Column, listCommand } from '../../output/list.ts'
 import { bytes } from '../../output/time.ts'

@@ -1,7 +1,7 @@
 /** Garbage-collects the stored copies of local files that no version of any workload mounts. */
 
 import { hasCode } from '../../../node/diagnostics/errors.ts'
-import type { ConfigView } from '../../../node/dialects/native/schema-configs.ts'
+import type { ConfigView } from '../../../node/dialects/native/schema/configs.ts'
 import type { Client } from '../../client/client.ts'
 import type { ComposeProject } from '../read-compose.ts'
 import { FILES_LABEL } from './stored-files.ts'

@@ -1,9 +1,10 @@
 /**
  * The changes that a user can make in the dashboard, each with its confirmation text and the equivalent CLI command.
  */
-import type { FaultName } from '../../../node/dialects/native/chaos/schema.ts'
-import type { NodeView, WorkloadView } from '../../../node/dialects/native/schema.ts'
-import type { TokenView } from '../../../node/dialects/native/schema-access.ts'
+
+import type { TokenView } from '../../../node/dialects/native/schema/access.ts'
+import type { NodeView, WorkloadView } from '../../../node/dialects/native/schema/api.ts'
+import type { FaultName } from '../../../node/dialects/native/schema/chaos.ts'
 import type { Change } from '../parts/confirm.tsx'
 import { write } from './request.ts'
 

@@ -3,8 +3,8 @@
  * page is open.
  */
 import { computed, signal } from '@preact/signals'
-import type { LiveUpdate, LiveWorkload } from '../../../node/dialects/native/live/schema.ts'
-import type { NodeView, PodView, StatusView, WorkloadView } from '../../../node/dialects/native/schema.ts'
+import type { NodeView, PodView, StatusView, WorkloadView } from '../../../node/dialects/native/schema/api.ts'
+import type { LiveUpdate, LiveWorkload } from '../../../node/dialects/native/schema/live.ts'
 import { lines } from './request.ts'
 import { session } from './session.ts'
 

@@ -1,5 +1,5 @@
 /** Requests to the native API of the node that served this page. */
-import type { ErrorBody, List, WriteResult } from '../../../node/dialects/native/schema.ts'
+import type { ErrorBody, List, WriteResult } from '../../../node/dialects/native/schema/api.ts'
 import { leave, session } from './session.ts'
 
 /** An error response from the API. */

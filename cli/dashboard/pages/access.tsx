@@ -1,5 +1,5 @@
 /** The Access page: the current user's permissions and, for admins, the tokens and the audit trail. */
-import type { AuditLine, TokenView, WhoamiView } from '../../../node/dialects/native/schema-access.ts'
+import type { AuditLine, TokenView, WhoamiView } from '../../../node/dialects/native/schema/access.ts'
 import type { AuditRecord, TrailName } from '../../../scheduler/index.ts'
 import { day } from '../../output/time.ts'
 import { revoke } from '../api/changes.tsx'

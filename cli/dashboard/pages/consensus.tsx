@@ -1,5 +1,5 @@
 /** The Consensus page: the Raft log of each voter, the leader, and the gossip membership. */
-import type { MemberView, RaftView } from '../../../node/dialects/native/schema.ts'
+import type { MemberView, RaftView } from '../../../node/dialects/native/schema/api.ts'
 import { nodes, status } from '../api/cluster.ts'
 import { get } from '../api/request.ts'
 import { NodeLink, Problem, State } from '../parts/inline.tsx'

@@ -1,5 +1,5 @@
 /** Draws the latest entries of each voter's Raft log as one lane per voter. */
-import type { RaftView } from '../../../node/dialects/native/schema.ts'
+import type { RaftView } from '../../../node/dialects/native/schema/api.ts'
 import { NodeLink } from '../parts/inline.tsx'
 
 const ENTRIES_MAX = 30

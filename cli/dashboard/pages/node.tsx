@@ -1,5 +1,5 @@
 /** The page of one node: its resource usage, its pods, and the actors of its daemon. */
-import type { ActorView, NodeView } from '../../../node/dialects/native/schema.ts'
+import type { ActorView, NodeView } from '../../../node/dialects/native/schema/api.ts'
 import { bytes, cores } from '../../output/time.ts'
 import { activate, drain } from '../api/changes.tsx'
 import { nodes, podsByNode } from '../api/cluster.ts'

@@ -1,6 +1,6 @@
 /** The page of one pod: its containers, its logs, a terminal, and the reasons for its placement. */
 import type { ComponentChildren } from 'preact'
-import type { PodView } from '../../../node/dialects/native/schema.ts'
+import type { PodView } from '../../../node/dialects/native/schema/api.ts'
 import { pods } from '../api/cluster.ts'
 import { podCondition } from '../parts/condition.ts'
 import { Facts, Missing, State } from '../parts/inline.tsx'

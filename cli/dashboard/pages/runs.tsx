@@ -1,5 +1,5 @@
 /** Lists the runs of a scheduled or parameterized batch workload, which has runs instead of pods. */
-import type { RunView } from '../../../node/dialects/native/schedules/schema.ts'
+import type { RunView } from '../../../node/dialects/native/schema/schedules.ts'
 import { day } from '../../output/time.ts'
 import { Problem, State } from '../parts/inline.tsx'
 import { useList } from '../parts/polling.ts'

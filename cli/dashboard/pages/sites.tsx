@@ -1,5 +1,5 @@
 /** The Sites page: the hostnames that the cluster's reverse proxy serves, with their certificates. */
-import type { SiteView } from '../../../node/dialects/native/sites/schema.ts'
+import type { SiteView } from '../../../node/dialects/native/schema/sites.ts'
 import { day } from '../../output/time.ts'
 import { Problem } from '../parts/inline.tsx'
 import { useList } from '../parts/polling.ts'

@@ -5,7 +5,7 @@
 import { computed } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useRef } from 'preact/hooks'
-import type { NodeView, WorkloadView } from '../../../node/dialects/native/schema.ts'
+import type { NodeView, WorkloadView } from '../../../node/dialects/native/schema/api.ts'
 import { GLYPHS, type StateTone, toneOf } from '../../output/state-tone.ts'
 import { nodes, pods, podsByNode, status, workloads } from '../api/cluster.ts'
 import { workloadCondition } from '../parts/condition.ts'

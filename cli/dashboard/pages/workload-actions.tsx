@@ -1,5 +1,5 @@
 /** The action buttons on a workload's page. */
-import type { WorkloadView } from '../../../node/dialects/native/schema.ts'
+import type { WorkloadView } from '../../../node/dialects/native/schema/api.ts'
 import { dispatch, remove, restart, rollBack, scale, steer, stop } from '../api/changes.tsx'
 import { ChangeButton } from '../parts/confirm.tsx'
 

@@ -1,6 +1,6 @@
 /** The version history of a workload, with a rollback button for each earlier version. */
-import type { WorkloadView } from '../../../node/dialects/native/schema.ts'
-import type { HistoryView } from '../../../node/dialects/native/updates/schema.ts'
+import type { WorkloadView } from '../../../node/dialects/native/schema/api.ts'
+import type { HistoryView } from '../../../node/dialects/native/schema/updates.ts'
 import { day } from '../../output/time.ts'
 import { rollBack } from '../api/changes.tsx'
 import { ChangeButton } from '../parts/confirm.tsx'

@@ -1,7 +1,7 @@
 /** The page of one workload: its pods, logs, version history, scheduling decisions and actions. */
 import type { ComponentChildren } from 'preact'
-import type { WorkloadView } from '../../../node/dialects/native/schema.ts'
-import type { ServiceView } from '../../../node/dialects/native/services/schema.ts'
+import type { WorkloadView } from '../../../node/dialects/native/schema/api.ts'
+import type { ServiceView } from '../../../node/dialects/native/schema/services.ts'
 import { day } from '../../output/time.ts'
 import { updateText } from '../../output/update-text.ts'
 import { podsOf, workloads } from '../api/cluster.ts'

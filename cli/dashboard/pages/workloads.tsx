@@ -1,6 +1,6 @@
 /** The Workloads page: all workloads with their health. */
 import { useState } from 'preact/hooks'
-import type { WorkloadView } from '../../../node/dialects/native/schema.ts'
+import type { WorkloadView } from '../../../node/dialects/native/schema/api.ts'
 import { updateText } from '../../output/update-text.ts'
 import { workloads } from '../api/cluster.ts'
 import { workloadCondition } from '../parts/condition.ts'

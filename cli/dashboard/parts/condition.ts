@@ -1,5 +1,5 @@
 /** Summarizes the status of a pod or workload in one word. */
-import type { PodView, WorkloadView } from '../../../node/dialects/native/schema.ts'
+import type { PodView, WorkloadView } from '../../../node/dialects/native/schema/api.ts'
 import { podHealth, podState } from '../../output/pod-state.ts'
 
 /** Returns the health of a running pod if it has a health status, and otherwise the pod's state. */

@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import type { WriteResult } from '../../../node/dialects/native/schema.ts'
+import type { WriteResult } from '../../../node/dialects/native/schema/api.ts'
 import { Refusal } from '../api/request.ts'
 import { Problem } from './inline.tsx'
 import { notify } from './notices.tsx'

@@ -1,6 +1,6 @@
 /** A live table of cluster events. */
 import type { ComponentChildren } from 'preact'
-import type { EventView } from '../../../node/dialects/native/schema.ts'
+import type { EventView } from '../../../node/dialects/native/schema/api.ts'
 import { Moment, Problem, Thing } from './inline.tsx'
 import { useStream } from './stream.ts'
 import { matches, Table } from './table.tsx'

@@ -1,6 +1,6 @@
 /** A live view of pod logs. */
 import { useEffect, useRef, useState } from 'preact/hooks'
-import type { LogView } from '../../../node/dialects/native/schema.ts'
+import type { LogView } from '../../../node/dialects/native/schema/api.ts'
 import { pods } from '../api/cluster.ts'
 import { linkTo } from '../route.ts'
 import { Moment, Problem } from './inline.tsx'

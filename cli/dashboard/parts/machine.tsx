@@ -1,7 +1,7 @@
 /** Draws a node as a box that contains its pods. */
 import { useComputed } from '@preact/signals'
 import type { ComponentChildren } from 'preact'
-import type { NodeView } from '../../../node/dialects/native/schema.ts'
+import type { NodeView } from '../../../node/dialects/native/schema/api.ts'
 import { bytes, cores } from '../../output/time.ts'
 import { msSinceUpdate, podsByNode } from '../api/cluster.ts'
 import { linkTo } from '../route.ts'

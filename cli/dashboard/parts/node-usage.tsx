@@ -1,7 +1,7 @@
 /** Polls the CPU and memory usage of all nodes. The time series are retained across page changes. */
 import { signal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
-import type { NodeStatsView } from '../../../node/dialects/native/stats/schema.ts'
+import type { NodeStatsView } from '../../../node/dialects/native/schema/stats.ts'
 import { useList } from './polling.ts'
 
 const REFRESH_MS = 2_000

@@ -1,5 +1,5 @@
 /** Draws a pod as a block. Its colour identifies the workload, and its glyph and label show its status. */
-import type { PodView } from '../../../node/dialects/native/schema.ts'
+import type { PodView } from '../../../node/dialects/native/schema/api.ts'
 import { GLYPHS, toneOf } from '../../output/state-tone.ts'
 import { linkTo } from '../route.ts'
 import { podCondition } from './condition.ts'

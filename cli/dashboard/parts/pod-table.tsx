@@ -1,5 +1,5 @@
 /** A table of pods. */
-import type { PodView } from '../../../node/dialects/native/schema.ts'
+import type { PodView } from '../../../node/dialects/native/schema/api.ts'
 import { age } from '../../output/time.ts'
 import { msSinceUpdate } from '../api/cluster.ts'
 import { linkTo } from '../route.ts'

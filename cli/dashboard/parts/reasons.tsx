@@ -1,7 +1,7 @@
 /**
  * Shows the scheduler's decisions, like `tutti explain`: where pods were placed, and why other nodes were ruled out.
  */
-import type { ExplainView } from '../../../node/dialects/native/schema.ts'
+import type { ExplainView } from '../../../node/dialects/native/schema/api.ts'
 import { Moment, NodeLink, Problem } from './inline.tsx'
 import { useList } from './polling.ts'
 import { Table } from './table.tsx'

@@ -53,7 +53,7 @@ export type RunSource = {
   readonly isBatch: boolean
 }
 
-export const runOf = (source: RunSource, spec: ContainerSpec): ContainerRun => {
+export const buildRun = (source: RunSource, spec: ContainerSpec): ContainerRun => {
   const { cluster, node, pod, template, workloadIndex, lacksSandbox } = source
   return {
     key: keyOf(cluster, pod, spec.name),

@@ -9,7 +9,7 @@ import {
 import { hostnameOf, ownNameOf, type RunSource } from './assignments.ts'
 
 /** Returns the value of a field such as `pod.name`, or null if the field or label does not exist. */
-export const podInfoOf = (
+export const readPodInfo = (
   info: PodInfo,
   source: RunSource,
   { name, resources }: ContainerSpec,

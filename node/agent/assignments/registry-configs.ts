@@ -16,7 +16,7 @@ const KEYS = ['.dockerconfigjson', '.dockercfg', 'config.json']
  * Missing credentials do not block the start, because the image may be cached or public. If the pull fails, its error
  * names them.
  */
-export const registryConfigsOf = (
+export const readRegistryConfigs = (
   workload: string,
   { registryCredentials = [] }: Pick<ContainerSpec, 'registryCredentials'>,
   { state, configs }: ConfigSources,

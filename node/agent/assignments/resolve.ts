@@ -19,11 +19,11 @@ import { Failure, messageOf } from '../../diagnostics/errors.ts'
 import type { MountedFile, RunMount, VolumeOptions } from '../../runtime/pod-sandbox.ts'
 import { portVariables } from '../../runtime/port-variables.ts'
 import type { ContainerRun } from '../../runtime/runtime.ts'
-import { type RunSource, runOf } from './assignments.ts'
+import { buildRun, type RunSource } from './assignments.ts'
 import { followsConfigs, liveConfigsOf } from './live-mounts.ts'
 import type { PodHooks } from './pod-hooks.ts'
-import { podInfoOf } from './pod-info.ts'
-import { registryConfigsOf } from './registry-configs.ts'
+import { readPodInfo } from './pod-info.ts'
+import { readRegistryConfigs } from './registry-configs.ts'
 import { startVariables } from './start-variables.ts'
 import { expand, expandAll, type Variable, type Variables } from './variables.ts'
 
@@ -59,14 +59,14 @@ export const resolveRun = async (
   const state = sources.state()
   const hookMounts = podHooks.flatMap(hook => hook.mounts?.(source, spec, state) ?? [])
   const hookVariables = podHooks.map(hook => hook.variables?.(source, spec, state))
-  const plain = runOf(source, spec)
+  const plain = buildRun(source, spec)
   const run: ContainerRun = { ...plain, env: Object.assign({}, ...hookVariables, plain.env) }
   const resolver = new Resolver(source, spec, sources)
   const found = await resolveEnv(spec.envFrom ?? [], resolver)
   const mounts: RunMount[] = []
   for (const mount of spec.mounts ?? []) mounts.push(await buildMount(mount, resolver))
   mounts.push(...hookMounts)
-  const registryConfigs = await registryConfigsOf(source.pod.workload, spec, sources)
+  const registryConfigs = await readRegistryConfigs(source.pod.workload, spec, sources)
   for (const hook of podHooks) {
     const text = hook.findMissing?.(source, spec, sources.state()) ?? null
     if (text !== null) resolver.missing.push({ text, trouble: { type: 'creation', text } })
@@ -191,7 +191,7 @@ class Resolver {
   }
 
   podInfo(info: string): string {
-    return podInfoOf(info, this.source, this.spec) ?? ''
+    return readPodInfo(info, this.source, this.spec) ?? ''
   }
 }
 

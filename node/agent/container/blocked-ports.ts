@@ -9,7 +9,7 @@ import type { Failure } from '../../diagnostics/errors.ts'
  * The number of port conflicts after which the leader is informed. A container that has just exited may hold its port a
  * moment longer.
  */
-export const REFUSALS_TOLD = 2
+export const CONFLICTS_MIN = 2
 
 /**
  * Returns the conflicting port, such as `8094/tcp`, and any other ports that the failure lists as taken

@@ -5,11 +5,11 @@
  */
 import { failureOf } from '../../diagnostics/errors.ts'
 import type { ContainerRun, ContainerState, RunEnd } from '../../runtime/runtime.ts'
-import { blockedPortsOf, REFUSALS_TOLD } from './blocked-ports.ts'
+import { blockedPortsOf, CONFLICTS_MIN } from './blocked-ports.ts'
 import type { RunHealth } from './checks.actor.ts'
 import type { ContainerDeps } from './container-message.ts'
 import { type ContainerPhase, type ContainerView, runFactsOf } from './container-view.ts'
-import { lastRunText, refusalText, refusedRunOf, retryText, troubleOf } from './reasons.ts'
+import { formatError, formatRetry, lastRunText, refusedRunOf, troubleOf } from './reasons.ts'
 import { engineDelayMs, exitActionOf, isFinalRefusal, restartDelayMs } from './restart.ts'
 
 export type Transition = Pick<ContainerView, 'phase' | 'reason'> & { readonly retryAfterMs?: number }
@@ -122,11 +122,11 @@ export class ContainerRecord {
     const template = this.#template
     const failure = failureOf(thrown)
     const created = refusedRunOf(failure)
-    const why = created?.message ?? refusalText(failure)
+    const why = created?.message ?? formatError(failure)
     this.trouble = troubleOf(failure)
     if (failure.code === 'E_RUNTIME_UNAVAILABLE') return this.retryEngine('waiting', why)
     if (failure.code === 'E_PORT_IN_USE') {
-      const isBlocked = ++this.#portConflicts >= REFUSALS_TOLD
+      const isBlocked = ++this.#portConflicts >= CONFLICTS_MIN
       if (isBlocked) this.#blockedPorts = blockedPortsOf(failure, run?.pod.ports ?? [])
       const isFixedPort = template?.isKept === true && template.spec.ports.some(({ host }) => host !== null)
       // A port conflict is not the container's fault, so it uses up no attempt if the leader can pick another port or
@@ -154,13 +154,13 @@ export class ContainerRecord {
 
   #retryStart(why: string, delayMs: number): Transition {
     this.run = null
-    this.startError = retryText(why, delayMs)
+    this.startError = formatRetry(why, delayMs)
     return this.#delay(why, delayMs)
   }
 
   #delay(why: string, delayMs: number): Transition {
     this.isRestart ||= this.run !== null
     this.health = { ...this.health, health: this.run === null ? 'unknown' : 'unhealthy' }
-    return { phase: 'delayed', reason: retryText(why, delayMs), retryAfterMs: delayMs }
+    return { phase: 'delayed', reason: formatRetry(why, delayMs), retryAfterMs: delayMs }
   }
 }

@@ -75,7 +75,7 @@ export const runFactsOf = (
 })
 
 /** Restores a container's view from the pod's replicated record, for example after a daemon restart. */
-export const viewBefore = (
+export const restoreView = (
   pod: Pod,
   name: string,
   { image, isFirst }: { readonly image: string | null; readonly isFirst: boolean },
@@ -205,7 +205,7 @@ export const reasonOf = (views: readonly ContainerView[]): string | null => {
   return messages.length === 0 ? null : messages.join('; ')
 }
 
-export const reportOf = (
+export const buildReport = (
   pod: { readonly id: PodId; readonly state: PodState; readonly reason: string | null },
   views: readonly ContainerView[],
 ): PodReport => ({

@@ -12,7 +12,7 @@ import { ContainerRecord, type Transition } from './container-record.ts'
 import type { ContainerPhase } from './container-view.ts'
 import { type HaltMessage, haltActor } from './halt.actor.ts'
 import { type LaunchEvent, type LaunchMessage, launchActor } from './launch.actor.ts'
-import { exitText } from './reasons.ts'
+import { formatExit } from './reasons.ts'
 
 type Context = ActorContext<ContainerMessage>
 type Exit = Pick<ContainerState, 'exitCode' | 'outOfMemory'>
@@ -148,7 +148,7 @@ export const containerActor = (deps: ContainerDeps): Behavior<ContainerMessage> 
   /** Handles a container that exited on its own. */
   const exitedWith = (exit: Exit, ctx: Context): void => {
     record.outOfMemory = exit.outOfMemory
-    ended(exit.exitCode, exitText(exit.exitCode, exit.outOfMemory), ctx)
+    ended(exit.exitCode, formatExit(exit.exitCode, exit.outOfMemory), ctx)
   }
 
   const ended = (code: number | null, why: string, ctx: Context): void => {

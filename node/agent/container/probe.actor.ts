@@ -111,7 +111,7 @@ export const probeActor = (deps: ProbeDeps): Behavior<ProbeMessage> => {
       if (message.type === 'probe/Due') return runProbe(ctx)
       const nowMs = ctx.monotonicMs()
       if (message.result.ok) succeed()
-      else if (message.result.isUnasked !== true) fail(message.result.text, nowMs)
+      else if (message.result.isSkipped !== true) fail(message.result.text, nowMs)
       ctx.after(nextDelayMs(nowMs), { type: 'probe/Due' })
     },
   }

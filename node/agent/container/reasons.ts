@@ -10,7 +10,7 @@ const EXIT_MEANINGS: Readonly<Record<number, string>> = {
   143: 'terminated by SIGTERM',
 }
 
-export const exitText = (exitCode: number | null, outOfMemory: boolean): string => {
+export const formatExit = (exitCode: number | null, outOfMemory: boolean): string => {
   if (outOfMemory) return `exited with code ${exitCode ?? 137}: out of memory`
   if (exitCode === null) return 'exited with an unknown code'
   const meaning = EXIT_MEANINGS[exitCode]
@@ -18,7 +18,7 @@ export const exitText = (exitCode: number | null, outOfMemory: boolean): string 
 }
 
 /** Formats why a start failed. */
-export const refusalText = ({ message, why }: Pick<Failure, 'message' | 'why'>): string =>
+export const formatError = ({ message, why }: Pick<Failure, 'message' | 'why'>): string =>
   why === undefined ? message : `${message.replace(/\.$/, '')}: ${why}`
 
 /** Classifies a failed start as a structured waiting reason. Returns undefined if the container is not at fault. */
@@ -26,7 +26,7 @@ export const troubleOf = (
   failure: Pick<Failure, 'code' | 'facts' | 'message' | 'why'>,
 ): Trouble | undefined => {
   const { code, facts } = failure
-  const text = refusalText(failure)
+  const text = formatError(failure)
   if (code === 'E_RUNTIME_UNAVAILABLE' || code === 'E_PORT_IN_USE') return undefined
   if (code === 'E_COMMAND_INVALID') return { type: 'command', text }
   if (code !== 'E_IMAGE_MISSING') return { type: 'creation', text }
@@ -46,7 +46,7 @@ export const refusedRunOf = ({ facts, why }: Pick<Failure, 'facts' | 'why'>) =>
 /** The status message of a restarted container, displayed until the new run is stable. */
 export const lastRunText = (why: string): string => `last run: ${why}`
 
-export const retryText = (why: string, delayMs: number): string =>
+export const formatRetry = (why: string, delayMs: number): string =>
   `${why}; retrying after ${durationText(delayMs)}`
 
 export const durationText = (ms: number): string =>

@@ -7,7 +7,7 @@ import { resolveRun } from '../assignments/resolve.ts'
 import { containerIn } from '../assignments/template.ts'
 import { containerActor } from '../container/container.actor.ts'
 import type { ContainerMessage } from '../container/container-message.ts'
-import { type ContainerView, viewBefore } from '../container/container-view.ts'
+import { type ContainerView, restoreView } from '../container/container-view.ts'
 import type { PodDeps, PodMessage } from './pod-message.ts'
 import { type Member, restartPolicyOf, roleOf } from './pod-order.ts'
 
@@ -32,7 +32,7 @@ export const spawnMembers = (
   return [...names].map(name => {
     const spec = containerIn(revision, name)
     const role = roleOf(spec)
-    const view = viewBefore(pod, name, { image: spec?.image ?? null, isFirst: name === firstContainer })
+    const view = restoreView(pod, name, { image: spec?.image ?? null, isFirst: name === firstContainer })
     const create = () =>
       containerActor({
         key: keyOf(cluster, pod, name),

@@ -32,7 +32,7 @@ export const restartPolicyOf = (role: Role, policy: RestartPolicy): RestartPolic
  * then the main containers start together. Containers that are already running are adopted at once. With
  * `isFirstAlone`, the other main containers wait for the first one, whose network they share.
  */
-export const mayBegin = <Each extends Member>(
+export const nextToStart = <Each extends Member>(
   members: readonly Each[],
   { isFirstAlone }: { readonly isFirstAlone: boolean },
 ): readonly Each[] => {
@@ -55,7 +55,7 @@ const withFirst = <Each extends Member>(members: readonly Each[], isFirstAlone: 
 /**
  * Returns the containers to stop next: first all except the sidecars, then the sidecars one at a time in reverse order.
  */
-export const nextToEnd = <Each extends Member>(
+export const nextToStop = <Each extends Member>(
   members: readonly Each[],
   isOver: (view: ContainerView) => boolean,
 ): readonly Each[] => {
@@ -127,7 +127,7 @@ export const outcomeOf = (members: readonly Pick<Member, 'role' | 'view'>[]): Ou
  * terminating on its own when the daemon stopped continues to do so. Only its replicated record shows that, because the
  * containers' attempt counts restart at zero.
  */
-export const endingBefore = (
+export const restoreOutcome = (
   { state, reason, containers, createdAtMs, stateChangedAtMs }: Pod,
   revision: Revision | null,
   shouldRun: boolean,
@@ -142,7 +142,7 @@ export const endingBefore = (
 }
 
 /** Whether the init containers must run again, because an engine restart has stopped all containers of the pod. */
-export const hasEndedWhole = (
+export const needsReinit = (
   members: readonly Pick<Member, 'role' | 'view'>[],
   found: readonly ContainerState[],
 ): boolean =>

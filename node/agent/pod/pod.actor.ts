@@ -8,12 +8,12 @@ import { isEnded, type PodState } from '../../../scheduler/index.ts'
 import type { ActorContext, ActorRef, Behavior } from '../../actor/actor.ts'
 import { messageOf, unreachable } from '../../diagnostics/errors.ts'
 import type { ContainerState } from '../../runtime/runtime.ts'
-import { type ContainerView, laterState, reportOf, stateOf } from '../container/container-view.ts'
+import { buildReport, type ContainerView, laterState, stateOf } from '../container/container-view.ts'
 import { durationText } from '../container/reasons.ts'
 import { type FilesMessage, filesActor, hasLiveMounts } from './files.actor.ts'
 import { type SpawnedMember, spawnMembers } from './members.ts'
 import type { PodDeps, PodMessage } from './pod-message.ts'
-import { endingBefore, hasEndedWhole, isAnyUp, mayBegin, outcomeOf, resumeInits } from './pod-order.ts'
+import { isAnyUp, needsReinit, nextToStart, outcomeOf, restoreOutcome, resumeInits } from './pod-order.ts'
 import { Shutdown } from './shutdown.ts'
 
 const FIND_RETRY_MS = 1_000
@@ -24,7 +24,7 @@ export const podActor = (deps: PodDeps): Behavior<PodMessage> => {
   let state: PodState = isEnded(pod.state) ? 'stopping' : pod.state
   /** A pod-level reason, which replaces the containers' messages in the report. */
   let reason: string | null = null
-  const before = endingBefore(pod, revision, deps.desired === 'running')
+  const before = restoreOutcome(pod, revision, deps.desired === 'running')
   let end = before?.end ?? null
   let isReported = deps.desired !== 'gone'
   let stopGraceMs = pod.stopGraceMs ?? revision?.pod.stopGraceMs ?? deps.stopGraceMs
@@ -43,7 +43,7 @@ export const podActor = (deps: PodDeps): Behavior<PodMessage> => {
 
   const report = (): void => {
     if (!isReported) return
-    const next = reportOf({ id: pod.id, state, reason: shutdown.closeError ?? reason }, views())
+    const next = buildReport({ id: pod.id, state, reason: shutdown.closeError ?? reason }, views())
     const key = JSON.stringify(next)
     if (key === lastReport) return
     lastReport = key
@@ -91,7 +91,7 @@ export const podActor = (deps: PodDeps): Behavior<PodMessage> => {
   }
 
   const startEligible = (): void => {
-    for (const member of mayBegin([...members.values()], { isFirstAlone })) begin(member)
+    for (const member of nextToStart([...members.values()], { isFirstAlone })) begin(member)
   }
 
   const found = (containers: readonly ContainerState[], ctx: ActorContext<PodMessage>): void => {
@@ -212,7 +212,7 @@ export const podActor = (deps: PodDeps): Behavior<PodMessage> => {
     { runIds, found, isAfterOutage }: PodMessage & { type: 'pod/Audited' },
     ctx: ActorContext<PodMessage>,
   ): void => {
-    if (isAfterOutage && !shutdown.hasBegun && hasEndedWhole([...members.values()], found)) {
+    if (isAfterOutage && !shutdown.hasBegun && needsReinit([...members.values()], found)) {
       owner.send({ type: 'pod/Reset', id: pod.id })
       return ctx.stop()
     }

@@ -9,7 +9,7 @@ import { type ContainerView, isFinal } from '../container/container-view.ts'
 import { engineDelayMs } from '../container/restart.ts'
 import type { SpawnedMember } from './members.ts'
 import type { PodDeps, PodMessage, ShutdownMessage } from './pod-message.ts'
-import { nextToEnd } from './pod-order.ts'
+import { nextToStop } from './pod-order.ts'
 
 type Context = ActorContext<PodMessage>
 
@@ -59,7 +59,7 @@ export class Shutdown {
     const round = this.#round
     if (round === null) return
     const isOver = (view: ContainerView) => (round.isRemoved ? view.phase === 'stopped' : isFinal(view))
-    const next = nextToEnd([...this.#deps.members.values()], isOver)
+    const next = nextToStop([...this.#deps.members.values()], isOver)
     if (next.length === 0) return this.#close(ctx)
     this.#deps.reportStopping()
     const leftMs = round.graceMs - (ctx.monotonicMs() - round.sinceMs)

@@ -15,7 +15,7 @@ const PREFIX_BYTES = 5
 /** A valid response has 7 bytes. */
 const RESPONSE_BYTES_MAX = 1_024
 
-export type GrpcAnswer = { readonly ok: boolean; readonly text: string }
+export type GrpcResult = { readonly ok: boolean; readonly text: string }
 
 type Check = {
   readonly host: string
@@ -25,7 +25,7 @@ type Check = {
 }
 
 /** Never rejects. */
-export const askGrpcHealth = ({ host, port, service, timeoutMs }: Check): Promise<GrpcAnswer> =>
+export const probeGrpc = ({ host, port, service, timeoutMs }: Check): Promise<GrpcResult> =>
   new Promise(resolve => {
     let session: ClientHttp2Session | null = null
     const settle = (ok: boolean, text: string): void => {

@@ -8,7 +8,7 @@ import { connect, isIP } from 'node:net'
 import type { HealthCheck, Hook } from '../../../scheduler/index.ts'
 import { failureOf, messageOf } from '../../diagnostics/errors.ts'
 import type { ContainerKey, Runtime } from '../../runtime/runtime.ts'
-import { askGrpcHealth } from './grpc.ts'
+import { probeGrpc } from './grpc.ts'
 
 export type ProbeTarget = {
   readonly key: ContainerKey
@@ -23,7 +23,7 @@ export type ProbeTarget = {
  * `text` describes the request and its result for users. `isSkipped` means that the engine was unavailable, so the
  * result says nothing about the container.
  */
-export type ProbeResult = { readonly ok: boolean; readonly text: string; readonly isUnasked?: true }
+export type ProbeResult = { readonly ok: boolean; readonly text: string; readonly isSkipped?: true }
 
 /** A hook that runs a command or sends an HTTP request, as opposed to sleeping. */
 export type ActiveHook = Exclude<Hook, { readonly sleepMs: number }>
@@ -53,7 +53,7 @@ export const createProber = (runtime: Pick<Runtime, 'exec'>): Prober => ({
     if ('text' in peer) return peer
     if (check.type === 'http') return probeHttp(check, peer, isSuccess)
     if (check.type === 'tcp') return probeTcp(check, peer, target.isProxied ? PROXY_CLOSE_MS : 0)
-    const { ok, text } = await askGrpcHealth({ ...peer, ...check, port: peer.port })
+    const { ok, text } = await probeGrpc({ ...peer, ...check, port: peer.port })
     const label = check.service === '' ? 'gRPC health' : `gRPC health of ${check.service}`
     return { ok, text: `${label} on port ${peer.port}: ${text}` }
   },
@@ -210,6 +210,6 @@ const runCommand = async (
     return { ok: exitCode === 0, text: `${label}: exit code ${exitCode}${suffix}` }
   } catch (thrown) {
     const result = { ok: false, text: `${label}: ${messageOf(thrown)}` }
-    return failureOf(thrown).code === 'E_RUNTIME_UNAVAILABLE' ? { ...result, isUnasked: true } : result
+    return failureOf(thrown).code === 'E_RUNTIME_UNAVAILABLE' ? { ...result, isSkipped: true } : result
   }
 }

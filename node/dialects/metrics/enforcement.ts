@@ -1,6 +1,6 @@
 /** Metrics about whether the network configuration and network policies are in effect. */
 import { findPolicyGaps, type State } from '../../../scheduler/index.ts'
-import { type Family, familiesOf, figure } from './text.ts'
+import { type Family, familiesOf, metric } from './text.ts'
 
 /**
  * Every node reports on all nodes. Other nodes get a sample only if they failed, so that the number of series does not
@@ -23,7 +23,7 @@ export const reloadFamilies = ({ nodes }: State, self: string): readonly Family[
 }
 
 export const policyFamilies = (state: State): readonly Family[] => [
-  figure(
+  metric(
     'tutti_policy_unenforced_pods',
     'Running pods whose network policy their node cannot enforce.',
     findPolicyGaps(state).unenforced.length,

@@ -9,7 +9,7 @@ import { json, type Reply } from '../../api/requests/reply.ts'
 import { certificateFamilies } from './certificates.ts'
 import { policyFamilies, reloadFamilies } from './enforcement.ts'
 import { actorFamilies, apiFamilies, gossipFamilies, programFamilies, raftFamilies } from './own.ts'
-import { CONTENT_TYPE, metricsText } from './text.ts'
+import { CONTENT_TYPE, formatMetrics } from './text.ts'
 import { clusterFamilies, containerFamilies, machineFamilies } from './work.ts'
 import { workloadCounts } from './workload-counts.ts'
 
@@ -42,7 +42,7 @@ const scrape = async (deps: DialectDeps): Promise<Reply> => {
   const input = viewInputOf(deps)
   const isLeader = input.status.role === 'leader'
   return textReply(
-    metricsText([
+    formatMetrics([
       ...programFamilies(input, deps.loopLagMs()),
       ...raftFamilies(input),
       ...gossipFamilies(input),

@@ -3,7 +3,7 @@ import type { ActorStatus } from '../../actor/actor.ts'
 import type { ViewInput } from '../../api/operations/view-input.ts'
 import { DURATION_BOUNDS, type RequestCounts } from '../../api/requests/counts.ts'
 import { nameOfNode } from '../../api/requests/names.ts'
-import { type Family, familiesOf, figure } from './text.ts'
+import { type Family, familiesOf, metric } from './text.ts'
 
 const seconds = (ms: number | null | undefined): number | null => (ms == null ? null : ms / 1_000)
 
@@ -16,33 +16,33 @@ export const programFamilies = (
     ...familiesOf([self], ({ version, runtime }) => ({ version, runtime }), [
       ['tutti_build_info', 'The version of the node, as labels. Always 1.', () => 1],
     ]),
-    figure('process_cpu_seconds_total', 'CPU time that the daemon has used.', (user + system) / 1_000_000),
-    figure('process_resident_memory_bytes', 'Resident memory of the daemon.', process.memoryUsage.rss()),
-    figure(
+    metric('process_cpu_seconds_total', 'CPU time that the daemon has used.', (user + system) / 1_000_000),
+    metric('process_resident_memory_bytes', 'Resident memory of the daemon.', process.memoryUsage.rss()),
+    metric(
       'process_start_time_seconds',
       'When the daemon started, in Unix time.',
       (nowMs - uptimeMs) / 1_000,
     ),
-    figure('tutti_loop_delay_seconds', 'The longest recent delay of the event loop.', seconds(loopLagMs)),
+    metric('tutti_loop_delay_seconds', 'The longest recent delay of the event loop.', seconds(loopLagMs)),
   ]
 }
 
 export const raftFamilies = ({ status, state }: ViewInput): readonly Family[] => [
-  figure('tutti_raft_is_leader', 'Whether this node is the leader.', status.role === 'leader'),
-  figure('tutti_raft_has_quorum', 'Whether this node sees a quorum.', status.hasQuorum),
-  figure('tutti_raft_term', 'The current Raft term.', status.term),
-  figure('tutti_raft_last_index', 'The index of the last log entry.', status.lastIndex),
-  figure('tutti_raft_commit_index', 'The index of the last committed entry.', status.commitIndex),
-  figure('tutti_raft_applied_index', 'The index of the last applied entry.', status.appliedIndex),
-  figure('tutti_raft_voters', 'The number of voters.', status.voters.length),
-  figure('tutti_raft_state_age_seconds', 'How stale the local state may be.', seconds(status.ageMs)),
-  figure('tutti_raft_write_seconds', 'The typical duration of a log write.', seconds(status.writes?.usualMs)),
-  figure(
+  metric('tutti_raft_is_leader', 'Whether this node is the leader.', status.role === 'leader'),
+  metric('tutti_raft_has_quorum', 'Whether this node sees a quorum.', status.hasQuorum),
+  metric('tutti_raft_term', 'The current Raft term.', status.term),
+  metric('tutti_raft_last_index', 'The index of the last log entry.', status.lastIndex),
+  metric('tutti_raft_commit_index', 'The index of the last committed entry.', status.commitIndex),
+  metric('tutti_raft_applied_index', 'The index of the last applied entry.', status.appliedIndex),
+  metric('tutti_raft_voters', 'The number of voters.', status.voters.length),
+  metric('tutti_raft_state_age_seconds', 'How stale the local state may be.', seconds(status.ageMs)),
+  metric('tutti_raft_write_seconds', 'The typical duration of a log write.', seconds(status.writes?.usualMs)),
+  metric(
     'tutti_raft_write_worst_seconds',
     'The longest recent write to the log.',
     seconds(status.writes?.worstMs),
   ),
-  figure('tutti_raft_is_stopped', 'Whether a disk error has stopped Raft here.', status.fatal !== null),
+  metric('tutti_raft_is_stopped', 'Whether a disk error has stopped Raft here.', status.fatal !== null),
   ...familiesOf(status.followers, ({ id }) => ({ follower: nameOfNode(state, id) }), [
     [
       'tutti_raft_follower_missing_entries',
@@ -60,8 +60,8 @@ export const gossipFamilies = ({ members, connected, missing }: ViewInput): read
       value => [...members.values()].filter(({ state }) => state === value).length,
     ],
   ]),
-  figure('tutti_peers_connected', 'Nodes with a connection to this one.', connected.size),
-  figure('tutti_peers_missing', 'Nodes whose expected connection is missing.', missing.size),
+  metric('tutti_peers_connected', 'Nodes with a connection to this one.', connected.size),
+  metric('tutti_peers_missing', 'Nodes whose expected connection is missing.', missing.size),
 ]
 
 /**

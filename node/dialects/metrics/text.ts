@@ -26,7 +26,7 @@ const formatLabels = (labels: Readonly<Record<string, string>>): string => {
   return pairs.length === 0 ? '' : `{${pairs.join(',')}}`
 }
 
-export const metricsText = (families: readonly Family[]): string =>
+export const formatMetrics = (families: readonly Family[]): string =>
   families
     .map(family => ({ ...family, samples: family.samples.filter(({ value }) => value !== null) }))
     .filter(({ samples }) => samples.length > 0)
@@ -46,7 +46,7 @@ type Value = Sample['value']
 const typeOf = (name: string): Family['type'] => (name.endsWith('_total') ? 'counter' : 'gauge')
 
 /** Builds a metric family with a single sample. */
-export const figure = (name: string, help: string, value: Value): Family => ({
+export const metric = (name: string, help: string, value: Value): Family => ({
   name,
   type: typeOf(name),
   help,

@@ -2,18 +2,18 @@
 import { type NodeId, type Pod, podsOfNode, slotKey } from '../../../scheduler/index.ts'
 import type { ViewInput } from '../../api/operations/view-input.ts'
 import type { ContainerUse, NodeUse } from '../../peers/stats-message.ts'
-import { type Family, familiesOf, figure } from './text.ts'
+import { type Family, familiesOf, metric } from './text.ts'
 import type { WorkloadCounts } from './workload-counts.ts'
 
 const coresOf = (millis: number | null): number | null => (millis === null ? null : millis / 1_000)
 
 export const machineFamilies = ({ machine }: NodeUse): readonly Family[] => [
-  figure('tutti_machine_cpu_used_cores', 'Cores in use on the machine.', coresOf(machine.cpuMillis)),
-  figure('tutti_machine_cpu_cores', 'Cores of the machine.', coresOf(machine.cpuTotalMillis)),
-  figure('tutti_machine_memory_used_bytes', 'Memory in use on the machine.', machine.memoryBytes),
-  figure('tutti_machine_memory_bytes', 'Memory of the machine.', machine.memoryTotalBytes),
-  figure('tutti_disk_used_bytes', 'Use of the disk with the data directory.', machine.diskBytes),
-  figure('tutti_disk_bytes', 'Size of the disk with the data directory.', machine.diskTotalBytes),
+  metric('tutti_machine_cpu_used_cores', 'Cores in use on the machine.', coresOf(machine.cpuMillis)),
+  metric('tutti_machine_cpu_cores', 'Cores of the machine.', coresOf(machine.cpuTotalMillis)),
+  metric('tutti_machine_memory_used_bytes', 'Memory in use on the machine.', machine.memoryBytes),
+  metric('tutti_machine_memory_bytes', 'Memory of the machine.', machine.memoryTotalBytes),
+  metric('tutti_disk_used_bytes', 'Use of the disk with the data directory.', machine.diskBytes),
+  metric('tutti_disk_bytes', 'Size of the disk with the data directory.', machine.diskTotalBytes),
 ]
 
 type Used = { readonly pod: Pod; readonly use: ContainerUse }
@@ -78,7 +78,7 @@ export const clusterFamilies = (
     ...familiesOf(['alive', 'dead'], state => ({ state }), [
       ['tutti_nodes', 'Nodes by their state.', value => nodes.filter(({ state }) => state === value).length],
     ]),
-    figure(
+    metric(
       'tutti_nodes_drained',
       'Nodes that get no new pods.',
       nodes.filter(node => node.state === 'alive' && !node.schedulable).length,

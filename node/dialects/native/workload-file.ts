@@ -14,11 +14,17 @@ import { changesOf, IN_FULL } from './manifest/changes.ts'
 import { completeContainers } from './manifest/container-fields.ts'
 import { withOtherFields } from './manifest/other-fields.ts'
 import { completePlace } from './manifest/place-fields.ts'
-import { type Complain, filled } from './manifest/readers.ts'
+import { filled, type Report } from './manifest/readers.ts'
 import { completeService, completeSleep, withServicePorts } from './manifest/service-fields.ts'
 import { completeSites, withSitePorts } from './manifest/site-fields.ts'
 import { completeChange, completeUpdate, withDefaultOrder } from './manifest/update-fields.ts'
-import { FIELDS, fieldKind, patternOf, type WorkloadFields, workloadFields } from './workload-fields.ts'
+import {
+  FIELDS,
+  fieldKind,
+  patternOf,
+  type WorkloadFields,
+  workloadFields,
+} from './manifest/workload-fields.ts'
 
 export { asFile, changesOf, fieldKind, IN_FULL, withOtherFields }
 
@@ -187,7 +193,7 @@ const complete = (fields: WorkloadFields, issues: Issue[]): WorkloadSpec => {
   const isTemplate = fields.schedule !== undefined || fields.parameters !== undefined
   const kind = fields.kind ?? (isTemplate ? 'batch' : 'service')
   const { sites = [] } = fields
-  const complain: Complain = (path, error) => {
+  const complain: Report = (path, error) => {
     issues.push({ path, ...error })
   }
   const { service, positions } = withSitePorts(sites, fields.service ?? {}, {

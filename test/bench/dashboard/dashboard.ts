@@ -2,8 +2,8 @@
 
 import { pause } from '../../../cli/demo/demo-node.ts'
 import { type ViewInputDeps, viewInputOf } from '../../../node/api/operations/view-input.ts'
-import { createLiveView } from '../../../node/dialects/native/live/changes.ts'
-import type { LoginLink } from '../../../node/dialects/native/schema-access.ts'
+import type { LoginLink } from '../../../node/dialects/native/schema/access.ts'
+import { createLiveView } from '../../../node/dialects/native/views/live.ts'
 import type { Caller } from '../../../node/peers/caller.ts'
 import type { Pod } from '../../../scheduler/index.ts'
 import { ask } from '../../harness/api/client.ts'

@@ -3,7 +3,7 @@
  * it, it is read with `?consistency=`, and set on condition with `checkIndex`.
  */
 import { Agent, request } from 'node:http'
-import type { WorkloadView } from '../../../node/dialects/native/schema.ts'
+import type { WorkloadView } from '../../../node/dialects/native/schema/api.ts'
 import type { Value } from '../../harness/operation.ts'
 
 /** What a node is asked to take at most, and how much longer the client itself waits. */

@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { MachinesView } from '../../../node/dialects/native/machines/schema.ts'
+import type { MachinesView } from '../../../node/dialects/native/schema/machines.ts'
 import { closeAll, house } from '../../harness/api/house.ts'
 import { type Told, tutti } from '../../harness/fake-terminal.ts'
 

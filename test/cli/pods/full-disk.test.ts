@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../../cli/demo/demo-node.ts'
-import type { PodView } from '../../../node/dialects/native/schema.ts'
+import type { PodView } from '../../../node/dialects/native/schema/api.ts'
 import {
   type ImageRegistry,
   REGISTRY_USER,

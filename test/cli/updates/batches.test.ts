@@ -1,7 +1,7 @@
 /** Batches from the command line, with real pods on one node. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { PodView, WorkloadView } from '../../../node/dialects/native/schema.ts'
+import type { PodView, WorkloadView } from '../../../node/dialects/native/schema/api.ts'
 import { LocalCluster } from '../../harness/local-cluster.ts'
 import type { Finished } from '../../harness/run-command.ts'
 

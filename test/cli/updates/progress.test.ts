@@ -1,8 +1,8 @@
 /** How commands that change a workload end when its update fails, goes back or waits, against a fake node. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { WorkloadView } from '../../../node/dialects/native/schema.ts'
-import type { UpdateView } from '../../../node/dialects/native/updates/schema.ts'
+import type { WorkloadView } from '../../../node/dialects/native/schema/api.ts'
+import type { UpdateView } from '../../../node/dialects/native/schema/updates.ts'
 import { FakeApi } from '../../harness/api/fake-api.ts'
 import { log, pod, workload } from '../../harness/fake-cluster.ts'
 import { FakeTerminal, type Told, tutti } from '../../harness/fake-terminal.ts'

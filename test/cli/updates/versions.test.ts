@@ -1,7 +1,7 @@
 /** Versions and updates on the command line, against a fake node. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { HistoryView } from '../../../node/dialects/native/updates/schema.ts'
+import type { HistoryView } from '../../../node/dialects/native/schema/updates.ts'
 import { FakeApi } from '../../harness/api/fake-api.ts'
 import { workload } from '../../harness/fake-cluster.ts'
 import { tutti } from '../../harness/fake-terminal.ts'

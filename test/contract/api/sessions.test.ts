@@ -2,7 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { connect } from '../../../cli/client/http.ts'
-import { SESSION_PROTOCOL } from '../../../node/dialects/native/sessions/schema.ts'
+import { SESSION_PROTOCOL } from '../../../node/dialects/native/schema/sessions.ts'
 import { scriptedSession } from '../../../node/runtime/sessions/scripted-session.ts'
 import { closeAll, house } from '../../harness/api/house.ts'
 import { spec } from '../../harness/api/world.ts'

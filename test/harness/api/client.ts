@@ -3,7 +3,7 @@ import { type ClientRequest, request as httpRequest, type IncomingMessage } from
 import { connect } from 'node:net'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
-import type { ErrorBody, List } from '../../../node/dialects/native/schema.ts'
+import type { ErrorBody, List } from '../../../node/dialects/native/schema/api.ts'
 
 export type Door =
   | { readonly socketPath: string }

@@ -4,6 +4,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ERRORS, type ErrorCode } from '../../../node/diagnostics/errors.ts'
+import type { TokenView } from '../../../node/dialects/native/schema/access.ts'
 import type {
   ActorView,
   DoctorView,
@@ -16,10 +17,9 @@ import type {
   RaftView,
   StatusView,
   WorkloadView,
-} from '../../../node/dialects/native/schema.ts'
-import type { TokenView } from '../../../node/dialects/native/schema-access.ts'
-import type { ContainerStatsView, NodeStatsView } from '../../../node/dialects/native/stats/schema.ts'
-import type { HistoryView } from '../../../node/dialects/native/updates/schema.ts'
+} from '../../../node/dialects/native/schema/api.ts'
+import type { ContainerStatsView, NodeStatsView } from '../../../node/dialects/native/schema/stats.ts'
+import type { HistoryView } from '../../../node/dialects/native/schema/updates.ts'
 import * as sample from '../fake-cluster.ts'
 
 export type Asked = {

@@ -1,11 +1,11 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
+  buildReport,
   type ContainerView,
   healthOf,
   laterState,
   reasonOf,
-  reportOf,
   stateOf,
 } from '../../../node/agent/container/container-view.ts'
 import type { PodId } from '../../../scheduler/index.ts'
@@ -64,7 +64,7 @@ test('a report sums the restarts and shows what each container is', () => {
     view({ name: 'side', phase: 'delayed', exitCode: 3, restarts: 1 }),
     view({ name: 'late', phase: 'waiting', runtimeId: null }),
   ]
-  const report = reportOf({ id: 'p1' as PodId, state: 'running', reason: null }, views)
+  const report = buildReport({ id: 'p1' as PodId, state: 'running', reason: null }, views)
   assert.is(report.restarts, 3)
   assert.equal(
     report.containers.map(({ name, state, exitCode }) => [name, state, exitCode]),
@@ -77,7 +77,7 @@ test('a report sums the restarts and shows what each container is', () => {
 })
 
 test('however much an engine says, a report stays short', () => {
-  const { reason } = reportOf({ id: 'p1' as PodId, state: 'failed', reason: 'no '.repeat(100_000) }, [])
+  const { reason } = buildReport({ id: 'p1' as PodId, state: 'failed', reason: 'no '.repeat(100_000) }, [])
   assert.is(reason?.length, 1_000)
 })
 

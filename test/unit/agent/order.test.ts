@@ -1,7 +1,7 @@
 /** In which order the containers of a pod begin and end, and what a restart of one means for the others. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { endingBefore } from '../../../node/agent/pod/pod-order.ts'
+import { restoreOutcome } from '../../../node/agent/pod/pod-order.ts'
 import { type BehaviorOf, steadyBehavior } from '../../../node/runtime/fake/host.ts'
 import type { Runtime } from '../../../node/runtime/runtime.ts'
 import type { ContainerSpec } from '../../../scheduler/index.ts'
@@ -265,7 +265,7 @@ test('a pod past its limit has failed, whatever its containers say as they end',
   const containers = [{ name: 'job', image: null, runtimeId: 'a', state: 'exited', exitCode: 0 }]
   const row = { state: 'stopping', createdAtMs: 0, stateChangedAtMs: 900, reason: 'why', containers } as never
   const endOf = (activeDeadlineMs: number) =>
-    endingBefore(row, { generation: 1, restart, pod: { ...pod, activeDeadlineMs } }, true)
+    restoreOutcome(row, { generation: 1, restart, pod: { ...pod, activeDeadlineMs } }, true)
   assert.equal(endOf(1_000), { end: 'succeeded', reason: null })
   assert.equal(endOf(900), { end: 'failed', reason: 'why' })
 })

@@ -40,7 +40,7 @@ const watch = async (
     async probe(): Promise<ProbeResult> {
       asked.push(clock.monotonicMs())
       const result = { ok: isWell(clock.monotonicMs()), text: 'no answer' }
-      return isAsked(clock.monotonicMs()) ? result : { ...result, isUnasked: true }
+      return isAsked(clock.monotonicMs()) ? result : { ...result, isSkipped: true }
     },
   }
   const owner = {

@@ -1,8 +1,8 @@
 /** The trails as a reader gets them: whole, then what comes, and anew when they went on without it. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { auditLines } from '../../../node/dialects/native/audit-lines.ts'
-import type { AuditLine } from '../../../node/dialects/native/schema-access.ts'
+import type { AuditLine } from '../../../node/dialects/native/schema/access.ts'
+import { auditLines } from '../../../node/dialects/native/views/audit.ts'
 import type { State } from '../../../scheduler/index.ts'
 import { AUDIT_KEPT_MAX } from '../../../scheduler/state/audit-trail.ts'
 import { id, World } from '../scheduler/fixtures.ts'

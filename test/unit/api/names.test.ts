@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Failure } from '../../../node/diagnostics/errors.ts'
-import { answerView } from '../../../node/dialects/native/names/view.ts'
+import { lookupView } from '../../../node/dialects/native/views/names.ts'
 import { NetworkWorld } from '../../harness/network-world.ts'
 import { id } from '../scheduler/fixtures.ts'
 
@@ -22,7 +22,7 @@ type Over = {
 }
 
 const dig = (name: string, { from, type = 'A', caller = anybody }: Over = {}) =>
-  answerView(world.state, id('ash'), { name, from: from ?? null, type }, caller)
+  lookupView(world.state, id('ash'), { name, from: from ?? null, type }, caller)
 
 const whyNot = (...asked: Parameters<typeof dig>): string => {
   try {
@@ -58,7 +58,7 @@ test('a name that leads nowhere says why', () => {
   const old = new NetworkWorld()
   old.facts = {}
   assert.throws(
-    () => answerView(old.found('ash').state, id('ash'), { name: 'web', from: null, type: 'A' }, anybody),
+    () => lookupView(old.found('ash').state, id('ash'), { name: 'web', from: null, type: 'A' }, anybody),
     /no pod asks/,
   )
 })

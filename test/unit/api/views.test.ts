@@ -5,11 +5,16 @@ import { raftView } from '../../../node/api/operations/raft-view.ts'
 import { type ViewInput, viewInputOf } from '../../../node/api/operations/view-input.ts'
 import { systemClock } from '../../../node/async/clock.ts'
 import { Failure } from '../../../node/diagnostics/errors.ts'
-import { podTarget } from '../../../node/dialects/native/target.ts'
-import { tokensView } from '../../../node/dialects/native/view-access.ts'
-import { digestView, membersView, nodesView, statusView } from '../../../node/dialects/native/view-cluster.ts'
-import { explainView } from '../../../node/dialects/native/view-explain.ts'
-import { podsView, workloadsView } from '../../../node/dialects/native/view-workloads.ts'
+import { tokensView } from '../../../node/dialects/native/views/access.ts'
+import {
+  digestView,
+  membersView,
+  nodesView,
+  statusView,
+} from '../../../node/dialects/native/views/cluster.ts'
+import { explainView } from '../../../node/dialects/native/views/explain.ts'
+import { podTarget } from '../../../node/dialects/native/views/target.ts'
+import { podsView, workloadsView } from '../../../node/dialects/native/views/workloads.ts'
 import { isEnded, type NodeId } from '../../../scheduler/index.ts'
 import { type ApiWorld, AT_MS, apiWorld, spec } from '../../harness/api/world.ts'
 

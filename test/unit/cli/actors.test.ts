@@ -1,7 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { treeOf } from '../../../cli/commands/actors.ts'
-import type { ActorView } from '../../../node/dialects/native/schema.ts'
+import type { ActorView } from '../../../node/dialects/native/schema/api.ts'
 
 const actor = (path: string): ActorView => ({
   node: 'ash',

@@ -2,8 +2,8 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { followTrails } from '../../../cli/client/audit-trail.ts'
-import { auditLines } from '../../../node/dialects/native/audit-lines.ts'
-import type { AuditLine } from '../../../node/dialects/native/schema-access.ts'
+import type { AuditLine } from '../../../node/dialects/native/schema/access.ts'
+import { auditLines } from '../../../node/dialects/native/views/audit.ts'
 import { headOf } from '../../../scheduler/index.ts'
 import { id, World } from '../scheduler/fixtures.ts'
 

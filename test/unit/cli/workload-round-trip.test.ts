@@ -2,7 +2,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { yamlOf } from '../../../cli/output/yaml.ts'
 import { readWorkloads } from '../../../cli/workload-yaml.ts'
-import { FIELDS } from '../../../node/dialects/native/workload-fields.ts'
+import { FIELDS } from '../../../node/dialects/native/manifest/workload-fields.ts'
 import { parseWorkload } from '../../../node/dialects/native/workload-file.ts'
 
 test('what the API and "-o yaml" tell of a workload is a file that asks for the same', async () => {

@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 import { readWorkloads } from '../../../cli/workload-yaml.ts'
 import { splitWords } from '../../../node/api/manifests/shell-words.ts'
 import { Failure } from '../../../node/diagnostics/errors.ts'
-import { FIELDS } from '../../../node/dialects/native/workload-fields.ts'
+import { FIELDS } from '../../../node/dialects/native/manifest/workload-fields.ts'
 
 const refusalOf = (text: string): string => {
   try {

@@ -5,7 +5,7 @@ import { acceptDocument, renderDocument } from '../../../node/api/manifests/shar
 import { UNITS } from '../../../node/dialects/fleet/units/translation.ts'
 import { CRON_JOBS } from '../../../node/dialects/kubernetes/kinds/controllers/cronjobs/translation.ts'
 import { JOBS } from '../../../node/dialects/marathon/jobs/translation.ts'
-import { templateSentences } from '../../../node/dialects/native/schedules/sentences.ts'
+import { templateSentences } from '../../../node/dialects/native/views/explain-schedules.ts'
 import { parseWorkload } from '../../../node/dialects/native/workload-file.ts'
 import { loadCalendar } from '../../../node/schedules/calendar.ts'
 import type { Workload, WorkloadSpec } from '../../../scheduler/index.ts'

@@ -4,8 +4,8 @@
  */
 import type { ConstraintOperator, PodTemplate } from '../../../../scheduler/index.ts'
 import { isMap, omitUndefined } from '../../../api/manifests/json.ts'
-import { FIELDS } from '../workload-fields.ts'
 import { withRuleFields } from './site-rule-forms.ts'
+import { FIELDS } from './workload-fields.ts'
 
 const MEBIBYTE = 2 ** 20
 

@@ -4,7 +4,7 @@ import type { Schedule, WorkloadSpec } from '../../../../scheduler/index.ts'
 import { omitUndefined } from '../../../api/manifests/json.ts'
 import { isInterval, parseDuration, parseInterval } from '../../../api/manifests/quantities.ts'
 import { joinCron } from '../../../schedules/expressions.ts'
-import { type Complain, flag, loose, read, textOrList, whole } from './readers.ts'
+import { flag, int, loose, type Report, read, textOrList } from './readers.ts'
 import { COUNT_MAX } from './service-fields.ts'
 
 const RUNS_KEPT_MAX = 1_000
@@ -12,8 +12,8 @@ const RUNS_KEPT_MAX = 1_000
 const KEEP_DEFAULT = { succeeded: 3, failed: 1 }
 
 const keepShape = {
-  succeeded: whole(0, RUNS_KEPT_MAX).optional(),
-  failed: whole(0, RUNS_KEPT_MAX).optional(),
+  succeeded: int(0, RUNS_KEPT_MAX).optional(),
+  failed: int(0, RUNS_KEPT_MAX).optional(),
 }
 
 const scheduleShape = {
@@ -30,7 +30,7 @@ const scheduleShape = {
 }
 
 export const batchShape = {
-  parallelism: whole(1, COUNT_MAX).optional(),
+  parallelism: int(1, COUNT_MAX).optional(),
   activeDeadline: read(parseInterval).optional(),
   ttlAfterEnd: read(parseDuration).optional(),
   schedule: z
@@ -49,7 +49,7 @@ type Batch = Pick<
   'parallelism' | 'activeDeadlineMs' | 'ttlAfterEndMs' | 'schedule' | 'parameters'
 >
 
-export const completeBatch = ({ schedule, ...fields }: BatchFields, report: Complain): Batch =>
+export const completeBatch = ({ schedule, ...fields }: BatchFields, report: Report): Batch =>
   omitUndefined({
     parallelism: fields.parallelism,
     activeDeadlineMs: fields.activeDeadline,
@@ -63,7 +63,7 @@ type ScheduleFields = NonNullable<BatchFields['schedule']>
 /** Builds the timing part of a schedule. Reports an error and returns null if the timing is missing or invalid. */
 const completeTimes = (
   { cron, interval, after, initialDelay, delay }: ScheduleFields,
-  report: Complain,
+  report: Report,
 ): Schedule | null => {
   const delays = omitUndefined({ initialDelayMs: initialDelay, delayMs: delay })
   const isCombined = cron !== undefined || Object.keys(delays).length > 0
@@ -87,7 +87,7 @@ const completeTimes = (
   return null
 }
 
-const completeSchedule = (fields: ScheduleFields, report: Complain): Schedule | null => {
+const completeSchedule = (fields: ScheduleFields, report: Report): Schedule | null => {
   const times = completeTimes(fields, report)
   if (times === null) return null
   const { startWithin, overlap, keep } = fields

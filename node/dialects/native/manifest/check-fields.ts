@@ -5,11 +5,11 @@ import type { HealthCheck, Hook, Port } from '../../../../scheduler/index.ts'
 import { omitUndefined } from '../../../api/manifests/json.ts'
 import { nearest } from '../../../api/manifests/nearest.ts'
 import { formatValue, parseDuration, parseInterval } from '../../../api/manifests/quantities.ts'
-import { as, type Complaint, command, filled, flag, name, namesOf, read, whole } from './readers.ts'
+import { as, command, type FieldError, filled, flag, int, name, namesOf, read } from './readers.ts'
 
 const path = z.string().regex(/^\/[\x21-\x7e]*$/, 'must be a path that begins with /')
 /** A port of the container by its name or by its number inside the container. */
-const portReference = z.union([name, whole(0, 65_535)])
+const portReference = z.union([name, int(0, 65_535)])
 
 const httpShape = {
   path,
@@ -28,9 +28,9 @@ export const check = z.strictObject({
   interval: read(parseInterval).optional(),
   timeout: read(parseInterval).optional(),
   startPeriod: read(parseDuration).optional(),
-  threshold: whole(1, 100).optional(),
+  threshold: int(1, 100).optional(),
   initialDelay: read(parseDuration).optional(),
-  successThreshold: whole(1, 100).optional(),
+  successThreshold: int(1, 100).optional(),
   onFailure: z.enum(['restart', 'report']).optional(),
   delaysReadiness: z.boolean().optional(),
 })
@@ -54,7 +54,7 @@ type HookFields = z.infer<typeof hook>
 
 type PortRef = string | number | undefined
 
-const findPort = (ports: readonly Port[], ref: PortRef): Port | Complaint => {
+const findPort = (ports: readonly Port[], ref: PortRef): Port | FieldError => {
   const found = ref === undefined ? ports[0] : ports.find(each => each.name === ref || each.container === ref)
   if (found !== undefined) return found
   if (ref === undefined) return { message: 'needs a port, and the container declares none' }
@@ -71,14 +71,14 @@ const CHECKS = ['http', 'tcp', 'exec', 'grpc'] as const
 const onlyOne = <Kind extends string>(
   fields: Readonly<Partial<Record<Kind, unknown>>>,
   kinds: readonly Kind[],
-): Kind | Complaint => {
+): Kind | FieldError => {
   const [kind, ...more] = kinds.filter(each => fields[each] !== undefined)
   if (kind !== undefined && more.length === 0) return kind
   const all = kinds.join(', ').replace(/, (\w+)$/, ' and $1')
   return { message: `must have one of ${all}, got ${kind ? [kind, ...more].join(' and ') : 'none'}` }
 }
 
-export const completeCheck = (fields: CheckFields, ports: readonly Port[]): HealthCheck | Complaint => {
+export const completeCheck = (fields: CheckFields, ports: readonly Port[]): HealthCheck | FieldError => {
   const kind = onlyOne(fields, CHECKS)
   if (typeof kind === 'object') return kind
   const { initialDelay = 0, successThreshold = 1 } = fields
@@ -111,7 +111,7 @@ export const completeCheck = (fields: CheckFields, ports: readonly Port[]): Heal
 
 const numbered = (port: true | PortRef): PortRef => (port === true ? undefined : port)
 
-export const completeHook = (fields: HookFields, ports: readonly Port[]): Hook | Complaint => {
+export const completeHook = (fields: HookFields, ports: readonly Port[]): Hook | FieldError => {
   const kind = onlyOne(fields, ['exec', 'http', 'sleep'])
   if (typeof kind === 'object') return kind
   if (fields.exec !== undefined) return { command: fields.exec }

@@ -16,19 +16,19 @@ import { check, completeCheck, completeHook, hook } from './check-fields.ts'
 import { envSource, mode, mount } from './mount-fields.ts'
 import {
   bool,
-  type Complain,
-  type Complaint,
   command,
+  type FieldError,
   filled,
   flag,
+  int,
   loose,
   matching,
   name,
   namesOf,
+  type Report,
   read,
   shorthand,
   textOrList,
-  whole,
 } from './readers.ts'
 
 const PORTS_MAX = 64
@@ -38,8 +38,8 @@ const IMAGE = /^[A-Za-z0-9][\w.:/@-]{0,254}$/
 
 const portShape = {
   name: name.optional(),
-  container: whole(0, 65_535),
-  host: whole(1, 65_535).nullable().optional(),
+  container: int(0, 65_535),
+  host: int(1, 65_535).nullable().optional(),
   protocol: z.enum(['tcp', 'udp']).optional(),
   internal: flag,
   hostAddress: matching(/^[\da-fA-F.:]{2,45}$/, 'an IP address').optional(),
@@ -93,7 +93,7 @@ const socketFileShape = {
   user: loose.optional(),
   group: loose.optional(),
   removeOnStop: flag,
-  position: whole(0, 9).optional(),
+  position: int(0, 9).optional(),
 }
 const socketFile = z
   .strictObject(socketFileShape)
@@ -156,8 +156,8 @@ export const containerFields = z.strictObject({
   blockingSockets: flag,
   startsOnConnection: flag,
   startsForEachConnection: flag,
-  connectionsMax: whole(1, 100_000).optional(),
-  connectionsMaxPerSource: whole(1, 100_000).optional(),
+  connectionsMax: int(1, 100_000).optional(),
+  connectionsMaxPerSource: int(1, 100_000).optional(),
   socketStreams: textOrList(z.enum(['stdin', 'stdout', 'stderr'])).optional(),
   tty: flag,
   stdin: z.enum(['open', 'once']).optional(),
@@ -169,7 +169,7 @@ export type ContainerFields = z.infer<typeof containerFields>
 /** Fills in defaults. The paths of reported errors are relative to the list of containers. */
 export const completeContainers = (
   containers: readonly ContainerFields[],
-  report: Complain,
+  report: Report,
 ): readonly ContainerSpec[] => {
   const nextPortName = portNames(containers)
   return containers.map((container, at) => {
@@ -178,7 +178,7 @@ export const completeContainers = (
     const hasPort = image === null && container.role !== 'init' && container.socketFiles === undefined
     const declared = container.ports ?? (hasPort ? [{ container: 0 }] : [])
     const ports = declared.map((each): Port => completePort(each, nextPortName))
-    const accept = <Value extends object>(name: string, value: Value | Complaint): Value | undefined => {
+    const accept = <Value extends object>(name: string, value: Value | FieldError): Value | undefined => {
       if (!isError(value)) return value
       report([at, ...name.split('.')], value)
       return undefined
@@ -247,7 +247,7 @@ export const completeContainers = (
   })
 }
 
-const isError = (value: object): value is Complaint => 'message' in value
+const isError = (value: object): value is FieldError => 'message' in value
 
 /** Returns a generator of default port names: `http`, then `port-2` and so on, skipping names that are taken. */
 const portNames = (containers: readonly ContainerFields[]): (() => string) => {

@@ -4,8 +4,8 @@
  */
 import type { WorkloadSpec } from '../../../../scheduler/index.ts'
 import { mergeSpecs } from '../../../api/manifests/shared-workload.ts'
-import { FIELDS } from '../workload-fields.ts'
 import { FILE_NAMES, GIVEN } from './as-file.ts'
+import { FIELDS } from './workload-fields.ts'
 
 /** Spec fields that a file expresses in a different form. */
 const OTHER_FORMS: Readonly<Record<string, readonly string[]>> = {

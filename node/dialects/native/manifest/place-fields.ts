@@ -3,7 +3,7 @@ import { z } from 'zod'
 import type { Constraint, PlacePolicy, PodAffinity, Toleration } from '../../../../scheduler/index.ts'
 import { omitUndefined } from '../../../api/manifests/json.ts'
 import { parseConstraint, SOFT_WEIGHT_DEFAULT } from '../../../api/manifests/quantities.ts'
-import { as, filled, flag, loose, matching, percent, read, shorthand, whole, wrapString } from './readers.ts'
+import { as, filled, flag, int, loose, matching, percent, read, shorthand, wrapString } from './readers.ts'
 import { COUNT_MAX } from './service-fields.ts'
 
 const CONSTRAINTS_MAX = 50
@@ -11,7 +11,7 @@ const CONSTRAINTS_MAX = 50
 const ATTRIBUTE = /^[A-Za-z0-9][\w./-]{0,127}$/
 const labelKey = matching(ATTRIBUTE, 'a label key of letters, digits, dots, slashes and dashes')
 
-const softShape = { soft: z.boolean().optional(), weight: whole(1, 100).optional() }
+const softShape = { soft: z.boolean().optional(), weight: int(1, 100).optional() }
 
 const constraintShape = { match: as('word', read(parseConstraint)), negated: flag, ...softShape }
 const constraint = z
@@ -47,9 +47,9 @@ const podAffinity = z
       z.union([z.literal('self'), constraints]),
     ),
     topologyKey: labelKey,
-    atLeast: whole(1, COUNT_MAX).optional(),
-    atMost: whole(0, COUNT_MAX).optional(),
-    maxSkew: whole(1, COUNT_MAX).optional(),
+    atLeast: int(1, COUNT_MAX).optional(),
+    atMost: int(0, COUNT_MAX).optional(),
+    maxSkew: int(1, COUNT_MAX).optional(),
     ...softShape,
   })
   .transform(
@@ -65,7 +65,7 @@ export const placeShape = {
   constraints: constraints.optional(),
   anyOf: z.array(z.preprocess(wrapString, constraints)).max(CONSTRAINTS_MAX).optional(),
   spread: z.preprocess(wrapString, z.array(labelKey).max(8)).optional(),
-  maxPerNode: whole(1, COUNT_MAX).nullable().optional(),
+  maxPerNode: int(1, COUNT_MAX).nullable().optional(),
   tolerations: z.array(toleration).max(CONSTRAINTS_MAX).optional(),
   podAffinity: z.array(podAffinity).max(CONSTRAINTS_MAX).optional(),
   regions: z.preprocess(wrapString, z.array(loose)).optional(),

@@ -55,10 +55,10 @@ export const matching = (pattern: RegExp, what: string) =>
  * An integer in a range. Also accepts a string of digits, because templating tools leave the quotes around substituted
  * values.
  */
-export const whole = (least: number, most: number) =>
-  read<number>(value => parseWhole(value, { least, most }))
+export const int = (least: number, most: number) =>
+  read<number>(value => parseInteger(value, { least, most }))
 
-export const parseWhole = (
+export const parseInteger = (
   value: unknown,
   { least, most }: { readonly least: number; readonly most: number },
 ): Parsed<number> => {
@@ -145,9 +145,9 @@ export const textOrList = <Item extends z.ZodType>(item: Item) =>
  * A validation error. `message` completes a sentence that begins with the field's path, and `guess` is a "did you mean"
  * suggestion.
  */
-export type Complaint = { readonly message: string; readonly guess?: string }
+export type FieldError = { readonly message: string; readonly guess?: string }
 
-export type Complain = (path: readonly (string | number)[], error: Complaint) => void
+export type Report = (path: readonly (string | number)[], error: FieldError) => void
 
 /** A percentage, written as `70%` or `70`. */
 export const percent = (most = Number.POSITIVE_INFINITY) =>

@@ -10,16 +10,16 @@ import { formatValue, type Parsed, parseInterval, parsePort } from '../../../api
 import type { ContainerFields } from './container-fields.ts'
 import {
   as,
-  type Complain,
-  type Complaint,
+  type FieldError,
   filled,
   flag,
+  int,
   matching,
   name,
-  parseWhole,
+  parseInteger,
+  type Report,
   read,
   shorthand,
-  whole,
 } from './readers.ts'
 
 const PORT_MAX = 65_535
@@ -32,7 +32,7 @@ const PORT_NAME = /^[a-z][a-z0-9-]{0,62}$/
 
 /** Returns null if the value is not a port number. Accepts quoted numbers, which templating tools produce. */
 const portNumber = (value: unknown): number | null => {
-  const parsed = parseWhole(value, { least: 1, most: PORT_MAX })
+  const parsed = parseInteger(value, { least: 1, most: PORT_MAX })
   return parsed.ok ? parsed.value : null
 }
 
@@ -71,7 +71,7 @@ const parseServicePort = (value: unknown): Parsed<Readonly<Record<string, unknow
 
 const servicePortShape = {
   name: name.optional(),
-  port: whole(1, PORT_MAX).optional(),
+  port: int(1, PORT_MAX).optional(),
   target: as('word', read(parseTarget)).optional(),
   published: read(parsePublished).optional(),
   protocol: z.enum(['tcp', 'udp']).optional(),
@@ -98,7 +98,7 @@ type PortFields = z.infer<typeof servicePort>
 /** The replica count: `3`, or `0..3` for a workload that scales to zero while idle. */
 export const countField = read<{ readonly most: number; readonly sleeps: boolean }>(value => {
   const [, least, most] = typeof value === 'string' ? (/^(\d+)\s?\.\.\s?(\d+)$/.exec(value) ?? []) : []
-  const plain = parseWhole(most ?? value, { least: most === undefined ? 0 : 1, most: COUNT_MAX })
+  const plain = parseInteger(most ?? value, { least: most === undefined ? 0 : 1, most: COUNT_MAX })
   if (plain.ok && (most === undefined || least === '0'))
     return { ok: true, value: { most: plain.value, sleeps: most !== undefined } }
   return {
@@ -138,7 +138,7 @@ export const withServicePorts = (
 export const completeService = (
   fields: ServiceFields,
   ports: readonly Port[],
-  report: Complain,
+  report: Report,
 ): ServiceSpec | undefined => {
   const taken = new Set((fields.ports ?? []).flatMap(port => port.name ?? []))
   const freeName = (base: string): string => {
@@ -187,7 +187,7 @@ export const completeService = (
 
 type Target = { readonly number: number; readonly targetPort: number | string; readonly declared: Port }
 
-const findTarget = (fields: PortFields, ports: readonly Port[]): Target | Complaint => {
+const findTarget = (fields: PortFields, ports: readonly Port[]): Target | FieldError => {
   const { port, target = port, protocol = 'tcp' } = fields
   if (target === undefined) return { message: 'needs a port: the one that clients use' }
   const own = ports.filter(each => each.protocol === protocol)

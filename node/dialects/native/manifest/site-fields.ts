@@ -9,7 +9,7 @@ import { omitUndefined } from '../../../api/manifests/json.ts'
 import { formatValue, type Parsed } from '../../../api/manifests/quantities.ts'
 import { siteHost, sitePath } from '../../../api/manifests/site-names.ts'
 import type { ContainerFields } from './container-fields.ts'
-import { type Complain, filled, flag, loose, read, shorthand, wrapString } from './readers.ts'
+import { filled, flag, loose, type Report, read, shorthand, wrapString } from './readers.ts'
 import type { ServiceFields } from './service-fields.ts'
 import { RULE_FIELDS, ruleShape, rulesOf, texts } from './site-rule-fields.ts'
 
@@ -75,7 +75,7 @@ type SitePorts = {
 export const withSitePorts = (
   sites: readonly SiteFields[],
   service: ServiceFields,
-  { containers, complain }: { readonly containers: readonly ContainerFields[]; readonly complain: Complain },
+  { containers, complain }: { readonly containers: readonly ContainerFields[]; readonly complain: Report },
 ): SitePorts => {
   if (sites.length === 0) return { service, positions: [] }
   const ports: PortFields[] = [...(service.ports ?? [])]

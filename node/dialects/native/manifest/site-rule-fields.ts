@@ -13,7 +13,7 @@ import {
 } from '../../../../scheduler/index.ts'
 import { omitUndefined } from '../../../api/manifests/json.ts'
 import { formatValue, type Parsed, parseMemory, toMillis } from '../../../api/manifests/quantities.ts'
-import { filled, flag, loose, read, whole, wrapString } from './readers.ts'
+import { filled, flag, int, loose, read, wrapString } from './readers.ts'
 
 const ITEMS_MAX = 1_000
 /**
@@ -73,7 +73,7 @@ const parseRate = (value: unknown): Parsed<{ readonly requests: number; readonly
   return { ok: false, message: `must be a rate such as 100/s or 5/10m, got ${formatValue(value)}` }
 }
 
-const redirect = mapOr('to', { to: loose, pattern: loose.optional(), status: whole(301, 308).optional() })
+const redirect = mapOr('to', { to: loose, pattern: loose.optional(), status: int(301, 308).optional() })
 
 /** A target without a path keeps the request's path and query. A target without a scheme keeps the request's scheme. */
 const buildRedirect = ({
@@ -151,7 +151,7 @@ export const ruleShape = {
   denyIps: asRules(texts, deny => (deny.length === 0 ? [] : [{ type: 'ip-filter', deny }])),
   allowIps: asRules(texts, allow => [{ type: 'ip-filter', allow }]),
   rateLimit: asRules(
-    mapOr('rate', { rate: read(parseRate), burst: whole(1, 1_000_000_000).optional() }),
+    mapOr('rate', { rate: read(parseRate), burst: int(1, 1_000_000_000).optional() }),
     ({ rate, burst = rate.requests }) => [{ type: 'rate-limit', ...rate, burst }],
   ),
   redirect: asRules(oneOrList(redirect), value => [value].flat().map(buildRedirect)),

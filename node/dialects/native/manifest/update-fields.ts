@@ -13,7 +13,7 @@ import {
 } from '../../../../scheduler/index.ts'
 import { omitUndefined } from '../../../api/manifests/json.ts'
 import { formatValue, type Parsed, parseDuration, parseInterval } from '../../../api/manifests/quantities.ts'
-import { flag, percent, read, whole } from './readers.ts'
+import { flag, int, percent, read } from './readers.ts'
 import { COUNT_MAX } from './service-fields.ts'
 
 type Amount = { readonly count: number } | { readonly percent: number }
@@ -24,7 +24,7 @@ const amount = (least: 0 | 1) =>
     const [, percent] = typeof value === 'string' ? (/^(\d{1,3})\s?%$/.exec(value.trim()) ?? []) : []
     if (percent !== undefined && Number(percent) >= least && Number(percent) <= 100)
       return { ok: true, value: { percent: Number(percent) } }
-    const count = whole(least, COUNT_MAX).safeParse(value)
+    const count = int(least, COUNT_MAX).safeParse(value)
     if (count.success) return { ok: true, value: { count: count.data } }
     const message = `must be an integer from ${least} to ${COUNT_MAX} or a percentage such as 25%, got ${formatValue(value)}`
     return { ok: false, message }
@@ -47,15 +47,15 @@ const durationOrNever = read<number | null>(value =>
 export const updateShape = {
   parallelism: amount(1).optional(),
   order: z.enum(['stop-first', 'start-first']).optional(),
-  surge: whole(0, COUNT_MAX).optional(),
+  surge: int(0, COUNT_MAX).optional(),
   minReady: read(parseInterval).optional(),
   delay: read(parseDuration).optional(),
   onFailure: z.enum(['rollback', 'pause', 'continue', 'wait']).optional(),
   maxFailures: ratio.optional(),
   deadline: durationOrNever.optional(),
-  canary: whole(1, COUNT_MAX).optional(),
+  canary: int(1, COUNT_MAX).optional(),
   blueGreen: flag,
-  partition: whole(0, COUNT_MAX).optional(),
+  partition: int(0, COUNT_MAX).optional(),
   keepsRelabelled: flag,
 }
 
@@ -76,8 +76,8 @@ const positive = read<number>(value => {
 const scaleQueryShape = { url: z.string(), query: z.string(), value: positive }
 
 const autoscaleShape = {
-  min: whole(1, COUNT_MAX).optional(),
-  max: whole(1, COUNT_MAX),
+  min: int(1, COUNT_MAX).optional(),
+  max: int(1, COUNT_MAX),
   cpu: percent().optional(),
   memory: percent().optional(),
   connections: positive.optional(),

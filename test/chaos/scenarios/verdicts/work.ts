@@ -1,6 +1,6 @@
 /** What the scenarios about verdicts have in common: work that costs nothing, and what the cluster says of its nodes. */
 import * as assert from 'uvu/assert'
-import type { NodeView } from '../../../../node/dialects/native/schema.ts'
+import type { NodeView } from '../../../../node/dialects/native/schema/api.ts'
 import { until } from '../../../harness/run-command.ts'
 import type { LabCluster } from '../../cluster.ts'
 import type { Host } from '../../host.ts'

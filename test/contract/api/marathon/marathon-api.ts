@@ -1,7 +1,7 @@
 /** A node in this process, and a short way to call its Marathon and Chronos routes. */
 import * as assert from 'uvu/assert'
 import type { ApiDeps } from '../../../../node/api/deps.ts'
-import type { TokenRequest } from '../../../../node/dialects/native/schema-access.ts'
+import type { TokenRequest } from '../../../../node/dialects/native/schema/access.ts'
 import type { WorkloadSpec } from '../../../../scheduler/index.ts'
 import { type Answer, ask } from '../../../harness/api/client.ts'
 import { bearer, house } from '../../../harness/api/house.ts'

@@ -1,5 +1,5 @@
 /** A request for any route that reaches what the route does, as far as a path tells. */
-import { SESSION_PROTOCOL, TERMINAL_PROTOCOL } from '../../../../node/dialects/native/sessions/schema.ts'
+import { SESSION_PROTOCOL, TERMINAL_PROTOCOL } from '../../../../node/dialects/native/schema/sessions.ts'
 import type { Prng } from '../../prng.ts'
 import { ask } from '../client.ts'
 import type { House } from '../house.ts'

@@ -1,6 +1,6 @@
 /** Requests to every route that name the things of another namespace, in every spelling that its API may resolve. */
 import { type Agent, request as httpRequest } from 'node:http'
-import { SESSION_PROTOCOL, TERMINAL_PROTOCOL } from '../../../../node/dialects/native/sessions/schema.ts'
+import { SESSION_PROTOCOL, TERMINAL_PROTOCOL } from '../../../../node/dialects/native/schema/sessions.ts'
 import { inNamespace } from '../../../../scheduler/index.ts'
 import type { Door } from '../client.ts'
 import type { NotedRoute } from '../leaving/routes.ts'

@@ -1,8 +1,8 @@
 /** Configs and secrets through the API: what is written, and that no answer contains a secret. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { WriteResult } from '../../../../node/dialects/native/schema.ts'
-import type { ConfigView } from '../../../../node/dialects/native/schema-configs.ts'
+import type { WriteResult } from '../../../../node/dialects/native/schema/api.ts'
+import type { ConfigView } from '../../../../node/dialects/native/schema/configs.ts'
 import { type Answer, ask } from '../../../harness/api/client.ts'
 import { bearer, closeAll, type House, house, post } from '../../../harness/api/house.ts'
 import { spec } from '../../../harness/api/world.ts'

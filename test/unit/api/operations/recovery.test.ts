@@ -2,7 +2,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { checkRecovery, rankSurvivors } from '../../../../node/api/operations/recovery/survivors.ts'
 import { Failure } from '../../../../node/diagnostics/errors.ts'
-import type { RaftView } from '../../../../node/dialects/native/schema.ts'
+import type { RaftView } from '../../../../node/dialects/native/schema/api.ts'
 import { raft } from '../../../harness/fake-cluster.ts'
 
 /** One of three voters that knows no leader. */

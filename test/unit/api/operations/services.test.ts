@@ -1,7 +1,7 @@
 /** Services through the API: what is behind each, and names for what is outside the cluster. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { ServiceTargetView, ServiceView } from '../../../../node/dialects/native/services/schema.ts'
+import type { ServiceTargetView, ServiceView } from '../../../../node/dialects/native/schema/services.ts'
 import { NETWORK_DEFAULT, type ServicePort } from '../../../../scheduler/index.ts'
 import { ask } from '../../../harness/api/client.ts'
 import { bearer, closeAll, type House, house, post } from '../../../harness/api/house.ts'

@@ -1,8 +1,8 @@
 /** The versions of a workload as people see them. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { changeWords } from '../../../../node/dialects/native/updates/change-words.ts'
-import { historyView } from '../../../../node/dialects/native/updates/history-view.ts'
+import { summarizeDiff } from '../../../../node/dialects/native/views/diff-summary.ts'
+import { historyView } from '../../../../node/dialects/native/views/history.ts'
 import {
   type Rollout,
   restoreState,
@@ -144,13 +144,13 @@ test('versions survive a snapshot, as in a restart and in a backup', () => {
 test('changes are told in a few words, and without the values of variables', () => {
   const before = web('nginx:1', { A: 'x', B: 'x', C: 'x', D: 'x', E: 'same' })
   const after = web('nginx:1', { A: 'secret', B: 'secret', D: 'secret', F: 'secret', E: 'same' })
-  assert.equal(changeWords(before, after), ['variables A, B, C and 2 more'])
-  assert.equal(changeWords(before, { ...before, count: 9 }), [], 'scaling makes no version')
+  assert.equal(summarizeDiff(before, after), ['variables A, B, C and 2 more'])
+  assert.equal(summarizeDiff(before, { ...before, count: 9 }), [], 'scaling makes no version')
   const { containers } = before.pod
   const other = { ...before.place, maxPerNode: 1 }
   const two = [containers[0]!, container({ name: 'proxy', image: 'envoy:2' })]
   const pod = { ...before.pod, containers: two, stopGraceMs: 5 }
-  assert.equal(changeWords(before, { ...before, pod, place: other }), [
+  assert.equal(summarizeDiff(before, { ...before, pod, place: other }), [
     'proxy: added',
     'stop grace',
     'placement',

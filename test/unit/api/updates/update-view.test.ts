@@ -1,7 +1,7 @@
 /** What the API tells of an update. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { updateSentences, updateView } from '../../../../node/dialects/native/updates/update-view.ts'
+import { updateSentences, updateView } from '../../../../node/dialects/native/views/updates.ts'
 import type { Rollout, Workload } from '../../../../scheduler/index.ts'
 import { AT_MS, spec } from '../../../harness/api/world.ts'
 

@@ -1,8 +1,8 @@
 /** The questions before changes. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { WorkloadView } from '../../../../node/dialects/native/schema.ts'
-import type { UpdateView } from '../../../../node/dialects/native/updates/schema.ts'
+import type { WorkloadView } from '../../../../node/dialects/native/schema/api.ts'
+import type { UpdateView } from '../../../../node/dialects/native/schema/updates.ts'
 import { type Answer, list, openPage, type Page, refusal, stream } from './page.ts'
 import { live, workload } from './views.ts'
 

@@ -1,8 +1,8 @@
 /** What the pages tell of pods, nodes and workloads. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { LiveUpdate } from '../../../../node/dialects/native/live/schema.ts'
-import type { NodeView, WorkloadView } from '../../../../node/dialects/native/schema.ts'
+import type { NodeView, WorkloadView } from '../../../../node/dialects/native/schema/api.ts'
+import type { LiveUpdate } from '../../../../node/dialects/native/schema/live.ts'
 import { type Answer, list, openPage, refusal, type Stream, stream } from './page.ts'
 import { live, node, pod, status, workload } from './views.ts'
 

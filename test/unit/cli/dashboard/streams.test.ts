@@ -1,7 +1,7 @@
 /** Events, logs and the audit trail come by streams, which end when their node stops. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { EventView, LogView } from '../../../../node/dialects/native/schema.ts'
+import type { EventView, LogView } from '../../../../node/dialects/native/schema/api.ts'
 import { type Answer, list, openPage, refusal, type Stream, stream } from './page.ts'
 import { live, pod, workload } from './views.ts'
 

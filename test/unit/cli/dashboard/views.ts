@@ -1,6 +1,12 @@
 /** What a node tells the dashboard, with usual values. */
-import type { LiveUpdate } from '../../../../node/dialects/native/live/schema.ts'
-import type { NodeView, PodView, StatusView, WorkloadView } from '../../../../node/dialects/native/schema.ts'
+
+import type {
+  NodeView,
+  PodView,
+  StatusView,
+  WorkloadView,
+} from '../../../../node/dialects/native/schema/api.ts'
+import type { LiveUpdate } from '../../../../node/dialects/native/schema/live.ts'
 import { spec } from '../../../harness/api/world.ts'
 
 export const live = (changes: Partial<LiveUpdate> = {}): LiveUpdate => ({

@@ -1,8 +1,8 @@
 /** Pods as clients create, read and change them. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { hostnameOf, type RunSource, runOf } from '../../../../../node/agent/assignments/assignments.ts'
-import { podInfoOf } from '../../../../../node/agent/assignments/pod-info.ts'
+import { buildRun, hostnameOf, type RunSource } from '../../../../../node/agent/assignments/assignments.ts'
+import { readPodInfo } from '../../../../../node/agent/assignments/pod-info.ts'
 import type { JsonMap } from '../../../../../node/api/manifests/json.ts'
 import { renderDocument } from '../../../../../node/api/manifests/shared-workload.ts'
 import { STATEFUL_SETS } from '../../../../../node/dialects/kubernetes/kinds/controllers/statefulsets/translation.ts'
@@ -30,8 +30,8 @@ const podsOf = (workload: string): readonly Pod[] => podsOfWorkload(cluster.stat
 const namesWithin = (row: Pod): readonly (string | null)[] => {
   const { workloads, nodes } = cluster.state
   const template = revisionOf(workloads.get(row.workload), row.generation)!.pod
-  const source = { pod: row, template, node: nodes.get(row.node)! } as Parameters<typeof podInfoOf>[1]
-  return [hostnameOf(source), podInfoOf('pod.name', source, template.containers[0]!)]
+  const source = { pod: row, template, node: nodes.get(row.node)! } as Parameters<typeof readPodInfo>[1]
+  return [hostnameOf(source), readPodInfo('pod.name', source, template.containers[0]!)]
 }
 
 test('programs learn the name of their pod that kubectl shows', async () => {
@@ -54,7 +54,7 @@ test('the host of a pod in a StatefulSet has a whole name, as programs in it loo
   const template = revisionOf(workloads.get('db'), row!.generation)!.pod
   const sandbox = (more: object = {}) => {
     const source = { pod: row, template: { ...template, ...more }, node: nodes.get(row!.node) }
-    return runOf(source as unknown as RunSource, template.containers[0]!).pod.sandbox!
+    return buildRun(source as unknown as RunSource, template.containers[0]!).pod.sandbox!
   }
   const fullHostname = 'db-0.db.default.svc.cluster.local'
   assert.equal([sandbox().hostname, sandbox().fullHostname], ['db-0', fullHostname])

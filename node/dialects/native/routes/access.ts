@@ -1,0 +1,40 @@
+/** Routes for the caller's identity, dashboard login links and the audit trail. */
+import type { NodeId } from '../../../../scheduler/index.ts'
+import type { DialectDeps } from '../../../api/dialect.ts'
+import { CODE_MS } from '../../../api/logins/logins.ts'
+import { ADMIN } from '../../../api/operations/operation.ts'
+import { viewInputOf } from '../../../api/operations/view-input.ts'
+import { json, jsonLines } from '../../../api/requests/reply.ts'
+import { queryFlag } from '../../../api/requests/request.ts'
+import { type Route, route } from '../../../api/requests/route.ts'
+import { pinOf } from '../../../membership/token.ts'
+import type { LoginLink, WhoamiView } from '../schema/access.ts'
+import { auditLines } from '../views/audit.ts'
+import { listOf } from './envelope.ts'
+
+export const accessRoutes = (deps: DialectDeps): readonly Route[] => [
+  route('GET', '/whoami', { role: 'viewer', scope: 'any' }, ({ caller }) => {
+    const input = viewInputOf(deps)
+    const { role, name, namespace, grants } = caller
+    const { cluster } = input.state
+    const who: WhoamiView = {
+      name,
+      role,
+      namespace,
+      grants,
+      cluster: cluster?.name ?? '',
+      clusterId: cluster?.id ?? '',
+      clusterKey: cluster === null ? '' : pinOf(cluster.publicKey),
+    }
+    return json(listOf(input, [who]))
+  }),
+  route('POST', '/login-links', { role: 'viewer', scope: 'any' }, ({ caller }) => {
+    const { gateway, logins, node } = deps
+    const { apiAddress = null } = gateway.state().nodes.get(node.id as NodeId) ?? {}
+    const link: LoginLink = { path: `/#code=${logins.createCode(caller)}`, apiAddress, validMs: CODE_MS }
+    return json(link)
+  }),
+  route('GET', '/audit', ADMIN, request =>
+    jsonLines(auditLines(deps.gateway, { follow: queryFlag(request, 'follow'), signal: request.signal })),
+  ),
+]

@@ -1,0 +1,90 @@
+/** Routes that manage nodes: membership, draining, voters, leadership and the failover delay for zones and regions. */
+import type { DialectDeps } from '../../../api/dialect.ts'
+import { noLeader } from '../../../api/operations/cluster.ts'
+import { queryFlag, readFields } from '../../../api/requests/request.ts'
+import { type Handler, type Route, route } from '../../../api/requests/route.ts'
+import { callOf, written } from './envelope.ts'
+
+export const nodeRoutes = ({ operations, peers, node }: DialectDeps): readonly Route[] => {
+  const { cluster, nodes } = operations
+
+  const drain: Handler = async (request, { name = '' }) => {
+    const fields = await readFields(request, ['withinMs'])
+    const time = fields.has('withinMs') ? { withinMs: fields.number('withinMs') } : {}
+    const result = await nodes.drain.run(callOf(request), { name, ...time })
+    const message = result.changed
+      ? `${result.node.name} is drained: its pods move away, it gets no new ones`
+      : `${result.node.name} is drained already`
+    return written({ ...result, message })
+  }
+
+  const activate: Handler = async (request, { name = '' }) => {
+    await readFields(request, [])
+    const result = await nodes.activate.run(callOf(request), { name })
+    const message = `${result.node.name} is ${result.changed ? 'schedulable again' : 'already schedulable'}`
+    return written({ ...result, message })
+  }
+
+  const remove: Handler = async (request, { name = '' }) => {
+    const result = await nodes.remove.run(callOf(request), { name, isForced: queryFlag(request, 'force') })
+    const message = result.changed
+      ? `${result.node.name} is removed; its key is not admitted again`
+      : `${result.node.name} is no longer a member`
+    return written({ ...result, message })
+  }
+
+  const leave: Handler = async request => {
+    await readFields(request, [])
+    const result = await nodes.leave.run(callOf(request), undefined)
+    return written({ ...result, message: `${node.name} has moved its work away and left the cluster` })
+  }
+
+  const setVoters: Handler = async request => {
+    const fields = await readFields(request, ['count'])
+    const result = await cluster.setVoters.run(callOf(request), { count: fields.value('count') })
+    return written({
+      ...result,
+      message: `at most ${result.count} nodes vote${result.changed ? '' : ' already'}`,
+    })
+  }
+
+  const setLossWait =
+    (domain: 'zone' | 'region'): Handler =>
+    async request => {
+      const fields = await readFields(request, ['waitMs'])
+      // Null means "wait forever", so a missing field must not be read as null.
+      const value = fields.names().includes('waitMs') ? (fields.value('waitMs') ?? null) : undefined
+      const operation = domain === 'zone' ? cluster.setZoneLoss : cluster.setRegionLoss
+      const result = await operation.run(callOf(request), { waitMs: value })
+      const { waitMs, changed } = result
+      const what =
+        waitMs === null
+          ? `the work of a ${domain} that is lost as a whole waits until it is back`
+          : `the work of a ${domain} that is lost as a whole moves after ${waitMs / 1_000} s`
+      return written({ ...result, message: changed ? what : `${what}, as before` })
+    }
+
+  const transfer: Handler = async request => {
+    const to = (await readFields(request, ['to'])).textOrNull('to')
+    const result = await cluster.transfer.run(callOf(request), { to })
+    if ('leader' in result) {
+      if (request.isForwarded) throw noLeader()
+      return peers.forward(result.leader, request)
+    }
+    const message = result.changed
+      ? `${node.name} has handed leadership ${result.to === null ? 'over' : `to ${result.to}`}`
+      : `${result.to} is already the leader`
+    return written({ ...result, message })
+  }
+
+  return [
+    route('POST', '/nodes/:name/drain', nodes.drain.access, drain),
+    route('POST', '/nodes/:name/activate', nodes.activate.access, activate),
+    route('DELETE', '/nodes/:name', nodes.remove.access, remove),
+    route('POST', '/leave', nodes.leave.access, leave),
+    route('POST', '/voters', cluster.setVoters.access, setVoters),
+    route('POST', '/zone-loss', cluster.setZoneLoss.access, setLossWait('zone')),
+    route('POST', '/region-loss', cluster.setRegionLoss.access, setLossWait('region')),
+    route('POST', '/transfer', cluster.transfer.access, transfer),
+  ]
+}

@@ -1,0 +1,51 @@
+/** Routes for volumes. */
+
+import type { DialectDeps } from '../../../api/dialect.ts'
+import { viewInputOf } from '../../../api/operations/view-input.ts'
+import { json } from '../../../api/requests/reply.ts'
+import { queryFlag, readFields } from '../../../api/requests/request.ts'
+import { type Route, route } from '../../../api/requests/route.ts'
+import { invalidField } from '../../../diagnostics/errors.ts'
+import type { VolumeView } from '../schema/api.ts'
+import { callOf, listOf, written } from './envelope.ts'
+
+export const volumeRoutes = (deps: DialectDeps): readonly Route[] => {
+  const { volumes } = deps.operations
+  return [
+    route('GET', '/volumes', volumes.list.access, async request => {
+      const rows = await volumes.list.run(callOf(request), undefined)
+      const input = viewInputOf(deps)
+      const nameOf = (id: string | null | undefined): string | null =>
+        id == null ? null : (input.state.nodes.get(id as never)?.name ?? id)
+      const views = rows.map(
+        ({ spec, bytes, users }): VolumeView => ({
+          name: spec.name,
+          node: nameOf(spec.node),
+          movingTo: nameOf(spec.movingTo),
+          shared: spec.shared === true,
+          bytes,
+          users,
+        }),
+      )
+      return json(listOf(input, views))
+    }),
+    route('POST', '/volumes', volumes.create.access, async request => {
+      const fields = await readFields(request, ['name', 'node', 'shared'])
+      const input = {
+        name: fields.text('name'),
+        on: fields.textOrNull('node'),
+        isShared: fields.flag('shared'),
+      }
+      if (input.name === '') throw invalidField('name', 'name must be the name of the volume')
+      return written(await volumes.create.run(callOf(request), input))
+    }),
+    route('POST', '/volumes/:name/move', volumes.move.access, async (request, { name = '' }) => {
+      const fields = await readFields(request, ['to', 'force'])
+      const input = { name, to: fields.text('to'), isForced: fields.flag('force') }
+      return written(await volumes.move.run(callOf(request), input))
+    }),
+    route('DELETE', '/volumes/:name', volumes.remove.access, async (request, { name = '' }) =>
+      written(await volumes.remove.run(callOf(request), { name, isForced: queryFlag(request, 'force') })),
+    ),
+  ]
+}

@@ -1,0 +1,274 @@
+/**
+ * The native API's routes and core JSON types, shared with the CLI. Importing this file loads no other module.
+ * Every GET except the streams returns a List `{ apiVersion, items, meta }` (status, raft, digest, version, explain
+ * and one workload: a list of one). Errors are `{ apiVersion, error }`, with the HTTP status from node/diagnostics/errors.ts.
+ *
+ *   GET    /tutti/v1/status | nodes | pods | workloads | members | raft | actors | tokens | doctor | version
+ *   GET    /tutti/v1/digest                     DigestView; walks the whole state, so for comparing nodes, not for polling
+ *   GET    /tutti/v1/workloads/:name            one workload with its spec
+ *   GET    /tutti/v1/pods?workload=NAME&all=1   one row per desired slot and live pod; `all` adds retained terminated pods
+ *   GET    /tutti/v1/explain/:target            workload, slot (web.2), pod id or node name
+ *   GET    /tutti/v1/events?from=N&follow=1     JSON lines of EventView; follow keeps the response open
+ *   GET    /tutti/v1/logs/:target?follow=1&tail=N&container=C   JSON lines of LogView; merged over the pods of a workload
+ *   GET    /tutti/v1/logs/:target/previous?tail=N&container=C   the same for each pod's last exited run
+ *   POST   /tutti/v1/exec/:target and others    sessions with containers: sessions.ts
+ *   GET    /tutti/v1/stats | stats/nodes        current resource usage: stats.ts
+ *   GET    /tutti/v1/configs | secrets and others: configs.ts
+ *   GET    /tutti/v1/services and others        services.ts
+ *   GET    /tutti/v1/images                     images.ts
+ *   GET    /tutti/v1/names                      names.ts
+ *   POST   /tutti/v1/workloads                  ApplyRequest → WriteResult
+ *   POST   /tutti/v1/workloads/:name/scale      { count } → WriteResult
+ *   POST   /tutti/v1/workloads/:name/stop | restart          → WriteResult
+ *   POST   /tutti/v1/workloads/:name/rollback   { version?: number } to that generation, or to the last healthy one → WriteResult
+ *   GET    /tutti/v1/workloads/:name/history and others     updates.ts
+ *   POST   /tutti/v1/workloads/:name/run, GET …/runs         schedules.ts
+ *   DELETE /tutti/v1/workloads/:name            → WriteResult
+ *   POST   /tutti/v1/nodes/:name/drain          { withinMs?: time until its machine terminates } → WriteResult
+ *   POST   /tutti/v1/nodes/:name/activate       → WriteResult
+ *   POST   /tutti/v1/leave                      this node drains, leaves the cluster and stops → WriteResult
+ *   DELETE /tutti/v1/nodes/:name                removes a dead node from the cluster → WriteResult
+ *   POST   /tutti/v1/tokens                     TokenRequest → TokenCreated (the only time the secret is shown)
+ *   DELETE /tutti/v1/tokens/:id                 → WriteResult
+ *   GET    /tutti/v1/volumes                    VolumeView
+ *   POST   /tutti/v1/volumes                    { name, node?, shared? } → WriteResult
+ *   POST   /tutti/v1/volumes/:name/move         { to: node name, force? } starts copying the files to that node → WriteResult
+ *   DELETE /tutti/v1/volumes/:name?force=1      with its files → WriteResult
+ *   GET    /tutti/v1/shares and others          shares.ts
+ *   GET    /tutti/v1/machines and others        machines.ts
+ *   POST   /tutti/v1/voters                     { count } the maximum number of voters: 3, 5 or 7 → WriteResult
+ *   POST   /tutti/v1/zone-loss                  { waitMs: number | null } the failover delay for a lost zone → WriteResult
+ *   POST   /tutti/v1/region-loss                the same for a lost region → WriteResult
+ *   POST   /tutti/v1/transfer                   { to?: node name } transfers leadership → WriteResult
+ *   POST   /tutti/v1/readmission                { node: own id } by a member over its own connection → lines of Readmission, BackupLine
+ *   GET    /tutti/v1/whoami                     the caller → WhoamiView
+ *   POST   /tutti/v1/login-links                a dashboard login → LoginLink
+ *   GET    /tutti/v1/live                       the dashboard's watch stream: live.ts
+ *   POST   /tutti/v1/chaos                      chaos.ts
+ *   GET    /tutti/v1/audit?follow=1             JSON lines of AuditLine: actions and denied attempts
+ *   GET    /tutti/v1/backup                     JSON lines of BackupLine; linear unless `?consistency=` says otherwise
+ *   GET    /tutti/v1/recovery                   the reachable nodes and their logs → RecoveryView
+ *   POST   /tutti/v1/recovery                   local admin: recovers the cluster from this node → RecoveryResult
+ *
+ * Any request may carry `?node=NAME`: it is forwarded to that node (the shell's `.on NODE`). Writes carry the header
+ * `tutti-request-id`; a retry with the same id is applied once.
+ *
+ * All responses carry `tutti-node`, `tutti-index`, `tutti-term` and `tutti-age-ms` of the state that was read. The last one is
+ * absent when the node has never heard from a leader. Any GET accepts `?consistency=`:
+ *
+ *   local           the default: reads the local replica, however stale
+ *   linear          linearizable: includes every write acknowledged earlier; E_NO_LEADER, E_NO_QUORUM, E_TIMEOUT if
+ *                   that cannot be confirmed within `?timeout=` milliseconds
+ *   bounded:500ms   bounded staleness: local if the leader confirmed the replica within that time, else as linear
+ *
+ * Requests that depend on the state (dry runs; drain, activate and remove of nodes) read linearly, unless they have another
+ * `?consistency=`. The state machine validates all other writes, in log order.
+ */
+import type {
+  Candidate,
+  ContainerStatus,
+  Health,
+  PodPort,
+  PodState,
+  RunState,
+  WorkloadSpec,
+} from '../../../../scheduler/index.ts'
+import type { ErrorCode } from '../../../diagnostics/errors.ts'
+import type { UpdateView } from './updates.ts'
+
+export type * from './cluster.ts'
+
+export const API_VERSION = 'tutti/v1'
+
+export type ListMeta = {
+  readonly node: string
+  readonly index: number
+  readonly term: number
+  readonly ageMs: number | null
+}
+export type List<Item> = {
+  readonly apiVersion: typeof API_VERSION
+  readonly items: readonly Item[]
+  readonly meta: ListMeta
+}
+
+export type ErrorBody = {
+  readonly apiVersion: typeof API_VERSION
+  readonly error: {
+    readonly code: ErrorCode
+    readonly message: string
+    readonly why?: string
+    readonly try?: string
+    readonly facts: Readonly<Record<string, string | number | boolean | null>>
+  }
+}
+
+export type PodView = {
+  /** Null for a slot (a replica position, such as `web.2`) that is still pending. */
+  readonly id: string | null
+  /** The workload and slot, such as `web.2`. */
+  readonly name: string
+  readonly workload: string
+  readonly slot: number
+  /** Node name, null while pending. */
+  readonly node: string | null
+  readonly address: string | null
+  readonly state: PodState | 'pending'
+  readonly health: Health
+  readonly restarts: number
+  readonly reason: string | null
+  readonly generation: number
+  readonly ports: readonly PodPort[]
+  readonly containers: readonly ContainerStatus[]
+  readonly ageMs: number
+  /** Consecutive failed starts and crashes since the last stable run. Older nodes omit it. */
+  readonly failures?: number
+  /** Whether the pod is crash-looping and the cluster no longer expects it to recover. Older nodes omit it. */
+  readonly isGivenUp?: boolean
+  /** Whether the pod has the desired version and is on an eligible node. Older nodes omit it. */
+  readonly isAsWanted?: boolean
+  /** The pod's cluster-wide IP address. Null if it has only host ports. Older nodes omit it. */
+  readonly ownAddress?: string | null
+  /** Set if a live pod's node is dead. `state` is then the last state that the node reported. */
+  readonly isNodeDead?: true
+}
+
+export type WorkloadView = {
+  readonly name: string
+  readonly kind: string
+  /** The desired number of pods: the number of matching nodes for `global`, and 0 for a stopped workload. */
+  readonly wanted: number
+  readonly running: number
+  readonly healthy: number
+  /** Desired slots that stay empty, because their pods failed and the restart policy allows no replacement. */
+  readonly failed: number
+  readonly stopped: boolean
+  readonly generation: number
+  /** All desired pods of the current generation are healthy or have succeeded, and no other pod remains. */
+  readonly isConverged: boolean
+  readonly pending: readonly { readonly slot: number; readonly reason: string }[]
+  readonly spec: WorkloadSpec
+  readonly modifiedIndex: number
+  /**
+   * How much longer the newest pods of an update must stay ready (`minReady`). Null if no pod is in that period. Older
+   * nodes omit it.
+   */
+  readonly watchMs?: number | null
+  /** The number of live pods with more than one consecutive failed start or crash. Older nodes omit it. */
+  readonly failing?: number
+  /** The generation that a rollback would restore. Null if none is known. Older nodes omit it. */
+  readonly previous?: number | null
+  /** The workload is scaled to zero until the next connection to its service. Older nodes omit it. */
+  readonly isAsleep?: boolean
+  /** Updates replace no pods until a client resumes the workload. Older nodes omit it. */
+  readonly isPaused?: boolean
+  /** The latest update. Null if there was none. Older nodes omit it. */
+  readonly update?: UpdateView | null
+  /** Null unless the workload is a job template. Older nodes omit it. */
+  readonly template?: TemplateView | null
+  /** Null unless the workload is a batch that has started. Older nodes omit it. */
+  readonly batch?: BatchView | null
+}
+
+export type BatchView = {
+  /** A batch fails at its deadline, or when all slots have finished and one of them has exhausted its retries. */
+  readonly state: 'running' | 'succeeded' | 'failed'
+  /** The number of slots that have succeeded. */
+  readonly succeeded: number
+  readonly startedAtMs: number
+  readonly endedAtMs: number | null
+  /** Why the batch failed. */
+  readonly reason: string | null
+}
+
+/** The status of a job template: a workload with a schedule or parameters, which creates runs instead of pods. */
+export type TemplateView = {
+  /** `suspended`: the schedule is paused. `manual`: there is no schedule, so only clients start runs. */
+  readonly state: 'scheduled' | 'suspended' | 'manual'
+  /** Null if no run is scheduled for a specific time. */
+  readonly nextRunAt: string | null
+  /** The most recently started run. Null if there was none. */
+  readonly lastRun: { readonly name: string; readonly state: RunState } | null
+}
+
+export type EventView = {
+  readonly index: number
+  readonly at: string
+  readonly subject: string
+  readonly verb: string
+  readonly text: string
+}
+/** One log line. */
+export type { PodLogLine as LogView } from '../../../api/operations/pod-logs.ts'
+
+export type ApplyRequest = {
+  /**
+   * The content of a workload file, so defaults may be omitted. node/dialects/native/workload-file.ts validates it
+   * strictly.
+   */
+  readonly spec: unknown
+  readonly checkIndex?: number
+  /** Returns the changes and the planned placement without writing anything. */
+  readonly dryRun?: boolean
+}
+export type VolumeView = {
+  readonly name: string
+  /** The node that stores the volume. Null if its first pod has yet to be placed, or each node has its own copy. */
+  readonly node: string | null
+  /** The node that is currently copying the files. */
+  readonly movingTo: string | null
+  readonly shared: boolean
+  /** Null if the size is unknown. */
+  readonly bytes: number | null
+  /** The live pods that use the volume, such as `web.2`. */
+  readonly users: readonly string[]
+}
+
+export type WriteResult = {
+  readonly apiVersion: typeof API_VERSION
+  readonly index: number
+  readonly changed: boolean
+  readonly message: string
+  /** For a dry run: each field that would change, with its values unless they may be secret. Older nodes omit it. */
+  readonly differences?: readonly string[]
+  /** The planned placement, for a dry run of a workload. Older nodes omit it. */
+  readonly placement?: {
+    /** The nodes on which the first pods would start. */
+    readonly nodes: readonly string[]
+    /**
+     * Whether pods get their own IP addresses on all nodes that run images, so that service discovery by name works.
+     */
+    readonly hasPodAddresses: boolean
+  }
+}
+
+/** The lines of a backup, and the response to a member that has lost its Raft log. */
+export type { BackupHead, BackupLine, Readmission } from '../../../api/operations/recovery/backup.ts'
+
+export type RecoveryResult = WriteResult & {
+  /** Where the node saved a copy of its data from before the recovery. Older nodes omit it. */
+  readonly backupPath?: string | null
+  /** An alias of `backupPath` for older clients. */
+  readonly keptIn: string | null
+}
+
+export type ExplainView = {
+  readonly target: string
+  /** The human-readable explanation, in reading order. */
+  readonly sentences: readonly string[]
+  readonly decisions: readonly {
+    readonly pod: string
+    readonly podId: string
+    readonly node: string
+    readonly state: string
+    readonly cause: string
+    readonly at: string
+    readonly index: number
+    readonly strategy: string
+    readonly consideredCount: number
+    readonly candidates: readonly Candidate[]
+  }[]
+}
+
+/** A finding of `tutti doctor`. */
+export type { Diagnosis as DoctorView } from '../../../api/operations/doctor/diagnosis.ts'
