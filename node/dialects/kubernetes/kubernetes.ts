@@ -14,7 +14,7 @@ import type { Dialect } from '../../api/dialect.ts'
 import type { RequestHead } from '../../api/requests/route.ts'
 import type { Failure } from '../../diagnostics/errors.ts'
 import { accountAuthenticator } from './access/authenticate.ts'
-import { refusalOf } from './access/forbidden.ts'
+import { forbiddenRequest } from './access/forbidden.ts'
 import { impersonator } from './access/impersonate.ts'
 import { hasOwnRole } from './access/permissions.ts'
 import type { KubernetesDeps } from './core/deps.ts'
@@ -38,7 +38,7 @@ const rewordForbidden = (failure: Failure, request: RequestHead): Failure => {
   const { caller } = failure.facts
   if (failure instanceof StatusFailure || failure.code !== 'E_FORBIDDEN' || typeof caller !== 'string')
     return failure
-  return refusalOf(request, caller, hasOwnRole(caller) ? failure.why : '') ?? failure
+  return forbiddenRequest(request, caller, hasOwnRole(caller) ? failure.why : '') ?? failure
 }
 
 export const kubernetesDialect = (deps: KubernetesDeps): Dialect => ({

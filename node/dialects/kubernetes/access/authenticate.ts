@@ -11,7 +11,7 @@ import {
 } from '../../../ca/account-token.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
 import { uidOf } from '../core/row-metadata.ts'
-import { accountRow, boundRights, confined, userOf } from './permissions.ts'
+import { accountRow, boundPermissions, confined, userOf } from './permissions.ts'
 
 const DEFAULT_ACCOUNT = 'default'
 const OWN_PATH = /^\/apis?\//
@@ -21,7 +21,7 @@ const NAMESPACE = /^\/apis?\/.*?\/namespaces\/([^/]+)\/./
  * Returns the namespace in the path of a Kubernetes request, or null if it has none. Requests to other APIs target
  * `own`, the account's namespace.
  */
-export const askedIn = (path: string, own: string | null): string | null =>
+export const targetNamespace = (path: string, own: string | null): string | null =>
   OWN_PATH.test(path) ? (NAMESPACE.exec(path)?.[1] ?? null) : own
 
 /** Returns the reason why the token is invalid, or null if it is valid. */
@@ -52,9 +52,9 @@ export const accountAuthenticator =
         why: 'a service account token is valid until it expires, or its pod or account is deleted',
         try: 'kubectl create token ACCOUNT',
       })
-    const asked = askedIn(path, claims.namespace)
+    const target = targetNamespace(path, claims.namespace)
     return {
-      ...confined(boundRights(state(), userOf(claims), asked), asked ?? claims.namespace),
+      ...confined(boundPermissions(state(), userOf(claims), target), target ?? claims.namespace),
       name: accountUserName(claims),
       via: null,
       from: address,

@@ -46,7 +46,7 @@ const verbOf = ({ method, query }: Pick<RequestHead, 'method' | 'query'>, name: 
 }
 
 /** `why` is appended to kube-apiserver's message unless it is empty. Returns null if the path names no resource. */
-export const refusalOf = (
+export const forbiddenRequest = (
   request: Pick<RequestHead, 'method' | 'path' | 'query'>,
   user: string,
   why = '',

@@ -6,7 +6,7 @@ import type { Handler, Route } from '../../../api/requests/route.ts'
 import type { KubernetesDeps } from '../core/deps.ts'
 import { forbidden } from '../core/errors.ts'
 import type { Kind } from '../core/kind.ts'
-import { refusalOf } from './forbidden.ts'
+import { forbiddenRequest } from './forbidden.ts'
 import { callerIn, hasOwnRole } from './permissions.ts'
 import { includesRole, leastRoleFor } from './role-rules.ts'
 
@@ -32,17 +32,18 @@ export const guarded = (
 
   const handler: Handler = (request, params) => {
     const { name, namespace } = params
-    const asked = (isNamespaceRead ? name : namespace) ?? null
+    const target = (isNamespaceRead ? name : namespace) ?? null
     // Resolve the bindings again, because the caller that the server sees is confined to one namespace (`confined`).
     const { clusterRole, ...caller } = callerIn(gateway.state(), request.caller, {
-      asked,
+      target,
       nowMs: clock.wallMs(),
     })
     const deny = (why: string): Error =>
-      refusalOf(request, caller.name, hasOwnRole(caller.name) ? why : '') ?? forbidden(kind, name ?? '', why)
+      forbiddenRequest(request, caller.name, hasOwnRole(caller.name) ? why : '') ??
+      forbidden(kind, name ?? '', why)
     if (clusterRole !== undefined && !includesRole(clusterRole, least))
       throw deny(`it requires the ClusterRole ${least}`)
-    if (isNamespaceRead && caller.namespace !== null && caller.namespace !== asked)
+    if (isNamespaceRead && caller.namespace !== null && caller.namespace !== target)
       throw deny(`it is cluster-scoped; ${caller.name} is bound to the namespace ${caller.namespace}`)
     if (
       name !== undefined &&

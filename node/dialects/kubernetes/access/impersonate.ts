@@ -10,16 +10,16 @@ import type { Failure } from '../../../diagnostics/errors.ts'
 import type { Caller } from '../../../peers/caller.ts'
 import { badRequest, forbidden } from '../core/errors.ts'
 import { kindNames } from '../core/kind.ts'
-import { askedIn } from './authenticate.ts'
+import { targetNamespace } from './authenticate.ts'
 import { decoded } from './forbidden.ts'
 import {
   AUTHENTICATED,
   accountOfCaller,
   confined,
   LOCAL_ADMIN,
-  rightsOfUser,
   type User,
   userOf,
+  userPermissions,
 } from './permissions.ts'
 
 const PREFIX = 'impersonate-'
@@ -77,9 +77,9 @@ export const impersonator =
       throw thrown
     }
     const user = userFrom(name, headersDistinct[`${PREFIX}group`] ?? [])
-    const asked = askedIn(url.replace(/\?.*$/s, ''), accountOfCaller({ name })?.namespace ?? null)
+    const target = targetNamespace(url.replace(/\?.*$/s, ''), accountOfCaller({ name })?.namespace ?? null)
     const { via, from, name: by } = caller
-    const rights = confined(rightsOfUser(state(), user, { asked, nowMs: clock.wallMs() }), asked)
+    const rights = confined(userPermissions(state(), user, { target, nowMs: clock.wallMs() }), target)
     return { ...rights, name, via, from, impersonation: { by, groups: user.groups } }
   }
 

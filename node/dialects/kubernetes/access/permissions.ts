@@ -22,19 +22,19 @@ export type Account = { readonly namespace: string; readonly account: string }
 /** A user name and groups, as the subjects of bindings refer to them. */
 export type User = { readonly name: string; readonly groups: readonly string[] }
 
-export type Rights = Pick<Caller, 'role' | 'namespace' | 'grants'> & {
+export type Permissions = Pick<Caller, 'role' | 'namespace' | 'grants'> & {
   /** The ClusterRole of the binding. Absent if the permissions do not come from a binding. */
   readonly clusterRole?: ClusterRole
 }
 
-export type BoundCaller = Caller & Pick<Rights, 'clusterRole'>
+export type BoundCaller = Caller & Pick<Permissions, 'clusterRole'>
 
 /** A name that no namespace can have. A caller that is confined to it sees nothing, on nodes of any version. */
 export const NOWHERE = '-'
-const NONE: Rights = { role: 'viewer', namespace: NOWHERE, grants: [] }
+const NONE: Permissions = { role: 'viewer', namespace: NOWHERE, grants: [] }
 
 const EDIT_GRANTS: readonly Grant[] = ['exec', 'copy', 'secrets']
-export const ROLES: Readonly<Record<ClusterRole, Omit<Rights, 'namespace'>>> = {
+export const ROLES: Readonly<Record<ClusterRole, Omit<Permissions, 'namespace'>>> = {
   view: { role: 'viewer', grants: [] },
   edit: { role: 'operator', grants: EDIT_GRANTS },
   admin: { role: 'operator', grants: EDIT_GRANTS },
@@ -43,10 +43,10 @@ export const ROLES: Readonly<Record<ClusterRole, Omit<Rights, 'namespace'>>> = {
 
 export type Subject = { readonly kind: string; readonly name: string; readonly namespace?: string }
 
-type Binding = { readonly rights: Rights; readonly subjects: readonly Subject[] }
+type Binding = { readonly rights: Permissions; readonly subjects: readonly Subject[] }
 
 /** Returns the permissions that a binding grants, or null if the binding has no effect. */
-export const rightsOfBinding = ({ kind, metadata, roleRef }: KubernetesObject): Rights | null => {
+export const bindingPermissions = ({ kind, metadata, roleRef }: KubernetesObject): Permissions | null => {
   const { kind: roleKind, name } = (roleRef ?? {}) as { readonly kind?: string; readonly name?: string }
   const clusterRole = CLUSTER_ROLES.find(each => each === name)
   if (roleKind !== 'ClusterRole' || clusterRole === undefined) return null
@@ -65,7 +65,7 @@ const CLUSTER_ROLE_BINDINGS = defineRows('clusterrolebindings')
 const bindingOf = memoized((row: ClusterObject): Binding | null => {
   const document = writtenIn(row) as KubernetesObject
   const isWide = CLUSTER_ROLE_BINDINGS.is(row)
-  const rights = rightsOfBinding({
+  const rights = bindingPermissions({
     ...document,
     kind: isWide ? 'ClusterRoleBinding' : 'RoleBinding',
     metadata: { ...document.metadata, namespace: namespaceOf(row.spec.name) },
@@ -83,7 +83,7 @@ export const userOf = (account: Account): User => ({
 const matchesSubject = (
   { name, groups }: User,
   subject: Subject,
-  { namespace: own }: Pick<Rights, 'namespace'>,
+  { namespace: own }: Pick<Permissions, 'namespace'>,
 ): boolean => {
   if (subject.kind === 'Group') return groups.includes(subject.name)
   if (subject.kind === 'User') return subject.name === name
@@ -91,15 +91,19 @@ const matchesSubject = (
   return subject.kind === 'ServiceAccount' && accountUserName(account) === name
 }
 
-const rankOf = ({ clusterRole = 'view' }: Rights): number => CLUSTER_ROLES.indexOf(clusterRole)
+const rankOf = ({ clusterRole = 'view' }: Permissions): number => CLUSTER_ROLES.indexOf(clusterRole)
 
 /**
  * Returns the highest permissions that bindings grant to a user. `target` is the namespace of the request, or null if
  * the request spans all namespaces or is cluster-scoped.
  */
-export const boundRights = (state: Pick<State, 'objects'>, user: User, asked: string | null): Rights => {
-  let best: Rights | null = null
-  const local = asked === null ? [] : ROLE_BINDINGS.list(state, asked)
+export const boundPermissions = (
+  state: Pick<State, 'objects'>,
+  user: User,
+  target: string | null,
+): Permissions => {
+  let best: Permissions | null = null
+  const local = target === null ? [] : ROLE_BINDINGS.list(state, target)
   for (const row of [...local, ...CLUSTER_ROLE_BINDINGS.list(state)]) {
     const binding = bindingOf(row)
     if (binding === null) continue
@@ -118,14 +122,14 @@ export const boundRights = (state: Pick<State, 'objects'>, user: User, asked: st
  * widens them for lists across all namespaces.
  */
 export const confined = (
-  { clusterRole, ...rights }: Rights,
-  asked: string | null,
-): Omit<Rights, 'clusterRole'> =>
+  { clusterRole, ...rights }: Permissions,
+  target: string | null,
+): Omit<Permissions, 'clusterRole'> =>
   clusterRole === undefined || rights.role === 'admin'
     ? rights
-    : { ...rights, namespace: rights.namespace ?? asked ?? DEFAULT_NAMESPACE }
+    : { ...rights, namespace: rights.namespace ?? target ?? DEFAULT_NAMESPACE }
 
-const ADMIN: Rights = { role: 'admin', namespace: null, grants: [] }
+const ADMIN: Permissions = { role: 'admin', namespace: null, grants: [] }
 export const ADMINS = 'system:masters'
 /** The name of the caller on a node's unix socket. */
 export const LOCAL_ADMIN = 'local'
@@ -141,15 +145,15 @@ export const hasOwnRole = (name: string): boolean =>
  * Returns the permissions of a user who is impersonated, or is the subject of an access review. Tutti's tokens are the
  * users `token/NAME`.
  */
-export const rightsOfUser = (
+export const userPermissions = (
   state: Pick<State, 'objects' | 'tokens'>,
   user: User,
-  { asked, nowMs }: { readonly asked: string | null; readonly nowMs: number },
-): Rights => {
+  { target, nowMs }: { readonly target: string | null; readonly nowMs: number },
+): Permissions => {
   if (user.name === LOCAL_ADMIN || user.groups.includes(ADMINS)) return ADMIN
   const token = state.tokens.get(/^token\/(.+)$/.exec(user.name)?.[1] ?? '')
   if (token?.kind !== 'api' || token.revoked || token.expiresAtMs <= nowMs)
-    return boundRights(state, user, asked)
+    return boundPermissions(state, user, target)
   return { role: token.role, namespace: token.namespace ?? null, grants: token.grants ?? [] }
 }
 
@@ -172,11 +176,13 @@ export const accountOfCaller = ({ name }: Pick<Caller, 'name'>): Account | null 
 export const callerIn = (
   state: Pick<State, 'objects' | 'tokens'>,
   caller: Caller,
-  context: { readonly asked: string | null; readonly nowMs: number },
+  context: { readonly target: string | null; readonly nowMs: number },
 ): BoundCaller => {
   const { name, impersonation } = caller
   if (impersonation !== undefined)
-    return { ...caller, ...rightsOfUser(state, { name, groups: impersonation.groups }, context) }
+    return { ...caller, ...userPermissions(state, { name, groups: impersonation.groups }, context) }
   const account = accountOfCaller(caller)
-  return account === null ? caller : { ...caller, ...boundRights(state, userOf(account), context.asked) }
+  return account === null
+    ? caller
+    : { ...caller, ...boundPermissions(state, userOf(account), context.target) }
 }

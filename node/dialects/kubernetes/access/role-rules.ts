@@ -68,7 +68,7 @@ const RULES: readonly Rule[] = [
   },
 ]
 
-export type RoleQuestion = {
+export type RoleRequest = {
   readonly group: string
   /** A resource or subresource, such as `pods` or `pods/exec`. */
   readonly resource: string
@@ -79,7 +79,7 @@ export type RoleQuestion = {
  * Returns the lowest ClusterRole that allows a request. Reading `status` requires the same role as reading the object.
  * Writing it requires `cluster-admin`, because only controllers do so.
  */
-export const leastRoleFor = ({ group, resource, isRead }: RoleQuestion): ClusterRole => {
+export const leastRoleFor = ({ group, resource, isRead }: RoleRequest): ClusterRole => {
   const name = isRead ? resource.replace(/\/status$/, '') : resource
   const rule = RULES.find(
     ({ resources }) => Object.hasOwn(resources, group) && resources[group]!.includes(name),

@@ -9,59 +9,63 @@ import { badRequest, StatusFailure } from '../core/errors.ts'
 import type { KubernetesObject } from '../core/object.ts'
 import type { Schema } from '../schema/schema.ts'
 import {
-  differenceOf,
+  diffFields,
   emptyFields,
   type FieldPath,
   type Fields,
   fieldsIn,
+  formatPath,
   itemKey,
   itemPart,
-  pathText,
   SEPARATOR,
 } from './fields.ts'
 import {
-  dispossessed,
   isSameManager,
   type Manager,
   managersOf,
   trackUpdate,
   type Writer,
   withManagers,
+  withoutChanged,
 } from './managers.ts'
 
 /** Merges an applied value into the live value. An atomic value, or one without a schema, is replaced. */
-const mergeApplied = (present: Json | undefined, applied: Json, schema: Schema | null): Json => {
-  if (schema === null || schema.ownership === 'atomic') return applied
-  if (isMap(present) && isMap(applied)) {
-    const merged = new Map(Object.entries(present))
-    for (const [name, value] of Object.entries(applied))
+const mergeApplied = (current: Json | undefined, serverSideApply: Json, schema: Schema | null): Json => {
+  if (schema === null || schema.ownership === 'atomic') return serverSideApply
+  if (isMap(current) && isMap(serverSideApply)) {
+    const merged = new Map(Object.entries(current))
+    for (const [name, value] of Object.entries(serverSideApply))
       merged.set(name, mergeApplied(merged.get(name), value, schema.properties.get(name) ?? schema.items))
     return Object.fromEntries(merged)
   }
-  if (!Array.isArray(present) || !Array.isArray(applied)) return applied
-  return mergeItems(present, applied, schema)
+  if (!Array.isArray(current) || !Array.isArray(serverSideApply)) return serverSideApply
+  return mergeItems(current, serverSideApply, schema)
 }
 
 /**
  * Merges an associative list. Applied items appear in the applied order. Every other item stays ahead of the applied
  * items that followed it.
  */
-const mergeItems = (present: readonly Json[], applied: readonly Json[], schema: Schema): readonly Json[] => {
+const mergeItems = (
+  current: readonly Json[],
+  serverSideApply: readonly Json[],
+  schema: Schema,
+): readonly Json[] => {
   const keyOf = (item: Json): string => itemKey(item, schema)
-  const keys = present.map(keyOf)
-  const old = new Map(present.map((item, at) => [keys[at]!, item]))
-  const appliedKeys = new Set(applied.map(keyOf))
+  const keys = current.map(keyOf)
+  const old = new Map(current.map((item, at) => [keys[at]!, item]))
+  const appliedKeys = new Set(serverSideApply.map(keyOf))
   const merged = new Set<string>()
   let next = 0
   const result: Json[] = []
   const appendOthers = (): void => {
-    for (; next < present.length; next++) {
+    for (; next < current.length; next++) {
       const key = keys[next]!
-      if (!appliedKeys.has(key)) result.push(present[next]!)
+      if (!appliedKeys.has(key)) result.push(current[next]!)
       else if (!merged.has(key)) return
     }
   }
-  for (const item of applied) {
+  for (const item of serverSideApply) {
     appendOthers()
     const key = keyOf(item)
     merged.add(key)
@@ -107,11 +111,11 @@ const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration'
 /** The field manager of `kubectl apply --server-side`. */
 const KUBECTL = 'kubectl'
 
-export type Applied = {
+export type ApplyInput = {
   /** The live object, or null if the apply creates it. */
-  readonly present: KubernetesObject | null
+  readonly current: KubernetesObject | null
   /** The applied configuration: only the fields that the client has an opinion on. */
-  readonly wanted: KubernetesObject
+  readonly config: KubernetesObject
   readonly schema: Schema
   readonly writer: Writer
   /** Takes ownership of conflicting fields from other managers. */
@@ -119,22 +123,22 @@ export type Applied = {
 }
 
 /** Returns the merged object with updated `managedFields`. Throws 400, and 409 on conflicts. */
-export const applied = ({ present, wanted, schema, writer, force }: Applied): KubernetesObject => {
-  if (wanted.metadata.managedFields !== undefined) throw badRequest('metadata.managedFields must be nil')
-  const live = present === null ? null : withFirstManager(present, schema, writer)
+export const serverSideApply = ({ current, config, schema, writer, force }: ApplyInput): KubernetesObject => {
+  if (config.metadata.managedFields !== undefined) throw badRequest('metadata.managedFields must be nil')
+  const live = current === null ? null : withFirstManager(current, schema, writer)
   const known = live === null ? [] : managersOf(live)
-  const { apiVersion } = wanted
+  const { apiVersion } = config
   const own = { name: writer.name, operation: 'Apply', apiVersion, subresource: '' } as const
   const last = known.find(manager => isSameManager(manager, own))
   const others = known.filter(manager => manager !== last)
 
-  const paths = appliedPaths(fieldsIn(wanted as JsonMap, schema))
-  const merged = mergeApplied((live ?? {}) as JsonMap, wanted as JsonMap, schema) as JsonMap
+  const paths = appliedPaths(fieldsIn(config as JsonMap, schema))
+  const merged = mergeApplied((live ?? {}) as JsonMap, config as JsonMap, schema) as JsonMap
   const owned = [...paths, ...others.flatMap(manager => [...manager.paths])]
   const result = withoutFields(merged, abandoned(last?.paths ?? new Set(), owned), schema) as KubernetesObject
 
   const before = live === null ? emptyFields(schema) : fieldsIn(live as JsonMap, schema)
-  const difference = differenceOf(before, fieldsIn(result as JsonMap, schema))
+  const difference = diffFields(before, fieldsIn(result as JsonMap, schema))
   const conflicts = others
     .map(manager => ({ manager, paths: [...manager.paths.intersection(difference.changed)] }))
     .filter(conflict => conflict.paths.length > 0)
@@ -148,8 +152,8 @@ export const applied = ({ present, wanted, schema, writer, force }: Applied): Ku
   const isChange =
     difference.changed.size > 0 || difference.removed.size > 0 || !isSameSet(paths, last?.paths)
   const time = isChange ? writer.time : last?.time
-  const managers = [...others.map(manager => dispossessed(manager, difference)), { ...own, paths, time }]
-  return withManagers(writer.name === KUBECTL ? withLastApplied(result, wanted) : result, managers)
+  const managers = [...others.map(manager => withoutChanged(manager, difference)), { ...own, paths, time }]
+  return withManagers(writer.name === KUBECTL ? withLastApplied(result, config) : result, managers)
 }
 
 /**
@@ -190,7 +194,7 @@ const unchangedSinceApply = (live: KubernetesObject, schema: Schema): ReadonlySe
   try {
     const last = JSON.parse(live.metadata.annotations?.[LAST_APPLIED] ?? '{}') as JsonMap
     const fields = fieldsIn(last, schema)
-    const { changed, removed } = differenceOf(fields, fieldsIn(live as JsonMap, schema))
+    const { changed, removed } = diffFields(fields, fieldsIn(live as JsonMap, schema))
     return appliedPaths(fields).difference(changed).difference(removed)
   } catch {
     // Any client can write the annotation, so it may be invalid JSON.
@@ -199,10 +203,10 @@ const unchangedSinceApply = (live: KubernetesObject, schema: Schema): ReadonlySe
 }
 
 /** Updates the last-applied annotation, if the object has one, so that client-side `kubectl apply` keeps working. */
-const withLastApplied = (object: KubernetesObject, wanted: KubernetesObject): KubernetesObject => {
+const withLastApplied = (object: KubernetesObject, config: KubernetesObject): KubernetesObject => {
   if (!object.metadata.annotations?.[LAST_APPLIED]) return object
-  const { [LAST_APPLIED]: _, ...annotations } = wanted.metadata.annotations ?? {}
-  const text = JSON.stringify({ ...wanted, metadata: { ...wanted.metadata, annotations } })
+  const { [LAST_APPLIED]: _, ...annotations } = config.metadata.annotations ?? {}
+  const text = JSON.stringify({ ...config, metadata: { ...config.metadata, annotations } })
   const all = { ...object.metadata.annotations, [LAST_APPLIED]: `${text}\n` }
   return { ...object, metadata: { ...object.metadata, annotations: all } }
 }
@@ -211,7 +215,7 @@ type Conflict = { readonly manager: Manager; readonly paths: readonly FieldPath[
 
 const conflictError = (found: readonly Conflict[]): Error => {
   const conflicts = found
-    .map(({ manager, paths }) => ({ owner: formatManager(manager), fields: paths.map(pathText) }))
+    .map(({ manager, paths }) => ({ owner: formatManager(manager), fields: paths.map(formatPath) }))
     .toSorted((a, b) => compareText(a.owner, b.owner))
   const causes = conflicts.flatMap(({ owner, fields }) =>
     fields.map(field => ({ reason: 'FieldManagerConflict', message: `conflict with ${owner}`, field })),

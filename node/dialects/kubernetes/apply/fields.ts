@@ -116,13 +116,13 @@ export const emptyFields = (schema: Schema): Fields => {
 /**
  * Finds a list with two items of the same key. Returns kube-apiserver's error message for it, or null if there is none.
  */
-export const duplicateIn = (value: Json, schema: Schema, path: readonly string[] = []): string | null => {
+export const findDuplicate = (value: Json, schema: Schema, path: readonly string[] = []): string | null => {
   const keys = new Set<string>()
   for (const part of partsOf(value, schema) ?? []) {
     if (keys.has(part.key))
-      return `${pathText(path.join(SEPARATOR))}: duplicate entries for key ${pathText(part.key)}`
+      return `${formatPath(path.join(SEPARATOR))}: duplicate entries for key ${formatPath(part.key)}`
     keys.add(part.key)
-    const below = part.schema === null ? null : duplicateIn(part.value, part.schema, [...path, part.key])
+    const below = part.schema === null ? null : findDuplicate(part.value, part.schema, [...path, part.key])
     if (below !== null) return below
   }
   return null
@@ -134,7 +134,7 @@ export type Difference = {
   readonly removed: ReadonlySet<FieldPath>
 }
 
-export const differenceOf = (before: Fields, after: Fields): Difference => {
+export const diffFields = (before: Fields, after: Fields): Difference => {
   const isChanged = ([path, field]: readonly [FieldPath, Field]): boolean => {
     const old = before.get(path)
     if (old === undefined) return true
@@ -147,7 +147,7 @@ export const differenceOf = (before: Fields, after: Fields): Difference => {
 }
 
 /** Formats a path for messages, such as `.spec.containers[name="web"].image`. */
-export const pathText = (path: FieldPath): string =>
+export const formatPath = (path: FieldPath): string =>
   path
     .split(SEPARATOR)
     .map(part => {

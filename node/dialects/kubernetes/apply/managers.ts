@@ -5,7 +5,7 @@ import { compareText } from '../../../../scheduler/index.ts'
 import { isMap, type Json, type JsonMap } from '../../../api/manifests/json.ts'
 import type { KubernetesObject, ManagedFields } from '../core/object.ts'
 import type { Schema } from '../schema/schema.ts'
-import { type Difference, differenceOf, emptyFields, type FieldPath, fieldsIn, SEPARATOR } from './fields.ts'
+import { type Difference, diffFields, emptyFields, type FieldPath, fieldsIn, SEPARATOR } from './fields.ts'
 
 /** The `fieldsV1` key that marks a field as owned when it also has owned children. */
 const SELF = '.'
@@ -111,7 +111,7 @@ const capUpdaters = (managers: readonly Manager[]): readonly Manager[] => {
 }
 
 /** Removes from a manager the fields that another manager's write changed or removed. */
-export const dispossessed = (manager: Manager, { changed, removed }: Difference): Manager => {
+export const withoutChanged = (manager: Manager, { changed, removed }: Difference): Manager => {
   const paths = manager.paths.difference(changed).difference(removed)
   return paths.size === manager.paths.size ? manager : { ...manager, paths }
 }
@@ -139,14 +139,14 @@ export const trackUpdate = (
   // An existing object without managers is not tracked until its first apply.
   if (known.length === 0 && before !== null) return withManagers(after, [])
   const old = before === null ? emptyFields(schema) : fieldsIn(before as JsonMap, schema)
-  const difference = differenceOf(old, fieldsIn(after as JsonMap, schema))
+  const difference = diffFields(old, fieldsIn(after as JsonMap, schema))
   if (difference.changed.size === 0 && difference.removed.size === 0) return withManagers(after, known)
   const { apiVersion } = after
   const own = { name: name || 'unknown', operation: 'Update', apiVersion, subresource } as const
   const existing = known.find(manager => isSameManager(manager, own))
   const others = known
     .filter(manager => manager !== existing)
-    .map(manager => dispossessed(manager, difference))
+    .map(manager => withoutChanged(manager, difference))
   const paths = (existing?.paths ?? new Set<FieldPath>())
     .difference(difference.removed)
     .union(difference.changed)

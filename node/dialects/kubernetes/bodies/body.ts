@@ -7,13 +7,16 @@ import type { ApiRequest } from '../../../api/requests/request.ts'
 import { badRequest, tooLarge, unsupportedMediaType } from '../core/errors.ts'
 import { apiVersionOf, type KindNames } from '../core/kind.ts'
 import { schemaOf } from '../schema/schema.ts'
-import { assertWithinLimits, decodeJson, duplicatesIn, parseJson } from './json.ts'
+import { assertWithinLimits, decodeJson, findDuplicates, parseJson } from './json.ts'
 
 /** The same limit as in kube-apiserver. */
 const BODY_BYTES_MAX = 3 * 1024 * 1024
 
 /** Reads the body. A retry of the same request gets the same bytes. Throws 413. */
-export const bytesOf = async ({ headers, bytes }: Pick<ApiRequest, 'headers' | 'bytes'>): Promise<Buffer> => {
+export const readBody = async ({
+  headers,
+  bytes,
+}: Pick<ApiRequest, 'headers' | 'bytes'>): Promise<Buffer> => {
   if (Number(headers['content-length'] ?? 0) > BODY_BYTES_MAX) throw tooLarge(BODY_BYTES_MAX)
   return collect(bytes)
 }
@@ -57,7 +60,7 @@ export const parseYamlOrJson = async (bytes: Buffer): Promise<unknown> => {
     return (await import('./yaml.ts')).parseYaml(bytes)
   }
   assertWithinLimits(value)
-  const [duplicate] = duplicatesIn(bytes.toString())
+  const [duplicate] = findDuplicates(bytes.toString())
   if (duplicate !== undefined) throw new Error(`yaml: Map keys must be unique: ${duplicate}`)
   return value
 }
@@ -81,8 +84,12 @@ const PARSERS: Readonly<Record<string, (bytes: Buffer) => unknown>> = {
 /**
  * Decodes the body as an object of the given kind. An absent `apiVersion` or `kind` is filled in. Throws 400 and 415.
  */
-export const documentIn = async (request: ApiRequest, bytes: Buffer, names: KindNames): Promise<JsonMap> => {
-  const map = await mapIn(request, bytes, names)
+export const decodeObject = async (
+  request: ApiRequest,
+  bytes: Buffer,
+  names: KindNames,
+): Promise<JsonMap> => {
+  const map = await decodeMap(request, bytes, names)
   const { apiVersion = apiVersionOf(names), kind = names.kind } = map
   if (apiVersion === apiVersionOf(names) && kind === names.kind) return { ...map, apiVersion, kind }
   const [version = '', group = ''] = String(apiVersion).split('/').reverse()
@@ -97,7 +104,11 @@ export const documentIn = async (request: ApiRequest, bytes: Buffer, names: Kind
  * Decodes the body without checking `apiVersion` and `kind`. Options such as DeleteOptions exist in every API group
  * with the same fields.
  */
-export const mapIn = async (request: ApiRequest, bytes: Buffer, { kind }: KindNames): Promise<JsonMap> => {
+export const decodeMap = async (
+  request: ApiRequest,
+  bytes: Buffer,
+  { kind }: KindNames,
+): Promise<JsonMap> => {
   const parse = PARSERS[mediaTypeOf(request) || 'application/json']
   if (parse === undefined) throw unsupportedMediaType(Object.keys(PARSERS))
   const unrecognized = (why: string): Error =>

@@ -58,7 +58,7 @@ const toGoMessage = (text: string, message: string): string | null => {
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],:]/g
 
 /** Returns the paths of duplicate keys, such as `spec.containers[0].image`. The text must be valid JSON. */
-export const duplicatesIn = (text: string): readonly string[] => {
+export const findDuplicates = (text: string): readonly string[] => {
   const duplicates: string[] = []
   /** The stack of enclosing objects and lists. `names` is null for a list, and `key` is the current key or index. */
   const stack: { readonly names: Set<string> | null; readonly path: string; key: string | number }[] = []

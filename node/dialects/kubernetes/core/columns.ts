@@ -24,7 +24,7 @@ export const shortList = (texts: readonly string[], max: number, separator = ','
   texts.slice(0, max).join(separator) + (texts.length > max ? ` + ${texts.length - max} more...` : '')
 
 /** Formats labels as `app=web,tier=front`. */
-export const labelsText = (labels: unknown): string =>
+export const formatLabels = (labels: unknown): string =>
   Object.entries(mapOf(labels))
     .map(([key, value]) => `${key}=${value}`)
     .sort()
@@ -32,14 +32,14 @@ export const labelsText = (labels: unknown): string =>
 
 /** Formats the time since `time` as `kubectl get` does, such as `5m12s`. */
 export const ageOf = (time: string | null | undefined, nowMs: number): string =>
-  time == null ? '<unknown>' : spanOf(nowMs - Date.parse(time))
+  time == null ? '<unknown>' : formatSpan(nowMs - Date.parse(time))
 
 const [MINUTE, HOUR, DAY, YEAR] = [60, 3_600, 86_400, 31_536_000]
 
 /**
  * Formats a duration in one unit, or in two while the count of the larger unit is small: `90s`, `5m12s`, `47h`, `3d4h`.
  */
-export const spanOf = (ms: number): string => {
+export const formatSpan = (ms: number): string => {
   const seconds = Math.trunc(ms / 1_000)
   if (seconds < -1) return '<invalid>'
   if (seconds < 2 * MINUTE) return `${Math.max(0, seconds)}s`

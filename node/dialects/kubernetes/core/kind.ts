@@ -117,7 +117,7 @@ export type Subresource = {
   readonly method: Method
   /** For discovery: the verb, and the kind of the request and response bodies if it differs from the object's kind. */
   readonly verb: 'get' | 'create' | 'update' | 'patch'
-  readonly answers?: { readonly group: string; readonly version: string; readonly kind: string }
+  readonly bodyKind?: { readonly group: string; readonly version: string; readonly kind: string }
   readonly access: Access
   /** The handler gets the path parameters `namespace` and `name`. */
   readonly handler: Handler
@@ -131,7 +131,7 @@ export const partVerbs = (
   name: string,
   access: Kind['access'],
   handlers: Readonly<Record<'get' | 'update' | 'patch', Handler>>,
-  answers?: Subresource['answers'],
+  bodyKind?: Subresource['bodyKind'],
 ): readonly Subresource[] =>
   (['get', 'update', 'patch'] as const).map(verb => ({
     name,
@@ -139,7 +139,7 @@ export const partVerbs = (
     verb,
     access: verb === 'get' ? access.read : access.write,
     handler: handlers[verb],
-    ...omitUndefined({ answers }),
+    ...omitUndefined({ bodyKind }),
   }))
 
 const METHODS = { get: 'GET', update: 'PUT', patch: 'PATCH' } as const
@@ -183,7 +183,7 @@ export type Kind = KindNames & {
   /** Absent if clients cannot delete objects of the kind. */
   remove?(input: RemoveInput): Promise<void>
   /** For create-only kinds that are never stored, such as access reviews: computes the response to a POST. */
-  answer?(request: ApiRequest, object: KubernetesObject): KubernetesObject | Promise<KubernetesObject>
+  evaluate?(request: ApiRequest, object: KubernetesObject): KubernetesObject | Promise<KubernetesObject>
   readonly subresources?: readonly Subresource[]
 }
 

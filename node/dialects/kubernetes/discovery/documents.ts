@@ -9,14 +9,14 @@ import type { ApiRequest } from '../../../api/requests/request.ts'
 export type Document = {
   readonly contentType: string
   /** Builds the body. It is called only if the client has no current copy. */
-  make(): Promise<string | Uint8Array>
+  build(): Promise<string | Uint8Array>
   /** Identifies the content. The ETag is derived from it. */
   readonly version: string
 }
 
 export const documentReply = async (
   request: Pick<ApiRequest, 'headers'>,
-  { contentType, make, version }: Document,
+  { contentType, build, version }: Document,
 ): Promise<Reply> => {
   const etag = `"${hashOf(`${contentType} ${version}`)}"`
   const common = { etag, vary: 'Accept', 'cache-control': 'no-cache, private' }
@@ -24,7 +24,7 @@ export const documentReply = async (
   return compressed(request, {
     status: 200,
     headers: { ...common, 'content-type': contentType },
-    body: await make(),
+    body: await build(),
   })
 }
 

@@ -8,26 +8,26 @@ export type Resource = {
   readonly kind: Kind
   readonly verbs: readonly string[]
   /** The kind of the request and response bodies, or null if it is `kind` itself. */
-  readonly answers: NonNullable<Subresource['answers']> | null
+  readonly bodyKind: NonNullable<Subresource['bodyKind']> | null
 }
 
 /** Lists the kind's resource and its subresources, each with all of its verbs. */
 export const resourcesOf = (kind: Kind): readonly Resource[] => {
   const subresources = Map.groupBy(kind.subresources ?? [], ({ name }) => name)
   return [
-    { name: kind.plural, kind, verbs: verbsOf(kind), answers: null },
+    { name: kind.plural, kind, verbs: verbsOf(kind), bodyKind: null },
     ...[...subresources].map(([name, routes]) => ({
       name: `${kind.plural}/${name}`,
       kind,
       verbs: [...new Set(routes.map(({ verb }) => verb))].sort(),
-      answers: routes.find(({ answers }) => answers !== undefined)?.answers ?? null,
+      bodyKind: routes.find(({ bodyKind }) => bodyKind !== undefined)?.bodyKind ?? null,
     })),
   ]
 }
 
 /** The verbs that a kind supports, in alphabetical order. */
-export const verbsOf = ({ put, remove, answer, measure }: Kind): readonly string[] =>
-  answer
+export const verbsOf = ({ put, remove, evaluate, measure }: Kind): readonly string[] =>
+  evaluate
     ? ['create']
     : [
         ...(put ? ['create'] : []),
@@ -58,12 +58,12 @@ export const resourceList = ({ kinds }: GroupVersion): object => ({
   kind: 'APIResourceList',
   apiVersion: 'v1',
   groupVersion: apiVersionOf(kinds[0]!),
-  resources: kinds.flatMap(resourcesOf).map(({ name, kind, verbs, answers }) => ({
+  resources: kinds.flatMap(resourcesOf).map(({ name, kind, verbs, bodyKind }) => ({
     name,
     singularName: name === kind.plural ? kind.kind.toLowerCase() : '',
     namespaced: kind.isNamespaced,
-    ...(answers ?? {}),
-    kind: answers?.kind ?? kind.kind,
+    ...(bodyKind ?? {}),
+    kind: bodyKind?.kind ?? kind.kind,
     verbs,
     ...(name === kind.plural ? commonFieldsOf(kind) : {}),
   })),
@@ -95,9 +95,9 @@ const aggregatedResource = (kind: Kind): object => {
     verbs: own!.verbs,
     ...commonFieldsOf(kind),
     ...omitEmpty({
-      subresources: subresources.map(({ name, verbs, answers }) => ({
+      subresources: subresources.map(({ name, verbs, bodyKind }) => ({
         subresource: name.slice(kind.plural.length + 1),
-        responseKind: answers ?? itself,
+        responseKind: bodyKind ?? itself,
         verbs,
       })),
     }),

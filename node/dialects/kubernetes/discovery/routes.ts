@@ -6,7 +6,7 @@ import type { Reply } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import type { Route } from '../../../api/requests/route.ts'
 import { apiVersionOf, type Kind } from '../core/kind.ts'
-import { acceptedTypesOf } from '../requests/reading/accept.ts'
+import { parseAccept } from '../requests/reading/accept.ts'
 import { documentReply } from './documents.ts'
 import { aggregatedGroups, type Group, type GroupVersion, groupsOf, resourceList } from './resources.ts'
 import { publicRoute } from './server.ts'
@@ -55,12 +55,12 @@ const discoveryReply = (
   contentType = 'application/json',
 ): Promise<Reply> => {
   const text = `${JSON.stringify(value)}\n`
-  return documentReply(request, { contentType, make: async () => text, version: text })
+  return documentReply(request, { contentType, build: async () => text, version: text })
 }
 
 /** Serves aggregated discovery if the Accept header requests it, and otherwise the legacy document `plain`. */
 const negotiateReply = (request: ApiRequest, groups: readonly Group[], plain: object): Promise<Reply> => {
-  for (const { type, parameters } of acceptedTypesOf(request.headers.accept ?? '')) {
+  for (const { type, parameters } of parseAccept(request.headers.accept ?? '')) {
     const [as, group, version = ''] = ['as', 'g', 'v'].map(name => parameters.get(name))
     if (type === 'application/json' && as === undefined) break
     if (as !== 'APIGroupDiscoveryList' || group !== 'apidiscovery.k8s.io') continue

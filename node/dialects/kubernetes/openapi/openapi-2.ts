@@ -6,7 +6,7 @@ import { isMap, type Json, type JsonMap, mapOf } from '../../../api/manifests/js
 import type { Kind } from '../core/kind.ts'
 import type { Yielder } from '../core/yielder.ts'
 import type { Definitions } from '../schema/definitions.ts'
-import { commonFieldsOf, nameOfReturned, nameOfTaken, pathItems, withReferences } from './openapi-3.ts'
+import { commonFieldsOf, nameOfAccepted, nameOfReturned, pathItems, withReferences } from './openapi-3.ts'
 import type { Operation, Parameter } from './operations.ts'
 
 const BYTES = 2
@@ -69,15 +69,15 @@ export const openapi2 = async (input: Input): Promise<string> => {
 const META_TYPES = ['application/json', 'application/yaml']
 
 const operationOf = (definitions: Definitions, operation: Operation): JsonMap => {
-  const { parameters, takes } = operation
+  const { parameters, accepts } = operation
   const schema = (name: string | null): JsonMap => (name === null ? {} : { $ref: `#/definitions/${name}` })
-  const bodySchema = schema(nameOfTaken(definitions, operation))
-  const body = { name: 'body', in: 'body', required: takes !== 'options', schema: bodySchema }
+  const bodySchema = schema(nameOfAccepted(definitions, operation))
+  const body = { name: 'body', in: 'body', required: accepts !== 'options', schema: bodySchema }
   return {
     ...commonFieldsOf(operation),
     produces: META_TYPES,
     consumes: ['*/*'],
-    parameters: [...(takes === null ? [] : [body]), ...parameters.map(parameterOf)],
+    parameters: [...(accepts === null ? [] : [body]), ...parameters.map(parameterOf)],
     responses: {
       200: { description: 'OK', schema: schema(nameOfReturned(definitions, operation)) },
       401: { description: 'Unauthorized' },

@@ -65,13 +65,13 @@ export const commonFieldsOf = ({ description, id, tag, action, kind }: Operation
 })
 
 const operationOf = (definitions: Definitions, operation: Operation): JsonMap => {
-  const { parameters, takes } = operation
+  const { parameters, accepts } = operation
   const schema = (name: string | null): JsonMap => (name === null ? {} : { $ref: `${DEFINITIONS}${name}` })
-  const body = takes === null ? null : schema(nameOfTaken(definitions, operation))
+  const body = accepts === null ? null : schema(nameOfAccepted(definitions, operation))
   return {
     ...commonFieldsOf(operation),
     parameters: parameters.map(parameterOf),
-    ...(body === null ? {} : { requestBody: { content: contentOf(takes, body) } }),
+    ...(body === null ? {} : { requestBody: { content: contentOf(accepts, body) } }),
     responses: {
       200: {
         description: 'OK',
@@ -84,14 +84,14 @@ const operationOf = (definitions: Definitions, operation: Operation): JsonMap =>
 
 const PATCHES = ['apply-patch+yaml', 'json-patch+json', 'merge-patch+json', 'strategic-merge-patch+json']
 
-const contentOf = (takes: Operation['takes'], schema: Json): JsonMap =>
-  takes === 'patch'
+const contentOf = (accepts: Operation['accepts'], schema: Json): JsonMap =>
+  accepts === 'patch'
     ? Object.fromEntries(PATCHES.map(type => [`application/${type}`, { schema }]))
     : { '*/*': { schema } }
 
-export const nameOfTaken = (definitions: Definitions, { takes, kind }: Operation): string | null => {
-  if (takes === 'patch') return `${META}.Patch`
-  return takes === 'options' ? `${META}.DeleteOptions` : definitions.nameOf(kind)
+export const nameOfAccepted = (definitions: Definitions, { accepts, kind }: Operation): string | null => {
+  if (accepts === 'patch') return `${META}.Patch`
+  return accepts === 'options' ? `${META}.DeleteOptions` : definitions.nameOf(kind)
 }
 
 export const nameOfReturned = (definitions: Definitions, { returns, kind }: Operation): string | null => {

@@ -12,7 +12,7 @@ export type Operation = {
   readonly kind: { readonly group: string; readonly version: string; readonly kind: string }
   readonly parameters: readonly Parameter[]
   /** The type of the request body, or null if there is none. */
-  readonly takes: 'object' | 'patch' | 'options' | null
+  readonly accepts: 'object' | 'patch' | 'options' | null
   readonly returns: 'object' | 'list' | 'status'
 }
 
@@ -62,7 +62,7 @@ const REMOVE = [
   query('propagationPolicy', '`Orphan`, `Background` or `Foreground`: how dependents are deleted'),
 ]
 
-type Details = Partial<Pick<Operation, 'takes' | 'returns' | 'parameters' | 'kind'>>
+type Details = Partial<Pick<Operation, 'accepts' | 'returns' | 'parameters' | 'kind'>>
 type Verb = Details & {
   readonly method: string
   readonly verb: string
@@ -70,8 +70,8 @@ type Verb = Details & {
   readonly needs?: 'put' | 'remove'
 }
 
-const CREATE: Verb = { method: 'post', verb: 'create', needs: 'put', takes: 'object', parameters: WRITE }
-const DELETE = { method: 'delete', needs: 'remove', takes: 'options', returns: 'status' } as const
+const CREATE: Verb = { method: 'post', verb: 'create', needs: 'put', accepts: 'object', parameters: WRITE }
+const DELETE = { method: 'delete', needs: 'remove', accepts: 'options', returns: 'status' } as const
 const COLLECTION_VERBS: readonly Verb[] = [
   { method: 'get', verb: 'list', returns: 'list', parameters: [...LIST, ...WATCH] },
   CREATE,
@@ -79,8 +79,8 @@ const COLLECTION_VERBS: readonly Verb[] = [
 ]
 const OBJECT_VERBS: readonly Verb[] = [
   { method: 'get', verb: 'read' },
-  { method: 'put', verb: 'replace', needs: 'put', takes: 'object', parameters: WRITE },
-  { method: 'patch', verb: 'patch', needs: 'put', takes: 'patch', parameters: [...WRITE, FORCE] },
+  { method: 'put', verb: 'replace', needs: 'put', accepts: 'object', parameters: WRITE },
+  { method: 'patch', verb: 'patch', needs: 'put', accepts: 'patch', parameters: [...WRITE, FORCE] },
   { ...DELETE, verb: 'delete', parameters: REMOVE },
 ]
 
@@ -88,7 +88,7 @@ export const pathsOf = (kind: Kind): readonly PathOperations[] => {
   const base = `${kind.group === '' ? '/api' : '/apis'}/${apiVersionOf(kind)}`
   const path = `${base}${kind.isNamespaced ? '/namespaces/{namespace}' : ''}/${kind.plural}`
   const parameters: readonly Parameter[] = kind.isNamespaced ? [inPath('namespace')] : []
-  if (kind.answer) return [{ path, parameters, operations: [operationOf(kind, CREATE)] }]
+  if (kind.evaluate) return [{ path, parameters, operations: [operationOf(kind, CREATE)] }]
   const supported = (verbs: readonly Verb[]): readonly Operation[] =>
     verbs.filter(({ needs }) => needs === undefined || kind[needs]).map(verb => operationOf(kind, verb))
   const ofAll = supported(COLLECTION_VERBS)
@@ -127,18 +127,18 @@ const operationOf = (
     action: ACTIONS[verb] ?? verb,
     kind: { group, version, kind },
     parameters: [],
-    takes: null,
+    accepts: null,
     returns: 'object',
     ...details,
   }
 }
 
-const ofSubresource = (kind: Kind, { name, method, verb, answers }: Subresource): Operation => {
-  const takes = verb === 'patch' ? 'patch' : verb === 'get' ? null : 'object'
+const ofSubresource = (kind: Kind, { name, method, verb, bodyKind }: Subresource): Operation => {
+  const accepts = verb === 'patch' ? 'patch' : verb === 'get' ? null : 'object'
   // kubectl inspects an arbitrary PATCH operation of a kind to detect support for `fieldValidation`, so every PATCH
   // must list it.
-  const parameters = takes === null ? [] : takes === 'patch' ? [...WRITE, FORCE] : WRITE
-  const details = { takes, parameters, ...(answers ? { kind: answers } : {}) } as const
+  const parameters = accepts === null ? [] : accepts === 'patch' ? [...WRITE, FORCE] : WRITE
+  const details = { accepts, parameters, ...(bodyKind ? { kind: bodyKind } : {}) } as const
   const operation = operationOf(kind, { method: method.toLowerCase(), verb, ...details })
   return { ...operation, id: `${operation.id}${capitalised(name)}` }
 }

@@ -40,7 +40,7 @@ export const openapiRoutes = ({ clock }: KubernetesDeps, kinds: readonly Kind[])
         documentReply(request, {
           contentType: 'application/json',
           version: await versionOf(version.kinds),
-          make: async () => openapi3(await loadDefinitions(), version.kinds, VERSION),
+          build: async () => openapi3(await loadDefinitions(), version.kinds, VERSION),
         }),
       ),
     ),
@@ -51,8 +51,8 @@ export const openapiRoutes = ({ clock }: KubernetesDeps, kinds: readonly Kind[])
       }
       const version = await versionOf(kinds)
       const document: Document = PROTOBUF.test(request.headers.accept ?? '')
-        ? { contentType: PROTOBUF_TYPE, version, make: async () => openapi2Protobuf(await input()) }
-        : { contentType: 'application/json', version, make: async () => openapi2(await input()) }
+        ? { contentType: PROTOBUF_TYPE, version, build: async () => openapi2Protobuf(await input()) }
+        : { contentType: 'application/json', version, build: async () => openapi2(await input()) }
       return documentReply(request, document)
     }),
   ]

@@ -15,7 +15,7 @@ const STEPS_MAX = 10_000
 const COPIED_CHARACTERS_MAX = 3 * 1024 * 1024
 
 /** Throws 400 and 413. */
-export const jsonPatchOf = (patch: unknown): readonly Operation[] => {
+export const parseJsonPatch = (patch: unknown): readonly Operation[] => {
   if (!Array.isArray(patch) || !patch.every(isMap)) {
     const [wrong, type] = Array.isArray(patch) ? [patch.find(step => !isMap(step)), ''] : [patch, '[]']
     throw badRequest(

@@ -6,15 +6,15 @@
 import { isMap, type Json, type JsonMap } from '../../../api/manifests/json.ts'
 import { findExcess, measureJson } from '../../../api/requests/body-limits.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
-import { applied } from '../apply/apply.ts'
-import { duplicateIn } from '../apply/fields.ts'
-import { bytesOf, mediaTypeOf, parseYamlOrJson, pauseAfter } from '../bodies/body.ts'
+import { serverSideApply } from '../apply/apply.ts'
+import { findDuplicate } from '../apply/fields.ts'
+import { mediaTypeOf, parseYamlOrJson, pauseAfter, readBody } from '../bodies/body.ts'
 import { DEPTH_MAX, decodeJson, parseJson } from '../bodies/json.ts'
 import { badRequest, StatusFailure, unsupportedMediaType } from '../core/errors.ts'
 import { apiVersionOf, type Kind } from '../core/kind.ts'
 import type { KubernetesObject } from '../core/object.ts'
 import { type Schema, schemaOf } from '../schema/schema.ts'
-import { TypeMismatch, typed } from '../validation/decode.ts'
+import { decodeTyped, TypeMismatch } from '../validation/decode.ts'
 import { checkPodSize } from '../validation/pod-size.ts'
 import { strategicMerge } from './strategic-merge.ts'
 
@@ -48,8 +48,8 @@ export const isApply = (request: ApiRequest): boolean => mediaTypeOf(request) ==
 
 const PARSERS: Readonly<Record<string, PatchParser>> = {
   'application/json-patch+json': async bytes => {
-    const { applyJsonPatch, jsonPatchOf } = await import('./json-patch.ts')
-    const steps = jsonPatchOf(parsed(bytes, { parse: decodeJson }))
+    const { applyJsonPatch, parseJsonPatch } = await import('./json-patch.ts')
+    const steps = parseJsonPatch(parsed(bytes, { parse: decodeJson }))
     return object => applyJsonPatch(object!, steps)
   },
   'application/merge-patch+json': bytes => {
@@ -63,20 +63,20 @@ const PARSERS: Readonly<Record<string, PatchParser>> = {
   [APPLY]: async (bytes, { kind, schema, options: { manager, force }, time }) => {
     if (schema === null)
       throw badRequest(`${kind.kind} has no schema, so it does not support server-side apply`)
-    const wanted = appliedObject(await decodeYaml(bytes), kind, schema)
+    const config = appliedObject(await decodeYaml(bytes), kind, schema)
     const writer = { name: manager, time }
-    return present => applied({ present, wanted, schema, writer, force: force === true })
+    return current => serverSideApply({ current, config, schema, writer, force: force === true })
   },
 }
 
 /** Throws 400, 413 and 415. */
-export const patchOf = async (
+export const readPatch = async (
   request: ApiRequest,
   { kind, ...context }: Omit<Context, 'schema'>,
 ): Promise<Patch> => {
   const parser = PARSERS[mediaTypeOf(request)]
   if (parser === undefined) throw unsupportedMediaType(Object.keys(PARSERS))
-  const bytes = await bytesOf(request)
+  const bytes = await readBody(request)
   const patch = await parser(bytes, { ...context, kind, schema: await schemaOf(kind) })
   await pauseAfter(bytes)
   return object => checkGrowth(object, patch(object))
@@ -140,10 +140,10 @@ const appliedObject = (map: JsonMap, kind: Kind, schema: Schema): KubernetesObje
       { reason: '' },
     )
   try {
-    const { document, unknown } = typed({ ...map, apiVersion, kind: name, metadata }, schema)
+    const { document, unknown } = decodeTyped({ ...map, apiVersion, kind: name, metadata }, schema)
     if (unknown.length > 0)
       throw reject(unknown.map(path => `.${path}: field not declared in schema`).join(', '))
-    const duplicate = duplicateIn(document, schema)
+    const duplicate = findDuplicate(document, schema)
     if (duplicate === null) return document as KubernetesObject
     throw reject(duplicate)
   } catch (thrown) {

@@ -5,13 +5,13 @@
 
 import type { JsonMap } from '../../../api/manifests/json.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
-import { bytesOf, documentIn, mediaTypeOf } from '../bodies/body.ts'
-import { duplicatesIn } from '../bodies/json.ts'
+import { decodeObject, mediaTypeOf, readBody } from '../bodies/body.ts'
+import { findDuplicates } from '../bodies/json.ts'
 import { badRequest, invalid } from '../core/errors.ts'
 import type { KindNames } from '../core/kind.ts'
 import type { KubernetesObject } from '../core/object.ts'
 import { schemaOf } from '../schema/schema.ts'
-import { FIELDS_NAMED_MAX, TypeMismatch, typed } from '../validation/decode.ts'
+import { decodeTyped, FIELDS_NAMED_MAX, TypeMismatch } from '../validation/decode.ts'
 import { checkPodSize } from '../validation/pod-size.ts'
 import type { WriteOptions } from './options.ts'
 
@@ -29,11 +29,11 @@ export const readDocument = async (
   names: KindNames,
   validation: Validation,
 ): Promise<ReadDocument> => {
-  const bytes = await bytesOf(request)
-  const document = await documentIn(request, bytes, names)
+  const bytes = await readBody(request)
+  const document = await decodeObject(request, bytes, names)
   checkPodSize(document)
   const isJson = ['', 'application/json'].includes(mediaTypeOf(request))
-  const duplicates = validation === 'Ignore' || !isJson ? [] : duplicatesIn(bytes.toString())
+  const duplicates = validation === 'Ignore' || !isJson ? [] : findDuplicates(bytes.toString())
   return decode(document, names, { validation, duplicates }, why =>
     badRequest(`${names.kind} in version "${names.version}" cannot be handled as a ${names.kind}: ${why}`),
   )
@@ -66,7 +66,7 @@ const decode = async (
   const schema = await schemaOf(names)
   if (schema === null) return { object: objectOf(document), warnings: [] }
   try {
-    const { document: fit, unknown } = typed(document, schema)
+    const { document: fit, unknown } = decodeTyped(document, schema)
     const problems = [
       ...duplicates.map(path => `duplicate field "${path}"`),
       ...unknown.map(path => `unknown field "${path}"`),

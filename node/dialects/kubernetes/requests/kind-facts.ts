@@ -48,7 +48,7 @@ const UPDATED_WITH_VERSION = new Set(['leases.coordination.k8s.io', 'poddisrupti
 
 export type KindFacts = {
   readonly hasGeneration: boolean
-  readonly isShownWhenRemoved: boolean
+  readonly isReturnedOnDelete: boolean
   readonly isCreatedByUpdate: boolean
   readonly isUpdatedWithVersion: boolean
 }
@@ -57,7 +57,7 @@ export const factsOf = (names: KindNames): KindFacts => {
   const resource = resourceName(names)
   return {
     hasGeneration: WITH_GENERATION.has(resource),
-    isShownWhenRemoved: RETURNED_ON_DELETE.has(resource),
+    isReturnedOnDelete: RETURNED_ON_DELETE.has(resource),
     isCreatedByUpdate: CREATED_BY_UPDATE.has(resource),
     isUpdatedWithVersion: UPDATED_WITH_VERSION.has(resource),
   }

@@ -5,7 +5,7 @@
 import type { State } from '../../../../scheduler/index.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import type { Params } from '../../../api/requests/route.ts'
-import { refusalOf } from '../access/forbidden.ts'
+import { forbiddenRequest } from '../access/forbidden.ts'
 import { forbidden, notFound } from '../core/errors.ts'
 import type { Kind, KindNames } from '../core/kind.ts'
 import type { KubernetesObject } from '../core/object.ts'
@@ -22,7 +22,7 @@ export const namespaceOfRequest = (
   const { caller } = request
   const target = namespace ?? null
   if (caller.namespace === null || !kind.isNamespaced || target === caller.namespace) return target
-  throw refusalOf(request, caller.name) ?? forbidden(kind, '', `it is in another namespace`)
+  throw forbiddenRequest(request, caller.name) ?? forbidden(kind, '', `it is in another namespace`)
 }
 
 /** Returns the object, or throws 404. */

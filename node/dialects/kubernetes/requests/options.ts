@@ -26,7 +26,7 @@ const MANAGER_BYTES_MAX = 128
 const FIELD_VALIDATIONS = ['Ignore', 'Warn', 'Strict'] as const
 
 /** `kind` names the options in errors. `isApply` is true for server-side apply. Throws 422. */
-export const writeOptionsOf = (
+export const parseWriteOptions = (
   request: ApiRequest,
   kind: 'CreateOptions' | 'UpdateOptions' | 'PatchOptions',
   isApply = false,

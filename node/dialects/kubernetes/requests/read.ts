@@ -10,11 +10,11 @@ import type { Kind } from '../core/kind.ts'
 import type { KubernetesObject } from '../core/object.ts'
 import { createYielder } from '../core/yielder.ts'
 import { existing, namespaceOfRequest } from './namespace.ts'
-import { formOf } from './reading/accept.ts'
+import { negotiateForm } from './reading/accept.ts'
 import { createWriter, type Writer } from './reading/documents.ts'
 import { readList } from './reading/list.ts'
-import { createKeptList } from './reading/list-cache.ts'
-import { listOptionsOf } from './reading/options.ts'
+import { createListCache } from './reading/list-cache.ts'
+import { parseListOptions } from './reading/options.ts'
 import { watchLines } from './reading/watch.ts'
 
 /** A list response that is longer than this is streamed in chunks of this size. */
@@ -25,10 +25,10 @@ export const readHandlers = (
   kind: Kind,
 ): { readonly get: Handler; readonly list: Handler } => {
   const { gateway, clock } = deps
-  const kept = createKeptList()
+  const cache = createListCache()
 
   const negotiate = (request: ApiRequest) => {
-    const form = formOf(request)
+    const form = negotiateForm(request)
     const { includeObject } = request.query
     const writer = createWriter(kind, form, { includeObject, nowMs: () => clock.wallMs() })
     const isWhole = form.shape === 'whole' || includeObject === 'Object' || kind.revealsCells === true
@@ -47,14 +47,14 @@ export const readHandlers = (
 
   const list = async (request: ApiRequest, params: Params): Promise<Reply> => {
     const namespace = namespaceOfRequest(request, kind, params)
-    const options = listOptionsOf(request, kind)
+    const options = parseListOptions(request, kind)
     const { writer, reveal, reply } = negotiate(request)
     const pace = createYielder(clock)
     const input = { kind, namespace, options, signal: request.signal, pace }
     if (options.isWatch && kind.measure) throw notAllowed(kind)
     if (options.isWatch) return reply(watchLines(deps, { ...input, writer, reveal }))
     const source = await measured(request, namespace)
-    const found = await readList(deps, { ...input, kind: source, ...(kind.measure ? {} : { kept }) })
+    const found = await readList(deps, { ...input, kind: source, ...(kind.measure ? {} : { cache }) })
     const next = found.continue
     const metadata = {
       resourceVersion: String(found.index),

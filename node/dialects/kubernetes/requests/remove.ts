@@ -5,7 +5,7 @@ import { WRITE_TIMEOUT_MS } from '../../../api/operations/operation.ts'
 import { json } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import type { Handler } from '../../../api/requests/route.ts'
-import { bytesOf, mapIn } from '../bodies/body.ts'
+import { decodeMap, readBody } from '../bodies/body.ts'
 import type { KubernetesDeps } from '../core/deps.ts'
 import { badRequest, conflict } from '../core/errors.ts'
 import { apiVersionOf, type Kind, kindNames, type RemoveInput } from '../core/kind.ts'
@@ -13,13 +13,13 @@ import type { KubernetesObject } from '../core/object.ts'
 import { isSameVersion } from '../core/row-metadata.ts'
 import { createYielder } from '../core/yielder.ts'
 import { schemaOf } from '../schema/schema.ts'
-import { TypeMismatch, typed } from '../validation/decode.ts'
+import { decodeTyped, TypeMismatch } from '../validation/decode.ts'
 import { invalidValue, notSupported, problemsIn } from '../validation/problems.ts'
 import { factsOf } from './kind-facts.ts'
 import { existing, namespaceOfRequest } from './namespace.ts'
 import { dryRunProblems, invalidOptions } from './options.ts'
 import { readList } from './reading/list.ts'
-import { listOptionsOf } from './reading/options.ts'
+import { parseListOptions } from './reading/options.ts'
 import { createRemover } from './remover.ts'
 
 type RemoveOptions = Pick<RemoveInput, 'graceSeconds' | 'propagation' | 'isDryRun'> & {
@@ -40,7 +40,7 @@ type Sent = {
 
 /** Throws 400, 413, 415 and 422. */
 const parseOptions = async (request: ApiRequest): Promise<RemoveOptions> => {
-  const bytes = await bytesOf(request)
+  const bytes = await readBody(request)
   const sent: Sent = bytes.byteLength > 0 ? await parseBody(request, bytes) : parseQuery(request)
   const { gracePeriodSeconds, propagationPolicy, orphanDependents, preconditions, dryRun } = sent
   const propagation = PROPAGATIONS.find(name => name === propagationPolicy)
@@ -65,11 +65,11 @@ const parseOptions = async (request: ApiRequest): Promise<RemoveOptions> => {
 }
 
 const parseBody = async (request: ApiRequest, bytes: Buffer): Promise<Sent> => {
-  const map = await mapIn(request, bytes, NAMES)
+  const map = await decodeMap(request, bytes, NAMES)
   const { kind = NAMES.kind, apiVersion = 'v1' } = map
   if (kind !== NAMES.kind) throw badRequest(`no kind "${kind}" is registered for version "${apiVersion}"`)
   try {
-    return typed(map, (await schemaOf(NAMES))!).document
+    return decodeTyped(map, (await schemaOf(NAMES))!).document
   } catch (thrown) {
     throw thrown instanceof TypeMismatch ? badRequest(thrown.message) : thrown
   }
@@ -127,14 +127,14 @@ export const removeHandlers = (
       // object and do not wait for it to disappear.
       const isBuiltIn = isSame && current?.metadata.deletionTimestamp === undefined
       const left = isSame && !isBuiltIn ? current : null
-      if (left !== null || factsOf(kind).isShownWhenRemoved)
+      if (left !== null || factsOf(kind).isReturnedOnDelete)
         return json(left ?? (isBuiltIn ? { ...object, metadata } : object))
       const details = { name, kind: kind.plural, ...omitUnset({ uid: !isBuiltIn && uid, group: kind.group }) }
       return json({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', details })
     },
     async all(request, params) {
       const namespace = namespaceOfRequest(request, kind, params)
-      const selected = listOptionsOf(request, kind)
+      const selected = parseListOptions(request, kind)
       const options = await parseOptions(request)
       await gateway.read('linear', WRITE_TIMEOUT_MS)
       const { signal } = request

@@ -5,21 +5,21 @@ import { warningHeader } from '../../../api/requests/warnings.ts'
 import type { KubernetesDeps } from '../core/deps.ts'
 import type { Kind } from '../core/kind.ts'
 import type { KubernetesObject } from '../core/object.ts'
-import { formOf } from './reading/accept.ts'
+import { negotiateForm } from './reading/accept.ts'
 import { createWriter } from './reading/documents.ts'
 
-export type Answer = (
+export type Respond = (
   object: KubernetesObject,
   options: { readonly status: number; readonly warnings: readonly string[] },
 ) => Reply
 
 /** Call this before the write, because it throws 406 for an unsupported Accept header. */
-export const answerTo = (
+export const createResponder = (
   request: ApiRequest,
   kind: Kind,
   { clock }: Pick<KubernetesDeps, 'clock'>,
-): Answer => {
-  const form = formOf(request)
+): Respond => {
+  const form = negotiateForm(request)
   const writer = createWriter(kind, form, {
     includeObject: request.query.includeObject,
     nowMs: () => clock.wallMs(),

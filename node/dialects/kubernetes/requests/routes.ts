@@ -4,7 +4,7 @@ import type { JsonMap } from '../../../api/manifests/json.ts'
 import { json } from '../../../api/requests/reply.ts'
 import type { Handler, Method, Route } from '../../../api/requests/route.ts'
 import { guarded } from '../access/guard.ts'
-import { bytesOf, documentIn } from '../bodies/body.ts'
+import { decodeObject, readBody } from '../bodies/body.ts'
 import type { KubernetesDeps } from '../core/deps.ts'
 import { apiVersionOf, type Kind } from '../core/kind.ts'
 import type { KubernetesObject } from '../core/object.ts'
@@ -17,13 +17,13 @@ const reviewHandler =
   (kind: Kind): Handler =>
   async (request, params) => {
     const namespace = namespaceOfRequest(request, kind, params)
-    const { metadata = {}, ...fields } = await documentIn(request, await bytesOf(request), kind)
+    const { metadata = {}, ...fields } = await decodeObject(request, await readBody(request), kind)
     const scope = namespace === null ? {} : { namespace }
     const object = {
       ...fields,
       metadata: { ...(metadata as JsonMap), ...scope },
     } as unknown as KubernetesObject
-    return json(await kind.answer!(request, object), 201)
+    return json(await kind.evaluate!(request, object), 201)
   }
 
 /** `kinds` are all kinds of the API. */
@@ -48,7 +48,7 @@ export const kindRoutes = (deps: KubernetesDeps, kind: Kind, kinds: readonly Kin
     ...route(method, path, handler),
     isOptimistic: true,
   })
-  if (kind.answer) return [route('POST', all, reviewHandler(kind))]
+  if (kind.evaluate) return [route('POST', all, reviewHandler(kind))]
   return [
     ...(every === all ? [] : [route('GET', every, read.list)]),
     route('GET', all, read.list),

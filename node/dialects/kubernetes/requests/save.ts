@@ -33,7 +33,7 @@ import { invalidValue } from '../validation/problems.ts'
 import type { ReadDocument } from './document.ts'
 import { factsOf } from './kind-facts.ts'
 import type { WriteOptions } from './options.ts'
-import { type Answer, answerTo } from './response.ts'
+import { createResponder, type Respond } from './response.ts'
 import { withOutputOf, withServerFields } from './server-fields.ts'
 
 const withSchemaDefaults = (value: Json, schema: Schema | null): Json => {
@@ -69,7 +69,7 @@ export type SaveInput = {
   /** Null if `revise` generates the name, which may collide with an existing one. */
   readonly name: string | null
   /** With `create` the object must not exist, and with `update` it must exist. */
-  readonly way: 'create' | 'update' | 'either'
+  readonly mode: 'create' | 'update' | 'either'
   /** Computes the desired object from the current one. It is called again after a conflict. */
   revise(before: KubernetesObject | null): ReadDocument | Promise<ReadDocument>
   /** Set if `revise` also computes `managedFields`, as server-side apply does. */
@@ -86,20 +86,20 @@ export const createSave = ({ gateway, clock }: KubernetesDeps, kind: Kind, kinds
     kind.get(gateway.state(), namespace ?? '', name)
 
   const attempt = async (
-    input: SaveInput & { readonly answer: Answer },
+    input: SaveInput & { readonly respond: Respond },
     request: ApiRequest,
     current: KubernetesObject | null,
   ): Promise<Reply> => {
-    const { namespace, way, options } = input
+    const { namespace, mode, options } = input
     const before = current === null ? null : ((await kind.reveal?.(request, current)) ?? current)
-    if (before === null && way === 'update') throw notFound(kind, input.name!)
+    if (before === null && mode === 'update') throw notFound(kind, input.name!)
     if (before === null) checkNamespace(gateway.state(), kinds, kind, namespace)
     // Each pass over a large object takes long enough to delay a heartbeat.
     const pause = createYielder(clock)
     const { object: desired, warnings: earlier } = await input.revise(before)
     await pause()
     const { name } = desired.metadata
-    if (way === 'create' && read(namespace, name) !== null) throw alreadyExists(kind, name)
+    if (mode === 'create' && read(namespace, name) !== null) throw alreadyExists(kind, name)
     if (before !== null) checkVersion(kind, facts.isUpdatedWithVersion, desired, before)
     const schema = await schemaOf(kind)
     const filled = withSchemaDefaults(desired as Json, schema) as KubernetesObject
@@ -118,8 +118,8 @@ export const createSave = ({ gateway, clock }: KubernetesDeps, kind: Kind, kinds
     if (problems.length > 0) throw invalid(kind, name, problems)
     const ignored = await checkProtections(kind, final, before).catch(asStatus(kind, name))
 
-    const answer = (object: KubernetesObject, more: readonly string[]): Reply =>
-      input.answer(object, {
+    const respond = (object: KubernetesObject, more: readonly string[]): Reply =>
+      input.respond(object, {
         status: before === null ? 201 : 200,
         warnings: [...earlier, ...ignored, ...more],
       })
@@ -130,13 +130,13 @@ export const createSave = ({ gateway, clock }: KubernetesDeps, kind: Kind, kinds
     if (before !== null && isFinalized(final)) {
       const how = { graceSeconds: null, propagation: 'Background', isDryRun } as const
       await kind.remove?.({ request, object: before, ...how })
-      return answer(preview(), [])
+      return respond(preview(), [])
     }
     if (before !== null && isSame(final, withServerFields(before, before, facts.hasGeneration))) {
       // The write looks like a no-op, but the local state may be stale. Confirm with a linearizable read.
       await gateway.read('linear', WRITE_TIMEOUT_MS)
       if (read(namespace, name)?.metadata.resourceVersion === before.metadata.resourceVersion)
-        return answer(before, [])
+        return respond(before, [])
       throw new Failure('E_CONFLICT', `${name} was modified concurrently`)
     }
     checkClaimRange(gateway.state(), kind, { before, after: final })
@@ -145,19 +145,19 @@ export const createSave = ({ gateway, clock }: KubernetesDeps, kind: Kind, kinds
       asStatus(kind, name),
     )
     const after = isDryRun ? null : read(namespace, name)
-    return answer(after === null ? preview() : ((await kind.reveal?.(request, after)) ?? after), warnings)
+    return respond(after === null ? preview() : ((await kind.reveal?.(request, after)) ?? after), warnings)
   }
 
   return async input => {
     const { request, namespace, name } = input
-    const answer = answerTo(request, kind, { clock })
+    const respond = createResponder(request, kind, { clock })
     const current = () => (name === null ? null : read(namespace, name))
     let before = current()
     for (let count = 1; ; count++) {
       // Each attempt is a separate write, and needs its own request id.
       const requestId = count === 1 ? request.requestId : `${request.requestId}.${count}`
       try {
-        return await attempt({ ...input, answer }, { ...request, requestId }, before)
+        return await attempt({ ...input, respond }, { ...request, requestId }, before)
       } catch (thrown) {
         if (!isConflict(thrown)) throw thrown
         const now = current()

@@ -7,11 +7,11 @@ import { badRequest, conflict } from '../core/errors.ts'
 import type { Kind } from '../core/kind.ts'
 import type { KubernetesObject } from '../core/object.ts'
 import { timeOf } from '../core/row-metadata.ts'
-import { isApply, patchOf } from '../patches/patch.ts'
+import { isApply, readPatch } from '../patches/patch.ts'
 import { checkPatched, type ReadDocument, readDocument } from './document.ts'
 import { factsOf } from './kind-facts.ts'
 import { namespaceOfRequest } from './namespace.ts'
-import { writeOptionsOf } from './options.ts'
+import { parseWriteOptions } from './options.ts'
 import { createSave } from './save.ts'
 
 /** The alphabet of `generateName` suffixes. It has no vowels or similar-looking digits, so that no words are formed. */
@@ -41,7 +41,7 @@ export const writeHandlers = (
   return {
     async create(request, params) {
       const namespace = namespaceOfRequest(request, kind, params)
-      const options = writeOptionsOf(request, 'CreateOptions')
+      const options = parseWriteOptions(request, 'CreateOptions')
       const { object, warnings } = await readDocument(request, kind, options.fieldValidation)
       const sent = inNamespace(object, kind, namespace)
       const { name, generateName = '' } = sent.metadata
@@ -51,15 +51,15 @@ export const writeHandlers = (
         return { object: { ...sent, metadata: { ...metadata, name: own } }, warnings }
       }
       const given = name === '' ? null : name
-      return save({ request, options, namespace, name: given, way: 'create', revise })
+      return save({ request, options, namespace, name: given, mode: 'create', revise })
     },
     async update(request, params) {
       const namespace = namespaceOfRequest(request, kind, params)
-      const options = writeOptionsOf(request, 'UpdateOptions')
+      const options = parseWriteOptions(request, 'UpdateOptions')
       const name = params.name!
       const { object, warnings } = await readDocument(request, kind, options.fieldValidation)
       const sent = named(inNamespace(object, kind, namespace), name)
-      const way = isCreatedByUpdate ? 'either' : 'update'
+      const mode = isCreatedByUpdate ? 'either' : 'update'
       const revise = (before: KubernetesObject | null): ReadDocument => {
         const [uid = '', current = ''] = [sent.metadata.uid, before?.metadata.uid]
         if (uid === '' || uid === current) return { object: sent, warnings }
@@ -71,20 +71,20 @@ export const writeHandlers = (
           `StorageError: invalid object, Code: 4, Key: ${key}, ResourceVersion: 0, AdditionalErrorMsg: Precondition failed: UID in precondition: ${uid}, UID in object meta: ${current}`,
         )
       }
-      return save({ request, options, namespace, name, way, revise })
+      return save({ request, options, namespace, name, mode, revise })
     },
     async patch(request, params) {
       const namespace = namespaceOfRequest(request, kind, params)
       const isWhole = isApply(request)
-      const options = writeOptionsOf(request, 'PatchOptions', isWhole)
-      const applyTo = await patchOf(request, { kind, options, time: timeOf(deps.clock.wallMs()) })
+      const options = parseWriteOptions(request, 'PatchOptions', isWhole)
+      const applyTo = await readPatch(request, { kind, options, time: timeOf(deps.clock.wallMs()) })
       const name = params.name!
       const revise = async (before: KubernetesObject | null): Promise<ReadDocument> => {
         const checked = await checkPatched(applyTo(before), kind, options.fieldValidation)
         return { ...checked, object: named(inNamespace(checked.object, kind, namespace), name) }
       }
-      const way = isWhole ? 'either' : 'update'
-      return save({ request, options, namespace, name, way, revise, hasManagers: isWhole })
+      const mode = isWhole ? 'either' : 'update'
+      return save({ request, options, namespace, name, mode, revise, hasManagers: isWhole })
     },
   }
 }

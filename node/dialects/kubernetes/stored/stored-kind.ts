@@ -23,7 +23,7 @@ import {
 import type { StoredInput } from '../../../api/operations/store/objects.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
 import type { Handler } from '../../../api/requests/route.ts'
-import { bytesOf, documentIn } from '../bodies/body.ts'
+import { decodeObject, readBody } from '../bodies/body.ts'
 import type { KubernetesDeps } from '../core/deps.ts'
 import { modified } from '../core/errors.ts'
 import {
@@ -37,11 +37,11 @@ import {
 } from '../core/kind.ts'
 import { defineRows, type KubernetesObject, type Metadata, manifestOf, writtenIn } from '../core/object.ts'
 import { indexOfVersion, isSameVersion, timeOf, withOutput } from '../core/row-metadata.ts'
-import { patchOf } from '../patches/patch.ts'
+import { readPatch } from '../patches/patch.ts'
 import { existing, namespaceOfRequest } from '../requests/namespace.ts'
-import { writeOptionsOf } from '../requests/options.ts'
+import { parseWriteOptions } from '../requests/options.ts'
 import { readHandlers } from '../requests/read.ts'
-import { answerTo } from '../requests/response.ts'
+import { createResponder } from '../requests/response.ts'
 
 /**
  * Removes from a status the fields that equal `implied`, the status that the server computed because none was stored. A
@@ -55,7 +55,7 @@ const withoutImplied = (status: JsonMap, implied: Json = {}): JsonMap =>
 const statusSubresources = (
   deps: KubernetesDeps,
   kind: Kind,
-  meaningOf?: StoredKind['meaningOf'],
+  translate?: StoredKind['translate'],
 ): readonly Subresource[] => {
   const { gateway, operations, clock } = deps
 
@@ -66,8 +66,8 @@ const statusSubresources = (
     ): Handler =>
     async (request, params) => {
       const namespace = namespaceOfRequest(request, kind, params)
-      const { isDryRun } = writeOptionsOf(request, optionsKind)
-      const answer = answerTo(request, kind, deps)
+      const { isDryRun } = parseWriteOptions(request, optionsKind)
+      const respond = createResponder(request, kind, deps)
       const revise = await read(request)
       const before = existing(await gateway.read('linear', WRITE_TIMEOUT_MS), kind, namespace, params.name!)
       const name = rowNameOf(kind, namespace ?? '', params.name!)
@@ -78,26 +78,26 @@ const statusSubresources = (
       const { resourceVersion } = (metadata ?? {}) as Partial<Metadata>
       const version = before.metadata.resourceVersion!
       if (resourceVersion && !isSameVersion(resourceVersion, version)) throw modified(kind, params.name!)
-      if (isDryRun) return answer({ ...before, status }, { status: 200, warnings: [] })
+      if (isDryRun) return respond({ ...before, status }, { status: 200, warnings: [] })
       await operations.objects.put.run(request, {
         kind: kind.plural,
         name,
         labels: before.metadata.labels ?? {},
         manifest: manifestOf({ ...written, status }),
-        ...meaningOf?.(written as JsonMap),
+        ...translate?.(written as JsonMap),
         lock: indexOfVersion(version),
       })
       const after = existing(gateway.state(), kind, namespace, params.name!)
-      return answer(after, { status: 200, warnings: [] })
+      return respond(after, { status: 200, warnings: [] })
     }
 
   const update = write('UpdateOptions', async request => {
-    const document = await documentIn(request, await bytesOf(request), kind)
+    const document = await decodeObject(request, await readBody(request), kind)
     return () => document
   })
   const patch = write('PatchOptions', async request => {
-    const options = writeOptionsOf(request, 'PatchOptions')
-    return patchOf(request, { kind, options, time: timeOf(clock.wallMs()) })
+    const options = parseWriteOptions(request, 'PatchOptions')
+    return readPatch(request, { kind, options, time: timeOf(clock.wallMs()) })
   })
   return partVerbs('status', kind.access, { get: readHandlers(deps, kind).get, update, patch })
 }
@@ -117,7 +117,7 @@ export type StoredKind = KindNames & {
   /** Computes the status, unless a client has written one. */
   statusOf?(object: KubernetesObject, state: State): KubernetesObject['status'] | undefined
   /** Translates the document into the row's fields that the cluster acts on. */
-  meaningOf?(document: JsonMap): Meaning
+  translate?(document: JsonMap): Meaning
   /** Returns warnings for the client that writes the document. */
   warningsOf?(document: JsonMap, state: State): readonly string[]
   /** Renders object fields that the row holds outside the document. */
@@ -147,7 +147,7 @@ export const rowNameOf = (kind: KindNames, namespace: string, name: string): str
 
 export const storedKind = (deps: KubernetesDeps, stored: StoredKind): Kind => {
   const { gateway, operations } = deps
-  const { warning, statusOf, fieldsOf, meaningOf, warningsOf, hasStatus, columns = [], ...others } = stored
+  const { warning, statusOf, fieldsOf, translate, warningsOf, hasStatus, columns = [], ...others } = stored
   const { write = operations.objects.put.run, admit, ...names } = others
   const { plural, isNamespaced } = names
 
@@ -187,7 +187,7 @@ export const storedKind = (deps: KubernetesDeps, stored: StoredKind): Kind => {
       // Keep the stored status, which only the `status` subresource changes.
       const status = hasStatus ? rows.read(gateway.state(), rowName)?.status : undefined
       const manifest = manifestOf({ ...document, ...omitUndefined({ status }) })
-      const row = { kind: plural, name: rowName, labels, manifest, lock, ...meaningOf?.(document) }
+      const row = { kind: plural, name: rowName, labels, manifest, lock, ...translate?.(document) }
       const save = isDryRun ? null : () => write(request, row, document)
       await (admit === undefined ? save?.() : admit(deps, { request, row, document }, save))
       return [...(warning === undefined ? [] : [warning]), ...(warningsOf?.(document, gateway.state()) ?? [])]
@@ -199,5 +199,5 @@ export const storedKind = (deps: KubernetesDeps, stored: StoredKind): Kind => {
       if (!isDryRun && isStored) await operations.objects.remove.run(request, { kind: plural, name })
     },
   }
-  return hasStatus ? { ...kind, subresources: statusSubresources(deps, kind, meaningOf) } : kind
+  return hasStatus ? { ...kind, subresources: statusSubresources(deps, kind, translate) } : kind
 }

@@ -69,7 +69,7 @@ export type Typed = {
 export class TypeMismatch extends Error {}
 
 /** Throws TypeMismatch. */
-export const typed = (document: JsonMap, schema: Schema): Typed => {
+export const decodeTyped = (document: JsonMap, schema: Schema): Typed => {
   const reader = new Reader()
   return {
     document: reader.value(document, schema, '') as JsonMap,

@@ -65,7 +65,7 @@ export const duplicate = (field: string, value: unknown): FieldProblem => ({
 })
 
 /** The error for a field that refers to something missing from the object, such as a volume. */
-export const notThere = (field: string, value: unknown): FieldProblem => ({
+export const fieldNotFound = (field: string, value: unknown): FieldProblem => ({
   reason: 'FieldValueNotFound',
   field,
   message: `Not found: ${formatValue(value)}`,

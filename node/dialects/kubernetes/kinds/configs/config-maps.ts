@@ -7,7 +7,15 @@ import { type FieldProblem, type Kind, kindNames } from '../../core/kind.ts'
 import type { KubernetesObject } from '../../core/object.ts'
 import { invalidValue } from '../../validation/problems.ts'
 import { configMapping } from './kind.ts'
-import { bytesOf, fixedProblems, isText, keyProblems, mapTexts, sizeProblems, textsOf } from './values.ts'
+import {
+  decodeValues,
+  immutableProblems,
+  isText,
+  keyProblems,
+  mapStrings,
+  sizeProblems,
+  stringsOf,
+} from './values.ts'
 
 export const configMaps = (deps: KubernetesDeps): Kind =>
   configMapping(deps, {
@@ -19,15 +27,15 @@ export const configMaps = (deps: KubernetesDeps): Kind =>
         name: 'Data',
         type: 'integer',
         cell: object =>
-          Object.keys(textsOf(object, 'data')).length + Object.keys(textsOf(object, 'binaryData')).length,
+          Object.keys(stringsOf(object, 'data')).length + Object.keys(stringsOf(object, 'binaryData')).length,
       },
     ],
     fieldsOf,
     valuesOf,
     problemsOf,
-    keep: async ({ data: _, ...document }) => ({
+    toStored: async ({ data: _, ...document }) => ({
       ...(document as JsonMap),
-      ...(document.binaryData ? { binaryData: mapTexts(textsOf(document, 'binaryData'), () => '') } : {}),
+      ...(document.binaryData ? { binaryData: mapStrings(stringsOf(document, 'binaryData'), () => '') } : {}),
     }),
   })
 
@@ -35,8 +43,8 @@ export const configMaps = (deps: KubernetesDeps): Kind =>
  * Splits the values into `data` and `binaryData`. A key stays in the field that the client used, but a value that is
  * not UTF-8 always goes to `binaryData`.
  */
-const fieldsOf = ({ spec }: ConfigRow, kept: JsonMap): JsonMap => {
-  const binary = textsOf(kept, 'binaryData')
+const fieldsOf = ({ spec }: ConfigRow, stored: JsonMap): JsonMap => {
+  const binary = stringsOf(stored, 'binaryData')
   const [data, binaryData]: [Record<string, string>, Record<string, string>] = [{}, {}]
   for (const [key, value] of Object.entries(spec.data).sort(([a], [b]) => (a < b ? -1 : 1)))
     if (Object.hasOwn(binary, key) || !isText(value)) binaryData[key] = value
@@ -45,16 +53,16 @@ const fieldsOf = ({ spec }: ConfigRow, kept: JsonMap): JsonMap => {
 }
 
 const valuesOf = (document: KubernetesObject): Readonly<Record<string, Uint8Array>> => ({
-  ...bytesOf('ConfigMap', textsOf(document, 'binaryData')),
+  ...decodeValues('ConfigMap', stringsOf(document, 'binaryData')),
   ...Object.fromEntries(
-    Object.entries(textsOf(document, 'data')).map(([key, text]) => [key, Buffer.from(text ?? '')]),
+    Object.entries(stringsOf(document, 'data')).map(([key, text]) => [key, Buffer.from(text ?? '')]),
   ),
 })
 
 const problemsOf = (document: KubernetesObject, before: KubernetesObject | null): readonly FieldProblem[] => {
-  const [data, binaryData] = [textsOf(document, 'data'), textsOf(document, 'binaryData')]
+  const [data, binaryData] = [stringsOf(document, 'data'), stringsOf(document, 'binaryData')]
   return [
-    ...fixedProblems(document, before, ['data', 'binaryData']),
+    ...immutableProblems(document, before, ['data', 'binaryData']),
     ...keyProblems('data', data),
     ...Object.keys(data)
       .filter(key => Object.hasOwn(binaryData, key))

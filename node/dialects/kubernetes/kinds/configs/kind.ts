@@ -34,11 +34,11 @@ type ConfigMapping = KindNames &
     readonly config: ConfigKind
     readonly access: { readonly read: Access; readonly write: Access }
     /** Renders the data fields. `stored` is the client's document as `toStored` returned it. */
-    fieldsOf(row: ConfigRow, kept: JsonMap): JsonMap
+    fieldsOf(row: ConfigRow, stored: JsonMap): JsonMap
     /** Decodes the values. Throws StatusFailure for invalid base64. */
     valuesOf(document: KubernetesObject): Readonly<Record<string, Uint8Array>>
     /** Returns the document to store, without its values, which the row holds. `name` is the row's name. */
-    keep(document: KubernetesObject, name: string, before: ConfigRow | null): Promise<JsonMap>
+    toStored(document: KubernetesObject, name: string, before: ConfigRow | null): Promise<JsonMap>
   }
 
 /** The key under which an object carries its source row. As a symbol, it survives spreading and is never serialized. */
@@ -52,16 +52,16 @@ export const rowOfObject = (object: KubernetesObject): ConfigRow => {
 
 const ROWS = defineRows<JsonMap>(CONFIG_KIND.name)
 
-export const keptDocument = (row: ConfigRow): JsonMap => ROWS.documentOf(row) ?? {}
+export const storedDocument = (row: ConfigRow): JsonMap => ROWS.documentOf(row) ?? {}
 
 export const configMapping = ({ operations, gateway }: KubernetesDeps, mapping: ConfigMapping): Kind => {
-  const { config, fieldsOf, valuesOf, keep, ...kind } = mapping
+  const { config, fieldsOf, valuesOf, toStored, ...kind } = mapping
   const { put, remove } = operations.configs[`${config}s`]
 
   const objectOf = (state: State, row: ConfigRow): KubernetesObject => {
-    const kept = keptDocument(row)
+    const stored = storedDocument(row)
     const { name, labels } = row.spec
-    const named = namedMetadata((kept.metadata ?? {}) as Partial<Metadata>, {
+    const named = namedMetadata((stored.metadata ?? {}) as Partial<Metadata>, {
       name: objectNameOf(row),
       namespace: namespaceOf(name),
       labels,
@@ -71,7 +71,7 @@ export const configMapping = ({ operations, gateway }: KubernetesDeps, mapping: 
       kind: kind.kind,
       metadata: withOutput(state, named, row, kind.plural),
       ...(row.spec.immutable ? { immutable: true } : {}),
-      ...fieldsOf(row, kept),
+      ...fieldsOf(row, stored),
     }
     return Object.assign(object, { [ROW]: row })
   }
@@ -81,7 +81,7 @@ export const configMapping = ({ operations, gateway }: KubernetesDeps, mapping: 
     const state = gateway.state()
     const row = findConfig(state, inNamespace(namespace, name), config)
     const rowName = row?.spec.name ?? freeName(state, inNamespace(namespace, name), config)
-    const kept = await keep(document, rowName, row)
+    const stored = await toStored(document, rowName, row)
     await put.run(request, {
       name: rowName,
       data: valuesOf(document),
@@ -92,7 +92,7 @@ export const configMapping = ({ operations, gateway }: KubernetesDeps, mapping: 
       labels,
       isImmutable: document.immutable === true,
       ...(lock === null ? {} : { lock }),
-      manifest: manifestOf(kept),
+      manifest: manifestOf(stored),
     })
   }
 

@@ -11,8 +11,16 @@ import type { KubernetesDeps } from '../../core/deps.ts'
 import { type FieldProblem, type Kind, kindNames } from '../../core/kind.ts'
 import { type KubernetesObject, withAnnotation } from '../../core/object.ts'
 import { immutable, invalidValue, problemsIn, required } from '../../validation/problems.ts'
-import { configMapping, keptDocument, rowOfObject } from './kind.ts'
-import { bytesOf, fixedProblems, keyProblems, mapTexts, sizeProblems, type Texts, textsOf } from './values.ts'
+import { configMapping, rowOfObject, storedDocument } from './kind.ts'
+import {
+  decodeValues,
+  immutableProblems,
+  keyProblems,
+  mapStrings,
+  type StringMap,
+  sizeProblems,
+  stringsOf,
+} from './values.ts'
 
 /** The required keys by Secret type. At least one key of each inner list must be present. */
 const REQUIRED_KEYS: Readonly<Record<string, readonly (readonly string[])[]>> = {
@@ -35,16 +43,16 @@ const secretProblems = (
 ): readonly FieldProblem[] => {
   const { metadata } = document
   const type = String(document.type)
-  const data = textsOf(document, 'data')
+  const data = stringsOf(document, 'data')
   const isMissing = (key: string): boolean =>
     type === 'kubernetes.io/ssh-auth' ? !data[key] : !Object.hasOwn(data, key)
   const missing = (REQUIRED_KEYS[type] ?? []).filter(keys => keys.every(isMissing)).flat()
   const hasNoAccount = type === TOKEN_TYPE && !metadata.annotations?.[ACCOUNT]
   return problemsIn(
     before !== null && before.type !== type && immutable('type', type),
-    fixedProblems(document, before, ['data']),
+    immutableProblems(document, before, ['data']),
     keyProblems('data', data),
-    sizeProblems('data', bytesOf('Secret', data)),
+    sizeProblems('data', decodeValues('Secret', data)),
     missing.map(key => required(`data[${key}]`)),
     hasNoAccount && required(`metadata.annotations[${ACCOUNT}]`),
     jsonProblems(data, JSON_VALUES[type]),
@@ -80,7 +88,7 @@ export const secrets = (deps: KubernetesDeps): Kind => {
 
   /** Decrypts the `LAST_APPLIED` annotation of a row. Returns null if the row has none. */
   const lastApplied = async (row: Pick<ConfigRow, 'manifests' | 'spec'> | null): Promise<string | null> => {
-    const sealed = row === null ? undefined : keptDocument(row as ConfigRow).lastApplied
+    const sealed = row === null ? undefined : storedDocument(row as ConfigRow).lastApplied
     if (row === null || typeof sealed !== 'string') return null
     const config = { ...row.spec, data: { [LAST_APPLIED]: sealed } }
     return Buffer.from((await vault.open(config)).get(LAST_APPLIED)!).toString()
@@ -98,13 +106,13 @@ export const secrets = (deps: KubernetesDeps): Kind => {
     access: { read: { ...VIEWER, grant: 'secrets' }, write: { ...OPERATOR, grant: 'secrets' } },
     columns: [
       { name: 'Type', cell: ({ type }) => String(type) },
-      { name: 'Data', type: 'integer', cell: object => Object.keys(textsOf(object, 'data')).length },
+      { name: 'Data', type: 'integer', cell: object => Object.keys(stringsOf(object, 'data')).length },
     ],
     withDefaults,
     problemsOf: secretProblems,
-    fieldsOf: ({ spec }, kept) => ({
-      ...(Object.keys(spec.data).length > 0 ? { data: mapTexts(spec.data, () => '') } : {}),
-      type: kept.type ?? 'Opaque',
+    fieldsOf: ({ spec }, stored) => ({
+      ...(Object.keys(spec.data).length > 0 ? { data: mapStrings(spec.data, () => '') } : {}),
+      type: stored.type ?? 'Opaque',
     }),
     async reveal(request, object) {
       const row = rowOfObject(object)
@@ -117,15 +125,15 @@ export const secrets = (deps: KubernetesDeps): Kind => {
       const whole = applied === null ? object : withAnnotation(object, LAST_APPLIED, applied)
       return { ...whole, ...omitEmpty({ data }) }
     },
-    valuesOf: document => bytesOf('Secret', textsOf(withDefaults(document), 'data')),
-    async keep({ data: _, stringData: __, ...document }, name, before) {
+    valuesOf: document => decodeValues('Secret', stringsOf(withDefaults(document), 'data')),
+    async toStored({ data: _, stringData: __, ...document }, name, before) {
       const { [LAST_APPLIED]: applied, ...annotations } = document.metadata.annotations ?? {}
       if (applied === undefined) return document as JsonMap
       // Reuse the ciphertext if the annotation is unchanged. Encrypting it again would give different bytes, which
       // would count as an update.
       const isSame = applied === (await lastApplied(before))
       const sealed = isSame
-        ? keptDocument(before!).lastApplied
+        ? storedDocument(before!).lastApplied
         : (await vault.seal(name, { [LAST_APPLIED]: Buffer.from(applied) }))[LAST_APPLIED]
       return { ...document, metadata: { ...document.metadata, annotations }, lastApplied: sealed } as JsonMap
     },
@@ -134,8 +142,10 @@ export const secrets = (deps: KubernetesDeps): Kind => {
 
 /** Merges `stringData` into `data`, and defaults the type to Opaque. */
 const withDefaults = ({ stringData, ...document }: KubernetesObject): KubernetesObject => {
-  const texts = mapTexts((stringData ?? {}) as Texts, text => Buffer.from(text ?? '').toString('base64'))
-  const data = { ...textsOf(document as KubernetesObject, 'data'), ...texts }
+  const texts = mapStrings((stringData ?? {}) as StringMap, text =>
+    Buffer.from(text ?? '').toString('base64'),
+  )
+  const data = { ...stringsOf(document as KubernetesObject, 'data'), ...texts }
   return {
     ...(document as KubernetesObject),
     ...(Object.keys(data).length > 0 ? { data } : {}),

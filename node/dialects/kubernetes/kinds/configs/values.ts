@@ -6,7 +6,7 @@ import type { FieldProblem } from '../../core/kind.ts'
 import type { KubernetesObject } from '../../core/object.ts'
 import { forbiddenField, invalidValue, tooLong } from '../../validation/problems.ts'
 
-export type Texts = Readonly<Record<string, string>>
+export type StringMap = Readonly<Record<string, string>>
 
 /** The limit on the total size of an object's values. */
 const BYTES_MAX = 1024 * 1024
@@ -15,17 +15,17 @@ const KEY = /^[-._a-zA-Z0-9]+$/
 const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/
 
 /** Returns a string map of the document, such as `data`, or an empty map if the field is absent. */
-export const textsOf = (document: KubernetesObject | JsonMap, field: string): Texts =>
-  ((document as JsonMap)[field] ?? {}) as Texts
+export const stringsOf = (document: KubernetesObject | JsonMap, field: string): StringMap =>
+  ((document as JsonMap)[field] ?? {}) as StringMap
 
-export const mapTexts = <Value>(
+export const mapStrings = <Value>(
   texts: Readonly<Record<string, Value>>,
   textOf: (text: Value, key: string) => string,
 ): Record<string, string> =>
   Object.fromEntries(Object.entries(texts).map(([key, text]) => [key, textOf(text, key)]))
 
 /** Decodes base64 values, and ignores line breaks in them, as kube-apiserver does. Throws StatusFailure. */
-export const bytesOf = (kind: string, texts: Texts): Readonly<Record<string, Uint8Array>> =>
+export const decodeValues = (kind: string, texts: StringMap): Readonly<Record<string, Uint8Array>> =>
   Object.fromEntries(
     Object.entries(texts).map(([key, text]) => {
       const joined = (text ?? '').replaceAll(/[\r\n]/g, '')
@@ -41,7 +41,7 @@ export const bytesOf = (kind: string, texts: Texts): Readonly<Record<string, Uin
 
 export const isText = (base64: string): boolean => isUtf8(Buffer.from(base64, 'base64'))
 
-export const keyProblems = (field: string, texts: Texts): readonly FieldProblem[] =>
+export const keyProblems = (field: string, texts: StringMap): readonly FieldProblem[] =>
   Object.keys(texts).flatMap(key => {
     const problems = []
     if (key.length > KEY_LENGTH_MAX) problems.push(`must be no more than ${KEY_LENGTH_MAX} characters`)
@@ -64,7 +64,7 @@ export const sizeProblems = (
 }
 
 /** Rejects changes to `fields` of an object that has `immutable: true`. */
-export const fixedProblems = (
+export const immutableProblems = (
   document: KubernetesObject,
   before: KubernetesObject | null,
   fields: readonly string[],
@@ -79,4 +79,4 @@ export const fixedProblems = (
 }
 
 const sorted = (document: KubernetesObject, field: string): readonly (readonly [string, string])[] =>
-  Object.entries(textsOf(document, field)).sort(([a], [b]) => (a < b ? -1 : 1))
+  Object.entries(stringsOf(document, field)).sort(([a], [b]) => (a < b ? -1 : 1))

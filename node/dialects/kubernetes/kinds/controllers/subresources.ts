@@ -11,7 +11,7 @@ import { type Kind, partVerbs, type Subresource } from '../../core/kind.ts'
 import type { KubernetesObject } from '../../core/object.ts'
 import { indexOfVersion, timeOf } from '../../core/row-metadata.ts'
 import { factsOf } from '../../requests/kind-facts.ts'
-import { writeOptionsOf } from '../../requests/options.ts'
+import { parseWriteOptions } from '../../requests/options.ts'
 import { readHandlers } from '../../requests/read.ts'
 import { withServerFields } from '../../requests/server-fields.ts'
 import { transactional } from '../../requests/transaction.ts'
@@ -49,7 +49,7 @@ const withScaler = async (
   const schema = before.metadata.managedFields === undefined ? null : await schemaOf(kind)
   if (schema === null) return null
   const scaled = { ...before, spec: { ...mapOf(before, 'spec'), replicas: count } }
-  const { manager } = writeOptionsOf(request, 'UpdateOptions')
+  const { manager } = parseWriteOptions(request, 'UpdateOptions')
   const tracked = trackUpdate(before, scaled, schema, { name: manager, time, subresource: 'scale' })
   return withServerFields(tracked, before, factsOf(kind).hasGeneration)
 }
@@ -110,10 +110,10 @@ const verbsOf = (
   deps: KubernetesDeps,
   name: string,
   kind: Kind,
-  answers?: Subresource['answers'],
+  bodyKind?: Subresource['bodyKind'],
 ): readonly Subresource[] => {
   const handlers = { ...readHandlers(deps, kind), ...writeHandlers(deps, kind, [kind]) }
-  return partVerbs(name, { read: VIEWER, write: OPERATOR }, handlers, answers)
+  return partVerbs(name, { read: VIEWER, write: OPERATOR }, handlers, bodyKind)
 }
 
 export const subresourcesOf = (

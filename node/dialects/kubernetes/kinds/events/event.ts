@@ -15,7 +15,7 @@ export type Reference = {
   readonly fieldPath?: string
 }
 
-export type Told = {
+export type EventRecord = {
   readonly about: Reference
   readonly reason: string
   readonly message: string
@@ -27,19 +27,20 @@ export type Told = {
 }
 
 /** An event without its object and component, which the caller adds. */
-export type Line = Omit<Told, 'about' | 'from'>
+export type EventText = Omit<EventRecord, 'about' | 'from'>
 
-export const warning = (reason: string, message: string): Line => ({ reason, message, isWarning: true })
+export const warning = (reason: string, message: string): EventText => ({ reason, message, isWarning: true })
 
 /** Flattens events and drops false entries, so that callers can write `condition && event`. */
-export const linesIn = (...lines: readonly (Line | readonly Line[] | false | undefined)[]): readonly Line[] =>
-  lines.flatMap(line => line || [])
+export const eventsIn = (
+  ...lines: readonly (EventText | readonly EventText[] | false | undefined)[]
+): readonly EventText[] => lines.flatMap(line => line || [])
 
 /** One change of a pod in the log. `current` is the pod in the latest state, or undefined if it was deleted. */
-export type PodStep = { readonly before: Pod; readonly after: Pod; readonly present: Pod | undefined }
+export type PodStep = { readonly before: Pod; readonly after: Pod; readonly current: Pod | undefined }
 
 /** The event for a crash-looping container. */
-export const backOff = ({ name, namespace, uid }: Reference, container: string): Line =>
+export const backOff = ({ name, namespace, uid }: Reference, container: string): EventText =>
   warning('BackOff', `Back-off restarting failed container ${container} in pod ${name}_${namespace}(${uid})`)
 
 export const podReference = (state: State, seen: SeenPod): Reference => {

@@ -5,7 +5,7 @@
 import type { ContainerStatus, Pod, Trouble } from '../../../../../scheduler/index.ts'
 import type { JsonMap } from '../../../../api/manifests/json.ts'
 import { textOf, troubleOf } from '../pods/view/trouble.ts'
-import { backOff, type Line, type PodStep, type Reference, warning } from './event.ts'
+import { backOff, type EventText, type PodStep, type Reference, warning } from './event.ts'
 
 const PROBES = { startup: 'Startup', health: 'Liveness', readiness: 'Readiness' } as const
 
@@ -30,7 +30,11 @@ const isNewFailure = (previous: Trouble | undefined, trouble: Trouble): boolean 
 
 const isMissingFile = (trouble: Trouble): boolean => trouble.type === 'config' && trouble.isFile === true
 
-const failureEvents = (trouble: Trouble, { image }: ContainerStatus, namespace: string): readonly Line[] => {
+const failureEvents = (
+  trouble: Trouble,
+  { image }: ContainerStatus,
+  namespace: string,
+): readonly EventText[] => {
   const text = textOf(trouble, namespace)
   switch (trouble.type) {
     case 'startup':
@@ -63,7 +67,7 @@ const backOffEvents = (
   trouble: Trouble,
   { name, image }: ContainerStatus,
   { failures = 0, createdAtMs }: Pod,
-): readonly Line[] => {
+): readonly EventText[] => {
   const repeated = { count: failures - 1, sinceMs: createdAtMs }
   if (trouble.type === 'image')
     return [
@@ -75,11 +79,11 @@ const backOffEvents = (
     : []
 }
 
-export const troublesOf = (
+export const troubleEvents = (
   about: Reference,
-  { before, after, present }: PodStep,
+  { before, after, current }: PodStep,
   container: ContainerStatus,
-): readonly Line[] => {
+): readonly EventText[] => {
   const old = before.containers.find(({ name }) => name === container.name)
   const [previous, trouble] = [old && troubleOf(old, before), troubleOf(container, after)]
   const hasFailedCheck = previous?.type === 'health' || previous?.type === 'startup'
@@ -90,7 +94,7 @@ export const troublesOf = (
     return [{ reason: 'Killing', message }]
   }
   if (trouble === undefined) return []
-  const [failures, last] = [after.failures ?? 0, present?.failures ?? 0]
+  const [failures, last] = [after.failures ?? 0, current?.failures ?? 0]
   const isRepeated = failures > Math.max(1, before.failures ?? 0) && last <= failures
   return [
     ...(isNewFailure(previous, trouble) ? failureEvents(trouble, container, about.namespace) : []),
@@ -115,11 +119,11 @@ const nameOfVolume = ({ volumes = [] }: JsonMap, config: string): string => {
  * FailedMount events for ConfigMap and Secret volumes that the pod newly reports as missing. `specOf` returns the pod's
  * `spec`.
  */
-export const missingFilesOf = (
+export const mountEvents = (
   { before, after }: PodStep,
   namespace: string,
   specOf: () => JsonMap,
-): readonly Line[] => {
+): readonly EventText[] => {
   const filesOf = ({ containers }: Pod): ReadonlyMap<string, string> =>
     new Map(
       containers.flatMap(({ trouble }) =>

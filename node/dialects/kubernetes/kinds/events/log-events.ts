@@ -10,9 +10,9 @@ import type { KubernetesObject } from '../../core/object.ts'
 import { timeOf, uidOf } from '../../core/row-metadata.ts'
 import { AUTOSCALERS, autoscalersOf } from '../autoscale/targets.ts'
 import { unreadySinceMs } from '../cluster/nodes/conditions.ts'
-import type { Reference, Told } from './event.ts'
-import { toldOfPod } from './pod-events.ts'
-import { toldOfWorkload } from './workload-events.ts'
+import type { EventRecord, Reference } from './event.ts'
+import { podEvents } from './pod-events.ts'
+import { workloadEvents } from './workload-events.ts'
 
 type NodeChange = Extract<RowChange, { readonly table: 'node' }>
 
@@ -23,11 +23,11 @@ const isReady = (node: Node): boolean => unreadySinceMs(node) === null
 /** Whether the node accepts new pods. */
 const isSchedulable = ({ cordoned, schedulable }: Node): boolean => cordoned !== true && schedulable
 
-const nodeEvents = (state: State, { before, after }: NodeChange): readonly Told[] => {
+const nodeEvents = (state: State, { before, after }: NodeChange): readonly EventRecord[] => {
   const { name, id, joinedIndex } = (after ?? before)!
   const uid = uidOf(state, { createdIndex: joinedIndex }, `nodes ${id}`)
   const about: Reference = { apiVersion: 'v1', kind: 'Node', namespace: 'default', name, uid }
-  const event = (reason: string, message: string): Told => ({ about, reason, message, from: FROM })
+  const event = (reason: string, message: string): EventRecord => ({ about, reason, message, from: FROM })
   const status = (reason: string) => event(reason, `Node ${name} status is now: ${reason}`)
   if (after === null)
     return [event('RemovingNode', `Node ${name} event: Removing Node ${name} from Controller`)]
@@ -43,7 +43,7 @@ const nodeEvents = (state: State, { before, after }: NodeChange): readonly Told[
 
 type WorkloadChange = Extract<RowChange, { readonly table: 'workload' }>
 
-const autoscalerEvents = (state: State, { before, after }: WorkloadChange): readonly Told[] => {
+const autoscalerEvents = (state: State, { before, after }: WorkloadChange): readonly EventRecord[] => {
   const { autoscaled } = after ?? {}
   if (after === null || autoscaled === undefined || autoscaled.atMs === before?.autoscaled?.atMs) return []
   return autoscalersOf(state, after).map(({ row, object }) => ({
@@ -60,14 +60,14 @@ const autoscalerEvents = (state: State, { before, after }: WorkloadChange): read
   }))
 }
 
-const changeEvents = (state: State, change: RowChange): readonly Told[] => {
+const changeEvents = (state: State, change: RowChange): readonly EventRecord[] => {
   switch (change.table) {
     case 'node':
       return nodeEvents(state, change)
     case 'pod':
-      return toldOfPod(state, change)
+      return podEvents(state, change)
     case 'workload':
-      return [...toldOfWorkload(state, change), ...autoscalerEvents(state, change)]
+      return [...workloadEvents(state, change), ...autoscalerEvents(state, change)]
     default:
       return []
   }
@@ -84,7 +84,7 @@ const hex = (number: number, length: number): string =>
 type Origin = { readonly index: number; readonly position: number; readonly atMs: number }
 
 const eventObject = (
-  { about, reason, message, isWarning, from, repeated }: Told,
+  { about, reason, message, isWarning, from, repeated }: EventRecord,
   { index, position, atMs }: Origin,
 ): KubernetesObject => {
   const time = timeOf(atMs)

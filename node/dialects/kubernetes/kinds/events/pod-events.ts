@@ -8,16 +8,16 @@ import { hashOfPod } from '../workloads/revisions.ts'
 import {
   backOff,
   controllerOf,
-  type Line,
-  linesIn,
+  type EventRecord,
+  type EventText,
+  eventsIn,
   type PodStep,
   podReference,
   type Reference,
-  type Told,
   warning,
   workloadReference,
 } from './event.ts'
-import { missingFilesOf, troublesOf } from './failure-events.ts'
+import { mountEvents, troubleEvents } from './failure-events.ts'
 
 type PodChange = Extract<RowChange, { readonly table: 'pod' }>
 
@@ -30,7 +30,7 @@ const ownerOf = (state: State, workload: Workload, pod: Pod): Reference | null =
   return { ...about, ...replicaSetNames(state, workload, hashOfPod(workload, pod) ?? 'unknown') }
 }
 
-const ownerEvent = (owner: Reference, pod: string, isNew: boolean): Told => {
+const ownerEvent = (owner: Reference, pod: string, isNew: boolean): EventRecord => {
   const { kind, name } = owner
   const message =
     kind === 'StatefulSet'
@@ -40,15 +40,19 @@ const ownerEvent = (owner: Reference, pod: string, isNew: boolean): Told => {
   return { about: owner, reason, message, from: controllerOf(kind) }
 }
 
-const started = ({ name, image }: ContainerStatus): readonly Line[] =>
-  linesIn(
+const started = ({ name, image }: ContainerStatus): readonly EventText[] =>
+  eventsIn(
     image !== null && { reason: 'Pulled', message: `Container image "${image}" already present on machine` },
     { reason: 'Created', message: `Created container: ${name}` },
     { reason: 'Started', message: `Started container ${name}` },
   )
 
 /** The events for a container start. As in Kubernetes, one event with a count covers all restarts. */
-const runEvents = (about: Reference, { createdAtMs }: Pod, container: ContainerStatus): readonly Line[] => {
+const runEvents = (
+  about: Reference,
+  { createdAtMs }: Pod,
+  container: ContainerStatus,
+): readonly EventText[] => {
   const { name, restarts = 0 } = container
   const times = (count: number) => (count > 1 ? { repeated: { count, sinceMs: createdAtMs } } : {})
   return [
@@ -59,23 +63,23 @@ const runEvents = (about: Reference, { createdAtMs }: Pod, container: ContainerS
 
 const containerEvents = (
   about: Reference,
-  { before, after, present }: PodStep,
+  { before, after, current }: PodStep,
   container: ContainerStatus,
-): readonly Line[] => {
+): readonly EventText[] => {
   const { name, state, restarts = 0, startedAtMs } = container
   const named = (pod: Pod | undefined) => pod?.containers.find(other => other.name === name)
   const old = named(before)
   const isNewRun = state === 'running' && (old?.state !== 'running' || old.startedAtMs !== startedAtMs)
-  const isLastRun = (named(present)?.restarts ?? 0) <= restarts
+  const isLastRun = (named(current)?.restarts ?? 0) <= restarts
   const isStopped = after.desired === 'stopped' && before.desired !== 'stopped' && old?.state === 'running'
-  return linesIn(
+  return eventsIn(
     isNewRun && isLastRun && runEvents(about, after, container),
-    troublesOf(about, { before, after, present }, container),
+    troubleEvents(about, { before, after, current }, container),
     isStopped && { reason: 'Killing', message: `Stopping container ${name}` },
   )
 }
 
-const lifecycleEvents = (before: Pod, after: Pod): readonly Line[] => {
+const lifecycleEvents = (before: Pod, after: Pod): readonly EventText[] => {
   const reason = after.reason ?? ''
   // While a pod is preparing, only an image pull reports progress in `reason`.
   const isPulling = after.state === 'preparing' && reason !== '' && (before.reason ?? '') === ''
@@ -86,14 +90,14 @@ const lifecycleEvents = (before: Pod, after: Pod): readonly Line[] => {
   const lacksDetail = after.containers.every(({ trouble }) => trouble === undefined)
   const isUnhealthy = after.health === 'unhealthy' && before.health !== 'unhealthy'
   const isLost = after.state === 'lost' && before.state !== 'lost'
-  return linesIn(
+  return eventsIn(
     pulled && { reason: 'Pulling', message: `Pulling image "${pulled.image}"` },
     isRunning && lacksDetail && isUnhealthy && warning('Unhealthy', reason || 'The health check failed'),
     isLost && warning('NodeLost', reason || 'The node was lost'),
   )
 }
 
-export const toldOfPod = (state: State, { before, after }: PodChange): readonly Told[] => {
+export const podEvents = (state: State, { before, after }: PodChange): readonly EventRecord[] => {
   const pod = after ?? before!
   // A lost pod is no longer listed, but its events are, so name it by its previous state.
   const seen = seenPodOf(state, state.workloads.get(pod.workload), after?.state === 'lost' ? before! : pod)
@@ -103,15 +107,15 @@ export const toldOfPod = (state: State, { before, after }: PodChange): readonly 
   if (before === null) {
     const node = state.nodes.get(pod.node)?.name ?? pod.node
     const message = `Successfully assigned ${about.namespace}/${about.name} to ${node}`
-    const scheduled: Told = { about, reason: 'Scheduled', message, from: 'default-scheduler' }
+    const scheduled: EventRecord = { about, reason: 'Scheduled', message, from: 'default-scheduler' }
     return [...(owner === null ? [] : [ownerEvent(owner, seen.name, true)]), scheduled]
   }
-  const step: PodStep = { before, after, present: state.pods.get(after.id) }
+  const step: PodStep = { before, after, current: state.pods.get(after.id) }
   const isRetired = after.desired === 'stopped' && before.desired !== 'stopped'
   return [
     ...[
       ...lifecycleEvents(before, after),
-      ...missingFilesOf(step, about.namespace, () => podObject(state, seen).spec as JsonMap),
+      ...mountEvents(step, about.namespace, () => podObject(state, seen).spec as JsonMap),
     ].map(line => ({ ...line, about, from: 'kubelet' })),
     ...after.containers.flatMap(container =>
       containerEvents(about, step, container).map(line => ({

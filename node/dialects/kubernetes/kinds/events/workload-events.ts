@@ -5,10 +5,10 @@ import { revisionNameOf } from '../workloads/revisions.ts'
 import { kindOfWorkload, objectNameOf, ownerRowOf } from '../workloads/workloads.ts'
 import {
   controllerOf,
-  type Line,
-  linesIn,
+  type EventRecord,
+  type EventText,
+  eventsIn,
   podReference,
-  type Told,
   warning,
   workloadReference,
 } from './event.ts'
@@ -17,7 +17,7 @@ type WorkloadChange = Extract<RowChange, { readonly table: 'workload' }>
 
 const sizeOf = (row: Workload | null): number => (row === null || row.stopped ? 0 : row.spec.count)
 
-const scaled = (name: string, from: number, to: number): readonly Line[] => {
+const scaled = (name: string, from: number, to: number): readonly EventText[] => {
   if (from === to) return []
   const message = `Scaled ${to > from ? 'up' : 'down'} replica set ${name} from ${from} to ${to}`
   return [{ reason: 'ScalingReplicaSet', message }]
@@ -27,7 +27,7 @@ const scaled = (name: string, from: number, to: number): readonly Line[] => {
  * ScalingReplicaSet events. A rollout reports the new ReplicaSet as scaled up at its start, and the old one as scaled
  * down at its end. Kubernetes instead alternates between both, and reports each step.
  */
-const scaledSets = (before: Workload | null, after: Workload): readonly Line[] => {
+const scaledSets = (before: Workload | null, after: Workload): readonly EventText[] => {
   const { rollout, versions = [] } = after
   const [old, current] = [before && revisionNameOf(before), revisionNameOf(after)]
   if (old === null || old === current) {
@@ -42,7 +42,7 @@ const scaledSets = (before: Workload | null, after: Workload): readonly Line[] =
   return rollout?.undoes === undefined ? scaled(current, 0, sizeOf(after)) : []
 }
 
-const endOfJob = (before: Workload | null, { batch }: Workload): readonly Line[] => {
+const endOfJob = (before: Workload | null, { batch }: Workload): readonly EventText[] => {
   if (!batch?.end || before?.batch?.end) return []
   const { as, reason = 'its pods have failed' } = batch.end
   return as === 'succeeded'
@@ -51,13 +51,13 @@ const endOfJob = (before: Workload | null, { batch }: Workload): readonly Line[]
 }
 
 /** Events that only Tutti has: failed rollouts, automatic rollbacks, and scaling to and from zero. */
-const tuttiEvents = (before: Workload | null, after: Workload): readonly Line[] => {
+const tuttiEvents = (before: Workload | null, after: Workload): readonly EventText[] => {
   if (before === null) return []
   const { rollout } = after
   const hasFailed = rollout?.state === 'failed' && before.rollout?.state !== 'failed'
   const isRolledBack = rollout?.undoes !== undefined && rollout.generation !== before.rollout?.generation
   const [wasAsleep, isAsleep] = [before.isAsleep === true, after.isAsleep === true]
-  return linesIn(
+  return eventsIn(
     hasFailed && warning('UpdateFailed', rollout.reason ?? 'the update has failed'),
     isRolledBack && warning('DeploymentRollback', `Rolled back: ${rollout.undoes.reason}`),
     isAsleep && !wasAsleep && { reason: 'Asleep', message: 'Scaled to zero until the next request' },
@@ -66,7 +66,7 @@ const tuttiEvents = (before: Workload | null, after: Workload): readonly Line[] 
 }
 
 /** The SuccessfulCreate event of a CronJob for a new Job. */
-const startedJob = (state: State, after: Workload): readonly Told[] => {
+const startedJob = (state: State, after: Workload): readonly EventRecord[] => {
   const template = ownerRowOf(state, after)
   const about = template === undefined ? null : workloadReference(state, template)
   if (about === null) return []
@@ -74,7 +74,7 @@ const startedJob = (state: State, after: Workload): readonly Told[] => {
   return [{ about, reason: 'SuccessfulCreate', message, from: controllerOf(about.kind) }]
 }
 
-const waitingPods = (state: State, before: Workload | null, after: Workload): readonly Told[] => {
+const waitingPods = (state: State, before: Workload | null, after: Workload): readonly EventRecord[] => {
   const known = new Set(before?.pending.map(({ slot }) => slot))
   return waitingPodsOf(after)
     .filter(({ slot }) => !known.has(slot))
@@ -85,7 +85,7 @@ const waitingPods = (state: State, before: Workload | null, after: Workload): re
     }))
 }
 
-export const toldOfWorkload = (state: State, { before, after }: WorkloadChange): readonly Told[] => {
+export const workloadEvents = (state: State, { before, after }: WorkloadChange): readonly EventRecord[] => {
   if (after === null) return []
   const kind = kindOfWorkload(after)
   const lines = [

@@ -1,7 +1,7 @@
 /** The kinds of `networking.k8s.io`: Ingress, IngressClass and NetworkPolicy. */
 import { type JsonMap, mapOf } from '../../../../api/manifests/json.ts'
 import { unenforcedWarning } from '../../../../api/operations/networks/unenforced.ts'
-import { labelsText } from '../../core/columns.ts'
+import { formatLabels } from '../../core/columns.ts'
 import { kindNames } from '../../core/kind.ts'
 import type { KubernetesObject } from '../../core/object.ts'
 import type { StoredKind } from '../../stored/stored-kind.ts'
@@ -44,7 +44,7 @@ export const NETWORKING_KINDS: readonly StoredKind[] = [
   {
     ...kindNames(API, 'Ingress', { shortNames: ['ing'] }),
     hasStatus: true,
-    meaningOf: sitesOfIngress,
+    translate: sitesOfIngress,
     admit: admitIngress,
     warningsOf: warningsOfIngress,
     statusOf: (object, state) => ({ loadBalancer: balancerOf(object as JsonMap, state) }),
@@ -64,14 +64,14 @@ export const NETWORKING_KINDS: readonly StoredKind[] = [
   },
   {
     ...kindNames(API, 'NetworkPolicy', { plural: 'networkpolicies', shortNames: ['netpol'] }),
-    meaningOf: policyOfDocument,
+    translate: policyOfDocument,
     problemsOf: policyProblems,
     statusOf: statusOfPolicy,
     warningsOf: (_, state) => unenforcedWarning(state),
     columns: [
       {
         name: 'Pod-Selector',
-        cell: object => labelsText(mapOf(object, 'spec', 'podSelector', 'matchLabels')),
+        cell: object => formatLabels(mapOf(object, 'spec', 'podSelector', 'matchLabels')),
       },
     ],
   },

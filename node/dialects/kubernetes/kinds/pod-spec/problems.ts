@@ -5,7 +5,7 @@
 import { isSame } from '../../../../../scheduler/index.ts'
 import { type Json, type JsonMap, mapOf } from '../../../../api/manifests/json.ts'
 import { parseQuantity } from '../../../../api/manifests/kubernetes-quantity.ts'
-import { forbiddenField, notThere, required } from '../../validation/problems.ts'
+import { fieldNotFound, forbiddenField, required } from '../../validation/problems.ts'
 import {
   absent,
   all,
@@ -98,7 +98,7 @@ const containerRules = (volumes: readonly Json[]): Rules => ({
     ),
   }),
   volumeMounts: each({
-    name: needed((name, path) => (volumes.includes(name!) ? [] : [notThere(path, name)])),
+    name: needed((name, path) => (volumes.includes(name!) ? [] : [fieldNotFound(path, name)])),
     mountPath: needed(),
   }),
   imagePullPolicy: oneOf('Always', 'IfNotPresent', 'Never'),

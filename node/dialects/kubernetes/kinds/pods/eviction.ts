@@ -19,7 +19,7 @@ export const evictionOf = ({ gateway }: KubernetesDeps, pods: Kind): Subresource
   name: 'eviction',
   method: 'POST',
   verb: 'create',
-  answers: EVICTION,
+  bodyKind: EVICTION,
   access: OPERATOR,
   async handler(request, params) {
     const namespace = namespaceOfRequest(request, pods, params)
@@ -53,7 +53,7 @@ export const bindingOf = (pods: Kind): Subresource => ({
   name: 'binding',
   method: 'POST',
   verb: 'create',
-  answers: { group: '', version: 'v1', kind: 'Binding' },
+  bodyKind: { group: '', version: 'v1', kind: 'Binding' },
   access: OPERATOR,
   handler(_request, { name = '' }) {
     throw new StatusFailure(

@@ -13,8 +13,8 @@ import {
   accountOfCaller,
   type BoundCaller,
   callerIn,
-  rightsOfUser,
   userOf,
+  userPermissions,
 } from '../../access/permissions.ts'
 import type { KubernetesDeps } from '../../core/deps.ts'
 import { badRequest, invalid } from '../../core/errors.ts'
@@ -29,18 +29,18 @@ const ANYBODY = { role: 'viewer', scope: 'any' } as const
 type Review = KindNames & {
   /** Defaults to any caller, for reviews about the caller itself. */
   readonly access?: Access
-  answer(request: ApiRequest, object: KubernetesObject): Json
+  evaluate(request: ApiRequest, object: KubernetesObject): Json
 }
 
 /** Creates a create-only kind. Reviews are never stored, so reads return nothing. */
-const reviewKind = ({ answer, access = ANYBODY, ...names }: Review): Kind => ({
+const reviewKind = ({ evaluate, access = ANYBODY, ...names }: Review): Kind => ({
   ...names,
   access: { read: access, write: access },
   columns: [],
   list: () => [],
   get: () => null,
   changes: () => [],
-  answer: (request, object) => ({ ...object, status: answer(request, object) }),
+  evaluate: (request, object) => ({ ...object, status: evaluate(request, object) }),
 })
 
 type ReviewSpec = {
@@ -99,8 +99,8 @@ const adminRules = (selfReviews: readonly Kind[]): Json => ({
 })
 
 /** Whether the kind is a self review, which every caller may create. */
-const isSelfReview = ({ answer, access }: Kind): boolean =>
-  answer !== undefined && access.write.scope === 'any'
+const isSelfReview = ({ evaluate, access }: Kind): boolean =>
+  evaluate !== undefined && access.write.scope === 'any'
 
 /** Derives a uid from a user name. It is the same on every node. */
 const userIdOf = (state: State, name: string): string =>
@@ -111,7 +111,7 @@ export const reviewKinds = (
   { gateway, clock }: Pick<KubernetesDeps, 'gateway' | 'clock'>,
   all: () => readonly Kind[],
 ): readonly Kind[] => {
-  const within = (asked: string | undefined) => ({ asked: asked || null, nowMs: clock.wallMs() })
+  const within = (target: string | undefined) => ({ target: target || null, nowMs: clock.wallMs() })
 
   /** `callerAbout` returns the reviewed user with its permissions in a namespace. */
   const verdictOf = (
@@ -143,7 +143,7 @@ export const reviewKinds = (
         invalidValue('spec.user', '', 'at least one of user or group must be specified'),
       ])
     return verdictOf(spec, namespace => ({
-      ...rightsOfUser(gateway.state(), { name, groups }, within(namespace)),
+      ...userPermissions(gateway.state(), { name, groups }, within(namespace)),
       name,
       via: null,
       from: null,
@@ -167,16 +167,16 @@ export const reviewKinds = (
   const other = named('SubjectAccessReview')
   const local = named('LocalSubjectAccessReview', true)
   return [
-    reviewKind({ ...own, answer: (request, object) => ownVerdict(request, parseSpec(own, object)) }),
+    reviewKind({ ...own, evaluate: (request, object) => ownVerdict(request, parseSpec(own, object)) }),
     reviewKind({
       ...other,
       access: ADMIN,
-      answer: (_, object) => verdictAbout(other, parseSpec(other, object)),
+      evaluate: (_, object) => verdictAbout(other, parseSpec(other, object)),
     }),
     reviewKind({
       ...local,
       access: OPERATOR,
-      answer(_, object) {
+      evaluate(_, object) {
         const spec = parseSpec(local, object)
         const { namespace = '' } = object.metadata
         if (spec.resourceAttributes?.namespace !== namespace)
@@ -184,10 +184,10 @@ export const reviewKinds = (
         return verdictAbout(local, spec)
       },
     }),
-    reviewKind({ ...named('SelfSubjectRulesReview'), answer: rulesOf }),
+    reviewKind({ ...named('SelfSubjectRulesReview'), evaluate: rulesOf }),
     reviewKind({
       ...kindNames('authentication.k8s.io/v1', 'SelfSubjectReview', { isNamespaced: false }),
-      answer({ caller, headers }) {
+      evaluate({ caller, headers }) {
         const { name, role, impersonation } = caller
         const account = accountOfCaller(caller)
         const groups = account === null ? [`tutti:${role}`, AUTHENTICATED] : userOf(account).groups

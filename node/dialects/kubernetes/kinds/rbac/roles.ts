@@ -8,9 +8,9 @@ import { ROLE_RANKS } from '../../../../peers/caller.ts'
 import {
   ADMINS,
   type BoundCaller,
+  bindingPermissions,
   callerIn,
-  type Rights,
-  rightsOfBinding,
+  type Permissions,
   type Subject,
 } from '../../access/permissions.ts'
 import { includesRole } from '../../access/role-rules.ts'
@@ -100,7 +100,7 @@ const isAccount = ({ kind, name }: Subject): boolean =>
  * Privilege escalation prevention: a caller may grant only permissions that it holds. Otherwise an operator could
  * create an admin. Throws 403.
  */
-const checkEscalation = (caller: BoundCaller, kind: KindNames, name: string, rights: Rights): void => {
+const checkEscalation = (caller: BoundCaller, kind: KindNames, name: string, rights: Permissions): void => {
   const { role, grants, namespace, clusterRole = 'view' } = rights
   const holds =
     includesRole(caller.clusterRole ?? 'cluster-admin', clusterRole) &&
@@ -124,9 +124,9 @@ const bindingKind = (deps: KubernetesDeps, names: KindNames): Kind => {
     problemsOf: bindingProblems(names),
     async put(input) {
       const { request, document } = input
-      const rights = rightsOfBinding(document)
+      const rights = bindingPermissions(document)
       if (rights !== null) {
-        const context = { asked: rights.namespace, nowMs: deps.clock.wallMs() }
+        const context = { target: rights.namespace, nowMs: deps.clock.wallMs() }
         checkEscalation(
           callerIn(deps.gateway.state(), request.caller, context),
           names,

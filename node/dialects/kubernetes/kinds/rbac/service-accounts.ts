@@ -95,7 +95,7 @@ export const serviceAccountKind = (deps: KubernetesDeps): Kind => {
     name: 'token',
     method: 'POST',
     verb: 'create',
-    answers: { group: TOKEN.group, version: TOKEN.version, kind: TOKEN.kind },
+    bodyKind: { group: TOKEN.group, version: TOKEN.version, kind: TOKEN.kind },
     access: operations.tokens.create.access,
     async handler(request, { namespace = '', name = '' }) {
       const state = deps.gateway.state()

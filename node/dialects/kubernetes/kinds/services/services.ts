@@ -12,7 +12,7 @@ import type { Json, JsonMap } from '../../../../api/manifests/json.ts'
 import { OPERATOR, VIEWER } from '../../../../api/operations/operation.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
 import { Failure } from '../../../../diagnostics/errors.ts'
-import { labelsText } from '../../core/columns.ts'
+import { formatLabels } from '../../core/columns.ts'
 import type { KubernetesDeps } from '../../core/deps.ts'
 import { forbidden, invalid } from '../../core/errors.ts'
 import { type Column, type Kind, kindNames, type WriteInput } from '../../core/kind.ts'
@@ -26,7 +26,7 @@ import type { PortDocument, ServiceDocument } from './document.ts'
 import { writtenEndpoints } from './manual-endpoints.ts'
 import { serviceProblems } from './problems.ts'
 import { allServices, findService, type ServiceRow, serviceOfObject, serviceOfWorkload } from './rows.ts'
-import { readService, serviceWithDefaults, withChoices, writeService } from './translation.ts'
+import { readService, serviceWithDefaults, withAllocated, writeService } from './translation.ts'
 
 const specOf = (object: KubernetesObject): ServiceDocument => object.spec as ServiceDocument
 
@@ -48,7 +48,7 @@ const SERVICE_COLUMNS: readonly Column[] = [
   { name: 'Cluster-IP', cell: object => specOf(object).clusterIPs?.[0] ?? '<none>' },
   { name: 'External-IP', cell: externalAddress },
   { name: 'Port(s)', cell: object => (specOf(object).ports ?? []).map(formatPort).join(',') || '<none>' },
-  { name: 'Selector', isWide: true, cell: object => labelsText(specOf(object).selector) },
+  { name: 'Selector', isWide: true, cell: object => formatLabels(specOf(object).selector) },
 ]
 
 const NAMES = kindNames('v1', 'Service', { shortNames: ['svc'], categories: ['all'] })
@@ -66,7 +66,7 @@ export const services = (deps: KubernetesDeps): Kind => {
         document.metadata.name,
         `it belongs to the workload ${spec.name}, so its selector is ${Object.entries(defaults)[0]!.join('=')}; use another name for a Service of other pods`,
       )
-    const read = readService(specOf(document), { former: row, opensOwnPorts: false })
+    const read = readService(specOf(document), { previous: row, opensOwnPorts: false })
     const { type: _, selector: __, ...service } = read
     const input = { spec: { ...spec, service }, keepsCount: false, checkIndex: lock }
     await operations.workloads.apply.run(request, input)
@@ -88,22 +88,22 @@ export const services = (deps: KubernetesDeps): Kind => {
   const write = async (input: WriteInput): Promise<readonly string[]> => {
     const { request, document, lock } = input
     const { name, namespace = DEFAULT_NAMESPACE, labels = {} } = document.metadata
-    const former = findService(gateway.state(), namespace, name)
-    if (former?.isFixed)
+    const previous = findService(gateway.state(), namespace, name)
+    if (previous?.isFixed)
       throw forbidden(
         NAMES,
         name,
         'it is the built-in Service through which pods reach the API; use another name',
       )
-    if (former?.workload) {
-      await putIntoWorkload(input, former)
+    if (previous?.workload) {
+      await putIntoWorkload(input, previous)
       return []
     }
     const spec = specOf(document)
     const put = (opensOwnPorts: boolean) =>
       operations.services.put.run(request, {
         name: inNamespace(namespace, name),
-        service: withWritten(readService(spec, { former, opensOwnPorts }), inNamespace(namespace, name)),
+        service: withWritten(readService(spec, { previous, opensOwnPorts }), inNamespace(namespace, name)),
         labels,
         manifest: manifestOf(document),
         lock,
@@ -188,7 +188,7 @@ const objectOf = (state: State, row: ServiceRow): KubernetesObject => {
     apiVersion: 'v1',
     kind: NAMES.kind,
     metadata: withOutput(state, namedMetadata(written.metadata ?? {}, own), meta, NAMES.plural),
-    spec: withChoices(spec as ServiceDocument, row) as Json,
+    spec: withAllocated(spec as ServiceDocument, row) as Json,
   })
   return { ...complete, status: { loadBalancer: balancerOf(state, specOf(complete)) } }
 }

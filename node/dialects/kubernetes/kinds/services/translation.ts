@@ -42,7 +42,7 @@ const portWithDefaults = (port: PortDocument): PortDocument => ({
 type Field = keyof ServiceDocument
 
 /** Fields that apply to only some Services, each group with its condition. */
-const PARTIAL: readonly (readonly [fields: readonly Field[], hasThem: (spec: ServiceDocument) => boolean])[] =
+const PARTIAL: readonly (readonly [fields: readonly Field[], applies: (spec: ServiceDocument) => boolean])[] =
   [
     [
       ['clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy', 'internalTrafficPolicy'],
@@ -60,8 +60,8 @@ const withoutLeftovers = (spec: ServiceDocument, before: ServiceDocument): Servi
   const isLeft = (field: Field): boolean =>
     (field === 'allocateLoadBalancerNodePorts' && spec.type !== 'LoadBalancer') ||
     PARTIAL.some(
-      ([fields, hasThem]) =>
-        fields.includes(field) && !hasThem(spec) && hasThem(before) && isEqual(spec[field], before[field]),
+      ([fields, applies]) =>
+        fields.includes(field) && !applies(spec) && applies(before) && isEqual(spec[field], before[field]),
     )
   const entries = Object.entries(spec).filter(([field]) => !isLeft(field as Field))
   const keepsAddress = ![spec.type, before.type].includes('ExternalName') && !spec.clusterIP
@@ -84,10 +84,10 @@ const isEqual = (one: unknown, other: unknown): boolean => JSON.stringify(one) =
  * The existing row of a Service. An allocated address or node port that a client sends back stays allocated, and does
  * not become an explicit request.
  */
-export type Former = { readonly spec: ServiceSpec; readonly assigned?: AssignedService | undefined }
+export type Previous = { readonly spec: ServiceSpec; readonly assigned?: AssignedService | undefined }
 
 export type ReadOptions = {
-  readonly former: Former | null
+  readonly previous: Previous | null
   /**
    * Whether each new port of a LoadBalancer uses its own number as the node port, so that the nodes act as the load
    * balancer.
@@ -104,7 +104,7 @@ export const readService = (document: ServiceDocument, options: ReadOptions): Se
     type: 'service',
     ...omitUnset({
       ports: ports.map(port => readPort(port, document, options)),
-      address: addressOf(document, options.former),
+      address: addressOf(document, options.previous),
       sessionAffinityMs: sessionAffinity === 'ClientIP' ? seconds * 1_000 : null,
       publishNotReady: document.publishNotReadyAddresses ? (true as const) : null,
       // Every node preserves the source address of external clients, so `externalTrafficPolicy` needs no translation.
@@ -116,21 +116,21 @@ export const readService = (document: ServiceDocument, options: ReadOptions): Se
   }
 }
 
-const addressOf = (document: ServiceDocument, former: Former | null): string | undefined => {
+const addressOf = (document: ServiceDocument, previous: Previous | null): string | undefined => {
   const { clusterIP } = document
   if (isHeadless(document)) return 'none'
-  if (!clusterIP || clusterIP === former?.assigned?.address) return former?.spec.address
+  if (!clusterIP || clusterIP === previous?.assigned?.address) return previous?.spec.address
   return clusterIP
 }
 
 const readPort = (
   { name = '', port, targetPort = port, protocol, nodePort }: PortDocument,
   document: ServiceDocument,
-  { former, opensOwnPorts }: ReadOptions,
+  { previous, opensOwnPorts }: ReadOptions,
 ): ServicePort => {
   const shared = { name, port, targetPort, protocol: protocol === 'UDP' ? 'udp' : 'tcp' } as const
   if (!isExternal(document)) return shared
-  const chosen = former?.assigned?.nodePorts?.[name]
+  const chosen = previous?.assigned?.nodePorts?.[name]
   if (nodePort) return { ...shared, nodePort: nodePort === chosen ? null : nodePort }
   return { ...shared, nodePort: opensOwnPorts && chosen === undefined ? port : null }
 }
@@ -162,7 +162,7 @@ const writePort = ({ name, port, targetPort, protocol }: ServicePort): PortDocum
 })
 
 /** Adds the allocated cluster IP and node ports. */
-export const withChoices = (document: ServiceDocument, { spec, assigned }: Former): ServiceDocument => {
+export const withAllocated = (document: ServiceDocument, { spec, assigned }: Previous): ServiceDocument => {
   const address = spec.address === 'none' ? 'None' : (assigned?.address ?? spec.address)
   const nodePortOf = (name: string): number | undefined =>
     spec.ports?.find(port => port.name === name)?.nodePort ?? assigned?.nodePorts?.[name]

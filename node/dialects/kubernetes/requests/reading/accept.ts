@@ -21,8 +21,8 @@ const VERSIONS = ['v1', 'v1beta1']
 type AcceptedType = { readonly type: string; readonly parameters: ReadonlyMap<string, string> }
 
 /** Returns the client's most preferred format that the server supports. Throws 406 if there is none. */
-export const formOf = ({ headers }: Pick<ApiRequest, 'headers'>): Form => {
-  const accepted = acceptedTypesOf(headers.accept ?? '')
+export const negotiateForm = ({ headers }: Pick<ApiRequest, 'headers'>): Form => {
+  const accepted = parseAccept(headers.accept ?? '')
   for (const { type, parameters } of accepted) {
     const contentType = TYPES.find(known => matches(type, known))
     if (contentType === undefined) continue
@@ -39,7 +39,7 @@ const matches = (range: string, type: string): boolean =>
   range === '*/*' || range === 'application/*' || range === type
 
 /** Parses an Accept header into its media types, most preferred first. */
-export const acceptedTypesOf = (accept: string): readonly AcceptedType[] => {
+export const parseAccept = (accept: string): readonly AcceptedType[] => {
   if (accept.trim() === '') return [{ type: '*/*', parameters: new Map() }]
   const accepted = accept.split(',').map((clause): AcceptedType => {
     const [type = '', ...rest] = clause.split(';').map(part => part.trim())

@@ -8,20 +8,20 @@ export type WholeList = {
 }
 
 /** The cache of one kind. It holds only the newest list, through a weak reference. */
-export type KeptList = {
+export type ListCache = {
   /** Returns undefined if the list is not cached. */
   find(namespace: string | null, index: number): WholeList | undefined
-  keep(namespace: string | null, list: WholeList): void
+  add(namespace: string | null, list: WholeList): void
 }
 
-export const createKeptList = (): KeptList => {
+export const createListCache = (): ListCache => {
   let newest: { readonly namespace: string | null; readonly list: WeakRef<WholeList> } | null = null
   return {
     find(namespace, index) {
       const list = newest?.namespace === namespace ? newest.list.deref() : undefined
       return list?.index === index ? list : undefined
     },
-    keep(namespace, list) {
+    add(namespace, list) {
       newest = { namespace, list: new WeakRef(list) }
     },
   }

@@ -4,7 +4,7 @@ import { badRequest, StatusFailure } from '../../core/errors.ts'
 import type { Kind } from '../../core/kind.ts'
 import type { KubernetesObject } from '../../core/object.ts'
 import type { Yielder } from '../../core/yielder.ts'
-import type { KeptList, WholeList } from './list-cache.ts'
+import type { ListCache, WholeList } from './list-cache.ts'
 import type { ListOptions } from './options.ts'
 
 export type Listed = {
@@ -21,7 +21,7 @@ export type ListInput = {
   readonly namespace: string | null
   readonly options: ListOptions
   /** Without a cache, each page renders the whole list again. */
-  readonly kept?: KeptList
+  readonly cache?: ListCache
   readonly signal: AbortSignal
   /** The yielder that all work of the request shares. */
   readonly pace: Yielder
@@ -33,12 +33,12 @@ const NEWER_TIMEOUT_MS = 3_000
 /** Throws 400, 410, 504. */
 export const readList = async (
   deps: KubernetesDeps,
-  { kind, namespace, options, kept, signal, pace }: ListInput,
+  { kind, namespace, options, cache, signal, pace }: ListInput,
 ): Promise<Listed> => {
   const chunk = options.continue === '' ? null : parseContinue(options.continue)
   if (options.index !== null) await waitFor(deps, options.index)
   const index = chunk?.index ?? (options.isExact ? options.index : null)
-  const earlier = chunk?.index == null ? undefined : kept?.find(namespace, chunk.index)
+  const earlier = chunk?.index == null ? undefined : cache?.find(namespace, chunk.index)
   const all = earlier ?? (await objectsAt(deps, { kind, namespace, index, pace, signal }))
   if (all === null) throw chunk === null ? tooOld() : continueExpired(chunk.after)
   const matching: KubernetesObject[] = []
@@ -48,7 +48,7 @@ export const readList = async (
   }
   const objects = options.limit === 0 ? matching : matching.slice(0, options.limit)
   const remainingCount = matching.length - objects.length
-  if (remainingCount > 0) kept?.keep(namespace, all)
+  if (remainingCount > 0) cache?.add(namespace, all)
   return {
     objects,
     index: all.index,
@@ -57,7 +57,7 @@ export const readList = async (
   }
 }
 
-type ListAt = Omit<ListInput, 'options' | 'kept'> & {
+type ListAt = Omit<ListInput, 'options' | 'cache'> & {
   /** The log index to read at, or null for the current state. */
   readonly index: number | null
 }

@@ -26,13 +26,13 @@ export type ListOptions = {
   readonly watchedFromIndex: number | null
   readonly allowsBookmarks: boolean
   /** Whether a bookmark marks the end of the initial events (`sendInitialEvents`). */
-  readonly marksEndOfPresent: boolean
+  readonly marksInitialEnd: boolean
   /** The timeout of a watch, or null for none. */
   readonly timeoutMs: number | null
 }
 
 /** Throws 400, 422. */
-export const listOptionsOf = (
+export const parseListOptions = (
   { query, caller }: Pick<ApiRequest, 'query' | 'caller'>,
   kind: Kind,
 ): ListOptions => {
@@ -58,7 +58,7 @@ export const listOptionsOf = (
     isWatch,
     watchedFromIndex: (sendsInitialEvents ?? !index) ? null : nextIndexOf(resourceVersion),
     allowsBookmarks: isTrue(query.allowWatchBookmarks),
-    marksEndOfPresent: sendsInitialEvents === true,
+    marksInitialEnd: sendsInitialEvents === true,
     timeoutMs: seconds === 0 ? null : seconds * 1_000,
   }
 }

@@ -44,7 +44,7 @@ export async function* watchLines(deps: KubernetesDeps, input: WatchInput): Asyn
         yield await write({ type: 'ADDED', object })
         await input.pace()
       }
-      if (options.marksEndOfPresent && options.allowsBookmarks)
+      if (options.marksInitialEnd && options.allowsBookmarks)
         yield bookmark(index, { 'k8s.io/initial-events-end': 'true' })
       fromIndex = index + 1
     }

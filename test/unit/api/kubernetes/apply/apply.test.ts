@@ -1,7 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Json, JsonMap } from '../../../../../node/api/manifests/json.ts'
-import { applied } from '../../../../../node/dialects/kubernetes/apply/apply.ts'
+import { serverSideApply } from '../../../../../node/dialects/kubernetes/apply/apply.ts'
 import { trackUpdate } from '../../../../../node/dialects/kubernetes/apply/managers.ts'
 import type { KubernetesObject } from '../../../../../node/dialects/kubernetes/core/object.ts'
 import { schemaOf } from '../../../../../node/dialects/kubernetes/schema/schema.ts'
@@ -18,7 +18,7 @@ const web = (containers: readonly Container[], more: JsonMap = {}): KubernetesOb
 })
 
 const apply = (present: KubernetesObject | null, name: string, wanted: KubernetesObject, force = false) =>
-  applied({ present, wanted, schema, writer: { name, time: '2026-01-01T00:00:00Z' }, force })
+  serverSideApply({ present, wanted, schema, writer: { name, time: '2026-01-01T00:00:00Z' }, force })
 
 const containersOf = ({ spec }: KubernetesObject): unknown =>
   (spec as { template: { spec: { containers: unknown } } }).template.spec.containers

@@ -4,13 +4,13 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { bodyReaders } from '../../../../../node/api/http/body.ts'
 import { systemClock } from '../../../../../node/async/clock.ts'
-import { bytesOf } from '../../../../../node/dialects/kubernetes/bodies/body.ts'
+import { readBody } from '../../../../../node/dialects/kubernetes/bodies/body.ts'
 
 test('a retry on a newer state gets the same body, although it has a copy of the request', async () => {
   const bytes = Readable.from([Buffer.from('{}')])
   const request = { headers: {}, ...bodyReaders({ lengthBytes: 2, bytes }, systemClock()) }
-  assert.is(String(await bytesOf({ ...request })), '{}')
-  assert.is(String(await bytesOf({ ...request })), '{}')
+  assert.is(String(await readBody({ ...request })), '{}')
+  assert.is(String(await readBody({ ...request })), '{}')
 })
 
 test.run()

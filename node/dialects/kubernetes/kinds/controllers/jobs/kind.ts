@@ -2,7 +2,7 @@
 
 import { isReady, podsOfWorkload, progressOfBatch, type Workload } from '../../../../../../scheduler/index.ts'
 import { type JsonMap, mapOf, omitEmpty } from '../../../../../api/manifests/json.ts'
-import { spanOf } from '../../../core/columns.ts'
+import { formatSpan } from '../../../core/columns.ts'
 import { kindNames } from '../../../core/kind.ts'
 import { type KubernetesObject, withSpec } from '../../../core/object.ts'
 import { timeOf } from '../../../core/row-metadata.ts'
@@ -110,7 +110,7 @@ const durationText = (object: KubernetesObject, nowMs: number): string => {
   const { startTime, completionTime } = mapOf(object, 'status')
   if (startTime === undefined) return ''
   const endMs = completionTime === undefined ? nowMs : Date.parse(String(completionTime))
-  return spanOf(endMs - Date.parse(String(startTime)))
+  return formatSpan(endMs - Date.parse(String(startTime)))
 }
 
 export const JOB: Controller = {

@@ -10,7 +10,13 @@ import type { KubernetesObject } from '../../../core/object.ts'
 import { timeOf } from '../../../core/row-metadata.ts'
 import { readHandlers } from '../../../requests/read.ts'
 import { writeHandlers } from '../../../requests/write.ts'
-import { duplicate, forbiddenField, notThere, problemsIn, required } from '../../../validation/problems.ts'
+import {
+  duplicate,
+  fieldNotFound,
+  forbiddenField,
+  problemsIn,
+  required,
+} from '../../../validation/problems.ts'
 import { absent, check, label, mapsOf, needed } from '../../../validation/rules.ts'
 import { DEBUGGERS, DEBUGGERS_KIND, type Debugger, debuggersOf, rowOfPod } from '../view/debuggers.ts'
 
@@ -42,7 +48,7 @@ const debuggerProblems = (before: JsonMap, after: JsonMap): readonly FieldProble
       isTaken && duplicate(`${path}.name`, name),
       check(container, { name: label, image: needed() }, path),
       isNew && !command && check(container, { args: notAlone }, path),
-      target !== undefined && !others.has(target) && notThere(`${path}.targetContainerName`, target),
+      target !== undefined && !others.has(target) && fieldNotFound(`${path}.targetContainerName`, target),
       isNew && stdin !== true && required(`${path}.stdin`, notAttached),
     )
   })

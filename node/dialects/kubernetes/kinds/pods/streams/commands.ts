@@ -87,7 +87,7 @@ const both = (name: 'exec' | 'attach', handler: Handler): readonly Subresource[]
     name,
     method,
     verb,
-    answers: { group: '', version: 'v1', kind: name === 'exec' ? 'PodExecOptions' : 'PodAttachOptions' },
+    bodyKind: { group: '', version: 'v1', kind: name === 'exec' ? 'PodExecOptions' : 'PodAttachOptions' },
     access: SESSION_ACCESS[name],
     handler,
   }))

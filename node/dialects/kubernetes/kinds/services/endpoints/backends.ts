@@ -20,7 +20,7 @@ export type Backend = {
   readonly isReady: boolean
 }
 
-export type BackendGroup = { readonly ports: readonly BackendPort[]; readonly places: readonly Backend[] }
+export type BackendGroup = { readonly ports: readonly BackendPort[]; readonly backends: readonly Backend[] }
 
 const podsOf = (state: State, { name, spec, workload }: ServiceRow): readonly Pod[] => {
   const isLive = (pod: Pod): boolean => !isEnded(pod.state)
@@ -36,12 +36,12 @@ export const backendGroups = (
 ): readonly BackendGroup[] => {
   const { ports, members } = placesOf(state, { ...row.spec, name: row.name }, pods)
   const serves = isServing(state, row.spec)
-  const groups = new Map<string, { ports: readonly BackendPort[]; places: Backend[] }>()
+  const groups = new Map<string, { ports: readonly BackendPort[]; backends: Backend[] }>()
   const add = (found: readonly BackendPort[], backend: Backend): void => {
     const key = JSON.stringify(found)
-    const group = groups.get(key) ?? { ports: found, places: [] }
+    const group = groups.get(key) ?? { ports: found, backends: [] }
     groups.set(key, group)
-    group.places.push(backend)
+    group.backends.push(backend)
   }
   for (const member of members) {
     const pod = pods.find(({ id }) => id === member.pod)!

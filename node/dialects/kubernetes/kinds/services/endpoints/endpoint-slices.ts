@@ -27,12 +27,13 @@ export const endpointSlices = (deps: KubernetesDeps): Kind =>
       row.spec.externalName === undefined
         ? groupsOf(state, row).map(group => sliceOf(state, row, group))
         : [],
-    formerOf(state, { before, formerPods, changedPods }) {
+    previousOf(state, { before, previousPods, changedPods }) {
       if (before === null) return []
-      const groups = backendGroups(state, before, formerPods)
+      const groups = backendGroups(state, before, previousPods)
       const isUnchanged = ({ pod }: Backend): boolean => pod === null || !changedPods.has(pod.id)
       const wasEmpty =
-        groups.length === 0 && !backendGroups(state, before).some(({ places }) => places.some(isUnchanged))
+        groups.length === 0 &&
+        !backendGroups(state, before).some(({ backends }) => backends.some(isUnchanged))
       return (wasEmpty ? [EMPTY] : groups).map(group => sliceOf(state, before, group))
     },
     withDefaults: document => {
@@ -43,7 +44,7 @@ export const endpointSlices = (deps: KubernetesDeps): Kind =>
   })
 
 /** The placeholder slice of a Service without backends, by which clients distinguish it from an unknown Service. */
-const EMPTY: BackendGroup = { ports: [], places: [] }
+const EMPTY: BackendGroup = { ports: [], backends: [] }
 
 const groupsOf = (state: State, row: ServiceRow): readonly BackendGroup[] => {
   const groups = backendGroups(state, row)
@@ -53,14 +54,14 @@ const groupsOf = (state: State, row: ServiceRow): readonly BackendGroup[] => {
 /** kube-apiserver serializes an empty list here as null. */
 const orNull = (items: readonly JsonMap[]): Json => (items.length === 0 ? null : items)
 
-const sliceOf = (state: State, row: ServiceRow, { ports, places }: BackendGroup): KubernetesObject => {
+const sliceOf = (state: State, row: ServiceRow, { ports, backends }: BackendGroup): KubernetesObject => {
   const service = bareName(row.name)
   // The name is derived from the ports, so that a set of ports always maps to the same slice.
   const suffix = createHash('sha256')
     .update(`${row.name} ${JSON.stringify(ports)}`)
     .digest('hex')
   const owner = { apiVersion: 'v1', kind: 'Service', name: service, uid: uidOf(state, row.meta, 'services') }
-  const endpoints = places.map(({ address, pod, isReady }) => {
+  const endpoints = backends.map(({ address, pod, isReady }) => {
     const isStopping = pod !== null && pod.desired !== 'running'
     return {
       addresses: [address],

@@ -24,7 +24,7 @@ export const endpoints = (deps: KubernetesDeps): Kind =>
     ...NAMES,
     columns: [{ name: 'Endpoints', cell: formatEndpoints }],
     objectsOf: (state, row) => (row.spec.externalName === undefined ? [objectOf(state, row)] : []),
-    formerOf: () => [],
+    previousOf: () => [],
     withDefaults: document =>
       document.subsets === undefined
         ? document
@@ -39,9 +39,9 @@ const withProtocols = ({ ports, ...subset }: Subset): Subset =>
 
 const objectOf = (state: State, row: ServiceRow): KubernetesObject => {
   const addressOf = ({ address, pod }: Backend): JsonMap => ({ ip: address, ...podReference(state, pod) })
-  const subsets = backendGroups(state, row).flatMap(({ ports, places }) => {
+  const subsets = backendGroups(state, row).flatMap(({ ports, backends }) => {
     // A terminating pod gets no new connections.
-    const active = places.filter(({ pod }) => pod === null || pod.desired === 'running')
+    const active = backends.filter(({ pod }) => pod === null || pod.desired === 'running')
     if (active.length === 0) return []
     return [
       omitEmpty<Json>({

@@ -45,7 +45,7 @@ type TouchedService = {
   /** Null if the log entry deleted the Service. */
   readonly after: ServiceRow | null
   /** The previous versions of the Service's pods that changed. */
-  readonly formerPods: Pod[]
+  readonly previousPods: Pod[]
   /** The ids of the Service's pods that changed or were created. */
   readonly changedPods: Set<Pod['id']>
 }
@@ -62,7 +62,7 @@ const touchedServices = (state: State, { changes }: EntryChanges): readonly Touc
   const touch = (was: ServiceRow | null, after: ServiceRow | null): TouchedService => {
     const { name } = (after ?? was)!
     const before = touched.get(name)?.before ?? was
-    const service = { before, after, formerPods: [], changedPods: new Set<Pod['id']>() }
+    const service = { before, after, previousPods: [], changedPods: new Set<Pod['id']>() }
     touched.set(name, service)
     return service
   }
@@ -94,8 +94,8 @@ const touchedServices = (state: State, { changes }: EntryChanges): readonly Touc
     const workload = state.workloads.get(pod.workload) ?? previous.get(pod.workload)
     for (const row of rows) {
       if (workload === undefined || !selectsPod(row, workload, pod)) continue
-      const { formerPods, changedPods } = touched.get(row.name) ?? touch(row, row)
-      if (existed) formerPods.push(pod)
+      const { previousPods, changedPods } = touched.get(row.name) ?? touch(row, row)
+      if (existed) previousPods.push(pod)
       changedPods.add(pod.id)
     }
   }
@@ -114,14 +114,14 @@ export type EndpointKind = KindNames & {
   /** Derives the objects of a Service. */
   objectsOf(state: State, row: ServiceRow): readonly KubernetesObject[]
   /** Derives the previous objects that contained a changed pod, which `objectsOf` may no longer return. */
-  formerOf(state: State, touched: TouchedService): readonly KubernetesObject[]
+  previousOf(state: State, touched: TouchedService): readonly KubernetesObject[]
   withDefaults: NonNullable<Kind['withDefaults']>
   /** The name of the Service that a document belongs to, or null if it names none. */
   serviceNameOf(document: KubernetesObject): string | null
 }
 
 export const endpointKind = (deps: KubernetesDeps, kind: EndpointKind): Kind => {
-  const { objectsOf, formerOf, serviceNameOf, ...names } = kind
+  const { objectsOf, previousOf, serviceNameOf, ...names } = kind
   const { gateway, operations } = deps
   const stored = storedKind(deps, names)
 
@@ -190,7 +190,7 @@ export const endpointKind = (deps: KubernetesDeps, kind: EndpointKind): Kind => 
         const now = after === null ? [] : derive(state, after)
         const previous = [
           ...(before === null || !hasBackends(before) ? [] : objectsOf(state, before)),
-          ...formerOf(state, touched),
+          ...previousOf(state, touched),
         ]
         for (const change of changesBetween(previous, now))
           if (change.after !== null || !isWritten(state, change.before!)) yield change

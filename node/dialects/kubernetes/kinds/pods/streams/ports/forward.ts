@@ -116,7 +116,7 @@ export const forwardStreams = (deps: KubernetesDeps): readonly Subresource[] => 
   const note = createForwardAudit(deps)
   const subresource = {
     name: 'portforward',
-    answers: { group: '', version: 'v1', kind: 'PodPortForwardOptions' },
+    bodyKind: { group: '', version: 'v1', kind: 'PodPortForwardOptions' },
     access: SESSION_ACCESS['port-forward'],
     handler: (request, params) => {
       const pod = podOfRequest(deps, request, params)
